@@ -1190,7 +1190,7 @@ QRT_API qrt_status qrt_campaign_stop(qrt_campaign *c);
 QRT_API qrt_status qrt_campaign_verdict(qrt_campaign *c, qrt_verdict *verdict);
 /* {"seeds","violations":[{"seed","properties","time","run":{..}}],"stuck":[..],"properties":{name: violations},
  *  "judged":{name: how much},"evidence":{name: words},"why_unknown":{name: reason},"not_judged":{name: reason},
- *  "sometimes":{name: seeds},"ok","events","seconds","hash"} */
+ *  "sometimes":{name: seeds},"ok","events","seconds","hash"}; of programs also "causes" (docs/reference/servers.md) */
 QRT_API const char *qrt_campaign_report(qrt_campaign *c);
 
 typedef struct qrt_campaign_row {                  /* one seed */

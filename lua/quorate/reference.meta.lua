@@ -474,6 +474,7 @@
 ---@field seeds integer
 ---@field violations table[]
 ---@field stuck table[]
+---@field causes table[]?
 ---@field properties table
 ---@field judged table<string, integer>
 ---@field evidence table<string, string>

@@ -138,6 +138,8 @@ class CampaignResult(Report, Checked, kind="campaign"):
         limits: The limits of the simulator that may have made a :class:`~quorate.Program` fail, such as a
             refused raw socket. They come from a single run: the first that met such a limit and did not pass.
         faults: For each permitted kind of fault, the number of seeds in which it took effect.
+        causes: For a program or a server, the failures and stack traces of all seeds, grouped by cause
+            (docs/reference/servers.md).
     """
 
     seeds: int
@@ -166,6 +168,7 @@ class CampaignResult(Report, Checked, kind="campaign"):
     unreached_names: Sequence[str] = ()
     limits: Sequence[str] = ()
     faults: Mapping[str, int] = field(default_factory=dict)
+    causes: Sequence[Mapping[str, Any]] = ()
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CampaignResult:

@@ -83,7 +83,6 @@ OPTIONS = {
         "endless loop (default: 3)",
     ),
 }
-LISTED = 10  # failing seeds that the verdict names
 
 
 def test_arguments(sub: Parser) -> None:
@@ -203,6 +202,7 @@ def test(arguments: argparse.Namespace) -> int:
             run = {**failures[0]["run"], "hash": run["hash"], "violated": []}  # it is judged afresh
         data, report, lines = _one_seed(arguments, run, folder, twice=many is None)
     parts = [report]
+    worded = report_details if arguments.verbose else report_text
     if many is not None:
         # The campaign includes the seed that is shown. But in real time, its second run may be the worse one.
         parts = [many.report] if data["outcome"]["ok"] else [many.report, report]
@@ -211,7 +211,8 @@ def test(arguments: argparse.Namespace) -> int:
         data["campaign_hash"], data["unknown"] = many.hash, many.unknown
         data["directives"], data["idle"] = many.directives, many.idle
         data["limits"] = data["limits"] or many.limits
-        lines += _campaign_lines(many, failures, data["seed"])
+        data["causes"] = [{k: v for k, v in cause.items() if k != "run"} for cause in many.causes]
+        lines += _campaign_lines(many, len(failures), data["seed"], worded("causes", data))
     outcome = data["outcome"] = joined("test", parts)
     data["verdict"] = outcome["verdict"]
     data["seeds"] = arguments.seeds
@@ -219,7 +220,7 @@ def test(arguments: argparse.Namespace) -> int:
     summary = _summary(data)
     if many is not None or data["verdict"] != report["verdict"]:
         report = {**report, "headline": summary, "limits": data["limits"]}
-    text = (report_details if arguments.verbose else report_text)("check", report)
+    text = worded("check", report)
     if (note := sharing_note(run)) and (arguments.json or note not in lines):
         tell(note)
     show(arguments, data, "\n".join([text, *lines, summary]), outcome)
@@ -235,15 +236,9 @@ def _campaign(spec: dict[str, Any]) -> campaigns.CampaignResult:
         raise
 
 
-def _campaign_lines(many: campaigns.CampaignResult, failures: list[dict[str, Any]], shown: int) -> list[str]:
-    lines = [
-        f"{many.seeds} seeds: {len(failures)} violated, {many.unknown} unknown; seed {shown} is shown above"
-    ]
-    for failure in failures[:LISTED]:
-        first_line = failure["text"].partition("\n")[0]
-        lines.append(f"  seed {failure['seed']} violates {', '.join(failure['properties'])}: {first_line}")
-    lines += [f"  {name} is unknown {why}" for name, why in many.why_unknown.items()]
-    lines += filter(None, [many.report.get("unsaved")])
+def _campaign_lines(many: campaigns.CampaignResult, failed: int, shown: int, causes: str) -> list[str]:
+    lines = [f"{many.seeds} seeds: {failed} violated, {many.unknown} unknown; seed {shown} is shown above"]
+    lines += filter(None, [causes, many.report["error"], many.report.get("unsaved")])
     return [*lines, *many.warnings, *many.report.get("saved", ())]
 
 

@@ -136,9 +136,12 @@ void write_campaign(struct sheet *s, const json_t *r) {
     json_t *outcome = outcome_at(r, OF_CAMPAIGN);
     write_campaign_headline(s, r, outcome);
     write_remarks(s, r, "limits");
-    write_failures(s, violations, false);
-    write_failures(s, stuck, true);
-    write_unknown(s, json_object_get(r, "why_unknown"));
+    write_causes(s, r);
+    if (!has(r, "causes") || has(r, "error")) { /* a seed that could not be set up has no cause */
+        write_failures(s, violations, false);
+        write_failures(s, stuck, true);
+        write_unknown(s, json_object_get(r, "why_unknown"));
+    }
     write_caveats(s, outcome, "property-unknown history-unknown never-reached timer-not-outlasted");
     json_decref(outcome);
     write_remarks(s, r, "warnings");

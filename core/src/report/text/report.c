@@ -53,6 +53,7 @@ static const struct {
     {"ballot", write_ballot},
     {"campaign", write_campaign},
     {"capture", write_capture},
+    {"causes", write_causes},
     {"check", write_check},
     {"committed", write_committed},
     {"comparison", write_comparison},

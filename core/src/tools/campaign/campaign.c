@@ -17,7 +17,9 @@
 #include "cluster/json/values.h"
 #include "cluster/program.h"
 #include "fault/idle.h"
+#include "guest/server/server.h"
 #include "tools/campaign/arguments.h"
+#include "tools/campaign/causes.h"
 #include "tools/campaign/fault_tally.h"
 #include "tools/campaign/totals.h"
 #include "tools/draw/learn.h"
@@ -28,6 +30,7 @@
 #define TWICE_PROGRAMS 10 /* the same for programs, where the first seed does so too */
 #define SLICE_NS 20000000
 #define FAILURES_LISTED 1000 /* failures that the report lists with their run files */
+#define CAUSES_SAVED 20      /* causes whose example is kept as a file */
 #define SEEDS_LARGE 1000     /* a campaign of so many seeds must exercise every condition */
 #define ROW_BITS 64          /* properties that qrt_campaign_row.violated has a bit for */
 
@@ -76,6 +79,7 @@ struct campaign {
     json_t *limits;                             /* of the first seed that has met any and is not ok */
     uint64_t limits_seed;
     json_t *caveats; /* by kind: that of the first seed that has one, with its "seed" and the number of "seeds" */
+    json_t *groups, *causes; /* of causes.h; their list, once the campaign has ended */
     struct fault_tally faults;
     struct counted *properties;
     size_t property_count, property_capacity;
@@ -110,6 +114,7 @@ static struct campaign *make(struct bytes text, const struct protocol *own, cons
     struct campaign *c = mem_zero(1, sizeof *c);
     c->directives = json_object();
     c->caveats = json_object();
+    c->groups = json_object();
     thread_pool_init(&c->pool, 0, work, c);
     os_condition_init(&c->turned);
     if (arguments_read(&c->asked, text, own, machine, e) || begin_learning(c, e)) {
@@ -219,21 +224,26 @@ static json_t *failure_value(const struct campaign *c, uint64_t seed, const stru
     return value;
 }
 
-/* Takes the value. repeats: the run has a hash that its replay must give. */
-static void note_failure(struct campaign *c, const qrt_campaign_row *row, json_t *value, bool repeats) {
+/* value: of failure_value. The caller frees the text. */
+static char *run_file_of(const struct campaign *c, const json_t *value, uint64_t hash) {
     struct run_spec spec;
     struct buffer file = {0};
-    if (c->failure_count >= FAILURES_LISTED) return json_decref(value);
     struct lineage run;
     if (c->learner && lineage_read(&run, json_object_get(value, "learned")))
         lineage_draw(&run, &c->asked.request, &spec);
     else
-        spec_draw(&spec, &c->asked.request, row->seed);
-    spec_print(&spec, repeats ? row->hash : 0, json_incref(json_object_get(value, "properties")), &file);
+        spec_draw(&spec, &c->asked.request, (uint64_t)whole_at(value, "seed"));
+    spec_print(&spec, hash, json_incref(json_object_get(value, "properties")), &file);
     spec_free(&spec);
+    return buffer_text(&file);
+}
+
+/* Takes the value. repeats: the run has a hash that its replay must give. */
+static void note_failure(struct campaign *c, const qrt_campaign_row *row, json_t *value, bool repeats) {
+    if (c->failure_count >= FAILURES_LISTED) return json_decref(value);
     c->failures = mem_grow(c->failures, &c->failure_capacity, c->failure_count + 1, sizeof *c->failures);
     struct failure *f = &c->failures[c->failure_count++];
-    *f = (struct failure){row->seed, value, buffer_text(&file), row->verdict == RUN_STUCK};
+    *f = (struct failure){row->seed, value, run_file_of(c, value, repeats ? row->hash : 0), row->verdict == RUN_STUCK};
     if (*c->asked.save.folder && c->saved_count < SAVED_MAX) {
         f->was_there = save_exists(&c->asked.save, f->seed);
         f->saved = save_write(&c->asked.save, f->seed, f->run_file);
@@ -299,6 +309,14 @@ static void enter_caveats(struct campaign *c, uint64_t seed, const json_t *cavea
     }
 }
 
+static void enter_causes(struct campaign *c, uint64_t seed, const struct run_result *r) {
+    if (c->asked.grade || !protocol_is_program(c->asked.request.protocol)) return;
+    json_t *example = failure_value(c, seed, r, "");
+    json_object_set_new(example, "hash", hash_value(r->real_time || r->differed ? 0 : r->hash));
+    causes_enter(c->groups, r, example);
+    json_decref(example);
+}
+
 /* Records a finished seed. Called with the lock held. text: what its failure is listed with. */
 static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *r, const char *text, double seconds) {
     qrt_campaign_row *row = &c->rows[i];
@@ -320,6 +338,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
     idle_add_run(c->directives, r->directives, row->seed, "");
     if (r->verdict != RUN_OK) enter_limits(c, row->seed, r->limits);
     enter_caveats(c, row->seed, r->caveats);
+    enter_causes(c, row->seed, r);
     reached_wire(&c->asked.reach, r->received);
     if (!c->asked.grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
         note_failure(c, row, failure_value(c, row->seed, r, text), !r->real_time && !r->differed);
@@ -367,10 +386,7 @@ static int compare_failures(const void *a, const void *b) {
 
 /* Sorts the failures by seed, so that neither the report nor the saved files depend on the number of jobs. Violations
  * are saved first, then stuck seeds. */
-static void finish(struct campaign *c) {
-    thread_pool_stop(&c->pool);
-    c->seeds = c->pool.tasks = c->pool.done = c->entered; /* seeds start in order, and all started seeds are done */
-    c->ended = stopwatch_ns();
+static void keep_failures(struct campaign *c) {
     if (!c->failure_count) return;
     sort_stable(c->failures, c->failure_count, sizeof *c->failures, compare_failures);
     if (!*c->asked.save.folder) return;
@@ -384,6 +400,46 @@ static void finish(struct campaign *c) {
             if (!wanted && f->saved && !f->was_there) save_remove(&c->asked.save, f->seed);
             f->saved = wanted && f->saved;
         }
+}
+
+/* The command writes the logs into a directory that is named like the file. */
+static void put_replay(json_t *cause, const char *file) {
+    struct buffer command = {0};
+    char *logs = mem_format("%.*s", (int)(strlen(file) - strlen(".run.json")), file);
+    buffer_printf(&command, "quorate replay %s", *file == '-' ? "./" : "");
+    script_quote(&command, file);
+    buffer_printf(&command, " --save=");
+    script_quote(&command, logs);
+    put_text(cause, "file", file);
+    put_text(cause, "replay", buffer_text(&command));
+    buffer_free(&command);
+    free(logs);
+}
+
+/* Gives each cause the run of its example, which may have passed. */
+static void keep_causes(struct campaign *c) {
+    size_t i;
+    json_t *cause;
+    json_decref(c->causes);
+    c->causes = causes_list(c->groups);
+    json_array_foreach(c->causes, i, cause) {
+        uint64_t seed = (uint64_t)whole_at(cause, "seed");
+        char *run = run_file_of(c, cause, hash_at(cause, "hash"));
+        char *file = save_path(&c->asked.save, seed);
+        json_object_set_new(cause, "run", text_to_json(run, strlen(run), 0, NULL));
+        if (*c->asked.save.folder && i < CAUSES_SAVED && save_write(&c->asked.save, seed, run)) put_replay(cause, file);
+        c->saved_count += has(cause, "file");
+        free(file);
+        free(run);
+    }
+}
+
+static void finish(struct campaign *c) {
+    thread_pool_stop(&c->pool);
+    c->seeds = c->pool.tasks = c->pool.done = c->entered; /* seeds start in order, and all started seeds are done */
+    c->ended = stopwatch_ns();
+    keep_failures(c);
+    keep_causes(c);
 }
 
 void campaign_stop(struct campaign *c) {
@@ -510,6 +566,8 @@ void campaign_free(struct campaign *c) {
     free(c->properties);
     json_decref(c->directives);
     json_decref(c->caveats);
+    json_decref(c->groups);
+    json_decref(c->causes);
     json_decref(c->limits);
     result_free(&c->first_run);
     free(c->failures);
@@ -556,6 +614,7 @@ const char *campaign_part(struct campaign *c) {
     json_object_set(root, "directives", c->directives);
     json_object_set(root, "limits", c->limits);
     json_object_set(root, "caveats", c->caveats);
+    json_object_set(root, "groups", c->groups);
     put_int(root, "limits_seed", c->limits_seed);
     json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
     json_object_set_new(root, "timing", timing_part(&c->asked.timing));
@@ -619,6 +678,7 @@ static bool add_part(struct campaign *c, json_t *root) {
     enter_limits(c, (uint64_t)whole_at(root, "limits_seed"), json_object_get(root, "limits"));
     json_object_foreach(json_object_get(root, "caveats"), kind, one)
         enter_caveat(c, (uint64_t)whole_at(one, "seed"), whole_at(one, "seeds"), one);
+    causes_add(c->groups, json_object_get(root, "groups"));
     reached_add(&c->asked.reach, json_object_get(root, "unreached"));
     if (*error) text_format(c->error, sizeof c->error, "%s", error);
     if (c->learner && !learner_add(c->learner, json_object_get(root, "situations"))) return false;
@@ -798,6 +858,7 @@ const char *campaign_report(struct campaign *c) {
                   violations, "stuck", stuck, "seconds", (double)(c->ended - c->started) / 1e9, "jobs",
                   (json_int_t)c->pool.jobs, "error", c->error, "unsaved", words_value(c->asked.save.why));
     if (c->saved_count) json_object_set_new(root, "saved", save_remarks(&c->asked.save));
+    if (protocol_is_program(c->asked.request.protocol)) json_object_set(root, "causes", c->causes);
     uint64_t events = add_counts(c, root);
     add_totals(c, root);
     struct outcome outcome = outcome_of_seeds(c, root);

@@ -1,0 +1,105 @@
+"""A campaign of servers groups its seeds by cause."""
+
+import json
+import shlex
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+import quorate as q
+from lua_support import run_lua
+from program_support import virtual
+from quorate.cli import main
+
+pytestmark = virtual
+CALL = "bash -c ': </dev/tcp/{address}/1' 2>/dev/null || :; "  # the server refuses it
+PYTHON = 'Traceback (most recent call last):\n  File "a.py", line 1, in f\n  File "b.py", line %s, in g\n%s\n'
+# The seed decides the process id. Each seed logs a KeyError, and some exit with an error in line 1 or 2.
+FLAKY = f"""
+printf '{PYTHON}' 9 "KeyError: $$"; sleep 2
+[ $(($$ % 3)) != 0 ] || sleep 99
+printf '{PYTHON}' $(($$ % 3)) "OSError: $$"; exit 1
+"""
+JAVA = 'Exception in thread "T-7" java.io.IOException: 7\n\tat A.f(A.java:1)\n\tat A.g(A.java:2)\n'
+NODE = "TypeError [ERR_X]: 7\n    at f (/a.js:3:9)\n    at /a.js:5:1\n"
+GO = "panic: 7\n\ngoroutine 7 [running]:\npanic()\n\t/go/src/runtime/panic.go:9 +0x1\nf()\n\t/a.go:3 +0x1\n"
+
+
+@pytest.fixture(autouse=True)
+def _in_a_directory(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def campaign(command, test="sleep 3", seeds=1, **options):
+    server = q.Server(command=command, ready="true", test=CALL + test)
+    return q.campaign(server, seeds=seeds, nodes=1, recovery=0, determinism="skip", **options)
+
+
+def causes(result):
+    return sorted((one["property"], one["type"], one["place"]) for one in result.causes)
+
+
+def test_places_split_groups_and_values_do_not():
+    result = campaign(FLAKY, seeds=range(7, 13))
+    exits = [("no-exception", "OSError", f"b.py:{line}") for line in (1, 2)]
+    assert causes(result) == [("", "KeyError", "b.py:9"), *exits]
+    first, second, logged = result.causes
+    assert sorted(first["seeds"] + second["seeds"]) == [one.seed for one in result.violations]
+    assert logged["count"] == 6 and logged["passed"] == 6 - len(result.violations) > 0
+    assert "OSError at b.py:2" in str(result) and f"n0 | {logged['text']}" in str(result)
+    with q.replay(second["run"]) as c:
+        assert c.check()["no-exception"].text == second["text"]
+
+
+def test_each_language_has_a_type_and_a_place():
+    Path("stacks").write_text(JAVA + NODE + GO + "thread 'pool-7' panicked at a.rs:1:2:\n")
+    assert causes(campaign("cat stacks; sleep 2; false")) == [
+        ("", "TypeError", "/a.js:3"),
+        ("", "java.io.IOException", "A.java:1"),
+        ("", "panic", "/a.go:3"),
+        ("", "panic", "a.rs:1"),
+        ("no-exception", "", ""),  # it has survived them
+    ]
+
+
+@pytest.mark.slow(but=["pytest"])
+@pytest.mark.parametrize(
+    ("output", "kind", "place"),
+    [
+        ("___ test_a ___\nt.py:9: in test_a\nE   assert 1 == 7\nt.py:4: in f\n", "AssertionError", "t.py:4"),
+        (PYTHON % (2, "app.Lost: key 7"), "app.Lost", "b.py:2"),
+        (JAVA, "java.io.IOException", "A.java:1"),
+        ("--- FAIL: TestA (0.00s)\n    a_test.go:12: got 7\nFAIL\n", "", "a_test.go:12"),
+        ("lost key 7\n", "", ""),
+    ],
+    ids=["pytest", "python", "java", "go", "plain"],
+)
+def test_a_failed_test_has_the_place_of_its_assertion(output, kind, place):
+    Path("output").write_text(output)
+    assert causes(campaign("sleep 99", "cat output; false")) == [("test", kind, place)]
+
+
+@pytest.mark.slow
+def test_jobs_and_workers_change_no_group():
+    with ThreadPoolExecutor(2) as workers:
+        ways = [{"jobs": 1}, {"jobs": 3}, {"executor": workers}]
+        one, *others = (campaign(FLAKY, seeds=12, **way).causes for way in ways)
+    assert len(one) == 3 and others == [one, one]
+
+
+@pytest.mark.slow
+def test_the_command_and_lua_show_a_trace_of_passing_seeds(capsys):
+    fields = {"command": FLAKY, "ready": "true", "test": CALL}
+    Path("app.toml").write_text("".join(f"{name} = {json.dumps(text)}\n" for name, text in fields.items()))
+    flags = ["--server=app.toml", "--seeds=2", "--node-count=1", "--option=recovery=0", "--save=my runs"]
+    assert main(["test", *flags]) == 0
+    said = capsys.readouterr().out
+    lua = run_lua("""
+        local q = require "quorate"
+        local result = q.campaign { q.server "app.toml", seeds = 2, nodes = 1, options = { recovery = 0 } }
+        print(result, assert(q.replay(result.causes[1].run)))
+    """)
+    heading = "also seen in 2 seeds (1, 2), of which 2 passed: KeyError at b.py:9"
+    assert heading in said and heading in lua.stdout, lua.stderr
+    assert main(shlex.split(said.partition("with all logs: quorate ")[2].splitlines()[0])) == 0
+    assert "KeyError" in Path("my runs/app-1/n0.log").read_text()
