@@ -56,6 +56,7 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_STOP_RESUMES] = 5,
     [BEHAVIOUR_UNCLEAN_STOPS] = 5,
     [BEHAVIOUR_POLICY_AFTER_EIO] = 5,
+    [BEHAVIOUR_OVERDUE_STACKS] = 5,
 };
 /* clang-format on */
 

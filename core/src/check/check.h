@@ -46,6 +46,7 @@ struct property {
     size_t operation; /* a history is violated: the operation that shows it; SIZE_MAX: no single one does */
     uint8_t judge;    /* enum judged_by */
     bool failed;      /* violated: the user's function itself is wrong, so it has not said that the run is */
+    bool hung;        /* unknown: a custom test has stopped making progress; `origin` says where */
     bool measured;    /* it reports a figure in `text`, and is never violated */
     bool at_end;      /* it is about the end of a run, which therefore must not be cut short; see enum debts */
 

@@ -348,6 +348,8 @@ static void judge_command(const char *name, const char *says, const struct rpc_c
         return property_set(p, VERDICT_UNKNOWN, "it has not ended yet: load() runs the workload to its end");
     p->time = command->time;
     p->origin.hash = command->origin;
+    p->hung = command->hung;
+    if (command->overdue) put_text(v->figures, "overdue", command->hung ? "hung" : "long");
     if (command->state != COMMAND_PASSED) property_set(p, judged ? VERDICT_VIOLATED : VERDICT_UNKNOWN, command->text);
 }
 

@@ -425,7 +425,8 @@ def shrink(arguments: argparse.Namespace) -> int:
     lines = [f"{counted(counts['from'], 'directive')}, now {counts['to']}, after {runs}"]
     lines += [f"  {json.dumps(directive)}" for directive in run["plan"]["directives"]]
     before, now = counts["events"]
-    lines.append(f"{counts['kept']} is still violated: after {now} events, not {before}")
+    fails = "still hangs" if counts.get("hung") else "is still violated"
+    lines.append(f"{counts['kept']} {fails}: after {now} events, not {before}")
     if "program" in run and run["options"].get("workload") != "test":
         nodes, limit, rate = (run["options"].get(name) for name in ("nodes", "time_limit", "rate"))
         lines.append(f"{nodes} nodes, requests for {flags.seconds(limit or '0'):g} s, {rate} a second")

@@ -313,7 +313,7 @@ def _one_seed(
     else:
         history = typed(files["history"])
         lines.append(f"check the history: quorate check --model {arguments.workload} {history}")
-    if broken and not real_time:
+    if (broken or (result.workload or {}).get("overdue") == "hung") and not real_time:
         lines += [f"{word} it: quorate {word} {typed(files['run'])}" for word in ("replay", "shrink")]
     return data, {**result._data(), "title": title, "next": then}, lines
 

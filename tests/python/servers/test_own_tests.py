@@ -99,6 +99,45 @@ def test_a_mistake_in_the_test_accuses_nobody(test, check, says):
     assert result.verdict == "unknown" and says in result["check" if check else "test"].text, result
 
 
+@pytest.mark.slow(but=["long"])
+@pytest.mark.parametrize(
+    ("test", "check", "overdue", "says"),
+    [
+        ("while sleep 2; do echo on; done", None, "long", "raise --time-limit"),
+        ("true", "while sleep 2; do quorate-fault heal; done", "long", "progress: raise start_timeout"),
+        (f"while sleep 2; do {CALL} done", None, "hung", "Give its calls timeouts"),
+    ],
+    ids=["long", "check", "refused"],
+)
+def test_a_test_that_does_not_end_is_hung_or_long(test, check, overdue, says):
+    result = checked(CALL + test, check)
+    assert result.verdict == "unknown" and result.workload["overdue"] == overdue and says in str(result)
+
+
+@pytest.mark.slow(but=["script"])
+@pytest.mark.parametrize("how", ["-Sc 'import waits as w; w.test()'", "-m pytest"], ids=["script", "pytest"])
+def test_a_python_test_shows_where_it_waits(how):
+    Path("waits.py").write_text(
+        "import threading\ndef test():\n    threading.Timer(999, id).start()\n    threading.Event().wait()"
+    )
+    result = checked(f"{CALL} PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 python3 {how} waits.py")
+    assert result.workload["overdue"] == "hung" and "/waits.py:4. It printed" in result["test"].text
+
+
+@pytest.mark.slow
+def test_a_hang_shrinks_to_the_fault_that_causes_it():
+    command = "python3 -Sc 'import socket, time; s = socket.create_server((\"\", 1)); time.sleep(999)'"
+    test = "for i in $(seq 12); do bash -c ': </dev/tcp/{address}/1' || sleep 999; sleep 0.5; done"
+    options = {"nodes": 1, "nemesis": "kill,pause", "nemesis_interval": 1, "time_limit": 6}
+    (hang,) = q.campaign(q.Server(command=command, test=test), seeds=2, **options).causes
+    small = q.shrink(hang["run"])
+    assert hang["type"] == "hung" and [step["do"] for step in small["plan"]["directives"]] == ["crash"]
+    with q.replay(small) as c:
+        assert c.check().hash == small["hash"] and c.check().workload["overdue"] == "hung"
+    with pytest.raises(q.QuorateError, match="only hangs"):
+        q.shrink(small, "no-exception")
+
+
 def test_commands_and_workloads_must_fit():
     with pytest.raises(q.QuorateError, match="leave out the workload to run its 'test'"):
         checked("true", workload="lin-kv")

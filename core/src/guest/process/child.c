@@ -19,6 +19,7 @@ struct child {
     const struct child_config *config;
     int64_t mono, wall, due;
     struct child_ending *ending;
+    bool aborted;
 };
 
 /* ---- on the keeper's thread ---- */
@@ -48,6 +49,11 @@ static void step(void *child) {
 static void terminate(void *child) {
     struct child *c = child;
     c->driver->terminate(c->driven, c->ending);
+}
+
+static void abort_python(void *child) {
+    struct child *c = child;
+    c->aborted = c->driver->abort_python(c->driven);
 }
 
 static void idle(void *child) {
@@ -139,6 +145,11 @@ void child_terminate(struct child *c, struct child_ending *ending) {
     if (c->driven && !keeper_is_inherited(&c->keeper)) keeper_do(&c->keeper, (struct keeper_job){.work = terminate});
 }
 
+bool child_abort_python(struct child *c) {
+    if (c->driven && !keeper_is_inherited(&c->keeper)) keeper_do(&c->keeper, (struct keeper_job){.work = abort_python});
+    return c->aborted;
+}
+
 void child_stop(struct child *c) {
     if (!c) return;
     if (!keeper_is_inherited(&c->keeper)) {
@@ -184,6 +195,11 @@ struct bytes child_log(const struct child *c) {
 
 void child_terminate(struct child *c, struct child_ending *ending) {
     (void)c, (void)ending;
+}
+
+bool child_abort_python(struct child *c) {
+    (void)c;
+    return false;
 }
 
 void child_stop(struct child *c) {

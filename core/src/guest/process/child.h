@@ -76,4 +76,6 @@ struct bytes child_log(const struct child *c);
 /* Sends the signal to the commands of a server. Each later step updates the ending. The step in which the last command
  * exits is its last. */
 void child_terminate(struct child *c, struct child_ending *ending);
+/* Makes its first Python process print its stacks and end, in the next steps. False: no process can do that. */
+bool child_abort_python(struct child *c);
 void child_stop(struct child *c); /* NULL is allowed */

@@ -21,6 +21,7 @@ struct driver {
     /* Moves the program to a processor. NULL: it runs on any. */
     void (*move)(void *self, int processor);
     void (*terminate)(void *self, struct child_ending *ending); /* as child_terminate. NULL: it runs no servers */
+    bool (*abort_python)(void *self);                           /* likewise */
 };
 
 extern const struct driver real_time_driver, virtual_time_driver;

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/ptrace.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -91,6 +92,20 @@ void signal_note_death(struct tracer *p, const struct thread *t) {
     text_format(note, sizeof note, "quorate: process %d (%s) was killed by signal %d\n", t->process->shown,
                 thread_name(t->process->pid).text, number);
     pipes_note(p->pipes, note);
+}
+
+/* Python's faulthandler catches SIGABRT, even in C code. Node, the other RUNTIME_LOOP, does not. */
+bool signal_abort_python(void *tracer) {
+    struct tracer *p = tracer;
+    for (size_t i = 0; i < p->process_count; i++) {
+        const struct process *one = p->processes[i];
+        if (one->ended || one->runtime != RUNTIME_LOOP || !signal_is_in(one->pid, "SigCgt", SIGABRT)) continue;
+        pipes_note(p->pipes, "\nquorate: the time is up, so Python gets SIGABRT and prints its stacks\n");
+        prlimit(one->pid, RLIMIT_CORE, &(struct rlimit){0}, NULL);
+        p->signalled = true;
+        return !syscall(SYS_tgkill, one->pid, one->pid, SIGABRT);
+    }
+    return false;
 }
 
 static bool is_interrupted(const struct thread *t) {

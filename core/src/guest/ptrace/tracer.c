@@ -256,6 +256,11 @@ static void move(void *tracer, int processor) {
     for (size_t i = 0; i < p->thread_count; i++) processor_bind(p->threads[i]->id, processor);
 }
 
-const struct driver virtual_time_driver = {
-    .start = start, .step = step, .stop = stop, .watch = watchdog_look, .move = move, .terminate = terminate_begin};
+const struct driver virtual_time_driver = {.start = start,
+                                           .step = step,
+                                           .stop = stop,
+                                           .watch = watchdog_look,
+                                           .move = move,
+                                           .terminate = terminate_begin,
+                                           .abort_python = signal_abort_python};
 #endif

@@ -432,8 +432,9 @@ int file_passed(const struct thread *t, int number); /* our copy of its descript
 enum signal_file { SIGNAL_FILE_NONE, SIGNAL_FILE_IDLE, SIGNAL_FILE_READY };
 enum signal_file signal_file(const struct thread *t, int fd); /* whether it is a signalfd that the thread can read */
 void on_segv_action(struct tracer *p, struct thread *t);
-void segv_restore(struct thread *t);                              /* after a fault that we have caused */
-bool signal_is_in(pid_t id, const char *set, int number);         /* set: a line of its status, such as "ShdPnd" */
+void segv_restore(struct thread *t);                      /* after a fault that we have caused */
+bool signal_is_in(pid_t id, const char *set, int number); /* set: a line of its status, such as "ShdPnd" */
+bool signal_abort_python(void *tracer);
 void signal_note_death(struct tracer *p, const struct thread *t); /* at its last stop */
 void on_kill(struct tracer *p, struct thread *t);
 void signal_mask_at(struct thread *t, uint64_t at); /* before wait_begin; address 0: its call has no mask */

@@ -115,6 +115,8 @@ static void write_script(const struct computer *c, struct buffer *script) {
     if (!is_client(c)) return script_of_node(&c->at, may_recheck(c), script);
     rpc_numbers(&c->options->rpc, c->at.nodes, &numbers, &(struct error){0});
     if (may_call(c)) buffer_printf(script, "%s", CALL_RELAY_SCRIPT);
+    if (may_call(c) && revision_has(c->options->rpc.revision, BEHAVIOUR_OVERDUE_STACKS))
+        buffer_printf(script, "export PYTHONFAULTHANDLER=1\n");
     if (is_for_task(c))
         return script_of_task(&c->at, c->task.command, numbers.timeout, c->options->rpc.time_limit, script);
     script_of_client(&c->at, numbers.timeout, script);
@@ -255,12 +257,12 @@ static enum computer_trouble on_script_line(struct computer *c, struct bytes lin
     if (text_skip(&rest, "ended ")) return tell_end(c, rest, e);
     if (text_skip(&rest, "answer ")) {
         strcpy(c->task.answer, rest);
-    } else if (may_call(c) && text_skip(&rest, "call ")) {
+    } else if (may_call(c) && !c->task.overdue && text_skip(&rest, "call ")) {
         buffer_append(&c->calls, line.data + strlen("call "), line.size - strlen("call "));
         buffer_append(&c->calls, "", 1);
     } else if (text_skip(&rest, "exit ")) {
         c->task.ended = true;
-        c->task.code = atoi(rest);
+        c->task.code = c->task.overdue ? 0 : atoi(rest);
     }
     return TROUBLE_NONE;
 }

@@ -9,8 +9,22 @@
 
 #define QUOTED_MAX 120 /* characters of a line */
 
+/* faulthandler prints the main thread last, and its innermost frame first. The user's own code says more than a library. */
+static void take_dump_line(struct task *t, struct bytes line) {
+    char text[CAUSE_LINE_MAX];
+    const char *rest = text;
+    text_format(text, sizeof text, "%.*s", (int)line.size, (const char *)line.data);
+    if (strstr(text, "hread 0x")) *t->waits.place = 0;
+    if (!text_skip(&rest, "  File \"")) return;
+    bool in_library = strstr(rest, "/lib/python") || strstr(rest, "/lib64/python") || text_skip(&rest, "<frozen");
+    if (*t->waits.place && (in_library || !t->waits_in_library)) return;
+    cause_read_place(&t->waits, text);
+    t->waits_in_library = in_library;
+}
+
 void task_take_line(struct task *t, struct bytes line) {
     char text[TASK_LINE_MAX];
+    if (t->overdue) return take_dump_line(t, line);
     text_fit(text, sizeof text, "%.*s", (int)line.size, (const char *)line.data);
     task_lines_add(&t->last, text);
     failure_take_line(&t->failure, line);
@@ -23,11 +37,18 @@ bool task_is_missing(const struct task *t) {
 
 uint64_t task_origin(const struct task *t) {
     const struct assertion *a = &t->assertions.found;
+    if (t->overdue) return hash_bytes(t->waits.place, strlen(t->waits.place), 0);
     uint64_t place = a->place ? a->place : failure_hash(&t->failure);
     return hash_bytes(a->test, strlen(a->test), hash_fold(place, (uint64_t)t->code));
 }
 
+/* A long test is cut off at an arbitrary place. */
 struct cause task_cause(const struct task *t) {
+    if (t->overdue) {
+        struct cause cause = t->hung ? t->waits : (struct cause){0};
+        cause_read_type(&cause, t->hung ? "hung" : "long");
+        return cause;
+    }
     return t->assertions.found.place ? t->assertions.found.cause : t->failure.cause;
 }
 
@@ -37,10 +58,11 @@ void task_tell(const struct task *t, const char *remark, struct buffer *out) {
     buffer_printf(out, "the command '%s' ", t->name);
     if (task_is_missing(t))
         buffer_printf(out, "cannot run: install the program, or correct its path");
-    else if (t->ended)
+    else if (t->ended && !t->overdue)
         buffer_printf(out, "exited with code %d%s", t->code, remark);
     else
         buffer_printf(out, "has not ended%s", remark);
+    if (*t->waits.place) buffer_printf(out, ". It waits at %s", t->waits.place);
     if (a->reason.count && *a->test) {
         buffer_printf(out, ". In ");
         unicode_brief(out, bytes_text(a->test), QUOTED_MAX, 0);

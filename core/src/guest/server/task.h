@@ -17,6 +17,10 @@ struct task {
     struct task_lines last;     /* of its output */
     struct assertion_reader assertions;
     struct failure failure;
+    bool overdue,
+        hung; /* of a test: its time is up, so its further output is a dump of stacks; it had stalled by then */
+    struct cause waits; /* its place in that dump */
+    bool waits_in_library;
 };
 
 void task_take_line(struct task *t, struct bytes line); /* of its output */

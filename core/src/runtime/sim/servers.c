@@ -179,6 +179,7 @@ static void on_log(void *sim, uint16_t id, struct bytes line) {
     trace_emit(&s->trace, &(qrt_event){s->now, id, 0, QRT_KIND_NOTE, NOTE_LOG_LINE, .link = number});
     run_log_keep(&s->servers->log, s->now, id, id > QRT_CLIENT ? servers_computer(s, id)->task.name : NULL, line);
     run_log_scan(&s->servers->log, s->now, id, line);
+    if (id == TESTER) s->servers->own.progressed = s->now;
     if (!s->heard) return;
     m.as.log_line = (struct wire_log_line){line.size, bytes_of(line.data, unicode_cut(line, LOG_LINE_MAX))};
     uint32_t size = (uint32_t)wire_append(&m, &frame);
@@ -281,6 +282,7 @@ bool sim_servers_timer(struct sim *s, uint32_t event_id, uint64_t order) {
     struct computer *c = *place_of(s, (uint16_t)a->id);
     tcp_advance(c->tcp, s->now);
     bool overdue = a->group == ALARM_TASK;
+    if (overdue && s->own_test && c->id == TESTER && own_test_expire(s, c)) return true;
     if (a->group == ALARM_STEP) step(s, c);
     if (a->group == ALARM_STOP) servers_continue_stop(s, c, false);
     transmit(s, c);

@@ -127,6 +127,7 @@ static void take_call(struct sim *s, const char *text) {
 void test_calls_take(struct sim *s, struct buffer *calls) {
     const char *all = buffer_text(calls);
     for (size_t at = 0; at < calls->size; at += strlen(all + at) + 1) take_call(s, all + at);
+    s->servers->own.progressed = s->now;
     buffer_clear(calls);
 }
 

@@ -43,6 +43,7 @@ struct sim_servers {
         bool healed_late;   /* at the end of a test that has outlasted the time limit */
         bool calls, called; /* a server: the command that runs has done so; either command has */
         int64_t time_limit; /* as a time of the run */
+        int64_t progressed; /* when the command last printed a line, injected a fault, or got data from a node */
     } own;
 };
 
@@ -85,4 +86,6 @@ void test_calls_drop(struct test_calls *calls);            /* their callers have
 /* servers_test.c */
 void own_test_begin(struct sim *s);
 void own_test_see(struct sim *s, uint16_t from, uint16_t to, const struct segment *g); /* a computer sends */
+/* At ALARM_TASK. True: the command gets a moment to print its stacks. */
+bool own_test_expire(struct sim *s, struct computer *c);
 void own_test_take_end(struct sim *s, const struct task *t);

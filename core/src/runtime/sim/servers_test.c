@@ -2,7 +2,8 @@
  *
  *   test and faults begin --the test ends, or the time limit: heal--> recovery --the test has passed--> check
  *
- * After the recovery, each command has start_timeout to end. */
+ * After the recovery, each command has start_timeout to end. Otherwise it is long if it has made progress in the second
+ * half of that time, and hung if it has not. */
 #include <string.h>
 
 #include "base/unicode.h"
@@ -11,6 +12,7 @@
 
 #define USAGE_FIRST 2 /* pytest's exit codes if it could not run the tests. Most programs use 2 for wrong usage */
 #define USAGE_LAST 5
+#define DUMP_NS QRT_SECOND /* for printing the stacks */
 
 void own_test_begin(struct sim *s) {
     s->servers->own.time_limit = s->now + runtime_workload(&s->config)->time_limit;
@@ -24,6 +26,7 @@ void own_test_see(struct sim *s, uint16_t from, uint16_t to, const struct segmen
     if (from == TESTER && to < QRT_CLIENT && !refuses) s->servers->own.calls = s->servers->own.called = true;
     if (to != TESTER || from >= QRT_CLIENT) return;
     s->servers->own.result.answered |= g->type == SEGMENT_ACCEPT || g->data.size;
+    if (g->data.size) s->servers->own.progressed = s->now;
     if (g->data.size && s->watch) sim_watch_reply(s, from, NULL);
 }
 
@@ -47,9 +50,27 @@ bool sim_servers_finish_test(struct sim *s) {
     return s->own_test->test.state != COMMAND_OPEN && !is_check_open(s);
 }
 
+bool own_test_expire(struct sim *s, struct computer *c) {
+    if (c->task.overdue) return false;
+    c->task.overdue = true;
+    c->task.hung = s->now - s->servers->own.progressed > servers_description(s)->common.start_timeout / 2;
+    if (!runtime_has(&s->config, BEHAVIOUR_OVERDUE_STACKS) || !c->child || !child_abort_python(c->child)) return false;
+    servers_alarm(s, ALARM_STEP, TESTER, s->now);
+    servers_alarm(s, ALARM_TASK, TESTER, s->now + DUMP_NS);
+    return true;
+}
+
+static const char *why_overdue(const struct own_test *own, const struct task *t) {
+    if (t->hung)
+        return ", and hangs: it made no progress in the last half of start_timeout. Give its calls timeouts, or raise "
+               "start_timeout if it is meant to wait";
+    if (own->result.test.state != COMMAND_OPEN) return ", but was still making progress: raise start_timeout";
+    return ", but was still making progress: raise --time-limit (the option time_limit)";
+}
+
 /* Why the end of a command says nothing about the servers, as a remark for task_tell. NULL: it does say something. */
 static const char *why_unjudged(const struct own_test *own, const struct task *t, bool last, bool services) {
-    if (!t->ended) return " within start_timeout after the recovery: give its calls timeouts, or raise start_timeout";
+    if (t->overdue) return why_overdue(own, t);
     if (task_is_missing(t)) return "";
     if (t->code && *own->result.refused) return ", after one of its faults was refused";
     if (t->code && own->result.cut && own->result.test.state == COMMAND_OPEN)
@@ -71,6 +92,8 @@ void own_test_take_end(struct sim *s, const struct task *t) {
     struct buffer text = {0};
     task_tell(t, why ? why : "", &text);
     *command = (struct rpc_command){why ? COMMAND_UNJUDGED : t->code ? COMMAND_FAILED : COMMAND_PASSED, s->now};
+    command->overdue = t->overdue;
+    command->hung = t->hung;
     bool outlasted = !checks && s->servers->calls.steps && s->now >= own->time_limit;
     command->origin = task_origin(t) + outlasted; /* so shrinking does not heal the test's faults early */
     text_fit(command->text, sizeof command->text, "%s", buffer_text(&text));

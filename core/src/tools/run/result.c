@@ -256,7 +256,7 @@ const struct property *run_harm(const struct runner *r) {
 uint64_t run_events_until(const struct runner *r, const char *property) {
     const struct trace *t = cluster_trace(r->cluster);
     const struct property *p = verdicts_find(&r->result.verdicts, property);
-    int64_t time = p && p->verdict == VERDICT_VIOLATED ? p->time : 0;
+    int64_t time = p && (p->verdict == VERDICT_VIOLATED || p->hung) ? p->time : 0;
     uint64_t low = trace_first(t), high = t->count;
     while (low < high) {
         uint64_t middle = low + (high - low) / 2;

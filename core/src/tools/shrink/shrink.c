@@ -68,11 +68,23 @@ struct shrinker {
 
 /* ---- which failure stays ---- */
 
-/* Returns NULL and an error if the run does not violate the wanted property. */
+static const struct property *hang_in(const struct verdicts *v) {
+    VERDICTS_EACH(p, v) {
+        if (p->hung) return p;
+    }
+    return NULL;
+}
+
+/* Returns NULL and an error if the run does not violate the wanted property, or hang in it. */
 static const struct property *choose(const struct runner *of, const char *wanted, struct error *e) {
     const struct verdicts *v = &of->result.verdicts;
     const struct property *p = wanted ? verdicts_find(v, wanted) : run_harm(of);
-    if (!p || p->verdict != VERDICT_VIOLATED)
+    if (!p && !wanted) p = hang_in(v);
+    if (p && p->hung) return p;
+    if (!verdicts_first(v))
+        error_set(e, QRT_EINVAL, "the run does not violate '%.60s'; it only hangs, so name no property to keep",
+                  wanted);
+    else if (!p || p->verdict != VERDICT_VIOLATED)
         error_set(e, QRT_EINVAL, "the run does not violate '%.60s'; what it violates first is '%s'", wanted,
                   verdicts_first(v)->name);
     else if (!strcmp(p->name, DETERMINISM))
@@ -85,7 +97,7 @@ static const struct property *choose(const struct runner *of, const char *wanted
 /* Whether a violation is in that list too, with the same origin in the user's code or with none. */
 static bool is_among(const struct property *p, const struct verdicts *v) {
     const struct property *there = verdicts_find(v, p->name);
-    return there && there->verdict == VERDICT_VIOLATED && there->failed == p->failed &&
+    return there && there->verdict == p->verdict && there->hung == p->hung && there->failed == p->failed &&
            there->origin.hash == p->origin.hash;
 }
 
@@ -123,7 +135,7 @@ struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct 
         return NULL;
     }
     if (runner_spent(of, e)) return NULL;
-    if (of->result.verdict != RUN_VIOLATED && of->result.verdict != RUN_STUCK) {
+    if (of->result.verdict != RUN_VIOLATED && of->result.verdict != RUN_STUCK && !hang_in(&of->result.verdicts)) {
         error_set(e, QRT_EINVAL,
                   "the run violates nothing and is not stuck, so there is no failure to keep while it is shrunk");
         return NULL;
@@ -395,6 +407,7 @@ void shrinker_print(const struct shrinker *s, struct buffer *out) {
                         json_pack("{s:I, s:I, s:I, s:s, s:[I, I]}", "from", (json_int_t)s->before, "to",
                                   (json_int_t)s->spec.plan.count, "tries", (json_int_t)s->tries, "kept", s->keep.name,
                                   "events", (json_int_t)s->events_before, (json_int_t)s->events));
+    if (s->keep.hung) put_bool(json_object_get(root, "shrunk"), "hung", true);
     if (s->spent) put_bool(json_object_get(root, "shrunk"), "spent", true);
     print_value(root, JSON_INDENT(1), out);
     buffer_free(&file);
