@@ -8,7 +8,7 @@ import sys
 from collections.abc import Mapping
 from typing import Any
 
-from quorate._bridge.ffi import encode, lib, library_text
+from quorate._bridge.ffi import encode, lib, library_text, warn
 from quorate._user.program import Program, Word
 from quorate.errors import WrongTypeError
 
@@ -54,6 +54,7 @@ class Server(Program):
             raise WrongTypeError("a Server takes a file, and fields that are texts or numbers") from None
         server = str.__new__(cls, library_text(lib.qrt_server(encode(given))))
         server._fields = fields
+        warn()
         return server
 
     def __reduce__(self) -> tuple[Any, ...]:

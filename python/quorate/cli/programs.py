@@ -13,7 +13,7 @@ from threading import Event
 from typing import Any
 
 import quorate as q
-from quorate._bridge.ffi import Handle, encode, lib, warn
+from quorate._bridge.ffi import Handle, encode, lib
 from quorate._bridge.files import save_file
 from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
@@ -166,9 +166,7 @@ def _program(arguments: argparse.Namespace) -> q.Program:
         raise ArgumentError(f"--env takes NAME=VALUE, not {wrong[0]!r}")
     environment = dict(pair.split("=", 1) for pair in arguments.env)
     if arguments.server:
-        server = q.Server(arguments.server, *arguments.arguments, env=environment)
-        warn()
-        return server
+        return q.Server(arguments.server, *arguments.arguments, env=environment)
     with warnings.catch_warnings(record=True) as caught:  # that this host has no virtual time
         warnings.simplefilter("always")
         program = q.Program(arguments.bin, *arguments.arguments, env=environment)
