@@ -514,7 +514,7 @@ static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
     const char *link_axis = NULL;
     int64_t begins = INT64_MAX, heals = -1;
     unsigned streams = 0;
-    if (c->config.protocol->user) rows_since(s, ROWS_OF_0_7);
+    if (c->config.protocol->user) rows_since(s, protocol_is_program(c->config.protocol) ? ROWS_NEW : ROWS_OF_0_7);
     for (size_t i = 0; i <= s->axis_count; i++) {
         const json_t *given = plan_at(s, point, i);
         struct plan plan = {0};
