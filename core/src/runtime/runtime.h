@@ -258,6 +258,7 @@ struct call {
     uint32_t size; /* of its data; the data of all calls is concatenated */
     uint16_t who;
     uint8_t kind, operation;
+    bool by_hand; /* CALL_FAULT: it came through runtime_class.fault_by_hand */
 };
 /* plan: of CALL_FAULT. False: stop the iteration. */
 typedef bool call_fn(void *context, const struct call *call, struct bytes data, const struct plan *plan);

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "fault/verbs.h"
+#include "runtime/sim/call_log.h"
 
 #define STEP_FLUSHES_MAX 4 /* in a cluster that is not held, a node may never stop writing */
 #define MESSAGES_LISTED 8  /* in an error */
@@ -200,6 +201,7 @@ qrt_status sim_fault_by_hand(void *sim, const struct plan *plan, struct error *e
     if (!status) status = sim_class.fault(s, &named, e);
     plan_free(&named);
     if (status) return status;
+    call_log_by_hand(s);
     s->by_hand |= holds && s->held;
     for (uint16_t i = 1; i <= (uint16_t)s->config.options.nodes; i++)
         if (steps[i] || (holds && s->by_hand)) sim_complete_step(s, i);

@@ -48,20 +48,26 @@ struct call_log *call_log_clone(const struct call_log *from) {
     return c;
 }
 
+struct call call_log_present(const struct sim *s) {
+    const struct call *last = s->calls->count ? &s->calls->all[s->calls->count - 1] : NULL;
+    bool amid = s->heap.count && s->heap.keys[0].time <= s->now, follows = last && last->now == s->now;
+    return (struct call){.events = s->events,
+                         .now = s->now,
+                         .amid = amid ? s->events - (follows ? last->events : s->earlier) : CALL_BETWEEN};
+}
+
 static struct call *note(struct sim *s, enum call_kind kind, uint16_t who, struct bytes data) {
     static struct call discarded;
     struct call_log *c = s->calls;
     if (c->data.size + data.size + c->count * sizeof *c->all > CALLS_MAX) c->lost = true;
     if (c->lost) return &discarded;
     c->all = mem_grow(c->all, &c->capacity, c->count + 1, sizeof *c->all);
-    struct call *at = &c->all[c->count++];
-    bool amid = s->heap.count && s->heap.keys[0].time <= s->now, follows = at > c->all && at[-1].now == s->now;
-    *at = (struct call){.events = s->events,
-                        .now = s->now,
-                        .amid = amid ? s->events - (follows ? at[-1].events : s->earlier) : CALL_BETWEEN,
-                        .size = data.size,
-                        .who = who,
-                        .kind = (uint8_t)kind};
+    struct call *at = &c->all[c->count];
+    *at = call_log_present(s);
+    at->size = data.size;
+    at->who = who;
+    at->kind = (uint8_t)kind;
+    c->count++;
     if (data.size) buffer_append(&c->data, data.data, data.size);
     return at;
 }
@@ -103,6 +109,10 @@ void call_log_fault(struct sim *s, const struct plan *plan) {
     if (!s->calls) return;
     note(s, CALL_FAULT, 0, (struct bytes){0})->number = s->calls->plan_count;
     add_plan(s->calls, plan);
+}
+
+void call_log_by_hand(struct sim *s) {
+    if (s->calls && !s->calls->lost) s->calls->all[s->calls->count - 1].by_hand = true;
 }
 
 /* ---- a saved run ---- */
@@ -232,7 +242,7 @@ static void run_to(struct sim_rerun *r, struct sim *s, uint64_t events, int64_t 
     }
 }
 
-static void repeat(struct sim *s, const struct call_log *c, const struct call *call, const uint8_t *data) {
+void call_log_repeat(struct sim *s, const struct call_log *c, const struct call *call, const uint8_t *data) {
     const struct runtime_class *class = &sim_class;
     struct bytes bytes = bytes_of(data, call->size);
     struct client_job job;
@@ -283,7 +293,7 @@ bool sim_rerun_run(struct sim_rerun *r, const struct onlooker *onlooker) {
     for (size_t i = 0; i < r->calls->count && s->trace.count < onlooker->to && !r->parted; i++) {
         const struct call *call = &r->calls->all[i];
         run_to(r, s, call->events, call->now);
-        repeat(s, r->calls, call, data);
+        call_log_repeat(s, r->calls, call, data);
         data += call->size;
         look(r, s);
     }

@@ -40,6 +40,10 @@ void call_log_clients(struct sim *s, const struct client_call *call);
 void call_log_stop_clients(struct sim *s);
 void call_log_advise(struct sim *s, uint16_t node, uint8_t act);
 void call_log_fault(struct sim *s, const struct plan *plan);
+void call_log_by_hand(struct sim *s);              /* marks the last call, after it has succeeded */
+struct call call_log_present(const struct sim *s); /* the position that a call would have now */
+/* Makes a call of the log `c` again, on a simulation that has reached its position. */
+void call_log_repeat(struct sim *s, const struct call_log *c, const struct call *call, const uint8_t *data);
 
 struct sim_rerun *sim_rerun_new(const struct sim *s);
 void sim_rerun_free(struct sim_rerun *r);

@@ -40,6 +40,14 @@ bool sim_overhear(void *sim, uint64_t from, frame_fn *each, void *context) {
     return whole;
 }
 
+void sim_overhear_end(struct sim *s) {
+    if (!s->heard) return;
+    buffer_free(&s->heard->frames);
+    free(s->heard);
+    s->heard = NULL;
+    for (uint16_t i = 1; i <= s->config.options.nodes; i++) s->nodes[i].host.port = &sim_port;
+}
+
 /* Frames in the order in which they arrive; then those that wait for their receivers. */
 void sim_under_way(void *sim, passing_fn *each, void *context) {
     const struct sim *s = sim;

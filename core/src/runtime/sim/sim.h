@@ -297,6 +297,7 @@ void sim_alarm(struct sim *s, struct alarms *t, uint16_t owner, uint16_t group, 
 extern const struct host_port sim_port, sim_heard_port; /* sim_heard_port also keeps the sent frames */
 void sim_hear(struct sim *s, const uint8_t *frame, uint32_t size);
 bool sim_overhear(void *sim, uint64_t from, frame_fn *each, void *context); /* as in struct runtime_class */
+void sim_overhear_end(struct sim *s);                                       /* frames are kept no more */
 bool sim_carries(const struct sim *s, uint64_t message);                    /* whether it is in flight */
 void sim_move(struct sim *s, const struct directive *d);                    /* counts a message that is not in flight */
 /* Removes one copy of a message in flight, and returns the id of its queued event. NO_EVENT: there is no copy, which is
