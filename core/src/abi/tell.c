@@ -5,20 +5,11 @@
 #include "abi/cluster.h"
 #include "base/json.h"
 #include "base/text.h"
-#include "protocol/rpc.h"
 #include "report/view/rerun.h"
 #include "report/view/view.h"
 
 struct view_run cluster_words(const struct cluster *c) {
-    const struct protocol *p = c->config.protocol;
-    return (struct view_run){.nodes = (uint16_t)c->config.options.nodes,
-                             .names = rpc_node_names(p, c->protocol_options),
-                             .words = p->pictures ? p->pictures->words : NULL,
-                             .elections = p->pictures ? p->pictures->elections : NULL,
-                             .elects = p->elects,
-                             .own = p->user && p->user->parts,
-                             .replicates = p->log && !p->values,
-                             .ballots = p->pictures && p->pictures->ballots};
+    return view_run_of(c->config.protocol, c->protocol_options, (uint16_t)c->config.options.nodes);
 }
 
 static void ignore_state(void *rerun, uint64_t number, uint16_t node, const struct protocol *p, const void *state) {

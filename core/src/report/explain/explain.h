@@ -61,5 +61,6 @@ void explain_operation(const struct trace *t, const struct history *h, size_t op
                        const char *rule, const char *sentence, struct explanation *out);
 /* Prints the violation, then its events in the order of time, in at most nine more lines. Each line has its newline. */
 void explain_print(const struct explanation *x, struct buffer *out);
+void explain_why(const struct explanation *x, struct buffer *out); /* only the reason of its first line */
 /* "n2 votes for n3 in term 4". */
 void explain_event(const qrt_event *e, char *out, size_t size);

@@ -247,12 +247,10 @@ static void print_lines(const struct explanation *x, struct buffer *out) {
 }
 
 /* Checkers and events know no protocol, so they speak of terms and leaders. */
-void explain_print(const struct explanation *x, struct buffer *out) {
-    struct buffer lines = {0};
+static void print_translated(const struct explanation *x, const char *text, struct buffer *out) {
     bool quoted = false; /* a user's value stays as it is */
-    if (x->property) print_lines(x, &lines);
-    for (const char *at = buffer_text(&lines); *at;) {
-        quoted ^= *at == '"' && at[-1] != '\\';
+    for (const char *at = text; *at;) {
+        quoted ^= *at == '"' && (at == text || at[-1] != '\\');
         if (!quoted && x->term && text_skip(&at, " term "))
             buffer_printf(out, " %s ", x->term);
         else if (!quoted && x->leader && text_skip(&at, "becomes the leader"))
@@ -260,5 +258,15 @@ void explain_print(const struct explanation *x, struct buffer *out) {
         else
             buffer_append(out, at++, 1);
     }
+}
+
+void explain_print(const struct explanation *x, struct buffer *out) {
+    struct buffer lines = {0};
+    if (x->property) print_lines(x, &lines);
+    print_translated(x, buffer_text(&lines), out);
     buffer_free(&lines);
+}
+
+void explain_why(const struct explanation *x, struct buffer *out) {
+    if (x->property) print_translated(x, *x->finding ? x->finding : x->sentence, out);
 }

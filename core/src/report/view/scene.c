@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/look.h"
 #include "protocol/message.h"
+#include "protocol/rpc.h"
 
 #define INPUTS                                                                                            \
     (KIND(RECEIVE) | KIND(DROP) | KIND(TIMER) | KIND(PROPOSE) | KIND(START) | KIND(CRASH) | KIND(PAUSE) | \
@@ -29,6 +30,17 @@ void scene_look(struct buffer *out) {
     for (int life = LIFE_STANDS; life < SCENE_LIVES; life++)
         buffer_printf(out, ",\"%s\":\"%s\"", scene_lives[life], scene_legend[life]);
     buffer_printf(out, "}}");
+}
+
+struct view_run view_run_of(const struct protocol *p, const void *options, uint16_t nodes) {
+    return (struct view_run){.nodes = nodes,
+                             .names = rpc_node_names(p, options),
+                             .words = p->pictures ? p->pictures->words : NULL,
+                             .elections = p->pictures ? p->pictures->elections : NULL,
+                             .elects = p->elects,
+                             .own = p->user && p->user->parts,
+                             .replicates = p->log && !p->values,
+                             .ballots = p->pictures && p->pictures->ballots};
 }
 
 void scene_init(struct scene *s, const struct trace *t, const struct view_run *run) {

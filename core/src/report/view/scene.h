@@ -2,7 +2,7 @@
  *
  *   events --scene.c--.--> layout.c, diagram.c: SVG
  *                     |--> model.c --> viewer.js -----.
- *                     '--> tell.c ---> the play page --'--> drawing.js
+ *                     '--> play/ ----> the play page --'--> drawing.js
  *
  *  - Each node or client is a column, in the order of ids. The look of its lifeline shows its `life`.
  *  - A step is one input of one node with its effects: one point on that lifeline. Steps go downwards, in order.

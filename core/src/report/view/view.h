@@ -83,6 +83,8 @@ struct view_run { /* what the events do not say */
     struct rerun *rerun;
 };
 
+struct view_run view_run_of(const struct protocol *p, const void *options, uint16_t nodes); /* only its words */
+
 /* The events on a page of at most `most` events (0: VIEW_EVENTS_MAX): all of them, or that many around the focus. */
 void view_range(const struct trace *t, const struct view_run *run, uint64_t most, uint64_t *from, uint64_t *to);
 
