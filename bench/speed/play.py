@@ -27,7 +27,7 @@ ANSWER = f"""(async () => {{
   const {{setup, touches, number}} = state.run;
   const now = state.run.timeAt(state.s);
   const more = [...touches, {{is: 'pause', node: 2, t: now}}];
-  const given = {{setup, touches: more, from: number, now, until: now + PORTION}};
+  const given = {{setup, touches: more, run: number, now, until: now + PORTION}};
   const times = [];
   for (let i = 0; i < {TOUCHES}; i++) {{
     const began = performance.now();
@@ -89,7 +89,8 @@ def measure(browser: Browser, page: Path, minutes: int) -> None:
             continue
         browser.call("HeapProfiler.collectGarbage")
         objects = browser.call("Runtime.getHeapUsage")["usedSize"]
-        memory, events = browser.run("simulator('memory')"), browser.run("state.run.count")
+        memory = browser.page.workers[0].evaluate("memory.buffer.byteLength")
+        events = browser.run("state.run.count")
         print(f"minute {second // 60}: {objects / 1e6:.1f} + {memory / 1e6:.1f} MB, {events:,} events")
     browser.run("start(state.run.setup)")
     print(f"speed: {speed(browser):.0%} of the library's")

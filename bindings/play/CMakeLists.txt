@@ -27,9 +27,9 @@ list(FILTER core_sources EXCLUDE REGEX "/view/page\\.c$") # it writes pages
 list(FILTER core_sources EXCLUDE REGEX "/md5\\.c$") # the page's rings have Quorate's own hash
 # The linker would drop these.
 list(FILTER core_sources EXCLUDE REGEX "/core/src/report/(plot|text)/|/base/(csv|toml)\\.c$|/fault/plan_draw\\.c$")
-list(FILTER core_sources EXCLUDE REGEX "/abi/(bench|campaign|deploy|detect|explore|history|placement|play|replay|report|sweep|trace)\\.c$")
+list(FILTER core_sources EXCLUDE REGEX "/abi/(bench|campaign|deploy|detect|explore|history|placement|replay|report|sweep|tell|trace)\\.c$")
 list(FILTER core_sources EXCLUDE REGEX "/history/(cells|columns|events|lines|moment|order|pairs|parse|parse_ours|print_.*|table|whole)\\.c$")
-list(FILTER core_sources EXCLUDE REGEX "/view/(anomaly|cause|diagram|history|layout.*|other|standstill|story)\\.c$")
+list(FILTER core_sources EXCLUDE REGEX "/view/(anomaly|cause|diagram|history|layout.*|other|standstill|story|tell)\\.c$")
 include(QuorateUnity)
 quorate_unite(core_sources)
 
@@ -44,16 +44,10 @@ target_compile_options(core PUBLIC -ffunction-sections -fdata-sections -w)
 target_link_libraries(core PUBLIC quorate_flags library_jansson library_xxhash)
 
 # What the page calls.
-set(calls abi_version last_error protocols cluster_new cluster_free cluster_fork cluster_run cluster_step cluster_fault
-          cluster_plan cluster_size cluster_load cluster_load_stop client_new client_read client_read_raw
-          cluster_propose cluster_elect cluster_transact cluster_result cluster_check cluster_report cluster_status
-          cluster_tell cluster_hash look)
+set(calls cluster_new cluster_play)
 list(TRANSFORM calls PREPEND "-Wl,--export=qrt_")
 
-list(APPEND calls -Wl,--export=play_protocols -Wl,--export=play_face -Wl,--export=play_fields -Wl,--export=play_captions
-     -Wl,--export=play_network)
-
-add_executable(play faces.c network.c wasi/os.c)
+add_executable(play wasi/os.c)
 set_target_properties(play PROPERTIES SUFFIX .wasm)
 target_link_libraries(play PRIVATE core)
 target_link_options(

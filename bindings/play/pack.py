@@ -14,9 +14,8 @@ import zopfli.gzip
 from unpad import unpadded
 
 VIEW = Path(__file__).parents[2] / "core/src/report/view"  # files shared with the page of a recorded run
-SIMULATOR = ["touches", "core", "simulator", "onlooker", "requests"]  # the scripts of the worker thread
 PAGE = [
-    *["touches", "setup", "standing", "run", "address", "script", "challenges"],  # a run
+    *["touches", "setup", "standing", "run", "address", "challenges"],  # a run
     *["dom", "stage", "sides", "labels", "nodes", "links", "messages"],
     *["table", "diagram", "branches", "verdict"],
     *["page", "thread", "runs", "clock"],
@@ -81,7 +80,7 @@ def main(wasm: str, out: str, *licences: str) -> None:
         "POLICY": "; ".join(policy),
         "STYLE": style,
         "CORE": packed(unpadded(Path(wasm).read_bytes()), base85),
-        "SIMULATOR": packed(script(SIMULATOR).encode(), base85),
+        "SIMULATOR": packed(script(["worker"]).encode(), base85),
         "PAGE": packed(page.encode()),
         "UNPACK": unpack,
         "LICENCES": "".join(map(notice, licences)),

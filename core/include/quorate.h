@@ -717,6 +717,12 @@ QRT_API qrt_status qrt_trace_callable(qrt_trace *t);
  * the page's challenges instead, which has its own cluster. QRT_EUNSUPPORTED: this build has no such page.
  * Thread-local. */
 QRT_API const char *qrt_play_page(const char *protocol, const qrt_option *options, size_t count, const char *touches);
+/* Answers a request of that page, which then shows and steers this cluster. Both are JSON objects:
+ *   {"ask": "page"}     {"html"}: the page without a simulator. Pass on each request that it sends, and its answer
+ *   {"ask": "script"}   {"script"}: the cluster's run as a script; "language" is "python" or "lua"
+ * The other requests belong to the page of this build (docs/internals/play.md), and may change the cluster as
+ * qrt_cluster_rollback does. A request that fails has the answer {"error", "status"}. */
+QRT_API const char *qrt_cluster_play(qrt_cluster *c, const char *request);
 /* The cluster's events from number `first` on, in words, for following a run in progress. Only new events cost time.
  *   [{"number","time" (seconds),"node","kind" ("send"),"peer","detail","term","index" (as in qrt_event),"message" (for
  *   messages: "#10000000005", as qrt_trace_line names them),"says","all" (in short, and with every field of a message),

@@ -52,6 +52,7 @@ TABLE: dict[str, str] = {
     "runtime/live/process": "and runtime/live:",
     "cluster": "and runtime: and check/histories: report/explain report/plot protocol/shared protocol/program"
     " guest/disk guest/process guest/server",
+    "play": "and cluster: runtime/sim report/view",
     "deploy": "and cluster:",
     "deploy/live": "and deploy: and runtime/live:",
     "tools/run": "and cluster:",

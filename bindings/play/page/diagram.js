@@ -22,7 +22,7 @@ function drawDiagram() {
   const shown = {run, y, from: Math.max(0, top - 0.5), to: Math.min(seen, top + height / SECOND)};
   const drawing = new Drawing({x, left: LEFT, right: width, top: HEAD, size: 14, rows: 3});
   addTouches(drawing, shown);
-  addScene(drawing, shown, run.bad && seen >= run.end - 1e-6 ? violationOf(run).explained : null);
+  addScene(drawing, shown, run.bad && seen >= run.end - 1e-6 ? run.bad : null);
   pen.fillStyle = colorOf('fg');
   pen.fillRect(0, y(s) + 11, width, 1.5);
   for (const shape of drawing.shapes) paint(pen, shape);
@@ -47,7 +47,7 @@ function deedsOf(run, i) {
   const deeds = [];
   for (let number = Math.max(run.first, run.moments[i - 1]?.end ?? 0); number < run.moments[i].end; number++) {
     const e = run.eventAt(number);
-    if (!['does', 'crashes', 'starts'].includes(e.part) || e.kind === 'fault' || e.topic === DISK) continue;
+    if (!['does', 'crashes', 'starts'].includes(e.part) || e.kind === 'fault' || e.quiet) continue;
     if (!e.node || !isDrawn(e.node)) continue;
     if (e.kind === 'propose' && takenBy(run.setup) !== 'propose') continue; /* its next event says more */
     const isGiven = touch => touch.is === 'propose' && touch.t === e.t && touch.node === e.node;

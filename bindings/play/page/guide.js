@@ -4,7 +4,7 @@
 /* Shows the legend's items that this protocol needs, in its own words. */
 function drawLegend() {
   const {setup} = state.run;
-  const logs = hasClients(setup) && setup.protocol !== 'versions';
+  const logs = hasClients(setup) && !faceOf(setup).keyed;
   for (const item of $('legend').querySelectorAll('.of-logs')) item.hidden = !logs;
   for (const item of $('legend').querySelectorAll('[data-word]')) {
     const word = faceOf(setup)[item.dataset.word];

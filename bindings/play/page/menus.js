@@ -85,7 +85,7 @@ async function showNode(node) {
   const {menu, run} = state;
   const t = timeShown();
   const waiting = waitingOf(standingShown().nodes[node], t);
-  const replicas = await simulator('fields', {run: run.number, t, node});
+  const replicas = (await simulator('fields', {run: run.number, t, node})).replicas.map(Object.fromEntries);
   const timeout = waiting ? [[waiting.timeout, `${((waiting.due - t) / 1e6).toFixed(1)} ms`]] : [];
   if (state.menu !== menu || !replicas.length) return;
   showFields([...timeout, ...replicas.flatMap(replica => fieldsOf(replica, node))], replicas.flatMap(peersOf));
@@ -146,7 +146,7 @@ function openClient(id) {
       raft && options.lease && ['l', 'read x from a leader with a lease', {is: 'read', node, value: 'leased'}],
       options.cache_lease && ['k', 'read x through its cache', {is: 'read', node, value: 'cached'}],
       raft && ['f', 'read x at a follower', {is: 'read', node, value: 'follower'}],
-      protocol !== 'versions' && ['s', 'read x at any node, perhaps stale', {is: 'read', node, value: 'stale'}],
+      !faceOf(state.run.setup).keyed && ['s', 'read x at any node, perhaps stale', {is: 'read', node, value: 'stale'}],
     ],
     stage.places[id],
     {client: id},

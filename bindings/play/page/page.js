@@ -12,7 +12,7 @@ const state = {
   menu: null,
   word: '',
   protocols: [],
-  properties: [],
+  rules: {},
   letters: 0,
   challenge: null,
   hint: false,

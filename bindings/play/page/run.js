@@ -7,7 +7,6 @@
  * user goes back. */
 'use strict';
 
-const DISK = 'disk and timers'; /* a topic of events */
 const MARK_EVERY = 500; /* events */
 const KEPT = {events: 4000, seconds: 60}; /* the minimum kept before the time shown */
 const DRAWN = 40; /* seconds before the time shown that a picture needs */
@@ -16,18 +15,6 @@ const DRAWN = 40; /* seconds before the time shown that a picture needs */
 const LONG = 1.5;
 const secondsOf = (ms, pace) => (ms * pace < LONG ? ms * pace : LONG + (ms * pace - LONG) / 10);
 const msOf = (seconds, pace) => (seconds < LONG ? seconds : LONG + (seconds - LONG) * 10) / pace;
-
-/* Different instances may decide different values, so a decision names its instance. Other steps do so from the second
- * instance on. The same holds for the outcomes of transactions, which have the names of the table's columns. */
-function withInstance(e, {instances, takes}) {
-  const words = e.caption || e.says;
-  if (takes === 'transact' && e.kind === 'decide')
-    e.caption = words.replace('decides', `decides n${coordinatorOf(e.index)}:${e.index % 2 ** 48}`).replace(': ', ', ');
-  if (!instances) return e;
-  if (e.kind === 'decide') e.caption = [`decides instance ${e.index}`, ...(words.match(/".*/s) || [])].join(': ');
-  else if (e.index > 1 && ['send', 'ballot'].includes(e.kind)) e.caption = `${words}, instance ${e.index}`;
-  return e;
-}
 
 class Run {
   constructor(setup, touches) {
@@ -101,8 +88,8 @@ class Run {
 
   /* ---- input from the simulator ---- */
 
-  take({t, bad, violated, refused, events}) {
-    for (const e of events) this.event(withInstance(e, faceOf(this.setup)));
+  take({t, bad, violated, refused, events = []}) {
+    for (const e of events) this.event(e);
     Object.assign(this, {t: Math.max(this.t, t), bad, violated});
     this.touches = this.touches.map((touch, i) => (refused[i] ? {...touch, refused: refused[i]} : touch));
   }
@@ -112,7 +99,7 @@ class Run {
     if (e.t > last.t && number >= this.marks.at(-1).standing.count + MARK_EVERY) this.marks.push(this.copyState());
     this.events.push(e);
     const arrives = e.part === 'hears' || e.part === 'misses';
-    const news = arrives ? this.underWay.get(e.message)?.fresh : e.part && e.part !== 'sends' && e.topic !== DISK;
+    const news = arrives ? this.underWay.get(e.message)?.fresh : e.part && e.part !== 'sends' && !e.quiet;
     let moment = last;
     if (e.t > last.t) {
       moment = {t: e.t, s: last.s + Math.max(0.03, secondsOf((e.t - last.t) / 1e6, last.pace)), tells: false};
@@ -151,9 +138,8 @@ class Run {
   /* A message is fresh if it differs from the last message of its kind from that sender to that receiver.
    * Of heartbeats, only a leader's can be fresh. */
   send(e, number, moment) {
-    const words = e.all.replace(/(round|number) \d+/g, '');
-    const way = `${e.node} ${e.peer} ${e.detail}${shardIn(e.says)}`;
-    const isRoutine = e.caption?.startsWith('heartbeat') && this.standing.nodes[e.node]?.life !== 'leads';
+    const way = `${e.node} ${e.peer} ${e.detail} ${e.shard}`;
+    const isRoutine = e.routine && this.standing.nodes[e.node]?.life !== 'leads';
     const message = {
       name: e.message.slice(1),
       from: e.node,
@@ -162,14 +148,14 @@ class Run {
       got: Infinity,
       left: moment,
       arrived: null,
-      fresh: this.said.get(way) !== words && !isRoutine,
+      fresh: this.said.get(way) !== e.gist && !isRoutine,
       says: e.caption || e.says,
       all: e.all,
       type: e.type,
       hue: e.hue,
       lost: '',
     };
-    this.said.set(way, words);
+    this.said.set(way, e.gist);
     this.messages.push(message);
     this.underWay.set(e.message, message);
   }

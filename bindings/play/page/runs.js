@@ -30,9 +30,9 @@ async function startNow(setup, touches, at) {
     others: [],
     goal: null,
     letters: touches.filter(touch => ['propose', 'write'].includes(touch.is)).length,
-    properties: news.properties,
+    rules: news.rules,
   });
-  state.word = news.refused.findLast(Boolean)?.why || '';
+  state.word = news.refused.findLast(Boolean) || '';
   if (state.challenge && !isSetFor(state.challenge, setup)) state.challenge = null;
   state.s = at === null ? 0 : Math.min(run.shownAt(at), run.end);
   shutMenu();
@@ -69,13 +69,13 @@ async function touchNow(x, resume) {
   const was = state.run;
   const now = timeShown();
   const touches = [...was.touchesAt(now), {...x, t: now}];
-  const news = await simulator('begin', {setup: was.setup, touches, from: was.number, now, until: now + PORTION});
+  const news = await simulator('begin', {setup: was.setup, touches, run: was.number, now, until: now + PORTION});
   const run = was.branch(touches, news.shared);
   run.number = news.run;
   const refused = news.refused.at(-1);
   if (refused) {
     release(run);
-    state.word = refused.why;
+    state.word = refused;
     settle();
     return play(resume);
   }

@@ -36,7 +36,7 @@ function drawSettings() {
 /* Starts a new run. A cluster that is too small for its protocol grows. */
 async function startAnew(setup) {
   await inTurn(async () => {
-    const nodes = await simulator('fewest', setup);
+    const {nodes} = await simulator('fewest', setup);
     const grows = nodes > +setup.options.nodes;
     state.challenge = null;
     await startNow(grows ? {...setup, options: {...setup.options, nodes: String(nodes)}} : setup, [], null);

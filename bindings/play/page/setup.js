@@ -16,11 +16,11 @@ const plainSetup = (protocol, options) => setupOf(protocol, {...(protocol === 'r
 
 const isSharded = ({options}) => +options.shards > 0;
 const changesMembers = setup => +setup.options.spares > 0 && !isSharded(setup);
-const hasClients = ({protocol}) => STORES.includes(protocol);
-/* What play_protocols says of the protocol (faces.c), and its bugs. */
+const hasClients = setup => faceOf(setup).clients;
+/* What the core says of the protocol (play/faces.h). */
 const faceOf = ({protocol}) => state.protocols.find(one => one.name === protocol) || {takes: 'propose', bugs: [], names: {}};
 /* What the main button does. Shards and the versioned store need a key, so a client writes. */
-const takenBy = setup => (isSharded(setup) || setup.protocol === 'versions' ? 'write' : faceOf(setup).takes);
+const takenBy = setup => (isSharded(setup) || faceOf(setup).keyed ? 'write' : faceOf(setup).takes);
 const LABELS = {transact: 'begin a transaction', elect: 'start an election', propose: 'propose', write: 'write'};
 
 /* Lease bugs need a lease to be configured. */

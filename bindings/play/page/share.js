@@ -5,7 +5,7 @@ function hashNow() {
   const {hash, end} = state.run.moments[state.run.momentAt(state.s)];
   return {hash, events: end};
 }
-const pythonNow = () => pythonScript(state.run, timeShown(), hashNow());
+const pythonNow = async () => (await simulator('script', {run: state.run.number, t: timeShown()})).script;
 const addressNow = () => writeAddress(state.run, timeShown(), hashNow().hash, state.challenge);
 const linkNow = () => location.href.split('#')[0] + addressNow();
 /* A page in a notebook has no address that others could open. */
@@ -42,6 +42,6 @@ async function copy(text, button) {
 
 function listenToSharing() {
   $('link').hidden = !hasAddress;
-  on('python', 'click', async () => copy(await inTurn(pythonNow), $('python')));
+  on('python', 'click', () => inTurn(pythonNow).then(script => copy(script, $('python')), error => say(error.message)));
   on('link', 'click', async () => copy(await inTurn(linkNow), $('link')));
 }

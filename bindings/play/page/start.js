@@ -17,7 +17,8 @@ function redraw() {
 }
 
 (async () => {
-  const {protocols, look} = await startSimulator();
+  carry = await startWorker();
+  const {protocols, look} = await simulator('load');
   state.protocols = protocols;
   wear(look);
   const at = await startFrom(location.hash || builtIn());

@@ -1,33 +1,35 @@
-/* The page's side of the simulator's thread (requests.js). */
+/* The page's side of the session (core/src/play/session.h). */
 'use strict';
 
 const PORTION = 20e6; /* ns simulated per request */
 
-let simulator; /* sends a request and returns a promise of the answer */
-async function startSimulator() {
+let carry; /* sends a request and returns a promise of the answer, both as JSON */
+let asked = Promise.resolve();
+/* Requests go one at a time. */
+function simulator(ask, given = {}) {
+  const answered = asked.then(async () => {
+    const answer = JSON.parse(await carry(JSON.stringify({...given, ask})));
+    if (answer.error) throw new Error(answer.error);
+    return answer;
+  });
+  asked = answered.catch(() => {});
+  return answered;
+}
+async function startWorker() {
   const script = await unpacked('simulator', fromBase85).text();
-  const address = URL.createObjectURL(new Blob([script], {type: 'text/javascript'}));
-  const worker = new Worker(address);
-  const waiting = new Map();
-  let last = 0;
-  worker.onmessage = ({data: {id, answer, error}}) => {
-    const {resolve, reject} = waiting.get(id);
-    waiting.delete(id);
-    if (error === undefined) resolve(answer);
-    else reject(new Error(error));
-  };
-  simulator = (ask, given = {}) =>
-    new Promise((resolve, reject) => {
-      waiting.set(++last, {resolve, reject});
-      worker.postMessage({id: last, ask, given});
+  const worker = new Worker(URL.createObjectURL(new Blob([script], {type: 'text/javascript'})));
+  worker.postMessage(await unpacked('core', fromBase85).arrayBuffer());
+  return request =>
+    new Promise(resolve => {
+      worker.onmessage = ({data}) => resolve(data);
+      worker.postMessage(request);
     });
-  return simulator('load', {bytes: await unpacked('core', fromBase85).arrayBuffer()});
 }
 
 /* Simulates ahead of the display. A run has at most one request pending. */
 const canGrow = run => !run.bad && !run.full && !run.gone;
 function more(run) {
-  run.coming ||= simulator('reach', {run: run.number, t: run.t + PORTION}).then(news => {
+  run.coming ||= simulator('reach', {run: run.number, until: run.t + PORTION}).then(news => {
     run.coming = null;
     run.take(news);
     if (news.failed && run === state.run) say(news.failed);

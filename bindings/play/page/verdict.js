@@ -1,11 +1,6 @@
 /* The verdict, or the challenge. */
 'use strict';
 
-/* The violation that stopped the run. */
-function violationOf({bad}) {
-  const violated = bad.report.properties.filter(one => one.verdict === 'violated');
-  return violated.find(one => one.event === bad.event) || violated[0];
-}
 const stopped = () => state.run.bad && state.s >= state.run.end - 1e-6;
 
 function drawVerdict() {
@@ -17,7 +12,7 @@ function drawVerdict() {
   if (!changed($('says'), [now, run.touches.length > 0, stopped() && run.number])) return;
   $('verdict').className = stopped() || violated.length ? 'bad' : mistake || stuck ? 'hunt' : '';
   const lines = challenge ? saysChallenge(challenge, run) : [];
-  if (stopped()) lines.push(...saysViolation(violationOf(run), mistake));
+  if (stopped()) lines.push(...saysViolation(run.bad, mistake));
   else if (violated.length) lines.push(saysViolated(violated));
   else if (stuck) lines.push(html('p', {class: 'verdict'}, html('b', {}, `safe, but ${stuck}: `), why));
   else if (!challenge) lines.push(...(mistake ? [saysHunt(mistake)] : saysOk(run)));
@@ -29,9 +24,7 @@ function saysViolated(violated) {
   const words = violated.map(({name, t}) => `${name} was violated at ${clockOf(t)} ms`);
   return html('p', {class: 'verdict'}, html('b', {}, `✗ ${words.join('; ')}`));
 }
-function saysViolation(property, mistake) {
-  const {text = '', against, event} = property.explained || {};
-  const why = text.split('\n')[0].replace(/^.*is violated: /, '') || property.text;
+function saysViolation({name, why, rule, against, event}, mistake) {
   const mark = (number, point) =>
     point &&
     html(
@@ -45,13 +38,13 @@ function saysViolation(property, mistake) {
       number,
     );
   return [
-    html('p', {class: 'verdict'}, html('b', {}, `✗ ${property.name} is violated: `), why),
+    html('p', {class: 'verdict'}, html('b', {}, `✗ ${name} is violated: `), why),
     html(
       'p',
       {class: 'jumps'},
       mark('1', against),
       mark('2', event),
-      html('small', {}, `The rule: ${property.says}.`),
+      html('small', {}, `The rule: ${rule}.`),
       mistake && html('button', {class: 'strong', onclick: () => again({bug: ''})}, 'the same without the mistake'),
       html('button', {onclick: goOn}, 'go on'),
     ),
@@ -69,12 +62,12 @@ function saysChallenge({title, lesson, hint}, {solved, miss}) {
   return [task, why, state.hint && html('p', {class: 'hint'}, `Hint: ${hint}`)].filter(Boolean);
 }
 function saysHunt({mistake, property}) {
-  const rule = state.properties.find(one => one.name === property);
+  const rule = state.rules[property];
   return html(
     'p',
     {class: 'verdict'},
     html('b', {}, 'Hunt: '),
-    `${mistake}. Make it break ${property}${rule ? `: “${rule.says}”` : ''}.`,
+    `${mistake}. Make it break ${property}${rule ? `: “${rule}”` : ''}.`,
     property === 'linearizability' && ' Clients read and write: c.',
   );
 }

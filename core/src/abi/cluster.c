@@ -15,6 +15,7 @@
 #include "cluster/versioned.h"
 #include "node/holdings.h"
 #include "node/shard/txn_commands.h"
+#include "play/session.h"
 
 /* After a rollback, a replay's runner keeps the cluster at the end of its run. */
 static bool is_runners(const qrt_cluster *c) {
@@ -23,6 +24,7 @@ static bool is_runners(const qrt_cluster *c) {
 
 static void cluster_end(struct handle *h) {
     qrt_cluster *c = (qrt_cluster *)h;
+    play_session_free(c->play);
     shrinker_free(c->shrinker);
     if (!is_runners(c)) cluster_free(c->cluster);
     if (c->runner) runner_free(c->runner);
@@ -111,6 +113,13 @@ QRT_API qrt_status qrt_cluster_fork(qrt_cluster *c, qrt_cluster **out) {
     LEAVE(c, QRT_OK);
 }
 
+void abi_cluster_replace(qrt_cluster *c, struct cluster *fork) {
+    ancestry_succeed(fork, c->cluster);
+    if (!is_runners(c)) cluster_free(c->cluster);
+    c->cluster = fork;
+    c->checked.done = false;
+}
+
 QRT_API qrt_status qrt_cluster_rollback(qrt_cluster *c, qrt_cluster *to) {
     ENTER(c);
     struct error *e = &c->handle.error;
@@ -124,10 +133,7 @@ QRT_API qrt_status qrt_cluster_rollback(qrt_cluster *c, qrt_cluster *to) {
     }
     handle_leave(&to->handle, QRT_OK);
     if (!again) LEAVE(c, e->status);
-    ancestry_succeed(again, c->cluster);
-    if (!is_runners(c)) cluster_free(c->cluster);
-    c->cluster = again;
-    c->checked.done = false;
+    abi_cluster_replace(c, again);
     LEAVE(c, QRT_OK);
 }
 

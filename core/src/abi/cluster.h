@@ -38,7 +38,8 @@ struct qrt_cluster {
         double seconds;  /* its budget */
         size_t memory;
     } checked;
-    struct sweep_run row; /* of a sweep; lasts_ns 0: not a sweep's row */
+    struct sweep_run row;      /* of a sweep; lasts_ns 0: not a sweep's row */
+    struct play_session *play; /* of qrt_cluster_play; NULL: there was no request yet */
 };
 
 /* The program of a node that runs the user's code: own_code.c */
@@ -90,6 +91,8 @@ qrt_status abi_validate(const qrt_command *m, struct error *e); /* its pointers,
 qrt_cluster *abi_cluster_wrap(struct cluster *c, struct own_code own);
 /* The same for a run that the caller drives to its end. */
 qrt_cluster *abi_cluster_of_run(struct runner *r, struct own_code own);
+/* Lets a fork take the place of the handle's cluster, as a rollback does. */
+void abi_cluster_replace(qrt_cluster *c, struct cluster *fork);
 /* As qrt_cluster_replay_run, for a caller that has already entered the handle. slice_ns 0: run to the end. */
 qrt_status abi_run_step(qrt_cluster *c, int64_t slice_ns);
 /* What the view needs to describe the cluster's events in words. */

@@ -1,11 +1,12 @@
-/* The interactive page (bindings/play). It is part of the library, or in a checkout a file that is built later. */
+/* The interactive page (bindings/play), and its requests. The page is part of the library, or in a checkout a file that
+ * is built later. */
 #include <string.h>
 
 #include "abi/cluster.h"
 #include "abi/last_error.h"
 #include "base/file.h"
+#include "play/session.h"
 
-#define NODES_MAX 25 /* more do not fit */
 #define BEGINS "data-start=\""
 
 /* The page; empty if this build has none. */
@@ -26,7 +27,8 @@ static struct bytes built_page(void) {
 }
 
 qrt_status play_page(uint16_t nodes, struct bytes *page, struct error *e) {
-    if (nodes > NODES_MAX) return error_set(e, QRT_ERANGE, "the page shows up to %d nodes, not %u", NODES_MAX, nodes);
+    if (nodes > PLAY_NODES_MAX)
+        return error_set(e, QRT_ERANGE, "the page shows up to %d nodes, not %u", PLAY_NODES_MAX, nodes);
     *page = built_page();
     if (page->size) return QRT_OK;
     return error_set(e, QRT_EUNSUPPORTED,
@@ -73,4 +75,21 @@ QRT_API const char *qrt_play_page(const char *protocol, const qrt_option *option
     }
     buffer_append(&page, whole.data + head, whole.size - head);
     return buffer_text(&page);
+}
+
+static bool has_failed(void *script, struct error *e) {
+    return own_script_failed(script, e);
+}
+
+QRT_API const char *qrt_cluster_play(qrt_cluster *c, const char *request) {
+    ENTER_OR_NULL(c);
+    if (!request) {
+        error_set(&c->handle.error, QRT_EINVAL, "request must not be NULL");
+        return handle_text(&c->handle, NULL);
+    }
+    if (!c->play) c->play = play_session_new((struct play_host){has_failed, c->own.script, play_page});
+    struct play_user user = {.cluster = c->cluster, .is_replay = c->runner && c->runner->cluster == c->cluster};
+    play_answer(c->play, &user, request, &c->result);
+    if (user.successor) abi_cluster_replace(c, user.successor);
+    return handle_text(&c->handle, buffer_text(&c->result));
 }

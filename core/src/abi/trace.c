@@ -5,6 +5,7 @@
 #include "abi/cluster.h"
 #include "check/ballots.h"
 #include "cluster/caveats.h"
+#include "play/recorded.h"
 #include "protocol/acts.h"
 #include "record/trace/explain.h"
 #include "report/view/cause.h"
@@ -534,7 +535,7 @@ static qrt_status prepare_play(qrt_trace *t, struct view_play *play) {
     else if (!t->rerun)
         error_set(&why, QRT_EUNSUPPORTED, "not all of it was recorded, which needs record=all");
     else
-        cluster_play_url(t->class, t->rerun, &t->touches, &why);
+        play_address(t->rerun, &t->touches, &why);
     play->run = buffer_text(&t->touches);
     return why.status ? error_set(&t->handle.error, why.status, "a page cannot take this run over: %s", why.text)
                       : QRT_OK;

@@ -366,6 +366,33 @@ struct cluster *cluster_fork(struct cluster *c, struct error *e) {
     specified_begin(f);
     return f;
 }
+
+struct cluster *cluster_at_start(const struct cluster *c, const struct runtime_config *setup, struct error *e) {
+    struct cluster *f = mem_zero(1, sizeof *f);
+    ancestry_begin(f, NULL);
+    f->ancestry.root = c->ancestry.root;
+    f->class = c->class;
+    f->config = *setup;
+    f->config.options.record = c->config.options.record;
+    f->config.acts = NULL;
+    f->config.protocol_options = f->protocol_options = mem_copy(c->protocol_options, setup->protocol->options_size);
+    f->config.machine = c->config.machine;
+    if (c->config.machine == &c->machine) find_machine(f, &c->machine, e);
+    f->retries = c->retries;
+    network_ref(f->config.network);
+    if (c->checkers) new_checkers(f);
+    begin_budget(f);
+    specified_attach(f, NULL);
+    f->runtime = f->class->create(&f->config, cluster_sink(f, false), e);
+    f->config.plan = NULL;
+    if (!f->runtime) {
+        cluster_free(f);
+        return NULL;
+    }
+    specified_begin(f);
+    return f;
+}
+
 /* ---- running ---- */
 
 /* Says why there is no leader, also for protocols that need no leader. */

@@ -166,6 +166,8 @@ void cluster_free(struct cluster *c);
 /* The sink for the cluster's events: its checkers and, if it is live, the monitor of its bounds before them. */
 struct trace_sink cluster_sink(struct cluster *c, bool live);
 struct cluster *cluster_fork(struct cluster *c, struct error *e);
+/* A simulated cluster as it was at its start. setup: of its rerun. */
+struct cluster *cluster_at_start(const struct cluster *c, const struct runtime_config *setup, struct error *e);
 
 qrt_status cluster_run(struct cluster *c, int64_t until, const char *condition, int64_t slice_ns, struct error *e);
 /* Carries out `count` events of a simulated cluster, and says how many there were. */
@@ -331,11 +333,6 @@ bool cluster_unserved(struct cluster *c, json_t *list, char *out, size_t size);
 qrt_status cluster_moves(struct cluster *c, const struct directive *d, struct error *e);
 /* by: what the proposed moves even out, "load", "keys" or "bytes". */
 const char *report_balance(struct cluster *c, const char *by, struct error *e);
-
-/* json/play_url.c: encodes a run as an address for the page of `quorate play`. QRT_EUNSUPPORTED: that page cannot
- * repeat it. */
-qrt_status cluster_play_url(const struct runtime_class *class, const struct sim_rerun *r, struct buffer *out,
-                            struct error *e);
 
 /* capture.c: begins the capture that the options ask for. own: the cluster runs the user's code. shared: other nodes
  * of this cluster, or an earlier run of this node, may have begun the capture. */

@@ -45,7 +45,7 @@ def browser() -> Iterator[Browser]:
 
 def touch_at_random(browser: Browser, draw: random.Random, count: int) -> None:
     """Crashes, lost messages, cut links, clients, members, proposals, and steps back, by keys alone."""
-    more = "ccca" if browser.run("STORES.includes(state.run.setup.protocol)") else ""
+    more = "ccca" if browser.run("hasClients(state.run.setup)") else ""
     for _ in range(count):
         browser.run(f"go(state.s + {draw.uniform(0.1, 3)})")
         key = draw.choice("123451234512345mmmmmpp<" + more)

@@ -22,7 +22,7 @@ PREPARED = "(node, i) => i > 1 && node.fields.state?.includes('prepared')"
 FORGETS = "(node, i) => i === 1 && node.fields.vote === 'n3' && node.writes"
 VIOLATED = "() => stopped()"
 ANSWERED = (
-    "() => state.run.touches.filter(x => TOUCHES[x.is].asks).length"
+    "() => state.run.touches.filter(x => ['read', 'write'].includes(x.is)).length"
     " === Object.values(state.run.standingAt(state.s).clients).flat().filter(one => one.told).length"
 )
 

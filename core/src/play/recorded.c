@@ -1,62 +1,42 @@
-/* Encodes a run and the user's calls as an address for the page of `quorate play`, where the user can continue it:
- *
- *   protocol=...&nodes=3&seed=7&touch=propose~1~~~~x@12.345678,plan~~~~~{...}@20.000000~1
- *
- * A touch is one call: what~node~to~message~by~value@ms. The suffix ~1 means that one event of that instant happens
- * between the previous touch and this one; the other events follow it. bindings/play/page/touches.js reads it. */
-#include <jansson.h>
+/* See recorded.h. */
+#include "play/recorded.h"
+
 #include <string.h>
 
-#include "base/option_json.h"
+#include "base/json.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "client/reading.h"
 #include "cluster/cluster.h"
 #include "fault/roles.h"
 #include "fault/verbs.h"
+#include "node/shard/txn_commands.h"
 #include "protocol/shared/transaction.h"
 #include "protocol/version_request.h"
+#include "runtime/sim/call_log.h"
 
 struct touches {
     const struct runtime_config *setup;
-    struct buffer *out;
+    json_t *list;
     struct error *e;
-    bool begun, has_clients, has_plan;
+    bool exact; /* with the kinds of touches that no address has */
+    bool has_clients, has_plan;
     uint64_t clients; /* of the last load, which are yet to come */
 };
-
-/* ---- the setup ---- */
-
-/* The page has other defaults for these options. */
-static bool is_always_given(const char *name) {
-    return text_lists("nodes seed delay jitter sync spares", name);
-}
-
-static void put_options(struct buffer *out, const struct option_table *table, const void *options) {
-    struct buffer text = {0};
-    for (const struct option_spec *s = table->specs; s && s->name; s++) {
-        if (!capture_has_option(s->name) || (option_at_default(s, options) && !is_always_given(s->name))) continue;
-        buffer_clear(&text);
-        option_print(s, options, &text);
-        buffer_printf(out, "&%s=", s->name);
-        buffer_encoded(out, text.data, text.size, "");
-    }
-    buffer_free(&text);
-}
 
 /* ---- touches ---- */
 
 static void put_touch(struct touches *t, const struct call *call, const char *what, uint16_t node, uint16_t to,
                       struct bytes value) {
-    buffer_printf(t->out, "%s%s~", t->begun ? "," : "&touch=", what);
-    if (node) buffer_printf(t->out, "%u", node);
-    if (to || value.size) buffer_printf(t->out, "~");
-    if (to) buffer_printf(t->out, "%u", to);
-    if (value.size) buffer_printf(t->out, "~~~");
-    buffer_encoded(t->out, value.data, value.size, "");
-    buffer_printf(t->out, "@%lld.%06lld", (long long)(call->now / 1000000), (long long)(call->now % 1000000));
-    if (call->amid != CALL_BETWEEN) buffer_printf(t->out, "~%llu", (unsigned long long)call->amid);
-    t->begun = true;
+    json_t *touch = json_pack("{s:s, s:I, s:i, s:i, s:o}", "is", what, "t", (json_int_t)call->now, "node", node, "to",
+                              to, "value", text_value(value.size ? value : bytes_text("")));
+    if (call->amid != CALL_BETWEEN) put_int(touch, "steps", call->amid);
+    json_array_append_new(t->list, touch);
+}
+
+/* The steps of the next call count from here. */
+static void put_position(struct touches *t, const struct call *call) {
+    if (t->exact) put_touch(t, call, "wait", 0, 0, (struct bytes){0});
 }
 
 /* Text as a string, and other bytes as a list of numbers. */
@@ -99,12 +79,15 @@ static const char *disk_name(uint8_t fate) {
     return verb_field(i)->choices[fate];
 }
 
+static bool is_at_once(const struct directive *d) {
+    return d->id == 1 && d->timing == FAULT_AT && !d->at && !d->hold && !d->moment_count;
+}
+
 /* Encodes a fault that the page's menus offer: for one node or link, at once. False: it is another kind of fault. */
 static bool put_fault(struct touches *t, const struct call *call, const struct directive *d) {
-    bool now = d->id == 1 && d->timing == FAULT_AT && !d->at && !d->hold && !d->moment_count;
     bool link = d->from && !d->one_way, node = d->target == FAULT_NODE && d->node;
     const char *name = fault_verb_name(d->verb);
-    if (!now || directive_has_roles(d)) return false;
+    if (!is_at_once(d) || directive_has_roles(d)) return false;
     if ((d->verb == FAULT_CUT || d->verb == FAULT_RECONNECT) && link)
         put_touch(t, call, name, d->from, d->to, (struct bytes){0});
     else if (d->verb == FAULT_CRASH && node && d->effect < 0 && !d->guarded)
@@ -116,15 +99,30 @@ static bool put_fault(struct touches *t, const struct call *call, const struct d
     return true;
 }
 
+/* Of JSON; its strings keep theirs. */
+static struct bytes without_spaces(struct buffer *json) {
+    size_t size = 0;
+    bool quoted = false, escaped = false;
+    for (size_t i = 0; i < json->size; i++) {
+        uint8_t c = json->data[i];
+        quoted ^= c == '"' && !escaped;
+        escaped = c == '\\' && !escaped;
+        if (quoted || c > ' ') json->data[size++] = c;
+    }
+    return bytes_of(json->data, size);
+}
+
 static void put_plan(struct touches *t, const struct call *call, const struct plan *plan) {
     struct buffer text = {0};
-    if (plan->count == 1 && put_fault(t, call, plan->directives)) return;
+    if (!t->exact && plan->count == 1 && put_fault(t, call, plan->directives)) return;
+    bool by_hand = t->exact && call->by_hand && plan->count == 1 && is_at_once(plan->directives) &&
+                   verb_of(plan->directives->verb)->method;
     t->has_plan = true;
-    plan_print(plan, &text);
-    size_t size = 0;
-    for (size_t i = 0; i < text.size; i++)
-        if (text.data[i] > ' ') text.data[size++] = text.data[i]; /* no word of a plan has a space */
-    put_touch(t, call, "plan", 0, 0, bytes_of(text.data, size));
+    if (by_hand)
+        directive_print(plan->directives, &text);
+    else
+        plan_print(plan, &text);
+    put_touch(t, call, by_hand ? "fault" : "plan", 0, 0, without_spaces(&text));
     buffer_free(&text);
 }
 
@@ -136,7 +134,8 @@ static void put_client(struct touches *t, const struct call *call, struct bytes 
     t->has_clients = true;
     if (!data.size) return put_touch(t, call, "client", 0, 0, data);
     memcpy(&job, data.data, sizeof job);
-    if (job.kind == JOB_SWEEP || (t->clients && t->clients--)) return; /* a cluster starts its sweeper by itself */
+    if (job.kind == JOB_SWEEP) return put_position(t, call); /* a cluster starts its sweeper by itself */
+    if (t->clients && t->clients--) return;
     t->clients = (w->operations && w->operations < w->clients ? w->operations : w->clients) - 1;
     workload_print(w, &text);
     put_touch(t, call, "load", 0, 0, bytes_of(text.data, text.size));
@@ -147,10 +146,11 @@ static void put_client(struct touches *t, const struct call *call, struct bytes 
  * a transaction, is [its bytes, how it reads]. */
 static void put_operation(struct touches *t, const struct call *call, struct bytes data) {
     struct command c;
-    struct version_request r;
+    struct version_request r = {0};
     uint16_t client = call->who - QRT_CLIENT;
     bool versioned = t->setup->protocol->versioned && version_request_read(data, &r);
-    const char *how = versioned || call->operation == CLIENT_WRITE ? NULL : reading_name(call->operation);
+    bool writes = call->operation == CLIENT_WRITE || call->operation == CLIENT_COORDINATE;
+    const char *how = versioned || writes ? NULL : reading_name(call->operation);
     if (versioned) c = (struct command){r.operation, r.operation != VERSION_GET, r.key, r.value, r.context};
     if (versioned || (command_decode(data, &c) && command_is_read(c.operation) == (how != NULL)))
         put_json(t, call, "ask", client,
@@ -169,31 +169,87 @@ static bool put_call(void *touches, const struct call *call, struct bytes data, 
     case CALL_CLIENT: put_client(t, call, data); break;
     case CALL_SUBMIT:
     case CALL_CLIENTS:
-        if (call->kind == CALL_CLIENTS || call->operation == CLIENT_COORDINATE)
+        if (call->kind == CALL_CLIENTS || (call->operation == CLIENT_COORDINATE && !transaction_is_whole(data)))
             return !error_set(t->e, QRT_EUNSUPPORTED, "a client has waited for a change, or has taken a lock");
         put_operation(t, call, data);
         break;
     case CALL_STOP_CLIENTS: put_touch(t, call, "stop", 0, 0, (struct bytes){0}); break;
     case CALL_CLOSE:
-    case CALL_EXTEND: break; /* an address lacks them: if they had an effect, the page shows another hash */
+        if (t->exact) put_touch(t, call, "close", call->who - QRT_CLIENT, 0, (struct bytes){0});
+        break;
+    case CALL_EXTEND: put_position(t, call); break; /* if it had an effect, the touches give another hash */
     case CALL_ADVISE: return !error_set(t->e, QRT_EUNSUPPORTED, "an operator answered its questions about repairs");
     }
     return true;
 }
 
-qrt_status cluster_play_url(const struct runtime_class *class, const struct sim_rerun *r, struct buffer *out,
-                            struct error *e) {
-    const struct runtime_config *setup = class->setup(r);
-    struct touches t = {.setup = setup, .out = out, .e = e};
-    buffer_printf(out, "protocol=%s", setup->protocol->name);
+static struct touches touches_of(const struct sim_rerun *r, bool exact, struct error *e) {
+    struct touches t = {.setup = &r->config, .list = json_array(), .e = e, .exact = exact};
+    if (t.setup->plan->count) put_plan(&t, &(struct call){0}, t.setup->plan);
+    sim_rerun_calls(r, put_call, &t);
+    return t;
+}
+
+json_t *play_recorded_touches(const struct sim_rerun *r, const struct call *end, struct error *e) {
+    struct touches t = touches_of(r, true, e);
+    put_position(&t, end);
+    return t.list;
+}
+
+/* ---- the setup ---- */
+
+static void put_options(json_t *out, const struct option_table *table, const void *options, const char *always) {
+    struct buffer text = {0};
+    for (const struct option_spec *s = table->specs; s && s->name; s++) {
+        if (!capture_has_option(s->name) || (option_at_default(s, options) && !text_lists(always, s->name))) continue;
+        buffer_clear(&text);
+        option_print(s, options, &text);
+        put_text(out, s->name, buffer_text(&text));
+    }
+    buffer_free(&text);
+}
+
+json_t *play_recorded_options(const struct runtime_config *setup, const char *always) {
     struct cluster_options given = runtime_options_given(setup);
-    put_options(out, &cluster_option_table, &given);
-    put_options(out, &setup->protocol->options, setup->protocol_options);
-    if (setup->plan->count) put_plan(&t, &(struct call){0}, setup->plan);
-    class->calls(r, put_call, &t);
+    json_t *options = json_object();
+    put_options(options, &cluster_option_table, &given, always);
+    put_options(options, &setup->protocol->options, setup->protocol_options, always);
+    return options;
+}
+
+/* ---- an address ---- */
+
+static void encode_touch(const json_t *touch, struct buffer *out) {
+    const json_t *value = json_object_get(touch, "value");
+    long long t = whole_at(touch, "t");
+    buffer_printf(out, "%s~", text_at(touch, "is"));
+    if (has(touch, "node")) buffer_printf(out, "%lld", whole_at(touch, "node"));
+    if (has(touch, "to") || has(touch, "value")) buffer_printf(out, "~");
+    if (has(touch, "to")) buffer_printf(out, "%lld", whole_at(touch, "to"));
+    if (has(touch, "value")) buffer_printf(out, "~~~");
+    buffer_encoded(out, text_of(value), json_string_length(value), "");
+    buffer_printf(out, "@%lld.%06lld", t / 1000000, t % 1000000);
+    if (json_object_get(touch, "steps")) buffer_printf(out, "~%lld", whole_at(touch, "steps"));
+}
+
+qrt_status play_address(const struct sim_rerun *r, struct buffer *out, struct error *e) {
+    struct touches t = touches_of(r, false, e);
+    /* The page has other defaults for these options. */
+    json_t *options = play_recorded_options(t.setup, "nodes seed delay jitter sync spares"), *value;
+    const char *name;
+    buffer_printf(out, "protocol=%s", t.setup->protocol->name);
+    json_object_foreach(options, name, value) {
+        buffer_printf(out, "&%s=", name);
+        buffer_encoded(out, text_of(value), json_string_length(value), "");
+    }
+    for (size_t i = 0; i < json_array_size(t.list); i++) {
+        buffer_printf(out, i ? "," : "&touch=");
+        encode_touch(json_array_get(t.list, i), out);
+    }
     /* From 3 on, revisions differ only in plans here. The page takes a plan without a revision for one of 0.6. */
-    if (t.has_plan && option_at_default(option_find(&cluster_option_table, "revision"), &given))
-        buffer_printf(out, "&revision=" REVISION_LATEST);
+    if (t.has_plan && !has(options, "revision")) buffer_printf(out, "&revision=" REVISION_LATEST);
     if (t.has_clients) buffer_printf(out, "&clients=recorded"); /* the page makes none of its own */
+    json_decref(options);
+    json_decref(t.list);
     return e->status;
 }

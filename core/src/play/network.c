@@ -1,17 +1,16 @@
-/* Which nodes reach each other, and whether they can make progress, as JSON for page/core.js. */
-#include "abi/cluster.h"
+/* Which nodes reach each other, and whether they can make progress. See faces.h. */
 #include "check/atomic.h"
-#include "protocol/face.h"
+#include "play/faces.h"
 #include "runtime/sim/sim.h"
-
-const char *play_network(qrt_cluster *c);
 
 static bool is_running(const struct sim *s, uint16_t node) {
     return s->nodes[node].host.up && !s->nodes[node].life.paused;
 }
 
-static bool is_cut(const struct sim *s, uint16_t a, uint16_t b) {
-    return a != b && (faults_cut(s->faults, a, b) || faults_cut(s->faults, b, a));
+static bool is_cut(const struct cluster *c, uint16_t a, uint16_t b) {
+    const struct sim *s = c->class == &sim_class ? c->runtime : NULL;
+    if (s) return a != b && (faults_cut(s->faults, a, b) || faults_cut(s->faults, b, a));
+    return c->class->link(c->runtime, a, b).cut || c->class->link(c->runtime, b, a).cut;
 }
 
 static bool votes_at_first(const struct cluster *c, uint16_t group, uint16_t node) {
@@ -29,7 +28,7 @@ static bool reaches_quorum(const struct cluster *c, uint16_t node, const struct 
     in->protocol->status(in->state, &status);
     for (uint16_t id = 1; id <= s->config.options.nodes; id++) {
         if (!(status.voters ? status.voting >> (id - 1) & 1 : votes_at_first(c, in->group, id))) continue;
-        if (is_running(s, id) && !is_cut(s, node, id)) reached[0] |= UINT64_C(1) << voters;
+        if (is_running(s, id) && !is_cut(c, node, id)) reached[0] |= UINT64_C(1) << voters;
         voters++;
     }
     if (!voters) return false;
@@ -53,39 +52,33 @@ static bool has_quorum(const struct cluster *c, uint16_t group) {
 static bool needs_quorum(const struct cluster *c) {
     const struct protocol *p = c->config.protocol;
     const struct protocol_members *m = p->members;
+    if (p->user) return false;
     if (m && m->vote) return !m->witnesses || !m->witnesses(c->protocol_options);
     return p->pictures && p->pictures->face && p->pictures->face->needs_majority;
 }
 
-static void put_standstill(const struct cluster *c, struct buffer *out) {
+static void put_standstill(const struct cluster *c, json_t *network) {
     const char *quorum = c->config.quorum.kind == QUORUM_MAJORITY ? "majority" : "quorum";
     struct atomic_episode e;
     for (uint16_t group = c->config.shards.count > 0; needs_quorum(c) && group <= c->config.shards.count; group++) {
         if (has_quorum(c, group)) continue;
-        buffer_printf(out, ",\"stuck\":\"no %s", quorum);
-        if (group) buffer_printf(out, " in shard %u", group);
-        buffer_printf(out, "\",\"why\":\"too few nodes reach each other\"");
+        json_object_set_new(network, "stuck", play_text(group ? "no %s in shard %u" : "no %s", quorum, group));
+        put_text(network, "why", "too few nodes reach each other");
         return;
     }
     for (size_t i = 0; c->checkers && atomic_episode_at(c->checkers, i, &e); i++) {
         if (e.until != INT64_MAX) continue;
-        buffer_printf(out, ",\"stuck\":\"blocked\",\"why\":\"n%u voted yes, and cannot learn the decision\"", e.node);
+        put_text(network, "stuck", "blocked");
+        json_object_set_new(network, "why", play_text("n%u voted yes, and cannot learn the decision", e.node));
         return;
     }
 }
 
-/* {"cuts": ["1 2"]}; if nothing can progress, also "stuck" and "why". The text lasts until the next call. */
-const char *play_network(qrt_cluster *c) {
-    static struct buffer out;
-    const struct sim *s = c->cluster->runtime;
-    size_t cuts = 0;
-    buffer_clear(&out);
-    buffer_printf(&out, "{\"cuts\":[");
-    for (uint16_t b = 2; b <= s->config.options.nodes; b++)
+json_t *play_network(const struct cluster *c) {
+    json_t *cuts = json_array(), *network = json_pack("{s:o}", "cuts", cuts);
+    for (uint16_t b = 2; b <= c->config.options.nodes; b++)
         for (uint16_t a = 1; a < b; a++)
-            if (is_cut(s, a, b)) buffer_printf(&out, "%s\"%u %u\"", cuts++ ? "," : "", a, b);
-    buffer_printf(&out, "]");
-    put_standstill(c->cluster, &out);
-    buffer_printf(&out, "}");
-    return buffer_text(&out);
+            if (is_cut(c, a, b)) json_array_append_new(cuts, play_text("%u %u", a, b));
+    if (c->class == &sim_class) put_standstill(c, network);
+    return network;
 }
