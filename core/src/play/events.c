@@ -77,6 +77,16 @@ static void note_face(struct narrator *n, const struct cluster *c, uint16_t node
     json_object_set_new(n->faces, key.text, face);
 }
 
+/* The trace has only the number of a custom node's timer. */
+static void note_timer(const struct cluster *c, const qrt_event *e, json_t *event) {
+    const struct protocol_user *user = c->config.protocol->user;
+    const void *state = user && !e->group ? cluster_view(c, e->node).state : NULL;
+    const char *name = state ? user->node(state).timer_name(state, (uint32_t)e->index) : NULL;
+    if (name)
+        json_object_update_new(event, json_pack("{s:o, s:s, s:b}", "caption", play_text("timer %s", name), "part",
+                                                scene_parts[PART_DOES], "quiet", false));
+}
+
 void narrator_note(struct narrator *n, const struct cursor *c) {
     const struct trace *t = cluster_trace(c->cluster);
     uint16_t nodes = (uint16_t)c->cluster->config.options.nodes;
@@ -86,6 +96,7 @@ void narrator_note(struct narrator *n, const struct cursor *c) {
         json_array_append_new(n->noted, event = json_object());
         put_int(event, "t", c->t);
         if (e->node <= nodes && e->kind != QRT_KIND_FAULT) last[e->node] = event;
+        if (e->node <= nodes && e->kind == QRT_KIND_TIMER) note_timer(c->cluster, e, event);
         if (e->kind == QRT_KIND_CRASH) json_object_del(n->faces, message_key(e->node).text); /* it may be wiped */
     }
     for (uint16_t node = 1; node <= nodes; node++)
@@ -184,8 +195,9 @@ static void write_events(const struct narrator *n, struct cluster *c, struct buf
     run.rerun = n->frames;
     scene_init(&scene, cluster_trace(c), &run);
     for (size_t i = 0; i < json_array_size(n->noted); i++) {
-        json_t *event = json_copy(json_array_get(n->noted, i));
+        json_t *event = json_object();
         put_words(n, &scene, n->told + i, event);
+        json_object_update(event, json_array_get(n->noted, i));
         if (out->size) buffer_printf(out, ",");
         print_value(event, JSON_COMPACT, out);
     }
@@ -228,21 +240,25 @@ static void add_pending_message(void *pending, struct bytes frame, uint16_t from
     json_array_append_new(p->messages, row);
 }
 
-/* NULL: the protocol's face does not name that timer. */
-static const char *timeout_name(const struct cluster *c, uint16_t node, uint32_t timer) {
+/* A built-in protocol names only the timeout of its face. If that has a deadline, the timer only looks at the clock. */
+static json_t *timer_words(const struct cluster *c, uint16_t node, uint32_t timer) {
+    const struct sim_node *n = &((const struct sim *)c->runtime)->nodes[node];
     const struct protocol_face *face = face_of(c->config.protocol);
-    const void *state = cluster_view(c, node).state;
     struct face f = {0};
-    if (face->node && state) face->node(state, &f);
-    return timer >= f.timer && timer <= f.last_timer ? f.timeout : NULL;
+    size_t set = 0;
+    if (face->node && n->host.instance_count) face->node(n->host.instances->state, &f);
+    for (size_t i = 0; i < n->alarms.count; i++)
+        set += !n->alarms.alarms[i].group && n->alarms.alarms[i].due != ALARM_NEVER;
+    if (f.timeout && f.due && set == 1) return play_text("checks its %s", f.timeout);
+    if (f.timeout && !f.due && timer >= f.timer && timer <= f.last_timer) return play_text("%s", f.timeout);
+    return play_text("timer %u", timer);
 }
 
 static void add_pending_timer(void *pending, uint16_t node, uint32_t timer, const char *name, int64_t due) {
     struct next_steps *p = pending;
     if (json_array_size(p->timers) == PENDING_MAX) return;
-    const char *says = name ? name : timeout_name(p->cluster, node, timer);
     json_t *row = json_pack("{s:i, s:I, s:I, s:o}", "node", node, "by", (json_int_t)timer, "due", (json_int_t)due,
-                            "says", says ? play_text("%s", says) : play_text("timer %u", timer));
+                            "says", name ? play_text("%s", name) : timer_words(p->cluster, node, timer));
     if (name && strlen(name) < FAULT_MOMENT_MAX && !strcmp(name, text_at(row, "says"))) put_text(row, "value", name);
     json_array_append_new(p->timers, row);
 }

@@ -25,7 +25,7 @@ json_t *play_face(const struct cluster *c, uint16_t node);
 json_t *play_fields(struct cluster *c, uint16_t node);
 /* Sets "raised" if the user's code has raised an error in that node, and the node is down. */
 void play_put_raised(const struct cluster *c, uint16_t node, json_t *object);
-/* network.c: {"cuts": ["1 2"]}; if nothing can progress, also "stuck" and "why". */
+/* network.c: {"cuts": ["1 2"],"held"}; if nothing can progress, also "stuck" and "why". */
 json_t *play_network(const struct cluster *c);
 /* The present, for a page that lacks the events before it:
  *   {"t","count" (of events),"hash","network","nodes": [{"up","paused","life","raised","replicas"}]} */

@@ -79,6 +79,8 @@ json_t *play_network(const struct cluster *c) {
     for (uint16_t b = 2; b <= c->config.options.nodes; b++)
         for (uint16_t a = 1; a < b; a++)
             if (is_cut(c, a, b)) json_array_append_new(cuts, play_text("%u %u", a, b));
-    if (c->class == &sim_class) put_standstill(c, network);
+    if (c->class != &sim_class) return network;
+    put_bool(network, "held", ((const struct sim *)c->runtime)->held);
+    put_standstill(c, network);
     return network;
 }

@@ -117,6 +117,12 @@ static void end_call(const struct exporter *w, json_t *named) {
     json_decref(named);
 }
 
+static json_t *take_end(json_t *directive, const char *name) {
+    json_t *end = has(directive, name) ? json_incref(json_object_get(directive, name)) : json_string("any");
+    json_object_del(directive, name);
+    return end;
+}
+
 /* Each of the next functions begins a call, and returns its named arguments. */
 
 static json_t *write_fault(const struct exporter *w, const json_t *directive) {
@@ -125,6 +131,8 @@ static json_t *write_fault(const struct exporter *w, const json_t *directive) {
     begin_call(w, 0, verb->method);
     json_object_del(named, "do");
     const char *first = verb->takes[0].field ? verb->takes[0].field->name : "";
+    if (!strcmp(first, "link") && !has(named, first))
+        json_object_set_new(named, first, json_pack("[o, o]", take_end(named, "from"), take_end(named, "to")));
     if (text_lists("node message groups link", first) && has(named, first)) {
         write_value(w, json_object_get(named, first));
         json_object_del(named, first);
@@ -154,8 +162,7 @@ static json_t *reading_named(const json_t *how) {
 }
 
 static json_t *write_operation(const struct exporter *w, long long client, const json_t *given) {
-    const json_t *expected = json_array_get(given, 4);
-    bool context = w->lua && w->cluster->config.protocol->versioned;
+    json_t *expected = json_array_get(given, 4);
     json_t *named = reading_named(json_array_get(given, 5));
     begin_call(w, client, "start");
     for (size_t i = 1; i <= 3; i++) {
@@ -163,9 +170,9 @@ static json_t *write_operation(const struct exporter *w, long long client, const
         write_data(w, json_array_get(given, i));
     }
     if (!json_is_null(expected)) {
-        buffer_printf(w->out, context ? ", { context = " : ", ");
+        if (w->cluster->config.protocol->versioned) return json_pack("{s:O}", "context", expected);
+        write_comma(w);
         write_data(w, expected);
-        if (context) buffer_printf(w->out, " }");
     } else if (w->lua && named) {
         buffer_printf(w->out, ", nil");
     }
@@ -299,6 +306,13 @@ static void write_end(const struct exporter *w, const struct trace *t) {
                   trace_hash(t));
 }
 
+static const char *why_different(const struct sim_rerun *r) {
+    if (r->config.plan->count) return "the generated faults of its run file act differently when a script applies them";
+    for (size_t i = 0; i < r->calls->count; i++)
+        if (r->calls->all[i].kind == CALL_EXTEND) return "a client has waited longer than the option `timeout`";
+    return "its calls give another trace hash on a new cluster, as they do if a handler is not deterministic";
+}
+
 static void write_run(struct cluster *c, const struct sim_rerun *r, struct exporter *w, const char *source,
                       struct error *e) {
     struct call end = call_log_present(c->runtime);
@@ -312,7 +326,7 @@ static void write_run(struct cluster *c, const struct sim_rerun *r, struct expor
             write_touch(w, json_array_get(touches, i), e);
         write_end(w, cluster_trace(c));
         if (!e->status && trace_hash(cluster_trace(w->cluster)) != trace_hash(cluster_trace(c)))
-            error_set(e, QRT_EUNSUPPORTED, "its calls give another trace hash on a new cluster");
+            error_set(e, QRT_EUNSUPPORTED, "%s", why_different(r));
     }
     cluster_free(w->cluster);
     json_decref(touches);

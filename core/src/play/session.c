@@ -51,6 +51,10 @@ void play_session_free(struct play_session *s) {
     free(s);
 }
 
+static bool is_live(const struct cluster *c) {
+    return c->class != &sim_class;
+}
+
 /* ---- branches ---- */
 
 static struct branch *branch_numbered(const struct play_session *s, int64_t number) {
@@ -102,6 +106,10 @@ static struct origin *origin_asked(struct request *r) {
     const struct play_session *s = r->session;
     json_t *setup = json_object_get(r->given, "setup");
     struct origin *o = s->adopted;
+    if (is_live(r->user->cluster)) {
+        error_set(&r->error, QRT_EUNSUPPORTED, "a live cluster has no runs; ask for its 'present'");
+        return NULL;
+    }
     for (size_t i = 0; !o && i < s->branch_count; i++)
         if (json_equal(s->branches[i]->origin->setup, setup)) o = s->branches[i]->origin;
     if (!o) return origin_of_setup(s->host, setup, &r->error);
@@ -119,10 +127,6 @@ static struct branch *branch_asked(struct request *r) {
 }
 
 /* ---- the user's cluster ---- */
-
-static bool is_live(const struct cluster *c) {
-    return c->class != &sim_class;
-}
 
 /* A proposal that waits for a leader has left no event and no call yet. */
 static uint64_t mark_of(const struct cluster *c) {
