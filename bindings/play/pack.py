@@ -17,8 +17,8 @@ VIEW = Path(__file__).parents[2] / "core/src/report/view"  # files shared with t
 PAGE = [
     *["touches", "setup", "standing", "run", "address", "challenges"],  # a run
     *["dom", "stage", "sides", "labels", "nodes", "links", "messages"],
-    *["table", "diagram", "branches", "verdict"],
-    *["page", "thread", "runs", "clock"],
+    *["table", "fields", "pending", "diagram", "branches", "verdict"],
+    *["page", "carriers", "thread", "runs", "steer", "clock"],
     *["settings", "share", "controls", "menus", "keys", "guide", "start"],  # input
 ]
 

@@ -4,7 +4,7 @@
 const AHEAD = 4; /* seconds simulated ahead of the display, so that a message's arrival time is known */
 
 function play(wanted) {
-  const plays = Boolean(wanted) && !stopped();
+  const plays = Boolean(wanted) && !stopped() && !steering.live;
   const stops = state.playing && !plays;
   state.playing = plays;
   if (changed($('play'), plays)) {
@@ -14,6 +14,7 @@ function play(wanted) {
   if (stops) settle();
   if (!plays) return;
   shutMenu();
+  drawPending();
   $('hash').textContent = '';
   if (!moving) [last, moving] = [performance.now(), requestAnimationFrame(frame)];
 }
@@ -22,6 +23,7 @@ const go = s =>
     shutMenu();
     play(false);
     state.goal = null;
+    if (steers) state.word = '';
     if (state.run.hasForgotten(s)) await recall(s);
     await reach(state.run, s);
     state.s = Math.max(0, Math.min(s, state.run.end));
@@ -36,15 +38,19 @@ async function goToEvent({number, time}) {
 }
 /* Goes to the previous or next notable moment. */
 async function step(by) {
+  if (steers) await turn;
   const {run, s} = state;
   const at = run.momentAt(s);
-  if (by < 0) return go(run.moments.slice(0, at + 1).findLast(moment => moment.tells && moment.s < s - 0.01)?.s ?? 0);
+  const from = steers ? run.moments[at].s : s; /* one step back undoes a click */
+  if (by < 0) return go(run.moments.slice(0, at + 1).findLast(moment => moment.tells && moment.s < from - 0.01)?.s ?? 0);
   const find = () => run.moments.slice(at + 1).find(moment => moment.tells && moment.s > s + 0.001);
   const FAR = 60;
   while (!find() && run.end < s + FAR && canGrow(run)) await more(run);
   const next = find();
   if (run !== state.run) return;
+  if (!next && steers && !run.bad) return say('No step follows soon. Propose, deliver or fire something, or press “play”.');
   if (!next) return go(run.end);
+  if (steers) return go(next.s);
   play(true);
   state.goal = next.s;
 }

@@ -6,7 +6,7 @@ const HEAD = 26; /* for the nodes' names */
 const LEFT = 88; /* for the times */
 const ROW = 16;
 /* Touches that no node event describes. */
-const UNSPOKEN = ['cut', 'reconnect', 'partition', 'heal', 'lose', 'delay', 'promote', 'remove', 'plan'];
+const UNSPOKEN = ['cut', 'reconnect', 'partition', 'heal', 'lose', 'delay', 'promote', 'remove', 'plan', 'hold', 'release'];
 
 const clockOf = t => inMs(t).slice(0, -3);
 
@@ -16,8 +16,10 @@ function drawDiagram() {
   const seen = Math.max(run.seen, s);
   const crowd = run.present.length >= CROWD;
   const top = Math.max(0, s - ((height - HEAD) * 0.8) / SECOND);
-  const gap = (width - LEFT - (crowd || stage.narrow ? 46 : 90)) / Math.max(1, run.present.length - 1);
-  const x = node => LEFT + 26 + run.present.indexOf(node) * gap;
+  /* Labels beside the outer lifelines cover no arrow, so a wide diagram leaves room there. */
+  const spare = Math.max(0, Math.min(110, (width - LEFT - 110 * run.present.length) / 2));
+  const gap = (width - LEFT - 2 * spare - (crowd || stage.narrow ? 46 : 90)) / Math.max(1, run.present.length - 1);
+  const x = node => LEFT + 26 + spare + run.present.indexOf(node) * gap;
   const y = at => HEAD + 8 + (at - top) * SECOND;
   const shown = {run, y, from: Math.max(0, top - 0.5), to: Math.min(seen, top + height / SECOND)};
   const drawing = new Drawing({x, left: LEFT, right: width, top: HEAD, size: 14, rows: 3});

@@ -23,7 +23,7 @@ function changed(element, what) {
   return element.drawn !== before;
 }
 
-/* The size of a canvas in the page's units. */
+/* The size of a canvas or of the table, in the page's units. */
 function sizeOf(id) {
   if (!looks.sizes.has(id)) {
     const size = $(id).getBoundingClientRect();

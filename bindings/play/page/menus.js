@@ -88,6 +88,7 @@ async function showNode(node) {
   const replicas = (await simulator('fields', {run: run.number, t, node})).replicas.map(Object.fromEntries);
   const timeout = waiting ? [[waiting.timeout, `${((waiting.due - t) / 1e6).toFixed(1)} ms`]] : [];
   if (state.menu !== menu || !replicas.length) return;
+  if (faceOf(run.setup).own) return showFields(Object.entries(replicas[0]));
   showFields([...timeout, ...replicas.flatMap(replica => fieldsOf(replica, node))], replicas.flatMap(peersOf));
 }
 function choose(given) {
@@ -108,7 +109,8 @@ function openNode(node) {
   const {run} = state;
   const {up, paused, life} = standingShown().nodes[node];
   const off = present() > 1 && sidesShown().some(side => side.length === 1 && side[0] === node);
-  const takes = isSharded(run.setup) ? '' : faceOf(run.setup).takes;
+  const {own, keyed} = faceOf(run.setup);
+  const takes = isSharded(run.setup) || (own && keyed) ? '' : faceOf(run.setup).takes;
   const members = present();
   openMenu(
     `n${node}`,
@@ -164,6 +166,7 @@ function openMessage(message) {
   openMenu(
     `${message.says}, ${nameOf(message.from)} to ${nameOf(message.to)}`,
     [
+      steers && ['v', 'deliver it now', {is: 'deliver', ...about}],
       ['l', 'lose it', {is: 'lose', ...about}],
       ['d', '20 ms late', {is: 'delay', ...about, by: 20}],
       ['x', '200 ms late', {is: 'delay', ...about, by: 200}],
@@ -173,7 +176,7 @@ function openMessage(message) {
   );
   const [kind, ...fields] = message.all.split(/, (?=[a-z_]+ )/);
   const pairs = fields.map(field => field.split(/ (?:of )?(.*)/s));
-  showFields(pairs.map(([name, value]) => [fieldName(kind, name), value]));
+  showFields(faceOf(state.run.setup).own ? [['message', message.all]] : pairs.map(([name, value]) => [fieldName(kind, name), value]));
   stage.near = message;
   drawMessages();
 }

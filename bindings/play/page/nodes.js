@@ -41,11 +41,13 @@ function buttonOf(id, open) {
 }
 
 /* The lines beside a node: its role, then its state. With shards, one line for each replica. */
-function linesOf({up, paused, replicas, life}) {
-  if (!up) return [{text: 'down', bold: true, look: 'bad'}];
+function linesOf(node) {
+  const {up, paused, replicas, life, raised} = node;
+  if (!up) return [{text: raised ? 'raised an error' : 'down', bold: true, look: 'bad'}];
   const own = replicas.flatMap(({shard, role, facts, leads}) =>
     shard ? {text: `shard ${shard}: ${role}`, bold: leads} : [{text: role, bold: true}, ...facts.map(text => ({text}))],
   );
+  for (const [name, value] of ownFields(node)) if (changesOf(node).has(name)) own.push({text: `${name} = ${value}`, look: 'changed'});
   if (life === 'guest') own.splice(1, 0, {text: 'may not vote'});
   if (!own.length) own.push({text: 'no shard'});
   return paused ? [{text: 'paused', bold: true, look: 'bad'}, ...own] : own;

@@ -36,8 +36,8 @@ function draw() {
   }
   drawRings();
   drawMessages();
-  drawDiagram();
-  drawBranches();
+  if (!steering.live) drawDiagram();
+  if (!steering.live) drawBranches();
   $('clock').textContent = `${(run.timeAt(s) / 1e6).toFixed(3)} ms`;
 }
 /* Called when playback stops. Slow updates are deferred until after those that the user waits for. */
@@ -47,6 +47,8 @@ function settle() {
   state.shown = $('hash').textContent = '';
   draw();
   drawVerdict();
+  if (steers) rest();
+  drawPending();
   setTimeout(() => {
     if (state.playing) return;
     drawStory();

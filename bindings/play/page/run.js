@@ -17,19 +17,21 @@ const secondsOf = (ms, pace) => (ms * pace < LONG ? ms * pace : LONG + (ms * pac
 const msOf = (seconds, pace) => (seconds < LONG ? seconds : LONG + (seconds - LONG) * 10) / pace;
 
 class Run {
-  constructor(setup, touches) {
-    Object.assign(this, {setup, touches, number: 0, t: 0, seen: 0, bad: null});
-    this.nodes = +setup.options.nodes + +(setup.options.witnesses || 0);
+  /* opening: the state before the first event, if the run does not begin at the start (play_snapshot). */
+  constructor(setup, touches, opening) {
+    const {t = 0, count = 0, hash} = opening || {};
+    Object.assign(this, {setup, touches, opening, number: 0, t, seen: 0, bad: null});
+    this.nodes = opening?.nodes.length ?? +setup.options.nodes + +(setup.options.witnesses || 0);
     this.violated = []; /* properties: {name, t} */
-    this.first = 0; /* the number of the first event still kept */
+    this.first = count; /* the number of the first event still kept */
     this.events = [];
-    this.moments = [{t: 0, s: 0, end: 0, tells: false, pace: 0.007}]; /* an instant: events up to number `end` */
+    this.moments = [{t, s: 0, end: count, hash, tells: false, pace: 0.007}]; /* an instant: events up to number `end` */
     this.messages = [];
     this.underWay = new Map(); /* messages by name */
     this.said = new Map(); /* the last message from each node to each other node */
     this.paused = new Set(); /* nodes */
     this.present = allNodes(this.nodes); /* ids of all nodes of the run, and of the active clients */
-    this.standing = new Standing(this.nodes); /* after the last event */
+    this.standing = new Standing(this.nodes, opening); /* after the last event */
     this.marks = [this.copyState()]; /* checkpoints, each between two instants */
     this.leaders = []; /* moments in which a leader was elected */
   }
@@ -51,7 +53,7 @@ class Run {
   }
   /* A run with other touches, which has the first `shared` events of this one. */
   branch(touches, shared) {
-    const run = new Run(this.setup, touches);
+    const run = new Run(this.setup, touches, this.opening);
     const mark = this.marks.findLast(one => one.standing.count <= shared);
     const {count} = mark.standing;
     if (count) {
@@ -106,10 +108,11 @@ class Run {
       this.moments.push(moment);
       moment.least = last.s;
     }
-    if (news && !moment.tells) {
+    const isStep = steers && (e.kind === 'fault' || (e.kind === 'receive' && faceOf(this.setup).own));
+    if ((news || isStep) && !moment.tells) {
       /* a notable event gets a pause before it */
       moment.tells = true;
-      if (moment.least !== undefined) moment.s = Math.max(moment.s, moment.least + 0.24);
+      if (moment.least !== undefined) moment.s = Math.max(moment.s, moment.least + (steers ? 0.3 : 0.24));
     }
     if (e.life === 'leads') this.leaders.push(moment);
     /* Nodes and clients also send to spares. A spare is not shown until it starts, nor are those messages. */
@@ -122,14 +125,14 @@ class Run {
     moment.hash = e.hash;
     if (e.kind === 'pause') this.paused.add(e.node);
     if (['resume', 'crash', 'start'].includes(e.kind)) this.paused.delete(e.node);
-    moment.pace = this.pace();
     this.standing.take(e);
+    moment.pace = this.pace();
   }
   /* Time passes slowly while a fresh message is in flight, and fast otherwise. */
   pace() {
     let pace = 0.007;
     for (const {to, fresh} of this.underWay.values()) {
-      if (this.paused.has(to)) continue;
+      if (this.paused.has(to) || (steers && this.standing.network.held)) continue;
       if (fresh) return 0.3;
       pace = 0.08;
     }
@@ -175,7 +178,7 @@ class Run {
     return last.s + secondsOf((this.t - last.t) / 1e6, last.pace);
   }
   get full() {
-    return this.count >= EVENTS_MAX;
+    return this.count - (this.opening?.count ?? 0) >= EVENTS_MAX;
   }
   /* The number of the last moment that is shown at s. */
   momentAt(s) {

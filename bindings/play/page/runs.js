@@ -9,6 +9,13 @@ function inTurn(act) {
   return done;
 }
 
+/* news: the answer to `begin`. */
+function runOf(setup, touches, news) {
+  const run = Object.assign(new Run(setup, touches, news.opening), {number: news.run});
+  run.take(news);
+  return run;
+}
+
 const start = (setup, touches = [], at = null) => inTurn(() => startNow(setup, touches, at));
 async function startNow(setup, touches, at) {
   let news;
@@ -21,9 +28,7 @@ async function startNow(setup, touches, at) {
     drawSettings();
     return say(error.message);
   }
-  const run = new Run(setup, touches);
-  run.number = news.run;
-  run.take(news);
+  const run = runOf(setup, touches, news);
   for (const one of [state.run, ...state.others]) if (one) release(one);
   Object.assign(state, {
     run,
@@ -35,9 +40,12 @@ async function startNow(setup, touches, at) {
   state.word = news.refused.findLast(Boolean) || '';
   if (state.challenge && !isSetFor(state.challenge, setup)) state.challenge = null;
   state.s = at === null ? 0 : Math.min(run.shownAt(at), run.end);
+  drawSettings();
+  showAnew();
+}
+function showAnew() {
   shutMenu();
   clearStage();
-  drawSettings();
   layOutStage();
   settle();
   redraw(); /* the verdict and the table have changed the room for the rest */
@@ -63,13 +71,14 @@ function touch(x) {
   shutMenu();
   play(false);
   $('hash').textContent = '';
-  return inTurn(() => touchNow(x, resume));
+  $('pending').disabled = true;
+  return inTurn(() => (steering.live ? showPresent(x) : touchNow(x, resume))).finally(drawPending);
 }
 async function touchNow(x, resume) {
   const was = state.run;
-  const now = timeShown();
-  const touches = [...was.touchesAt(now), {...x, t: now}];
-  const news = await simulator('begin', {setup: was.setup, touches, run: was.number, now, until: now + PORTION});
+  const now = steers ? clickTime() : timeShown();
+  const touches = [...was.touchesAt(timeShown()), {...x, t: now}];
+  const news = await simulator('begin', {setup: was.setup, touches, run: was.number, now, stand: steers, ...ahead(now)});
   const run = was.branch(touches, news.shared);
   run.number = news.run;
   const refused = news.refused.at(-1);
@@ -80,10 +89,11 @@ async function touchNow(x, resume) {
     return play(resume);
   }
   run.take(news);
-  if (was.seen > state.s + 0.5) state.others = [...state.others, was];
+  if (was.seen > state.s + (steers ? 0.1 : 0.5)) state.others = [...state.others, was];
   else release(was);
   while (state.others.length > 5) release(state.others.shift());
   Object.assign(state, {run, word: news.failed, s: Math.min(run.end, run.shownAt(now))});
+  if (steers) restAfter(news);
   clearMessages();
   settle();
   play(resume);
@@ -104,9 +114,8 @@ async function recall(s) {
   const was = state.run;
   const {setup, touches, seen} = was;
   const now = was.timeAt(s);
-  const news = await simulator('begin', {setup, touches, now, until: now + PORTION});
-  const run = Object.assign(new Run(setup, touches), {number: news.run, seen});
-  run.take(news);
+  const news = await simulator('begin', {setup, touches, now, ...ahead(now)});
+  const run = Object.assign(runOf(setup, touches, news), {seen});
   release(was);
   Object.assign(state, {run, s: Math.min(s, run.end)});
   clearMessages();
@@ -131,5 +140,5 @@ const goOn = () =>
     if (!run.bad) return; /* it was asked twice */
     run.take(await simulator('goOn', {run: run.number}));
     settle();
-    play(true);
+    play(!steers);
   });

@@ -1,6 +1,9 @@
 /* A run's setup is a protocol and its options, all as text. */
 'use strict';
 
+/* Without a simulator of its own, the page steers a user's cluster (steer.js). */
+const steers = !document.getElementById('core');
+
 /* Messages and disks are slow enough to watch. Addresses leave these options out, so they never change. */
 const USUAL = {nodes: '5', seed: '7', delay: '2ms', jitter: '2ms', sync: '1ms', bug: ''};
 const GROUPS = ['raft', 'multi-paxos']; /* they change their members, and have shards */

@@ -9,7 +9,7 @@ const pythonNow = async () => (await simulator('script', {run: state.run.number,
 const addressNow = () => writeAddress(state.run, timeShown(), hashNow().hash, state.challenge);
 const linkNow = () => location.href.split('#')[0] + addressNow();
 /* A page in a notebook has no address that others could open. */
-const hasAddress = /^(https?|file):$/.test(location.protocol);
+const hasAddress = !steers && /^(https?|file):$/.test(location.protocol);
 
 /* Shows the hash of a paused run, and puts the run into the browser's address. */
 function drawHash() {

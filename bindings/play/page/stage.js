@@ -3,6 +3,7 @@
 
 const CROWD = 10; /* from this count on, nodes are smaller */
 const NARROW = 520; /* pixels */
+const LOW = 340;
 /* places: positions of nodes and clients by id, each with the sides for its label, the best first, and the `inner`
  * sides as a last resort. dots: the messages' elements. taken: the boxes of nodes and labels. */
 const stage = {width: 0, height: 0, places: {}, dots: new Map(), taken: [], near: null, moved: 0};
@@ -12,7 +13,7 @@ function layOutStage() {
   const {members, setup} = state.run;
   const nodes = members.length;
   const sides = sidesShown(members);
-  const narrow = width < NARROW;
+  const narrow = width < NARROW || height < LOW;
   const crowd = nodes >= CROWD;
   const radius = narrow ? (crowd ? 13 : nodes > 6 ? 18 : 22) : crowd ? 19 : 29;
   const font = narrow ? 12 : nodes > 6 ? 14 : 16;
@@ -62,10 +63,11 @@ function seatsOf(members, sides, room) {
 /* Clockwise from the top. The labels are outside, where there is room. */
 function layOutOval(members, sides) {
   const {width, height, narrow, crowd, radius, font} = stage;
+  const isLow = steers && height < LOW;
   const STEPS = 720;
-  const margin = radius * 1.25 + 4 + (crowd ? 2 : 3) * (font + 3);
-  const high = Math.max(radius, height / 2 - margin);
-  const wide = Math.min(width / 2 - (narrow ? radius + 30 : crowd ? 100 : 170), high * (crowd ? 2 : 1.4));
+  const margin = radius * 1.25 + 4 + (crowd || isLow ? 2 : 3) * (font + 3);
+  const high = Math.max(radius, Math.min(height / 2 - margin, steers ? width * 0.4 : Infinity));
+  const wide = Math.min(width / 2 - (narrow ? radius + 30 : crowd ? 100 : 170), high * (crowd || isLow ? 2 : 1.4));
   const points = Array.from({length: STEPS + 1}, (_, i) => {
     const turn = (i / STEPS) * 2 * Math.PI;
     return {right: Math.sin(turn), down: -Math.cos(turn)};

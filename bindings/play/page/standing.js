@@ -1,7 +1,7 @@
 /* The state of all nodes and clients after some events. */
 'use strict';
 
-/* replicas: its face (faces.c), with the time `since` which each timeout runs. A node that is down keeps its last. */
+/* replicas: its face (play/faces.h), with the time `since` which each timeout runs. A node that is down keeps its last. */
 const newNode = () => ({fields: {}, replicas: [], up: true, paused: false, writes: 0, life: 'up'});
 const WIPED = 2; /* the detail of a crash */
 
@@ -13,13 +13,24 @@ function cellsAfter(before, {cells, forgets}) {
   return [...gone.map(cell => ({...cell, look: 'forgotten', details: `${cell.text}, and forgotten since`})), ...cells];
 }
 
+/* The fields of a custom node that have changed, each with its earlier value. */
+function differing(before, after) {
+  const old = new Map(before.map(([name, value, hash]) => [name, {value, hash}]));
+  const changes = after.filter(([name, , hash]) => old.get(name)?.hash !== hash);
+  return new Map(changes.map(([name]) => [name, old.get(name)?.value ?? 'not set']));
+}
+
 /* The nodes after the first `count` events, and each client's requests and replies (by id). */
 class Standing {
-  constructor(nodes) {
-    this.count = 0;
+  constructor(nodes, opening) {
+    this.count = opening?.count ?? 0;
+    this.t = 0; /* of the last event */
     this.nodes = Array.from({length: nodes + 1}, newNode);
     this.clients = {};
-    this.network = {cuts: []}; /* network.c */
+    this.network = opening?.network ?? {cuts: []}; /* play/network.c */
+    opening?.nodes.forEach((node, i) => {
+      Object.assign(this.nodes[i + 1], node, {replicas: node.replicas.map(replica => ({...replica, since: opening.t}))});
+    });
   }
   /* The links that are cut, such as "1 2". */
   get cuts() {
@@ -28,6 +39,7 @@ class Standing {
   clone() {
     const copy = new Standing(0);
     copy.count = this.count;
+    copy.t = this.t;
     copy.nodes = this.nodes.map(node => ({...node, fields: {...node.fields}}));
     copy.clients = {...this.clients};
     copy.network = this.network;
@@ -35,6 +47,7 @@ class Standing {
   }
   take(e) {
     this.count++;
+    this.t = e.t;
     this.network = e.network || this.network;
     if (!e.node || e.kind === 'fault') return;
     if (e.node >= CLIENTS[0]) return this.takeAnswer(e);
@@ -48,7 +61,10 @@ class Standing {
     if (e.kind === 'persist') node.writes++;
     if (e.kind === 'stored') node.writes = Math.max(0, node.writes - 1);
     Object.assign(node.fields, e.fields);
+    node.raised = node.up ? '' : e.raised || node.raised;
     if (!e.replicas || !node.up) return;
+    const [before, after] = [node.replicas[0]?.own, e.replicas[0]?.own];
+    if (before && after) node.changed = {t: e.t, fields: differing(before, after)};
     node.replicas = e.replicas.map(replica => {
       const old = node.replicas.find(one => one.shard === replica.shard);
       const ROUNDED = 1000; /* ns: a drifting clock */

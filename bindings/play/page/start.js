@@ -17,22 +17,22 @@ function redraw() {
 }
 
 (async () => {
-  carry = await startWorker();
+  carry = !steers ? await toWorker() : parent === window ? toServer() : toNotebook();
   const {protocols, look} = await simulator('load');
   state.protocols = protocols;
   wear(look);
-  const at = await startFrom(location.hash || builtIn());
+  const at = await (steers ? startSteering() : startFrom(location.hash || builtIn()));
   listenToSettings();
   listenToSharing();
   listenToControls();
-  listenToGuide();
+  if (!steers) listenToGuide();
   addEventListener('keydown', pressKey);
   for (const one of document.querySelectorAll('select, #speed'))
     one.addEventListener('change', () => one.blur()); /* keys control the run again */
   /* So does the space bar after a click. A button that was pressed by a key keeps the focus. */
   addEventListener('click', event => event.detail && event.target.closest('button')?.blur(), true);
   matchMedia('(prefers-color-scheme: dark)').addEventListener('change', redraw);
-  addEventListener('hashchange', () => startFrom(location.hash));
+  if (!steers) addEventListener('hashchange', () => startFrom(location.hash));
   redraw();
   /* Drawing may change the sizes again, which an observer's callback must not do. */
   const sizes = new ResizeObserver(() => requestAnimationFrame(redraw));

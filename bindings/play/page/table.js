@@ -4,6 +4,7 @@
 
 function drawTable() {
   const {setup, members} = state.run;
+  if (faceOf(setup).own || steering.live) return drawFields();
   const {nodes} = standingShown();
   const title = faceOf(setup).table;
   const shards = new Map();
@@ -42,7 +43,7 @@ function columnsOf(rows, width) {
 /* Only rows that have changed are drawn again. */
 function fillTable(table, rows) {
   const commits = rows.some(row => row.commit >= 0);
-  const columns = columnsOf(rows, sizeOf('time').width - (commits ? 92 : 36));
+  const columns = columnsOf(rows, sizeOf('table').width - (commits ? 92 : 36));
   const [head, ...lines] = table.rows;
   if (changed(head, [columns, commits])) {
     const names = columns.map(([, name]) => html('th', {scope: 'col'}, name));

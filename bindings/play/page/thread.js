@@ -2,34 +2,33 @@
 'use strict';
 
 const PORTION = 20e6; /* ns simulated per request */
+/* How far a request simulates from t. A kernel is slower to reach than a worker, and its timers may be long. */
+const ahead = (t, most = 30) => (steers ? {until: t + 60e9, most} : {until: t + PORTION});
 
-let carry; /* sends a request and returns a promise of the answer, both as JSON */
+let carry; /* carriers.js */
 let asked = Promise.resolve();
 /* Requests go one at a time. */
 function simulator(ask, given = {}) {
+  const {opened} = steering;
   const answered = asked.then(async () => {
-    const answer = JSON.parse(await carry(JSON.stringify({...given, ask})));
+    if (opened !== steering.opened) throw new Outdated();
+    const answer = JSON.parse(await carry(JSON.stringify({...given, ask, version: steering.version})));
     if (answer.error) throw new Error(answer.error);
+    if (answer.changed) {
+      if (steers) reopen(given.stand);
+      throw new Outdated();
+    }
+    steering.version = answer.version ?? steering.version;
     return answer;
   });
   asked = answered.catch(() => {});
   return answered;
 }
-async function startWorker() {
-  const script = await unpacked('simulator', fromBase85).text();
-  const worker = new Worker(URL.createObjectURL(new Blob([script], {type: 'text/javascript'})));
-  worker.postMessage(await unpacked('core', fromBase85).arrayBuffer());
-  return request =>
-    new Promise(resolve => {
-      worker.onmessage = ({data}) => resolve(data);
-      worker.postMessage(request);
-    });
-}
 
 /* Simulates ahead of the display. A run has at most one request pending. */
-const canGrow = run => !run.bad && !run.full && !run.gone;
+const canGrow = run => !run.bad && !run.full && !run.gone && !steering.live;
 function more(run) {
-  run.coming ||= simulator('reach', {run: run.number, until: run.t + PORTION}).then(news => {
+  run.coming ||= simulator('reach', {run: run.number, ...ahead(run.t, 200)}).then(news => {
     run.coming = null;
     run.take(news);
     if (news.failed && run === state.run) say(news.failed);

@@ -8,15 +8,18 @@ function drawVerdict() {
   const mistake = faceOf(run.setup).bugs.find(one => one.name === run.setup.options.bug);
   const violated = run.violatedAt(timeShown());
   const {stuck, why} = standingShown().network;
-  const now = [stopped(), stuck, why, violated, challenge?.name, run.solved, run.miss, state.hint, state.word, run.setup];
+  const raised = standingShown().nodes.flatMap((node, id) => (node.raised ? `n${id} is down: ${node.raised}` : []));
+  const now = [raised, steers && run.messages.length > 0, stopped(), stuck, why, violated, challenge?.name, run.solved, run.miss, state.hint, state.word, run.setup];
   if (!changed($('says'), [now, run.touches.length > 0, stopped() && run.number])) return;
-  $('verdict').className = stopped() || violated.length ? 'bad' : mistake || stuck ? 'hunt' : '';
+  $('verdict').className = stopped() || violated.length || raised.length ? 'bad' : mistake || stuck ? 'hunt' : '';
   const lines = challenge ? saysChallenge(challenge, run) : [];
   if (stopped()) lines.push(...saysViolation(run.bad, mistake));
   else if (violated.length) lines.push(saysViolated(violated));
+  else if (raised.length) lines.push(html('p', {class: 'verdict'}, html('b', {}, '✗ a handler raised an error')));
   else if (stuck) lines.push(html('p', {class: 'verdict'}, html('b', {}, `safe, but ${stuck}: `), why));
   else if (!challenge) lines.push(...(mistake ? [saysHunt(mistake)] : saysOk(run)));
   else if (mistake) lines.push(html('p', {}, html('small', {}, `The mistake: ${mistake.mistake}.`)));
+  lines.push(...raised.map(text => html('p', {class: 'raised'}, text)));
   if (state.word) lines.push(html('p', {class: 'word'}, state.word));
   $('says').replaceChildren(...lines);
 }
@@ -45,7 +48,7 @@ function saysViolation({name, why, rule, against, event}, mistake) {
       mark('1', against),
       mark('2', event),
       html('small', {}, `The rule: ${rule}.`),
-      mistake && html('button', {class: 'strong', onclick: () => again({bug: ''})}, 'the same without the mistake'),
+      mistake && !steers && html('button', {class: 'strong', onclick: () => again({bug: ''})}, 'the same without the mistake'),
       html('button', {onclick: goOn}, 'go on'),
     ),
   ];
@@ -71,8 +74,8 @@ function saysHunt({mistake, property}) {
     property === 'linearizability' && ' Clients read and write: c.',
   );
 }
-function saysOk({setup, touches}) {
-  const waits = !touches.length && !hasClients(setup);
+function saysOk({setup, touches, messages, opening}) {
+  const waits = !touches.length && !hasClients(setup) && !(steers && (messages.length || opening));
   const next = waits && html('em', {}, ` The nodes wait for you: press “${LABELS[takenBy(setup)]}”.`);
   const verdict = html('p', {class: 'verdict'}, html('b', {}, '✓ ok '), 'no property is violated so far', next && '.', next);
   return state.word ? [verdict] : [verdict, html('p', {class: 'story'}, html('small', {}, faceOf(setup).story))];

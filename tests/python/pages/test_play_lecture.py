@@ -42,7 +42,7 @@ def test_few_controls_at_first(browser: Browser) -> None:
     show(browser, "protocol=raft&at=1")
     controls = "[...document.querySelectorAll('button:not(.node, .client), select, input')]"
     shown = browser.run(f"{controls}.filter(one => one.checkVisibility()).map(one => one.id)")
-    assert shown == ["protocol", "fold", "play", "propose", "link"]
+    assert shown == ["protocol", "fold", "back", "play", "propose", "link"]
 
 
 def test_one_stroke_partitions(browser: Browser) -> None:

@@ -1,0 +1,49 @@
+/* The three ways to the session. Each returns a function from a request to a promise of its answer, both as JSON. */
+'use strict';
+
+async function toWorker() {
+  const script = await unpacked('simulator', fromBase85).text();
+  const worker = new Worker(URL.createObjectURL(new Blob([script], {type: 'text/javascript'})));
+  worker.postMessage(await unpacked('core', fromBase85).arrayBuffer());
+  return request =>
+    new Promise(resolve => {
+      worker.onmessage = ({data}) => resolve(data);
+      worker.postMessage(request);
+    });
+}
+
+/* The page is in a widget's frame. A message without an answer says that a cell may have changed the cluster. */
+function toNotebook() {
+  let answered;
+  addEventListener('message', ({source, data}) => source === parent && (data.answer ? answered(data.answer) : poll()));
+  const send = request =>
+    new Promise(resolve => {
+      answered = resolve;
+      parent.postMessage({request}, '*');
+    });
+  return patiently(send, 'The kernel is busy, or has stopped. The page goes on when it answers.');
+}
+
+function toServer() {
+  const send = async body => {
+    const reply = await fetch('ask', {method: 'POST', body}).catch(() => null);
+    if (!reply) throw new Error('The program that served this page has ended. Start it again, and open its new address.');
+    if (!reply.ok) throw new Error(await reply.text());
+    return reply.text();
+  };
+  return patiently(send, 'The program is busy. The page goes on when it answers.');
+}
+
+/* Shows the words while an answer is late. */
+function patiently(send, words) {
+  const LATE = 1000; /* ms */
+  return async request => {
+    const timer = setTimeout(() => ($('busy').textContent = words), LATE);
+    try {
+      return await send(request);
+    } finally {
+      clearTimeout(timer);
+      $('busy').textContent = '';
+    }
+  };
+}

@@ -1,0 +1,98 @@
+/* The page for a user's own cluster. It plays on forks, and whenever it rests, that cluster becomes what is shown. */
+'use strict';
+
+const CLICK = 1000; /* ns: each click has an instant of its own, so that it can be undone alone */
+const LIVE_PAUSE = 300; /* ms between two looks at a live cluster */
+
+/* version: of the cluster, as the page knows it. opened: how often the page has begun anew. at: where it last rested.
+ * pending: what can happen there. */
+const steering = {version: 0, opened: 0, at: '', pending: null, live: false, polls: false};
+const placeShown = () => `${state.run.number} ${timeShown()}`;
+
+/* Ends an action whose run is gone. */
+class Outdated extends Error {}
+
+async function openCluster(word = '') {
+  const {title, face, options, live, language, at, note} = await simulator('hello');
+  const setup = {protocol: face.name, options};
+  steering.live = live;
+  state.protocols = [face];
+  document.body.classList.toggle('live', live);
+  document.querySelector('h1').textContent = document.title = title;
+  if (language === 'lua') $('python').textContent = 'copy as Lua';
+  const news = await (live ? simulator('present') : simulator('begin', {touches: [], now: at, ...ahead(at)}));
+  const run = live ? presentRun(setup, news) : runOf(setup, [], news);
+  Object.assign(state, {run, others: [], goal: null, word: word || note || '', rules: news.rules || {}});
+  state.s = live ? 0 : Math.min(run.shownAt(at), run.end);
+  Object.assign(steering, {at: placeShown(), pending: news.pending});
+  showAnew();
+}
+function reopen(clicked) {
+  steering.opened++;
+  steering.at = placeShown();
+  play(false);
+  inTurn(() => openCluster(clicked ? 'The cluster was changed elsewhere, so your last action was left out.' : '')).catch(complain);
+}
+function poll() {
+  if (!state.run || steering.live || steering.polls) return;
+  steering.polls = true;
+  inTurn(() => simulator('poll')).finally(() => (steering.polls = false));
+}
+
+async function rest() {
+  const at = placeShown();
+  if (steering.live || at === steering.at) return;
+  Object.assign(steering, {at, pending: null});
+  const {pending} = await simulator('rest', {run: state.run.number, t: timeShown(), stand: true});
+  if (at !== steering.at) return;
+  steering.pending = pending;
+  drawPending();
+}
+/* A click comes before the next instant of the run, which may be that of an earlier click. */
+function clickTime() {
+  const {run} = state;
+  const t = timeShown();
+  const next = run.moments[run.momentAt(state.s) + 1]?.t ?? Infinity;
+  return Math.max(t + 1, Math.min(t + CLICK, next - 1));
+}
+/* After a click. A step waits for its writes, so the cluster may be later than the click. */
+function restAfter({pending}) {
+  const {run} = state;
+  const next = run.moments[run.momentAt(state.s) + 1];
+  if (!(next?.t <= pending.now)) state.s = Math.min(run.end, run.shownAt(pending.now));
+  Object.assign(steering, {at: placeShown(), pending});
+}
+
+/* ---- a live cluster ---- */
+
+const presentRun = (setup, {opening, violated}) => Object.assign(new Run(setup, [], opening), {violated});
+async function showPresent(touch) {
+  const news = await simulator('present', {touch});
+  state.run = presentRun(state.run.setup, news);
+  if (touch || news.failed) state.word = news.failed;
+  settle();
+}
+async function followLive() {
+  if (!document.hidden) await inTurn(showPresent);
+  setTimeout(followLive, LIVE_PAUSE);
+}
+
+/* ---- the start ---- */
+
+function complain(error) {
+  if (error instanceof Outdated) return;
+  steering.at = placeShown();
+  play(false);
+  say(error.message);
+}
+async function startSteering() {
+  document.body.classList.add('steers', 'unfolded');
+  $('title').append($('python'));
+  await inTurn(openCluster);
+  addEventListener('unhandledrejection', event => {
+    if (event.reason instanceof Outdated || event.reason.constructor === Error) event.preventDefault(); /* no bug */
+    complain(event.reason);
+  });
+  addEventListener('blur', () => play(false)); /* the next cell sees what is shown */
+  if (steering.live) followLive();
+}
