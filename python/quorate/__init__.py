@@ -86,6 +86,7 @@ _OFFERED = {
         "QuorateError RangeError ScriptError SessionError StorageError TooLargeError UnknownOutcome "
         "UnsupportedError UsageError WaitTimeout WrongTypeError"
     ),
+    "_play.session": "PlaySession",
     "playing": "Play play",
 }
 _HOME = {name: module for module, names in _OFFERED.items() for name in names.split()}
@@ -154,6 +155,7 @@ if TYPE_CHECKING:
         moves as moves,
         rendezvous_many as rendezvous_many,
     )
+    from quorate._play.session import PlaySession as PlaySession
     from quorate._results.balances import ShardBalance as ShardBalance
     from quorate._results.ballots import Ballot as Ballot
     from quorate._results.catalogue import (

@@ -76,6 +76,7 @@ if TYPE_CHECKING:
     from quorate._cluster.repairs import Repair
     from quorate._cluster.versioned import Merge
     from quorate._cluster.workload import Workload
+    from quorate._play.session import PlaySession
     from quorate._results.diagnosis import Diagnosis
     from quorate._results.history import History
     from quorate._results.results import CheckResult, Committed, Elected, LoadReport, Transaction
@@ -339,6 +340,19 @@ class Cluster(Faults, Led, ClusterSlips):
         """
         with to._handle.held() as there:
             self._call(lib.qrt_cluster_rollback, there)
+
+    def play(self) -> PlaySession:
+        """Shows this cluster in a page, where your clicks steer it (docs/guides/steer.md).
+
+        In a notebook, make it the last line of a cell. Elsewhere it serves the page until Ctrl-C.
+
+        Raises:
+            UnsupportedError: The nodes are programs, or the cluster does not record all events.
+            RangeError: The cluster has more than 25 nodes.
+        """
+        from quorate._play.session import play
+
+        return play(self)
 
     # --- time ---
 

@@ -1,0 +1,118 @@
+"""What ``c.play()`` returns. The session itself is in the core."""
+
+from __future__ import annotations
+
+import io
+import json
+import sys
+from collections.abc import Callable
+from contextlib import redirect_stdout
+from typing import TYPE_CHECKING, Any
+
+from quorate._bridge.extras import need, need_processes
+from quorate._bridge.ffi import c_text, lib
+from quorate._bridge.page import with_page
+from quorate.errors import QuorateError, error_from
+
+if TYPE_CHECKING:
+    from quorate._cluster.cluster import Cluster
+
+Answer = Callable[[str], str]  # from a request to its answer, both as JSON
+
+
+def ask(answer: Answer, what: str, **given: object) -> Any:
+    """Makes a request, and raises its error."""
+    found = json.loads(answer(json.dumps({"ask": what, **given})))
+    if "error" in found:
+        raise error_from(found["status"], found["error"])
+    return found
+
+
+def page_of(answer: Answer) -> str:
+    """The page that sends the requests."""
+    return with_page(lambda: ask(answer, "page")["html"])
+
+
+class PlaySession:
+    """The result of :meth:`Cluster.play`. A notebook shows it as a page that steers the cluster."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        ask(self._answer, "open", language="python", source=_module_of(cluster))
+
+    def script(self, language: str = "python") -> str:
+        """Returns a script that repeats the cluster's run so far, and asserts its trace hash.
+
+        The script has the calls of your cells and your clicks.
+
+        Args:
+            language: "python" or "lua".
+
+        Raises:
+            UnsupportedError: No script repeats this run, for example because the cluster is live.
+        """
+        return str(ask(self._answer, "script", language=str(language))["script"])
+
+    def _answer(self, request: str) -> str:
+        """Handlers run ahead of the page, and more than once. So their output is discarded, and a traceback
+        is kept once, if a node of the cluster itself has raised.
+        """
+        cluster = self._cluster
+        code = cluster._user_code
+        if code is None or cluster._live:
+            return cluster._handle.text(lib.qrt_cluster_play, c_text(request))
+        known = len(code.tracebacks)
+        with redirect_stdout(io.StringIO()), code.called():
+            answer = cluster._handle.text(lib.qrt_cluster_play, c_text(request))
+        new = [text for text in dict.fromkeys(code.tracebacks[known:]) if text not in code.tracebacks[:known]]
+        code.tracebacks[known:] = new if new and cluster.metrics["raised"] else []
+        return answer
+
+    def _answer_page(self, request: str) -> str:
+        """The page shows errors itself, such as that of a closed cluster."""
+        try:
+            return self._answer(request)
+        except QuorateError as error:
+            return json.dumps({"error": str(error)})
+
+    def _ipython_display_(self) -> None:
+        from quorate._play.widget import JupyterPage
+
+        JupyterPage(self._answer_page, self._cluster).show()
+
+    def _display_(self) -> object:  # marimo calls it
+        from quorate._play.widget import Page
+
+        return Page(self._answer_page, polls=True)
+
+    def __repr__(self) -> str:
+        return "<PlaySession: a notebook shows it; script() exports it>"
+
+
+def _module_of(cluster: Cluster) -> str:
+    """The module from which a script can import the cluster's protocol, or ""."""
+    kind = getattr(cluster._user_code, "kind", None)
+    if kind is None or kind.__module__ == "__main__":
+        return ""
+    is_there = getattr(sys.modules.get(kind.__module__), kind.__name__, None) is kind
+    return kind.__module__ if is_there and all(map(str.isidentifier, kind.__module__.split("."))) else ""
+
+
+def _in_notebook() -> bool:
+    if "marimo" in sys.modules and sys.modules["marimo"].running_in_notebook():
+        return True
+    return "IPython" in sys.modules and hasattr(sys.modules["IPython"].get_ipython(), "kernel")
+
+
+def play(cluster: Cluster) -> PlaySession:
+    """See Cluster.play."""
+    session = PlaySession(cluster)
+    if _in_notebook():
+        need("anywidget")
+        page_of(session._answer)  # a checkout builds it now, where the cell shows the progress
+        return session
+    need_processes("the server of play()")
+    from quorate._play.server import serve
+
+    serve(page_of(session._answer), session._answer_page)
+    return session

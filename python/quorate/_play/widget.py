@@ -1,0 +1,97 @@
+"""The page as a notebook's widget. Its requests are messages, so a saved notebook has none of them."""
+
+from __future__ import annotations
+
+import base64
+import threading
+from contextlib import suppress
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import anywidget
+import traitlets
+
+from quorate.errors import QuorateError
+
+if TYPE_CHECKING:
+    from quorate._cluster.cluster import Cluster
+    from quorate._play.session import Answer
+
+_PICTURE_MAX = 60_000  # characters in a saved notebook
+
+
+class Page(anywidget.AnyWidget):
+    """Answers each view of the widget. With `polls`, a view asks every second whether a cell has run."""
+
+    _esm = Path(__file__).with_name("widget.js").read_text(encoding="utf-8")
+    polls = traitlets.Bool(False).tag(sync=True)
+    still = traitlets.Unicode("").tag(sync=True)  # the CSS class of the static picture, which a view hides
+
+    def __init__(self, answer: Answer, polls: bool = False) -> None:
+        super().__init__(polls=polls)
+        self._answer = answer
+        self.on_msg(lambda _widget, message, _buffers: self._receive(message))
+
+    def _receive(self, message: dict[str, Any]) -> None:
+        if "request" in message:
+            self.send({"view": message["view"], "answer": self._answer(message["request"])})
+
+
+class JupyterPage(Page):
+    """A kernel may deliver messages on another thread while a cell runs. Those wait for the cell's end."""
+
+    def __init__(self, answer: Answer, cluster: Cluster) -> None:
+        super().__init__(answer)
+        self.still = f"quorate-still-{self.model_id}"
+        self._cluster = cluster
+        self._turn = threading.RLock()
+        self._waiting: list[dict[str, Any]] = []
+        self._pictured = ""  # the trace hash of the static picture
+
+    def show(self) -> None:
+        """Displays the widget, and a picture. Without its kernel, a widget shows none of its other forms."""
+        import IPython
+
+        ipython: Any = IPython
+        shell = ipython.get_ipython()
+        self._cell_runs = shell.displayhook.exec_result is not None
+        self._events = shell.events
+        self._hooks = {"pre_run_cell": self._before_cell, "post_run_cell": self._after_cell}
+        for event, hook in self._hooks.items():
+            self._events.register(event, hook)
+        ipython.display.display(self)
+        self._output = ipython.display.display(self._picture(), raw=True, display_id=True)
+
+    def _before_cell(self, _: object) -> None:
+        with self._turn:
+            self._cell_runs = True
+
+    def _after_cell(self, _: object) -> None:
+        with self._turn:
+            self._cell_runs = False
+            while self._waiting:
+                self._receive(self._waiting.pop(0))
+            self.send({})
+        if self._cluster._handle.closed:
+            for event, hook in self._hooks.items():
+                self._events.unregister(event, hook)
+
+    def _receive(self, message: dict[str, Any]) -> None:
+        with self._turn:
+            if self._cell_runs:
+                self._waiting.append(message)
+            elif "request" in message:
+                super()._receive(message)
+            else:  # the page has been idle for a moment
+                with suppress(QuorateError):  # a closed cluster keeps its last picture
+                    if self._cluster.hash != self._pictured:
+                        self._output.update(self._picture(), raw=True)
+
+    def _picture(self) -> dict[str, str]:
+        cluster = self._cluster
+        self._pictured = cluster.hash
+        svg = base64.b64encode(cluster.trace.svg().encode()).decode()
+        forms = [f'<img alt="the run" src="data:image/svg+xml;base64,{svg}">', cluster._repr_html_(), ""]
+        picture = next(form for form in forms if len(form) <= _PICTURE_MAX)
+        words = "The cluster as it was last shown. Run the cell to steer it."
+        return {"text/html": f'<div class="{self.still}"><p>{words}</p>{picture}</div>', "text/plain": words}

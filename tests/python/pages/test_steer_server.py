@@ -1,0 +1,45 @@
+"""The server of c.play() answers only its own page."""
+
+import http.client
+import socket
+import threading
+
+import pytest
+from quorate._play import server as serving
+
+
+@pytest.fixture
+def server():
+    with serving.Server("the page") as one:
+        threading.Thread(target=one.serve_forever, args=(0.01,)).start()
+        yield one
+        one.shutdown()
+
+
+def status_of(server, method, path, **headers):
+    connection = http.client.HTTPConnection(*server.server_address)
+    connection.request(method, path, headers=headers)
+    with connection.getresponse() as response:
+        return response.status
+
+
+def test_it_needs_the_secret_and_its_own_host(server):
+    assert server.server_address[0] == "127.0.0.1" and status_of(server, "GET", server.secret) == 200
+    for method, name in (("GET", ""), ("POST", "ask")):
+        assert status_of(server, method, f"/{name}") == 404
+        assert status_of(server, method, server.secret + name, Host="other.invalid") == 404
+    assert server.asked.empty()
+
+
+@pytest.mark.parametrize("length", [str(serving.REQUEST_BYTES_MAX + 1), "-1", "many"])
+def test_it_limits_the_size(server, length):
+    assert status_of(server, "POST", f"{server.secret}ask", **{"Content-Length": length}) == 400
+
+
+def test_a_silent_connection_blocks_no_other_and_is_closed(server, monkeypatch):
+    with socket.create_connection(server.server_address):
+        assert status_of(server, "GET", server.secret) == 200
+    monkeypatch.setattr(serving, "REQUEST_SECONDS_MAX", 0)
+    monkeypatch.setattr(serving._Handler, "timeout", None)
+    with socket.create_connection(server.server_address) as silent:
+        assert silent.recv(1) == b""
