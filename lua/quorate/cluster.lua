@@ -10,6 +10,7 @@ local plan = require "quorate.plan"
 local plot = require "quorate.plot"
 local results = require "quorate.results"
 local scripts = require "quorate.node"
+local steer = require "quorate.steer"
 local versioned = require "quorate.versioned"
 local workload = require "quorate.workload"
 require "quorate.history"
@@ -23,7 +24,7 @@ local primitives = metatable.__index
 local step = primitives._step
 
 local Cluster = {
-   history = primitives._history,
+   history = primitives._history, play = steer.play,
    inspect = primitives._inspect, under_way = primitives._under_way, timers = primitives._timers,
    plot = plot.plot, faults = plot.faults, leaders = plot.leaders,
    apply = function(self, given) return self:_plan(plan.text(given)) end,

@@ -22,6 +22,7 @@ from quorate.cli.flags import (
     add_picture,
     add_strict,
     add_verbose,
+    names_code,
 )
 from quorate.cli.lua_runs import run_lua
 from quorate.cli.output import EXIT, NOT_DONE, check_data, exit_code, saving, show, tell, typed, worded
@@ -66,7 +67,7 @@ def demo(arguments: argparse.Namespace) -> int:
 
 
 def play_arguments(sub: Parser) -> None:
-    protocol = "see `quorate protocols` (default: raft)"
+    protocol = "see `quorate protocols`; or your own, as FILE.py, FILE.lua or FILE:NAME (default: raft)"
     sub.add_argument("protocol", metavar="P", nargs="?", default="raft", help=protocol)
     sub.add_argument(
         "--nodes", metavar="N", type=int, default=5, help="number of nodes, 1 to 25 (default: 5)"
@@ -83,7 +84,7 @@ def play_arguments(sub: Parser) -> None:
 
 
 def play(arguments: argparse.Namespace) -> int:
-    """Opens the page, or writes it to the file that --html names."""
+    """Opens the page, or writes it to the file that --html names. Serves it for a custom protocol."""
     options = {}
     for pair in arguments.option:
         name, given, options[name] = pair.partition("=")
@@ -92,6 +93,10 @@ def play(arguments: argparse.Namespace) -> int:
     for name in ("bug", "challenge"):
         if getattr(arguments, name):
             options[name] = getattr(arguments, name)
+    if names_code(arguments.protocol):
+        from quorate.cli.steer import steer
+
+        return steer(arguments, {**options, "nodes": arguments.nodes, "seed": arguments.seed})
     given = {"nodes": arguments.nodes, "seed": arguments.seed, "touches": arguments.touches}
     page = q.play(arguments.protocol, **{**options, **given})
     if arguments.html:

@@ -1,0 +1,102 @@
+"""`quorate play FILE`: serves the page for a custom protocol, and then prints the session as a script."""
+
+from __future__ import annotations
+
+import argparse
+import json
+import secrets
+import subprocess
+import sys
+from contextlib import suppress
+from typing import Any
+
+import quorate as q
+from quorate._bridge.ffi import checked_path
+from quorate._bridge.lua import interpreter
+from quorate._play.server import serve
+from quorate._play.session import Answer, ask, page_of
+from quorate._system import split_place
+from quorate._user.locate import class_of
+from quorate.cli.output import EXIT, NOT_DONE, show, tell
+from quorate.errors import ArgumentError, FailedError, UnsupportedError
+
+
+def steer(arguments: argparse.Namespace, options: dict[str, Any]) -> int:
+    """`options` are those of the cluster."""
+    for flag in ("html", "touches", "challenge"):
+        if getattr(arguments, flag):
+            why = "your code runs in this command, and not in the page"
+            raise ArgumentError(f"--{flag} needs a built-in protocol, because {why}: leave it out")
+    file, name = split_place(arguments.protocol)
+    if file.endswith(".lua"):
+        checked_path(file)
+        return _steer_lua(arguments, {"file": file, "name": name or None, "options": options})
+    with q.Cluster(class_of(arguments.protocol), **options) as cluster:
+        _show_script(arguments, cluster.play()._answer)
+    return EXIT["ok"]
+
+
+def _show_script(arguments: argparse.Namespace, answer: Answer) -> None:
+    tell("")  # after the terminal's ^C
+    try:
+        script = ask(answer, "script")["script"]
+    except UnsupportedError as error:
+        tell(f"quorate: {error}")
+    else:
+        show(arguments, {"script": script}, script.rstrip())
+
+
+class _Lua:
+    """The other end of lua/quorate/steer.lua. A line of its output is for us if it has the mark."""
+
+    def __init__(self, child: subprocess.Popen[bytes]) -> None:
+        assert child.stdin and child.stdout
+        self.requests, self.output = child.stdin, child.stdout
+        self.mark = secrets.token_hex(8)
+        self.owed = 0  # answers; Ctrl-C may interrupt the wait for one
+
+    def send(self, line: str) -> None:
+        with suppress(OSError):  # `receive` notices its end
+            self.requests.write(line.replace("\n", " ").encode() + b"\n")
+            self.requests.flush()
+
+    def receive(self, quietly: bool = False) -> str | None:
+        """Passes on what the script prints meanwhile. None: it has ended."""
+        for line in self.output:
+            printed, marked, ours = line.decode(errors="replace").partition(self.mark)
+            if not quietly:
+                print(printed, end="", file=sys.stderr, flush=True)
+            if marked:
+                return ours
+        return None
+
+    def answer(self, request: str) -> str:
+        self.send(f" {request}")  # an empty line would end the session
+        self.owed += 1
+        while (answer := self.receive(quietly=True)) is not None:
+            self.owed -= 1
+            if not self.owed:
+                return answer
+        raise FailedError("Lua has ended while it served the page; see its error above")
+
+
+def _steer_lua(arguments: argparse.Namespace, given: dict[str, Any]) -> int:
+    program, environment = interpreter()
+    with subprocess.Popen(
+        [program, "-e", "require 'quorate.steer'.for_command()"],
+        env=environment,
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        start_new_session=True,  # Ctrl-C ends the page, and the script goes on
+        creationflags=getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0),
+    ) as child:
+        try:
+            lua = _Lua(child)
+            lua.send(json.dumps({**given, "mark": lua.mark}))
+            while lua.receive() is not None:  # each c:play()
+                serve(page_of(lua.answer), lua.answer)
+                _show_script(arguments, lua.answer)
+                lua.send("")
+            return NOT_DONE if child.wait() else EXIT["ok"]
+        finally:
+            child.kill()
