@@ -1,15 +1,18 @@
 """The laws. Each takes a script and its plain run, and raises BrokenLawError."""
 
 import contextlib
+import io
 import pickle
 import random
 from dataclasses import replace
 
 import quorate as q
+from clicker import Clicker
 
+from . import own_code
 from .model import READS, WRITES, Possible
 from .script import Call
-from .variants import Awaiting, Looking, Sliced, in_lua
+from .variants import Awaiting, Looking, Sliced, in_lua, printed_by_lua
 from .world import LOGS, STORES, World, need, same
 
 LAWS = {}
@@ -200,6 +203,28 @@ def an_exported_history_reads_back(script, plain):
     same(history.to_json(), pickle.loads(pickle.dumps(history)).to_json(), "pickle")
     if verdict and any(op["outcome"] == "ok" and op["f"] == "put" for op in history.operations):
         same(verdict, q.History.parse(history.to_json()).check("kv").verdict, "verdict")
+
+
+@law
+def clicks_equal_their_script(script, plain):
+    """Also after calls, and after going back among them. Some calls have no script: see limits.md."""
+    draw, c = random.Random(plain.c.hash), World(script.cluster).run(script.before).c
+    page = Clicker(c)
+    need(not page.hello["note"], "the past is lost", page.hello["note"])
+    page.go(page.t)
+    for _ in range(8):
+        page.at_random(draw)
+        same(page.hash, c.hash, "the page's hash")
+    try:
+        exported = page.session.script(language := draw.choice(["python", "python", "python", "lua"]))
+    except q.UnsupportedError as error:
+        is_listed = any(words in str(error) for words in ("taken a lock", "repairs", "timeout"))
+        return need(is_listed, "there is no script", error)
+    if language == "lua":
+        return same([f"{c.hash} {c.events}"], printed_by_lua([exported]), "the hash in Lua")
+    with contextlib.redirect_stdout(io.StringIO()) as out:
+        exec(exported, dict(vars(own_code)))
+    same(f"{c.hash} {c.events}\n", out.getvalue(), "the script's hash")
 
 
 # --- What calls promise ---

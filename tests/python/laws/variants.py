@@ -82,15 +82,20 @@ def lua_call(call):
     return f"{call.target}:{call.method.removesuffix('_bytes')}({', '.join(words)})"
 
 
+def printed_by_lua(lines):
+    program = "\n".join([f"local _ENV = dofile [[{Path(__file__).with_name('prelude.lua')}]]", *lines])
+    environment = os.environ | lua_environment()
+    done = subprocess.run(["lua5.4", "-"], input=program, env=environment, capture_output=True, text=True)
+    need(not done.returncode, "the script stops", done.stderr)
+    return done.stdout.splitlines()
+
+
 def in_lua(cluster, has_clients, calls, reports):
     """Returns the status, time, hash and printed result of each call, and the lines of the reports."""
-    lines = [f"local _ENV = dofile [[{Path(__file__).with_name('prelude.lua')}]]"]
-    lines += [f"c = assert(q.cluster {lua_value(cluster.named | {'protocol': cluster.args[0]})})"]
+    lines = [f"c = assert(q.cluster {lua_value(cluster.named | {'protocol': cluster.args[0]})})"]
     lines += [f"{name} = c:client()" for name in CLIENTS if has_clients]
     lines += [f"call('{call.name}', function() return {lua_call(call)} end)" for call in calls]
     lines += [f"print(c:{report}())" for report in reports]
-    environment = os.environ | lua_environment()
-    done = subprocess.run(["lua5.4"], input="\n".join(lines), env=environment, capture_output=True, text=True)
-    printed = done.stdout.splitlines()
-    need(not done.returncode and len(printed) > len(calls), "the script stops", done.stderr)
+    printed = printed_by_lua(lines)
+    need(len(printed) > len(calls), "the script stops", printed)
     return [line.split("\t") for line in printed[: len(calls)]], printed[len(calls) :]
