@@ -1,0 +1,186 @@
+"""The page steers a user's cluster: from the command, in JupyterLab, and in marimo."""
+
+import json
+import os
+import subprocess
+import sys
+
+import pytest
+from browser import Browser
+from playing import needs_the_page, printed
+from steering import SUPPORT, frame_in, free_port, jupyterlab, press_row, ready, rested, running, ten_clicks
+
+BEGIN = "import quorate as q\nfrom vote import Vote\n"
+MARKUP = "<img src=x onerror=alert(1)></script>"
+
+needs_the_page()
+
+
+@pytest.fixture(scope="module")
+def chromium():
+    one = Browser()
+    yield one
+    one.close()
+
+
+@pytest.fixture
+def browser(chromium):
+    chromium.visit(viewport={"width": 900, "height": 1100})
+    chromium.errors.clear()
+    return chromium
+
+
+def opened(browser, program):
+    browser.page.goto(program.address)
+    return ready(browser.page)
+
+
+@pytest.mark.parametrize("file", ["vote.lua", "vote.py"])
+def test_the_command(browser, tmp_path, file):
+    """Ten clicks find the bug. After Ctrl-C the command prints a script, which repeats the hash."""
+    with running(["-m", "quorate", "play", file, "--nodes", "3"], SUPPORT) as command:
+        shown = ten_clicks(page := opened(browser, command))
+        assert page.locator("td.changed").count() == 1
+        page.click("#back")
+        assert rested(page) != shown and "violated:" not in page.inner_text("#says")
+        page.click("#next")
+        assert rested(page) == shown and browser.errors == []
+    assert command.returncode == 0, command.said
+    (script := tmp_path / f"found_{file}").write_text(command.printed)
+    again = [sys.executable, "-m", "quorate", "run", script]
+    assert subprocess.check_output(again, cwd=SUPPORT, text=True).startswith(shown)
+    page.click("#back")
+    page.get_by_text("has ended").wait_for()
+
+
+def test_a_lua_script_goes_on_after_ctrl_c(browser, tmp_path):
+    lines = (
+        'local c = require "quorate".cluster { nodes = 3 }; c:propose "x"; c:play(); print("then", c.hash)'
+    )
+    (tmp_path / "own.lua").write_text(lines)
+    with running(["-m", "quorate", "play", "own.lua"], tmp_path) as command:
+        opened(browser, command).keyboard.type("2c")
+        shown = rested(browser.page)
+    assert f"then\t{shown}" in command.said and "c:crash(2" in command.printed and browser.errors == []
+
+
+def test_markup_a_large_field_and_an_error(browser, tmp_path):
+    code = f"""{BEGIN}
+class Odd(q.Node):
+    def on_start(self):
+        self.large = {MARKUP!r} * 30_000
+        setattr(self, {MARKUP!r}, 1)
+        self.send_all({MARKUP!r})
+        self.set_timer({MARKUP[:30]!r}, 1)
+    def on_timer(self, name):
+        raise ValueError({MARKUP!r})
+Odd.__name__ = "<img src=x>"
+q.Cluster(Odd).play()"""
+    with running(["-c", code], tmp_path) as program:
+        press_row(page := opened(browser, program), "ms", "fire")
+        page.get_by_text(f"n1 is down: on_timer() raised ValueError: {MARKUP}").wait_for()
+        page.click("#n2")
+        assert all(MARKUP in page.inner_text(part) for part in (".fields", "#table", "#pending"))
+        assert len(page.inner_text("body")) < 10_000 and not page.locator("img").count()
+    assert browser.errors == []
+
+
+def test_a_long_past(browser, tmp_path):
+    """The page has only its end. A click at the first event that it shows changes the cluster from there."""
+    code = f"{BEGIN}c = q.Cluster(nodes=5); c.propose('x'); c.run(60.0); c.play(); print(c.hash, c.now)"
+    with running(["-c", code], tmp_path) as program:
+        (page := opened(browser, program)).click("#first")
+        rested(page)
+        assert "leader" in page.inner_text("#nodes")
+        page.keyboard.type("2c")
+        shown = rested(page)
+    hash, now = program.printed.split()
+    assert hash == shown and 30 < float(now) < 59 and browser.errors == []
+
+
+def test_a_live_cluster(browser, tmp_path):
+    code = f"""{BEGIN}
+with q.Cluster(Vote, runtime="live", transport="ipc") as c:
+    open("pid", "w").write(str(c.node(3).pid))
+    c.play()"""
+    with running(["-c", code], tmp_path) as program:
+        (page := opened(browser, program)).click("#propose")
+        page.locator("table.own td", has_text="'a'").nth(2).wait_for()
+        page.keyboard.type("3c")
+        page.locator("#n3.down").wait_for()
+        with pytest.raises(ProcessLookupError):
+            os.kill(int((tmp_path / "pid").read_text()), 0)
+        page.click("#split")
+        page.click("#heal")
+        page.locator("#heal").wait_for(state="hidden")
+        assert browser.errors == []
+
+
+@pytest.mark.slow
+def test_jupyterlab(browser, tmp_path):
+    pytest.importorskip("jupyterlab")
+    page = browser.page
+    cells = [
+        f"{BEGIN}c = q.Cluster(Vote)\nsession = c.play()\nsession",
+        "print(c.hash); open('found.py', 'w').write(session.script());",
+        "c.crash(2)",
+        "import os, time\nprint('waits', flush=True)\nwhile not os.path.exists('go'): time.sleep(0.01)",
+    ]
+    with jupyterlab(page, tmp_path, cells) as run:
+        shown = ten_clicks(frame := frame_in(run(0)))
+        run(1).get_by_text(shown).wait_for()
+        assert printed((tmp_path / "found.py").read_text()).startswith(shown)
+        run(2)
+        frame.locator("#n2.down").wait_for()
+
+        run(3, wait=False).get_by_text("waits").wait_for()
+        frame.click("#back")
+        frame.get_by_text("The kernel is busy").wait_for()
+        (tmp_path / "go").touch()
+        earlier = rested(frame)
+        run(1).get_by_text(earlier).wait_for()
+
+        assert earlier != shown and not page.get_by_alt_text("the run").is_visible()
+        page.evaluate("jupyterapp.commands.execute('docmanager:save')")
+        saved = (tmp_path / "steer.ipynb").read_text()
+        assert len(saved) < 100_000 and json.loads(saved)["cells"][0]["outputs"]
+        page.evaluate("jupyterapp.shell.currentWidget.sessionContext.shutdown()")
+        page.reload()
+        page.get_by_alt_text("the run").wait_for()
+
+
+@pytest.mark.slow
+def test_marimo(browser, tmp_path):
+    pytest.importorskip("marimo")
+    (tmp_path / "steer.py").write_text("""import marimo
+app = marimo.App()
+
+@app.cell
+def _():
+    import marimo as mo
+    import quorate as q
+    from vote import Vote
+    c = q.Cluster(Vote)
+    c.play()
+    return c, mo
+
+@app.cell
+def _(mo):
+    button = mo.ui.run_button(label="next cell")
+    button
+    return (button,)
+
+@app.cell
+def _(button, c, mo):
+    mo.stop(not button.value)
+    before = c.hash
+    c.crash(2)
+    mo.md(before)
+""")
+    command = ["-m", "marimo", "-y", "run", "steer.py", "--headless", "--port", str(free_port())]
+    with running(command, tmp_path, "stdout", MARIMO_SKIP_UPDATE_CHECK="1") as program:
+        (page := browser.page).goto(program.address)
+        shown = ten_clicks(frame := frame_in(page))
+        page.get_by_text("next cell").click()
+        page.get_by_text(shown).wait_for()
+        frame.locator("#n2.down").wait_for()
