@@ -199,8 +199,10 @@ static void arrive(struct request *r, struct cursor *c) {
 
 /* ---- requests of a binding ---- */
 
+/* The first adoption shows whether the nodes can be copied. Another one would take its branches from an open page. */
 static void on_open(struct request *r) {
-    if (check_playable(r->user->cluster, &r->error) || (!is_live(r->user->cluster) && adopt(r))) return;
+    if (check_playable(r->user->cluster, &r->error)) return;
+    if (!is_live(r->user->cluster) && !r->session->adopted && adopt(r)) return;
     json_decref(r->session->binding);
     r->session->binding = json_incref(r->given);
 }

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from quorate._play.session import Answer
 
 _PICTURE_MAX = 60_000  # characters in a saved notebook
+_DRAWN_MAX = 2000  # events; a diagram repeats the run, so a longer one shows its status
 
 
 class Page(anywidget.AnyWidget):
@@ -90,8 +91,10 @@ class JupyterPage(Page):
     def _picture(self) -> dict[str, str]:
         cluster = self._cluster
         self._pictured = cluster.hash
-        svg = base64.b64encode(cluster.trace.svg().encode()).decode()
-        forms = [f'<img alt="the run" src="data:image/svg+xml;base64,{svg}">', cluster._repr_html_(), ""]
+        forms = [cluster._repr_html_(), ""]
+        if not cluster._live and cluster.events <= _DRAWN_MAX:
+            svg = base64.b64encode(cluster.trace.svg().encode()).decode()
+            forms.insert(0, f'<img alt="the run" src="data:image/svg+xml;base64,{svg}">')
         picture = next(form for form in forms if len(form) <= _PICTURE_MAX)
-        words = "The cluster as it was last shown. Run the cell to steer it."
+        words = "This is a static picture. Run the cell to steer the cluster."
         return {"text/html": f'<div class="{self.still}"><p>{words}</p>{picture}</div>', "text/plain": words}

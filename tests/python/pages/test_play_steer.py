@@ -2,6 +2,7 @@
 
 import json
 import os
+import random
 import subprocess
 import sys
 
@@ -96,6 +97,22 @@ def test_a_long_past(browser, tmp_path):
         shown = rested(page)
     hash, now = program.printed.split()
     assert hash == shown and 30 < float(now) < 59 and browser.errors == []
+
+
+@pytest.mark.parametrize("cluster", ["Vote", "'raft', spares=1", "'raft', shards=2", "'2pc'", "'versions'"])
+def test_random_clicks(browser, tmp_path, cluster):
+    """After each, the cluster has the page's hash."""
+    draw, keys = random.Random(cluster), [*"123mcrpwvlh/a", "ArrowLeft", "ArrowRight", "Home", "Escape"]
+    with running(["-c", f"{BEGIN}c = q.Cluster({cluster}); c.run(0.3); c.play()"], tmp_path) as program:
+        page = opened(browser, program)
+        for _ in range(60):
+            buttons = page.locator("button:visible:enabled:not(#play, #python)")
+            if draw.random() < 0.5:
+                buttons.nth(draw.randrange(buttons.count())).dispatch_event("click")
+            else:
+                page.keyboard.press(draw.choice(keys))
+            shown, script = rested(page), page.evaluate("simulator('script')")["script"]
+            assert printed(script).startswith(shown) and browser.errors == []
 
 
 def test_a_live_cluster(browser, tmp_path):

@@ -96,7 +96,9 @@ def ready(page):
 
 
 def frame_in(output):
-    return ready(output.locator("iframe[title='Quorate: play']").element_handle().content_frame())
+    element = output.locator("iframe[title='Quorate: play']").element_handle()
+    element.scroll_into_view_if_needed()  # a frame that is out of sight draws nothing
+    return ready(element.content_frame())
 
 
 def rested(page):
