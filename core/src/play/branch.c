@@ -14,6 +14,8 @@
 struct branch *branch_new(struct origin *o, json_t *touches, int64_t calm) {
     struct branch b = {o, json_incref(touches), .calm = calm, .violated = json_array()};
     o->references++;
+    /* Only the present has the verdicts of a replay's end, which may name earlier times. */
+    if (o->present && !json_array_size(touches)) play_violations(o->present, cluster_now(o->present), true, b.violated);
     return mem_copy(&b, sizeof b);
 }
 
@@ -120,7 +122,8 @@ static json_t *stopped_by(const struct branch *b) {
     json_t *first = NULL;
     for (size_t i = 0; i < json_array_size(b->violated); i++) {
         json_t *one = json_array_get(b->violated, i);
-        if (whole_at(one, "t") >= b->calm && (!first || whole_at(one, "t") < whole_at(first, "t"))) first = one;
+        int64_t t = whole_at(one, "t");
+        if (t >= b->calm && t <= b->head.t && (!first || t < whole_at(first, "t"))) first = one;
     }
     return first;
 }
@@ -157,18 +160,15 @@ static uint64_t events_at(const struct cursor *c) {
 }
 
 static bool may_grow(const struct branch *b, int64_t until, uint64_t end) {
-    return b->head.t < until && events_at(&b->head) < end && (b->head.t < b->calm || !stopped_by(b));
+    return b->head.t < until && events_at(&b->head) < end && !stopped_by(b);
 }
 
 static void reach_batch(struct branch *b, int64_t until, uint64_t end, struct narrator *n, struct error *e) {
     while (may_grow(b, until, end)) {
         size_t before = violation_count(b->head.cluster);
-        bool in_past = b->head.in_past;
         if (cursor_next(&b->head, b->origin, b->touches, until, e)) return;
         narrator_note(n, &b->head);
-        bool arrives = in_past && !b->head.in_past; /* the present has the verdicts of a replay's end */
-        if (arrives || violation_count(b->head.cluster) != before)
-            play_violations(b->head.cluster, b->head.t, arrives, b->violated);
+        if (violation_count(b->head.cluster) != before) play_violations(b->head.cluster, b->head.t, false, b->violated);
     }
 }
 

@@ -4,8 +4,8 @@
  *
  * Invariants
  *  1. The page has got each event up to the head exactly once, from this branch or from the one that it left.
- *  2. The copies are in the order of time, and none is later than the head.
- *  3. It is stopped exactly if it has a violation at `calm` or later. */
+ *  2. The copies are in the order of time, and no copy is later than the head.
+ *  3. It is stopped exactly if it has a violation between `calm` and its head. */
 #pragma once
 
 #include "base/catalog.h"

@@ -34,6 +34,7 @@ void cursor_listen(struct cursor *c, frame_fn *hear, void *listener) {
 /* ---- the past ---- */
 
 static const struct call_log *log_of(const struct origin *o) {
+    CHECK(o->present); /* only the user's cluster has a past */
     return ((const struct sim *)o->present->runtime)->calls;
 }
 

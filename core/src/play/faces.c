@@ -247,7 +247,7 @@ void play_put_raised(const struct cluster *c, uint16_t node, json_t *object) {
 
 json_t *play_snapshot(struct cluster *c) {
     json_t *nodes = json_array();
-    for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
+    for (uint16_t i = 1; i <= (uint16_t)c->config.options.nodes; i++) {
         struct node_view v = cluster_view(c, i);
         uint8_t role = v.status.role;
         const char *life = role == QRT_ROLE_LEADER ? "leads" : role == QRT_ROLE_CANDIDATE ? "stands" : "up";

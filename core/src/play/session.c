@@ -157,6 +157,8 @@ static int64_t opening_time(const struct play_user *user, uint64_t *events) {
     VERDICTS_EACH(p, v) {
         if (user->is_replay && p->verdict == VERDICT_VIOLATED && p->time < t) t = p->time;
     }
+    for (uint64_t i = 0; user->is_replay && i < trace->count && trace_at(trace, i)->time < t; i++)
+        if (trace_at(trace, i)->kind == QRT_KIND_RAISE) t = trace_at(trace, i)->time;
     for (*events = trace->count; *events && trace_at(trace, *events - 1)->time > t;) --*events;
     return t;
 }
@@ -189,6 +191,7 @@ static bool is_outdated(const struct request *r) {
 /* Says what is pending there. With "stand", the cursor's cluster becomes the user's. */
 static void arrive(struct request *r, struct cursor *c) {
     struct play_session *s = r->session;
+    CHECK(c->cluster);
     json_object_set_new(r->answer, "pending", play_pending(c->cluster));
     if (!has(r->given, "stand") || !s->adopted || mark_of(c->cluster) == s->mark) return;
     r->user->successor = c->cluster;

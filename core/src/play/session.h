@@ -1,4 +1,4 @@
-/* The session behind the page of `quorate play`. The WebAssembly worker, a notebook's widget and the command's server
+/* The session of the page of `quorate play`. The WebAssembly worker, a notebook's widget and the command's server
  * only carry its requests, which docs/internals/play.md lists.
  *
  *   session.c --> branch.c: a run --> cursor.c, origin.c: its cluster at a time --> touch.c: one action
@@ -23,7 +23,7 @@ struct play_host {
 
 struct play_user {
     struct cluster *cluster;
-    bool is_replay;            /* the page opens at its first violation */
+    bool is_replay;            /* the page opens at its first violation, or error of a handler */
     struct cluster *successor; /* a result: this fork is to take the cluster's place; NULL: it stays */
 };
 

@@ -28,6 +28,28 @@ def test_a_counterexample_opens_at_its_violation_and_stays_held():
     exec(page.session.script(), {})
 
 
+class Mute(q.Node):
+    def on_propose(self, value, ticket):
+        pass
+
+
+class Failing(q.Node):
+    def on_propose(self, value, ticket):
+        raise ValueError("on purpose")
+
+
+def replayed(kind):
+    [found] = q.campaign(kind, seeds=1, jobs=1, events=200, save=None).violations
+    return Clicker(q.replay(found.run, protocol=kind))
+
+
+def test_a_replay_opens_at_its_missed_deadline_or_its_first_error():
+    page = replayed(Mute)
+    assert (page.news["bad"]["name"], page.news["bad"]["t"]) == ("progress", page.t)
+    page = replayed(Failing)
+    assert next(e["t"] for e in page.events if "raised" in e) == page.t
+
+
 def test_clients_and_requests_outlive_clicks():
     c = q.Cluster()
     client, proposal = c.client(), c.propose_later("waits for a leader")
