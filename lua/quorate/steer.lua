@@ -35,7 +35,8 @@ local function play_file(given)
    if has_played then
       return
    end
-   arguments.need(type(found) == "table", "%s neither returns a protocol nor calls c:play(): add one of them", given.file)
+   arguments.need(type(found) == "table", "%s neither returns a protocol nor calls c:play(): add one of them",
+      given.file)
    source = ("dofile(%q)"):format(given.file)
    if given.name and found.name ~= given.name then
       found, source = found[given.name], ("%s[%q]"):format(source, given.name)

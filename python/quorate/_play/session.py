@@ -34,7 +34,11 @@ def page_of(answer: Answer) -> str:
 
 
 class PlaySession:
-    """The result of :meth:`Cluster.play`. A notebook shows it as a page that steers the cluster."""
+    """The result of :meth:`Cluster.play`. A notebook shows it as a page that steers the cluster.
+
+    Args:
+        cluster: The cluster to steer.
+    """
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
@@ -87,6 +91,9 @@ class PlaySession:
 
     def __repr__(self) -> str:
         return "<PlaySession: a notebook shows it; script() exports it>"
+
+
+PlaySession.__module__ = "quorate"  # reprs and pickles name no private module
 
 
 def _module_of(cluster: Cluster) -> str:
