@@ -78,6 +78,7 @@ bool sim_serves(struct sim *s) {
     struct sim_node *n = &s->nodes[at->to];
     if (!n->host.up || n->life.paused || n->work.serving != event_id + 1) return false;
     int64_t until;
+    if (key.time != s->now) s->earlier = s->events;
     s->now = key.time;
     s->events++;
     n->work.serving = 0;
@@ -98,6 +99,7 @@ static bool serve_at_once(struct sim *s, struct work *w, struct queued_event *at
         sim_schedule(s, until, event_id);
         return false;
     }
+    if (until != s->now) s->earlier = s->events;
     s->events++; /* as if it had been queued again */
     s->now = until;
     return true;
