@@ -82,7 +82,9 @@ function peersOf(replica) {
   return [...lines].map(([peer, parts]) => [replica.shard ? `${peer}, shard ${replica.shard}` : peer, parts.join(', ')]);
 }
 async function showNode(node) {
-  const {menu, run} = state;
+  const {menu} = state;
+  await turn; /* a click may be replacing the run */
+  const {run} = state;
   const t = timeShown();
   const waiting = waitingOf(standingShown().nodes[node], t);
   const replicas = (await simulator('fields', {run: run.number, t, node})).replicas.map(Object.fromEntries);

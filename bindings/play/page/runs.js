@@ -78,7 +78,10 @@ async function touchNow(x, resume) {
   const was = state.run;
   const now = steers ? clickTime() : timeShown();
   const touches = [...was.touchesAt(timeShown()), {...x, t: now}];
-  const news = await simulator('begin', {setup: was.setup, touches, run: was.number, now, stand: steers, ...ahead(now)});
+  const replaces = was.seen <= state.s + (steers ? 0.1 : 0.5); /* nobody has seen its future */
+  was.gone = replaces; /* no request may name it meanwhile */
+  const given = {setup: was.setup, touches, run: was.number, replaces, now, stand: steers, ...ahead(now)};
+  const news = await simulator('begin', given).finally(() => (was.gone = false));
   const run = was.branch(touches, news.shared);
   run.number = news.run;
   const refused = news.refused.at(-1);
@@ -89,8 +92,8 @@ async function touchNow(x, resume) {
     return play(resume);
   }
   run.take(news);
-  if (was.seen > state.s + (steers ? 0.1 : 0.5)) state.others = [...state.others, was];
-  else release(was);
+  if (replaces) was.gone = true;
+  else state.others = [...state.others, was];
   while (state.others.length > 5) release(state.others.shift());
   Object.assign(state, {run, word: news.failed, s: Math.min(run.end, run.shownAt(now))});
   if (steers) restAfter(news);

@@ -41,7 +41,7 @@ function poll() {
 
 async function rest() {
   const at = placeShown();
-  if (steering.live || at === steering.at) return;
+  if (steering.live || state.run.gone || at === steering.at) return;
   Object.assign(steering, {at, pending: null});
   const {pending} = await simulator('rest', {run: state.run.number, t: timeShown(), stand: true});
   if (at !== steering.at) return;

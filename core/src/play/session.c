@@ -321,9 +321,10 @@ static void on_begin(struct request *r) {
     bool refused = has(json_array_get(b->touches, json_array_size(b->touches) - 1), "refused");
     if (s->adopted && !refused && !cursor_at(r, b, b->calm, &here)) arrive(r, &here);
     cursor_free(&here);
-    if (s->branch_count == BRANCHES_MAX) drop_branch(s, s->branches[0]);
     s->branches[s->branch_count++] = b;
     put_int(r->answer, "run", b->number = ++s->last_branch);
+    if (r->branch && has(r->given, "replaces") && !refused) drop_branch(s, r->branch);
+    if (s->branch_count == BRANCHES_MAX) drop_branch(s, s->branches[0]);
 }
 
 static void on_reach(struct request *r) {
