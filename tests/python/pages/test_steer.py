@@ -28,9 +28,10 @@ def test_a_counterexample_opens_at_its_violation_and_stays_held():
     exec(page.session.script(), {})
 
 
-class Mute(q.Node):
+class Tiring(q.Node):
     def on_propose(self, value, ticket):
-        pass
+        if self.now < 0.5:
+            self.reply(ticket, value)
 
 
 class Failing(q.Node):
@@ -39,12 +40,13 @@ class Failing(q.Node):
 
 
 def replayed(kind):
-    [found] = q.campaign(kind, seeds=1, jobs=1, events=200, save=None).violations
-    return Clicker(q.replay(found.run, protocol=kind))
+    result = q.campaign(kind, seeds=1, jobs=1, events=200, save=None)
+    run = result.violations[0].run if result.violations else result.stuck[0]["run"]
+    return Clicker(q.replay(run, protocol=kind))
 
 
 def test_a_replay_opens_at_its_missed_deadline_or_its_first_error():
-    page = replayed(Mute)
+    page = replayed(Tiring)
     assert (page.news["bad"]["name"], page.news["bad"]["t"]) == ("progress", page.t)
     page = replayed(Failing)
     assert next(e["t"] for e in page.events if "raised" in e) == page.t
