@@ -43,6 +43,7 @@ FRAMES = """go(0).then(() => new Promise(done => {
 
 def click_ms(frame: Any, kernel: psutil.Process, pause: int) -> float:
     """Delivers messages. Without any, it proposes."""
+    rested(frame)
     before = sum(kernel.cpu_times()[:2])
     for _ in range(CLICKS):
         steps = frame.locator("#pending .flying button")
