@@ -57,6 +57,7 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_UNCLEAN_STOPS] = 5,
     [BEHAVIOUR_POLICY_AFTER_EIO] = 5,
     [BEHAVIOUR_OVERDUE_STACKS] = 5,
+    [BEHAVIOUR_STOP_SPARES_PIPES] = 5,
 };
 /* clang-format on */
 

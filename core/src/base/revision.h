@@ -50,6 +50,7 @@ enum behaviour {
     BEHAVIOUR_UNCLEAN_STOPS,        /* a server that dies in a graceful stop, or misses its signal, is a caveat */
     BEHAVIOUR_POLICY_AFTER_EIO,     /* a restart policy also applies to an exit after an I/O error */
     BEHAVIOUR_OVERDUE_STACKS,       /* a Python test that has not ended prints its stack before it is killed */
+    BEHAVIOUR_STOP_SPARES_PIPES,    /* in `server | tee log`, only the server gets the stop signal */
 
     /* Built-in protocols. */
     BEHAVIOUR_DROPS_DUPLICATES, /* two election protocols recognise a duplicated message */

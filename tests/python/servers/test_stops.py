@@ -74,6 +74,17 @@ def test_a_restart_waits_until_all_commands_have_exited(form):
     assert [word for word in log if word != "Terminated"] == ["up", "term", "bye", "up"]
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("worker", "revision", "end"), [("sleep 99 >&-", 5, 2), ("sleep 99", 5, 4), ("sleep 99 >&-", 4, 1)]
+)
+def test_the_helpers_of_a_pipe_end_with_their_input(worker, revision, end):
+    with cluster(SLOW_EXIT.replace("sleep 99", worker) + " | tee log | cat", revision) as c:
+        c.crash(1, grace=3)
+        faults, log = ending(c)
+    assert faults[0] == ("stop", end) and ("bye" in log) == (revision > 4)
+
+
 @pytest.mark.parametrize(("paused", "revision"), [(False, 5), (True, 5), (True, 4)])
 def test_the_deadline_kills(paused, revision):
     with cluster(SLOW_EXIT, revision) as c:

@@ -14,6 +14,7 @@
 
 #define SHELLS "sh dash bash ash ksh zsh busybox"
 #define SHELL_HELPERS "sleep tail cat tee" /* they keep a script or its pipes open, and have nothing to shut down */
+#define PIPE_HELPERS "tee cat grep sed awk gawk mawk tr cut"
 #define CRASH_SIGNALS \
     (SIGNAL_BIT(SIGABRT) | SIGNAL_BIT(SIGSEGV) | SIGNAL_BIT(SIGBUS) | SIGNAL_BIT(SIGILL) | SIGNAL_BIT(SIGFPE))
 
@@ -48,6 +49,14 @@ static bool is_command_shell(pid_t pid) {
     return thread_report(pid, "cmdline", arguments, sizeof arguments) && memcmp(arguments, start, sizeof start) == 0;
 }
 
+/* It ends with its input. If it died earlier, the server's next write would fail. */
+static bool is_pipe_helper(pid_t pid) {
+    char link[64];
+    char input[sizeof "pipe:"] = "";
+    text_format(link, sizeof link, "/proc/%d/fd/0", pid);
+    return runs_one_of(pid, PIPE_HELPERS) && readlink(link, input, sizeof input - 1) > 0 && strcmp(input, "pipe:") == 0;
+}
+
 static void terminate_children(struct tracer *p, pid_t parent) {
     for (size_t i = 0; i < p->process_count; i++) {
         struct process *child = p->processes[i];
@@ -55,7 +64,8 @@ static void terminate_children(struct tracer *p, pid_t parent) {
         bool of_script = getsid(child->pid) == p->first.pid;
         if (of_script || is_command_shell(child->pid)) terminate_children(p, child->pid);
         if (!of_script) note_told(p, child);
-        child->terminated = !of_script && !kill(child->pid, p->ending->signal);
+        bool spared = revision_has(p->revision, BEHAVIOUR_STOP_SPARES_PIPES) && is_pipe_helper(child->pid);
+        child->terminated = !of_script && (spared || !kill(child->pid, p->ending->signal));
     }
 }
 

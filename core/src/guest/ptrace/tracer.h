@@ -135,7 +135,7 @@ struct process {
     pid_t shown;                                     /* what getpid tells it */
     int handle;                                      /* a pidfd */
     bool ended;                                      /* its parent may not have waited for it yet */
-    bool terminated;                                 /* we have sent it the stop signal */
+    bool terminated;                                 /* a graceful stop waits for its end */
     enum { STOP_UNTOLD, STOP_OWED, STOP_TOLD } stop; /* owed: its wrapper has not passed a signal on */
     struct file *files;
     size_t file_count, file_capacity;
@@ -445,7 +445,7 @@ void terminate_begin(void *tracer, struct child_ending *ending);
 void terminate_note_kill(struct tracer *p, const struct process *sender, pid_t to); /* to: as for kill */
 void terminate_note_end(struct tracer *p, const struct process *process, int status);
 void terminate_find_missed(struct tracer *p);
-bool terminate_is_over(const struct tracer *p); /* all processes that we have signalled have ended */
+bool terminate_is_over(const struct tracer *p); /* all processes that the stop waits for have ended */
 
 /* timers.c */
 void on_timer_call(struct tracer *p, struct thread *t);
