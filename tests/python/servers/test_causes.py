@@ -66,7 +66,11 @@ def test_each_language_has_a_type_and_a_place():
 @pytest.mark.parametrize(
     ("output", "kind", "place"),
     [
-        ("___ test_a ___\nt.py:9: in test_a\nE   assert 1 == 7\nt.py:4: in f\n", "AssertionError", "t.py:4"),
+        (
+            "___ test_a ___\nt.py:9: in test_a\nE   assert 1 == 7\nt.py:4: in f\n",
+            "AssertionError",
+            "t.py:4 in test_a",
+        ),
         (PYTHON % (2, "app.Lost: key 7"), "app.Lost", "b.py:2"),
         (JAVA, "java.io.IOException", "A.java:1"),
         ("--- FAIL: TestA (0.00s)\n    a_test.go:12: got 7\nFAIL\n", "", "a_test.go:12"),
@@ -77,6 +81,15 @@ def test_each_language_has_a_type_and_a_place():
 def test_a_failed_test_has_the_place_of_its_assertion(output, kind, place):
     Path("output").write_text(output)
     assert causes(campaign("sleep 99", "cat output; false")) == [("test", kind, place)]
+
+
+@pytest.mark.slow
+def test_each_failed_test_of_pytest_is_a_group():
+    section = "___ test_{0} ___\nE   assert {0}\nt.py:4: AssertionError\n"
+    Path("output").write_text("".join(map(section.format, ["a[1]", "a[2]", "b"])))
+    a, b = campaign("sleep 99", "cat output; false").causes
+    assert (a["place"], a["count"], b["place"]) == ("t.py:4 in test_a", 1, "t.py:4 in test_b")
+    assert a["text"] == "in test_a: assert a[1]" and b["text"].endswith("assert b")
 
 
 @pytest.mark.slow

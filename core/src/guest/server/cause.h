@@ -6,7 +6,7 @@
 
 struct cause {       /* each may be "" */
     char type[80];   /* of the exception */
-    char place[160]; /* the innermost, as FILE:LINE */
+    char place[240]; /* the innermost, as FILE:LINE */
 };
 
 void cause_read_type(struct cause *c, const char *line);   /* such as "KeyError: 7" */

@@ -32,9 +32,21 @@ static uint64_t single_place_in(const char *text, struct cause *cause) {
     return 0;
 }
 
+static void begin_section(struct failure *f, const char *heading) {
+    const char *name = heading + strspn(heading, "_ ");
+    size_t size = strcspn(name, "[");
+    while (size && strchr("_ ", name[size - 1])) size--;
+    *f = (struct failure){.in_section = true};
+    text_format(f->test, sizeof f->test, "%.*s", (int)size, name);
+}
+
+bool failure_ends_at(const struct failure *f, struct bytes line) {
+    return *f->test && f->place && line.size >= 3 && memcmp(line.data, "___", 3) == 0;
+}
+
 /* pytest heads each failure with ___, explains it in lines that begin with E, and heads the rest with --- or ===. */
 static void follow_pytest(struct failure *f, const char *text) {
-    if (text_skip(&text, "___")) *f = (struct failure){.in_section = true};
+    if (text_skip(&text, "___")) begin_section(f, text);
     if (text_skip(&text, "---") || text_skip(&text, "===")) f->captured = f->explained;
     if (f->explained || !text_skip(&text, "E  ")) return;
     f->explained = true;

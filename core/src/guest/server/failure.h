@@ -13,6 +13,7 @@ struct failure {
     uint64_t first_word, words; /* those of the last line */
     struct cause cause;         /* the same in words, with only the innermost place */
     struct cause heading;       /* the type that the last line without indentation names */
+    char test[80];              /* the heading of pytest's section, without parameters */
     bool in_python;
     bool in_stack;
     bool in_section, explained,
@@ -20,4 +21,5 @@ struct failure {
 };
 
 void failure_take_line(struct failure *f, struct bytes line);
+bool failure_ends_at(const struct failure *f, struct bytes line); /* the line begins pytest's next failure */
 uint64_t failure_hash(const struct failure *f);

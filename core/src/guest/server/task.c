@@ -49,12 +49,15 @@ struct cause task_cause(const struct task *t) {
         cause_read_type(&cause, t->hung ? "hung" : "long");
         return cause;
     }
-    return t->assertions.found.place ? t->assertions.found.cause : t->failure.cause;
+    if (t->assertions.found.place) return t->assertions.found.cause;
+    const struct failure *f = &t->failure;
+    struct cause cause = f->cause;
+    if (*f->test && f->place) text_fit(cause.place, sizeof cause.place, "%s in %s", f->cause.place, f->test);
+    return cause;
 }
 
 void task_tell(const struct task *t, const char *remark, struct buffer *out) {
     const struct assertion *a = &t->assertions.found;
-    const struct task_lines *quoted = a->reason.count ? &a->reason : &t->last;
     buffer_printf(out, "the command '%s' ", t->name);
     if (task_is_missing(t))
         buffer_printf(out, "cannot run: install the program, or correct its path");
@@ -67,8 +70,14 @@ void task_tell(const struct task *t, const char *remark, struct buffer *out) {
         buffer_printf(out, ". In ");
         unicode_brief(out, bytes_text(a->test), QUOTED_MAX, 0);
     } else {
-        buffer_printf(out, quoted->count ? ". It printed" : ". It printed nothing");
+        buffer_printf(out, t->last.count ? ". It printed" : ". It printed nothing");
     }
+    task_quote(t, out);
+}
+
+void task_quote(const struct task *t, struct buffer *out) {
+    const struct assertion *a = &t->assertions.found;
+    const struct task_lines *quoted = a->reason.count ? &a->reason : &t->last;
     for (size_t i = 0; i < quoted->count; i++) {
         buffer_printf(out, i ? " | " : ": ");
         unicode_brief(out, bytes_text(quoted->all[i]), QUOTED_MAX, 0);

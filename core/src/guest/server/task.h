@@ -29,3 +29,4 @@ uint64_t task_origin(const struct task *t); /* the hash of its exit code, its fa
 struct cause task_cause(const struct task *t);
 /* Appends a sentence: "the command 'init' exited with code 1: ...". `remark` stands before the quoted output. */
 void task_tell(const struct task *t, const char *remark, struct buffer *out);
+void task_quote(const struct task *t, struct buffer *out); /* appends only ": " and the quoted output */

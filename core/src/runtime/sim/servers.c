@@ -178,8 +178,8 @@ static void on_log(void *sim, uint16_t id, struct bytes line) {
     struct buffer frame = {0};
     trace_emit(&s->trace, &(qrt_event){s->now, id, 0, QRT_KIND_NOTE, NOTE_LOG_LINE, .link = number});
     run_log_keep(&s->servers->log, s->now, id, id > QRT_CLIENT ? servers_computer(s, id)->task.name : NULL, line);
+    if (id == TESTER) own_test_see_line(s, line);
     run_log_scan(&s->servers->log, s->now, id, line);
-    if (id == TESTER) s->servers->own.progressed = s->now;
     if (!s->heard) return;
     m.as.log_line = (struct wire_log_line){line.size, bytes_of(line.data, unicode_cut(line, LOG_LINE_MAX))};
     uint32_t size = (uint32_t)wire_append(&m, &frame);

@@ -88,4 +88,5 @@ void own_test_begin(struct sim *s);
 void own_test_see(struct sim *s, uint16_t from, uint16_t to, const struct segment *g); /* a computer sends */
 /* At ALARM_TASK. True: the command gets a moment to print its stacks. */
 bool own_test_expire(struct sim *s, struct computer *c);
+void own_test_see_line(struct sim *s, struct bytes line); /* before the log and the task read it */
 void own_test_take_end(struct sim *s, const struct task *t);

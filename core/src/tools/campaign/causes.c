@@ -52,17 +52,31 @@ static bool explains_failure(const struct run_result *r, const json_t *trace) {
     return false;
 }
 
+/* A command has an incident for each of its failed tests, and the property's text quotes only the last. */
+static void enter_property(json_t *groups, const struct run_result *r, const json_t *example,
+                           const struct property *p) {
+    size_t i;
+    json_t *one;
+    json_t *found = json_array();
+    json_array_foreach(json_object_get(r->incidents, "all"), i, one) {
+        if (strcmp(text_at(one, "property"), p->name) == 0) json_array_append(found, one);
+    }
+    for (i = 0; i == 0 || i < json_array_size(found); i++) {
+        json_t *group = group_of_seed(r, example, json_array_get(found, i));
+        put_text(group, "property", p->name);
+        put_text(group, "verdict", verdict_name(p->verdict));
+        if (json_array_size(found) < 2) put_text(group, "text", p->text);
+        put_seconds(group, "time", p->time);
+        merge_group(groups, group);
+    }
+    json_decref(found);
+}
+
 void causes_enter(json_t *groups, const struct run_result *r, const json_t *example) {
     size_t i;
     json_t *one;
     VERDICTS_EACH(p, &r->verdicts) {
-        if (p->verdict == VERDICT_OK) continue;
-        json_t *group = group_of_seed(r, example, incident_of(r, p));
-        put_text(group, "property", p->name);
-        put_text(group, "verdict", verdict_name(p->verdict));
-        put_text(group, "text", p->text);
-        put_seconds(group, "time", p->time);
-        merge_group(groups, group);
+        if (p->verdict != VERDICT_OK) enter_property(groups, r, example, p);
     }
     json_array_foreach(json_object_get(r->incidents, "all"), i, one) {
         if (!has(one, "property") && !explains_failure(r, one)) merge_group(groups, group_of_seed(r, example, one));
