@@ -4,6 +4,7 @@ import json
 import shlex
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from textwrap import indent
 
 import pytest
 import quorate as q
@@ -20,6 +21,12 @@ printf '{PYTHON}' 9 "KeyError: $$"; sleep 2
 [ $(($$ % 3)) != 0 ] || sleep 99
 printf '{PYTHON}' $(($$ % 3)) "OSError: $$"; exit 1
 """
+GROUP = (
+    '  + Exception Group Traceback (most recent call last):\n  |   File "a.py", line 1, in f\n'
+    "  | ExceptionGroup: 7\n  +-+---------------- 1 ----------------\n"
+    + indent(PYTHON % (3, "OSError: 7"), "    | ")
+    + "    +------------------------------------\n"
+)
 JAVA = 'Exception in thread "T-7" java.io.IOException: 7\n\tat A.f(A.java:1)\n\tat A.g(A.java:2)\n'
 NODE = "TypeError [ERR_X]: 7\n    at f (/a.js:3:9)\n    at /a.js:5:1\n"
 GO = "panic: 7\n\ngoroutine 7 [running]:\npanic()\n\t/go/src/runtime/panic.go:9 +0x1\nf()\n\t/a.go:3 +0x1\n"
@@ -72,11 +79,12 @@ def test_each_language_has_a_type_and_a_place():
             "t.py:4 in test_a",
         ),
         (PYTHON % (2, "app.Lost: key 7"), "app.Lost", "b.py:2"),
+        (GROUP, "OSError", "b.py:3"),
         (JAVA, "java.io.IOException", "A.java:1"),
         ("--- FAIL: TestA (0.00s)\n    a_test.go:12: got 7\nFAIL\n", "", "a_test.go:12"),
         ("lost key 7\n", "", ""),
     ],
-    ids=["pytest", "python", "java", "go", "plain"],
+    ids=["pytest", "python", "group", "java", "go", "plain"],
 )
 def test_a_failed_test_has_the_place_of_its_assertion(output, kind, place):
     Path("output").write_text(output)
@@ -90,6 +98,15 @@ def test_each_failed_test_of_pytest_is_a_group():
     a, b = campaign("sleep 99", "cat output; false").causes
     assert (a["place"], a["count"], b["place"]) == ("t.py:4 in test_a", 1, "t.py:4 in test_b")
     assert a["text"] == "in test_a: assert a[1]" and b["text"].endswith("assert b")
+
+
+@pytest.mark.slow
+def test_a_chain_has_its_last_exception_and_a_group_has_its_members():
+    link = "\nDuring handling of the above exception, another exception occurred:\n\n"
+    alone, chained = PYTHON % (1, "KeyError"), PYTHON % (2, "ValueError: two\nlines")
+    Path("stacks").write_text(alone + link.join([alone, chained, GROUP]))
+    found = causes(campaign("sleep 2; cat stacks; false"))
+    assert found == [("", "KeyError", "b.py:1"), ("no-exception", "OSError", "b.py:3")]
 
 
 @pytest.mark.slow

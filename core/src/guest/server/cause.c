@@ -41,3 +41,10 @@ void cause_read_place(struct cause *c, const char *frame) {
     while (file > frame && !strchr(" (", file[-1])) file--;
     put_place(c, file, end, end + 1);
 }
+
+const char *cause_skip_margin(bool *in_group, const char *line) {
+    const char *heading = strstr(line, "+ Exception Group Traceback");
+    const char *mark = heading ? heading : line + strspn(line, " ");
+    *in_group = heading || (*in_group && (*mark == '|' || *mark == '+'));
+    return *in_group ? mark + 1 + (mark[1] == ' ') : line;
+}

@@ -2,6 +2,8 @@
  * seed to seed. */
 #pragma once
 
+#include <stdbool.h>
+
 #define CAUSE_LINE_MAX 1024 /* bytes of a line that are searched for a cause */
 
 struct cause {       /* each may be "" */
@@ -11,3 +13,5 @@ struct cause {       /* each may be "" */
 
 void cause_read_type(struct cause *c, const char *line);   /* such as "KeyError: 7" */
 void cause_read_place(struct cause *c, const char *frame); /* of Python, Java, Node, Go or Rust */
+/* Python prints an ExceptionGroup with a margin of | and +. Returns the line without it. *in_group starts as false. */
+const char *cause_skip_margin(bool *in_group, const char *line);

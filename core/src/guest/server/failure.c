@@ -62,11 +62,12 @@ static void take_frame(struct failure *f, const char *frame) {
 }
 
 void failure_take_line(struct failure *f, struct bytes line) {
-    char text[SCANNED_MAX];
-    text_format(text, sizeof text, "%.*s", (int)line.size, (const char *)line.data);
+    char whole[SCANNED_MAX];
+    text_format(whole, sizeof whole, "%.*s", (int)line.size, (const char *)line.data);
+    const char *text = cause_skip_margin(&f->in_group, whole);
     const char *rest = text + strspn(text, " \t\r");
     bool indented = rest > text;
-    follow_pytest(f, text);
+    follow_pytest(f, whole);
     if (!*rest || f->captured) return;
     f->first_word = first_word_of(rest);
     f->words = hash_bytes(rest, strcspn(rest, VALUE_STARTS), 0);

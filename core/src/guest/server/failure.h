@@ -14,7 +14,7 @@ struct failure {
     struct cause cause;         /* the same in words, with only the innermost place */
     struct cause heading;       /* the type that the last line without indentation names */
     char test[80];              /* the heading of pytest's section, without parameters */
-    bool in_python;
+    bool in_python, in_group;
     bool in_stack;
     bool in_section, explained,
         captured; /* pytest has begun a failure; has given its reason; prints logs or warnings */

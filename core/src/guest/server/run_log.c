@@ -11,10 +11,12 @@
 #include "base/unicode.h"
 
 #define EXCERPT_LINE_MAX 240
+#define PYTHON_HEADING "Traceback (most recent call last)"
+#define TRACE_NS (QRT_SECOND / 10) /* lines that follow a stack trace so soon may belong to it */
 
 struct stack_reader {
     char before[TRACEBACK_TEXT_MAX]; /* the last line without indentation; "": frames have followed it */
-    bool in_python, in_go;
+    bool in_python, in_group, in_go;
     char exception[TRACEBACK_TEXT_MAX]; /* of the latest stack trace, as are the next two */
     struct cause cause;
     int64_t time;
@@ -70,14 +72,20 @@ char *run_log_excerpt(const struct run_log *log, uint16_t host, size_t lines) {
     return buffer_text(&text);
 }
 
-void run_log_note(struct run_log *log, struct incident incident, const char *text) {
-    if (!*incident.property && log->incident_count >= INCIDENTS_MAX) return;
+static struct incident *find_incident(const struct run_log *log, const char *property, const struct cause *cause) {
     for (size_t i = 0; i < log->incident_count; i++) {
-        const struct incident *known = &log->incidents[i];
-        if (strcmp(known->property, incident.property) == 0 && strcmp(known->cause.type, incident.cause.type) == 0 &&
-            strcmp(known->cause.place, incident.cause.place) == 0)
-            return;
+        struct incident *known = &log->incidents[i];
+        if (strcmp(known->property, property) == 0 && strcmp(known->cause.type, cause->type) == 0 &&
+            strcmp(known->cause.place, cause->place) == 0)
+            return known;
     }
+    return NULL;
+}
+
+void run_log_note(struct run_log *log, struct incident incident, const char *text) {
+    struct incident *known = find_incident(log, incident.property, &incident.cause);
+    if (known) known->repeats++;
+    if (known || (!*incident.property && log->incident_count >= INCIDENTS_MAX)) return;
     incident.text = mem_string(text);
     incident.excerpt = run_log_excerpt(log, incident.host, EXCERPT_LINES);
     log->incidents = mem_grow(log->incidents, &log->incident_capacity, log->incident_count + 1, sizeof incident);
@@ -106,12 +114,25 @@ static void end_trace(struct run_log *log, uint16_t node, const char *frame) {
     run_log_note(log, (struct incident){"", r->cause, node, r->time}, r->exception);
 }
 
+/* The next exception of a chain, or the first member of a group, replaces the stack trace before it. */
+static void drop_replaced_trace(struct run_log *log, const struct stack_reader *r, int64_t time) {
+    bool linked = strstr(r->before, " above exception") || strstr(r->before, "-+---------------- 1 ");
+    struct incident *last = linked && time - r->time <= TRACE_NS ? find_incident(log, "", &r->cause) : NULL;
+    if (!last || last->repeats--) return;
+    free(last->text);
+    free(last->excerpt);
+    log->incident_count--;
+    memmove(last, last + 1, (size_t)(log->incidents + log->incident_count - last) * sizeof *last);
+}
+
 void run_log_scan(struct run_log *log, int64_t time, uint16_t host, struct bytes line) {
-    char text[CAUSE_LINE_MAX];
+    char whole[CAUSE_LINE_MAX];
     struct stack_reader *r = reader_for(log, host);
-    text_fit(text, sizeof text, "%.*s", (int)line.size, (const char *)line.data);
-    text_fit(r->last[r->lines++ % EXCERPT_LINES], EXCERPT_LINE_MAX, "%s", text);
-    if (host > QRT_CLIENT) return;
+    text_fit(whole, sizeof whole, "%.*s", (int)line.size, (const char *)line.data);
+    text_fit(r->last[r->lines++ % EXCERPT_LINES], EXCERPT_LINE_MAX, "%s", whole);
+    const char *text = cause_skip_margin(&r->in_group, whole);
+    if (host > QRT_CLIENT || !*text) return;
+    if (strstr(text, PYTHON_HEADING)) drop_replaced_trace(log, r, time);
     const char *rest = text + strspn(text, " \t");
     bool indented = rest > text;
     bool is_frame = indented ? text_skip(&rest, "at ") : text_skip(&rest, "goroutine ") && strstr(rest, "[running");
@@ -121,7 +142,7 @@ void run_log_scan(struct run_log *log, int64_t time, uint16_t host, struct bytes
         r->in_go = !indented;
         if (indented) end_trace(log, host, text);
     } else if (indented && text_skip(&rest, "File \"")) {
-        r->in_python |= strstr(r->before, "Traceback (most recent call last)") != NULL;
+        r->in_python |= strstr(r->before, PYTHON_HEADING) != NULL;
         if (r->in_python) cause_read_place(&r->cause, text);
     } else if (indented) {
         if (r->in_go && !text_skip(&rest, "runtime/") && !strstr(rest, "/src/runtime/")) end_trace(log, host, text);

@@ -22,6 +22,7 @@ struct incident {         /* a failure or a stack trace, with the end of its hos
     uint16_t host;
     int64_t time;
     char *text, *excerpt;
+    size_t repeats;
 };
 
 struct run_log {
