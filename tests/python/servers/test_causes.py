@@ -110,6 +110,15 @@ def test_a_chain_has_its_last_exception_and_a_group_has_its_members():
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("package", ["", "site-packages/"])
+def test_the_place_is_outside_the_standard_library(package):
+    file = f"/usr/lib/python3.11/{package}b.py"
+    Path("stack").write_text(PYTHON.replace("b.py", file) % (2, "OSError"))
+    for commands in [("cat stack; sleep 99", "true"), ("sleep 99", "cat stack; false")]:
+        assert causes(campaign(*commands))[0][2] == (f"{file}:2" if package else "a.py:1")
+
+
+@pytest.mark.slow
 def test_jobs_and_workers_change_no_group():
     with ThreadPoolExecutor(2) as workers:
         ways = [{"jobs": 1}, {"jobs": 3}, {"executor": workers}]

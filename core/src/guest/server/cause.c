@@ -26,8 +26,18 @@ static void put_place(struct cause *c, const char *file, const char *end, const 
     text_format(c->place, sizeof c->place, "%.*s:%.*s", (int)(end - file), file, (int)strspn(number, NUMERALS), number);
 }
 
+bool cause_is_in_stdlib(const char *frame) {
+    if (strstr(frame, "-packages/")) return false;
+    return strstr(frame, "/lib/python") || strstr(frame, "/lib64/python") || strstr(frame, "<frozen ");
+}
+
+void cause_read_inner_place(struct cause *c, const char *frame) {
+    if (!c->outside_stdlib || !cause_is_in_stdlib(frame)) cause_read_place(c, frame);
+}
+
 void cause_read_place(struct cause *c, const char *frame) {
     static const char python[] = "\", line ";
+    c->outside_stdlib = !cause_is_in_stdlib(frame);
     frame += strspn(frame, " \t");
     const char *end = strstr(frame, python);
     if (end && text_skip(&frame, "File \"") && end >= frame) return put_place(c, frame, end, end + strlen(python));

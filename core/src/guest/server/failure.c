@@ -26,7 +26,7 @@ static uint64_t single_place_in(const char *text, struct cause *cause) {
         end += strspn(end, NUMERALS);
         while (begin > text && !strchr(" /", begin[-1])) begin--;
         if (*end != ':') continue;
-        cause_read_place(cause, begin);
+        if (!*cause->place || !cause_is_in_stdlib(text)) cause_read_place(cause, begin);
         return hash_bytes(begin, (size_t)(end - begin), 0);
     }
     return 0;
@@ -58,7 +58,7 @@ static void follow_pytest(struct failure *f, const char *text) {
 static void take_frame(struct failure *f, const char *frame) {
     f->in_python = strstr(frame, "File \"");
     if (!f->in_stack) f->cause = f->heading;
-    if (!f->in_stack || f->in_python) cause_read_place(&f->cause, frame);
+    if (!f->in_stack || f->in_python) cause_read_inner_place(&f->cause, frame);
 }
 
 void failure_take_line(struct failure *f, struct bytes line) {

@@ -142,7 +142,8 @@ void run_log_scan(struct run_log *log, int64_t time, uint16_t host, struct bytes
         r->in_go = !indented;
         if (indented) end_trace(log, host, text);
     } else if (indented && text_skip(&rest, "File \"")) {
-        r->in_python |= strstr(r->before, PYTHON_HEADING) != NULL;
+        if (r->in_python) return cause_read_inner_place(&r->cause, text);
+        r->in_python = strstr(r->before, PYTHON_HEADING);
         if (r->in_python) cause_read_place(&r->cause, text);
     } else if (indented) {
         if (r->in_go && !text_skip(&rest, "runtime/") && !strstr(rest, "/src/runtime/")) end_trace(log, host, text);

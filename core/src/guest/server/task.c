@@ -9,17 +9,14 @@
 
 #define QUOTED_MAX 120 /* characters of a line */
 
-/* faulthandler prints the main thread last, and its innermost frame first. The user's own code says more than a library. */
+/* faulthandler prints the main thread last, and its innermost frame first. */
 static void take_dump_line(struct task *t, struct bytes line) {
     char text[CAUSE_LINE_MAX];
     const char *rest = text;
     text_format(text, sizeof text, "%.*s", (int)line.size, (const char *)line.data);
     if (strstr(text, "hread 0x")) *t->waits.place = 0;
     if (!text_skip(&rest, "  File \"")) return;
-    bool in_library = strstr(rest, "/lib/python") || strstr(rest, "/lib64/python") || text_skip(&rest, "<frozen");
-    if (*t->waits.place && (in_library || !t->waits_in_library)) return;
-    cause_read_place(&t->waits, text);
-    t->waits_in_library = in_library;
+    if (!*t->waits.place || (!t->waits.outside_stdlib && !cause_is_in_stdlib(text))) cause_read_place(&t->waits, text);
 }
 
 void task_take_line(struct task *t, struct bytes line) {

@@ -20,7 +20,6 @@ struct task {
     bool overdue,
         hung; /* of a test: its time is up, so its further output is a dump of stacks; it had stalled by then */
     struct cause waits; /* its place in that dump */
-    bool waits_in_library;
 };
 
 void task_take_line(struct task *t, struct bytes line); /* of its output */
