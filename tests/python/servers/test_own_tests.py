@@ -118,10 +118,12 @@ def test_a_test_that_does_not_end_is_hung_or_long(test, check, overdue, says):
 @pytest.mark.parametrize("how", ["-Sc 'import waits as w; w.test()'", "-m pytest"], ids=["script", "pytest"])
 def test_a_python_test_shows_where_it_waits(how):
     Path("waits.py").write_text(
-        "import threading\ndef test():\n    threading.Timer(999, id).start()\n    threading.Event().wait()"
+        "import threading\ndef wait():\n    threading.Timer(999, id).start()\n    threading.Event().wait()\n"
+        "def test(): wait()"
     )
     result = checked(f"{CALL} PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 python3 {how} waits.py")
-    assert result.workload["overdue"] == "hung" and "/waits.py:4. It printed" in result["test"].text
+    assert result.workload["overdue"] == "hung"
+    assert "/waits.py:4, called from waits.py:5. It printed" in result["test"].text
 
 
 @pytest.mark.slow

@@ -8,15 +8,34 @@
 #include "base/unicode.h"
 
 #define QUOTED_MAX 120 /* characters of a line */
+#define CALLERS_MAX 3
+
+/* Different hangs often wait in the same helper. Only the user's own files count, without their directories. */
+static void add_caller(struct task *t, const char *frame) {
+    struct cause caller = {0};
+    cause_read_place(&caller, frame);
+    if (!caller.outside_stdlib || strstr(frame, "-packages/") || !strstr(frame, ".py\"")) return;
+    const char *slash = strrchr(caller.place, '/');
+    size_t size = strlen(t->waits.place);
+    text_format(t->waits.place + size, sizeof t->waits.place - size, ", %s %s", t->callers++ ? "from" : "called from",
+                slash ? slash + 1 : caller.place);
+}
 
 /* faulthandler prints the main thread last, and its innermost frame first. */
 static void take_dump_line(struct task *t, struct bytes line) {
     char text[CAUSE_LINE_MAX];
     const char *rest = text;
     text_format(text, sizeof text, "%.*s", (int)line.size, (const char *)line.data);
-    if (strstr(text, "hread 0x")) *t->waits.place = 0;
+    if (strstr(text, "hread 0x")) {
+        t->waits = (struct cause){0};
+        t->callers = 0;
+    }
     if (!text_skip(&rest, "  File \"")) return;
-    if (!*t->waits.place || (!t->waits.outside_stdlib && !cause_is_in_stdlib(text))) cause_read_place(&t->waits, text);
+    if (t->waits.outside_stdlib) {
+        if (t->callers < CALLERS_MAX) add_caller(t, text);
+    } else if (!*t->waits.place || !cause_is_in_stdlib(text)) {
+        cause_read_place(&t->waits, text);
+    }
 }
 
 void task_take_line(struct task *t, struct bytes line) {

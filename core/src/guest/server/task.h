@@ -20,6 +20,7 @@ struct task {
     bool overdue,
         hung; /* of a test: its time is up, so its further output is a dump of stacks; it had stalled by then */
     struct cause waits; /* its place in that dump */
+    unsigned callers;   /* that this place names */
 };
 
 void task_take_line(struct task *t, struct bytes line); /* of its output */
