@@ -82,7 +82,7 @@ def test_each_language_has_a_type_and_a_place():
         (GROUP, "OSError", "b.py:3"),
         (JAVA, "java.io.IOException", "A.java:1"),
         ("--- FAIL: TestA (0.00s)\n    a_test.go:12: got 7\nFAIL\n", "", "a_test.go:12"),
-        ("lost key 7\n", "", ""),
+        ("lost key 7\n", "lost key", ""),
     ],
     ids=["pytest", "python", "group", "java", "go", "plain"],
 )

@@ -5,6 +5,7 @@
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/unicode.h"
 
 #define NUMERALS "0123456789"
 
@@ -17,6 +18,12 @@ void cause_read_type(struct cause *c, const char *line) {
         if (text_is_letter(*line) || *line == '_') text_format(c->type, sizeof c->type, "%.*s", (int)size - last, line);
         if (last) return;
     }
+}
+
+void cause_read_words(struct cause *c, const char *line) {
+    size_t size = strcspn(line, VALUE_STARTS);
+    while (size && strchr(" \t\r:-", line[size - 1])) size--;
+    text_fit(c->type, sizeof c->type, "%.*s", (int)size, line);
 }
 
 /* A long path keeps its end. */

@@ -10,7 +10,6 @@
 #define SCANNED_MAX 1024 /* bytes of a line */
 #define NUMERALS "0123456789"
 #define LOWER_CASE "abcdefghijklmnopqrstuvwxyz"
-#define VALUE_STARTS NUMERALS "\"'([{="
 
 static uint64_t first_word_of(const char *text) {
     text += strspn(text, " \t");

@@ -68,6 +68,7 @@ struct cause task_cause(const struct task *t) {
     if (t->assertions.found.place) return t->assertions.found.cause;
     const struct failure *f = &t->failure;
     struct cause cause = f->cause;
+    if (!f->place && !*cause.type && t->last.count) cause_read_words(&cause, t->last.all[t->last.count - 1]);
     if (*f->test && f->place) text_fit(cause.place, sizeof cause.place, "%s in %s", f->cause.place, f->test);
     return cause;
 }
