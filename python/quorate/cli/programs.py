@@ -311,8 +311,10 @@ def _one_seed(
     else:
         history = typed(files["history"])
         lines.append(f"check the history: quorate check --model {arguments.workload} {history}")
-    if (broken or (result.workload or {}).get("overdue") == "hung") and not real_time:
-        lines += [f"{word} it: quorate {word} {typed(files['run'])}" for word in ("replay", "shrink")]
+    overdue = (result.workload or {}).get("overdue")
+    if (broken or overdue) and not real_time:
+        words = ("replay", "shrink") if broken or overdue == "hung" else ("replay",)
+        lines += [f"{word} it: quorate {word} {typed(files['run'])}" for word in words]
     return data, {**result._data(), "title": title, "next": then}, lines
 
 

@@ -119,6 +119,15 @@ def test_the_place_is_outside_the_standard_library(package):
 
 
 @pytest.mark.slow
+def test_a_long_test_may_be_endless_and_has_a_replay_command(capsys):
+    test = json.dumps(CALL + "while sleep 2; do echo on; done")
+    Path("endless.toml").write_text(f'command = "sleep 999"\nready = "true"\ntest = {test}\n')
+    main(["test", "--server=endless.toml", "--node-count=1", "--time-limit=1"])
+    said = " ".join(capsys.readouterr().out.split())
+    assert "endless loop" in said and "replay it: " in said and "shrink it: " not in said
+
+
+@pytest.mark.slow
 def test_jobs_and_workers_change_no_group():
     with ThreadPoolExecutor(2) as workers:
         ways = [{"jobs": 1}, {"jobs": 3}, {"executor": workers}]
