@@ -128,6 +128,12 @@ def test_a_long_test_may_be_endless_and_has_a_replay_command(capsys):
 
 
 @pytest.mark.slow
+def test_an_exit_with_its_own_message_is_not_blamed_on_a_handled_exception():
+    found = causes(campaign(f"sleep 2; printf '{PYTHON}' 9 KeyError; sleep 0.5; echo no license: $$; false"))
+    assert found == [("", "KeyError", "b.py:9"), ("no-exception", "no license", "")]
+
+
+@pytest.mark.slow
 def test_jobs_and_workers_change_no_group():
     with ThreadPoolExecutor(2) as workers:
         ways = [{"jobs": 1}, {"jobs": 3}, {"executor": workers}]

@@ -20,6 +20,8 @@ struct stack_reader {
     char exception[TRACEBACK_TEXT_MAX]; /* of the latest stack trace, as are the next two */
     struct cause cause;
     int64_t time;
+    struct cause message; /* the words of the last line without indentation */
+    int64_t message_time;
     char last[EXCERPT_LINES][EXCERPT_LINE_MAX]; /* a ring */
     size_t lines;
 };
@@ -97,6 +99,13 @@ struct cause run_log_last_cause(struct run_log *log, uint16_t node, int64_t sinc
     return r->time >= since ? r->cause : (struct cause){0};
 }
 
+/* A node that logs on after a stack trace has handled that exception. */
+struct cause run_log_exit_cause(struct run_log *log, uint16_t node, int64_t since) {
+    const struct stack_reader *r = reader_for(log, node);
+    if (*r->exception && r->time >= since && r->message_time - r->time <= TRACE_NS) return r->cause;
+    return r->message_time >= since ? r->message : (struct cause){0};
+}
+
 static void take_exception(struct run_log *log, int64_t time, uint16_t node, const char *text) {
     struct stack_reader *r = reader_for(log, node);
     text_fit(r->exception, sizeof r->exception, "%s", text);
@@ -157,6 +166,9 @@ void run_log_scan(struct run_log *log, int64_t time, uint16_t host, struct bytes
     } else if (!text_skip(&rest, "Caused by: ") && !text_skip(&rest, "[signal ") &&
                !text_skip(&rest, "stack backtrace:")) {
         text_fit(r->before, sizeof r->before, "%s", text);
+        if (text_skip(&rest, "quorate: ")) return;
+        cause_read_words(&r->message, text);
+        r->message_time = time;
     }
 }
 

@@ -58,5 +58,6 @@ void run_log_scan(struct run_log *log, int64_t time, uint16_t host,
                   struct bytes line); /* for stack traces and excerpts */
 void run_log_note(struct run_log *log, struct incident incident, const char *text);
 struct cause run_log_last_cause(struct run_log *log, uint16_t node, int64_t since); /* of its stack traces */
+struct cause run_log_exit_cause(struct run_log *log, uint16_t node, int64_t since); /* or of a later line */
 char *run_log_excerpt(const struct run_log *log, uint16_t host, size_t lines);      /* its last lines, for free() */
 void run_log_free(struct run_log *log);

@@ -55,7 +55,8 @@ void servers_alarm(struct sim *s, uint16_t kind, uint16_t id, int64_t due) {
 static struct cause cause_of_failure(struct sim *s, const struct computer *c) {
     int64_t lately = s->now - QRT_SECOND;
     bool exited = c->child && c->exit_code >= 0;
-    return run_log_last_cause(&s->servers->log, c->id, exited && lately > c->booted ? lately : c->booted);
+    if (!exited) return run_log_last_cause(&s->servers->log, c->id, c->booted);
+    return run_log_exit_cause(&s->servers->log, c->id, lately > c->booted ? lately : c->booted);
 }
 
 void servers_fail(struct sim *s, const struct computer *c, const char *what, bool finding) {
