@@ -229,6 +229,16 @@ class Clusters:
         if outcome["strict_exit_code"] and item.config.getoption("--quorate-strict"):
             pytest.fail("--quorate-strict: " + "\n".join(caveats), pytrace=False)
         for text in caveats:
+            _summarize(item, text)
+
+
+def _summarize(item: pytest.Item, text: str) -> None:
+    """Adds a warning to pytest's summary. A filter may hide it, but cannot make it fail the test."""
+    try:
+        item.warn(UserWarning(text))
+    except UserWarning:
+        with warnings.catch_warnings():
+            warnings.simplefilter("always")
             item.warn(UserWarning(text))
 
 
@@ -318,7 +328,7 @@ class Seeds:
         if expected or len(ended) == len(numbers):
             raise (expected or ended)[0]
         if ended:
-            self._item.warn(UserWarning(f"skipped {len(ended)} of {len(numbers)} seeds: {ended[0]}"))
+            _summarize(self._item, f"skipped {len(ended)} of {len(numbers)} seeds: {ended[0]}")
 
     def _timed_out(self) -> bool:
         return False

@@ -291,8 +291,9 @@ def test_a_fault_is_known_by_its_call(run):
     assert [call.nodeid.rpartition("::test_")[2] for call in calls if call.nodeid] == ["moves", "branches"]
 
 
-def test_a_caveat_warns_once_for_each_test(run):
-    result = run(CAVEATS)
+@pytest.mark.parametrize("action", ["always", "error"])
+def test_a_caveat_warns_once_for_each_test(run, action):
+    result = run(CAVEATS, f"-W{action}::UserWarning", "-Wignore::pytest.PytestWarning")
     result.assert_outcomes(passed=9, failed=1)
     result.stdout.fnmatch_lines(["state is in must_reach, but *", "* in any seed: *", "*first in seed 2"])
     calls = result.reprec.getcalls("pytest_warning_recorded")
