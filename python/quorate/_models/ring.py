@@ -398,11 +398,19 @@ def _number(key: Any) -> int:
     return number & _NUMBER_MASK
 
 
+def _parsed(key: Any) -> Any:
+    """The integer that a string of digits stands for. Any other key stays as it is."""
+    try:
+        return int(key) if isinstance(key, str | bytes) else key
+    except ValueError:
+        return key
+
+
 def _numbers(keys: Any) -> InputArray:
     """Converts integer keys for C. A negative key becomes its two's complement, as with NumPy's int64."""
     keys = _column(keys)
-    if _are_texts(keys):  # NumPy would parse strings of digits
-        keys = list(keys)
+    if hasattr(keys, "dtype") and _are_texts(keys):
+        keys = [_parsed(key) for key in keys]
     if getattr(getattr(keys, "dtype", None), "kind", None) == "i":
         keys = keys.astype("int64").view("uint64")
     if isinstance(keys, list | tuple) and any(isinstance(key, str | bytes) for key in keys):
@@ -449,7 +457,7 @@ def jump_many(keys: Any, buckets: int) -> Any:
     """Computes :func:`~quorate.jump` for many keys, and returns their buckets as an array of uint32.
 
     Args:
-        keys: The integer keys, as a list or an array.
+        keys: The integer keys, as a list or an array. An array may have them as strings of digits.
         buckets: The number of buckets. They are numbered from 0.
     """
     given = _numbers(keys)

@@ -306,5 +306,6 @@ def test_strings_of_digits_stay_strings_in_any_column():
     ring = q.Ring(list("abcde"))
     for column in (Column(), np.array(keys)):
         assert [ring.slots[i] for i in ring.lookup_many(column)] == [ring.lookup(key) for key in keys]
-        with pytest.raises(q.WrongTypeError, match="keys must be integers"):
-            q.jump_many(column, 5)
+        assert list(q.jump_many(column, 5)) == [q.jump(int(key), 5) for key in keys]  # it has only integers
+    with pytest.raises(q.WrongTypeError, match="keys must be integers"):
+        q.jump_many(np.array(["17", "ann"]), 5)
