@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from quorate._bridge.ffi import NOTHING, Finalized, Handle, Seconds, bytes_at, encode_value, ffi, lib
 from quorate._cluster.pending import Pending
-from quorate.errors import ClosedError, Conflict, QuorateError, UsageError, WrongTypeError
+from quorate.errors import ClosedError, Conflict, QuorateError, WrongTypeError
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -36,7 +36,8 @@ class _Attempt(Finalized):
             client.cluster._call(lib.qrt_client_begin, client.cluster._deadline(timeout), again, place)
             _handle = Handle(place, lib.qrt_attempt_free)
         self._handle = _handle
-        self._entered = self._ended = self._failed = False
+        self._blocks = 0  # the open `with` blocks; only the outermost one commits
+        self._ended = self._failed = False
         self._read_after_end: dict[bytes, bytes | None] = {}
         self._carried: dict[bytes, bytes | None] = {}  # from before this block, which must read them again
 
@@ -48,23 +49,21 @@ class _Attempt(Finalized):
 
     def _enter(self) -> None:
         """A later block begins afresh, except for the reads since the last one, on which its writes may
-        depend. A nested block would commit the same writes twice."""
+        depend."""
         if self._ended:
             reads = self._read_after_end
             _Attempt.__init__(self, self._client, self._timeout)
             for name, value in reads.items():
                 self._learn(name, value)
             self._carried = reads
-        if self._entered:
-            raise UsageError("this transaction is already open, in `with` or transact: drop the inner `with`")
-        self._entered = True
+        self._blocks += 1
 
     def _add(self, step: _Step) -> None:
         if self._ended and step[0] != lib.QRT_GET:
             raise ClosedError("nothing was written, because this transaction has ended: begin a new one")
         array, _held = _commands([step])
         self._handle.call(lib.qrt_attempt_add, array)
-        if not self._entered and step[0] != lib.QRT_GET:
+        if not self._blocks and step[0] != lib.QRT_GET:
             import warnings
 
             self._finalize = partial(warnings.warn, _DROPPED)
@@ -115,7 +114,7 @@ class KeyTransaction(_Attempt):
 
     Nothing is written before the ``with`` block ends. Then all writes take effect atomically, if every key
     that was read still has its value. Otherwise Conflict is raised. After any other exception, nothing is
-    written.
+    written. A ``with t:`` inside that block, or inside `transact`, neither commits nor aborts.
     """
 
     def get(self, key: Value) -> str | None:
@@ -145,6 +144,9 @@ class KeyTransaction(_Attempt):
         return self
 
     def __exit__(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
+        self._blocks -= 1
+        if self._blocks:
+            return
         if commit := self._commit(error):
             commit.result(self._timeout)
         self._failed = error is not None
@@ -164,6 +166,9 @@ class AwaitableKeyTransaction(_Attempt):
         return self
 
     async def __aexit__(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
+        self._blocks -= 1
+        if self._blocks:
+            return
         if commit := self._commit(error):
             await commit.aio.result(self._timeout)
         self._failed = error is not None

@@ -1,5 +1,7 @@
 """A transaction commits what its block has written, and does so once."""
 
+import asyncio
+
 import pytest
 import quorate as q
 
@@ -31,16 +33,22 @@ def test_a_second_block_does_not_commit_aborted_writes():
         assert client.scan() == [("b", "1")]
 
 
-def test_work_cannot_commit_by_itself():
+def test_a_block_inside_transact_shares_its_one_commit():
     def count(t):
         with t:
             t["n"] = int(t.get("n") or 0) + 1
+        assert client.get("n") is None
+        t["after"] = "1"
+
+    async def count_later(t):
+        async with t:
+            t["n"] = int(await t.get("n")) + 1
 
     with q.Cluster("raft", seed=1) as c:
         client = c.client()
-        with pytest.raises(q.UsageError, match="already open"):
-            client.transact(count, timeout=1)
-        assert client.scan() == []
+        client.transact(count, timeout=1)
+        asyncio.run(client.aio.transact(count_later, timeout=1))
+        assert client.scan() == [("after", "1"), ("n", "2")]
 
 
 @pytest.mark.parametrize("key", ["old", "new"])
