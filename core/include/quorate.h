@@ -1086,6 +1086,9 @@ typedef struct qrt_upgrade {
  * number. */
 QRT_API qrt_status qrt_serve_upgrade(const char *file, uint16_t node, const char *key, bool lost_data,
                                      const qrt_machine *machine, const qrt_upgrade *upgrade);
+/* The same. Without `signals` it installs no handler for TERM, INT, HUP and PIPE, so only an admin stops the node. */
+QRT_API qrt_status qrt_serve_signals(const char *file, uint16_t node, const char *key, bool lost_data, bool signals,
+                                     const qrt_machine *machine, const qrt_upgrade *upgrade);
 
 /* Writes all data of a running cluster into one file, everything acknowledged before the call included. The file is
  * written whole or not at all. c: made by qrt_connect with a key of the role admin. *progress must be 0 before the

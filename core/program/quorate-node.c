@@ -146,7 +146,7 @@ static int run(int argc, char **argv, uint16_t node) {
         else
             return misuse(strcmp(argv[i], "--key") ? "is not an option of run" : "needs a file after it", argv[i]);
     }
-    int code = deploy_run(argv[2], node, key, begin, NULL, &e);
+    int code = deploy_run(argv[2], node, key, begin, true, NULL, &e);
     deploy_ended(&e);
     return code;
 }

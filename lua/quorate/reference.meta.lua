@@ -10,7 +10,7 @@
 ---@field version string
 ---@field cluster fun(options: quorate.Options?): quorate.Cluster?, string?, string? `q.options()` lists the options. `machine`, `protocol` and `repair` accept your own code
 ---@field connect fun(file: string, named: { key: string?, history: string? }?): quorate.Remote?, string?, string? a client of the standalone nodes in a cluster file; `key`: the file of your secret key; `history = "all"` keeps every operation, not only the latest
----@field serve fun(file: string, node: integer, named: { machine: any?, key: string?, lost_data: boolean? }?): true?, string?, string? runs such a node in this process until it is stopped
+---@field serve fun(file: string, node: integer, named: { machine: any?, key: string?, lost_data: boolean?, signals: boolean? }?): true?, string?, string? runs such a node in this process until it is stopped
 ---@field keygen fun(file: string, name: string?): table[]?, string?, string? new keys, with name, public and file
 ---@field read_backup fun(file: string): table?, string?, string? the checked contents of a backup
 ---@field restore fun(file: string, backup: string): table?, string?, string? writes the data directories of a new cluster from a backup

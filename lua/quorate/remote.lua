@@ -72,9 +72,9 @@ function remote.connect(file, named)
 end
 
 function remote.serve(file, node, named)
-   named = arguments.named(named, "serve", "key", "lost_data", "machine")
+   named = arguments.named(named, "serve", "key", "lost_data", "machine", "signals")
    local driver = named.machine ~= nil and machine.driver(named.machine, true) or nil
-   return core.serve_upgrade(file, node, named.key, named.lost_data or false, driver, driver)
+   return core.serve_signals(file, node, named.key, named.lost_data or false, named.signals ~= false, driver, driver)
 end
 
 return remote

@@ -112,14 +112,20 @@ QRT_API qrt_status qrt_serve(const char *file, uint16_t node, const char *key, b
 
 QRT_API qrt_status qrt_serve_upgrade(const char *file, uint16_t node, const char *key, bool lost_data,
                                      const qrt_machine *machine, const qrt_upgrade *upgrade) {
+    return qrt_serve_signals(file, node, key, lost_data, true, machine, upgrade);
+}
+
+QRT_API qrt_status qrt_serve_signals(const char *file, uint16_t node, const char *key, bool lost_data, bool signals,
+                                     const qrt_machine *machine, const qrt_upgrade *upgrade) {
     struct error e = {0};
     if (!file || !node) return last_error_format(QRT_EINVAL, "qrt_serve needs a cluster file and a node's id");
     struct own_machine *m = machine ? own_machine_new(machine, NULL, &e) : NULL;
     if (m) own_machine_by_hand(m, upgrade);
 #ifdef QRT_HAVE_PROCESSES
-    if (!e.status) deploy_run(file, node, key, lost_data ? DEPLOY_LOST : DEPLOY_RECOVER, own_machine_class(m), &e);
+    if (!e.status)
+        deploy_run(file, node, key, lost_data ? DEPLOY_LOST : DEPLOY_RECOVER, signals, own_machine_class(m), &e);
 #else
-    (void)key, (void)lost_data;
+    (void)key, (void)lost_data, (void)signals;
     error_no_live(&e);
 #endif
     own_machine_free(m);

@@ -99,5 +99,5 @@ enum deploy_code { DEPLOY_FINE = 0, DEPLOY_USAGE = 2, DEPLOY_FAILED = 4 }; /* th
 int deploy_ended(const struct error *e);
 /* Runs a node in this process until a signal, an admin or a disk error ends it. machine: the program's own, or NULL.
  * Returns the exit code; e says why. */
-int deploy_run(const char *path, uint16_t node, const char *key, uint8_t begin, const struct machine_class *machine,
-               struct error *e);
+int deploy_run(const char *path, uint16_t node, const char *key, uint8_t begin, bool signals,
+               const struct machine_class *machine, struct error *e);

@@ -193,6 +193,7 @@ def serve(
     machine: MachineFactory | None = None,
     key: Path | None = None,
     lost_data: bool = False,
+    signals: bool = True,
 ) -> None:
     """Runs a standalone node in this process, optionally with a custom state machine.
 
@@ -208,6 +209,8 @@ def serve(
         key: The path of the node's secret key, if the key is not in its default location.
         lost_data: Whether the node has lost its data. Such a node catches up with the cluster before it
             votes.
+        signals: Whether the node handles SIGTERM, SIGINT, SIGHUP and SIGPIPE. Pass False on a thread of your
+            own service, so that SIGTERM still ends the process.
 
     Raises:
         ScriptError: The state machine raised an exception, which is in the error's `__cause__`.
@@ -222,7 +225,8 @@ def serve(
         own.watched(by_hand=True)
     code = (own.struct, own.upgrade) if own else (ffi.NULL, ffi.NULL)
     key_text = ffi.NULL if key is None else c_text(os.fspath(key))
-    status = lib.qrt_serve_upgrade(c_text(os.fspath(file)), node_id(node), key_text, lost_data, *code)
+    path = c_text(os.fspath(file))
+    status = lib.qrt_serve_signals(path, node_id(node), key_text, lost_data, signals, *code)
     if status < 0:
         raise error_of(status) from (own.last_error if own else None)
 

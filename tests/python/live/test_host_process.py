@@ -71,6 +71,30 @@ signal.raise_signal(signal.{name})
 
 
 @pytest.mark.slow
+def test_a_node_may_leave_signals_to_the_host(tmp_path: Path) -> None:
+    program = """
+if not os.fork():
+    node = started(lambda: q.serve(file, 1, signals=False))
+    send(signal.SIGTERM)
+    node.join()
+    os._exit(0)
+print(os.waitstatus_to_exitcode(os.wait()[1]))
+"""
+    assert run(tmp_path, program) == ["-15"]
+
+
+@pytest.mark.slow
+def test_a_node_on_a_thread_says_that_it_has_taken_a_signal(tmp_path: Path) -> None:
+    program = """
+os.dup2(1, 2)
+node = started(q.serve, file, 1)
+send(signal.SIGTERM)
+node.join()
+"""
+    assert " ".join(run(tmp_path, program)).count("stops this node but not its process") == 1
+
+
+@pytest.mark.slow
 def test_on_the_main_thread_ctrl_c_only_stops_the_node(tmp_path: Path) -> None:
     program = """
 signal.signal(signal.SIGTERM, lambda *_: print("host"))

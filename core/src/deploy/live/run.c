@@ -116,6 +116,9 @@ static void look_at_log(struct process *p) {
 
 static void hear_signals(struct process *p) {
     p->quit |= node_signals_stop();
+    if (node_signals_swallowed())
+        say(p, "a signal stops this node but not its process, because serve runs on a thread; to leave signals to "
+               "the process, set the argument `signals` of serve to false");
     if (!node_signals_reload()) return;
     reopen_log(p);
     stat(p->path, &p->about);
@@ -185,10 +188,10 @@ static int run(struct process *p, uint16_t node, const char *key, uint8_t begin,
     return DEPLOY_FINE;
 }
 
-int deploy_run(const char *path, uint16_t node, const char *key, uint8_t begin, const struct machine_class *machine,
-               struct error *e) {
+int deploy_run(const char *path, uint16_t node, const char *key, uint8_t begin, bool signals,
+               const struct machine_class *machine, struct error *e) {
     struct process p = {.path = path};
-    if (node_signals_take(machine != NULL, e)) return DEPLOY_FAILED;
+    if (node_signals_take(signals, machine != NULL, e)) return DEPLOY_FAILED;
     p.file = mem_zero(1, sizeof *p.file);
     int code = run(&p, node, key, begin, machine, e);
     node_signals_leave();

@@ -10,7 +10,7 @@ static const int numbers[] = {SIGTERM, SIGINT, SIGHUP, SIGPIPE};
 static struct sigaction hosts[NSIG];
 static atomic_bool passing[NSIG]; /* the host's handler runs; it may pass the signal back */
 static atomic_int server;         /* the process that runs a node, or 0 */
-static atomic_bool stops, reloads, scripted, on_main_thread;
+static atomic_bool stops, reloads, swallowed, scripted, on_main_thread;
 
 static void on_signal(int number, siginfo_t *info, void *context);
 
@@ -40,7 +40,9 @@ static void on_signal(int number, siginfo_t *info, void *context) {
         if (restore(number) && !raise(number)) return;
     }
     if (passing[number]) return;
-    bool again = (number == SIGTERM || number == SIGINT) && atomic_exchange(&stops, true);
+    bool ends = number == SIGTERM || number == SIGINT;
+    if (ends && !on_main_thread && hosts[number].sa_handler == SIG_DFL) swallowed = true;
+    bool again = ends && atomic_exchange(&stops, true);
     if (number == SIGHUP) reloads = true;
     if (reaches_host(number)) pass_on(number, info, context);
     if (again && scripted) _exit(128 + number); /* like kill -9 */
@@ -57,14 +59,14 @@ static void install(int number) {
     sigaction(number, &ours, NULL);
 }
 
-qrt_status node_signals_take(bool script, struct error *e) {
+qrt_status node_signals_take(bool wanted, bool script, struct error *e) {
     if (atomic_exchange(&server, getpid()) == getpid())
         return error_set(e, QRT_EBUSY,
                          "this process already runs a standalone node: start another process for another node");
-    stops = reloads = false;
+    stops = reloads = swallowed = false;
     scripted = script;
     on_main_thread = syscall(SYS_gettid) == getpid();
-    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) install(numbers[i]);
+    for (size_t i = 0; wanted && i < sizeof numbers / sizeof *numbers; i++) install(numbers[i]);
     return QRT_OK;
 }
 
@@ -79,4 +81,8 @@ bool node_signals_stop(void) {
 
 bool node_signals_reload(void) {
     return atomic_exchange(&reloads, false);
+}
+
+bool node_signals_swallowed(void) {
+    return atomic_exchange(&swallowed, false);
 }

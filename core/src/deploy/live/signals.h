@@ -9,10 +9,12 @@
 
 #include "base/status.h"
 
-/* Installs the handlers. They are per process, so a second node gets QRT_EBUSY. script: the node runs user code, which
+/* Installs the handlers, if `wanted`. A second node of the process gets QRT_EBUSY. script: the node runs user code, which
  * may never return, so a second TERM or INT ends the process. */
-qrt_status node_signals_take(bool script, struct error *e);
+qrt_status node_signals_take(bool wanted, bool script, struct error *e);
 /* Restores the host's handlers, unless it has installed others since. */
 void node_signals_leave(void);
 bool node_signals_stop(void);   /* a signal has asked the node to stop */
 bool node_signals_reload(void); /* a signal has asked for a reload since the last call */
+/* Since the last call, a node on another thread than the main one took a signal that would have ended the process. */
+bool node_signals_swallowed(void);
