@@ -55,6 +55,7 @@ enum behaviour {
     /* Built-in protocols. */
     BEHAVIOUR_DROPS_DUPLICATES, /* two election protocols recognise a duplicated message */
     BEHAVIOUR_LATE_HINTS,       /* a sloppy write leaves hints even after it has its quorum */
+    BEHAVIOUR_ALL_COUNT_TTL,    /* every node counts the time of a lock, so a new leader does not begin again */
 
     /* Faults and timers. */
     BEHAVIOUR_HEALS_AFTER_CANCEL,  /* the end of the plan does not cancel the steps that heal */

@@ -1,32 +1,41 @@
-/* Locks that expire, the nodes' side. The locks are replicated (components/machine/lock_table.h); only the leader counts time.
+/* Locks that expire, the nodes' side. The locks are replicated (components/machine/lock_table.h). Every node counts their
+ * time, and the leader proposes their expiry.
  *
  *   log     ... 7: lock -> token 3 ... 12: renew 3 ... 20: renew 3   21: expire 3, renewed at 12  <- void
  *   leader      counts from here       counts again    the time was over before 20 was applied
  *
  * Invariants
  *  1. A lock ends at its holder before it ends in the log. The holder counts from before it sent its request
- *     (client/holds.h). A leader counts from when it applied that request, or from when it began to lead, whichever is
- *     later. It adds the clock drift that the protocol's model allows.
+ *     (client/holds.h). A node counts from when it applied that request, or loaded it with a snapshot. It adds the
+ *     clock drift that the protocol's model allows. Nothing makes a lock due earlier than that.
  *  2. An expiry names the renewal from which its leader has counted. So it is safe whenever it is applied, and under
  *     whichever leader.
  *  3. An entry raises the table's level, before the first command that needs it. Until then the machine refuses such
- *     commands, as earlier releases do. These releases stop at that entry, which names another machine. */
+ *     commands, as earlier releases do. These releases stop at that entry, which names another machine.
+ *  4. A holder cannot renew without a leader. So after a node has heard no leader for some time, it leaves each lock
+ *     twice that time, up to the ttl. A transfer of leadership adds almost nothing, and a long outage a whole ttl.
+ *
+ * Before BEHAVIOUR_ALL_COUNT_TTL only the leader counts, from when it began to lead. */
 #include "node/expiry.h"
 
 #include <stdlib.h>
 
+#include "base/revision.h"
 #include "node/keys.h"
 #include "node/waits.h"
 #include "protocol/coordination.h"
 
 #define RETRY_NS INT64_C(1000000000)
+#define SILENCE_MIN_NS 10000000 /* so a busy follower does not visit overdue locks for each message */
 #define DUE_KEY_SIZE 16
 #define TIMER_UNKNOWN INT64_MIN
 
 static const char *const LEVEL_NAMES[] = {"kv", "kv with locks", KV_MANY_KEYS_NAME};
 
 struct expiry {          /* all times are of the node's monotonic clock */
-    uint64_t term;       /* in which this node leads; 0: it does not, and no lock is due */
+    uint64_t term;       /* in which this node leads; 0: it does not */
+    bool counts;         /* all locks are in `due`; otherwise no lock is */
+    int64_t led;         /* when it last led or heard its leader, or else began to count */
     struct tree due_of;  /* u64 token -> its key in `due` */
     struct tree due;     /* the time, in the order of bytes, and the token */
     int64_t timer;       /* for which EXPIRY_TIMER is set */
@@ -52,46 +61,93 @@ static void forget_token(struct expiry *x, uint64_t token) {
     tree_delete(&x->due_of, bytes_of(&token, sizeof token));
 }
 
+static void set_due(struct expiry *x, uint64_t token, int64_t due) {
+    uint64_t key[2] = {__builtin_bswap64((uint64_t)due ^ UINT64_C(1) << 63), token};
+    forget_token(x, token);
+    tree_put(&x->due, bytes_of(key, DUE_KEY_SIZE), (struct bytes){0});
+    tree_put(&x->due_of, bytes_of(&token, sizeof token), bytes_of(key, DUE_KEY_SIZE));
+}
+
 /* Invariant 1. */
 static void count_from_now(const struct host *h, struct expiry *x, const struct held_lock *lock) {
     int64_t drift = (int64_t)((double)lock->ttl_ns * h->config.protocol->model->drift_ppm / 1e6) + 1;
-    uint64_t due = (uint64_t)(h->mono + lock->ttl_ns + drift) ^ UINT64_C(1) << 63;
-    uint64_t key[2] = {__builtin_bswap64(due), lock->token};
-    forget_token(x, lock->token);
-    tree_put(&x->due, bytes_of(key, DUE_KEY_SIZE), (struct bytes){0});
-    tree_put(&x->due_of, bytes_of(&lock->token, sizeof lock->token), bytes_of(key, DUE_KEY_SIZE));
+    set_due(x, lock->token, h->mono + lock->ttl_ns + drift);
 }
 
-/* INT64_MAX: there is no lock. */
-static int64_t first_due(const struct expiry *x, uint64_t *token) {
-    struct tree_cursor cursor;
+/* INT64_MAX: there is no further lock. */
+static int64_t next_due(struct tree_cursor *cursor, uint64_t *token) {
     struct bytes found, nothing;
     uint64_t key[2];
-    tree_seek(&x->due, (struct bytes){0}, &cursor);
-    if (!tree_next(&cursor, &found, &nothing)) return INT64_MAX;
+    if (!tree_next(cursor, &found, &nothing)) return INT64_MAX;
     memcpy(key, found.data, DUE_KEY_SIZE);
     *token = key[1];
     return (int64_t)(__builtin_bswap64(key[0]) ^ UINT64_C(1) << 63);
 }
 
-static void begin_term(const struct host *h, struct instance *in, uint64_t term) {
+static int64_t first_due(const struct expiry *x, uint64_t *token) {
+    struct tree_cursor cursor;
+    tree_seek(&x->due, (struct bytes){0}, &cursor);
+    return next_due(&cursor, token);
+}
+
+static void count_afresh(const struct host *h, struct instance *in, bool counts) {
     struct expiry *x = in->expiry;
     struct tree_cursor cursor;
     struct held_lock lock;
     tree_free(&x->due);
     tree_free(&x->due_of);
-    *x = (struct expiry){.term = term, .timer = x->timer, .holders = x->holders};
+    *x = (struct expiry){.counts = counts, .led = h->mono, .timer = x->timer, .holders = x->holders};
     tree_seek(&table_of(in)->by_token, (struct bytes){0}, &cursor);
-    while (term && lock_table_next(&cursor, &lock)) count_from_now(h, x, &lock);
+    while (counts && lock_table_next(&cursor, &lock)) count_from_now(h, x, &lock);
+}
+
+/* Invariant 4. It visits only the locks that are due within the grace period. */
+static void end_silence(const struct host *h, struct instance *in) {
+    struct expiry *x = in->expiry;
+    struct tree before = {0};
+    struct tree_cursor cursor;
+    struct held_lock lock;
+    uint64_t token = 0;
+    int64_t grace = 2 * (h->mono - x->led), due;
+    x->led = h->mono;
+    tree_clone(&before, &x->due);
+    tree_seek(&before, (struct bytes){0}, &cursor);
+    while ((due = next_due(&cursor, &token)) < h->mono + grace && lock_table_find(table_of(in), token, &lock)) {
+        int64_t later = h->mono + (grace < lock.ttl_ns ? grace : lock.ttl_ns);
+        if (later > due) set_due(x, token, later);
+    }
+    tree_free(&before);
+}
+
+void expiry_on_message(const struct host *h, struct instance *in, uint16_t from) {
+    struct expiry *x = in->expiry;
+    struct protocol_status st;
+    if (h->dying || !x->counts || x->term) return;
+    in->protocol->status(in->state, &st);
+    if (st.leader != from) return;
+    if (h->mono - x->led >= SILENCE_MIN_NS) end_silence(h, in);
+    x->led = h->mono;
+}
+
+static void follow_term(const struct host *h, struct instance *in, uint64_t term) {
+    struct expiry *x = in->expiry;
+    if (!revision_has(h->config.revision, BEHAVIOUR_ALL_COUNT_TTL)) {
+        if (term != x->term) count_afresh(h, in, term != 0);
+    } else if (!x->counts) {
+        count_afresh(h, in, true);
+    } else if (term && term != x->term) {
+        end_silence(h, in);
+    }
+    if (term) x->led = h->mono;
+    x->term = term;
 }
 
 void expiry_follow(struct host *h, struct instance *in) {
     struct expiry *x = in->expiry;
     uint64_t token;
     if (!h->up || h->dying) return;
-    uint64_t term = term_led(in);
-    if (term != x->term) begin_term(h, in, term);
-    int64_t due = first_due(x, &token);
+    follow_term(h, in, term_led(in));
+    int64_t due = x->term ? first_due(x, &token) : INT64_MAX;
     if (due == x->timer) return;
     x->timer = due;
     outbox_timer(&in->service, EXPIRY_TIMER, due == INT64_MAX ? due : due > h->mono ? due - h->mono : 0);
@@ -104,6 +160,7 @@ void expiry_on_timer(struct host *h, struct instance *in) {
     struct held_lock lock;
     uint64_t token = 0;
     in->expiry->timer = TIMER_UNKNOWN;
+    if (!in->expiry->term) return;
     while (!h->dying && first_due(in->expiry, &token) <= h->mono && lock_table_find(table_of(in), token, &lock)) {
         struct coordination c = {.kind = COORDINATION_EXPIRE, .token = token, .index = lock.renewed};
         if (coordination_errs(in->protocol, h->config.bugs, h->config.acts, BUG_EXPIRY_IGNORES_RENEWAL))
@@ -144,7 +201,7 @@ qrt_status expiry_execute(struct host *h, struct instance *in, struct entry *ent
     }
     if (c.index) tree_put(&in->expiry->holders, bytes_of(&token, sizeof token), bytes_of(&c.index, sizeof c.index));
     if (c.kind == COORDINATION_LOCK && in->waits) waits_lock_granted(h, in, &c);
-    if (in->expiry->term && lock_table_find(t, token, &lock)) count_from_now(h, in->expiry, &lock);
+    if (in->expiry->counts && lock_table_find(t, token, &lock)) count_from_now(h, in->expiry, &lock);
     return QRT_OK;
 }
 
@@ -214,7 +271,7 @@ bool expiry_admits(struct host *h, struct instance *in, struct bytes command) {
 
 /* ---- copies ---- */
 
-/* A leader counts again for all locks, after this input. */
+/* The node counts again for all locks, after this input. */
 void expiry_load(struct instance *in) {
     expiry_free(&in->expiry);
     if (in->machine->locks && table_of(in)->level)

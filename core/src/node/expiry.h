@@ -29,5 +29,6 @@ bool expiry_admits(struct host *h, struct instance *in, struct bytes command);
 /* These need an open table. Executes a command of the level KV_LOCKS into in->reply. QRT_MORE: it is a write that has passed its fence,
  * and is now entry->data. */
 qrt_status expiry_execute(struct host *h, struct instance *in, struct entry *entry);
-void expiry_follow(struct host *h, struct instance *in); /* call after every input */
+void expiry_follow(struct host *h, struct instance *in);                          /* call after every input */
+void expiry_on_message(const struct host *h, struct instance *in, uint16_t from); /* after the protocol's step */
 void expiry_on_timer(struct host *h, struct instance *in);

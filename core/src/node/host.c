@@ -397,6 +397,7 @@ static inline __attribute__((always_inline)) void receive(struct host *h, struct
         event.as.message = &m;
         driver_step(h, in, &event);
         if (__builtin_expect(h->config.remembers, 0)) remember(h, in, &m);
+        if (__builtin_expect(in->expiry != NULL, 0)) expiry_on_message(h, in, m.from);
     }
     input_end(h);
 }

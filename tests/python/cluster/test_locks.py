@@ -72,13 +72,51 @@ def test_a_holder_that_slept_beyond_its_ttl_is_fenced(c):
 
 
 @BOTH
-def test_a_new_leader_counts_the_whole_ttl_again(c):
-    first, old = c.client().lock("door", ttl=2), c.leader
-    c.run(1.5)
-    c.crash(old)
-    c.wait_leader(other_than=old)
-    began = c.now
-    assert c.client().lock("door").token > first.token and 2 <= c.now - began < 2.1
+def test_a_new_leader_of_revision_4_counts_the_whole_ttl_again(protocol):
+    with q.Cluster(protocol, nodes=3, seed=3, revision=4) as c:
+        first, old = c.client().lock("door", ttl=2), c.leader
+        c.run(1.5)
+        c.crash(old)
+        c.wait_leader(other_than=old)
+        began = c.now
+        assert c.client().lock("door").token > first.token and 2 <= c.now - began < 2.1
+
+
+@BOTH
+def test_a_new_leader_continues_the_count(c):
+    first, began = c.client().lock("door", ttl=4), c.now
+    c.run(2)
+    c.crash(c.leader)
+    assert c.client().lock("door").token > first.token and 4 < c.now - began < 4.2
+
+
+@BOTH
+@pytest.mark.parametrize("period", [0.25, 1.5])
+def test_transfers_do_not_prolong_a_lock(c, period):
+    client = c.client()
+    client.put("web", "address", lock=client.lock("web", ttl=3))
+    for _ in range(round(3 / period)):
+        assert client.get("web")
+        c.run(period)
+        c.transfer(c.leader % 3 + 1)
+    c.run(0.2)
+    assert client.get("web") is None
+
+
+@BOTH
+@pytest.mark.parametrize("fault", ["crash", "pause", "isolate"])
+@pytest.mark.parametrize("outage", [1, 5])
+def test_only_a_living_holder_keeps_its_lock_after_an_outage(c, fault, outage):
+    client, old = c.client(), c.leader
+    c.client().lock("dead", ttl=2)
+    with client.lock("living", ttl=2) as lock:
+        c.run(0.6)
+        c.crash(old)
+        getattr(c, fault)(old % 3 + 1, for_=outage)
+        c.run(outage)
+        c.transfer(6 - old - c.wait_leader())
+        c.run(2.2)
+        assert lock.held and [held.name for held in client.locks()] == ["living"]
 
 
 @BOTH

@@ -11,6 +11,7 @@ import tarfile
 import threading
 import time
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -221,6 +222,29 @@ def test_an_upgrade_node_by_node_and_back(mixed: Mixed) -> None:
         assert "another version" not in str(r.status())
         assert r.get("count") == str(len(written))
         assert len(r.get("all") or "") >= len(written)
+
+
+@pytest.mark.slow
+def test_locks_exclude_each_other_during_an_upgrade_and_back(mixed: Mixed) -> None:
+    """No lock is released, and each passes from one leader to another before it expires."""
+    with mixed.connect() as r:
+        r.wait_leader(PATIENCE)
+        try:
+            held = r.lock("door", ttl=1, timeout=PATIENCE)
+        except q.UnsupportedError:
+            pytest.skip("the earlier release has no locks")
+        for node in (1, 2, 3, 3, 1, 2):
+            assert mixed.kill(node, 15) == 0, mixed.said(node)
+            mixed.old ^= {node}
+            mixed.start(node)
+            assert eventually(
+                lambda node=node: r.node(node).up and r.node(node).pid == mixed.running[node].pid
+            )
+            for leader in (1, 2, 3):
+                with suppress(q.OperatingError):  # the node may still catch up
+                    r.transfer(leader, PATIENCE)
+                before, held = held, r.lock("door", ttl=1, timeout=PATIENCE)
+                assert not before.held and held.token > before.token
 
 
 @pytest.mark.slow

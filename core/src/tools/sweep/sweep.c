@@ -573,6 +573,7 @@ static qrt_status try_points(struct sweep *s, struct error *e) {
         inspect_plans(s, point, c);
         if (differs_from_0_4(s, c)) rows_since(s, ROWS_OF_0_5);
         if (differs_from_0_5(c)) rows_since(s, ROWS_OF_0_6);
+        if (c->workload.ttl_ns) rows_since(s, ROWS_NEW); /* each leader counted the whole ttl */
         cluster_free(c);
     }
     return QRT_OK;
