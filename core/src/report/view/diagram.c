@@ -85,6 +85,12 @@ static void draw_lifeline_part(struct diagram *d, uint8_t life, int x, int from,
     if (to > from) buffer_printf(d->out, "<path class=\"qrt-%s\" d=\"M%d %dV%d\"/>\n", scene_lives[life], x, from, to);
 }
 
+/* The life of a column after a drawn event. A client stops waiting even if the picture leaves out its answer. */
+static uint8_t life_after(const struct layout *l, const struct layout_event *v, int column, uint8_t life) {
+    if (l->steps[v->step].column == column) return v->scene.life;
+    return life == LIFE_ASKS ? l->lives[(size_t)(v - l->events) * l->of.node_count + (size_t)column] : life;
+}
+
 static void draw_column(struct diagram *d, int column) {
     const struct layout *l = &d->l;
     uint8_t life = l->lives[column];
@@ -92,9 +98,9 @@ static void draw_column(struct diagram *d, int column) {
     buffer_printf(d->out, "<text class=\"qrt-head\" x=\"%d\" y=\"%d\" text-anchor=\"middle\">%s</text>\n", x,
                   LAYOUT_TOP - 7, rpc_node_name(l->of.run->names, l->of.nodes[column]).text);
     for (const struct layout_event *v = l->events; v < l->events + l->count; v++) {
-        if (v->step == LAYOUT_NONE || l->steps[v->step].column != column || v->scene.life == life) continue;
+        if (v->step == LAYOUT_NONE || life_after(l, v, column, life) == life) continue;
         draw_lifeline_part(d, life, x, from, l->steps[v->step].y);
-        life = v->scene.life;
+        life = life_after(l, v, column, life);
         from = l->steps[v->step].y;
     }
     draw_lifeline_part(d, life, x, from, l->bottom);

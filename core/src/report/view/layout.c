@@ -253,7 +253,7 @@ size_t layout_init(struct layout *l, const struct diagram_of *of) {
     while (l->highlight < l->count && l->of.numbers[l->highlight] != of->highlight) l->highlight++;
     l->events = mem_zero(l->count + 1, sizeof *l->events);
     l->steps = mem_zero(l->count + 1, sizeof *l->steps);
-    l->lives = mem_zero(of->node_count + 1, 1);
+    l->lives = mem_zero(of->node_count + 1, l->count + 1);
     layout_tell(l);
     size_t room = of->slide ? lay_out_slide(l) : lay_out_page(l);
     if (room == of->count) layout_place(l);

@@ -66,7 +66,7 @@ struct layout {
     struct layout_key keys[LAYOUT_KEYS_MAX];
     size_t key_count;
     char caption[256];
-    uint8_t *lives;        /* of each column, before the first event */
+    uint8_t *lives;        /* [event * columns + column]: before each event */
     int clock, first, gap; /* where times end; the first lifeline; between two lifelines */
     int bottom;            /* where lifelines end */
     int width, height;

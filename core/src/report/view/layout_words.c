@@ -62,10 +62,11 @@ static bool lay_out_event(struct layout *l, size_t i) {
 static void tell_events(struct layout *l) {
     struct scene scene;
     scene_init(&scene, l->of.trace, l->of.run);
-    for (size_t i = 0; i < l->of.node_count; i++)
-        l->lives[i] = l->count ? scene_life(&scene, l->of.nodes[i], l->of.numbers[0]) : LIFE_UP;
+    memset(l->lives, LIFE_UP, l->of.node_count);
     for (size_t i = 0; i < l->count; i++) {
         struct scene_event *s = &l->events[i].scene;
+        for (size_t k = 0; k < l->of.node_count; k++)
+            l->lives[i * l->of.node_count + k] = scene_life(&scene, l->of.nodes[k], l->of.numbers[i]);
         scene_event(&scene, l->of.numbers[i], s);
         if (!lay_out_event(l, i)) s->part = PART_NONE;
         s->life = scene_life(&scene, layout_traced(l, i)->node, l->of.numbers[i] + 1);
