@@ -28,7 +28,10 @@ local Cluster = {
    inspect = primitives._inspect, under_way = primitives._under_way, timers = primitives._timers,
    plot = plot.plot, faults = plot.faults, leaders = plot.leaders,
    apply = function(self, given) return self:_plan(plan.text(given)) end,
-   elect_later = function(self, at) return pending.new(self, results.elected, self:_elect(at)) end,
+   elect_later = function(self, at)
+      local function elected(result, ticket) return results.elected(result, self:_outcome(ticket).crashed) end
+      return pending.new(self, elected, self:_elect(at))
+   end,
    load_report = function(self) return results.as("load", self:_load_report()) end,
    tell = function(self, first) return self:_tell(first or 0) end,
    value = function(self, node, key) return self:_value(node, tostring(key or "")) end,

@@ -174,12 +174,12 @@ function results.counted(count, noun)
 end
 
 --- The outcome of an election; or nil, message, name.
-function results.elected(result)
+function results.elected(result, crashed)
    if result.status ~= "ok" then
       return nil, result.message, result.status
    end
    return results.as("elected",
-      { leader = result.leader, epoch = result.term, latency = result.latency, node = result.node })
+      { leader = result.leader, epoch = result.term, latency = result.latency, node = result.node, crashed = crashed })
 end
 
 --- Why a property is violated, from the object `explained` of a report; nil if the report has no such object.

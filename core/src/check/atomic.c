@@ -176,11 +176,11 @@ static void on_state(struct step *s) {
         episode_end(s->atomic, s->mine, e->time);
 }
 
-/* A crashed node is not blocked. After its restart it notes again the transactions for which it is prepared. */
+/* A crashed node is not blocked. After its restart it notes again the transactions for which it is prepared. A
+ * state is noted before its record is durable, so the crash may have erased it. Only a decision is known to last. */
 static void on_crash(struct atomic *a, const qrt_event *e) {
     for (size_t i = 0; i < a->count; i++) {
         struct seen_part *p = &a->parts[i * a->stride + e->node];
-        if (!is_undecided(p->part.state)) continue;
         part_enter(a, p, 0);
         episode_end(a, p, e->time);
     }

@@ -101,6 +101,7 @@ static inline struct cluster_options runtime_options_given(const struct runtime_
 struct ticket {
     bool done, unsent, expired; /* unsent, expired: see struct answer */
     bool lent;                  /* live: it uses a client from the shared pool */
+    bool leader_down;           /* simulated: the leader that the answer names was down at that time */
     qrt_status status;
     uint16_t node, leader;
     uint64_t term, index;

@@ -483,7 +483,7 @@ class Cluster(Faults, Led, ClusterSlips):
         """
         ticket = ffi.new("uint64_t *")
         self._call(lib.qrt_cluster_elect, self._id(node), ticket)
-        return Pending(self, int(ticket[0]), elected)
+        return Pending(self, int(ticket[0]), partial(elected, self, int(ticket[0])))
 
     def transfer(self, to: NodeName | None = None, timeout: Seconds | None = None) -> int:
         """Transfers leadership to another node, and returns the new leader's id.

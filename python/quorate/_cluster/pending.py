@@ -234,8 +234,11 @@ def worded(cluster: Cluster, ticket: int, result: Any, error: QuorateError | Non
     return made
 
 
-def elected(result: Any, error: QuorateError | None) -> Elected:
+def elected(cluster: Cluster, ticket: int, result: Any, error: QuorateError | None) -> Elected:
     """Converts the result of an election, or raises its error."""
     if error is not None:
         raise error
-    return quorate.Elected(result.leader, result.term, result.latency_ns / 1e9, result.node)
+    made = quorate.Elected(result.leader, result.term, result.latency_ns / 1e9, result.node)
+    if "crashed" in cluster._handle.json(lib.qrt_cluster_outcome, ticket):
+        vars(made)["crashed"] = True
+    return made

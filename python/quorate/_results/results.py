@@ -42,6 +42,7 @@ class Elected(Report, kind="elected"):
     """The result of :meth:`quorate.Cluster.elect`.
 
     The winner may not have taken over yet. To wait until it has, call :meth:`quorate.Cluster.wait_leader`.
+    If it has crashed before `node` learned the result, the printed result says so.
 
     Attributes:
         leader: The id of the node that won the election.

@@ -316,6 +316,35 @@ def reports_agree_with_each_other(script, plain):
     need(not leading & down, "leaders() has a node that is down")
 
 
+def status_agrees_with_checkers(c):
+    """The checkers read the trace, so a node may show only what its events say."""
+    status, trace = c.status(), c.trace
+    events = zip(*map(trace.column, ("kind", "node", "detail")), strict=True)
+    kinds = trace.kinds
+    decided = {(node, detail) for kind, node, detail in events if kinds[kind] == "decide"}
+    leading = {row["node"] for row in c.leaders() if row["ongoing"]}
+    caveats = {caveat.kind for caveat in c.check().caveats}
+    same("blocked" in caveats, " blocked at " in status.summary, "blocking")
+    need("disagree" not in status.summary, "status shows two decisions", status)
+    need(not {"committed", "aborted"} <= {*status.summary.split()}, "status shows two outcomes", status)
+    for node in status.nodes:
+        cells = dict(node.cells)
+        if outcome := {"committed": 1, "aborted": 2}.get(cells.get("state")):
+            need((node.node, outcome) in decided, "status shows an outcome that was never decided", status)
+        if cells["role"] in ("leader", "primary"):
+            need(node.node in leading, "status shows a leader that does not lead", status)
+
+
+@law
+def a_restart_leaves_no_erased_state_in_the_status(script, plain):
+    if not is_within_model(script, plain) or script.mentions("hold", "wear", "record"):
+        return
+    c = World(script.cluster).run(script.calls).c
+    c.cancel(), c.stop_load(), c.crash("all"), c.restart("all"), c.run(0.5)
+    if not c.check().violations:
+        status_agrees_with_checkers(c)
+
+
 @law
 def records_agree_with_results(script, plain):
     c, operations = plain.c, plain.c.history().operations

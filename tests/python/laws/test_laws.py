@@ -10,7 +10,7 @@ from lua_support import lua_environment
 from sizes import sized
 
 from .generator import CALLS, generate
-from .laws import LAWS
+from .laws import LAWS, status_agrees_with_checkers
 from .script import Script
 from .search import broken, conditions, explained, shrink
 from .world import World
@@ -52,6 +52,24 @@ def test_a_generated_script_keeps_the_laws(seed):
 def test_a_script_that_once_broke_a_law(name, text):
     script = Script.parse(text)
     LAWS[name](script, World(script.cluster).run(script.calls))
+
+
+@pytest.mark.slow(but=["2pc", "3pc"])
+@pytest.mark.parametrize("protocol", [row["name"] for row in q.protocols()])
+def test_status_agrees_with_the_checkers_after_a_crash_at_any_step(protocol):
+    """Generated scripts seldom crash a node between a write and its sync."""
+    for steps in range(30):
+        for seed, node in enumerate((1, 1, 1, 2), 1):
+            with q.Cluster(protocol, nodes=3, seed=seed) as c:
+                c.run(0.4)
+                if protocol in ("2pc", "3pc"):
+                    c.transaction_later([2, 3], coordinator=1)
+                else:
+                    c.propose_later("x", node=c.leader or 1)
+                c.step(steps + 1)
+                c.crash(node, for_=0.05)
+                c.run(0.6)
+                status_agrees_with_checkers(c)
 
 
 def test_every_public_method_is_generated_or_has_a_reason():

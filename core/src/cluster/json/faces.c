@@ -74,6 +74,14 @@ void add_log_columns(const struct protocol *p, json_t *log) {
                                               : json_pack("[s, s, s, s]", index, term, "committed", "says"));
 }
 
+/* A simulation's result must not depend on when it is fetched, so its ticket has the answer. */
+static bool winner_is_down(struct cluster *c, const struct proposal *p) {
+    struct ticket t;
+    if (!c->class->ticket(c->runtime, p->inner, &t, &(struct bytes){0})) return false;
+    if (c->class->step) return t.leader_down;
+    return t.leader && t.leader <= c->config.options.nodes && !cluster_view(c, t.leader).up;
+}
+
 const char *report_outcome(struct cluster *c, uint64_t ticket, struct error *e) {
     const struct protocol *p = c->config.protocol;
     qrt_result r;
@@ -87,5 +95,6 @@ const char *report_outcome(struct cluster *c, uint64_t ticket, struct error *e) 
     if (c->text.size) put_text(root, "says", buffer_text(&c->text));
     if (face_of(p)->instances) put_bool(root, "chosen", bytes_equal(o.proposed, o.answer));
     if (p->elects && !p->user) put_bool(root, "election", true);
+    if (p->elects && winner_is_down(c, proposal)) put_bool(root, "crashed", true);
     return dump_value(root, &c->text, 15);
 }

@@ -29,13 +29,17 @@ static void write_unworded(struct sheet *s, const json_t *r) {
     buffer_free(&says);
 }
 
+static const char *winner_fate(const json_t *r) {
+    return has(r, "crashed") ? ", but has crashed" : "";
+}
+
 void write_committed(struct sheet *s, const json_t *r) {
     const char *answer = text_at(r, "answer");
     if (has(r, "says"))
         sheet_line(s, "%s after %s", text_at(r, "says"), seconds_words(real_at(r, "latency")).text);
     else if (has(r, "election"))
-        sheet_line(s, "n%s was elected for epoch %lld after %s; the value was ignored", answer, whole_at(r, "term"),
-                   seconds_words(real_at(r, "latency")).text);
+        sheet_line(s, "n%s was elected for epoch %lld after %s%s; the value was ignored", answer, whole_at(r, "term"),
+                   seconds_words(real_at(r, "latency")).text, winner_fate(r));
     else if (!whole_at(r, "term") && (!strcmp(answer, "commit") || !strcmp(answer, "abort")))
         write_ending(s, r, answer, "");
     else
@@ -43,8 +47,9 @@ void write_committed(struct sheet *s, const json_t *r) {
 }
 
 void write_elected(struct sheet *s, const json_t *r) {
-    sheet_line(s, "%s was elected for epoch %lld; %s learned it after %s", node_words(whole_at(r, "leader")).text,
-               whole_at(r, "epoch"), node_words(whole_at(r, "node")).text, seconds_words(real_at(r, "latency")).text);
+    sheet_line(s, "%s was elected for epoch %lld%s; %s learned it after %s", node_words(whole_at(r, "leader")).text,
+               whole_at(r, "epoch"), winner_fate(r), node_words(whole_at(r, "node")).text,
+               seconds_words(real_at(r, "latency")).text);
 }
 
 static void write_participants(struct sheet *s, const json_t *participants) {
@@ -62,13 +67,23 @@ static void write_participants(struct sheet *s, const json_t *participants) {
     sheet_table_end(s, true);
 }
 
-void write_transaction(struct sheet *s, const json_t *r) {
-    struct buffer blocked = {0};
+/* The participants that are still blocked, or those that were. */
+static void append_blocked(const json_t *participants, bool still, struct buffer *out) {
+    const char *before = still ? "; blocked: " : "; had to wait: ";
     size_t i;
     json_t *p;
-    json_array_foreach(json_object_get(r, "participants"), i, p) if (has(p, "blocked")) buffer_printf(
-        &blocked, "%s%s for %s", blocked.size ? ", " : "; blocked: ", node_words(whole_at(p, "node")).text,
-        seconds_words(real_at(p, "blocked")).text);
+    json_array_foreach(participants, i, p) {
+        if (!has(p, "blocked") || still != !strcmp(text_at(p, "state"), "blocked")) continue;
+        buffer_printf(out, "%s%s for %s", before, node_words(whole_at(p, "node")).text,
+                      seconds_words(real_at(p, "blocked")).text);
+        before = ", ";
+    }
+}
+
+void write_transaction(struct sheet *s, const json_t *r) {
+    struct buffer blocked = {0};
+    append_blocked(json_object_get(r, "participants"), true, &blocked);
+    append_blocked(json_object_get(r, "participants"), false, &blocked);
     write_ending(s, r, text_at(r, "outcome"), buffer_text(&blocked));
     sheet_line(s, "%s", text_at(r, "why"));
     if (s->html) write_participants(s, json_object_get(r, "participants")); /* in a terminal the report stays short */

@@ -48,7 +48,9 @@ static void port_persist(void *runtime, struct host *h) {
 
 static void port_answer(void *runtime, struct host *h, const struct answer *a) {
     struct sim *s = runtime;
-    (void)h;
+    struct ticket *t = h->config.protocol->elects ? tickets_at(&s->tickets, a->ticket) : NULL;
+    if (t && !t->done && a->leader && a->leader <= h->config.member_count)
+        t->leader_down = !s->nodes[a->leader].host.up;
     tickets_answer(&s->tickets, a, s->now);
 }
 
