@@ -335,7 +335,9 @@ QRT_API qrt_status qrt_mixture_failed(qrt_mixture *m, uint8_t *failed) {
 QRT_API qrt_status qrt_mixture_failure(qrt_mixture *m, const double *samples, size_t count, double *probabilities) {
     if (count && (!samples || !probabilities)) return handle_null(m, "samples and probabilities");
     ENTER(m);
-    return handle_leave(&m->handle, mixture_failure(m->mixture, samples, count, probabilities, &m->handle.error));
+    qrt_status status = mixture_failure(m->mixture, samples, count, probabilities, &m->handle.error);
+    if (!status && !mixture_can_suspect(m->mixture)) warning_set(MIXTURE_BLIND ": label one first");
+    return handle_leave(&m->handle, status);
 }
 
 static void meter_end(struct handle *h) {

@@ -275,7 +275,7 @@ class GaussianMixture:
         """Returns, for each sample, the probability that it belongs to a component labelled as failed.
 
         The probability is the weighted likelihood of those components, divided by the likelihood of the whole
-        mixture.
+        mixture. If no component is labelled as failed, it is always 0, and the call warns.
 
         Args:
             samples: An array with one row for each sample and one column for each dimension, or the same
@@ -284,6 +284,7 @@ class GaussianMixture:
         given, count = self._rows(samples)
         made = OutputArray("d", count)
         self._handle.call(lib.qrt_mixture_failure, given.pointer, count, made.pointer)
+        warn()
         return made.result()
 
 
