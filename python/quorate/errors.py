@@ -105,7 +105,10 @@ class FailedError(OperatingError, status=-23, name="failed"):
 
 
 class UnknownOutcome(OperatingError, status=-24, name="unknown"):  # noqa: N818 - the operation may have succeeded
-    """The operation may or may not have been executed. It may also still be executed later."""
+    """The operation may or may not have been executed. It may also still be executed later.
+
+    A read raises it too if your wait ends before the answer. The message then says that nothing changes.
+    """
 
 
 class TooLargeError(OperatingError, ValueError, status=-25, name="too-large"):

@@ -26,6 +26,7 @@ struct proposal {      /* a ticket of the cluster: a proposal on its way to a le
     uint64_t inner;    /* the runtime's ticket; 0: not yet at any node */
     uint16_t node;     /* the requested node; 0: the leader */
     bool operation;    /* of a client */
+    bool reads;        /* that operation changes nothing */
     bool transaction;  /* of atomic commit: its report changes even after its answer */
     bool waits;        /* for a change of keys: see wait_index.h */
     size_t told;       /* 1 + bytes of the proposal and its answer, once its result was returned; 0: not yet */

@@ -12,6 +12,8 @@
 #include "cluster/wait_index.h"
 #include "node/shard/txn_commands.h"
 
+#define READ_ONLY "the operation only reads, so it changes nothing and is safe to repeat"
+
 /* Whether nodes by hand refuse this client's key and no node answers. Waiting would not help then.
  * or_foreign: nodes of another cluster count too, as after a restore. */
 static bool denied(struct cluster *c, bool or_foreign, struct error *e) {
@@ -213,6 +215,23 @@ static bool needs_sweeper(struct cluster *c, uint16_t client, struct bytes comma
     return !c->class->ticket(c->runtime, client_id_at(c, client)->inner, &last, &(struct bytes){0}) || last.done;
 }
 
+static bool transaction_only_reads(struct bytes command) {
+    struct txn_command whole;
+    struct transaction_step step;
+    if (!transaction_is_whole(command) || !txn_command_read(command, &whole)) return false;
+    for (struct reader steps = reader_of(whole.steps); transaction_step_next(&steps, &step);)
+        if (step_writes(step.kind)) return false;
+    return true;
+}
+
+static bool only_reads(const struct cluster *c, uint8_t operation, struct bytes command) {
+    if (operation == CLIENT_COORDINATE && coordination_begins(command))
+        return coordination_waits(*command.data) || coordination_is(command, COORDINATION_LIST);
+    if (operation == CLIENT_COORDINATE || (operation == CLIENT_WRITE && c->config.shards.count))
+        return transaction_only_reads(command);
+    return operation != CLIENT_WRITE && operation != CLIENT_RAW;
+}
+
 qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation, struct bytes command, uint64_t *ticket,
                           struct error *e) {
     uint64_t inner = 0;
@@ -238,7 +257,9 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
     if (s) return error_set(e, s, "client %u cannot send that: %s", client, status_text(s));
     client_id_at(c, client)->inner = inner;
     *ticket = add_proposal(c, 0, inner, made, (struct bytes){0});
-    cluster_proposal(c, *ticket, e)->operation = true;
+    struct proposal *p = cluster_proposal(c, *ticket, e);
+    p->operation = true;
+    p->reads = only_reads(c, operation, command);
     return QRT_OK;
 }
 
@@ -317,9 +338,26 @@ static void say_not_executed(struct cluster *c, const struct proposal *p, const 
               *cause ? cause : ": no node answered in time, or a node refused", cluster_full_too(c, full, sizeof full));
 }
 
+/* Appends the options that limit the open proposals of a node, if the protocol has any. */
+static void add_limits(const struct protocol *p, struct error *e) {
+    const char *before = ", or raise the option";
+    for (const struct option_spec *s = p->options.specs; e && s && s->name; s++) {
+        size_t length = strlen(e->text);
+        if (!text_lists("max_pending max_pending_bytes max_transactions max_waiting", s->name)) continue;
+        text_format(e->text + length, sizeof e->text - length, "%s %s", before, s->name);
+        before = " or";
+    }
+}
+
 static void say_full(struct cluster *c, const struct ticket *t, struct error *e) {
     char full[ERROR_TEXT_MAX / 2];
-    if (cluster_full(c, full, sizeof full)) error_set(e, t->status, "n%u refused: %s", t->node, full);
+    if (!t->leader && cluster_full(c, full, sizeof full)) {
+        error_set(e, t->status, "n%u refused: %s", t->node, full);
+    } else if (t->node < QRT_CLIENT && (t->leader || c->config.protocol->leaderless) && !c->config.protocol->user) {
+        error_set(e, t->status, "n%u refused, because its queue of open requests is full: wait for earlier ones",
+                  t->node);
+        add_limits(c->config.protocol, e);
+    }
 }
 
 /* Appends to the error of an unknown outcome what is known of its cause, and full disks. */
@@ -389,7 +427,9 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
     *result = (qrt_result){t.status, who, t.leader, t.term, t.index, latency, data.data, data.size};
     if (p->waits) result->index = wait_index_to_user(c, t.index);
     say_result(&t, c->config.protocol, e);
-    if (t.status == QRT_EFULL && !t.leader) say_full(c, &t, e);
+    if (t.status == QRT_EUNKNOWN && p->reads)
+        error_set(e, t.status, "client %u was not answered; " READ_ONLY, t.node - QRT_CLIENT);
+    if (t.status == QRT_EFULL) say_full(c, &t, e);
     if (t.status == QRT_EUNKNOWN && (t.node > QRT_CLIENT || c->config.protocol->versioned) && e) say_cause(c, p, &t, e);
     if (t.status == QRT_EUNKNOWN && t.node < QRT_CLIENT && e) say_why_down(c, &t, e);
     if (t.status == QRT_EFAILED && t.node > QRT_CLIENT) say_not_executed(c, p, &t, e);
@@ -461,8 +501,8 @@ static void end_unanswered(struct cluster *c, const struct proposal *p, qrt_resu
     }
     const char *when = c->closing ? "before the cluster was closed" : "in time";
     if (t.node > QRT_CLIENT)
-        error_set(e, QRT_EUNKNOWN, "client %u was not answered %s; the operation may still be executed%s%s",
-                  t.node - QRT_CLIENT, when, cause, room);
+        error_set(e, QRT_EUNKNOWN, "client %u was not answered %s; %s%s%s", t.node - QRT_CLIENT, when,
+                  p->reads ? READ_ONLY : "the operation may still be executed", cause, room);
     else
         error_set(e, QRT_EUNKNOWN, "n%u has not %s %s; it still may%s%s", t.node, goal_of(c->config.protocol), when,
                   cause, room);
