@@ -28,7 +28,12 @@ function transaction.get_many(client, keys, named)
    for i, key in ipairs(keys) do
       steps[i] = step("read", key)
    end
-   return pending.wait(timeout, pending.new(cluster, values_of, cluster:_client_transact(client:_open_id(), steps)))
+   local id = client:_open_id()
+   if #steps == 0 then
+      arguments.need(next(keys) == nil, 'get_many takes a list of keys, such as { "a", "b" }')
+      return {}
+   end
+   return pending.wait(timeout, pending.new(cluster, values_of, cluster:_client_transact(id, steps)))
 end
 
 local warned = {}
@@ -43,13 +48,20 @@ local function warn_at(place, text)
    end
 end
 
---- The table that `work` gets. `noted` receives `wrote`, and the `message` and the `name` of a read that fails.
+--- The table that `work` gets. `noted` receives `wrote`, and the `message` and the `name` of a step that fails.
 local function keys_of(client, attempt, timeout, noted)
    local numbers = {} -- a number that was written reads as a number
    local function open_key(key)
       arguments.need(not attempt:_closed(),
          "this transaction has ended: use its keys only in the function that transact runs")
       return type(key) == "number" and tostring(key):gsub(",", ".") or key -- its text, in any locale
+   end
+   local function add(...)
+      local added, message, name = attempt:_add(step(...))
+      if not added then
+         noted.message, noted.name = message, name
+         error(message, 0)
+      end
    end
    return setmetatable({}, {
       __index = function(keys, key)
@@ -63,12 +75,12 @@ local function keys_of(client, attempt, timeout, noted)
             noted.message, noted.name = message, name
          end
          assert(not noted.name, noted.message)
-         assert(attempt:_add(step("get", key, nil, seen)))
+         add("get", key, nil, seen)
          return keys[key]
       end,
       __newindex = function(_, key, to)
          key = open_key(key)
-         assert(attempt:_add(step(to and "put" or "delete", key, to)))
+         add(to and "put" or "delete", key, to)
          numbers[key] = type(to) == "number" and to or nil
          noted.wrote = true
          if to == false then

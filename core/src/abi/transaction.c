@@ -2,12 +2,14 @@
 #include "abi/cluster.h"
 #include "client/attempt.h"
 
-#define ATTEMPT_BYTES_MAX (1u << 30) /* keeps sizes within 32 bits; the commit checks the limits of a transaction */
+/* Bounds the memory of an attempt. Only the commit checks the exact limits, as a later write may replace a large one. */
+#define ATTEMPT_BYTES_MAX (32u << 20)
 
 struct qrt_attempt {
     struct handle handle;
     struct attempt attempt;
-    uint64_t salt; /* sets its pause apart from those of rivals that meet a conflict at the same time */
+    bool overflowed; /* it lacks a step, so it must not commit */
+    uint64_t salt;   /* sets its pause apart from those of rivals that meet a conflict at the same time */
 };
 
 static qrt_status too_large(struct error *e) {
@@ -145,7 +147,9 @@ static qrt_status add_step(struct attempt *a, const qrt_command *m, struct error
 QRT_API qrt_status qrt_attempt_add(qrt_attempt *a, const qrt_command *step) {
     if (!step) return handle_null(a, "step");
     ENTER(a);
-    return handle_leave(&a->handle, add_step(&a->attempt, step, &a->handle.error));
+    qrt_status status = add_step(&a->attempt, step, &a->handle.error);
+    a->overflowed |= status == QRT_ETOOLARGE;
+    return handle_leave(&a->handle, status);
 }
 
 static qrt_status check_sizes(const struct buffer *steps, struct error *e) {
@@ -161,12 +165,14 @@ QRT_API qrt_status qrt_client_commit(qrt_cluster *c, uint16_t client, qrt_attemp
     qrt_status status = enter_both(c, a);
     if (status) return status;
     struct buffer steps = {0};
-    bool again = a->attempt.conflicts > 0;
-    attempt_steps(&a->attempt, failed, !c->cluster->config.shards.count, &steps);
+    bool again = a->attempt.conflicts > 0, overflowed = a->overflowed && !failed;
+    if (!overflowed) attempt_steps(&a->attempt, failed, !c->cluster->config.shards.count, &steps);
     a->salt = c->cluster->proposals.last - c->cluster->skipped_tickets;
     handle_leave(&a->handle, QRT_OK); /* the client may be busy, and this call then waits in recess */
     *ticket = 0;
-    if (steps.size && (check_cluster(c) || check_sizes(&steps, &c->handle.error)))
+    if (overflowed)
+        status = too_large(&c->handle.error);
+    else if (steps.size && (check_cluster(c) || check_sizes(&steps, &c->handle.error)))
         status = c->handle.error.status;
     else if (steps.size)
         status = send_steps(c, client, &steps, again, ticket);

@@ -7,7 +7,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from quorate._bridge.ffi import NOTHING, Finalized, Handle, Seconds, bytes_at, encode_value, ffi, lib
-from quorate._cluster.pending import Pending
+from quorate._cluster.pending import Answered, Pending
 from quorate.errors import ClosedError, Conflict, QuorateError, WrongTypeError
 
 if TYPE_CHECKING:
@@ -179,8 +179,10 @@ def start_reads(client: Client, keys: Iterable[Value]) -> Pending[list[str | Non
     if isinstance(keys, str | bytes):
         raise WrongTypeError(f"get_many takes a list of keys: write [{keys!r}]")
     array, _held = _commands([(lib.QRT_READ, encode_value(key), None, None) for key in keys])
-    ticket = ffi.new("uint64_t *")
-    client.cluster._call(lib.qrt_client_transact, client._open_id(), array, len(array), False, ticket)
+    number, ticket = client._open_id(), ffi.new("uint64_t *")
+    if not len(array):
+        return Answered(client.cluster, [])
+    client.cluster._call(lib.qrt_client_transact, number, array, len(array), False, ticket)
     return Pending(client.cluster, int(ticket[0]), _values_read)
 
 

@@ -158,6 +158,19 @@ class AwaitablePending(Generic[T]):
         return await self._pending._await_later(deadline_ns)
 
 
+class Answered(Pending[T]):
+    """A result that needs no request."""
+
+    __slots__ = ()
+
+    def __init__(self, cluster: Cluster, result: T) -> None:
+        super().__init__(cluster, 0, lambda *_: result)
+        self._kept, self._finalize = [result], NOTHING
+
+    def _stands(self) -> bool:
+        return True
+
+
 class PendingTransaction(Pending["Transaction"]):
     """A transaction that may not be decided yet. If its coordinator crashed, the result lists the blocked
     nodes.

@@ -37,6 +37,7 @@ CASES = {
     "timeout": Case("get a; always a x; put c 3; sleep", "|1|1x", "conflict", "1xx,2,-"),
     "a large value": Case("put a 5; fill c 262145", "|", "too-large", "1,2,-"),
     "a large sum": Case("fill a 200000; fill b 200000; fill c 200000", "|", "too-large", "1,2,-"),
+    "far too large": Case("put a 5; fill c 34000000; get b", "|", "too-large", "1,2,-"),
     "last write counts": Case("fill a 200000; fill a 200000; fill a 300000; put a 5", "|", "done", "5,2,-"),
     "lost answer": Case("get a; put a 5; deafen", "|1", "unknown", "5,2,-"),
 }

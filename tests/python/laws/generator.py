@@ -105,6 +105,7 @@ CALLS = {
     """,
     "coordination": """
         <client>.transact(Copy(<key>, <key>, <value>), <wait?>) | <client>.get_many(['a', 'p/1'], <wait?>)
+        <client>.get_many([])
         <client>.delete(prefix='p/') | <client>.locks(<wait?>) | <client>.wait(<key>, 2, timeout=<span>)
         <client>.start_wait(<key>, 2, timeout=<span>) | <client>.start_lock('L', ttl=0.2, timeout=<span>)
         <client>.lock('L', ttl=0.2, timeout=<span>) | <client>.lock('L', ttl=5.0, timeout=<span>)
