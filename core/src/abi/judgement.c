@@ -151,7 +151,7 @@ json_t *judgement_value(const struct history *h, const struct judgement *j) {
     if (of_workload) put_anomalies(root, h, j);
     put_int(root, "judged", r->judged);
     put_text(root, "evidence", r->evidence);
-    explain_history(j->workload ? &j->observed : h, l, &x);
+    explain_history(j->workload || j->observed.count ? &j->observed : h, l, &x);
     if (x.property) json_object_set_new(root, "explained", explanation_value(&x));
     if (*j->level) put_bool(root, "exact", j->transactions.exact || j->transactions.verdict != VERDICT_OK);
     if (j->workload) put_measures(root, j);

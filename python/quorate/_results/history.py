@@ -232,7 +232,8 @@ class History(Plotted, Hinted, metaclass=HintedClass):
         The models "kv", "cas-register", "append-kv", "counter" and "lock" check linearizability. "kv" also
         checks the transactions in a cluster's history. "sequential" and "causal" check registers for these
         weaker kinds of consistency. "list-append" and "rw-register" check transactions for an isolation
-        level, without a time or memory limit.
+        level, without a time or memory limit. "linearizable" checks single operations on keys or a register,
+        including the stale reads that "kv" leaves out.
 
         The workloads of Maelstrom and Jepsen are models too: "echo", "unique-ids", "broadcast", "g-set",
         "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "set", "set-full",

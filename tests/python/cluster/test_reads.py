@@ -167,3 +167,14 @@ def test_a_new_tail_of_a_chain_answers_reads_without_a_write():
             c.apply(q.Plan().at(0, "loss", probability=0.3, link=(1, 2), for_="500ms"))
             c.run("1s")
             assert client.get("k") == "v" and c.check().ok
+
+
+@pytest.mark.parametrize("machine", ["kv", "register"])
+@pytest.mark.parametrize(("read", "verdict"), [("stale", "violated"), ("follower", "ok")])
+def test_on_request_stale_reads_must_be_linearizable(machine, read, verdict):
+    with q.Cluster("raft", nodes=3, seed=1, machine=machine) as c:
+        c.load(operations=200, read=read)
+        history = c.history()
+        result = history.check("linearizable")
+        assert result.verdict == verdict and "not judged" not in str(result)
+        assert c.check().ok and history.check("kv").ok

@@ -158,7 +158,7 @@ static void property_add(const struct history *h, const struct judgement *j, str
     property_set(&p, r->verdict, r->verdict == VERDICT_OK ? "" : r->text);
     if (m->checker == by_store && !h->dropped.count) store_tell(h, &j->transactions, &p);
     if (m->linear || m->checker == by_store) {
-        p.evidence.stale = stale_reads_answered(h);
+        p.evidence.stale = m->traits & ALL_READS ? 0 : stale_reads_answered(h);
         p.evidence.scans = h->unrecorded_scans;
     }
     if (p.operation < h->count) {

@@ -47,7 +47,7 @@ struct judgement {
     struct workloads_result result; /* the model's verdict with its whole text, and a workload's measures */
     const char *workload;           /* the model's name, if it is that of a workload */
     struct linear *linear;          /* the search for an order, if the model has one; see linear_result */
-    struct history observed;        /* what it searches for lin-kv; else this has no operations */
+    struct history observed;        /* what it searches if the model rewrites the history; else empty */
     bool searching;                 /* it is under way */
     struct transactions_result transactions;
     char level[48]; /* the isolation level that they were judged at; "": the model has no levels */

@@ -28,6 +28,7 @@ static const struct history_model models[] = {
     {"counter", by_order, INITIAL | FRESH, LINEARIZABILITY_SAYS, .linear = LINEAR_COUNTER},
     {"lock", by_order, INITIAL | FRESH, LINEARIZABILITY_SAYS, .linear = LINEAR_LOCK},
     {"mutex", by_order, INITIAL | FRESH | ALIAS, LINEARIZABILITY_SAYS, .linear = LINEAR_LOCK},
+    {"linearizable", by_order, INITIAL | FRESH | ALL_READS, LINEARIZABILITY_SAYS, .linear = LINEAR_KV},
     {"model", by_own_model, UNNAMED, LINEARIZABILITY_SAYS},
     {"list-append", by_isolation, INITIAL | LEVELS, TXN_SAYS},
     {"rw-register", by_isolation, INITIAL | LEVELS | REGISTERS, TXN_SAYS},

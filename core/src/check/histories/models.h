@@ -13,6 +13,7 @@ enum model_trait {
     BESIDE = 64,     /* a cluster judges it in addition to its model, if there is anything to judge */
     FRESH = 128,     /* it must know every write, so it cannot judge inherited keys */
     BY_CLIENT = 256, /* it rests on the order of each client */
+    ALL_READS = 512, /* stale reads must be linearizable too */
 };
 
 /* Fills in j->result, or begins j->linear. j->model is the row. */

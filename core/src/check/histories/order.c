@@ -38,6 +38,11 @@ static qrt_status initial_take(const char *initial, struct linear_options *optio
     return QRT_OK;
 }
 
+static void clone_without_stale_marks(const struct history *h, struct history *to) {
+    history_clone(to, h);
+    for (size_t i = 0; i < to->count; i++) to->operations[i].flags &= (uint16_t)~HISTORY_STALE;
+}
+
 qrt_status by_order(const struct history *h, const struct model_choice *c, struct judgement *j, struct error *e) {
     struct linear_options options = {.model = j->model->linear,
                                      .seconds = c->seconds,
@@ -49,7 +54,8 @@ qrt_status by_order(const struct history *h, const struct model_choice *c, struc
     if (status == QRT_OK) status = choice_allows(c, h, LINEAR_COPIES, &options.room, e);
     if (status != QRT_OK) return status;
     if (j->workload) workloads_observed(h, &j->observed);
-    j->linear = linear_new(j->workload ? &j->observed : h, &options);
+    if (j->model->traits & ALL_READS) clone_without_stale_marks(h, &j->observed);
+    j->linear = linear_new(j->workload || j->observed.count ? &j->observed : h, &options);
     j->searching = true;
     return QRT_OK;
 }
