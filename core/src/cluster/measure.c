@@ -10,13 +10,16 @@
 #define CHECK_SECONDS 5
 #define NONE __builtin_nan("")
 
-const char *const measure_names[MEASURES] = {
-    "leaderless", "first_leader", "elections", "messages",   "bytes",
-    "writes",     "syncs",        "events",    "operations", "ok",
-    "failed",     "aborted",      "refused",   "timed_out",  "unknown",
-    "pending",    "availability", "p50",       "p99",        "p999",
-    "max",        "unavailable",  "goodput",   "valid",      "messages_per_operation",
-    "stable_p50", "stable_max"};
+const char *const measure_names[MEASURES] = {"leaderless",     "first_leader", "elections",
+                                             "messages",       "bytes",        "writes",
+                                             "syncs",          "events",       "failover_time",
+                                             "detection_time", "operations",   "ok",
+                                             "failed",         "aborted",      "refused",
+                                             "timed_out",      "unknown",      "pending",
+                                             "availability",   "p50",          "p99",
+                                             "p999",           "max",          "unavailable",
+                                             "goodput",        "valid",        "messages_per_operation",
+                                             "stable_p50",     "stable_max"};
 
 /* ---- events ---- */
 
@@ -27,6 +30,20 @@ static uint64_t led_by(const struct census *t, uint16_t node) {
     return t->gone[node] ? 0 : t->leads[node];
 }
 
+/* A group has got its first leader, or lost its last one. A leader that resumes has not failed over. */
+static void time_failover(struct census *t, const qrt_event *e, int group) {
+    int64_t *lost = &t->lost[group];
+    if (*lost >= 0 && e->kind == QRT_KIND_ROLE && e->time - *lost > t->failover) t->failover = e->time - *lost;
+    *lost = t->gone[e->node] ? e->time : -1;
+}
+
+/* T_D of components/detect/meter.h, for the slowest node that has run since the crash. */
+static void time_detection(struct census *t, const qrt_event *e) {
+    if (!e->detail || e->peer > SIM_NODES_MAX || !t->down[e->peer]) return;
+    int64_t crash = t->changed[e->peer];
+    if (t->changed[e->node] <= crash && e->time - crash > t->detection) t->detection = e->time - crash;
+}
+
 static void on_change(struct census *t, const qrt_event *e) {
     uint64_t before = led_by(t, e->node), group = UINT64_C(1) << e->group % 64;
     if (e->kind == QRT_KIND_ROLE) {
@@ -35,6 +52,8 @@ static void on_change(struct census *t, const qrt_event *e) {
     } else {
         t->gone[e->node] = e->kind == QRT_KIND_CRASH || e->kind == QRT_KIND_PAUSE;
         if (e->kind == QRT_KIND_CRASH) t->leads[e->node] = 0;
+        t->down[e->node] = e->kind == QRT_KIND_CRASH;
+        t->changed[e->node] = e->time;
     }
     uint64_t now = led_by(t, e->node);
     for (uint64_t changed = now ^ before; changed; changed &= changed - 1) {
@@ -43,6 +62,7 @@ static void on_change(struct census *t, const qrt_event *e) {
         t->since = e->time;
         if (now >> i & 1 && !t->leaders[i]++) t->led++;
         if (before >> i & 1 && !--t->leaders[i]) t->led--;
+        if (t->leaders[i] == (now >> i & 1)) time_failover(t, e, i);
         if (t->first[t->led] < 0) t->first[t->led] = e->time;
     }
 }
@@ -54,6 +74,7 @@ static void on_event(void *context, const qrt_event *e, uint64_t number) {
     switch (e->kind) {
     case QRT_KIND_SEND: t->messages += is_between_nodes(e); break;
     case QRT_KIND_PERSIST: t->writes++; break;
+    case QRT_KIND_OPINION: time_detection(t, e); break;
     case QRT_KIND_ROLE:
     case QRT_KIND_START:
     case QRT_KIND_CRASH:
@@ -64,13 +85,15 @@ static void on_event(void *context, const qrt_event *e, uint64_t number) {
 }
 
 static void census_init(struct census *t) {
-    *t = (struct census){0};
+    *t = (struct census){.failover = -1, .detection = -1};
+    for (size_t i = 0; i < SHARDS_MAX; i++) t->lost[i] = -1;
     for (size_t i = 0; i <= SHARDS_MAX; i++) t->first[i] = -1;
 }
 
 struct trace_sink census_wrap(void *context, struct trace_sink next) {
     struct census *t = context;
-    uint64_t own = KIND(SEND) | KIND(PERSIST) | KIND(ROLE) | KIND(START) | KIND(CRASH) | KIND(PAUSE) | KIND(RESUME);
+    uint64_t own = KIND(SEND) | KIND(PERSIST) | KIND(ROLE) | KIND(START) | KIND(CRASH) | KIND(PAUSE) | KIND(RESUME) |
+                   KIND(OPINION);
     census_init(t);
     t->next = next;
     return (struct trace_sink){own | next.kinds, on_event, t};
@@ -132,6 +155,8 @@ static void measure_nodes(struct cluster *c, const struct census *t, double valu
     measure_hosts(c, values);
     values[MEASURE_LEADERLESS] = cluster_has_leaders(c) || t->elections ? (double)without / 1e9 : NONE;
     values[MEASURE_FIRST_LEADER] = t->first[groups] < 0 ? NONE : (double)t->first[groups] / 1e9;
+    values[MEASURE_FAILOVER_TIME] = defined((double)t->failover / 1e9);
+    values[MEASURE_DETECTION_TIME] = defined((double)t->detection / 1e9);
     values[MEASURE_ELECTIONS] = (double)t->elections;
     values[MEASURE_MESSAGES] = (double)t->messages;
     values[MEASURE_WRITES] = (double)t->writes;
@@ -175,13 +200,19 @@ void measure_columns(struct cluster *c, const struct census *t, int64_t from, co
     tally_free(&tally);
 }
 
+static qrt_status no_measure(const char *name, struct error *e) {
+    char all[ERROR_TEXT_MAX];
+    for (size_t i = 0, at = 0; i < MEASURES; i++)
+        at += text_format(all + at, sizeof all - at, "%s %s", i ? "," : "; there are", measure_names[i]);
+    return error_set(e, QRT_ENOTFOUND, "there is no measure '%.60s'%s", name,
+                     option_hint(name, measure_names, MEASURES, all));
+}
+
 qrt_status column_named(const char *name, struct column *column, struct error *e) {
     const char *dot = strchr(name, '.'), *measure = dot ? dot + 1 : name;
     *column = (struct column){0};
     while (column->measure < MEASURES && strcmp(measure, measure_names[column->measure])) column->measure++;
-    if (column->measure == MEASURES)
-        return error_set(e, QRT_ENOTFOUND, "there is no measure '%.60s'%s", measure,
-                         option_hint(measure, measure_names, MEASURES, ""));
+    if (column->measure == MEASURES) return no_measure(measure, e);
     if (!dot) return QRT_OK;
     if (column->measure < MEASURE_OF_CLIENTS || column->measure >= MEASURE_VALID)
         return error_set(e, QRT_EINVAL, "'%s' is not measured by kind of operation: write it alone", measure);

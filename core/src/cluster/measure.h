@@ -17,6 +17,8 @@ enum measure {
     MEASURE_WRITES,
     MEASURE_SYNCS,
     MEASURE_EVENTS,
+    MEASURE_FAILOVER_TIME,
+    MEASURE_DETECTION_TIME,
     MEASURE_OPERATIONS,
     MEASURE_OK,
     MEASURE_FAILED,
@@ -42,15 +44,23 @@ enum measure {
 
 extern const char *const measure_names[MEASURES];
 
+static inline bool measure_ignores_warmup(uint8_t measure) {
+    return measure < MEASURE_OF_CLIENTS || (measure >= MEASURE_VALID && measure < MEASURES);
+}
+
 struct census { /* from the first event on */
     struct trace_sink next;
-    uint64_t leads[SIM_NODES_MAX + 1]; /* by node; bit i % 64: it leads group i */
-    bool gone[SIM_NODES_MAX + 1];      /* down, or paused */
-    uint16_t leaders[SHARDS_MAX];      /* by group % 64: leaders that are up and not paused */
-    uint16_t led;                      /* how many groups have a leader */
-    int64_t since;                     /* when that last changed */
-    int64_t lasted[SHARDS_MAX + 1];    /* by number of groups with a leader: the time until `since` with that many */
-    int64_t first[SHARDS_MAX + 1];     /* and when there first were that many; -1: never */
+    uint64_t leads[SIM_NODES_MAX + 1];  /* by node; bit i % 64: it leads group i */
+    bool gone[SIM_NODES_MAX + 1];       /* down, or paused */
+    uint16_t leaders[SHARDS_MAX];       /* by group % 64: leaders that are up and not paused */
+    uint16_t led;                       /* how many groups have a leader */
+    int64_t since;                      /* when that last changed */
+    int64_t lasted[SHARDS_MAX + 1];     /* by number of groups with a leader: the time until `since` with that many */
+    int64_t first[SHARDS_MAX + 1];      /* and when there first were that many; -1: never */
+    int64_t lost[SHARDS_MAX];           /* by group % 64: when its only leader crashed or was paused; -1: it has not */
+    int64_t changed[SIM_NODES_MAX + 1]; /* by node: its last start, crash, pause or resumption */
+    bool down[SIM_NODES_MAX + 1];
+    int64_t failover, detection; /* the longest so far; -1: not measured yet */
     uint64_t elections, messages, writes;
     uint64_t recorded; /* events that census_recorded has read */
 };

@@ -170,3 +170,43 @@ def test_a_load_names_the_operations_that_never_began():
         assert "never began" not in str(c.load_report())
         c.crash("all", at=1)
         assert "never began" in str(c.load(duration=5, rate=100))
+
+
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos", "primary-backup"])
+@pytest.mark.parametrize("fault", ["crash", "pause"])
+def test_failover_time_is_the_longest_wait_for_the_next_leader(protocol, fault):
+    with q.Cluster(protocol, nodes=5, seed=2) as c:
+        c.run(1)
+        c.pause("leader", for_="10ms")
+        c.run(1)
+        assert c.measures()["failover_time"] is None
+        waits = []
+        for _ in range(2):
+            old, began = c.leader, c.now
+            getattr(c, fault)(old)
+            c.wait_leader(other_than=old)
+            waits.append(c.now - began)
+            c.run(1)
+        assert c.measures()["failover_time"] == pytest.approx(max(waits))
+
+
+@pytest.mark.parametrize("detector", ["timeout", "phi"])
+def test_detection_time_is_that_of_the_slowest_node(detector):
+    plan = q.Plan().crash(1, at=1).pause(4, at=0.5, for_=2)
+    with q.Cluster(nodes=4, seed=1, detector=detector) as c:
+        c.apply(plan)
+        c.run(1)
+        assert c.measures()["detection_time"] is None
+        while not all(1 in c.node(n).suspects for n in (2, 3)):
+            c.step(1)
+        took = pytest.approx(c.now - 1)
+        c.run(3)
+        assert c.measures()["detection_time"] == took
+    swept = q.sweep(nodes=4, seeds=1, detector=detector, plan=plan, time=4, measure=["detection_time"])
+    assert swept.median("detection_time") == took
+
+
+def test_a_sweep_names_the_measures_that_ignore_its_warmup():
+    settings = {"seeds": 1, "time": 1, "warmup": 0.5, "workload": {"think": "50ms"}}
+    assert "warmup: leaderless, bytes" in str(q.sweep(measure=["leaderless", "p50", "bytes"], **settings))
+    assert "warmup" not in str(q.sweep(measure=["p50"], **settings))

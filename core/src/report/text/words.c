@@ -97,8 +97,9 @@ struct words cell_share(double share) {
 
 const char *figure_unit(const char *name) {
     if (strchr(name, '.')) name = strchr(name, '.') + 1; /* "put.p99" */
-    if (*name &&
-        text_lists("leaderless first_leader p50 p99 p999 max unavailable stable_p50 stable_max timeout_wait", name))
+    if (*name && text_lists("leaderless first_leader p50 p99 p999 max unavailable stable_p50 stable_max timeout_wait "
+                            "failover_time detection_time",
+                            name))
         return "s";
     return !strcmp(name, "availability") ? "share" : !strcmp(name, "goodput") ? "ops/s" : "";
 }

@@ -1026,10 +1026,21 @@ static bool changes_nothing(const struct sweep *s, size_t axis) {
     return true;
 }
 
+static void note_warmup(const struct sweep *s, json_t *notes) {
+    struct buffer names = {0};
+    for (size_t i = 0; s->warmup_ns && i < s->columns; i++)
+        if (measure_ignores_warmup(s->measures[i].measure))
+            buffer_printf(&names, "%s %s",
+                          names.size ? "," : "measured over the whole run, including the warmup:", s->names[i]);
+    if (names.size) json_array_append_new(notes, words_value(buffer_text(&names)));
+    buffer_free(&names);
+}
+
 static json_t *notes_value(const struct sweep *s) {
     json_t *notes = s->notes ? json_copy(s->notes) : json_array(), *caveats = caveats_value(s), *one;
     struct error e;
     size_t i;
+    note_warmup(s, notes);
     if (s->healed) {
         text_format(e.text, sizeof e.text,
                     "the plan's heal also ends the fault of the axis %.60s: end the plan's faults with `for` instead",
