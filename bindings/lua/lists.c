@@ -1,5 +1,6 @@
 /* Converts Lua tables to C arrays and to options. Results live in userdata on the stack: the caller's lua_settop or
  * return frees them, and an error leaks nothing. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -39,6 +40,16 @@ static const char *push_range(lua_State *L, int index, const char *name) {
     return lua_tostring(L, -1);
 }
 
+/* Raises an error if the table is a list of lists, and the core knows what such a matrix may mean. */
+static void refuse_matrix(lua_State *L, int index, const char *name) {
+    char guess[64];
+    bool nested = lua_rawgeti(L, index, 1) == LUA_TTABLE;
+    lua_pop(L, 1);
+    snprintf(guess, sizeof guess, "%s_matrix", name);
+    const char *advice = nested ? qrt_hint_for("argument", guess, "", true) : "";
+    if (*advice) face_raise(L, "option '%s' takes no matrix%s", name, advice);
+}
+
 /* Pushes the value at that index as the core reads it. */
 static const char *push_option(lua_State *L, int index, const char *name) {
     char text[40];
@@ -48,6 +59,7 @@ static const char *push_option(lua_State *L, int index, const char *name) {
         return json ? lua_pushstring(L, json) : (face_raise(L, "%s", qrt_last_error(*mixture)), NULL);
     }
     int type = lua_type(L, index);
+    if (type == LUA_TTABLE) refuse_matrix(L, index, name);
     if (type == LUA_TTABLE && !strcmp(name, "network")) return push_network(L, index);
     bool ranged = !strcmp(name, "election_timeout") || !strcmp(name, "delay");
     if (type == LUA_TTABLE && ranged && lua_rawlen(L, index) == 2) return push_range(L, index, name);

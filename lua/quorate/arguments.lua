@@ -43,8 +43,10 @@ function arguments.named(given, call, ...)
    arguments.need(type(given) == "table", "%s takes its further arguments by name (%s), not a %s", call, known,
       type(given))
    for name in pairs(given) do
-      arguments.need(string.find(", " .. known .. ",", ", " .. tostring(name) .. ",", 1, true),
-         "%s has no argument '%s'; there are: %s", call, name, known)
+      if not string.find(", " .. known .. ",", ", " .. tostring(name) .. ",", 1, true) then
+         arguments.misuse("%s has no argument '%s'; there are: %s%s", call, name, known,
+            arguments.hint("argument", name))
+      end
    end
    if given.timeout ~= nil then -- before a request is sent, so that a refused call does nothing
       arguments.wait_ns(given.timeout)

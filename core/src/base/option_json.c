@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/concepts.h"
 #include "base/real.h"
+#include "base/synonyms.h"
 #include "base/text.h"
 #include "base/unicode.h"
 
@@ -48,8 +50,9 @@ static const char *hint_or_list(const char *word, const char *const *known, size
 qrt_status refuse_word(const struct reading *r, const char *what, const char *word, const char *const *known,
                        size_t count) {
     char cut[64], list[320];
-    return refuse(r, QRT_ENOTFOUND, "%s '%s' is not known%s", what, word_text(word, cut),
-                  hint_or_list(word, known, count, list));
+    const char *also = synonym_among(word, known, count) ? concept_named(word, GUESS_VALUE) : NULL;
+    return refuse(r, QRT_ENOTFOUND, "%s '%s' is not known%s%s%s", what, word_text(word, cut),
+                  hint_or_list(word, known, count, list), also ? " Also: " : "", also ? also : "");
 }
 
 static qrt_status refuse_name(const struct reading *r, const struct option_table *table, const char *name) {

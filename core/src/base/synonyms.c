@@ -48,7 +48,7 @@ static const struct {
     {"apply", "nemesis chaos inject fault faults schedule scenario plan run_plan"},
     /* Other calls of a cluster. */
     {"run", "sleep wait advance run_for simulate elapse pass_time advance_time fast_forward forward go settle "
-            "stabilize stabilise"},
+            "stabilize stabilise duration"},
     {"step", "tick next next_event deliver"},
     {"run_until", "wait_until wait_for until await eventually"},
     {"wait_leader", "wait_for_leader await_leader elect_leader run_until_leader wait_for_election wait_election"},
@@ -130,6 +130,7 @@ static const struct {
     {"probability", "p prob rate chance percent fraction ratio"},
     {"rate", "qps rps tps throughput"},
     {"mix", "read_ratio write_ratio reads writes read_fraction"},
+    {"key_skew", "zipf zipfian skew distribution hot_keys"},
     {"think", "stagger think_time"},
     {"from", "source src sender"},
     {"to", "destination dst dest receiver target node"},
@@ -158,6 +159,8 @@ static const struct {
     {"violations", "failures errors anomalies bugs"},
     {"goodput", "throughput ops_per_second qps tps"},
     {"p50", "latency median response_time"},
+    {"failover_time", "failover recovery_time election_time time_to_elect mttr"},
+    {"detection_time", "detection detection_latency time_to_detect"},
     {"unavailable", "downtime outage"},
     {"commit", "commit_index committed"},
     {"applied", "last_applied applied_index"},
@@ -257,6 +260,27 @@ const char *synonym_among(const char *name, const char *const *known, size_t cou
                     (i >= from && i < from + length) || synonym_listed(parts(name, starts, i, i + 1, part), fillers);
             if (!rest_is_filler) continue;
             const char *found = meaning(parts(name, starts, from, from + length, part), known, count);
+            if (found) return found;
+        }
+    return NULL;
+}
+
+size_t synonym_part_listed(const char *name, const char *words) {
+    size_t starts[PARTS_MAX + 1], all = split(name, starts);
+    char part[NAME_MAX_SIZE];
+    for (size_t length = all; length > 0; length--)
+        for (size_t from = 0; from + length <= all; from++)
+            if (synonym_listed(parts(name, starts, from, from + length, part), words)) return length;
+    return 0;
+}
+
+const char *synonym_within(const char *name, const char *const *known, size_t count) {
+    size_t starts[PARTS_MAX + 1], all = synonyms[0].name ? split(name, starts) : 0;
+    char part[NAME_MAX_SIZE];
+    for (size_t length = all; length > 0; length--)
+        for (size_t from = 0; from + length <= all; from++) {
+            parts(name, starts, from, from + length, part);
+            const char *found = synonym_listed(part, fillers) ? NULL : meaning(part, known, count);
             if (found) return found;
         }
     return NULL;

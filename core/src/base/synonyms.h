@@ -9,3 +9,8 @@
 const char *synonym_among(const char *name, const char *const *known, size_t count);
 /* Whether `name`, in any style, is one of `words`, which are separated by spaces. */
 bool synonym_listed(const char *name, const char *words);
+/* The most consecutive parts of `name` that are one of `words`: 2 for "plot_failover_time" and "failover_time". */
+size_t synonym_part_listed(const char *name, const char *words);
+/* The known name that the longest part of `name` means, whatever the rest is: "restart" for "rolling_restart". It is a
+ * weaker guess than synonym_among. NULL: there is no such name. */
+const char *synonym_within(const char *name, const char *const *known, size_t count);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/concepts.h"
 #include "base/option.h"
 #include "base/synonyms.h"
 #include "cluster/cluster.h"
@@ -299,6 +300,27 @@ static bool hint_elsewhere(const struct cluster *on, enum owner owner, const cha
     return false;
 }
 
+/* 0: no concept applies to that owner. */
+static enum guess guess_of(const char *owner) {
+    static const enum guess guesses[OWNERS + 1] = {
+        [CLUSTER] = GUESS_CLUSTER, [CLIENT] = GUESS_CLIENT, [MODULE] = GUESS_MODULE};
+    return !strcmp(owner, "argument") ? GUESS_ARGUMENT : guesses[owner_named(owner)];
+}
+
+/* For a name that is neither a synonym nor another owner's call. The surest guess comes first. */
+static void hint_loosely(enum guess where, const char *name, const char *const *known, size_t count,
+                         struct buffer *out) {
+    const char *advice = concept_named(name, where), *typo = option_hint(name, known, count, "");
+    if (!advice && !*typo && where != GUESS_CLIENT) advice = concept_within(name, where);
+    const char *similar = where == GUESS_CLUSTER && !*typo ? synonym_within(name, known, count) : NULL;
+    if (advice)
+        buffer_printf(out, "; %s", advice);
+    else if (similar)
+        buffer_printf(out, "; a similar name is '%s'", similar);
+    else
+        buffer_printf(out, "%s", typo);
+}
+
 void calls_hint(const struct cluster *on, const char *of, const char *name, const char *const *known, size_t count,
                 bool lua, struct buffer *out) {
     for (size_t i = 0; advice_rows[i].owner; i++) {
@@ -318,9 +340,11 @@ void calls_hint(const struct cluster *on, const char *of, const char *name, cons
                       meant ? " For example:" : "; a protocol is given by its name:", receiver(owner, lua));
         write_call(on, c, p ? p : protocol_at(0), lua, out);
     }
+    const char *also = meant ? concept_named(name, guess_of(of)) : NULL;
+    if (also) buffer_printf(out, "%s Also: %s", c ? "." : "", also);
     if (meant || c) return;
     if ((owner < OWNERS || !strcmp(of, "node")) && hint_elsewhere(on, owner, name, lua, out)) return;
-    buffer_printf(out, "%s", option_hint(name, known, count, ""));
+    hint_loosely(guess_of(of), name, known, count, out);
 }
 
 void calls_for_option(const char *option, struct buffer *out) {

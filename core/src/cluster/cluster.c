@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/concepts.h"
 #include "base/synonyms.h"
 #include "cluster/bind.h"
 #include "cluster/calls.h"
@@ -125,9 +126,32 @@ static void keep_last(struct cluster_options *o, const qrt_option *settings, siz
     if (!is_set(settings, count, "record_last")) o->record_last = LIVE_RECORD_LAST;
 }
 
-static bool means_option(const struct option_spec *s, const char *word) {
-    while (s && s->name && !synonym_among(word, &s->name, 1)) s++;
-    return s && s->name;
+#define OPTION_NAMES_MAX 256
+
+static size_t option_names(const struct protocol *p, const char *known[OPTION_NAMES_MAX]) {
+    const struct option_spec *tables[] = {cluster_option_table.specs, p->options.specs};
+    size_t count = 0;
+    for (size_t i = 0; i < 2; i++)
+        for (const struct option_spec *s = tables[i]; s && s->name && count < OPTION_NAMES_MAX; s++)
+            known[count++] = s->name;
+    return count;
+}
+
+/* The surest guess comes first. Appends nothing for a synonym or a typing error, which option_set has named. */
+static void advise_on_option(const struct protocol *p, const char *option, struct buffer *out) {
+    const char *known[OPTION_NAMES_MAX], *advice = concept_named(option, GUESS_OPTION);
+    size_t count = option_names(p, known);
+    if (synonym_among(option, known, count)) return;
+    if (!advice) calls_for_option(option, out);
+    if (out->size || (!advice && option_nearest(option, known, count))) return;
+    if (advice) return buffer_printf(out, "; %s", advice);
+    const char *similar = synonym_within(option, known, count);
+    if (similar) buffer_printf(out, "; a similar one is '%s'", similar);
+    if ((advice = concept_within(option, GUESS_OPTION))) buffer_printf(out, "; %s", advice);
+    if (!p->user) return buffer_printf(out, "; `quorate options %s` lists them all", p->name);
+    buffer_printf(out, "; `quorate options` lists those of every cluster");
+    for (const struct option_spec *s = p->options.specs; s && s->name; s++)
+        buffer_printf(out, "%s %s", s == p->options.specs ? ", and this protocol adds" : ",", s->name);
 }
 
 /* Names the protocols that have the option, because users often keep options when they switch protocols. Or names the
@@ -141,10 +165,11 @@ static qrt_status name_owners(const struct protocol *own, const char *option, st
         if (s && s->name)
             at += text_format(owners + at, sizeof owners - at, "%s%s", at ? ", " : "", protocol_at(i)->name);
     }
+    const char *advice = at ? concept_named(option, GUESS_OPTION) : NULL;
+    if (advice) text_format(owners + at, sizeof owners - at, "; %s", advice);
     if (at) return error_set(e, QRT_EOPTION, "%s has no option '%s'; it belongs to %s", own->name, option, owners);
-    if (means_option(cluster_option_table.specs, option) || means_option(own->options.specs, option)) return e->status;
     struct buffer call = {0};
-    calls_for_option(option, &call);
+    advise_on_option(own, option, &call);
     if (call.size) error_set(e, QRT_EOPTION, "there is no option '%s'%s", option, buffer_text(&call));
     buffer_free(&call);
     return e->status;

@@ -1,6 +1,7 @@
 /* The protocols of this build, in the order of protocol/list.h. The first is the default. */
 #include <string.h>
 
+#include "base/concepts.h"
 #include "base/synonyms.h"
 #include "protocol/protocol.h"
 #include "protocol/shard_bugs.h"
@@ -72,6 +73,11 @@ const struct protocol *protocol_named(const char *name, struct error *e) {
     }
     for (; protocols[count]; count++) known[count] = protocols[count]->name;
     const struct protocol *meant = protocol_meant(name);
+    const char *advice = meant ? NULL : concept_within(name, GUESS_PROTOCOL);
+    if (advice) {
+        error_set(e, QRT_ENOTFOUND, "there is no protocol '%s'; %s", name, advice);
+        return NULL;
+    }
     error_set(e, QRT_ENOTFOUND, "there is no protocol '%s'%s; `quorate protocols` lists them all", name,
               option_hint(meant ? meant->name : name, known, count, ""));
     return NULL;

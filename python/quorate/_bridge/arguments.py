@@ -79,7 +79,7 @@ def explain(
         given = signature.bind(*args, **named).arguments
     except TypeError:  # Python's own message says what is missing or too much
         said = str(error).partition(". Did you mean")[0]
-        meant = hint(unknown[0], by_name) if unknown and "unexpected keyword" in said else ""
+        meant = hint(unknown[0], by_name, "argument") if unknown and "unexpected keyword" in said else ""
         ending = example or f"; it takes: {shown}({', '.join(by_name + _keywords(signature, args))})"
         return _caused(WrongTypeError(_joined(said + meant, ending)), None)
     for name, value, wanted in _annotated(function, given):

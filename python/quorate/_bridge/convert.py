@@ -81,6 +81,12 @@ def take_own_machine(options: Any) -> Any:
     return options.pop("machine") if callable(options.get("machine")) else None
 
 
+def _is_matrix(value: Any) -> bool:
+    if isinstance(value, list | tuple):
+        return any(isinstance(row, list | tuple) for row in value)
+    return isinstance(value, Mapping) or getattr(value, "ndim", 0) == 2
+
+
 def option_text(name: str, value: Any) -> str:
     """Converts an option's value to the text that the core parses."""
     value = with_unit(value)
@@ -94,6 +100,8 @@ def option_text(name: str, value: Any) -> str:
         from quorate._cluster.topology import topology_text
 
         return topology_text(value)
+    if _is_matrix(value) and (advice := hint(f"{name}_matrix", (), "argument")):
+        raise WrongTypeError(f"option {name!r} takes no matrix{advice}")
     if name in ("election_timeout", "delay") and isinstance(value, tuple | list) and len(value) == 2:
         return "..".join(option_text(name, end) for end in value)
     if hasattr(value, "__index__") and not isinstance(value, type):

@@ -1,0 +1,50 @@
+"""A concept of the field leads to its calls and options, in both languages."""
+
+import inspect
+import re
+
+import pytest
+import quorate as q
+from checkout import ROOT
+from lua_support import run_lua
+
+GUESSES = [  # in Python, in Lua, and a part of the answer
+    ('q.Cluster("heartbeat")', 'q.cluster { "heartbeat" }', 'detector="timeout"'),
+    ('q.Cluster("phi")', 'q.cluster { "phi" }', 'detector="phi"'),
+    ("q.Cluster(checkpoint_interval=1)", "q.cluster { checkpoint_interval = 1 }", "snapshot_threshold"),
+    ("q.Cluster(delay=[[0, 1], [1, 0]])", "q.cluster { delay = { { 0, 1 }, { 1, 0 } } }", "Topology"),
+    ("q.Cluster(latency_matrix=[[0]])", "q.cluster { latency_matrix = { { 0 } } }", "Topology"),
+    ("q.Cluster(lease_duration=1)", "q.cluster { lease_duration = 1 }", "a similar one is 'lease'"),
+    ('q.Cluster("2pc", colour=1)', 'q.cluster { "2pc", colour = 1 }', "`quorate options 2pc`"),
+    ('q.sweep(measure=["colour"])', 'q.sweep { measure = { "colour" } }', "detection_time, operations"),
+    ('q.Plan().at(1, "drop")', 'c:apply(q.plan():at(1, "drop"))', "lose drops"),
+    ("c.drop()", "c:drop()", "lose drops"),
+    ("c.plot_failover_time()", "c:plot_failover_time()", "measures()"),
+    ("c.rolling_restart()", "c:rolling_restart()", "a similar name is 'restart'"),
+    ("c.check(stale=True)", "c:check { stale = true }", 'check("linearizable")'),
+    ('c.client().watch("x")', 'c:client():watch "x"', 'wait("x")'),
+]
+
+
+@pytest.mark.parametrize(("guess", "answer"), [(python, answer) for python, _, answer in GUESSES])
+def test_a_guess_leads_on(guess, answer):
+    with q.Cluster() as c, pytest.raises((q.QuorateError, AttributeError), match=re.escape(answer)):
+        eval(guess, {"q": q, "c": c})
+
+
+def test_so_it_does_in_lua():
+    calls = "\n".join(f"print(pcall(function() return {lua} end))" for _, lua, _ in GUESSES)
+    said = run_lua(f'local q = require "quorate"\nlocal c = q.cluster {{}}\n{calls}').stdout.splitlines()
+    for line, (_, _, answer) in zip(said, GUESSES, strict=True):
+        assert answer in line
+
+
+def test_advice_names_only_what_exists():
+    table = re.sub(r'"\s+"', "", (ROOT / "core/src/base/concepts.c").read_text(encoding="utf-8"))
+    advice = re.sub(r'\\".*?\\"|\(in Lua.*?\)', "", " ".join(re.findall(r'^     "(.*)"},$', table, re.M)))
+    owners = (q.Cluster, q.Client, q.Plan, q.Trace, q.Lock, q.CheckResult)
+    known = {name for owner in owners for name in dir(owner)} | {*inspect.signature(q.Client.get).parameters}
+    known |= {option["name"] for row in q.protocols() for option in q.options(row["name"])}
+    known |= {*q.Cluster().measures(), "on", "count"}
+    named = set(re.findall(r"\w+(?=[(=])|\w+_\w+", advice))
+    assert len(named) > 30 and named - known == set()
