@@ -82,11 +82,27 @@ static void say_transaction(struct bytes steps, struct buffer *out) {
     }
 }
 
+/* As say_operation, for the commands of locks. */
+static const char *say_lock_command(const struct coordination *c, struct command *command, struct buffer *out) {
+    unsigned long long token = c->token;
+    switch (c->kind) {
+    case COORDINATION_LOCK:
+        command->key = c->rest;
+        buffer_printf(out, "lock %.*s for %.6g s", (int)c->rest.size, (const char *)c->rest.data,
+                      (double)c->ttl_ns / 1e9);
+        return "lock";
+    case COORDINATION_RENEW: buffer_printf(out, "renew the lock with token %llu", token); return "renew";
+    case COORDINATION_UNLOCK: buffer_printf(out, "release the lock with token %llu", token); return "unlock";
+    case COORDINATION_EXPIRE: buffer_printf(out, "expire the lock with token %llu", token); return "expire";
+    default: return NULL;
+    }
+}
+
 /* Describes a command, and returns the name of its operation. NULL: it has no description. */
 static const char *say_operation(struct bytes data, struct command *command, struct buffer *out) {
     struct coordination c = {0};
     struct txn_command o;
-    if (keys_level(data) == KV_MANY_KEYS && !coordination_decode(data, &c) && txn_command_read(data, &o)) {
+    if (keys_level(data) != KV_PLAIN && !coordination_decode(data, &c) && txn_command_read(data, &o)) {
         say_transaction(o.steps, out);
         return "transaction";
     }
@@ -95,9 +111,12 @@ static const char *say_operation(struct bytes data, struct command *command, str
         buffer_printf(out, "delete the prefix %.*s", (int)c.rest.size, (const char *)c.rest.data);
         return "delete-prefix";
     }
+    if (c.kind && !coordination_wraps(c.kind)) return say_lock_command(&c, command, out);
     if (!command_decode(c.kind ? c.rest : data, command)) return NULL;
     say_command(command, out);
-    if (c.kind) buffer_printf(out, ", bound to the lock with token %llu", (unsigned long long)c.token);
+    if (c.kind)
+        buffer_printf(out, ", %s the lock with token %llu", c.kind == COORDINATION_BOUND ? "bound to" : "fenced by",
+                      (unsigned long long)c.token);
     return command_name(command->operation);
 }
 
