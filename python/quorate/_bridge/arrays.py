@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from quorate._bridge.ffi import c_text, ffi
+from quorate._bridge.numbers import printable
 
 # By type code of array.array: the C type, the equivalent buffer formats, and the NumPy type.
 _CTYPES = {"d": "double[]", "q": "int64_t[]", "Q": "uint64_t[]", "I": "uint32_t[]", "B": "uint8_t[]"}
@@ -74,7 +75,7 @@ class OutputArray:
         """The filled array. With kind "bool", its bytes are read as truth values."""
         if isinstance(self._array, array.array):
             view = memoryview(self._array).toreadonly()
-            return view.cast("B").cast("?") if kind == "bool" else view
+            return printable(view.cast("B").cast("?") if kind == "bool" else view)
         made = self._array.view(bool) if kind == "bool" else self._array
         if self._shape is not None:
             made = made.reshape(self._shape)

@@ -47,6 +47,9 @@ class _Attempt(Finalized):
     def __delitem__(self, key: Value) -> None:
         self._add((lib.QRT_DELETE, encode_value(key), None, None))
 
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__}, {'ended' if self._ended else 'open'}>"
+
     def _enter(self) -> None:
         """A later block begins afresh, except for the reads since the last one, on which its writes may
         depend."""

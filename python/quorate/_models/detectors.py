@@ -84,6 +84,9 @@ class Detector:
     def __exit__(self, *exc: object) -> None:
         self.close()
 
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__}{', closed' if self._handle.closed else ''}>"
+
     def close(self) -> None:
         """Frees the detector. A second call does nothing."""
         self._handle.close()

@@ -7,6 +7,7 @@ from typing import Any
 
 from quorate._bridge.arrays import InputArray, OutputArray
 from quorate._bridge.ffi import Handle, bytes_at, c_text, ffi, lib, warn
+from quorate._bridge.numbers import printable
 from quorate._results.display import html_table
 from quorate.errors import ArgumentError, WrongTypeError
 
@@ -139,7 +140,7 @@ class GaussianMixture:
     def _array(self, name: str, shape: tuple[int, ...]) -> Any:
         with self._handle.held():  # the numbers are valid only until the next fit
             copy = bytes_at(getattr(self._info(), name), 8 * math.prod(shape))
-        return memoryview(copy).cast("d", shape=shape) if len(shape) > 1 else memoryview(copy).cast("d")
+        return printable(memoryview(copy).cast("d", shape=shape))
 
     @property
     def weights(self) -> Any:
@@ -293,7 +294,7 @@ def _readable(view: memoryview) -> Any:
         import numpy
     except ImportError:
         return view.tolist()
-    return numpy.asarray(view)
+    return numpy.asarray(view.toreadonly())
 
 
 def _flag(label: Any) -> bool:

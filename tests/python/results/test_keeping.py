@@ -63,6 +63,33 @@ RESULTS = {
 }
 
 
+OTHERS = {
+    "cluster": run,
+    "client": lambda: run().client(),
+    "lock": lambda: q.Cluster().client().lock("door"),
+    "pending": lambda: q.Cluster().propose_later("x"),
+    "key transaction": lambda: q.Cluster().client().transaction(),
+    "node": lambda: run().node(1),
+    "log": lambda: paxos().log(1),
+    "measures": lambda: run().measures(),
+    "diagnosis": lambda: run(detector="phi").diagnose(),
+    "elected": lambda: q.Cluster("bully").elect(),
+    "siblings": lambda: q.Cluster("versions").client().get("x"),
+    "plan": lambda: q.Plan().crash(1, at=1),
+    "workload": q.Workload,
+    "detector": q.TimeoutDetector,
+    "points": lambda: ring().points(),
+}
+
+
+@pytest.mark.parametrize("name", RESULTS | OTHERS)
+def test_no_result_and_no_attribute_of_one_prints_an_address(name):
+    result = (RESULTS | OTHERS)[name]()
+    values = {one: getattr(result, one) for one in dir(result) if one[0] != "_" and one != "aio"}
+    shown = {one: f"{value} {value!r}" for one, value in values.items() if not callable(value)}
+    assert [one for one, text in (shown | {"": f"{result} {result!r}"}).items() if " at 0x" in text] == []
+
+
 @pytest.mark.parametrize("name", RESULTS)
 def test_a_result_can_be_pickled_and_written_as_json(name):
     result = RESULTS[name]()
