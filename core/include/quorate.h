@@ -463,6 +463,9 @@ QRT_API qrt_status qrt_cluster_verdict(qrt_cluster *c, qrt_verdict *verdict);
 /* The same check in slices, and with a budget: seconds of processor time (0: 60) and bytes (0: 256 MiB). QRT_MORE:
  * call again. QRT_OK: the check is complete, whatever it found. */
 QRT_API qrt_status qrt_cluster_check(qrt_cluster *c, double seconds, size_t memory);
+/* After a check of your own protocol: adds to the report what only a second run can show, such as the step that has
+ * violated an invariant. If it needs that run, it creates new nodes and calls their callbacks. */
+QRT_API qrt_status qrt_cluster_second_run(qrt_cluster *c);
 /* The report of the last complete check:
  *   {"verdict","hash","events","time","properties":[{"name","says","verdict","text","event","time","node",
  *    "judged" (how much; 0: nothing),"evidence" (the same in words)}],"not_judged":{name: reason},"raised":[nodes],
@@ -909,6 +912,8 @@ QRT_API void qrt_ctx_note(qrt_ctx *x, uint8_t kind, uint8_t detail, uint16_t pee
 typedef enum qrt_named { QRT_NAMED_ROLE = 254, QRT_NAMED_NOTE = 255 } qrt_named;
 QRT_API qrt_status qrt_note_numbers(const char *kind, const char *detail, uint8_t *kind_number, uint8_t *detail_number,
                                     uint64_t *link);
+/* Lets explanations show a value of which a decision or a note has only the hash. encoded: it is CBOR, not a string. */
+QRT_API void qrt_ctx_show_value(qrt_ctx *x, const uint8_t *data, size_t size, bool encoded);
 /* Reports the nodes that vote, as far as this node knows: "[1, 2, 4]". A campaign's liveness test leaves a quorum of
  * them running. It holds until the next report or a crash, and is no event of the trace. */
 QRT_API void qrt_ctx_voters(qrt_ctx *x, const char *ids_json);

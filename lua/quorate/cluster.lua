@@ -466,6 +466,10 @@ function Cluster:check(named)
       watches[self]:catch_up()
    end
    return results.through(function()
+      local driver = debug.getuservalue(self)
+      if driver and driver.has_nodes and driver.watch.graph then -- else nodes would change a shared variable again
+         scripts.again(driver, self._second_run, self)
+      end
       local result = results.check(self:_report(), self)
       note(result.hash, result.verdicts, result.outcome)
       return result

@@ -147,6 +147,13 @@ local function named_bytes(value)
    return type(value) == "string" and value or encode(value, "the value")
 end
 
+--- The same for a value that explanations show.
+local function shown_bytes(own, value)
+   local data = named_bytes(value)
+   Base._show_value(own, data, type(value) ~= "string")
+   return data
+end
+
 local NUMBERS = {} -- by kind and detail
 
 --- The kind, detail and link of an event with these names.
@@ -162,7 +169,7 @@ end
 function Base:decide(instance, value, named)
    named = named_for("decide", named)
    local outcome = type(named.outcome) == "string" and select(2, numbers("decide", named.outcome)) or named.outcome
-   Base._decide(self, instance, named.ballot or 0, outcome or 0, named_bytes(value))
+   Base._decide(self, instance, named.ballot or 0, outcome or 0, shown_bytes(self, value))
 end
 
 function Base:sign(value)
@@ -196,7 +203,7 @@ function Base:become(role, named)
 end
 
 local function note_value(own, kind, value, seen)
-   note(own, kind, 0, nil, 0, 0, seen == nil and 0 or Base.hash(own, seen), Base.hash(own, value))
+   note(own, kind, 0, nil, 0, 0, seen == nil and 0 or Base.hash(own, seen), core.hash(shown_bytes(own, value)))
 end
 
 function Base:note_broadcast(message)
@@ -302,6 +309,18 @@ function node.quietly(call, ...)
    })
    rawset(_G, "print", function() end)
    return call(...)
+end
+
+--- Runs a simulation again, and the user's code in it, without its output or effects.
+function node.again(driver, call, ...)
+   local tracebacks = driver.tracebacks
+   local _ <close> = setmetatable({}, {
+      __close = function()
+         driver.tracebacks = tracebacks
+      end,
+   })
+   driver.tracebacks = {}
+   return node.quietly(call, ...)
 end
 
 local function validate(class)

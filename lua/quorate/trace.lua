@@ -40,22 +40,10 @@ function Trace:lines(start, stop)
    end
 end
 
---- Runs a simulation again, and the user's code in it, without its output or effects.
-local function again(driver, call, ...)
-   local tracebacks = driver.tracebacks
-   local _ <close> = setmetatable({}, {
-      __close = function()
-         driver.tracebacks = tracebacks
-      end,
-   })
-   driver.tracebacks = {}
-   return node.quietly(call, ...)
-end
-
 function Trace:svg(around, last)
    local driver, draw = debug.getuservalue(self), last and self._svg_between or self._svg
    if driver then
-      return again(driver, draw, self, around, last)
+      return node.again(driver, draw, self, around, last)
    end
    return draw(self, around, last)
 end
@@ -67,7 +55,7 @@ function Trace:picture(named)
       '`between` takes two times, such as { "10ms", "40ms" }')
    local from, to = core.to_ns(between[1], "a time"), core.to_ns(between[2], "a time")
    if driver then
-      return again(driver, self._picture, self, named.around, from, to, named.wide or false)
+      return node.again(driver, self._picture, self, named.around, from, to, named.wide or false)
    end
    return self:_picture(named.around, from, to, named.wide or false)
 end
@@ -79,11 +67,11 @@ function Trace:html(around, events, beside, play)
    local page = play and self._page_play or self._page_beside
    local function draw()
       if driver then
-         return again(driver, page, self, beside, around, events)
+         return node.again(driver, page, self, beside, around, events)
       end
       return page(self, beside, around, events)
    end
-   return other and again(other, draw) or draw()
+   return other and node.again(other, draw) or draw()
 end
 
 function Trace:save(path, named)

@@ -61,7 +61,7 @@ TABLE: dict[str, str] = {
     "tools/campaign": "and tools/shrink:",
     "tools/sweep": "and tools/campaign:",
     "tools/explore": "and tools/campaign: protocol/script report/text",
-    "tools/replay": "and cluster: report/text",
+    "tools/replay": "and cluster: protocol/script report/text report/view",
     "tools/bench": "all",
     "abi": "all",
 }

@@ -42,6 +42,7 @@ int64_t os_clock_ns(enum os_clock clock) {
 }
 
 void os_mutex_init(os_mutex *m) {}
+void os_mutex_free(os_mutex *m) {}
 void os_lock(os_mutex *m) {}
 void os_unlock(os_mutex *m) {}
 void os_condition_init(os_condition *c) {}

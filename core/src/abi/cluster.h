@@ -64,6 +64,7 @@ qrt_status own_script_watch(struct own_script *s, const json_t *names, const qrt
 qrt_status specification_read(struct specification *s, const char *text, struct error *e);
 qrt_status specification_add(struct specification *s, uint8_t kind, const json_t *names, struct error *e);
 void own_script_free(struct own_script *s);
+bool own_script_is_timed(const struct own_script *s); /* its calls count towards a time limit */
 /* Before a run: sets the time that the script's code may take in it, in ns; 0: no limit. After the run: why the limit
  * was exceeded; NULL if it was not. */
 void own_script_time(struct own_script *s, int64_t time_ns);

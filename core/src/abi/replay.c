@@ -2,8 +2,10 @@
 #include <stdlib.h>
 
 #include "abi/cluster.h"
+#include "cluster/json/check.h"
 #include "report/plot/plot.h"
 #include "tools/replay/replay.h"
+#include "tools/replay/second_run.h"
 
 struct qrt_replay {
     struct handle handle;
@@ -96,4 +98,12 @@ QRT_API const char *qrt_replay_plot(qrt_replay *r) {
                                  .missing =
                                      "of the faults, only crashes are shown: a capture has no record of the others"};
     return handle_text(&r->handle, abi_plot(&source, 0, 0, &r->plot, &r->handle.error));
+}
+
+QRT_API qrt_status qrt_cluster_second_run(qrt_cluster *c) {
+    ENTER(c);
+    bool checked = c->checked.done && c->checked.events == cluster_trace(c->cluster)->count;
+    if (checked && !own_script_is_timed(c->own.script) && second_run_learn(c->cluster))
+        cluster_write_report(c->cluster);
+    return handle_leave(&c->handle, QRT_OK);
 }

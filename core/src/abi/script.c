@@ -7,6 +7,7 @@
 #include "abi/cluster.h"
 #include "base/cbor.h"
 #include "base/hash.h"
+#include "base/noted.h"
 #include "base/option_json.h"
 #include "base/stopwatch.h"
 #include "base/text.h"
@@ -77,6 +78,10 @@ void own_script_time(struct own_script *s, int64_t time_ns) {
     s->spent_ns = s->away_ns = 0;
     if (time_ns) s->queued_ns = stopwatch_queued_ns();
     *s->late = 0;
+}
+
+bool own_script_is_timed(const struct own_script *s) {
+    return s && s->time_ns;
 }
 
 const char *own_script_late(const struct own_script *s) {
@@ -577,6 +582,7 @@ struct own_script *own_script_new(const qrt_script *user, struct error *e) {
     s->code = *protocol_script.user;
     s->code.class = &s->class;
     s->code.timers = &s->class.timers;
+    s->code.noted = noted_new();
     s->code.usual = !user->judged_by;
     for (size_t i = 0; protocol_script.options.specs[i].name; i++) s->options[i] = protocol_script.options.specs[i];
     s->protocol.options.specs = s->options;
@@ -598,6 +604,7 @@ void own_script_free(struct own_script *s) {
     if (!s) return;
     own_launch_free(&s->launch);
     json_decref(s->defaults);
+    noted_free(s->code.noted);
     free(s->requests);
     free(s);
 }
@@ -808,6 +815,14 @@ QRT_API bool qrt_is_signed(int64_t signer, const uint8_t *data, size_t size, int
 
 QRT_API uint64_t qrt_hash(const uint8_t *data, size_t size) {
     return hash_bytes(data, data ? size : 0, 0);
+}
+
+static struct own_script *script_of_context(qrt_ctx *x) {
+    return script_context(node_of(x));
+}
+
+QRT_API void qrt_ctx_show_value(qrt_ctx *x, const uint8_t *data, size_t size, bool encoded) {
+    if (x && data && size <= UINT32_MAX) noted_add(script_of_context(x)->code.noted, bytes_of(data, size), encoded);
 }
 
 QRT_API void qrt_ctx_decide(qrt_ctx *x, uint64_t instance, uint64_t ballot, uint8_t outcome, const uint8_t *data,

@@ -454,7 +454,8 @@ struct telling { /* a run as a page shows it, with the memory that it borrows */
 
 static struct explanation *explain(const qrt_trace *t, size_t *count) {
     struct explanation *all = view_explain(&t->trace, t->verdicts.all, t->verdicts.count, &t->unordered, count);
-    for (size_t i = 0; i < *count; i++) explain_values(&t->trace, t->proposed, &all[i]);
+    const struct protocol *own = own_script_protocol(t->own.script);
+    for (size_t i = 0; i < *count; i++) explain_values(&t->trace, t->proposed, own ? own->user->noted : NULL, &all[i]);
     for (size_t i = 0; i < *count && t->act.property; i++)
         if (!strcmp(all[i].property, t->act.property)) all[i].act = t->act.point;
     return all;

@@ -508,6 +508,7 @@ struct protocol_user {
     const struct disk_means *disks; /* of a program: its nodes may have their own files (runtime/life.h) */
     struct json_t **timers;         /* of a class: where its nodes find their timer log (base/timer_log.h); else NULL */
     const struct json_t *defaults;  /* of a class: the options of a named workload that it sets; may be NULL */
+    struct noted *noted;            /* of a class: base/noted.h; else NULL */
 };
 
 #define KEY_REPLICAS_MAX 16

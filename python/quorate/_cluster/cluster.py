@@ -849,11 +849,21 @@ class Cluster(Faults, Led, ClusterSlips):
                 progress.update(elapsed * 0.02)
         return self._check_result()
 
+    def _checked_report(self) -> Any:
+        """Nodes that change shared variables get no second run, which would change these again."""
+        report, own = self._handle.json(lib.qrt_cluster_report), self._user_code
+        self._warn_of_sharing()
+        is_notable = report["verdict"] == "violated"
+        if not (own and is_notable and self._has_user_protocol) or own.watch.warning:
+            return report
+        with own.silent_rerun():
+            self._handle.call(lib.qrt_cluster_second_run)
+        return self._handle.json(lib.qrt_cluster_report)
+
     def _check_result(self) -> CheckResult:
-        result = quorate.CheckResult.from_report(self._handle.json(lib.qrt_cluster_report))
+        result = quorate.CheckResult.from_report(self._checked_report())
         run_report.note(result.hash, result.verdicts, outcome=result._outcome())
         run_report.note_outcome(vars(result), ref(self))
-        self._warn_of_sharing()
         if result.violations:
             vars(result)["_view"] = partial(_notebook_view, ref(self), result.events)
         return result
@@ -1063,6 +1073,8 @@ class Cluster(Faults, Led, ClusterSlips):
         report = self._handle.json(lib.qrt_cluster_node, self._id(node))
         report["suspects"] = tuple(report["suspects"])
         own = self._own_values(report["node"]) if self._has_user_protocol else {}
+        if isinstance(own.get("state"), str):
+            own["_own_state"] = own["state"]
         own = {name: value for name, value in own.items() if name not in ("state", "node", "up", "paused")}
         return quorate.NodeStatus.from_report({**report, **own, "_report": report} if own else report)
 

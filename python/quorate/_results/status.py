@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from quorate._bridge.ffi import warn
 from quorate._results.display import Report
 
 
@@ -109,8 +110,15 @@ class NodeStatus(Report, kind="node"):
 
     @property
     def state(self) -> str:
-        """The string "down" or "paused" if the node is not running, and otherwise the node's role."""
-        return "down" if not self.up else "paused" if self.paused else self.role
+        """The string "down" or "paused" if the node is not running, and otherwise the node's role.
+
+        It warns if it hides another string in the ``self.state`` of your running node.
+        """
+        if not self.up or self.paused:
+            return "paused" if self.up else "down"
+        if (own := vars(self).get("_own_state", self.role)) != self.role:
+            warn(f"`state` is the node's role here, not its self.state, {own!r}: call c.state({self.node})")
+        return self.role
 
 
 @dataclass(frozen=True, repr=False)

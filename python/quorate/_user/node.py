@@ -397,6 +397,7 @@ class Node:
         x = context_of(self, "decide")
         data = encode(value) if isinstance(value, str | bytes) else plain.encode(value, "the decided value")
         self._scripts.values[int(lib.qrt_hash(data, len(data)))] = value
+        lib.qrt_ctx_show_value(x, data, len(data), not isinstance(value, str | bytes))
         outcome = _numbers("decide", outcome)[1] if isinstance(outcome, str) else outcome
         lib.qrt_ctx_decide(x, instance, ballot, outcome, data, len(data))
 
@@ -594,7 +595,10 @@ def _note_critical(node: Node, call: str, detail: int) -> None:
 
 def _note_value(node: Node, call: str, kind: int, value: Any, seen: Any = None) -> None:
     link = 0 if seen is None else Node.hash(seen)
-    lib.qrt_ctx_note(context_of(node, call), kind, 0, 0, 0, 0, link, Node.hash(value))
+    x, is_text = context_of(node, call), isinstance(value, str | bytes)
+    data = encode(value) if is_text else plain.encode(value, "the value")
+    lib.qrt_ctx_show_value(x, data, len(data), not is_text)
+    lib.qrt_ctx_note(x, kind, 0, 0, 0, 0, link, lib.qrt_hash(data, len(data)))
 
 
 def how_text(how: int) -> str:

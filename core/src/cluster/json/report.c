@@ -1,6 +1,7 @@
 /* What users read, as JSON: the table of nodes, one node's fields, a workload's figures. */
 #include "base/names.h"
 #include "base/text.h"
+#include "base/unicode.h"
 #include "cluster/json/availability.h"
 #include "cluster/json/check.h"
 #include "cluster/json/faces.h"
@@ -229,6 +230,37 @@ static void typed_field(void *context, const char *name, const char *text) {
     json_decref(value);
 }
 
+#define ATTRIBUTE_SHOWN_MAX 100 /* characters */
+
+struct own_fields {
+    json_t *root;
+    struct buffer text; /* "colour='red', votes=[1, 2]" */
+};
+
+static bool names_a_timer(const char *field) {
+    return text_skip(&field, "timer_") && text_is_digit(*field);
+}
+
+static void own_field(void *context, const char *name, const char *text) {
+    struct own_fields *own = context;
+    typed_field(own->root, name, text);
+    if (names_a_timer(name) || (!strcmp(name, "state") && (!*text || !strcmp(text, "None") || !strcmp(text, "nil"))))
+        return;
+    buffer_printf(&own->text, "%s%s=", own->text.size ? ", " : "", name);
+    unicode_brief(&own->text, bytes_text(text), ATTRIBUTE_SHOWN_MAX, 0);
+}
+
+static void add_protocol_fields(struct cluster *c, uint16_t place, json_t *root) {
+    const struct protocol_user *user = c->config.protocol->user;
+    struct own_fields own = {root};
+    if (user && user->parts)
+        c->class->inspect(c->runtime, place, own_field, &own);
+    else
+        c->class->inspect(c->runtime, place, typed_field, root);
+    if (own.text.size) json_object_set_new(root, "_attributes", words_value(buffer_text(&own.text)));
+    buffer_free(&own.text);
+}
+
 const char *report_node(struct cluster *c, uint16_t node, struct error *e) {
     struct shard_roles roles[FAULT_NODES_MAX + 1];
     struct error ignored;
@@ -236,7 +268,7 @@ const char *report_node(struct cluster *c, uint16_t node, struct error *e) {
     if (!place) return NULL;
     cluster_shard_roles(c, roles);
     json_t *root = node_value(c, place, c->config.shards.count ? &roles[place] : NULL);
-    if (!cluster_refuses(c, FEATURE_NODE_STATE, &ignored)) c->class->inspect(c->runtime, place, typed_field, root);
+    if (!cluster_refuses(c, FEATURE_NODE_STATE, &ignored)) add_protocol_fields(c, place, root);
     return dump_value(root, &c->text, 15);
 }
 

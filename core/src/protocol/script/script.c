@@ -392,6 +392,10 @@ int64_t script_sign_request(struct script *x, struct bytes data) {
     return 0;
 }
 
+void *script_context(const struct script *x) {
+    return x->class->context;
+}
+
 void script_reject(struct script *x) {
     if (x->heard && !x->raised) outbox_reject(x->out, x->heard, QRT_DROP_CORRUPT);
 }

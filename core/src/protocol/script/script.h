@@ -116,7 +116,8 @@ bool script_is_neighbor(const struct script *x, uint16_t node);
 int64_t script_signature(uint16_t signer, struct bytes data);
 int64_t script_sign(const struct script *x, struct bytes data);
 int64_t script_sign_request(struct script *x, struct bytes data);
-void script_reject(struct script *x); /* the current message is malformed */
+void *script_context(const struct script *x); /* that of its class */
+void script_reject(struct script *x);         /* the current message is malformed */
 uint64_t script_random(struct script *x);
 uint64_t script_below(struct script *x, uint64_t count); /* of one draw; count 0: 2^64 */
 int64_t script_mono(const struct script *x);

@@ -5,6 +5,7 @@
 
 #include <jansson.h>
 
+#include "base/noted.h"
 #include "check/check.h"
 #include "check/linear/linear.h"
 
@@ -49,8 +50,8 @@ struct explanation {
 void explain_point_fill(struct explain_point *p, uint64_t number, const qrt_event *e);
 /* p is a property that was violated in the run of that trace. */
 void explain_violation(const struct trace *t, const struct property *p, struct explanation *out);
-/* Shows the values of its decisions and ballots. values: those of cluster_proposed, or NULL. */
-void explain_values(const struct trace *t, const json_t *values, struct explanation *x);
+/* Shows the values of its decisions and ballots. values: those of cluster_proposed, or NULL. noted may be NULL. */
+void explain_values(const struct trace *t, const json_t *values, struct noted *noted, struct explanation *x);
 /* The return that no order explains, and the operation that had shown something else before. */
 void explain_history(const struct history *h, const struct linear_result *r, struct explanation *out);
 /* Points an explanation of a history at the return events of its operations in a trace. */
@@ -64,3 +65,5 @@ void explain_print(const struct explanation *x, struct buffer *out);
 void explain_why(const struct explanation *x, struct buffer *out); /* only the reason of its first line */
 /* "n2 votes for n3 in term 4". */
 void explain_event(const qrt_event *e, char *out, size_t size);
+/* Puts the value that a user's node has decided or noted into these words of that event, if the value is known. */
+void explain_noted(const qrt_event *e, struct noted *noted, char *says, size_t size);

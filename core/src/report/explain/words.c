@@ -39,13 +39,13 @@ static void say_vote(const qrt_event *e, char *out, size_t size) {
         text_format(out, size, "votes for %s in term %" PRIu64, name_of(e->peer, peer), e->term);
 }
 
-/* The value in quotes, or else the beginning of its hash. */
-static void name_value(const json_t *values, uint64_t hash, char out[EXPLAIN_VALUE_MAX]) {
+/* The value in quotes. False: it is not known, and `out` has the beginning of its hash. */
+static bool name_value(const json_t *values, uint64_t hash, char out[EXPLAIN_VALUE_MAX]) {
     struct buffer shown = {0};
     text_format(out, EXPLAIN_VALUE_MAX, "%016" PRIx64, hash);
     const json_t *known = json_object_get(values, out);
     out[HASH_DIGITS] = 0;
-    if (!json_is_string(known)) return;
+    if (!json_is_string(known)) return false;
     struct bytes value = bytes_of(json_string_value(known), json_string_length(known));
     unicode_brief(&shown, value, QUOTED_MAX, '"');
     if (value.size <= QUOTED_MAX)
@@ -53,13 +53,13 @@ static void name_value(const json_t *values, uint64_t hash, char out[EXPLAIN_VAL
     else /* long values may begin alike */
         text_fit(out + HASH_DIGITS, EXPLAIN_VALUE_MAX - HASH_DIGITS, " \"%s\"", buffer_text(&shown));
     buffer_free(&shown);
+    return true;
 }
 
 /* An election decides the leader of an epoch, which is also the index. Atomic commit decides an outcome. All other
  * decisions are those of consensus. */
-static void say_decision(const qrt_event *e, const json_t *values, char *out, size_t size) {
-    char term[40], index[40], value[EXPLAIN_VALUE_MAX];
-    name_value(values, e->value, value);
+static void say_decision(const qrt_event *e, const char *value, char *out, size_t size) {
+    char term[40], index[40];
     trace_print_term(term, sizeof term, e->term, true);
     trace_print_index(index, sizeof index, e->index);
     if (e->detail)
@@ -136,7 +136,7 @@ static const char *message_label(const qrt_event *e) {
 }
 
 static void say_kind(const qrt_event *e, char *out, size_t size) {
-    char peer[16], index[40];
+    char peer[16], index[40], value[EXPLAIN_VALUE_MAX];
     switch (e->kind) {
     case QRT_KIND_RECEIVE:
         text_format(out, size, "receives %s from %s", message_label(e), name_of(e->peer, peer));
@@ -181,7 +181,10 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
         break;
     case QRT_KIND_LOCK: say_lock(e, out, size); break;
     case QRT_KIND_BALLOT: say_ballot(e, out, size); break;
-    case QRT_KIND_DECIDE: say_decision(e, NULL, out, size); break;
+    case QRT_KIND_DECIDE:
+        name_value(NULL, e->value, value);
+        say_decision(e, value, out, size);
+        break;
     case QRT_KIND_STATE:
         trace_print_index(index, sizeof index, e->index);
         if (e->detail == QRT_TRANSACTION_BEGUN)
@@ -203,23 +206,47 @@ void explain_event(const qrt_event *e, char *out, size_t size) {
     text_format(out, size, "%s %s", name_of(e->node, name), does);
 }
 
-static void show_value(const struct trace *t, const json_t *values, struct explain_point *p) {
+/* A message that broadcasts.c has named by its sender and number keeps that name. */
+static bool shows_a_hash(const qrt_event *e, const char *says) {
+    char plain[EXPLAIN_SAYS_MAX];
+    if (!kind_in(e->kind, KIND(BROADCAST) | KIND(DELIVER))) return kind_in(e->kind, KIND(DECIDE) | KIND(REPLICA));
+    explain_event(e, plain, sizeof plain);
+    return !strcmp(says, plain);
+}
+
+void explain_noted(const qrt_event *e, struct noted *noted, char *says, size_t size) {
+    struct buffer value = {0};
+    if (!shows_a_hash(e, says) || !noted_say(noted, e->value, &value)) return;
+    const char *does = e->kind == QRT_KIND_REPLICA   ? "has the value"
+                       : e->kind == QRT_KIND_DELIVER ? "delivers"
+                                                     : "broadcasts";
+    size_t at = text_format(says, size, "n%u ", e->node);
+    if (e->kind == QRT_KIND_DECIDE)
+        say_decision(e, buffer_text(&value), says + at, size - at);
+    else
+        text_fit(says + at, size - at, "%s %s", does, buffer_text(&value));
+    buffer_free(&value);
+}
+
+static void show_value(const struct trace *t, const json_t *values, struct noted *noted, struct explain_point *p) {
     const qrt_event *e = trace_at(t, p->number);
     char value[EXPLAIN_VALUE_MAX];
-    if (e && e->kind == QRT_KIND_DECIDE) {
+    if (e && e->kind == QRT_KIND_DECIDE && name_value(values, e->value, value)) {
         size_t at = text_format(p->says, sizeof p->says, "n%u ", e->node);
-        say_decision(e, values, p->says + at, sizeof p->says - at);
+        say_decision(e, value, p->says + at, sizeof p->says - at);
     } else if (e && e->kind == QRT_KIND_BALLOT && e->value) {
         name_value(values, e->value, value);
         text_format(p->shows, sizeof p->shows, ", with value %s", value);
+    } else if (e) {
+        explain_noted(e, noted, p->says, sizeof p->says);
     }
 }
 
-void explain_values(const struct trace *t, const json_t *values, struct explanation *x) {
+void explain_values(const struct trace *t, const json_t *values, struct noted *noted, struct explanation *x) {
     if (x->of_history) return;
-    show_value(t, values, &x->event);
-    show_value(t, values, &x->against);
-    for (size_t i = 0; i < x->between_count; i++) show_value(t, values, &x->between[i]);
+    show_value(t, values, noted, &x->event);
+    show_value(t, values, noted, &x->against);
+    for (size_t i = 0; i < x->between_count; i++) show_value(t, values, noted, &x->between[i]);
 }
 
 /* The point with the lowest number from `from` on, or NULL. The act is often one of the others, which say more. */

@@ -75,6 +75,7 @@ static void write_texts(struct sheet *s, const json_t *r, bool held) {
     json_array_foreach(json_object_get(r, "properties"), i, p) {
         if (held != !strcmp(text_at(p, "verdict"), "ok")) continue;
         if (has(p, "text")) sheet_line(s, "%s: %s", text_at(p, "name"), text_at(p, "text"));
+        if (has(p, "step")) sheet_line(s, "  the step: %s", text_at(p, "step"));
         if (!s->html && !strcmp(text_at(p, "verdict"), "violated")) sheet_line(s, "  the rule: %s", text_at(p, "says"));
     }
 }

@@ -203,6 +203,7 @@ void write_node_status(struct sheet *s, const json_t *r) {
     for (size_t i = 1; i < CELLS_MAX; i++)
         if (*cell_at(r, i, CELL_TEXT))
             buffer_printf(&cells, ", %s %s", cell_at(r, i, CELL_COLUMN), cell_at(r, i, CELL_TEXT));
+    if (has(r, "_attributes")) buffer_printf(&cells, "; %s", text_at(r, "_attributes"));
     sheet_line(s, "n%lld: %s%s%s%s", whole_at(r, "node"), state_of(r), buffer_text(&cells), *wrong ? "; " : "", wrong);
     buffer_free(&cells);
 }

@@ -54,6 +54,11 @@ static bool say_event(const struct search *s, struct buffer *broadcasts, const q
         return true;
     }
     explain_next_event(broadcasts, e, out, size);
+    const struct protocol_user *user = s->system.nodes.protocol->user;
+    if (user && (!value || e->kind == QRT_KIND_REPLICA)) {
+        explain_noted(e, user->noted, out, size);
+        return true;
+    }
     size_t length = strlen(out);
     if (value) text_format(out + length, size - length, ": \"%.*s\"", (int)value->size, (const char *)value->data);
     return true;

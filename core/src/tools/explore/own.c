@@ -119,6 +119,7 @@ qrt_status own_read(struct wanted *w) {
     o->proxies.logs.protocol = user;
     o->proxies.logs.ordered = w->ordered || json_is_true(json_object_get(w->root, "ordered"));
     o->user = (struct protocol_user){.class = &o->proxies,
+                                     .noted = user->user->noted,
                                      .operations = protocol_operations(user),
                                      .byzantine = protocol_byzantine(user),
                                      .specification = protocol_specification(user)};
