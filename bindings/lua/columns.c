@@ -78,6 +78,12 @@ static int column_index(lua_State *L) {
     return 1;
 }
 
+static int column_text(lua_State *L) {
+    const struct column *c = luaL_checkudata(L, 1, FACE_COLUMN);
+    lua_pushfstring(L, "a column of length %I; call it to get a list", (lua_Integer)c->count);
+    return 1;
+}
+
 static int column_length(lua_State *L) {
     const struct column *c = luaL_checkudata(L, 1, FACE_COLUMN);
     lua_pushinteger(L, (lua_Integer)c->count);
@@ -117,8 +123,11 @@ void columns_open(lua_State *L) {
     static const luaL_Reg trace[] = {
         {"_count", trace_count}, {"_column", trace_column}, {"_line", trace_line}, {NULL, NULL}};
     static const luaL_Reg sweep[] = {{"_column", sweep_column}, {NULL, NULL}};
-    static const luaL_Reg column[] = {
-        {"__index", column_index}, {"__len", column_length}, {"__call", column_table}, {NULL, NULL}};
+    static const luaL_Reg column[] = {{"__index", column_index},
+                                      {"__len", column_length},
+                                      {"__call", column_table},
+                                      {"__tostring", column_text},
+                                      {NULL, NULL}};
     face_type(L, FACE_TRACE, trace, NULL);
     face_type(L, "quorate.sweep", sweep, NULL);
     luaL_newmetatable(L, FACE_COLUMN);

@@ -99,6 +99,7 @@ __attribute__((visibility("default")))
     luaL_setfuncs(L, functions, 0);
     columns_open(L);
     parts_open(L);
+    printable_open(L);
     lua_getfield(L, -1, "Node");
     lua_pushcfunction(L, callback_random);
     lua_setfield(L, -2, "random");

@@ -197,7 +197,7 @@ static void put_table(lua_State *L, int index, const struct place *p, int depth)
     if (depth > DEPTH_MAX && form == JSON) face_raise(L, "the table is nested deeper than 64, or holds itself");
     if (depth > DEPTH_MAX) refuse(L, p, "is nested deeper than 64, or holds itself");
     luaL_checkstack(L, 12, "plain data");
-    if (form != JSON && lua_getmetatable(L, index)) {
+    if (form != JSON && printable_other_metatable(L, index)) {
         lua_pushfstring(L, "has a metatable, which is not plain data; use a table without one%s", other_way());
         refuse(L, p, lua_tostring(L, -1));
     }

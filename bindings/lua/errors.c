@@ -123,6 +123,7 @@ int face_give_json(lua_State *L, const char *json, const void *handle) {
     face_warn();
     if (!json) return face_fail(L, qrt_last_status(handle), handle);
     face_push_json(L, json);
+    printable_mark(L, -1);
     return 1;
 }
 

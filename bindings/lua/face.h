@@ -119,6 +119,12 @@ int state_digest(lua_State *L); /* core.state_digest(node, name_of): a number, a
  * objects by their addresses. Nothing, if there is a coroutine among them. */
 int state_shallow_digest(lua_State *L);
 
+/* --- printable.c: results that print their contents --- */
+
+void printable_open(lua_State *L);
+void printable_mark(lua_State *L, int index);            /* and the tables in it */
+bool printable_other_metatable(lua_State *L, int index); /* as lua_getmetatable, but it overlooks that of results */
+
 /* --- callback.c: user-defined code --- */
 
 /* Calls the driver's function of that name. x: the step's context, if the call is a step. types has a letter for each

@@ -138,7 +138,7 @@ static void put_pair(lua_State *L, struct walk *w) {
 /* The metatable is a pair with the key nil. */
 static void put_table(lua_State *L, struct walk *w, int index) {
     for (lua_pushnil(L); lua_next(L, index); lua_pop(L, 1)) put_pair(L, w);
-    if (!lua_getmetatable(L, index)) return;
+    if (!printable_other_metatable(L, index)) return;
     lua_pushnil(L);
     lua_insert(L, -2);
     if (!lua_isnil(L, NAME_OF))

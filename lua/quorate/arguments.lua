@@ -75,6 +75,7 @@ end
 
 --- Makes the public functions of a table warn of surplus arguments, which Lua would drop. Their errors about arguments
 --- then show a correct call, if the core has one for that owner. counts: of the functions that are written in C.
+--- The tables that they return print their contents.
 function arguments.guard(functions, owner, counts)
    for name, f in pairs(functions) do
       local info = type(f) == "function" and not name:find "^_" and debug.getinfo(f, "u")
@@ -84,11 +85,12 @@ function arguments.guard(functions, owner, counts)
          local function example(self) -- errors.c finds this upvalue by its name
             return ask_cluster(self, "_example", owner or "", name, true) or usual
          end
+         local give = name == "transact" and pass or core.printable -- a transaction returns the user's own tables
          functions[name] = function(...)
             if most and select("#", ...) > most then
                core.at_most(most, name, example(...), ...)
             end
-            return pass(f(...)) -- not a tail call, so this function stays on the stack
+            return give(f(...)) -- not a tail call, so this function stays on the stack
          end
       end
    end

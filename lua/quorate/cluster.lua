@@ -566,7 +566,10 @@ for name, verb in pairs(Cluster) do
    end
 end
 
-local not_a_method = { __call = function() arguments.misuse "nodes is a field of a cluster: write c.nodes" end }
+local not_a_method = {
+   __call = function() arguments.misuse "nodes is a field of a cluster: write c.nodes" end,
+   __tostring = core.Printable.__tostring,
+}
 
 local getters = {
    fingerprint = primitives._fingerprint,

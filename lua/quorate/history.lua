@@ -44,7 +44,7 @@ local primitives = metatable.__index
 
 function metatable.__index(history, key)
    if key == "operations" then
-      return core.json_decode(history:to_json()).history
+      return core.printable(core.json_decode(history:to_json()).history)
    elseif key == "dropped" then
       return history:_summary().dropped
    end

@@ -341,7 +341,7 @@ local function validate(class)
    while type(getmetatable(root)) == "table" and type(getmetatable(root).__index) == "table" do
       root = getmetatable(root).__index
    end
-   if root ~= Base and getmetatable(root) == nil then
+   if root ~= Base and core.metatable(root) == nil then
       setmetatable(root, { __index = Base })
    end
 end

@@ -343,13 +343,25 @@ function Mixture:label(component, failed)
    return self
 end
 
-arguments.guard(Ring, nil, { remove = 2, fingerprint = 1, svg = 1, close = 1 })
+arguments.guard(Ring, nil, { lookup_many = 2, remove = 2, fingerprint = 1, svg = 1, close = 1 })
 arguments.guard(Quorum)
 arguments.guard(Detector, nil, {
    ping = 2, set_parameter = 2, evaluate_many = 2, poll = 2, copy = 1, save = 1, fingerprint = 2, observe_many = 3,
    close = 1,
 })
 arguments.guard(Mixture, nil,
-   { set = 4, label_by = 3, score = 2, bic = 2, failure_probability = 2, to_json = 1, close = 1 })
+   { set = 4, label_by = 3, score = 2, bic = 2, failure_probability = 2, info = 1, to_json = 1, close = 1 })
+
+function core.Ring:__tostring()
+   return self:_closed() and "a closed ring" or ("a ring with the weights %s"):format(self:nodes())
+end
+
+function core.Detector:__tostring()
+   return self:_closed() and "a closed failure detector" or "a failure detector"
+end
+
+function core.Mixture:__tostring()
+   return self:_closed() and "a closed mixture" or ("a Gaussian mixture: %s"):format(self:info())
+end
 
 return parts

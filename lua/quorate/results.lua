@@ -122,18 +122,43 @@ for _, kind in ipairs { "campaign", "exploration", "property" } do
 end
 results.kind "property".__index.caveats = {}
 
---- The `__tostring` of a table of plain values, whose keys are all names or all numbers.
-function results.fields(values)
+local ITEMS_SHOWN <const> = 100
+
+local function key_order(a, b)
+   if math.type(a) and math.type(b) then
+      return a < b
+   end
+   return type(a) .. tostring(a) < type(b) .. tostring(b)
+end
+
+--- A table as Lua writes it. above: the tables that contain it. keyed: a list shows its keys too.
+local function contents(values, above, keyed)
    local keys, parts = {}, {}
-   for key in pairs(values) do
+   for key in next, values do
       keys[#keys + 1] = key
    end
-   table.sort(keys)
-   for i, key in ipairs(keys) do
-      local name = math.type(key) and ("[%d]"):format(key) or key
-      parts[i] = (type(values[key]) == "string" and "%s = %q" or "%s = %s"):format(name, values[key])
+   table.sort(keys, key_order)
+   above[values] = true
+   for i = 1, keyed and #keys or math.min(#keys, ITEMS_SHOWN) do
+      local key, value = keys[i], values[keys[i]]
+      local is_data = type(value) == "table" and not (core.metatable(value) or {}).__tostring
+      local text = above[value] and "{..}" or is_data and contents(value, above)
+         or (type(value) == "string" and "%q" or "%s"):format(value)
+      keyed = keyed or key ~= i
+      parts[i] = keyed and (type(key) == "string" and "%s = %s" or "[%s] = %s"):format(key, text) or text
    end
-   return "{ " .. table.concat(parts, ", ") .. " }"
+   above[values] = nil
+   parts[#parts + 1] = #parts < #keys and ("... (%d in all)"):format(#keys) or nil
+   return parts[1] and "{ " .. table.concat(parts, ", ") .. " }" or "{}"
+end
+
+--- The `__tostring` of a table whose keys matter, even if they are 1, 2, 3.
+function results.fields(values)
+   return contents(values, {}, true)
+end
+
+function core.Printable.__tostring(values)
+   return contents(values, {})
 end
 
 --- True where a call has done its work; or nil, message, name.
@@ -208,7 +233,7 @@ results.kind "transaction".__index = function(transaction, key)
    for _, p in ipairs(field and transaction.participants or {}) do
       found[p.node] = p[field] ~= 0 and p[field] or nil
    end
-   return field and found or key == "to_json" and results.to_json or nil
+   return field and core.printable(found) or key == "to_json" and results.to_json or nil
 end
 
 local Check = { to_json = results.to_json, details = results.details, assert_ok = results.assert_ok }

@@ -194,7 +194,7 @@ local function library_constants()
    end
    local graph, roots = { entry = {} }, {}
    local function name_of(value)
-      local meta = type(value) == "table" and debug.getmetatable(value)
+      local meta = type(value) == "table" and core.metatable(value)
       local foreign = type(value) == "function" and debug.getinfo(value, "S")
       foreign = foreign and foreign.what ~= "C" and not system.is_library(foreign.source)
       return (foreign or rawequal(value, _G) or rawequal(value, package.loaded) or meta and rawget(meta, "__mode"))
@@ -354,7 +354,7 @@ function shared.difference(graph, entry)
    elseif not (object and held) or entry.kind ~= "table" and entry.kind ~= "thread" then
       return nil
    end
-   local variables, count, meta = entry.kind == "thread" and locals_of(object) or object, 0, debug.getmetatable(object)
+   local variables, count, meta = entry.kind == "thread" and locals_of(object) or object, 0, core.metatable(object)
    local keys
    for key, now in next, variables do
       local was = held[entry_of[key] or key]

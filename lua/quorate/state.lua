@@ -26,7 +26,7 @@ local SCALAR <const> = { ["nil"] = true, boolean = true, number = true, string =
 local ONE <const> = { 1 }
 
 local type, next, math_type, format = type, next, math.type, string.format
-local getupvalue, upvalueid, metatable_of = debug.getupvalue, debug.upvalueid, debug.getmetatable
+local getupvalue, upvalueid, metatable_of = debug.getupvalue, debug.upvalueid, core.metatable
 
 state.SCALAR = SCALAR
 

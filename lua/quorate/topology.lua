@@ -18,7 +18,7 @@ function Topology:apart(...)
       local group = groups[inside[name] and 1 or 2]
       table.move(regions[name], 1, #regions[name], #group + 1, group)
    end
-   return groups
+   return core.printable(groups)
 end
 
 return function(fields)

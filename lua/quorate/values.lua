@@ -85,7 +85,7 @@ local function fits(entry)
          return false
       end
    end
-   return count == #entry.keys and rawequal(debug.getmetatable(entry.value), object(entry.meta))
+   return count == #entry.keys and rawequal(core.metatable(entry.value), object(entry.meta))
 end
 
 --- The root of a graph. An entry's `value` is used if it has the entry's contents, to any depth; else a new table is.
