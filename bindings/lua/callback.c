@@ -112,9 +112,12 @@ static bool counted_before(lua_State *L) {
 }
 
 /* Runs every INSTRUCTIONS_PART instructions. Beyond the limit it raises at every instruction; otherwise a handler that
- * catches errors in a loop would run forever. */
+ * catches errors in a loop would run forever. In the first part of a watched step it also runs at each call. */
 static void count_part(lua_State *L, lua_Debug *at) {
-    (void)at;
+    if (at->event != LUA_HOOKCOUNT) {
+        if (qrt_ctx_watched(now)) impure_on_call(L, at, now);
+        return;
+    }
     if (!step.main || step.instructions < INSTRUCTIONS_MAX) {
         lua_sethook(L, count_part, LUA_MASKCOUNT, INSTRUCTIONS_PART);
         if (!step.main) return; /* a handler's coroutine, resumed outside a step */
@@ -238,7 +241,9 @@ static const char *perform(struct call *call) {
         step.main = L;
         step.number++;
         step.instructions = 0;
-        lua_sethook(L, count_part, LUA_MASKCOUNT, INSTRUCTIONS_PART);
+        bool watched = qrt_ctx_watched(now);
+        if (watched) impure_begin(L);
+        lua_sethook(L, count_part, LUA_MASKCOUNT | (watched ? LUA_MASKCALL : 0), INSTRUCTIONS_PART);
     }
     int status = lua_pcall(L, 1, 0, -3);
     if (limited) step.main = NULL;

@@ -125,6 +125,11 @@ void printable_open(lua_State *L);
 void printable_mark(lua_State *L, int index);            /* and the tables in it */
 bool printable_other_metatable(lua_State *L, int index); /* as lua_getmetatable, but it overlooks that of results */
 
+/* --- impure.c: calls of the real clock and of math.random --- */
+
+void impure_begin(lua_State *L);                              /* of a watched step */
+void impure_on_call(lua_State *L, lua_Debug *at, qrt_ctx *x); /* in its hook */
+
 /* --- callback.c: user-defined code --- */
 
 /* Calls the driver's function of that name. x: the step's context, if the call is a step. types has a letter for each

@@ -12,7 +12,7 @@ struct pointer {
     PyObject *cdata; /* the same for cffi */
 };
 
-static struct { PyObject *cast, *on_error, *start, *message, *timer, *propose, *opinion; } python;
+static struct { PyObject *cast, *on_error, *watch, *start, *message, *timer, *propose, *opinion; } python;
 static struct pointer kept[POINTERS_KEPT], latest;
 
 static void pointer_set(struct pointer *p, void *address, PyObject *cdata) {
@@ -50,7 +50,10 @@ static void step(PyObject *function, void *context, uint64_t node, qrt_ctx *x, P
     PyObject *cdata = number ? cdata_of(x) : NULL, *result = NULL;
     if (cdata) {
         pointer_set(&latest, x, cdata);
-        result = PyObject_CallFunctionObjArgs(function, handle, number, cdata, first, second, NULL);
+        if (qrt_ctx_watched(x))
+            result = PyObject_CallFunctionObjArgs(python.watch, function, handle, number, cdata, first, second, NULL);
+        else
+            result = PyObject_CallFunctionObjArgs(function, handle, number, cdata, first, second, NULL);
     }
     if (!result) report_error(node, x);
     Py_XDECREF(result);
@@ -113,8 +116,8 @@ void steps_fill(qrt_script *script) {
 
 PyObject *steps_connect(PyObject *module, PyObject *args) {
     (void)module;
-    if (!PyArg_ParseTuple(args, "OOOOOOO", &python.cast, &python.on_error, &python.start, &python.message,
-                          &python.timer, &python.propose, &python.opinion))
+    if (!PyArg_ParseTuple(args, "OOOOOOOO", &python.cast, &python.on_error, &python.watch, &python.start,
+                          &python.message, &python.timer, &python.propose, &python.opinion))
         return NULL;
     Py_INCREF(args); /* the functions stay until the process ends */
     return Py_NewRef(Py_None);

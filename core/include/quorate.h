@@ -489,6 +489,7 @@ QRT_API const char *qrt_report_details(const char *kind, const char *report_json
 /* Figures of the run so far: {name: number or null}. Times are seconds. Needs the whole trace recorded.
  *   leaderless: time without a leader (in any shard); first_leader: time until there was one (in every shard)
  *   elections: how often a node became leader
+ *   failover_time, detection_time: the longest from a crash to the next leader, and to a detector's suspicion
  *   messages and bytes between nodes, writes (records), syncs, events
  *   operations of clients, ok, failed, unknown (by reason: aborted, refused, timed_out), pending (under way)
  *   availability: the share of the ended operations that is ok; p50, p99, p999, max: their latency
@@ -914,6 +915,16 @@ QRT_API qrt_status qrt_note_numbers(const char *kind, const char *detail, uint8_
                                     uint64_t *link);
 /* Lets explanations show a value of which a decision or a note has only the hash. encoded: it is CBOR, not a string. */
 QRT_API void qrt_ctx_show_value(qrt_ctx *x, const uint8_t *data, size_t size, bool encoded);
+/* For bindings. In a watched step, report each call of the real clock, of a global random generator or of sleep. Results
+ * then warn of it. call: "time.time"; place: "node.py, line 7"; source: that line, or ""; lua: the language of the cure. */
+typedef enum qrt_impurity {
+    QRT_IMPURE_CLOCK = 0,
+    QRT_IMPURE_RANDOM = 1,
+    QRT_IMPURE_SLEEP = 2,
+} qrt_impurity;
+QRT_API bool qrt_ctx_watched(qrt_ctx *x);
+QRT_API void qrt_ctx_impure(qrt_ctx *x, qrt_impurity what, const char *call, const char *place, const char *source,
+                            bool lua);
 /* Reports the nodes that vote, as far as this node knows: "[1, 2, 4]". A campaign's liveness test leaves a quorum of
  * them running. It holds until the next report or a crash, and is no event of the trace. */
 QRT_API void qrt_ctx_voters(qrt_ctx *x, const char *ids_json);

@@ -39,6 +39,8 @@ ALLOWED = {
     "tests/python/live/test_live.py": "a live run takes at least its time, which no load can change",
     "tests/python/deploy/test_overload.py": "its long form runs for a given time",
     "tests/python/laws/__main__.py": "it searches for ten minutes",
+    "tests/python/user/test_impure.py": "its handlers must be reported for that",
+    "tests/lua/test_impure.lua": "its handlers must be reported for that",
     "tests/run.py": "it prints how long the tests took",
     "tests/style/test_clocks.py": "these examples",
 }

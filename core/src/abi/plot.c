@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "abi/cluster.h"
+#include "base/impure.h"
 #include "cluster/json/directives.h"
 #include "cluster/json/faces.h"
 #include "cluster/json/values.h"
@@ -22,7 +23,7 @@ const char *abi_plot(const struct plot_source *source, int64_t from, int64_t to,
 QRT_API const char *qrt_cluster_plot(qrt_cluster *c, int64_t from_ns, int64_t to_ns) {
     ENTER_OR_NULL(c);
     struct cluster *k = c->cluster;
-    char title[128];
+    char title[128], warning[IMPURE_CAPTION_MAX];
     cluster_look(k);
     cluster_title(k, title, sizeof title);
     struct fault_log log = k->class->fault_log(k->runtime);
@@ -35,6 +36,8 @@ QRT_API const char *qrt_cluster_plot(qrt_cluster *c, int64_t from_ns, int64_t to
     source.names = rpc_node_names(k->config.protocol, k->protocol_options);
     source.directives = directives_value(k);
     source.protocol = k->config.protocol;
+    impure_caption(protocol_impure(source.protocol), warning);
+    source.warning = *warning ? warning : NULL;
     if (!source.now) source.now = 1;
     if (k->remote)
         source.missing = "faults and leaders are missing: a client does not see the events of nodes that run elsewhere";

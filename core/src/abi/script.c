@@ -7,6 +7,7 @@
 #include "abi/cluster.h"
 #include "base/cbor.h"
 #include "base/hash.h"
+#include "base/impure.h"
 #include "base/noted.h"
 #include "base/option_json.h"
 #include "base/stopwatch.h"
@@ -258,6 +259,7 @@ static void own_start(void *context, uint64_t own, struct script *x, uint8_t how
     static const uint8_t empty[1];
     const uint8_t *data = stored.size ? stored.data : empty;
     if (!own_enter(s, x)) return;
+    *script_watched(x) = impure_watches(s->code.impure, IMPURE_START, (struct bytes){0});
     s->user.start(s->user.context, own, (qrt_ctx *)x, how, has_stored ? data : NULL, stored.size);
     own_leave(s);
 }
@@ -266,6 +268,7 @@ static void own_message(void *context, uint64_t own, struct script *x, uint16_t 
     struct own_script *s = context;
     if (!own_enter(s, x)) return;
     if (lacks_reach(s)) reach_message(s, data);
+    *script_watched(x) = impure_watches(s->code.impure, IMPURE_MESSAGE, data);
     s->user.message(s->user.context, own, (qrt_ctx *)x, from, data.data, data.size);
     own_leave(s);
 }
@@ -277,6 +280,7 @@ static void own_timer(void *context, uint64_t own, struct script *x, const char 
         reached_handler(s->reach, "on_timer");
         reached_named(s->reach, bytes_text(name), false);
     }
+    *script_watched(x) = impure_watches(s->code.impure, IMPURE_TIMER, bytes_text(name));
     s->user.timer(s->user.context, own, (qrt_ctx *)x, name);
     own_leave(s);
 }
@@ -294,6 +298,7 @@ static void own_propose(void *context, uint64_t own, struct script *x, uint64_t 
     if (lacks_reach(s) && ticket) reached_handler(s->reach, request_handler(x));
     if (lacks_reach(s) && !ticket) reach_request(s, value);
     note_written(s, x, ticket);
+    *script_watched(x) = impure_watches(s->code.impure, IMPURE_PROPOSAL, (struct bytes){0});
     s->user.propose(s->user.context, own, (qrt_ctx *)x, ticket, value.data, value.size);
     own_leave(s);
 }
@@ -303,6 +308,7 @@ static void own_opinion(void *context, uint64_t own, struct script *x, uint16_t 
     struct own_script *s = context;
     if (!own_enter(s, x)) return;
     if (lacks_reach(s)) reached_handler(s->reach, "on_opinion");
+    *script_watched(x) = impure_watches(s->code.impure, IMPURE_OPINION, (struct bytes){0});
     s->user.opinion(s->user.context, own, (qrt_ctx *)x, peer, suspected, suspicion);
     own_leave(s);
 }
@@ -583,6 +589,7 @@ struct own_script *own_script_new(const qrt_script *user, struct error *e) {
     s->code.class = &s->class;
     s->code.timers = &s->class.timers;
     s->code.noted = noted_new();
+    s->code.impure = impure_new();
     s->code.usual = !user->judged_by;
     for (size_t i = 0; protocol_script.options.specs[i].name; i++) s->options[i] = protocol_script.options.specs[i];
     s->protocol.options.specs = s->options;
@@ -604,6 +611,7 @@ void own_script_free(struct own_script *s) {
     if (!s) return;
     own_launch_free(&s->launch);
     json_decref(s->defaults);
+    free(s->code.impure);
     noted_free(s->code.noted);
     free(s->requests);
     free(s);
@@ -819,6 +827,15 @@ QRT_API uint64_t qrt_hash(const uint8_t *data, size_t size) {
 
 static struct own_script *script_of_context(qrt_ctx *x) {
     return script_context(node_of(x));
+}
+
+QRT_API bool qrt_ctx_watched(qrt_ctx *x) {
+    return x && *script_watched(node_of(x));
+}
+
+QRT_API void qrt_ctx_impure(qrt_ctx *x, qrt_impurity what, const char *call, const char *place, const char *source,
+                            bool lua) {
+    if (x && call && place && source) impure_report(script_of_context(x)->code.impure, what, call, place, source, lua);
 }
 
 QRT_API void qrt_ctx_show_value(qrt_ctx *x, const uint8_t *data, size_t size, bool encoded) {

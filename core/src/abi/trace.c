@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "abi/cluster.h"
+#include "base/impure.h"
 #include "check/ballots.h"
 #include "cluster/caveats.h"
 #include "play/recorded.h"
@@ -31,7 +32,7 @@ struct qrt_trace {
     json_t *proposed; /* values of ballots, by hash; may be NULL */
     /* What the view shows of the run besides its events. */
     struct view_run run; /* the whole run, independent of the event in focus */
-    char title[256], standstill[128];
+    char title[256], standstill[128], warning[IMPURE_CAPTION_MAX];
     struct verdicts verdicts;
     bool mistaken;                /* a published mistake is switched on */
     struct act_found act;         /* the act of that mistake that mattered; if unknown, all its acts */
@@ -123,6 +124,8 @@ static void describe(qrt_trace *t, const struct cluster *c) {
     if (t->run.names) t->run.names = property_kept_name(t->run.names); /* the trace outlives the cluster */
     t->run.hash = trace_hash(&t->trace);
     t->run.standstill = t->standstill;
+    impure_caption(protocol_impure(p), t->warning);
+    t->run.warning = *t->warning ? t->warning : NULL;
     t->run.properties = t->verdicts.all;
     t->run.property_count = t->verdicts.count;
     view_standstill(c->checkers, &t->trace, p->values && !p->user, t->standstill, sizeof t->standstill);

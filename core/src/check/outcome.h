@@ -42,6 +42,7 @@ enum outcome_of { OF_CHECK, OF_CAMPAIGN, OF_SEARCH, OF_HISTORY, OF_CAPTURE, OF_T
     X(TIMER_NOT_OUTLASTED,  "timer-not-outlasted",  PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
     X(FAULT_KIND_MISSING,   "fault-kind-missing",   PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
     X(UNCLEAN_STOP,         "unclean-stop",         PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
+    X(NOT_REPEATABLE,       "not-repeatable",       PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
     X(BLOCKED,              "blocked",              PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS)
 /* clang-format on */
 

@@ -219,6 +219,10 @@ struct outcome cluster_outcome(struct cluster *c) {
         outcome_caveat(&o, CAVEAT_OTHER_SETTINGS,
                        "the replay used other settings than the saved run\n  to test a fix, give them their saved "
                        "values in your code");
+    if (c->second.differs)
+        outcome_caveat(
+            &o, CAVEAT_NOT_REPEATABLE,
+            "a second run of this seed differs\n  its handlers call the real clock or a global random generator");
     add_idle_faults(c, &o);
     add_idle_nemesis(c, &o);
     add_unreached_links(c, &o);

@@ -11,6 +11,8 @@ struct second_run {
         struct explain_point input; /* `shows` has what the step changed. Without words: the second run differed */
     } steps[SECOND_RUN_STEPS];
     size_t step_count;
+    uint64_t compared; /* events that were the same */
+    bool differs;
 };
 
 static inline const struct told_step *second_run_at(const struct second_run *s, uint64_t event) {

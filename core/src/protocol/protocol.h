@@ -509,6 +509,7 @@ struct protocol_user {
     struct json_t **timers;         /* of a class: where its nodes find their timer log (base/timer_log.h); else NULL */
     const struct json_t *defaults;  /* of a class: the options of a named workload that it sets; may be NULL */
     struct noted *noted;            /* of a class: base/noted.h; else NULL */
+    struct impure *impure;          /* likewise: base/impure.h */
 };
 
 #define KEY_REPLICAS_MAX 16
@@ -630,3 +631,7 @@ const struct protocol *protocol_meant(const char *name);
 const struct protocol *protocol_named(const char *name, struct error *e);
 /* Finds the bit of the named bug in protocol_config.bugs. The name "" means no bug. */
 qrt_status protocol_bug(const struct protocol *p, const char *name, uint64_t *bit, struct error *e);
+
+static inline struct impure *protocol_impure(const struct protocol *p) {
+    return p && p->user ? p->user->impure : NULL;
+}

@@ -853,7 +853,7 @@ class Cluster(Faults, Led, ClusterSlips):
         """Nodes that change shared variables get no second run, which would change these again."""
         report, own = self._handle.json(lib.qrt_cluster_report), self._user_code
         self._warn_of_sharing()
-        is_notable = report["verdict"] == "violated"
+        is_notable = report["verdict"] == "violated" or "warnings" in report
         if not (own and is_notable and self._has_user_protocol) or own.watch.warning:
             return report
         with own.silent_rerun():

@@ -89,8 +89,9 @@ def draw(plot: Mapping[str, Any]) -> PlotAxes:
     named["latency"].set_xlim(plot["from"], plot["to"])
     named["latency"].set_xlabel(plot["labels"]["time"], fontsize=FONT + 1)
     next(iter(named.values())).set_title(literal(plot["title"]), loc="left", fontsize=FONT + 2)
-    if plot["missing"]:
-        figure.text(LEFT / width, 0.06 / height, plot["missing"], fontsize=FONT, color=colour("dim"))
+    if remarks := [literal(plot[name]) for name in ("warning", "missing") if plot.get(name)]:
+        tone = colour("bad" if "warning" in plot else "dim")
+        figure.text(LEFT / width, 0.06 / height, "\n".join(remarks), fontsize=FONT, color=tone)
     order = ("throughput", "latency", "faults", "leaders")
     axes = PlotAxes(named[name] for name in order if name in named)
     vars(axes).update(dict.fromkeys(order) | named, figure=figure)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import io
 import os
+import random
 import signal
 import threading
 import traceback
@@ -46,13 +47,15 @@ class Callbacks:
 
     @contextmanager
     def silent_rerun(self) -> Iterator[None]:
-        """The context in which C repeats a simulation to draw it. Output is discarded, and the lists and
-        dicts of this object are restored afterwards.
+        """The context in which C repeats a simulation to draw or check it. Output is discarded. The lists
+        and dicts of this object, and the global random generator, are restored afterwards.
         """
+        generator = random.getstate()
         before = {name: value.copy() for name, value in vars(self).items() if type(value) in (dict, list)}
         with contextlib.redirect_stdout(io.StringIO()), self.called():
             yield
         vars(self).update(before)
+        random.setstate(generator)
 
     @contextmanager
     def called(self) -> Iterator[None]:

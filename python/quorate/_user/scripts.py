@@ -20,7 +20,7 @@ from quorate._bridge.ffi import (
     steps_connect,
     warn,
 )
-from quorate._user import requests, watchdog
+from quorate._user import impure, requests, watchdog
 from quorate._user.attributes import copy_node, described, plain_state, save
 from quorate._user.byzantine import classes_of
 from quorate._user.callbacks import Callbacks, explain
@@ -399,7 +399,11 @@ def script_opinion(context: Any, node: int, x: Any, opinion: tuple[int, bool, fl
     _run(_nodes[node], x, "on_opinion", *opinion)
 
 
+def _watched_step(step: Any, context: Any, node: int, x: Any, *args: Any) -> None:
+    impure.watch(type(_nodes[node]), x, step, context, node, x, *args)
+
+
 _STEPS = (script_start, script_message, script_timer, script_propose, script_opinion)
 HANDLERS = frozenset(f.__code__ for f in _STEPS)
 watchdog.HANDLERS |= HANDLERS | {extension_judge.__code__}
-steps_connect(partial(ffi.cast, "void *"), _on_step_error, *_STEPS)
+steps_connect(partial(ffi.cast, "void *"), _on_step_error, _watched_step, *_STEPS)

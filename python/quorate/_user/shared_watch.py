@@ -16,6 +16,7 @@ from typing import Any
 
 from quorate._bridge.ffi import state_bytes, warn
 from quorate._user.contents import contents
+from quorate._user.impure import is_global_random
 from quorate._user.lines import line_of_attribute
 from quorate._user.shared_code import Key, Shared, path_of, source_of
 from quorate._user.state import CACHE, HOLDERS, SCALARS
@@ -119,6 +120,8 @@ class SharedWatch(Shared):
             return
         for holder, key in self.changes():
             value = self.read(holder).get(key)
+            if is_global_random(value):  # the printed result names the call
+                continue
             in_place = value is self.holders[id(holder)][1].get(key)
             # What no node assigns to has been replaced by the caller.
             if not is_cache(value) and (in_place or self.may_assign(key)):

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "base/impure.h"
 #include "base/text.h"
 #include "check/unjudged.h"
 #include "cluster/breach.h"
@@ -194,6 +195,7 @@ void cluster_write_report(struct cluster *c) {
     add_measures(c, root);
     versioned_report(c, root);
     if (c->judged.workload) json_object_set(root, "workload", c->judged.workload);
+    impure_warn(protocol_impure(c->config.protocol), root);
     specified_report(c, root);
     unjudged_warn(checkers_unjudged(c->checkers, 0), root);
     add_notes(c, &counts, root);

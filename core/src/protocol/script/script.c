@@ -46,7 +46,7 @@ struct script {
     struct asker asker;          /* of the proposal under way */
     struct bytes command;        /* of the same, if it is an operation */
     const struct message *heard; /* the message under way, or NULL */
-    bool starting, raised;
+    bool starting, raised, watched;
     size_t start_note; /* while starting: which effect is the automatic START */
 };
 
@@ -394,6 +394,10 @@ int64_t script_sign_request(struct script *x, struct bytes data) {
 
 void *script_context(const struct script *x) {
     return x->class->context;
+}
+
+bool *script_watched(struct script *x) {
+    return &x->watched;
 }
 
 void script_reject(struct script *x) {

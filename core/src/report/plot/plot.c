@@ -189,6 +189,7 @@ json_t *plot_value(const struct plot_source *s, int64_t from, int64_t to, struct
                                   strip_of_leaders(&leaders, leader_title(s->protocol), &a)));
     json_t *idle = idle_value(s->directives);
     if (idle) json_object_set_new(plot, "idle", idle);
+    if (s->warning) json_object_set_new(plot, "warning", json_string(s->warning));
     series_add(plot, s->history, &a);
 out:
     free(landmarks);

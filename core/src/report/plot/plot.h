@@ -31,6 +31,7 @@ struct plot_source {
     bool own_disks;                  /* the nodes are programs, for which a power cut is more than a crash */
     json_t *directives;              /* cluster/json/directives.h; NULL: not known */
     const struct protocol *protocol; /* NULL: not known */
+    const char *warning;             /* about the user's code; may be NULL */
 };
 
 /* The JSON of qrt_cluster_plot. from and to are both 0 for the whole run. NULL: they are no part of the run. */

@@ -216,7 +216,8 @@ qrt_status plot_svg(const char *json, struct buffer *out, struct error *e) {
         return error_set(e, QRT_EPARSE, "this is not the JSON of a plot: take it from qrt_cluster_plot");
     }
     double height = TOP + strip_height(faults) + strip_height(leaders) + RATES + GAP + LATENCIES + BOTTOM;
-    look_begin(out, (struct look_sheet){WIDTH, (int)height, 11, .says = "throughput and latency over time"});
+    int below = *text_at(plot, "missing") && *text_at(plot, "warning") ? 14 : 0; /* a second line */
+    look_begin(out, (struct look_sheet){WIDTH, (int)height + below, 11, .says = "throughput and latency over time"});
     draw_text(&c, LEFT, TOP - 12, " font-size=\"13\"", text_at(plot, "title"));
     draw_strip(&c, faults);
     draw_strip(&c, leaders);
@@ -225,6 +226,7 @@ qrt_status plot_svg(const char *json, struct buffer *out, struct error *e) {
     draw_times(&c, true);
     draw_text(&c, LEFT + PLOT_PIXELS / 2, height - 28, " text-anchor=\"middle\"", text_at(at(plot, "labels"), "time"));
     draw_text(&c, LEFT, height - 10, "", text_at(plot, "missing"));
+    draw_text(&c, LEFT, height - 10 + below, " font-weight=\"bold\"", text_at(plot, "warning"));
     buffer_printf(out, "</svg>\n");
     json_decref(plot);
     return QRT_OK;

@@ -202,7 +202,11 @@ static void draw_all(struct diagram *d) {
     buffer_printf(d->out, "<g class=\"qrt-legend\">\n");
     for (size_t i = 0; i < l->key_count; i++) draw_key(d, &l->keys[i]);
     buffer_printf(d->out, "</g>\n");
-    if (*l->caption) draw_text(d, look_colour("fg"), LAYOUT_BORDER, l->height - LAYOUT_LINE - 5, false, l->caption);
+    int last = l->height - LAYOUT_LINE - 5;
+    if (*l->caption) draw_text(d, look_colour("fg"), LAYOUT_BORDER, last, false, l->caption);
+    if (l->of.run->warning)
+        draw_text(d, look_colour("bad"), LAYOUT_BORDER, last - (*l->caption ? LAYOUT_LINE : 0), false,
+                  l->of.run->warning);
     buffer_printf(d->out, "</svg>\n");
 }
 

@@ -211,14 +211,20 @@ static int place_legend(struct layout *l) {
         k->row = row;
         x += wide + LAYOUT_BORDER / 2;
     }
-    return (row + (l->key_count > 0) + (*l->caption != 0)) * LAYOUT_LINE + 2 * LAYOUT_BORDER;
+    return (row + (l->key_count > 0) + (*l->caption != 0) + (l->of.run->warning != NULL)) * LAYOUT_LINE +
+           2 * LAYOUT_BORDER;
 }
 
 /* ---- the whole picture ---- */
 
+static int footer_width(const struct layout *l) {
+    const char *warning = l->of.run->warning;
+    return larger(look_width(l->caption), warning ? look_width(warning) : 0) + 2 * LAYOUT_BORDER;
+}
+
 static size_t lay_out_page(struct layout *l) {
     fit_columns(l, PAGE_WIDTH, WRAP_GOOD);
-    spread_columns(l, larger(larger(l->width, PAGE_WIDTH * 3 / 4), look_width(l->caption) + 2 * LAYOUT_BORDER));
+    spread_columns(l, larger(larger(l->width, PAGE_WIDTH * 3 / 4), footer_width(l)));
     place_rows(l, PAGE_SPACE);
     l->height = l->bottom + place_legend(l);
     return l->of.count;
@@ -229,7 +235,7 @@ static size_t lay_out_slide(struct layout *l) {
     for (int scale = SCALE_MAX; scale >= SCALE_MIN; scale -= 2) {
         int width = SLIDE_WIDTH / scale;
         bool smallest = scale == SCALE_MIN;
-        if (!smallest && look_width(l->caption) + 2 * LAYOUT_BORDER > width) continue;
+        if (!smallest && footer_width(l) > width) continue;
         if (!fit_columns(l, width, smallest ? WRAP_MIN : WRAP_GOOD)) continue;
         spread_columns(l, width);
         l->height = SLIDE_HEIGHT / scale;

@@ -18,6 +18,7 @@
  *   play               run: in the URL format of `quorate play`; hashes: 16 bits of the trace's hash after each step
  *   headline           of its outcome (check/outcome.h), as are colour and ok; missing if the run was not checked
  *   standstill         why the run makes no progress at its end; "": no reason
+ *   warning            about the user's code, if there is one
  *   properties         what was checked; points: [mark, position, words] of the events that contradict each other,
  *                      and of the event in which a mistake mattered */
 #include <stdlib.h>
@@ -351,6 +352,10 @@ static void write_verdict(struct model *m) {
         buffer_printf(m->out, ",\"ok\":%s,", has(m->run->outcome, "ok") ? "true" : "false");
     }
     write_name(m->out, "standstill", m->run->standstill ? m->run->standstill : "");
+    if (m->run->warning) {
+        buffer_append(m->out, ",", 1);
+        write_name(m->out, "warning", m->run->warning);
+    }
     buffer_printf(m->out, ",\"focus\":");
     write_position(m, m->run->focus);
     buffer_printf(m->out, ",\"story\":[");

@@ -68,6 +68,7 @@ struct view_run { /* what the events do not say */
     uint64_t hash;
     struct json_t *outcome; /* check/outcome.h; NULL: the run was not checked */
     const char *standstill; /* of view_standstill */
+    const char *warning;    /* about the user's code; may be NULL */
     const struct property *properties;
     size_t property_count;
     const struct explanation *explained; /* of those that are violated */

@@ -205,6 +205,7 @@ function view(element, model, from, back) {
         html('span', {class: 'rule'}, `The rule: ${p.says}.`), html('span', {class: 'jumps'}, (p.points.length ? p.points : [['2', p.event, '']]).map(jump)))),
       !violated.length && html('p', {class: 'verdict'}, html('b', {}, html('bdi', {}, says)), run.holds && ` ${run.holds} holds`,
         fine ? ` ${number(fine)} ${fine === 1 ? 'property holds' : 'properties hold'}${unknown ? `, ${unknown} unknown` : ''}${idle ? `, ${idle} had nothing to judge` : ''}` : ''),
+      run.warning && html('p', {class: 'note'}, html('b', {}, html('bdi', {}, run.warning))),
       stuck && colour !== 'ok' && html('p', {class: 'note'}, html('bdi', {}, `The verdict is ${headline}.`)),
       run.properties.length > 0 && html('details', {}, html('summary', {}, 'What was judged'), html('table', {}, run.properties.map(p =>
         html('tr', {}, html('th', {}, p.name), html('td', {}, p.shown), html('td', {}, p.evidence), html('td', {}, p.says))))),

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/impure.h"
 #include "base/order.h"
 #include "base/pool.h"
 #include "base/stopwatch.h"
@@ -618,6 +619,7 @@ const char *campaign_part(struct campaign *c) {
     put_int(root, "limits_seed", c->limits_seed);
     json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
     json_object_set_new(root, "timing", timing_part(&c->asked.timing));
+    json_object_set_new(root, "impure", impure_part(protocol_impure(c->own)));
     if (c->learner) json_object_set_new(root, "situations", learner_reached(c->learner));
     if (c->asked.grade) json_object_set_new(root, "grade", grade_part(c->asked.grade));
     return dump_value(root, &c->report, 17);
@@ -679,6 +681,7 @@ static bool add_part(struct campaign *c, json_t *root) {
     json_object_foreach(json_object_get(root, "caveats"), kind, one)
         enter_caveat(c, (uint64_t)whole_at(one, "seed"), whole_at(one, "seeds"), one);
     causes_add(c->groups, json_object_get(root, "groups"));
+    impure_add(protocol_impure(c->own), json_object_get(root, "impure"));
     reached_add(&c->asked.reach, json_object_get(root, "unreached"));
     if (*error) text_format(c->error, sizeof c->error, "%s", error);
     if (c->learner && !learner_add(c->learner, json_object_get(root, "situations"))) return false;
@@ -752,6 +755,7 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     json_object_set_new(root, "properties", properties);
     json_object_set_new(root, "sometimes", sometimes);
     returned_report(protocol_specification(c->own), c->sometimes + COVERAGE_COUNT, "in any seed", root);
+    impure_warn(protocol_impure(c->own), root);
     unjudged_warn(c->unjudged, root);
     warn_of_differences(c, root);
     add_timing(c, root);

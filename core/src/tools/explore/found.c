@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/impure.h"
 #include "base/text.h"
 #include "check/unjudged.h"
 #include "cluster/json/values.h"
@@ -181,6 +182,7 @@ static void warn_of_unjudged(const struct search *s, json_t *root) {
     uint64_t kinds = 0;
     for (size_t i = 0; i < s->system.nodes.event_count; i++)
         kinds |= UINT64_C(1) << s->system.nodes.events[i].kind % 64;
+    impure_warn(protocol_impure(s->system.nodes.protocol), root);
     unjudged_warn(checkers_unjudged(c, kinds), root);
     checkers_free(c);
 }

@@ -120,6 +120,7 @@ qrt_status own_read(struct wanted *w) {
     o->proxies.logs.ordered = w->ordered || json_is_true(json_object_get(w->root, "ordered"));
     o->user = (struct protocol_user){.class = &o->proxies,
                                      .noted = user->user->noted,
+                                     .impure = user->user->impure,
                                      .operations = protocol_operations(user),
                                      .byzantine = protocol_byzantine(user),
                                      .specification = protocol_specification(user)};

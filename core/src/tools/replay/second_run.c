@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/impure.h"
 #include "protocol/script/script.h"
 #include "report/view/rerun.h"
 
@@ -103,6 +104,34 @@ static bool learn_steps(struct cluster *c) {
     return s->step_count > before;
 }
 
+/* ---- whether the run repeats ---- */
+
+struct comparison {
+    const struct trace *first;
+    uint64_t seen;
+};
+
+static bool is_same_event(void *context, const qrt_event *e, uint64_t number) {
+    struct comparison *k = context;
+    const qrt_event *then = trace_at(k->first, number);
+    k->seen = number + 1;
+    return then && !memcmp(then, e, sizeof *e);
+}
+
+/* It compares again only when the run has doubled, so that a check in a loop takes linear time. */
+static bool learn_difference(struct cluster *c) {
+    struct second_run *s = &c->second;
+    struct comparison k = {cluster_trace(c)};
+    struct onlooker o = {&k, UINT64_MAX, UINT64_MAX, .event = is_same_event};
+    if (s->differs || !impure_may_differ(protocol_impure(c->config.protocol))) return false;
+    struct sim_rerun *again = k.first->count >= 2 * s->compared ? c->class->rerun(c->runtime) : NULL;
+    if (!again) return false;
+    s->differs = !c->class->run_again(again, &o) || k.seen < k.first->count;
+    s->compared = k.seen;
+    c->class->forget_rerun(again);
+    return s->differs;
+}
+
 /* ---- all ---- */
 
 /* A handler that has failed may have been an endless loop, so such a run is not repeated. */
@@ -111,5 +140,6 @@ bool second_run_learn(struct cluster *c) {
     if (!c->config.protocol->user || !c->class->rerun) return false;
     c->class->counts(c->runtime, &counts);
     if (counts.raised) return false;
-    return learn_steps(c);
+    bool differs = learn_difference(c);
+    return learn_steps(c) || differs;
 }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/impure.h"
 #include "base/text.h"
 
 static bool shows(const struct column *columns, size_t count, enum measure first, enum measure last) {
@@ -80,10 +81,17 @@ static void find_waits(const struct history *h, struct caveat *found) {
                 "a wait for a key counts as a slow get, or as a failed one: measure put.p99 or put.availability");
 }
 
+static void find_impure(const struct cluster *c, struct caveat *found) {
+    _Static_assert(sizeof found->text >= IMPURE_CAPTION_MAX, "the caption fits");
+    impure_caption(protocol_impure(c->config.protocol), found->text);
+    found->weight = *found->text != 0;
+}
+
 void caveats_find(struct cluster *c, int64_t warmup_ns, const struct column *columns, size_t count,
                   struct caveat found[CAVEATS]) {
     memset(found, 0, CAVEATS * sizeof *found);
     find_raised(c, &found[CAVEAT_RAISED]);
+    find_impure(c, &found[CAVEAT_IMPURE]);
     find_cut_short(c, &found[CAVEAT_CUT_SHORT]);
     for (size_t i = 0; i < count; i++) {
         if (columns[i].function) find_absent(cluster_history(c), columns[i].function, &found[CAVEAT_ABSENT]);

@@ -11,6 +11,7 @@ enum {
     CAVEAT_ABSENT,
     CAVEAT_LATE_START,
     CAVEAT_WAITS,
+    CAVEAT_IMPURE,
     CAVEATS
 };
 
