@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import array
 from collections.abc import Iterator
+from functools import cache
 from typing import Any, NoReturn
 
 _SHOWN_MAX = 100
@@ -35,16 +36,24 @@ class Vector(array.array):  # type: ignore[type-arg]
         return text if len(self) <= _SHOWN_MAX else f"{text[:-1]}, ... ({len(self)} in all)]"
 
 
-class Matrix(tuple[Any, ...]):
-    """Several dimensions: both ``m[0][1]`` and ``m[0, 1]`` give a number."""
+class Matrix:
+    """Several dimensions: both ``m[0][1]`` and ``m[0, 1]`` give a number. It is also a ctypes array,
+    because before Python 3.12 a class can only inherit a buffer."""
 
     _view: memoryview
+    _rows: tuple[Any, ...]
+    __setitem__ = Vector.__setitem__
 
     def __getattr__(self, name: str) -> Any:
         return getattr(object.__getattribute__(self, "_view"), name)
 
     def __getitem__(self, index: Any) -> Any:
-        return self._view[index] if isinstance(index, tuple) else super().__getitem__(index)
+        return self._view[index] if isinstance(index, tuple) else self._rows[index]
+
+    def __eq__(self, other: object) -> bool:
+        return self._view == getattr(other, "_view", other)
+
+    __hash__ = None  # type: ignore[assignment]
 
     def __buffer__(self, flags: int) -> memoryview:
         return self._view[:]
@@ -60,9 +69,24 @@ def _rows(rows: list[Any]) -> tuple[Any, ...]:
     return tuple(_rows(row) if isinstance(row, list) else row for row in rows)
 
 
-def printable(view: memoryview[Any]) -> Vector | Matrix:
+@cache
+def _matrix_class(shape: tuple[int, ...]) -> Any:
+    import ctypes
+
+    kind: Any = ctypes.c_double
+    for size in reversed(shape):
+        kind *= size
+    return type(kind)("Matrix", (Matrix, kind), {})
+
+
+def printable(view: memoryview[Any]) -> Any:
     """A copy of a read-only view."""
-    code = "B" if view.format == "?" else view.format
-    made = Matrix(_rows(view.tolist())) if view.ndim > 1 else Vector(code, view.tobytes())
+    made: Any
+    if view.ndim > 1:
+        assert view.format == "d"
+        made = _matrix_class(view.shape).from_buffer_copy(view)
+        made._rows = _rows(view.tolist())
+    else:
+        made = Vector("B" if view.format == "?" else view.format, view.tobytes())
     made._view = view
     return made

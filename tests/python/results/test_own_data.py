@@ -132,6 +132,7 @@ def test_the_parameters_of_a_mixture_print_and_still_act_as_views():
     assert str(means) == str(means.tolist()) and means[0][1] == means[0, 1] == pytest.approx(4)
     assert means.shape == np.asarray(means).shape == (1, 2) and means == mixture.means
     assert bytes(means) == np.asarray(means).tobytes() and memoryview(mixture.weights)[0] == pytest.approx(1)
+    assert memoryview(means).shape == (1, 2) and list(np.frombuffer(means)) == list(*means)
     mixture.set(mixture.weights, means, mixture.covariances)
 
 
