@@ -11,14 +11,15 @@ from project import FILES, read, report
 HELPERS = {
     f"base/{name}.h" for name in ("hash", "lookup", "memory", "order", "os/os", "random", "text", "unicode")
 }
-BINDINGS = ("bindings/lua/", "bindings/python/")
+BINDINGS = ("bindings/lua/", "bindings/python/", "bindings/play/")
+PORT = "bindings/play/wasi/os.c"  # the core's own calls of the operating system, for WebAssembly
 
 
 def test_bindings_include_only_stateless_helpers_of_the_core():
     included = {
         (path, header)
         for path in FILES
-        if path.startswith(BINDINGS)
+        if path.startswith(BINDINGS) and path != PORT
         for header in re.findall(r'#include ["<](?:\.\./)*(?:core/src/)?(\S+)[">]', read(path))
         if f"core/src/{header}" in FILES
     }
