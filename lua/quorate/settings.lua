@@ -85,7 +85,7 @@ local function walk(roots, root, found)
          for _, step in ipairs(arguments.names(steps)) do
             add(value, steps[step], variable.path .. step, variable.path)
          end
-         add({ debug.getmetatable(value) }, 1, variable.path .. "^")
+         add({ core.metatable(value) }, 1, variable.path .. "^")
       end
       at = at + 1
    end
