@@ -197,7 +197,7 @@ function specification.new(class, known)
    end
    names.affirms = arguments.names(given.affirms or {})
    self.json = core.json_encode(names, true)
-   self.each = COMPARED_EACH
+   self.each, self.given = COMPARED_EACH, arguments.names(given)
    self:begin()
    return self
 end

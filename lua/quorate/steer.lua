@@ -17,7 +17,9 @@ function steer.play(cluster)
    arguments.need(mark, "this interpreter cannot serve the page, because Lua has no sockets: run `quorate play %s`",
       arg and arg[0] or "FILE.lua")
    has_played = true
-   local opened = core.json_decode(cluster:_play(core.json_encode { ask = "open", language = "lua", source = source }))
+   local claims = (debug.getuservalue(cluster) or {}).claims or {}
+   local open = { ask = "open", language = "lua", source = source, arguments = claims.given }
+   local opened = core.json_decode(cluster:_play(core.json_encode(open)))
    arguments.need(not opened.error, "%s", opened.error)
    reply ""
    for request in io.stdin:lines() do

@@ -17,7 +17,7 @@ function drawVerdict() {
   else if (violated.length) lines.push(saysViolated(violated));
   else if (raised.length) lines.push(html('p', {class: 'verdict'}, html('b', {}, '✗ a handler raised an error')));
   else if (stuck) lines.push(html('p', {class: 'verdict'}, html('b', {}, `safe, but ${stuck}: `), why));
-  else if (!challenge) lines.push(...(mistake ? [saysHunt(mistake)] : saysOk(run)));
+  else if (!challenge) lines.push(...(mistake && !steers ? [saysHunt(mistake)] : saysOk(run)));
   else if (mistake) lines.push(html('p', {}, html('small', {}, `The mistake: ${mistake.mistake}.`)));
   lines.push(...raised.map(text => html('p', {class: 'raised'}, text)));
   if (state.word) lines.push(html('p', {class: 'word'}, state.word));
@@ -47,7 +47,7 @@ function saysViolation({name, why, rule, against, event}, mistake) {
       {class: 'jumps'},
       mark('1', against),
       mark('2', event),
-      html('small', {}, `The rule: ${rule}.`),
+      html('small', {title: rule}, `The rule: ${rule}.`),
       mistake && !steers && html('button', {class: 'strong', onclick: () => again({bug: ''})}, 'the same without the mistake'),
       html('button', {onclick: goOn}, 'go on'),
     ),

@@ -19,6 +19,7 @@ struct exporter {
     struct cluster *cluster; /* which does what the script does */
     bool lua;
     struct buffer *out;
+    const json_t *arguments;
 };
 
 /* ---- values ---- */
@@ -276,6 +277,9 @@ static void write_source(const struct exporter *w, const char *own, const char *
         buffer_printf(w->out, "local %s = %s\n", own, source);
     else
         buffer_printf(w->out, "from %s import %s\n", source, own);
+    for (size_t i = 0; i < json_array_size(w->arguments); i++)
+        buffer_printf(w->out, "%s Define %s here, as you gave it to the cluster.\n", comment,
+                      text_of(json_array_get(w->arguments, i)));
     if (protocol_byzantine(w->cluster->config.protocol).count)
         buffer_printf(w->out, "%s If you gave the cluster the argument `byzantine`, add it below.\n", comment);
 }
@@ -293,6 +297,10 @@ static void write_head(const struct exporter *w, json_t *options, const char *so
     if (own && !p->user) buffer_printf(w->out, w->lua ? ", machine = %s" : ", machine=%s", own);
     json_object_foreach(options, name, value) json_object_set_new(named, name, readable_option(value));
     write_keywords(w, named);
+    for (size_t i = 0; i < json_array_size(w->arguments); i++) { /* without one, the script must not pass */
+        name = text_of(json_array_get(w->arguments, i));
+        buffer_printf(w->out, w->lua ? ", %s = assert(%s)" : ", %s=%s", name, name);
+    }
     buffer_printf(w->out, w->lua ? " }\n" : ") as c:\n");
     json_decref(named);
 }
@@ -333,13 +341,14 @@ static void write_run(struct cluster *c, const struct sim_rerun *r, struct expor
     json_decref(options);
 }
 
-qrt_status play_script(struct cluster *c, bool lua, const char *source, struct buffer *out, struct error *e) {
+qrt_status play_script(struct cluster *c, bool lua, const char *source, const json_t *arguments, struct buffer *out,
+                       struct error *e) {
     struct error why = {0};
     if (c->class != &sim_class)
         return error_set(e, QRT_EUNSUPPORTED,
                          "no script repeats a live cluster, which runs in real time; use runtime=\"sim\"");
     struct sim_rerun *r = sim_rerun_new(c->runtime);
-    if (r) write_run(c, r, &(struct exporter){.lua = lua, .out = out}, source, &why);
+    if (r) write_run(c, r, &(struct exporter){.lua = lua, .out = out, .arguments = arguments}, source, &why);
     if (!r) error_set(&why, QRT_ETOOLARGE, "its calls were too large to be recorded");
     sim_rerun_free(r);
     if (!why.status) return QRT_OK;

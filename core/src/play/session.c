@@ -181,10 +181,10 @@ static qrt_status adopt(struct request *r) {
     return QRT_OK;
 }
 
-/* Another page may have stood elsewhere. That matters only to a request that stands too. */
+/* Another page may have stood elsewhere. That matters only to a request that stands too, and to a poll. */
 static bool is_outdated(const struct request *r) {
     const struct play_session *s = r->session;
-    int64_t needed = has(r->given, "stand") ? s->version : s->adoption;
+    int64_t needed = has(r->given, "stand") || !strcmp(text_at(r->given, "ask"), "poll") ? s->version : s->adoption;
     return s->adopted && (mark_of(r->user->cluster) != s->mark || whole_at(r->given, "version") < needed);
 }
 
@@ -242,7 +242,8 @@ static void on_script(struct request *r) {
         error_set(&r->error, QRT_EINVAL, "a script's language is \"python\" or \"lua\", not \"%.32s\"", language);
     else if (r->branch ? !cursor_asked(r, &c) : !check_playable(r->user->cluster, &r->error))
         play_script(r->branch ? c.cluster : r->user->cluster, !strcmp(language, "lua"),
-                    strcmp(language, own) ? "" : text_at(binding, "source"), &script, &r->error);
+                    strcmp(language, own) ? "" : text_at(binding, "source"), json_object_get(binding, "arguments"),
+                    &script, &r->error);
     put_text(r->answer, "script", buffer_text(&script));
     buffer_free(&script);
     cursor_free(&c);

@@ -34,5 +34,6 @@ void play_session_free(struct play_session *s);
 void play_answer(struct play_session *s, struct play_user *user, const char *request, struct buffer *out);
 
 /* script.c: the run of a simulated cluster as a script. source: where the user's code is, as the name of a Python
- * module or as a Lua expression; "": unknown. */
-qrt_status play_script(struct cluster *c, bool lua, const char *source, struct buffer *out, struct error *e);
+ * module or as a Lua expression; "": unknown. arguments: the names of the cluster's arguments that are claims. */
+qrt_status play_script(struct cluster *c, bool lua, const char *source, const struct json_t *arguments,
+                       struct buffer *out, struct error *e);

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 from quorate._bridge.extras import need, need_processes
 from quorate._bridge.ffi import c_text, lib
 from quorate._bridge.page import with_page
+from quorate._user.derived import as_written, given_to
 from quorate.errors import QuorateError, error_from
 
 if TYPE_CHECKING:
@@ -42,7 +43,9 @@ class PlaySession:
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        ask(self._answer, "open", language="python", source=_module_of(cluster))
+        kind = getattr(cluster._user_code, "kind", None)
+        claims = sorted(given_to(kind).keys() - {"byzantine"})
+        ask(self._answer, "open", language="python", source=_module_of(as_written(kind)), arguments=claims)
 
     def script(self, language: str = "python") -> str:
         """Returns a script that repeats the cluster's run so far, and asserts its trace hash.
@@ -96,9 +99,8 @@ class PlaySession:
 PlaySession.__module__ = "quorate"  # reprs and pickles name no private module
 
 
-def _module_of(cluster: Cluster) -> str:
-    """The module from which a script can import the cluster's protocol, or ""."""
-    kind = getattr(cluster._user_code, "kind", None)
+def _module_of(kind: type | None) -> str:
+    """The module from which a script can import a protocol, or ""."""
     if kind is None or kind.__module__ == "__main__":
         return ""
     is_there = getattr(sys.modules.get(kind.__module__), kind.__name__, None) is kind

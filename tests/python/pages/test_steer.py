@@ -162,3 +162,19 @@ def test_plain_lua_names_the_command():
         "run `quorate play "
         in run_lua('local c = require "quorate".cluster(); print(pcall(c.play, c))').stdout
     )
+
+
+def test_a_script_cannot_pass_without_the_invariants_of_its_cluster():
+    given = {"never": lambda nodes: False}
+    script = Clicker(q.Cluster(Vote, invariants=given)).session.script()
+    with pytest.raises(NameError, match="invariants"):
+        exec(script, {})
+    exec(script + "    assert c.check()['never'].verdict == 'violated'", {"invariants": given})
+
+
+def test_a_poll_notices_the_click_of_another_page():
+    page = Clicker(q.Cluster(Vote))
+    seen = session.ask(page.session._answer, "hello")["version"]
+    assert not session.ask(page.session._answer, "poll", version=seen)
+    page.click("crash", node=1)
+    assert session.ask(page.session._answer, "poll", version=seen) == {"changed": True}
