@@ -127,3 +127,12 @@ def test_a_profiler_keeps_working():
     with cProfile.Profile() as profile:
         assert "warning" not in str(run(handler).check())
     assert [entry.callcount for entry in profile.getstats() if entry.code is handler.__code__] == [2]
+
+
+def test_an_explanation_has_the_warning():
+    class Dice(q.Node):
+        def on_start(self):
+            self.state = random.random()
+
+    with q.Cluster(Dice, invariants=[lambda nodes: False]) as c:
+        assert "calls random.random()" in str(c.check().explain())

@@ -5,6 +5,7 @@
 
 #include <jansson.h>
 
+#include "base/impure.h"
 #include "base/noted.h"
 #include "check/check.h"
 #include "check/linear/linear.h"
@@ -35,6 +36,7 @@ struct explanation {
     char sentence[PROPERTY_TEXT_MAX];
     char finding[4 * PROPERTY_TEXT_MAX]; /* the same in full, if it has several lines; else "" */
     const char *mistake;                 /* what the injected bug does, if the events cannot show it; else NULL */
+    char warning[IMPURE_CAPTION_MAX];    /* about the user's code, or "" */
     const char *term, *leader;           /* the protocol's own words for these; NULL: it has no others */
     struct explain_point event;          /* the bad one */
     struct explain_point against;        /* the earlier one that it contradicts */

@@ -271,6 +271,7 @@ static void print_lines(const struct explanation *x, struct buffer *out) {
     if (*x->members) buffer_printf(out, "%s\n", x->members);
     if (x->mistake) buffer_printf(out, "the bug: %s\n", x->mistake);
     buffer_printf(out, "the rule: %s\n", x->rule);
+    if (*x->warning) buffer_printf(out, "%s\n", x->warning);
 }
 
 /* Checkers and events know no protocol, so they speak of terms and leaders. */
