@@ -12,7 +12,7 @@
 #include "cluster/wait_index.h"
 #include "node/shard/txn_commands.h"
 
-#define READ_ONLY "the operation only reads, so it changes nothing and is safe to repeat"
+#define READ_ONLY "the operation only reads, so it changes nothing"
 
 /* Whether nodes by hand refuse this client's key and no node answers. Waiting would not help then.
  * or_foreign: nodes of another cluster count too, as after a restore. */
