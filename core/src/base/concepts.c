@@ -51,6 +51,8 @@ static const struct {
     {GUESS_CLIENT, "grant_lease lease_grant keep_alive",
      "a client's lock(\"door\") has a ttl, and its keep() renews it; a put with the argument lock ends with that"
      " lock"},
+    {GUESS_CLIENT, "increment incr decrement decr",
+     "add needs machine=\"counter\"; to count in a key, read and write it in a client's transact()"},
     {GUESS_CLIENT, "exists contains",
      "get(\"x\") returns no value if the key is absent"},
     {GUESS_CLIENT, "stale_read read_stale stale_get get_stale follower_read",

@@ -32,6 +32,9 @@ static qrt_status read_at(const struct reading *r, const json_t *value, struct d
 
 static qrt_status read_after(const struct reading *r, const json_t *value, struct directive *d) {
     d->timing = FAULT_AFTER;
+    if (json_is_string(value) && text_is_letter(*json_string_value(value)))
+        return refuse_value(r, QRT_ETYPE, "after",
+                            "seconds (to wait for an event, give a trigger such as on=\"send:prepare\")", value);
     return read_time(r, "after", value, 0, FAULT_TIME_MAX_NS, &d->at);
 }
 

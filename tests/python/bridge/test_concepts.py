@@ -48,3 +48,11 @@ def test_advice_names_only_what_exists():
     known |= {*q.Cluster().measures(), "on", "count"}
     named = set(re.findall(r"\w+(?=[(=])|\w+_\w+", advice))
     assert len(named) > 30 and named - known == set()
+
+
+def test_guesses_at_a_counter_and_a_trigger():
+    with q.Cluster("raft") as c:
+        with pytest.raises(AttributeError, match="transact"):
+            c.client().incr("n")
+        with pytest.raises(q.UsageError, match='on="send:'):
+            c.crash(1, after="prepare")
