@@ -26,7 +26,7 @@ from quorate._user.pickling import is_importable, pickled
 from quorate._user.project import Home, home_of, load, member, was_loaded
 from quorate._user.received import Sources, importing, outdated
 from quorate._user.saved_settings import literal, path_of
-from quorate._user.settings import adopt, functions_of, module_of, replaced, settings_of, value_of
+from quorate._user.settings import adopt, functions_of, has_name, module_of, replaced, settings_of, value_of
 from quorate._user.shared_code import Shared
 from quorate._user.syntax import hash_of_functions, is_unrecorded
 from quorate._user.unguarded import Loaded
@@ -69,7 +69,8 @@ class Parcel:
                 )
                 what = pickle.loads(self.contents)
                 for name in self.modules:  # a handler may import one only later
-                    importlib.import_module(name)
+                    with suppress(ImportError):  # that handler will raise it
+                        importlib.import_module(name)
         return what
 
     def own_values(self) -> dict[str, str]:
@@ -116,8 +117,9 @@ def parcel_of(what: object, copy: Literal["nothing", "scripts", "all"] = "script
     protocols -= {Node.__module__}
     code = [one for one in code if module_of(one) in protocols or _is_users(module_of(one))]
     shared = Shared(code)
-    names = {module_of(one) for one in (*code, *(holder for holder, _ in shared.holders.values()))}
-    names = {name for name in names if name in protocols or _is_users(name)}
+    reached = [*code, *(holder for holder, _ in shared.holders.values())]
+    named = {module_of(one) for one in reached if has_name(one)}  # local code needs no import of its module
+    names = {name for name in named if name in protocols or _is_users(name)}
     homes = {name: home for name in sorted(names) if (home := home_of(sys.modules.get(name)))}
     sources = {
         n: sources_of(h.root, h.file, sys.modules[n])
@@ -131,7 +133,7 @@ def parcel_of(what: object, copy: Literal["nothing", "scripts", "all"] = "script
         copied |= chosen | {name for name in names if not is_importable(sys.modules.get(name))}
 
     def is_imported(module: str) -> bool:
-        return not f"{module}.".startswith(tuple(f"{name}." for name in copied))
+        return module in named and not f"{module}.".startswith(tuple(f"{name}." for name in copied))
 
     from_main = [] if copied else sorted({one.__qualname__ for one in code if module_of(one) == "__main__"})
     settings = {key: one for key, one in settings_of(shared, objects=True).items() if is_imported(key[0])}

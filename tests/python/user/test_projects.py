@@ -546,3 +546,7 @@ def test_a_replay_keeps_the_other_runs_of_a_script_that_clears_them(tmp_path):
     with pytest.warns(UserWarning, match="ran as a whole"):
         q.replay("runs/Chooser-2.run.json").close()
     assert len(saved) == 3 and {file: file.read_bytes() for file in Path("runs").iterdir()} == saved
+
+
+def test_a_local_function_travels_without_its_module():
+    assert not parcel_of(lambda: RULES).sources
