@@ -85,7 +85,8 @@ static qrt_status read_stop_signal(const struct reading *r, const char *name, js
         s->stop_signal = STOP_SIGNALS[i];
         return QRT_OK;
     }
-    return refuse_value(r, QRT_EINVAL, name, "SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR1, SIGUSR2 or SIGWINCH", value);
+    return refuse_value(r, json_is_string(value) ? QRT_EINVAL : QRT_ETYPE, name,
+                        "SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR1, SIGUSR2 or SIGWINCH", value);
 }
 
 /* A struct server begins with a struct server_service, so both tables can have the rows of NODE_FIELDS. */
