@@ -242,8 +242,7 @@ void play_put_raised(const struct cluster *c, uint16_t node, json_t *object) {
     c->class->counts(c->runtime, &counts);
     if (!(counts.raisers[(node - 1) / 64] >> (node - 1) % 64 & 1)) return;
     struct node_view v = cluster_view(c, node);
-    if (!v.up && v.why_down)
-        json_object_set_new(object, "raised", play_text("%.*s", (int)strcspn(v.why_down, "\n"), v.why_down));
+    if (!v.up) json_object_set_new(object, "raised", play_text("%.*s", (int)strcspn(v.why_down, "\n"), v.why_down));
 }
 
 json_t *play_snapshot(struct cluster *c) {
