@@ -164,7 +164,7 @@ void sim_rerun_calls(const struct sim_rerun *r, call_fn *each, void *context) {
         const struct call *call = &c->all[i];
         const struct plan *plan = call->kind == CALL_FAULT ? &c->plans[call->number] : NULL;
         if (!each(context, call, bytes_of(data, call->size), plan)) return;
-        data += call->size;
+        if (call->size) data += call->size;
     }
 }
 
@@ -294,7 +294,7 @@ bool sim_rerun_run(struct sim_rerun *r, const struct onlooker *onlooker) {
         const struct call *call = &r->calls->all[i];
         run_to(r, s, call->events, call->now);
         call_log_repeat(s, r->calls, call, data);
-        data += call->size;
+        if (call->size) data += call->size;
         look(r, s);
     }
     run_to(r, s, r->events, r->now);
