@@ -178,3 +178,14 @@ def test_a_poll_notices_the_click_of_another_page():
     assert not session.ask(page.session._answer, "poll", version=seen)
     page.click("crash", node=1)
     assert session.ask(page.session._answer, "poll", version=seen) == {"changed": True}
+
+
+def test_the_runs_of_closed_pages_make_room_for_new_ones():
+    c = q.Cluster(Vote)
+    answer = Clicker(c).session._answer
+    version = session.ask(answer, "hello")["version"]
+    runs = [session.ask(answer, "begin", version=version, touches=[], now=0)["run"] for _ in range(240)]
+    assert session.ask(answer, "rest", version=version, run=runs[0], t=0) == {"changed": True}
+    assert "pending" in session.ask(answer, "rest", version=version, run=runs[-1], t=0)
+    page = Clicker(c)
+    assert not page.click("crash", node=1) and page.hash == c.hash
