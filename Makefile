@@ -238,20 +238,20 @@ bench: $(BENCH)/site
 bench-build: $(BENCH)/site $(BESIDE:%=$(BENCH)/commits/%/site)
 	@JOBS=$(JOBS) $(STAGE) "the peers" bash $(PEERS)/build.sh "$(call absolute,$(BENCH))" "$(call absolute,$(BIN))/python"
 
-bench-peers: bench-build
-	@$(optimised_python) $(PEERS)/compare.py $(BENCH) $(ROWS) $(BESIDE:%=--beside %) $(ROUNDS:%=--rounds %)
+QUORATE_PROTOCOLS ?= $(QUORATE_DATA)/..
+protocols = QUORATE_PROTOCOLS="$(call absolute,$(QUORATE_PROTOCOLS))" QUORATE_LIBRARIES="$(call absolute,$(BENCH))/libraries"
+
+bench-peers: bench-build $(BENCH)/libraries/pysyncobj-0.3.17
+	@$(protocols) $(optimised_python) $(PEERS)/compare.py $(BENCH) $(ROWS) $(BESIDE:%=--beside %) $(ROUNDS:%=--rounds %)
 
 # --- Bugs -------------------------------------------------------------------------------------------------------
-
-QUORATE_PROTOCOLS ?= $(QUORATE_DATA)/..
 
 $(BENCH)/libraries/pysyncobj-%: | $(STAMPS)/venv
 	@$(STAGE) "PySyncObj $*" $(INSTALL) --target $@ pysyncobj==$*
 
 bench-bugs: $(BENCH)/site $(BENCH)/libraries/pysyncobj-0.3.11 $(BENCH)/libraries/pysyncobj-0.3.17
-	@QUORATE_PROTOCOLS="$(call absolute,$(QUORATE_PROTOCOLS))" QUORATE_LIBRARIES="$(call absolute,$(BENCH))/libraries" \
-	  $(optimised_python) bench/bugs/compare.py $(BENCH)/bugs-0.7.jsonl $(BUGS) --jobs $(JOBS)
-	@[[ -n "$(BUGS)" ]] || QUORATE_PROTOCOLS="$(call absolute,$(QUORATE_PROTOCOLS))" $(optimised_python) bench/bugs/shrink.py
+	@$(protocols) $(optimised_python) bench/bugs/compare.py $(BENCH)/bugs-0.7.jsonl $(BUGS) --jobs $(JOBS)
+	@[[ -n "$(BUGS)" ]] || $(protocols) $(optimised_python) bench/bugs/shrink.py
 
 # --- Style ----------------------------------------------------------------------------------------------------
 

@@ -58,6 +58,26 @@ def protocol(case: str, site: str = "site") -> float:
     return printed(sys.executable, "-S", HERE / "protocols.py", case, PYTHONPATH=site)
 
 
+def paper(case: str, site: str = "site") -> float:
+    """A case of papers.py, with that build of Quorate."""
+    return printed(sys.executable, "-S", HERE / "papers.py", case, PYTHONPATH=site)
+
+
+def paper_rows(commit: str | None) -> dict[str, Row]:
+    """Empty without the protocols of `make bench-bugs`."""
+    if not Path(os.environ.get("QUORATE_PROTOCOLS", ""), "papers").is_dir():
+        print("the rows invariants, own and fork are left out: QUORATE_PROTOCOLS has no directory papers")
+        return {}
+    found = {
+        f"invariants/{one}": Row("seeds/s", partial(paper, f"{one}-checked"), "none", partial(paper, one))
+        for one in ("python", "lua")
+    }
+    for name in ("own/zab", "own/raft", "own/caspaxos", "own/epaxos", "fork") if commit else ():
+        case = partial(paper, name.removeprefix("own/"))
+        found[name] = Row("calls/s", case, str(commit), partial(case, f"commits/{commit}/site"))
+    return found
+
+
 def etcd(*load: object) -> float:
     """Commits a second of three processes, with a TCP connection between each two."""
     with ExitStack() as stack, socket.create_server(("127.0.0.1", 0)) as server:
@@ -188,7 +208,7 @@ def rows(commit: str | None) -> dict[str, Row]:
             for name, side in ("live", alone), ("busy", crowded):
                 ours, theirs = (partial(side, build, *load) for build in (".", f"commits/{commit}"))
                 found[f"{name}/{load[0]}"] = Row("commits/s", ours, commit, theirs)
-    return found
+    return found | paper_rows(commit)
 
 
 def compare(name: str, row: Row, rounds: int) -> None:
