@@ -348,7 +348,7 @@ static void prefix_verify(const struct run *r, const struct linear_result *resul
 
 /* The checker's result; in one go, or in the smallest steps. The caller frees it. */
 static struct linear *run_check(const struct run *r, uint64_t seed) {
-    struct linear_options options = {.model = r->model, .any = r->any};
+    struct linear_options options = {.model = r->model, .any = r->any, .lanes = seed % 3 == 1};
     if (r->initial && !r->any) options.initial = bytes_text(r->initial);
     struct run named = *r;
     history_clone(&named.history, &r->history);

@@ -1,5 +1,6 @@
 /* The check of a whole history: its partitions one after another, within the budget. See linear.h. Zones judge first
  * (zones.h); the search (partition.c) takes over if they cannot decide, or cannot tell which violation is the first.
+ * A long history first has a pass on all processors (lanes.h).
  *
  * A hard partition must not hide an easy violation in another, so each gets little work at first, and those that are
  * left go on in further rounds with four times as much each. After a violation the others are searched only for an
@@ -17,29 +18,22 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "base/order.h"
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "check/evidence.h"
 #include "check/linear/beginning.h"
+#include "check/linear/lanes.h"
 #include "check/linear/zones.h"
 #include "record/history/answers.h"
 
 #define BATCH ((size_t)64)                  /* tries between two looks at the clock */
 #define WORK_FIRST ((size_t)1 << 14)        /* tries for each partition in the first round */
 #define WORK_NARROW ((size_t)1 << 22)       /* tries for each question on the way to the first bad event */
+#define LANES_SLICE_NS INT64_C(20000000)    /* between two looks at the budget of time */
 #define MEMORY_STANDARD ((size_t)256 << 20) /* bytes */
 
 enum stage { STAGE_ZONES, STAGE_SEARCH, STAGE_NARROW, STAGE_EXPLAIN };
-
-struct part {
-    size_t start, count; /* in numbers */
-    bool decided;
-    bool judged;            /* decided as ok or violated */
-    bool zoned;             /* zones have been tried */
-    struct partition *kept; /* its search, to be resumed in the next round */
-};
 
 struct linear {
     struct history history;
@@ -48,6 +42,7 @@ struct linear {
     uint8_t *initial; /* the options' text, copied */
     size_t *numbers;  /* of operations, by key */
     struct part *parts;
+    struct lanes *lanes; /* the first pass, until it is over */
     size_t part_count, undecided, next;
     size_t work_limit, work_left; /* of this round; of the partition under way */
     struct partition partition;   /* under way */
@@ -75,35 +70,6 @@ const char *linear_model_name(enum linear_model model) {
     return model >= LINEAR_CAS_REGISTER && model <= LINEAR_LOCK ? model_names[model] : NULL;
 }
 
-/* By key; the key 7 is another than "7". */
-static int key_order(const struct history_operation *a, const struct history_operation *b) {
-    int order = bytes_compare(a->key, b->key);
-    return order ? order : (a->flags & HISTORY_KEY) - (b->flags & HISTORY_KEY);
-}
-
-static int number_order(const void *a, const void *b, void *context) {
-    const struct history_operation *operations = context;
-    size_t x = *(const size_t *)a, y = *(const size_t *)b;
-    int order = key_order(&operations[x], &operations[y]);
-    return order ? order : (x > y) - (x < y);
-}
-
-static void parts_make(struct linear *l) {
-    const struct history_operation *operations = l->history.operations;
-    size_t count = l->history.count;
-    l->numbers = mem_alloc(count * sizeof *l->numbers);
-    l->parts = mem_alloc(count * sizeof *l->parts);
-    for (size_t i = 0; i < count; i++) l->numbers[i] = i;
-    sort_stable_with(l->numbers, count, sizeof *l->numbers, number_order, l->history.operations);
-    for (size_t i = 0; i < count; i++) {
-        size_t n = l->numbers[i];
-        if (i == 0 || key_order(&operations[n], &operations[l->numbers[i - 1]]) != 0)
-            l->parts[l->part_count++] = (struct part){.start = i};
-        l->parts[l->part_count - 1].count++;
-    }
-    l->undecided = l->result.partitions = l->part_count;
-}
-
 struct linear *linear_new(const struct history *h, const struct linear_options *options) {
     CHECK(linear_model_name(options->model));
     int64_t start = stopwatch_ns(), work = stopwatch_work_ns();
@@ -118,7 +84,10 @@ struct linear *linear_new(const struct history *h, const struct linear_options *
     l->result.bad = SIZE_MAX;
     l->result.bad_event = UINT64_MAX;
     history_clone(&l->history, h);
-    parts_make(l);
+    l->numbers = mem_alloc(h->count * sizeof *l->numbers);
+    l->parts = keys_group(&l->history, l->numbers, &l->part_count);
+    l->undecided = l->result.partitions = l->part_count;
+    l->lanes = lanes_new(&l->history, l->numbers, l->parts, l->part_count, &l->options, l->budget.limit);
     l->work_limit = l->part_count > 1 ? WORK_FIRST : SIZE_MAX;
     l->spent_ns = stopwatch_ns() - start;
     l->worked_ns = stopwatch_work_ns() - work;
@@ -133,6 +102,7 @@ static void kept_search_free(struct part *part) {
 
 void linear_free(struct linear *l) {
     if (!l) return;
+    if (l->lanes) free(lanes_end(l->lanes).order);
     zones_free(&l->zones);
     if (l->under_way) partition_free(&l->partition);
     history_free(&l->history);
@@ -165,6 +135,18 @@ static void take_ok(struct linear *l) {
     l->parts[l->next].judged = true;
     bool larger = l->parts[l->next].count > l->prefix_part;
     if (l->result.verdict == VERDICT_OK && larger) prefix_take(l);
+}
+
+/* Ends the first pass. The partitions that have passed it are decided. */
+static void take_passed(struct linear *l) {
+    struct lanes_result r = lanes_end(l->lanes);
+    l->lanes = NULL;
+    for (; l->next < r.passed; l->next++, l->undecided--) l->parts[l->next].decided = l->parts[l->next].judged = true;
+    l->result.states = r.states;
+    l->result.prefix = r.order;
+    l->result.prefix_count = r.order_count;
+    l->result.key = l->history.operations[l->numbers[l->parts[r.largest].start]].key;
+    l->prefix_part = r.passed ? l->parts[r.largest].count : 0;
 }
 
 /* Makes the verdict unknown. False if the result already says more. */
@@ -236,8 +218,7 @@ static void take_unsupported(struct linear *l) {
 
 /* Whether the process has room for a partition of so many operations, beside the budget of its search. */
 static bool has_room(const struct linear *l, size_t operations) {
-    enum { OPERATION_BYTES = 256 };
-    return !l->options.room || operations <= (l->options.room - l->budget.limit) / OPERATION_BYTES;
+    return !l->options.room || operations <= (l->options.room - l->budget.limit) / PARTITION_OPERATION_BYTES;
 }
 
 /* Begins the current part, up to an event. False when the budget does not allow its values. */
@@ -469,6 +450,7 @@ static bool budget_is_spent(const struct linear *l, int64_t elapsed_ns, int64_t 
 
 static void give_up(struct linear *l) {
     char why[96];
+    if (l->lanes) take_passed(l);
     text_format(why, sizeof why, "the budget of %.3g s is spent after %zu state(s)", l->options.seconds,
                 l->result.states + (l->under_way ? l->partition.states : 0));
     l->prefix_part = 0; /* what was under way at the end is worth showing, however small */
@@ -550,6 +532,9 @@ bool linear_step(struct linear *l, int64_t slice_ns) {
     while (!l->done) {
         if (budget_is_spent(l, elapsed, work_start)) {
             give_up(l);
+        } else if (l->lanes) {
+            if (lanes_step(l->lanes, slice_ns - elapsed < LANES_SLICE_NS ? slice_ns - elapsed : LANES_SLICE_NS))
+                take_passed(l);
         } else if (!l->under_way && !part_begin(l)) {
             answers_count(l);
             l->done = true;

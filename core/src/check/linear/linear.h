@@ -27,11 +27,12 @@ struct linear_options {
     enum linear_model model;
     struct bytes initial; /* the register's or key's first value; NULL data: nil (absent) */
     bool any;             /* registers and keys may have any initial value */
-    double seconds;       /* processor time for the whole check; <= 0: no limit */
+    double seconds;       /* processor time of the calling thread; <= 0: no limit */
     size_t memory;        /* bytes for memoised states; 0: 256 MiB */
     bool search;          /* search without zones, so that tests can compare the two */
     bool wants_answers;   /* a history without any answer proves nothing: the verdict is unknown */
     uint64_t room;        /* bytes that the process can spare beside LINEAR_COPIES of the history; 0: any number */
+    uint32_t lanes;       /* for tests: the threads of the first pass, also for a short history; 0: see lanes.h */
 };
 
 struct linear_result {

@@ -5,6 +5,7 @@
 
 #define CALL_NONE UINT32_MAX
 #define POSSIBLE_MAX 6
+#define PARTITION_OPERATION_BYTES 256 /* what an operation takes beside the budget */
 
 /* What to search: operations of one key, as if the history ended after the event `until`. */
 struct beginning;
