@@ -372,19 +372,7 @@ void nodes_init(struct nodes *n, const struct protocol *protocol, const struct p
     for (uint16_t i = 0; i < config->member_count; i++) begin(n, config->members[i]);
 }
 
-/* Only a proposal has a sequence number, and its `what` is small. */
-static uint64_t input_number(struct input i) {
-    return (uint64_t)i.sequence << 56 | (uint64_t)i.what << 32 | (uint64_t)i.draw << 24 | (uint64_t)i.refusers << 16 |
-           (uint64_t)i.crash << 8 | (uint64_t)i.disk << 6 | (uint64_t)i.write << 4 | i.kind;
-}
-
-/* The upper half, which depends on all bits. */
-static uint64_t input_hash(struct input i) {
-    return input_number(i) * UINT64_C(0x9e3779b97f4a7c15) >> 32;
-}
-
-/* Runs the protocol. It is not inlined, to keep nodes_step short. */
-static __attribute__((noinline)) const struct reaction *compute(struct nodes *n, uint32_t place, struct input input) {
+__attribute__((noinline)) const struct reaction *nodes_compute(struct nodes *n, uint32_t place, struct input input) {
     struct reaction *r = &n->now;
     if (n->frozen) {
         n->missed = true;
@@ -408,15 +396,7 @@ static __attribute__((noinline)) const struct reaction *compute(struct nodes *n,
     r->cut_count = (uint32_t)n->cut_count - r->cut;
     r->to = place_of(n, &p);
     n->reactions = mem_grow(n->reactions, &n->reaction_capacity, n->reaction_count + 1, sizeof *n->reactions);
-    lookup_add(&n->places[place].reactions_by, input_hash(input), n->reaction_count);
+    lookup_add(&n->places[place].reactions_by, input_hash(&input), n->reaction_count);
     n->reactions[n->reaction_count] = *r;
     return &n->reactions[n->reaction_count++];
-}
-
-const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input input) {
-    for (struct probe at = lookup_probe(&n->places[place].reactions_by, input_hash(input)); lookup_next(&at);) {
-        const struct reaction *r = &n->reactions[at.place];
-        if (input_number(r->input) == input_number(input) && r->input.effects == input.effects) return r;
-    }
-    return compute(n, place, input);
 }

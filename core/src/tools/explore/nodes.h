@@ -44,11 +44,11 @@ struct input {
     uint8_t crash; /* 0: none; else the node crashes in this step, and its disk keeps crash - 1 of the step's records */
     uint8_t refusers; /* of a proposal: see protocol_untimed.refused_by */
     uint8_t sequence; /* of a proposal to a user's protocol: its number in the cluster, from 1 */
-    bool stays;       /* a copy of the message stays under way */
-    bool newest;      /* of a loss on a FIFO link: it hits the last message, and not the first */
     uint8_t draw;     /* the outcomes of the step's random draws: struct draws */
     uint8_t disk;     /* enum disk_fault */
     uint8_t write;    /* enum write_fate */
+    bool stays;       /* a copy of the message stays under way */
+    bool newest;      /* of a loss on a FIFO link: it hits the last message, and not the first */
     /* Not 0: the crash comes after effects - 1 of the step's effects. With CRASH_WHEN_DURABLE, only those count that
      * have waited for the disk. */
     uint16_t effects;
@@ -141,8 +141,28 @@ struct nodes {
 void nodes_init(struct nodes *n, const struct protocol *protocol, const struct protocol_config *config,
                 const struct bytes *proposals);
 void nodes_free(struct nodes *n);
+/* For nodes_step: runs the protocol. */
+const struct reaction *nodes_compute(struct nodes *n, uint32_t place, struct input input);
+/* The fields before `stays`. With `what` and `effects`, they are all that a reaction depends on. */
+static inline uint64_t input_head(const struct input *i) {
+    _Static_assert(offsetof(struct input, stays) == 7, "they are the low bytes of one word");
+    uint64_t word;
+    memcpy(&word, i, sizeof word);
+    return word << 8;
+}
+/* The upper half, which depends on all bits. */
+static inline uint64_t input_hash(const struct input *i) {
+    return (input_head(i) >> 8 ^ (uint64_t)i->what << 24) * UINT64_C(0x9e3779b97f4a7c15) >> 32;
+}
 /* Valid until the next call. */
-const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input input);
+static inline const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input input) {
+    for (struct probe at = lookup_probe(&n->places[place].reactions_by, input_hash(&input)); lookup_next(&at);) {
+        const struct input *known = &n->reactions[at.place].input;
+        if (input_head(known) == input_head(&input) && known->what == input.what && known->effects == input.effects)
+            return &n->reactions[at.place];
+    }
+    return nodes_compute(n, place, input);
+}
 /* Whether the protocol relies on a bound on delays. Then it matters which messages are under way, and which nodes are
  * down. */
 static inline bool nodes_synchronous(const struct nodes *n) {

@@ -19,7 +19,7 @@ static uint32_t used(const struct system *s, const uint32_t *state, unsigned wha
     return state[s->node_count + 1] >> what & mask;
 }
 
-static void add(struct actions *a, uint16_t node, struct input input) {
+static inline __attribute__((always_inline)) void add(struct actions *a, uint16_t node, struct input input) {
     a->at = mem_grow(a->at, &a->capacity, a->count + 1, sizeof *a->at);
     a->at[a->count++] = (struct action){node, input};
 }
@@ -345,11 +345,17 @@ uint32_t system_judge(struct system *s, uint32_t account, const struct reaction 
     return account;
 }
 
+/* The most frequent action: a message that stays under way arrives once more, and nothing happens. */
+static bool is_repetition(const struct system *s, const struct reaction *r) {
+    return r->from == r->to && !(r->sent_count | r->event_count | r->retried) && r->input.kind == INPUT_MESSAGE &&
+           !nodes_tracked(&s->nodes);
+}
+
 /* A crash that changes nothing is not a step. Nor is a message that changes nothing, unless it matters which messages
  * are under way. */
-static bool take(struct system *s, const uint32_t *state, size_t count, const struct action *a, struct words *to) {
-    const struct reaction *computed = nodes_step(&s->nodes, state[a->node - 1], a->input), r = *computed;
-    if (s->nodes.missed) return false;
+static bool take(struct system *s, const uint32_t *state, size_t count, const struct action *a,
+                 const struct reaction *computed, struct words *to) {
+    const struct reaction r = *computed;
     uint32_t number = (uint32_t)(computed - s->nodes.reactions);
     bool arrives = a->input.kind == INPUT_MESSAGE || a->input.kind == INPUT_LOSS;
     bool gone = arrives && (nodes_tracked(&s->nodes) || s->bounds.copies) && !a->input.stays;
@@ -376,8 +382,9 @@ static bool take(struct system *s, const uint32_t *state, size_t count, const st
 }
 
 bool system_take(struct system *s, const uint32_t *state, size_t count, const struct action *a, struct words *to) {
-    bool moved = take(s, state, count, a, to);
-    symmetry_test(s);
+    const struct reaction *r = nodes_step(&s->nodes, state[a->node - 1], a->input);
+    bool moved = !s->nodes.missed && !is_repetition(s, r) && take(s, state, count, a, r, to);
+    if (s->symmetry.count > 1) symmetry_test(s);
     return moved;
 }
 
