@@ -94,13 +94,19 @@ static void page_unref(struct page *p) {
     if (p && __atomic_sub_fetch(&p->references, 1, __ATOMIC_ACQ_REL) == 0) free(p);
 }
 
+/* Its bytes are not set. */
+static struct page *page_new(void) {
+    struct page *p = mem_alloc(sizeof *p);
+    p->references = 1;
+    return p;
+}
+
 /* Returns the page for writing. Allocates it if it is missing, and copies it if it is shared. */
 static struct page *page_own(struct file *f, size_t i) {
     struct page *p = f->pages[i];
     if (!p) {
-        p = mem_zero(1, sizeof *p);
-        p->references = 1;
-        f->pages[i] = p;
+        f->pages[i] = p = page_new();
+        memset(p->bytes, 0, PAGE);
     } else if (__atomic_load_n(&p->references, __ATOMIC_ACQUIRE) > 1) {
         struct page *copy = mem_copy(p, sizeof *p);
         copy->references = 1;
@@ -180,6 +186,7 @@ static void file_write(struct file *f, uint64_t offset, struct bytes data) {
         uint32_t part = (uint32_t)(PAGE - at);
         if (part > data.size - done) part = data.size - done;
         file_remember(f, page, at / SECTOR, (at + part - 1) / SECTOR);
+        if (part == PAGE && !f->pages[page]) f->pages[page] = page_new();
         memcpy(page_own(f, page)->bytes + at, data.data + done, part);
         done += part;
     }
@@ -352,7 +359,7 @@ static qrt_status sim_read(struct disk *d, const char *name, struct buffer *out,
     for (size_t i = 0, left = (size_t)f->size; left; i++) {
         size_t part = left < PAGE ? left : PAGE;
         if (f->pages[i])
-            memcpy(to, f->pages[i]->bytes, part);
+            memmove(to, f->pages[i]->bytes, part); /* gcc would turn memcpy into `rep movs`, which is slower */
         else
             memset(to, 0, part);
         to += part;

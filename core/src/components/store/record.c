@@ -16,7 +16,7 @@ uint64_t store_seed(struct store_identity id) {
 
 /* Seeds are folded in after hashing: XXH3 would derive a secret of its own from a seed for every long input. */
 static uint64_t seeded_hash(const void *data, size_t size, uint64_t seed) {
-    return hash_fold(hash_bytes(data, size, 0), seed);
+    return hash_fold(hash_long(data, size, 0), seed);
 }
 
 static uint32_t seal_of(const uint8_t *sector, uint64_t seed, uint32_t place) {

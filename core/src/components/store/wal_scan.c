@@ -78,9 +78,9 @@ static uint32_t commit_whole(const struct scan *s) {
 
 static void found_add(struct wal *w, const struct record_header *h, struct bytes payload) {
     w->found = mem_grow(w->found, &w->found_capacity, w->found_count + 1, sizeof *w->found);
-    w->found[w->found_count++] =
-        (struct wal_record){h->index, h->term, w->commit, w->found_bytes.size, payload.size, h->group};
-    buffer_append(&w->found_bytes, payload.data, payload.size);
+    w->found[w->found_count++] = (struct wal_record){
+        h->index, h->term, w->commit, (size_t)(payload.data - w->found_bytes.data), payload.size, h->group};
+    w->found_bytes.size = w->found[w->found_count - 1].offset + payload.size;
 }
 
 /* Notes the record for the directory of the last file, and whether its entry is missing there. */
@@ -93,16 +93,18 @@ static void entry_expect(const struct scan *s, const struct record_header *h) {
     if (!scan_entry(s, slot, &stored) || stored.check != entry->check) w->unlisted = true;
 }
 
-static qrt_status commit_decode(const struct scan *s, uint32_t sectors, struct buffer *stream, struct error *e) {
+/* Joins the sectors at the end of found_bytes, where the records stay. */
+static qrt_status commit_decode(const struct scan *s, uint32_t sectors, struct error *e) {
     struct wal *w = s->w;
     struct record_header header;
     struct bytes payload = {0};
-    buffer_clear(stream);
+    size_t before = w->found_bytes.size;
     for (uint32_t i = 0; i < sectors; i++)
-        buffer_append(stream, scan_sector(s, s->at / SECTOR_SIZE + i) + SECTOR_HEAD, SECTOR_DATA);
-    struct reader in = reader_of(bytes_of(stream->data, stream->size));
+        buffer_append(&w->found_bytes, scan_sector(s, s->at / SECTOR_SIZE + i) + SECTOR_HEAD, SECTOR_DATA);
+    const uint8_t *stream = w->found_bytes.data + before;
+    struct reader in = reader_of(bytes_of(stream, w->found_bytes.size - before));
     for (;;) {
-        uint32_t offset = s->at + (uint32_t)(in.at - stream->data) / SECTOR_DATA * SECTOR_SIZE;
+        uint32_t offset = s->at + (uint32_t)(in.at - stream) / SECTOR_DATA * SECTOR_SIZE;
         enum record_fault fault = record_read(&in, &header, &payload, w->seed, w->chain);
         if (fault == RECORD_END) return QRT_OK;
         if (fault != RECORD_SOUND) return scan_fault(s, offset, record_fault_text(fault), e);
@@ -221,7 +223,7 @@ static qrt_status head_follows(struct wal *w, const struct wal_head *h, struct e
 }
 
 struct scan_buffers {
-    struct buffer now, before, stream, ids;
+    struct buffer now, before, ids;
 };
 
 /* A directory that is missing tells nothing, and is made again. */
@@ -249,7 +251,7 @@ static qrt_status scan_file(struct wal *w, uint64_t number, uint64_t next_first,
     w->ids.count = 0;
     w->unlisted = false;
     for (uint32_t sectors; !status && (sectors = commit_whole(&s)) != 0;) {
-        status = commit_decode(&s, sectors, &b->stream, e);
+        status = commit_decode(&s, sectors, e);
         if (status) return status;
         f->last = w->commit++;
         s.at += wal_round(w, (size_t)sectors * SECTOR_SIZE);
@@ -288,7 +290,6 @@ qrt_status wal_scan(struct wal *w, const uint64_t *numbers, size_t count, struct
     qrt_status status = scan_all(w, numbers, count, &b, e);
     buffer_free(&b.now);
     buffer_free(&b.before);
-    buffer_free(&b.stream);
     buffer_free(&b.ids);
     return status;
 }
