@@ -129,11 +129,12 @@ static int64_t left_in(const char *root, const struct version *v, const char *gr
     char path[PATH_MAX];
     text_format(path, sizeof path, "%s%s%s/%s", root, v->tree, group, v->most);
     int64_t most = number_in(path, "", 0);
+    if (most < 0 || most > INT64_MAX / 2) return -1; /* version 1 writes a huge number for no limit */
     text_format(path, sizeof path, "%s%s%s/%s", root, v->tree, group, v->used);
     int64_t used = number_in(path, "", 0);
     text_format(path, sizeof path, "%s%s%s/memory.stat", root, v->tree, group);
     int64_t cache = number_in(path, v->cache, 0);
-    if (most < 0 || used < 0) return -1;
+    if (used < 0) return -1;
     int64_t left = most - used + (cache > 0 ? cache : 0);
     return left > 0 ? left : 0;
 }
