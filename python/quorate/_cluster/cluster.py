@@ -243,27 +243,36 @@ class Cluster(Faults, Led, ClusterSlips):
         self._merge = options["merge"]
         return {**options, "merge": "siblings"}
 
-    def _adopt(self, handle: Handle) -> None:
+    def _adopt(self, handle: Handle, forked: Cluster | None = None) -> None:
         """Takes over a handle, and reads the facts about the cluster that Python needs."""
         self._handle, self._pointer = handle, handle.pointer
-        self._fast_steps_max = _STEPS_PER_CALL if self._user_code is None else -1
-        status = handle.json(lib.qrt_cluster_status)
-        options, self._nodes = status["options"], [n["node"] for n in status["nodes"]]
-        self._title = status["protocol"], f"seed {options.get('seed')}, {status['runtime']}"
-        self._live, self._client = status["runtime"] != "sim", client_class(status)
         # The collector may run inside any call of the core, so it only notes clients and tickets.
         self._dropped: list[tuple[int, int]] = []
         self._abandoned: list[int] = []
+        self._facts: dict[str, Any] = forked._facts if forked else self._read_facts()
+        vars(self).update(self._facts)
+
+    def _read_facts(self) -> dict[str, Any]:
+        """Sets the attributes that forks have too, and returns them. A status takes longer than a fork."""
+        others = {*vars(self)}
+        self._fast_steps_max = _STEPS_PER_CALL if self._user_code is None else -1
+        status = self._handle.json(lib.qrt_cluster_status)
+        options, self._nodes = status["options"], [n["node"] for n in status["nodes"]]
+        self._title = status["protocol"], f"seed {options.get('seed')}, {status['runtime']}"
+        self._live, self._client = status["runtime"] != "sim", client_class(status)
         self._worded = "outcomes" in status
         self._serves = options.get("workload", "none") != "none"
         self._fair_turns = int(options.get("revision", 5)) >= 5
         self._timeout_ns = int(options.get("timeout", "5000000000ns").removesuffix("ns"))
+        return {name: value for name, value in vars(self).items() if name not in others}
 
     @classmethod
-    def _from_handle(cls, handle: Handle, machines: Machines | Scripts | None = None) -> Cluster:
+    def _from_handle(
+        cls, handle: Handle, machines: Machines | Scripts | None = None, forked: Cluster | None = None
+    ) -> Cluster:
         cluster = cls.__new__(cls)
         cluster._user_code = machines
-        cluster._adopt(handle)
+        cluster._adopt(handle, forked)
         return cluster
 
     def __repr__(self) -> str:
@@ -320,7 +329,7 @@ class Cluster(Faults, Led, ClusterSlips):
         """Returns an independent copy of a simulated cluster in its present state."""
         place = ffi.new("qrt_cluster **")
         self._call(lib.qrt_cluster_fork, place)
-        fork = self._from_handle(Handle(place, lib.qrt_cluster_free, self._user_code), self._user_code)
+        fork = self._from_handle(Handle(place, lib.qrt_cluster_free, self._user_code), self._user_code, self)
         fork._repair, fork._merge = self._repair, self._merge
         return fork
 

@@ -298,7 +298,8 @@ class Campaign:
         while self._handle.more(lib.qrt_campaign_run, done, total):
             yield int(done[0])
             if self._user_runs and (handle := self._user_runs.next(self._handle, lib.qrt_campaign_next)):
-                for _ in self._user_runs.steps(handle):
+                judges = self._user_runs.properties or "grade" in self.spec
+                for _ in self._user_runs.steps(handle) if judges else self._user_runs.slices(handle):
                     yield int(done[0])
                 self._handle.call(lib.qrt_campaign_enter, handle.pointer)
                 handle.close()

@@ -103,8 +103,8 @@ class OwnRuns:
             owner.call(function, place)
         return Handle(place, lib.qrt_cluster_free, self) if place[0] != ffi.NULL else None
 
-    def steps(self, handle: Handle) -> Generator[None, None, SeedRun]:
-        """Runs a cluster to its end, yields after each slice, and then judges it."""
+    def slices(self, handle: Handle) -> Iterator[None]:
+        """Runs a cluster to its end, and yields after each slice."""
         more = True
         while more:
             with self.called():
@@ -113,6 +113,10 @@ class OwnRuns:
         if self.callbacks and self.callbacks.watch:
             with self.callbacks.settings():
                 self.callbacks.watch.look(may_skip=True)
+
+    def steps(self, handle: Handle) -> Generator[None, None, SeedRun]:
+        """As `slices`, and then judges the run."""
+        yield from self.slices(handle)
         run = SeedRun.ended(handle, self.callbacks)
         for name, text in self.verdicts(run):
             silent = not text and name in self._silent
