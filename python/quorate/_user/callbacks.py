@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+import _signal as signal  # type: ignore[import-not-found]  # the enums of `signal` cost more than a fork
 import contextlib
 import io
 import os
 import random
-import signal
 import threading
 import traceback
 from collections.abc import Callable, Iterator
