@@ -180,7 +180,6 @@ static int push_values(lua_State *L, const char *types, va_list *values) {
         size_t size = va_arg(*values, size_t);
         if (*type == 'B') lua_pushlstring(L, data ? data : "", size);
         if (*type == 'N') face_push_list(L, data, FACE_UINT16, size);
-        if (*type == 'U') face_push_list(L, data, FACE_UINT64, size);
         if (*type != 'P') continue;
         lua_pushcfunction(L, data_plain_decode);
         lua_pushlightuserdata(L, (void *)(uintptr_t)data);
@@ -188,6 +187,23 @@ static int push_values(lua_State *L, const char *types, va_list *values) {
         if (lua_pcall(L, 2, 1, 0) != LUA_OK) return -1;
     }
     return (int)strlen(types);
+}
+
+/* Pushes the arguments of `judge`, which is above the driver: the claim's number, the driver's nodes by their place
+ * in the core's array, the length of that, and qrt_reply_compares. */
+static int push_judged(lua_State *L, struct call *call) {
+    int driver = lua_gettop(L) - 1;
+    lua_pushinteger(L, va_arg(call->values, lua_Integer));
+    const uint64_t *numbers = va_arg(call->values, const uint64_t *);
+    int count = (int)va_arg(call->values, size_t);
+    lua_createtable(L, count, 0);
+    for (int i = 0; i < count; i++) {
+        lua_geti(L, driver, (lua_Integer)numbers[i]);
+        lua_rawseti(L, -2, i + 1);
+    }
+    lua_pushinteger(L, count);
+    lua_pushboolean(L, qrt_reply_compares(call->reply));
+    return 4;
 }
 
 static int call_driver(lua_State *L) {
@@ -201,12 +217,12 @@ static int call_driver(lua_State *L) {
         lua_getfield(L, -1, call->name);
         lua_insert(L, -2);
     }
-    int count = push_values(L, call->types + method, &call->values);
+    int judges = call->reply && !strcmp(call->name, "judge"); /* it gives a qrt_returned before its text */
+    int count = judges ? push_judged(L, call) : push_values(L, call->types + method, &call->values);
     if (count < 0) {
         qrt_ctx_reject(now);
         return 0;
     }
-    int judges = call->reply && !strcmp(call->name, "judge"); /* it gives a qrt_returned before its text */
     lua_call(L, method + count, 1 + judges);
     if (judges) qrt_reply_returned(call->reply, (qrt_returned)lua_tointeger(L, -2));
     call->answer = (uint64_t)lua_tointeger(L, -1);

@@ -1017,6 +1017,9 @@ typedef enum qrt_returned {
 } qrt_returned;
 /* Within a callback `judge`: the text in the reply belongs to this answer. */
 QRT_API void qrt_reply_returned(qrt_reply *r, qrt_returned what);
+/* Within an extension's `judge`: whether to compare the nodes before and after the user's function, to see that it only
+ * reads them. That takes longer than a step, so most runs of a campaign do it only in their first calls. */
+QRT_API bool qrt_reply_compares(const qrt_reply *r);
 /* Within a script's `save`, in model checking: whether the checker has this state already. Then `save` need not reply,
  * and `describe` is not called. Nodes with equal keys must get equal bytes from both; equal nodes may have different
  * keys. */

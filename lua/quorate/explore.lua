@@ -125,11 +125,8 @@ local function search(given, progress, affirms, spent)
       end
       return told and answer ~= false and 1 or 0
    end
-   function watcher.judge(_, numbers)
-      local nodes = {}
-      for id, number in ipairs(numbers) do
-         nodes[id] = driver[number]
-      end
+   setmetatable(watcher, { __index = function(_, number) return driver and driver[number] end }) -- the nodes of `judge`
+   function watcher.judge(_, nodes)
       local done, what, text = pcall(answer_of, given.constraint, driver, nodes)
       if told and not done then
          told, answer = false, what

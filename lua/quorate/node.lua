@@ -557,12 +557,8 @@ function node.driver(class, copied)
       return fields.described(driver[number])
    end
 
-   function driver.judge(claim, running)
-      local nodes = {}
-      for id, number in ipairs(running) do
-         nodes[id] = driver[number]
-      end
-      return claims:judge(claim, nodes, #running)
+   function driver.judge(claim, nodes, count, compares)
+      return claims:judge(claim, nodes, count, compares)
    end
 
    return driver

@@ -240,18 +240,23 @@ function Specification:watch(nodes)
    end
 end
 
+--- A table of its own for a claim, which may change it.
+local function part(nodes, skipped, count)
+   return table.move(nodes, skipped + 1, skipped + count, 1, {})
+end
+
 --- What the claim of that number returns, as `answer`. nodes: by the `count` places of the core's array. Raises an
---- error if it changes them.
-function Specification:judge(number, nodes, count)
-   local claim, changed, shown = self.claims[number + 1], self:watch(nodes), { {} }
+--- error if it `compares` them, and the claim changes one.
+function Specification:judge(number, nodes, count, compares)
+   local claim, changed = self.claims[number + 1], compares and self:watch(nodes)
+   local what, text
    if claim.kind == "steps" then
-      count, shown[2] = count // 2, {}
+      count = count // 2
+      what, text = specification.answer(claim.name, claim.call, part(nodes, 0, count), part(nodes, count, count))
+   else
+      what, text = described(claim.name, claim.call, xpcall(claim.call, caught, part(nodes, 0, count)))
    end
-   for at, node in pairs(nodes) do
-      shown[(at - 1) // count + 1][(at - 1) % count + 1] = node
-   end
-   local what, text = specification.answer(claim.name, claim.call, table.unpack(shown))
-   local at = changed()
+   local at = changed and changed()
    if at then
       error(("%s() changes n%d, but may only read the nodes (%s)")
          :format(claim.name, (at - 1) % count + 1, place_of(claim.call)), 0)

@@ -75,9 +75,11 @@ QRT_API qrt_status qrt_campaign_next(qrt_campaign *c, qrt_cluster **out) {
     ENTER(c);
     struct error e = {0};
     own_script_time(c->own.script, campaign_time(c->campaign));
+    own_script_compare(c->own.script, NULL);
     campaign_prepare(c->campaign);
     if (!own_script_late(c->own.script)) own_script_time(c->own.script, campaign_time(c->campaign));
     struct runner *r = campaign_next(c->campaign, &e);
+    if (r) own_script_compare(c->own.script, &r->spec.seed);
     if (r) *out = abi_cluster_of_run(r, own_code_share(c->own));
     if (e.status) c->handle.error = e;
     return handle_leave(&c->handle, e.status);

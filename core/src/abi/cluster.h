@@ -68,6 +68,8 @@ bool own_script_is_timed(const struct own_script *s); /* its calls count towards
 /* Before a run: sets the time that the script's code may take in it, in ns; 0: no limit. After the run: why the limit
  * was exceeded; NULL if it was not. */
 void own_script_time(struct own_script *s, int64_t time_ns);
+/* Before a run of a campaign, with its seed: decides what qrt_reply_compares says in it. NULL: always true. */
+void own_script_compare(struct own_script *s, const uint64_t *seed);
 struct reached;
 /* Where it records its calls, its timers, and that a node has read its clock; NULL: nowhere. */
 void own_script_reach(struct own_script *s, struct reached *r, json_t *timers, bool *clock_read);
@@ -81,6 +83,7 @@ struct qrt_reply {
     struct apart *apart; /* apart.h; NULL: the answer must be complete when the callback returns */
     int64_t until;       /* of stopwatch_work_ns: see qrt_reply_time_left; 0: no limit */
     bool raised, told;   /* told: by qrt_reply_returned */
+    bool compares;       /* for qrt_reply_compares */
     qrt_returned returned;
     struct state_query *query; /* for qrt_reply_known; NULL: the whole state is needed */
     char text[ERROR_TEXT_MAX];

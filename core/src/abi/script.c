@@ -25,9 +25,11 @@
 #include "runtime/live/process/share.h"
 #endif
 
-#define OPTIONS_MAX 32   /* of a script */
-#define DRIFT_MAX 500000 /* ppm, as for the fault skew */
-#define WORDS_MAX 64     /* checkers and protocols */
+#define OPTIONS_MAX 32    /* of a script */
+#define DRIFT_MAX 500000  /* ppm, as for the fault skew */
+#define WORDS_MAX 64      /* checkers and protocols */
+#define COMPARED_SEEDS 32 /* one of so many compares nodes to its end */
+#define COMPARED_CALLS 16 /* in the others */
 
 struct own_script {
     qrt_script user;
@@ -35,6 +37,8 @@ struct own_script {
     struct specification specification;
     const qrt_watcher *watcher; /* judges the claims from `watched` on; NULL: the extension judges all */
     uint32_t watched;
+    bool skims;      /* see own_script_compare */
+    uint64_t judged; /* calls of claims in a run that skims */
     char name[64], judged_by[384], crashes[32];
     struct fault_model model;
     bool atomic_writes; /* as given; the model has the opposite, so that its default is zero */
@@ -243,9 +247,21 @@ static void own_attributes(void *context, uint64_t own, struct buffer *out) {
     s->extension.attributes(s->user.context, own, &r);
 }
 
+/* A run either compares as its replay does, or stops comparing early. So the replay finds whatever the run has found. */
+void own_script_compare(struct own_script *s, const uint64_t *seed) {
+    if (!s) return;
+    s->skims = seed && *seed % COMPARED_SEEDS != 1;
+    s->judged = 0;
+}
+
+QRT_API bool qrt_reply_compares(const qrt_reply *r) {
+    return r && r->compares;
+}
+
 static qrt_returned own_judge(void *context, uint32_t claim, const uint64_t *nodes, size_t count, struct buffer *why) {
-    const struct own_script *s = context;
-    struct qrt_reply r = {.out = why};
+    struct own_script *s = context;
+    bool compares = !s->skims || __atomic_fetch_add(&s->judged, 1, __ATOMIC_RELAXED) < COMPARED_CALLS;
+    struct qrt_reply r = {.out = why, .compares = compares};
     if (s->watcher && claim >= s->watched)
         s->watcher->judge(s->watcher->context, claim - s->watched, nodes, count, &r);
     else
