@@ -21,7 +21,7 @@ target_include_directories(_quorate PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_compile_definitions(_quorate PRIVATE Py_LIMITED_API=0x030a0000)
 target_link_libraries(_quorate PRIVATE quorate_objects)
 set_source_files_properties(${generated} PROPERTIES COMPILE_OPTIONS "-w;$<$<CONFIG:Release>:-O1>") # it only passes calls on
-set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS -O2) # also in builds that optimise little
+set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS "-O2;$<$<PLATFORM_ID:Linux>:-fno-plt>") # in every build
 quorate_export_only(_quorate ${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
 set_target_properties(_quorate PROPERTIES C_VISIBILITY_PRESET hidden PREFIX "" SUFFIX .abi3.so)
 if(WIN32)

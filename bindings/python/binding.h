@@ -6,6 +6,13 @@
 #include "quorate.h"
 
 /* plain.c */
+struct plain {
+    const uint8_t *data;
+    size_t size;
+};
+bool plain_init(void);
+/* Encodes a value, or sets an exception. The bytes are valid until the next call, which any Python code may make. */
+bool plain_write(PyObject *value, struct plain *out);
 PyObject *plain_encode(PyObject *module, PyObject *value);
 PyObject *plain_decode(PyObject *module, PyObject *bytes);
 PyObject *plain_read(const uint8_t *data, size_t size); /* sets ValueError if the bytes are malformed */
@@ -13,11 +20,14 @@ PyObject *plain_read(const uint8_t *data, size_t size); /* sets ValueError if th
 /* state.c */
 PyObject *state_bytes(PyObject *module, PyObject *const *args, Py_ssize_t count);
 
+/* copy.c */
+PyObject *state_copy(PyObject *module, PyObject *const *args, Py_ssize_t count);
+
 /* steps.c */
 PyObject *steps_connect(PyObject *module, PyObject *args);
-void steps_fill(qrt_script *script); /* sets start, message, timer, propose and opinion */
+void steps_fill(qrt_script *script, qrt_extension *extension); /* sets the five steps, and `judge` */
 /* The pointer in a node's `_x`, if that is the context of the latest step; else NULL. */
 qrt_ctx *steps_context(const PyObject *cdata);
 
 /* actions.c */
-PyObject *actions_install(PyObject *module, PyObject *node_class);
+PyObject *actions_install(PyObject *module, PyObject *args);

@@ -22,12 +22,13 @@ PyMODINIT_FUNC PyInit__quorate(void) {
         {"plain_encode", plain_encode, METH_O, NULL},
         {"plain_decode", plain_decode, METH_O, NULL},
         {"state_bytes", (PyCFunction)(void (*)(void))state_bytes, METH_FASTCALL, NULL},
+        {"state_copy", (PyCFunction)(void (*)(void))state_copy, METH_FASTCALL, NULL},
         {"steps_connect", steps_connect, METH_VARARGS, NULL},
-        {"actions_install", actions_install, METH_O, NULL},
+        {"actions_install", actions_install, METH_VARARGS, NULL},
         {"without_gc", without_gc, METH_VARARGS, NULL},
         {0},
     };
-    PyObject *module = quorate_cffi_module();
+    PyObject *module = plain_init() ? quorate_cffi_module() : NULL;
     if (module && PyModule_AddFunctions(module, functions)) Py_CLEAR(module);
     return module;
 }

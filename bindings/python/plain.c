@@ -17,15 +17,21 @@
 #define ENCODE_DEPTH_MAX 500 /* ends a value that holds itself */
 #define HEAD_MAX 9           /* bytes */
 #define PAIRS_FEW 16         /* a dict with more pairs needs memory to be sorted */
+#define SPARE_MAX (1 << 20)  /* bytes of a writer that are kept for the next value */
+#define SINGLETON_SLOTS 1024
 
 enum { MAJOR_POSITIVE, MAJOR_NEGATIVE, MAJOR_BYTES, MAJOR_TEXT, MAJOR_ARRAY, MAJOR_MAP, MAJOR_SIMPLE = 7 };
 enum { INFO_ONE_BYTE = 24, INFO_EIGHT_BYTES = 27 };
 enum { BYTE_FALSE = 0xf4, BYTE_TRUE = 0xf5, BYTE_NULL = 0xf6, BYTE_DOUBLE = 0xfb };
 
 struct writer {
-    uint8_t *data; /* `first`, until that is too small */
+    uint8_t *data;
     size_t size, capacity;
-    uint8_t first[4096];
+};
+
+struct singleton { /* None, a bool or a small number, with its encoding */
+    PyObject *object;
+    uint8_t data[2], size;
 };
 
 struct pair { /* a key and its value, as they were written */
@@ -38,13 +44,20 @@ struct reader {
     size_t size, at; /* a number that is cut off moves `at` past the end */
 };
 
+/* The GIL guards both. */
+static struct writer spare;
+static struct singleton singletons[SINGLETON_SLOTS];
+
+static inline struct singleton *singleton_slot(const PyObject *value) {
+    return &singletons[(uintptr_t)value / sizeof(PyObject) % SINGLETON_SLOTS];
+}
+
 /* Encoding. Each function returns false after it has set an exception. */
 
 static bool grow(struct writer *w, size_t more) {
     size_t capacity = 2 * (w->size + more);
-    uint8_t *data = PyMem_Realloc(w->data == w->first ? NULL : w->data, capacity);
+    uint8_t *data = PyMem_Realloc(w->data, capacity);
     if (!data) return PyErr_NoMemory(), false;
-    if (w->data == w->first) memcpy(data, w->first, w->size);
     w->data = data;
     w->capacity = capacity;
     return true;
@@ -64,7 +77,7 @@ static inline bool put_number(struct writer *w, unsigned first, uint64_t n, unsi
     return true;
 }
 
-static inline bool put_head(struct writer *w, unsigned major, uint64_t n) {
+static inline __attribute__((always_inline)) bool put_head(struct writer *w, unsigned major, uint64_t n) {
     if (n < INFO_ONE_BYTE) return put_number(w, major << 5 | (unsigned)n, 0, 0);
     unsigned power = n <= UINT8_MAX ? 0 : n <= UINT16_MAX ? 1 : n <= UINT32_MAX ? 2 : 3;
     return put_number(w, major << 5 | (INFO_ONE_BYTE + power), n, 1u << power);
@@ -88,7 +101,7 @@ static inline bool put_int(struct writer *w, PyObject *value) {
     return n >= 0 ? put_head(w, MAJOR_POSITIVE, (uint64_t)n) : put_head(w, MAJOR_NEGATIVE, (uint64_t)(-1 - n));
 }
 
-static inline bool put_text(struct writer *w, PyObject *value) {
+static inline __attribute__((always_inline)) bool put_text(struct writer *w, PyObject *value) {
     Py_ssize_t size;
     const char *data = PyUnicode_AsUTF8AndSize(value, &size);
     if (data) return put_string(w, MAJOR_TEXT, data, size);
@@ -108,18 +121,37 @@ static bool put_float(struct writer *w, PyObject *value) {
 }
 
 static bool put_other(struct writer *w, PyObject *value, unsigned depth);
+static bool put_items(struct writer *w, PyObject *items, unsigned depth);
 
-/* Numbers and texts are most of the data, so they cost no call. */
-static inline bool put_value(struct writer *w, PyObject *value, unsigned depth) {
+static inline __attribute__((always_inline)) bool put_value(struct writer *w, PyObject *value, unsigned depth) {
+    if (PyList_CheckExact(value) || PyTuple_CheckExact(value)) return put_items(w, value, depth);
     if (PyLong_CheckExact(value)) return put_int(w, value);
     return PyUnicode_CheckExact(value) ? put_text(w, value) : put_other(w, value, depth);
 }
 
-static inline bool put_items(struct writer *w, PyObject *items, PyObject *(*get)(PyObject *, Py_ssize_t),
-                             unsigned depth) {
-    bool done = put_head(w, MAJOR_ARRAY, (uint64_t)Py_SIZE(items));
-    for (Py_ssize_t i = 0; done && i < Py_SIZE(items); i++) done = put_value(w, get(items, i), depth + 1);
-    return done;
+static bool too_deep(void) {
+    return PyErr_SetString(PyExc_RecursionError, "it is nested too deeply"), false;
+}
+
+/* A list or a tuple. Small numbers are most of the data, and their address tells their value without a call. */
+static bool put_items(struct writer *w, PyObject *items, unsigned depth) {
+    Py_ssize_t count = Py_SIZE(items);
+    bool is_list = PyList_CheckExact(items);
+    if (depth > ENCODE_DEPTH_MAX) return too_deep();
+    if (!put_head(w, MAJOR_ARRAY, (uint64_t)count)) return false;
+    for (Py_ssize_t i = 0; i < count; i++) {
+        PyObject *item = is_list ? PyList_GetItem(items, i) : PyTuple_GetItem(items, i);
+        const struct singleton *known = singleton_slot(item);
+        size_t size = w->size;
+        if (!item) return false;
+        if (known->object == item && w->capacity - size >= sizeof known->data) {
+            w->size = size + known->size;
+            memcpy(w->data + size, known->data, sizeof known->data);
+        } else if (!put_value(w, item, depth + 1)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* No item is the beginning of another one, so the bytes that both pairs have decide. */
@@ -163,9 +195,7 @@ static bool put_dict(struct writer *w, PyObject *dict, unsigned depth) {
 }
 
 static bool put_other(struct writer *w, PyObject *value, unsigned depth) {
-    if (depth > ENCODE_DEPTH_MAX) return PyErr_SetString(PyExc_RecursionError, "it is nested too deeply"), false;
-    if (PyList_CheckExact(value)) return put_items(w, value, PyList_GetItem, depth);
-    if (PyTuple_CheckExact(value)) return put_items(w, value, PyTuple_GetItem, depth);
+    if (depth > ENCODE_DEPTH_MAX) return too_deep();
     if (PyDict_CheckExact(value)) return put_dict(w, value, depth);
     if (value == Py_None) return put_number(w, BYTE_NULL, 0, 0);
     if (PyBool_Check(value)) return put_number(w, value == Py_True ? BYTE_TRUE : BYTE_FALSE, 0, 0);
@@ -174,16 +204,37 @@ static bool put_other(struct writer *w, PyObject *value, unsigned depth) {
     return PyErr_SetString(PyExc_TypeError, "it has a part of another type"), false;
 }
 
-PyObject *plain_encode(PyObject *module, PyObject *value) {
-    struct writer w;
-    (void)module;
-    w.data = w.first;
-    w.size = 0;
-    w.capacity = sizeof w.first;
+bool plain_write(PyObject *value, struct plain *out) {
+    struct writer w = {spare.data, 0, spare.capacity};
+    spare = (struct writer){0}; /* an exception may start the garbage collector, and that may run any code */
     bool done = put_value(&w, value, 0);
-    PyObject *bytes = done ? PyBytes_FromStringAndSize((const char *)w.data, (Py_ssize_t)w.size) : NULL;
-    if (w.data != w.first) PyMem_Free(w.data);
+    if (spare.data) PyMem_Free(spare.data);
+    spare = w;
+    *out = (struct plain){w.data, w.size};
+    return done;
+}
+
+PyObject *plain_encode(PyObject *module, PyObject *value) {
+    struct plain p;
+    (void)module;
+    PyObject *bytes =
+        plain_write(value, &p) ? PyBytes_FromStringAndSize((const char *)p.data, (Py_ssize_t)p.size) : NULL;
+    if (spare.capacity <= SPARE_MAX) return bytes;
+    PyMem_Free(spare.data);
+    spare = (struct writer){0};
     return bytes;
+}
+
+/* The references stay until the process ends, so no other object gets one of these addresses. */
+bool plain_init(void) {
+    PyObject *others[] = {Py_None, Py_False, Py_True};
+    for (long n = UINT8_MAX; n >= -3; n--) {
+        PyObject *value = n < 0 ? Py_NewRef(others[-1 - n]) : PyLong_FromLong(n);
+        struct plain p;
+        if (!value || !plain_write(value, &p)) return false;
+        *singleton_slot(value) = (struct singleton){value, {p.data[0], p.data[p.size - 1]}, (uint8_t)p.size};
+    }
+    return true;
 }
 
 /* Decoding. Each function returns a new reference, or NULL after it has set an exception.

@@ -1,4 +1,4 @@
-/* The callbacks for the steps of a user's node. Each converts its arguments, and calls its function in
+/* The callbacks for the steps of a user's node, and for its specification. Each converts its arguments, and calls its function in
  * python/quorate/_user/scripts.py. A callback that cffi writes takes longer than a small handler, and cffi has no
  * public way for actions.c to read a pointer. The GIL guards all variables. */
 #include "binding.h"
@@ -12,7 +12,9 @@ struct pointer {
     PyObject *cdata; /* the same for cffi */
 };
 
-static struct { PyObject *cast, *on_error, *watch, *start, *message, *timer, *propose, *opinion; } python;
+static struct {
+    PyObject *nodes, *cast, *on_error, *watch, *judge, *on_judge_error, *start, *message, *timer, *propose, *opinion;
+} python;
 static struct pointer kept[POINTERS_KEPT], latest;
 
 static void pointer_set(struct pointer *p, void *address, PyObject *cdata) {
@@ -29,14 +31,14 @@ static PyObject *cdata_of(void *address) {
     return cdata;
 }
 
-/* An exception outside the user's handler, such as Ctrl-C or a lack of memory. */
-static void report_error(uint64_t node, qrt_ctx *x) {
+/* Calls function(number, pointer, error) for an exception outside the user's code, such as Ctrl-C. */
+static void report_error(PyObject *function, uint64_t number, void *pointer) {
     PyObject *type, *error, *traceback;
     PyErr_Fetch(&type, &error, &traceback);
     PyErr_NormalizeException(&type, &error, &traceback);
     if (traceback) PyException_SetTraceback(error, traceback);
-    PyObject *result = PyObject_CallFunction(python.on_error, "KNO", (unsigned long long)node, cdata_of(x), error);
-    if (!result) PyErr_WriteUnraisable(python.on_error);
+    PyObject *result = PyObject_CallFunction(function, "KNO", (unsigned long long)number, cdata_of(pointer), error);
+    if (!result) PyErr_WriteUnraisable(function);
     Py_XDECREF(result);
     Py_XDECREF(type);
     Py_XDECREF(error);
@@ -55,7 +57,7 @@ static void step(PyObject *function, void *context, uint64_t node, qrt_ctx *x, P
         else
             result = PyObject_CallFunctionObjArgs(function, handle, number, cdata, first, second, NULL);
     }
-    if (!result) report_error(node, x);
+    if (!result) report_error(python.on_error, node, x);
     Py_XDECREF(result);
     Py_XDECREF(cdata);
     Py_XDECREF(number);
@@ -102,11 +104,47 @@ static void on_opinion(void *context, uint64_t node, qrt_ctx *x, uint16_t peer, 
     PyGILState_Release(gil);
 }
 
+/* A new dict of the nodes with these numbers, by their place from 1. NULL with an exception. */
+static PyObject *nodes_by_id(const uint64_t *numbers, size_t count) {
+    PyObject *all = PyDict_New();
+    for (size_t i = 0; all && i < count; i++) {
+        if (!numbers[i]) continue;
+        PyObject *number = PyLong_FromUnsignedLongLong(numbers[i]);
+        PyObject *node = number ? PyObject_GetItem(python.nodes, number) : NULL;
+        PyObject *id = node ? PyLong_FromSize_t(i + 1) : NULL;
+        if (!id || PyDict_SetItem(all, id, node)) Py_CLEAR(all);
+        Py_XDECREF(id);
+        Py_XDECREF(node);
+        Py_XDECREF(number);
+    }
+    return all;
+}
+
+static void on_judge(void *context, uint32_t claim, const uint64_t *numbers, size_t count, qrt_reply *reply) {
+    PyGILState_STATE gil = PyGILState_Ensure();
+    PyObject *handle = cdata_of(context), *cdata = handle ? cdata_of(reply) : NULL;
+    PyObject *nodes = cdata ? nodes_by_id(numbers, count) : NULL, *result = NULL;
+    PyObject *compares = qrt_reply_compares(reply) ? Py_True : Py_False;
+    if (nodes)
+        result =
+            PyObject_CallFunction(python.judge, "OIOnOO", handle, claim, nodes, (Py_ssize_t)count, compares, cdata);
+    if (!result) {
+        report_error(python.on_judge_error, claim, context);
+        qrt_reply_raise(reply, "it was interrupted");
+    }
+    Py_XDECREF(result);
+    Py_XDECREF(nodes);
+    Py_XDECREF(cdata);
+    Py_XDECREF(handle);
+    PyGILState_Release(gil);
+}
+
 qrt_ctx *steps_context(const PyObject *cdata) {
     return cdata == latest.cdata ? latest.address : NULL;
 }
 
-void steps_fill(qrt_script *script) {
+void steps_fill(qrt_script *script, qrt_extension *extension) {
+    extension->judge = on_judge;
     script->start = on_start;
     script->message = on_message;
     script->timer = on_timer;
@@ -116,8 +154,9 @@ void steps_fill(qrt_script *script) {
 
 PyObject *steps_connect(PyObject *module, PyObject *args) {
     (void)module;
-    if (!PyArg_ParseTuple(args, "OOOOOOOO", &python.cast, &python.on_error, &python.watch, &python.start,
-                          &python.message, &python.timer, &python.propose, &python.opinion))
+    if (!PyArg_ParseTuple(args, "OOOOOOOOOOO", &python.nodes, &python.cast, &python.on_error, &python.watch,
+                          &python.judge, &python.on_judge_error, &python.start, &python.message, &python.timer,
+                          &python.propose, &python.opinion))
         return NULL;
     Py_INCREF(args); /* the functions stay until the process ends */
     return Py_NewRef(Py_None);

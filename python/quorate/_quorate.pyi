@@ -1,6 +1,6 @@
 """The extension, made by cffi in API mode from quorate.h; see that header for what each function does."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from typing import Any
 
 # A C value: a pointer, a struct, an array.
@@ -37,8 +37,11 @@ def state_bytes(
     value: Any,
     /,
 ) -> bytes: ...
-def steps_connect(cast: Callable[[int], CData], on_error: Callable[..., None], /, *steps: Any) -> None: ...
-def actions_install(node_class: type, /) -> None: ...
+def state_copy(
+    ask: Callable[[Any], tuple[Any, ...]], copies: dict[int, Any], constants: Container[int], value: Any, /
+) -> Any: ...
+def steps_connect(nodes: dict[int, Any], cast: Callable[[int], CData], /, *callbacks: Any) -> None: ...
+def actions_install(node_class: type, random_class: type, /) -> None: ...
 
 ffi: _FFI
 lib: _Lib

@@ -21,6 +21,7 @@ from quorate._quorate import (
     plain_decode,
     plain_encode,
     state_bytes,
+    state_copy,
     steps_connect,
     without_gc,
 )
@@ -45,6 +46,7 @@ __all__ = [
     "plain_decode",
     "plain_encode",
     "state_bytes",
+    "state_copy",
     "steps_connect",
     "text_at",
     "to_ns",

@@ -33,7 +33,7 @@ from quorate._user.lines import lines_of
 from quorate._user.node import Node
 from quorate._user.record import code_of
 from quorate._user.returns import answer_of, place_of, unwrapped
-from quorate._user.scripts import Scripts, tell
+from quorate._user.scripts import Scripts, node_of, tell
 from quorate._user.shared_watch import SharedWatch
 from quorate._user.specification import changed
 from quorate._user.state import attributes
@@ -443,7 +443,7 @@ class OwnWatcher(Watcher):
         return result
 
     def judge(self, numbers: list[int]) -> tuple[int, str]:
-        nodes = self._nodes.by_id(numbers)
+        nodes = {at: node_of(number) for at, number in enumerate(numbers, 1) if number}
         seen = self._nodes.specification.look(nodes)
         try:
             what, text = answer_of(self._constraint, nodes, lib.QRT_RETURNED_NOTHING, shown=False)

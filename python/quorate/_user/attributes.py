@@ -68,7 +68,7 @@ def _copy(value: Any, original: Node, node: Node) -> Any:
     replaced = {id(original): node, id(vars(original)): vars(node), id(original._scripts): node._scripts}
     if isinstance(original.random, NodeRandom):  # else the user has put other data there
         replaced[id(original.random)] = node.random
-    return copied(value, describe, replaced)
+    return copied(value, describe, replaced, shared)
 
 
 @singledispatch

@@ -8,13 +8,12 @@ from __future__ import annotations
 
 import copy
 import enum
-import io
-import pickle
 from collections import deque
 from collections.abc import Callable, Iterable, Mapping
 from types import CodeType, FunctionType
 from typing import Any
 
+from quorate._bridge.ffi import state_copy
 from quorate._user.contents import is_bookkeeping
 from quorate._user.randomness import NodeRandom
 from quorate._user.shared_code import Shared
@@ -191,33 +190,23 @@ def _fill_with_dict(made: Any, state: tuple[Any, ...]) -> None:
     fill_object(made, state[1])
 
 
-def copied(value: Any, describe: Callable[[Any], str | Parts | None], replaced: Mapping[int, Any]) -> Any:
-    """A copy that shares the constants. `replaced`: what takes the place of some objects, by their id."""
-    kept: list[Any] = []
+def copied(
+    value: Any,
+    describe: Callable[[Any], str | Parts | None],
+    replaced: Mapping[int, Any],
+    shared: Shared = NOTHING_SHARED,
+) -> Any:
+    """A copy that shares the constants. `replaced`: what takes the place of some objects, by their id.
+    `shared` says which containers are constants, and `describe` gets all other objects."""
     memo: dict[int, Any] = {}
-    taken: dict[int, tuple[Any, Any]] = {}
 
-    class Writer(pickle.Pickler):
-        def persistent_id(self, one: Any) -> int | None:
-            if (type(one) in SCALARS and one == one) or id(one) in taken:  # NaN is found only by its identity
-                return None
-            if id(one) in replaced or type(one) in SCALARS or isinstance(parts := describe(one), str):
-                kept.append(replaced.get(id(one), one))
-                return len(kept) - 1
-            if parts and _copies_its_lock(type(one), parts):
-                kept.append(copy.deepcopy(one, memo))
-                return len(kept) - 1
-            taken[id(one)] = one, parts
-            return None
+    def ask(one: Any) -> tuple[Any, ...]:
+        if not isinstance(parts := describe(one), Parts):
+            return (one,)
+        if _copies_its_lock(type(one), parts):
+            return (copy.deepcopy(one, memo),)
+        if parts.make is blank and type(one).__dictoffset__:
+            return blank, parts.args, (vars(one), parts.state), _fill_with_dict
+        return parts
 
-        def reducer_override(self, one: Any) -> Any:
-            parts = taken.get(id(one), (one, None))[1]
-            if parts and parts.make is blank and type(one).__dictoffset__:
-                return blank, parts.args, (vars(one), parts.state), None, None, _fill_with_dict
-            return (parts.make, parts.args, parts.state, None, None, parts.fill) if parts else NotImplemented
-
-    class Reader(pickle.Unpickler):
-        persistent_load = staticmethod(kept.__getitem__)
-
-    Writer(file := io.BytesIO(), 5).dump(value)
-    return Reader(io.BytesIO(file.getvalue())).load()
+    return state_copy(ask, {**replaced}, shared.ids(), value)

@@ -556,7 +556,7 @@ class Node:
 
 
 watch_class(Node)
-actions_install(Node)  # bindings/python/actions.c executes the usual calls of the most frequent methods
+actions_install(Node, NodeRandom)  # bindings/python/actions.c executes the usual calls of frequent methods
 
 
 @lru_cache(maxsize=1024)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+from types import SimpleNamespace
 from typing import Any
 
 from quorate._bridge.ffi import lib
@@ -23,7 +24,7 @@ class NodeRandom(random.Random):
     every machine. Functions that use the machine's logarithm, such as gauss, may differ.
     """
 
-    _node: Any = None
+    _node: Any = SimpleNamespace(_x=None)  # that of a node which has ended
 
     def __init__(self, x: Any = None) -> None:
         """Skips the seeding: the model checker creates a node for most of its steps."""

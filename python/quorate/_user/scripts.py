@@ -73,7 +73,6 @@ class Scripts(Callbacks):
         _warn_of_unheard(kind, bool(self.operations or clients))
         warn_of_misspelt(kind)
         self._ids: list[int] = []
-        self._asked: tuple[list[int], dict[int, Node]] = [], {}
         model = (
             {**kind.fault_model, "byzantine": list(self.byzantine)} if self.byzantine else kind.fault_model
         )
@@ -86,13 +85,14 @@ class Scripts(Callbacks):
         self.struct.context = self._handle
         for name in _CALLBACKS:
             setattr(self.struct, name, getattr(lib, f"script_{name}"))
-        lib.steps_fill(self.struct)
+        callbacks = [lib.extension_copy, lib.extension_attributes, lib.extension_model]
+        self._extension = ffi.new("qrt_extension *", [ffi.NULL, ffi.NULL, *callbacks])
+        lib.steps_fill(self.struct, self._extension)
         if not any(_overrides(one, "on_opinion") for one in (kind, *self.byzantine.values())):
             self.struct.opinion = ffi.NULL
         self.specification = Specification(kind, self.searched)
         self._texts.append(ffi.new("char[]", encode(json.dumps(self.specification.fields, default=repr))))
-        callbacks = [lib.extension_judge, lib.extension_copy, lib.extension_attributes, lib.extension_model]
-        self._extension = ffi.new("qrt_extension *", [self._texts[-1], *callbacks])
+        self._extension.specification = self._texts[-1]
         lib.qrt_script_extend(self.struct, self._extension)
         watchdog.watch(self)
 
@@ -132,16 +132,6 @@ class Scripts(Callbacks):
         number = next(_numbers)
         _nodes[number] = made
         return number
-
-    def by_id(self, numbers: list[int]) -> dict[int, Node]:
-        """The nodes with these numbers in C; 0 stands for none. Each claim asks for the same ones."""
-        asked = self._asked  # a fork may run on another thread
-        if numbers != asked[0]:
-            asked = self._asked = (
-                numbers,
-                {at: _nodes[number] for at, number in enumerate(numbers, 1) if number},
-            )
-        return asked[1].copy()
 
     def save(self, node: Node, reply: Any) -> bytes:
         """The node's whole state. A live node is asked only for ``self.state``."""
@@ -301,9 +291,12 @@ def script_create(context: Any, node: int, peers: Any, count: int) -> int:
 
 
 @ffi.def_extern()  # type: ignore[untyped-decorator]
-def script_destroy(context: Any, node: int, nodes: dict[int, Node] = _nodes) -> None:
+def script_destroy(context: Any, node: int, nodes: dict[int, Node] = _nodes, kind: Any = NodeRandom) -> None:
     """Uses neither the context, which may be collected, nor a global, which is None as Python exits."""
-    nodes.pop(node, None)
+    own = nodes.pop(node, None)
+    random: Any = getattr(own, "random", None)
+    if type(random) is kind and random._node is own:
+        del random._node  # without this cycle, the node's state need not wait for the garbage collector
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
@@ -337,19 +330,17 @@ def extension_attributes(context: Any, node: int, reply: Any) -> None:
     _reply_with(_nodes[node], reply, described)
 
 
-@ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
-def extension_judge(context: Any, claim: int, numbers: Any, count: int, reply: Any) -> None:
-    scripts = ffi.from_handle(context)
-    nodes = scripts.by_id(ffi.unpack(numbers, count))
-    try:
-        what, text = scripts.specification.judge(claim, nodes, count)
-    except BaseException as error:  # such as Ctrl-C
-        scripts.interrupted, what, text = error, lib.QRT_RETURNED_MISUSE, "it was interrupted"
+# bindings/python/steps.c calls the functions below. The watchdog reads `context` in their frames.
+
+
+def _judge(context: Any, claim: int, nodes: dict[int, Node], count: int, compares: bool, reply: Any) -> None:
+    what, text = ffi.from_handle(context).specification.judge(claim, nodes, count, compares)
     if what:  # an empty reply is true
         tell(reply, what, text)
 
 
-# bindings/python/steps.c calls the next five functions. The watchdog reads `context` in their frames.
+def _on_judge_error(claim: int, context: Any, error: BaseException) -> None:
+    ffi.from_handle(context).interrupted = error
 
 
 def script_start(context: Any, node: int, x: Any, how: int, stored: bytes | None) -> None:
@@ -405,5 +396,7 @@ def _watched_step(step: Any, context: Any, node: int, x: Any, *args: Any) -> Non
 
 _STEPS = (script_start, script_message, script_timer, script_propose, script_opinion)
 HANDLERS = frozenset(f.__code__ for f in _STEPS)
-watchdog.HANDLERS |= HANDLERS | {extension_judge.__code__}
-steps_connect(partial(ffi.cast, "void *"), _on_step_error, _watched_step, *_STEPS)
+watchdog.HANDLERS |= HANDLERS | {_judge.__code__}
+steps_connect(
+    _nodes, partial(ffi.cast, "void *"), _on_step_error, _watched_step, _judge, _on_judge_error, *_STEPS
+)

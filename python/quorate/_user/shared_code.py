@@ -141,6 +141,10 @@ class Shared:
         a handler makes."""
         return id(value) in self._names
 
+    def ids(self) -> Collection[int]:
+        """The ids of `constants`."""
+        return self._names
+
     def functions(self) -> list[FunctionType]:
         """The user's functions that the code reaches."""
         return [self.holders[number][0] for number in self._uses]

@@ -287,10 +287,10 @@ class Specification:
         self._credit -= sum(map(len, glances))
         return nodes.copy(), glances  # the function may change its dict
 
-    def judge(self, number: int, nodes: dict[int, Node], count: int) -> tuple[int, str]:
+    def judge(self, number: int, nodes: dict[int, Node], count: int, compares: bool) -> tuple[int, str]:
         """What a claim returns: a qrt_returned, and its text. `nodes`: as in the core's array."""
         kind, name, function, _ = self.claims[number]
-        seen, shown = self.look(nodes), kind in ("invariants", "steps")
+        seen, shown = self.look(nodes) if compares else None, kind in ("invariants", "steps")
         call = function
         if kind == "steps":
             count //= 2
