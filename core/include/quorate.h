@@ -109,6 +109,12 @@ typedef enum qrt_status {
 QRT_API const char *qrt_last_error(const void *handle);
 /* The status of the same call, for functions that return NULL on error. QRT_OK if nothing failed. */
 QRT_API qrt_status qrt_last_status(const void *handle);
+/* A field of the same error, for a binding that adds to its message. "": it has no such field. Lives as the message.
+ *   "subject"  "fault": a single fault has a wrong argument; "page": this build lacks the page of `quorate play`
+ *   "meant"    of QRT_EOPTION or a fault: the name that the message suggests
+ *   "option"   the name of an unknown option, unless another protocol has it
+ *   "advice"   the end of the message about that option, which a better hint may replace */
+QRT_API const char *qrt_last_error_field(const void *handle, const char *name);
 /* A warning: a call of this thread accepted a value that is probably a mistake, such as 1000 where seconds are
  * expected. NULL: no warning since the last time that you asked. Lives until the next call. */
 QRT_API const char *qrt_last_warning(void);

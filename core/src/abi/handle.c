@@ -36,6 +36,7 @@ qrt_status last_error_format(qrt_status status, const char *format, ...) {
     va_list args;
     va_start(args, format);
     thread_error.status = status;
+    thread_error.fields = (struct error_fields){0};
     text_print(thread_error.text, sizeof thread_error.text, format, args);
     va_end(args);
     unicode_clean(thread_error.text, sizeof thread_error.text);
@@ -302,9 +303,23 @@ QRT_API qrt_status qrt_slice(void *handle, int64_t ns) {
     return handle_leave(h, QRT_OK);
 }
 
+static const struct error *last_error_of(const struct handle *h) {
+    return !h || told == h ? &thread_error : &h->error;
+}
+
 QRT_API const char *qrt_last_error(const void *handle) {
-    if (!handle || told == handle) return thread_error.text;
-    return ((const struct handle *)handle)->error.text;
+    return last_error_of(handle)->text;
+}
+
+QRT_API const char *qrt_last_error_field(const void *handle, const char *name) {
+    static const char *const subjects[] = {"", [ERROR_OF_FAULT] = "fault", [ERROR_OF_PAGE] = "page"};
+    const struct error *e = last_error_of(handle);
+    if (!e->status || !name) return "";
+    if (!strcmp(name, "subject")) return subjects[e->fields.subject];
+    if (!strcmp(name, "meant")) return e->fields.meant;
+    if (!strcmp(name, "option")) return e->fields.option;
+    bool advises = e->fields.advice && e->fields.advice < strlen(e->text);
+    return advises && !strcmp(name, "advice") ? e->text + e->fields.advice : "";
 }
 
 QRT_API const char *qrt_last_warning(void) {
@@ -312,6 +327,5 @@ QRT_API const char *qrt_last_warning(void) {
 }
 
 QRT_API qrt_status qrt_last_status(const void *handle) {
-    if (!handle || told == handle) return thread_error.status;
-    return ((const struct handle *)handle)->error.status;
+    return last_error_of(handle)->status;
 }

@@ -31,8 +31,10 @@ qrt_status play_page(uint16_t nodes, struct bytes *page, struct error *e) {
         return error_set(e, QRT_ERANGE, "the page shows up to %d nodes, not %u", PLAY_NODES_MAX, nodes);
     *page = built_page();
     if (page->size) return QRT_OK;
-    return error_set(e, QRT_EUNSUPPORTED,
-                     "this build has no page to play with: `make play` in the sources adds it, and pip installs it");
+    error_set(e, QRT_EUNSUPPORTED,
+              "this build has no page to play with: `make play` in the sources adds it, and pip installs it");
+    e->fields.subject = ERROR_OF_PAGE;
+    return e->status;
 }
 
 /* Validates the options by creating a cluster. A challenge's cluster is defined by the page. */

@@ -386,7 +386,9 @@ static qrt_status read_drift(const struct reading *r, const char *name, json_t *
 static qrt_status name_source(const struct reading *r) {
     struct error why = *r->e;
     const char *source = r->context;
-    return *source ? error_set(r->e, why.status, "%s: %s", source, why.text) : why.status;
+    if (*source) error_set(r->e, why.status, "%s: %s", source, why.text);
+    error_meant(r->e, why.fields.meant);
+    return why.status;
 }
 
 /* Gives options of workloads other defaults. */

@@ -288,13 +288,12 @@ qrt_status option_set(const struct option_table *tables, void *const *options, s
             if (!strcmp(s->name, name)) return set_given(&tables[i], s, options[i], text, e);
             if (n < 256) known[n++] = s->name;
         }
-    const char *nearest = option_nearest(name, known, n);
-    if (nearest) return error_set(e, QRT_EOPTION, "there is no option '%s'; did you mean '%s'?", name, nearest);
     struct buffer list = {0};
+    buffer_printf(&list, "; there are: ");
     for (size_t i = 0; i < n; i++) buffer_printf(&list, "%s%s", i ? ", " : "", known[i]);
-    error_set(e, QRT_EOPTION, "there is no option '%s'; there are: %s", name, buffer_text(&list));
+    error_set(e, QRT_EOPTION, "there is no option '%s'%s", name, option_hint(name, known, n, buffer_text(&list)));
     buffer_free(&list);
-    return QRT_EOPTION;
+    return error_no_option(e, name, option_nearest(name, known, n));
 }
 
 qrt_status option_read(const struct option_table *table, void *options, const qrt_option *given, size_t count,

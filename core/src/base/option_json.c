@@ -22,7 +22,9 @@ qrt_status refuse(const struct reading *r, qrt_status status, const char *format
     text_print(text, sizeof text, format, args);
     va_end(args);
     if (r->number) return error_set(r->e, status, "%s %zu: %s", r->subject, r->number, text);
-    return error_set(r->e, status, "%s: %s", r->subject, text);
+    error_set(r->e, status, "%s: %s", r->subject, text);
+    if (r->e) r->e->fields.subject = r->of;
+    return status;
 }
 
 /* It is cut where a character ends. */
@@ -51,8 +53,10 @@ qrt_status refuse_word(const struct reading *r, const char *what, const char *wo
                        size_t count) {
     char cut[64], list[320];
     const char *also = synonym_among(word, known, count) ? concept_named(word, GUESS_VALUE) : NULL;
-    return refuse(r, QRT_ENOTFOUND, "%s '%s' is not known%s%s%s", what, word_text(word, cut),
-                  hint_or_list(word, known, count, list), also ? " Also: " : "", also ? also : "");
+    refuse(r, QRT_ENOTFOUND, "%s '%s' is not known%s%s%s", what, word_text(word, cut),
+           hint_or_list(word, known, count, list), also ? " Also: " : "", also ? also : "");
+    error_meant(r->e, option_nearest(word, known, count));
+    return QRT_ENOTFOUND;
 }
 
 static qrt_status refuse_name(const struct reading *r, const struct option_table *table, const char *name) {
@@ -61,8 +65,10 @@ static qrt_status refuse_name(const struct reading *r, const struct option_table
     size_t count = 0;
     for (const struct option_spec *s = table->specs; s->name && count < NAMES_MAX; s++)
         if (!s->internal) known[count++] = s->name;
-    return error_set(r->e, QRT_EOPTION, "the %s has no field '%s'%s", table->section, word_text(name, cut),
-                     hint_or_list(name, known, count, list));
+    error_set(r->e, QRT_EOPTION, "the %s has no field '%s'%s", table->section, word_text(name, cut),
+              hint_or_list(name, known, count, list));
+    error_meant(r->e, option_nearest(name, known, count));
+    return QRT_EOPTION;
 }
 
 /* ---- values ---- */

@@ -21,10 +21,11 @@
 
 struct reading {
     struct error *e;
-    const char *subject; /* what is read; each error begins with it */
-    size_t number;       /* of the subject in its list, from 1; 0: it stands alone */
-    int64_t unit;        /* ns that a time without a unit counts; 0: seconds */
-    const void *context; /* for the readers of rows */
+    const char *subject;   /* what is read; each error begins with it */
+    size_t number;         /* of the subject in its list, from 1; 0: it stands alone */
+    int64_t unit;          /* ns that a time without a unit counts; 0: seconds */
+    const void *context;   /* for the readers of rows */
+    enum error_subject of; /* the field "subject" of its errors, if it stands alone */
 };
 
 /* Reads an object into `out`; NULL is an empty object. A row without a default leaves its member as it is. Texts, lists

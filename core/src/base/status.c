@@ -88,12 +88,25 @@ const char *warning_take(void) {
 qrt_status error_set(struct error *e, qrt_status status, const char *format, ...) {
     if (!e) return status;
     e->status = status;
+    e->fields = (struct error_fields){0};
     va_list args;
     va_start(args, format);
     text_fit_list(e->text, sizeof e->text, format, args);
     va_end(args);
     unicode_clean(e->text, sizeof e->text); /* users' names and texts are in it */
     return status;
+}
+
+void error_meant(struct error *e, const char *meant) {
+    if (e && meant) text_format(e->fields.meant, sizeof e->fields.meant, "%s", meant);
+}
+
+qrt_status error_no_option(struct error *e, const char *option, const char *meant) {
+    if (!e) return QRT_EOPTION;
+    text_format(e->fields.option, sizeof e->fields.option, "%s", option);
+    e->fields.advice = (uint16_t)strcspn(e->text, ";");
+    error_meant(e, meant);
+    return QRT_EOPTION;
 }
 
 qrt_status error_no_live(struct error *e) {

@@ -7,10 +7,21 @@
 #include "quorate.h"
 
 #define ERROR_TEXT_MAX 512
+#define ERROR_NAME_MAX 64
+
+enum error_subject { ERROR_OF_ANYTHING = 0, ERROR_OF_FAULT, ERROR_OF_PAGE };
+
+/* What a program may need to know of an error's text; see qrt_last_error_field. error_set empties them. */
+struct error_fields {
+    enum error_subject subject;
+    uint16_t advice; /* where it begins in the text; 0: unknown */
+    char option[ERROR_NAME_MAX], meant[ERROR_NAME_MAX];
+};
 
 struct error {
     qrt_status status;
     char text[ERROR_TEXT_MAX];
+    struct error_fields fields;
 };
 
 /* Resets e to QRT_OK. The text is not zeroed, because half a kilobyte is too costly on the success path. */
@@ -21,6 +32,10 @@ static inline void error_clear(struct error *e) {
 /* Fills e (which may be NULL) and returns status, so that `return error_set(e, QRT_ERANGE, ...)` reads well. */
 qrt_status error_set(struct error *e, qrt_status status, const char *format, ...)
     __attribute__((cold, format(printf, 3, 4)));
+/* After error_set: its text suggests this name, if that is not NULL. */
+void error_meant(struct error *e, const char *meant);
+/* After error_set: its text refuses an unknown option, and gives any advice after a semicolon. Returns QRT_EOPTION. */
+qrt_status error_no_option(struct error *e, const char *option, const char *meant);
 
 /* The error for what needs the live runtime or Linux, in a build that lacks it. */
 qrt_status error_no_live(struct error *e) __attribute__((cold));

@@ -170,7 +170,10 @@ static qrt_status name_owners(const struct protocol *own, const char *option, st
     if (at) return error_set(e, QRT_EOPTION, "%s has no option '%s'; it belongs to %s", own->name, option, owners);
     struct buffer call = {0};
     advise_on_option(own, option, &call);
-    if (call.size) error_set(e, QRT_EOPTION, "there is no option '%s'%s", option, buffer_text(&call));
+    if (call.size) {
+        error_set(e, QRT_EOPTION, "there is no option '%s'%s", option, buffer_text(&call));
+        error_no_option(e, option, NULL);
+    }
     buffer_free(&call);
     return e->status;
 }

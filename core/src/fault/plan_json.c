@@ -260,17 +260,18 @@ static qrt_status check_names(const struct reading *r, json_t *object, const str
         size_t i = 0;
         while (i < count && strcmp(name, known[i]) != 0) i++;
         if (i < count) continue;
-        if (known_elsewhere(name))
-            return refuse(r, QRT_EINVAL, "'%s' has no field '%s'%s", verb->word, name,
-                          option_hint(name, known, count, ""));
         char cut[64];
-        const char *meant = option_nearest(name, known, count);
+        const char *meant = option_nearest(name, known, count), *hint = option_hint(name, known, count, "");
         const char *in_call = !meant                   ? ""
                               : !strcmp(meant, "for")  ? " In a call, write for_"
                               : !strcmp(meant, "from") ? " In a call, write from_"
                                                        : "";
-        return refuse(r, QRT_EOPTION, "field '%s' is not known%s%s", word_text(name, cut),
-                      option_hint(name, known, count, ""), in_call);
+        qrt_status status =
+            known_elsewhere(name)
+                ? refuse(r, QRT_EINVAL, "'%s' has no field '%s'%s", verb->word, name, hint)
+                : refuse(r, QRT_EOPTION, "field '%s' is not known%s%s", word_text(name, cut), hint, in_call);
+        error_meant(r->e, meant);
+        return status;
     }
     return QRT_OK;
 }
@@ -477,7 +478,7 @@ qrt_status plan_parse_one(struct plan *p, struct bytes json, uint16_t nodes, con
     json_t *root = option_parse_json(&plan_table, json, e);
     if (!root) return QRT_EPARSE;
     struct plan_nodes all = nodes_of(nodes, names);
-    struct reading r = {e, "directive", .context = &all};
+    struct reading r = {e, "directive", .context = &all, .of = ERROR_OF_FAULT};
     qrt_status status = add_directives(&r, root, true, p);
     if (status) plan_free(p);
     json_decref(root);
@@ -486,7 +487,7 @@ qrt_status plan_parse_one(struct plan *p, struct bytes json, uint16_t nodes, con
 
 qrt_status plan_read_now(struct plan *p, json_t *list, uint16_t nodes, struct error *e) {
     struct plan_nodes all = nodes_of(nodes, NULL);
-    struct reading r = {e, "directive", .context = &all};
+    struct reading r = {e, "directive", .context = &all, .of = ERROR_OF_FAULT};
     qrt_status status = QRT_OK;
     *p = (struct plan){0};
     for (size_t i = 0; !status && i < json_array_size(list); i++)
@@ -500,7 +501,7 @@ qrt_status directive_parse(struct directive *d, struct bytes json, uint16_t node
     json_t *root = option_parse_json(&plan_table, json, e);
     if (!root) return QRT_EPARSE;
     struct plan_nodes all = nodes_of(nodes, NULL);
-    struct reading r = {e, "directive", .context = &all};
+    struct reading r = {e, "directive", .context = &all, .of = ERROR_OF_FAULT};
     qrt_status status = directive_read(&r, root, true, d);
     json_decref(root);
     return status;

@@ -281,6 +281,8 @@ static void name_point(const struct sweep *s, uint64_t point, struct error *e) {
     bool own = why.status == QRT_EOPTION && script_of(s, point);
     error_set(e, why.status, "%s%s%s%s", where, at ? ": " : "", why.text,
               own ? " (the axis of a parameter of your protocol is 'protocol.NAME')" : "");
+    e->fields = why.fields;
+    if (at && why.fields.advice) e->fields.advice = (uint16_t)(at + strlen(": ") + why.fields.advice);
 }
 
 static bool has_plan(const struct sweep *s) {
@@ -551,8 +553,11 @@ static void hint_at_field(const struct sweep *s, uint64_t point, struct error *e
     for (size_t i = 0; p && e->status == QRT_EOPTION && i < s->axis_count; i++) {
         const char *name = s->axes[i].name;
         if (option_find(&cluster_option_table, name) || option_find(&p->options, name)) continue;
-        if (option_find(&workload_table, name))
-            error_set(e, QRT_EOPTION, "there is no option '%s'; did you mean 'workload.%s'?", name, name);
+        if (!option_find(&workload_table, name)) continue;
+        char meant[ERROR_NAME_MAX];
+        text_format(meant, sizeof meant, "workload.%s", name);
+        error_set(e, QRT_EOPTION, "there is no option '%s'; did you mean '%s'?", name, meant);
+        error_no_option(e, name, meant);
     }
 }
 
