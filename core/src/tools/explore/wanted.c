@@ -255,8 +255,10 @@ static qrt_status refuse_known(struct wanted *w, const char *name) {
                  {"invariants sometimes must_reach steps leads_to deadlock constraint",
                   "they judge the nodes of a protocol of your own; a built-in protocol is judged by its checkers"}};
     for (size_t i = 0; i < sizeof known / sizeof *known; i++)
-        if (text_lists(known[i].names, name))
-            return error_set(w->e, QRT_EOPTION, "an exploration has no option '%s': %s", name, known[i].why);
+        if (text_lists(known[i].names, name)) {
+            error_set(w->e, QRT_EOPTION, "an exploration has no option '%s': %s", name, known[i].why);
+            return error_no_option(w->e, name, NULL);
+        }
     return QRT_OK;
 }
 
@@ -279,7 +281,7 @@ static qrt_status refuse_option(struct wanted *w, const char *name) {
             "takes %sand of %s's options: %s",
             name, buffer_text(&all), w->protocol->name, *taken ? taken : "none");
     buffer_free(&all);
-    return QRT_EOPTION;
+    return error_no_option(w->e, name, *hint ? option_nearest(name, known, count) : NULL);
 }
 
 /* A search takes only the protocol's options that decide an outcome: the rest is about time, disks and sockets, or
