@@ -6,8 +6,10 @@
 #include "base/text.h"
 #include "face.h"
 
-/* Raises a usage error that Lua code detected, with the same format and position as errors from C. */
+/* Raises a usage error that Lua code detected, with the same format and position as errors from C.
+ * core.raise(text, true): the text suggests a name, so it needs no example. */
 static int core_raise(lua_State *L) {
+    if (lua_toboolean(L, 2)) face_raise_text(L, luaL_checkstring(L, 1), false);
     face_raise(L, "%s", luaL_checkstring(L, 1));
 }
 

@@ -65,12 +65,10 @@ static void push_example(lua_State *L) {
     lua_pushliteral(L, "");
 }
 
-/* of_form: the error is about the form of the call, so an example may help. */
-static void raise_text(lua_State *L, const char *text, bool of_form) __attribute__((noreturn));
-static void raise_text(lua_State *L, const char *text, bool of_form) {
+void face_raise_text(lua_State *L, const char *text, bool with_example) {
     push_where(L);
     lua_pushstring(L, qrt_shown(text));
-    if (of_form && !strstr(text, "did you mean"))
+    if (with_example)
         push_example(L);
     else
         lua_pushliteral(L, "");
@@ -85,7 +83,7 @@ void face_raise(lua_State *L, const char *format, ...) {
     va_start(args, format);
     text_print(text, sizeof text, format, args);
     va_end(args);
-    raise_text(L, text, true);
+    face_raise_text(L, text, true);
 }
 
 /* Misuse is a mistake in the script, or an error that should never happen. The script should handle all others. */
@@ -105,9 +103,14 @@ static void push_status(lua_State *L, qrt_status s, const void *handle) {
     lua_pushstring(L, qrt_status_name(s));
 }
 
+/* An example helps if the form of the call is wrong, and the message suggests no name. */
+static bool needs_example(qrt_status s, const void *handle) {
+    if (*qrt_last_error_field(handle, "meant")) return false;
+    return s == QRT_ETYPE || s == QRT_EOPTION || !strcmp(qrt_last_error_field(handle, "subject"), "fault");
+}
+
 int face_fail(lua_State *L, qrt_status s, const void *handle) {
-    const char *text = sentence(s, handle);
-    if (is_misuse(s)) raise_text(L, text, s == QRT_ETYPE || s == QRT_EOPTION || !strncmp(text, "directive:", 10));
+    if (is_misuse(s)) face_raise_text(L, sentence(s, handle), needs_example(s, handle));
     lua_pushnil(L);
     push_status(L, s, handle);
     return 3;
@@ -198,7 +201,7 @@ uint16_t face_node(lua_State *L, int index) {
         qrt_cluster *c = place ? *place : NULL;
         uint16_t node = 0;
         qrt_status s = qrt_node_number(face_text(L, index, "a node"), c, &node);
-        if (s) raise_text(L, sentence(s, c), s == QRT_ETYPE);
+        if (s) face_raise_text(L, sentence(s, c), s == QRT_ETYPE);
         return node;
     }
     lua_Integer n = whole(L, index, "a node");

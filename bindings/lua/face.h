@@ -19,6 +19,8 @@
 
 /* Raises an error, prefixed with the position of the innermost function outside quorate's own files. */
 void face_raise(lua_State *L, const char *format, ...) __attribute__((format(printf, 2, 3), noreturn));
+/* The same with a choice: face_raise always appends an example of the user's call. */
+void face_raise_text(lua_State *L, const char *text, bool with_example) __attribute__((noreturn));
 /* Reports a failed call on that handle (NULL: a call without a handle): returns nil, message, name, or raises. */
 int face_fail(lua_State *L, qrt_status status, const void *handle);
 /* Push a call's result (a string, or the decoded value of a JSON text), or report its failure on that handle. */

@@ -23,7 +23,7 @@ static int order_names(const void *a, const void *b) {
 static const char *push_network(lua_State *L, int index) {
     int top = lua_gettop(L);
     const char *json = qrt_topology(face_json_or_text(L, index, "network"));
-    if (!json) face_raise(L, "%s", qrt_last_error(NULL));
+    if (!json) face_raise_text(L, qrt_last_error(NULL), !*qrt_last_error_field(NULL, "meant"));
     lua_settop(L, top);
     return lua_pushstring(L, json);
 }

@@ -74,7 +74,10 @@ local function check_name(name, known)
          options[option.name] = true
       end
    end
-   arguments.need(options[name], "there is no option '%s'%s", name, arguments.hint("", name, known, options))
+   if not options[name] then
+      local hint = arguments.hint("", name, known, options)
+      core.raise(core.format("there is no option '%s'%s", name, hint), hint ~= "")
+   end
 end
 
 --- The names in one of the core's tables of arguments that users give. Options of clusters are given beside them.
