@@ -24,6 +24,13 @@ class QuorateError(Exception):
     name = "internal"
     outcomes: tuple[object, ...] = ()
 
+    # Facts about the message, so that no code searches it. See qrt_last_error_field.
+    _subject: str | None = None  # None: the error came without fields
+    _option = _advice = ""
+    _meant: str | None = None  # None: it suggests no name; "": it does, but only in words
+    _example = ""  # the correct call at its end
+    _example_is_python = False  # it calls a function of the package, which a command line cannot do
+
     def __init_subclass__(cls, status: int | None = None, name: str = "") -> None:
         super().__init_subclass__()
         if status is not None:

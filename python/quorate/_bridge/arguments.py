@@ -18,7 +18,7 @@ import quorate
 import quorate.types
 from quorate._bridge.ffi import example as example_of, hint
 from quorate._bridge.hinted import Hinted
-from quorate.errors import ArgumentError, OptionError, QuorateError, RangeError, WrongTypeError
+from quorate.errors import ArgumentError, QuorateError, RangeError, WrongTypeError
 
 _BY_NAME = (inspect.Parameter.POSITIONAL_OR_KEYWORD, inspect.Parameter.KEYWORD_ONLY)
 _SHOWN_MAX = 60  # characters of a value in a message
@@ -70,10 +70,10 @@ def explain(
     signature = inspect.signature(function)
     by_name = [p.name for p in signature.parameters.values() if p.kind in _BY_NAME and p.name != "self"]
     unknown = [name for name in named if name not in signature.parameters]
-    example = _example(shown, args)
+    example, is_python = _example(shown, args)
     if isinstance(error, QuorateError):
         if _raised_in_library(error):
-            error.args = (_completed(error, unknown, by_name, example),)
+            _complete(error, unknown, by_name, example, is_python)
         return error
     try:
         given = signature.bind(*args, **named).arguments
@@ -81,11 +81,15 @@ def explain(
         said = str(error).partition(". Did you mean")[0]
         meant = hint(unknown[0], by_name, "argument") if unknown and "unexpected keyword" in said else ""
         ending = example or f"; it takes: {shown}({', '.join(by_name + _keywords(signature, args))})"
-        return _caused(WrongTypeError(_joined(said + meant, ending)), None)
+        wrong = WrongTypeError(_joined(said + meant, ending))
+        wrong._example, wrong._example_is_python = example, is_python
+        wrong._meant = "" if meant and hint(unknown[0], by_name) else None  # it may be other advice
+        return _caused(wrong, None)
     for name, value, wanted in _annotated(function, given):
         if not _fits(value, wanted):
-            message = f"{shown} takes {_describe(wanted)} as {name}, not {_show(value)}{example}"
-            return _caused(WrongTypeError(message), None)
+            wrong = WrongTypeError(f"{shown} takes {_describe(wanted)} as {name}, not {_show(value)}")
+            _complete(wrong, unknown, by_name, example, is_python)
+            return _caused(wrong, None)
     if not _raised_in_library(error) or isinstance(error, AttributeError | LookupError | OSError):
         return error
     if isinstance(error, OverflowError):
@@ -100,14 +104,16 @@ def _caused(error: Exception, cause: Exception | None) -> Exception:
     return error
 
 
-def _example(shown: str, args: tuple[Any, ...]) -> str:
-    """The core's example of the call, as the end of a message, or ""."""
+def _example(shown: str, args: tuple[Any, ...]) -> tuple[str, bool]:
+    """The core's example of the call, as the end of a message, or ""; and whether it calls the package."""
     if not (args and shown[0].islower() and hasattr(type(args[0]), shown)):  # no method
         derived = args and shown in (base.__name__ for base in type(args[0]).__bases__)  # inherits __init__
-        return (derived and example_of("module", type(args[0]).__name__)) or example_of("module", shown)
+        return (derived and example_of("module", type(args[0]).__name__)) or example_of("module", shown), True
     if shown == "propose" and args[1:] and isinstance(args[1], list | tuple):
         shown = "propose_many"
-    return example_of(args[0]._owner, shown, args[0]._hinted_cluster()) if isinstance(args[0], Hinted) else ""
+    if not isinstance(args[0], Hinted):
+        return "", False
+    return example_of(args[0]._owner, shown, args[0]._hinted_cluster()), False
 
 
 def _keywords(signature: inspect.Signature, args: tuple[Any, ...]) -> list[str]:
@@ -123,18 +129,22 @@ def _joined(message: str, ending: str) -> str:
     return f"{message} {ending[2].upper()}{ending[3:]}" if message.endswith("?") else message + ending
 
 
-def _completed(error: QuorateError, unknown: list[str], parameters: list[str], example: str) -> str:
-    """The core's message with an example. The core knows only options, so an unknown one may still mean a
+def _complete(
+    error: QuorateError, unknown: list[str], parameters: list[str], example: str, is_python: bool
+) -> None:
+    """Adds an example to the message. The core knows only options, so an unknown one may still mean a
     parameter of the function.
     """
-    message = str(error)
-    said, _, suggested = message.partition("; did you mean ")
-    for name in unknown if isinstance(error, OptionError) else ():
-        if f"no option '{name}'" in said and "belongs to" not in said:
-            meant = hint(name, [*parameters, suggested.strip("'?")])
-            return said.partition(";")[0] + meant if meant else message
-    # The example of an inner call gives way to that of the user's call.
-    return message if suggested or not example else message.partition("; a correct call: ")[0] + example
+    if error._option in unknown:
+        options = [error._meant] if error._meant else []
+        advice = hint(error._option, parameters + options)
+        if advice and advice != hint(error._option, options):
+            error.args = (str(error).removesuffix(error._example).removesuffix(error._advice) + advice,)
+            error._advice, error._meant = advice, error._meant or ""
+    elif example and error._meant is None:
+        # The example of an inner call gives way to that of the user's call.
+        error.args = (str(error).removesuffix(error._example) + example,)
+        error._example, error._example_is_python = example, is_python
 
 
 def _annotated(function: Callable[..., Any], given: Mapping[str, Any]) -> Iterable[tuple[str, Any, Any]]:

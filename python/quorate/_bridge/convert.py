@@ -112,7 +112,9 @@ def option_text(name: str, value: Any) -> str:
 
     known = {row["name"]: None for one in protocols() for row in options(one["name"])}
     if name not in known and (meant := hint(name, known)):
-        raise WrongTypeError(f"no built-in protocol has an option {name!r}{meant}")
+        error = WrongTypeError(f"no built-in protocol has an option {name!r}{meant}")
+        error._meant = ""
+        raise error
     message = f"option {name!r} takes text, a number or a truth value, not {type(value).__name__}: {value!r}"
     raise WrongTypeError(message)
 

@@ -25,7 +25,7 @@ from quorate._quorate import (
     steps_connect,
     without_gc,
 )
-from quorate.errors import ArgumentError, QuorateError, RangeError, WrongTypeError, error_from
+from quorate.errors import ArgumentError, QuorateError, RangeError, UsageError, WrongTypeError, error_from
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -174,7 +174,13 @@ def error_of(status: int, pointer: Any = ffi.NULL) -> QuorateError:
     handle.
     """
     message = text_at(lib.qrt_last_error(pointer)) or text_at(lib.qrt_strerror(status))
-    return error_from(status, message)
+    error = error_from(status, message)
+    if isinstance(error, UsageError):
+        names = b"subject", b"option", b"advice", b"meant"
+        fields = (text_at(lib.qrt_last_error_field(pointer, name)) for name in names)
+        error._subject, error._option, error._advice, meant = fields
+        error._meant = meant or None
+    return error
 
 
 def check(status: int) -> None:
@@ -216,7 +222,9 @@ def of_file(path: str | os.PathLike[str]) -> Iterator[None]:
         name = shown(os.fspath(path))
         if name in str(error):
             raise
-        raise type(error)(f"{name}: {error}") from None
+        named = type(error)(f"{name}: {error}")
+        vars(named).update(vars(error))
+        raise named from None
 
 
 def warn(text: str = "") -> None:

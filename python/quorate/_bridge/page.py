@@ -19,7 +19,8 @@ def with_page(call: Callable[[], str]) -> str:
         return call()
     except UnsupportedError as error:
         in_checkout = (CHECKOUT / "bindings/play").is_dir() and (CHECKOUT / "Makefile").is_file()
-        if "make play" not in str(error) or not in_checkout or os.environ.get("QUORATE_NO_BUILD"):
+        lacks_page = error._subject in ("page", None)  # the answer of a session has no fields
+        if not lacks_page or not in_checkout or os.environ.get("QUORATE_NO_BUILD"):
             raise
     _build()
     return call()

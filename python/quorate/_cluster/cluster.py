@@ -744,7 +744,7 @@ class Cluster(Faults, Led, ClusterSlips):
         try:
             self._call(lib.qrt_cluster_fault, encode(typed_directive(verb, fields, given, self._pointer)))
         except (ArgumentError, RangeError, NotFoundError) as error:  # the boundary completes other errors
-            if str(error).startswith("directive:") and "did you mean" not in str(error):
+            if error._subject == "fault" and error._meant is None:
                 error.args = (f"{error}{example('cluster', verb, self._pointer)}",)
             raise
         warn()

@@ -126,7 +126,9 @@ def compare(
     """
     if lasting := next((name for name in ("duration", "time", "seconds") if name in options), None):
         instead = "give operations=, or workload={'operations': 0, 'duration': 2}"
-        raise OptionError(f"compare has no option {lasting!r}: {instead}")
+        error = OptionError(f"compare has no option {lasting!r}: {instead}")
+        error._option = lasting
+        raise error
     spec: dict[str, Any] = {"nodes": nodes, "seed": seed, "clients": clients, "operations": operations}
     if plan is not None:
         spec["plan"] = list_plan(plan)

@@ -72,7 +72,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
         tell("quorate: interrupted")
         return INTERRUPTED
     except (UsageError, DataError, UnicodeDecodeError) as error:
-        tell(f"quorate: {str(error).partition('; a correct call: q.')[0]}")  # that call is Python's
+        example = error._example if isinstance(error, UsageError) and error._example_is_python else ""
+        tell(f"quorate: {str(error).removesuffix(example)}")
         return USAGE
     except QuorateError as error:
         tell(f"quorate: {error}")
