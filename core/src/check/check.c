@@ -140,6 +140,7 @@ __attribute__((format(printf, 3, 0))) static void describe(const struct judge *j
                                                            const char *format, va_list args) {
     size_t at = j->event->group ? text_format(p->text, sizeof p->text, "shard %u: ", j->event->group) : 0;
     text_print(p->text + at, sizeof p->text - at, format, args);
+    p->terms = terms_take(p->text);
 }
 
 void judge_violate(struct judge *j, size_t property, struct counterpart against, const char *format, ...) {

@@ -4,6 +4,7 @@
 
 #include "base/memory.h"
 #include "base/origin.h"
+#include "base/terms.h"
 #include "check/evidence.h"
 #include "check/verdict.h"
 #include "record/trace/trace.h"
@@ -41,6 +42,7 @@ struct property {
     int64_t time;
     uint16_t node;
     char text[PROPERTY_TEXT_MAX]; /* violated: shortest explanation, with terms, indices and nodes; unknown: why */
+    struct terms terms;           /* in that text */
     struct counterpart against;   /* violated: what explain/ searches for */
     struct evidence evidence;
     size_t operation; /* a history is violated: the operation that shows it; SIZE_MAX: no single one does */

@@ -249,7 +249,8 @@ static void log_settle(struct step *s) {
         if (member_leads(m)) judge_count(s->judge, LEADER_APPEND_ONLY);
         if (member_leads(m))
             judge_violate(s->judge, LEADER_APPEND_ONLY, against(KIND(ROLE), s->event->node, m->term, 0),
-                          "n%u, leading term %" PRIu64 ", replaced its log by a snapshot", s->event->node, m->term);
+                          "n%u, leading " TERM_WORD " %" PRIu64 ", replaced its log by a snapshot", s->event->node,
+                          m->term);
         log_replace(s, snapshot);
         break;
     }
@@ -295,8 +296,8 @@ static void commit_against_leaders(struct step *s, struct log_place place, uint6
 
         if (!leader_lacks(s, r->node, r->term, r->tip, place)) continue;
         judge_violate(s->judge, LEADER_COMPLETENESS, against(KIND(ROLE), r->node, r->term, 0),
-                      "n%u committed index %" PRIu64 " in term %" PRIu64 ", but n%u was elected leader of term %" PRIu64
-                      " without it",
+                      "n%u committed index %" PRIu64 " in " TERM_WORD " %" PRIu64
+                      ", but n%u was elected leader of " TERM_WORD " %" PRIu64 " without it",
                       s->event->node, place.index, term, r->node, r->term);
     }
 }
@@ -328,8 +329,8 @@ static void commit_advance(struct step *s, struct log_place place, uint64_t term
     }
     if (at.index == before.index && at.record != before.record)
         judge_violate(s->judge, STATE_MACHINE_SAFETY, against(COMMITS, before_node, 0, at.index),
-                      "n%u committed index %" PRIu64 " over an entry of term %" PRIu64 " at index %" PRIu64
-                      ", where n%u had committed an entry of term %" PRIu64,
+                      "n%u committed index %" PRIu64 " over an entry of " TERM_WORD " %" PRIu64 " at index %" PRIu64
+                      ", where n%u had committed an entry of " TERM_WORD " %" PRIu64,
                       s->event->node, place.index, term_at(s, at), at.index, before_node, term_at(s, before));
     if (g->appends) commit_against_leaders(s, place, term);
     log_forget(g, place.index);
@@ -351,8 +352,8 @@ static void commit_judge(struct step *s, struct log_place place, uint64_t term, 
         return;
     }
     judge_violate(s->judge, STATE_MACHINE_SAFETY, against(COMMITS, decision_of(g, other)->node, 0, place.index),
-                  "n%u %s index %" PRIu64 " with an entry of term %" PRIu64
-                  ", n%u had committed it with one of term %" PRIu64,
+                  "n%u %s index %" PRIu64 " with an entry of " TERM_WORD " %" PRIu64
+                  ", n%u had committed it with one of " TERM_WORD " %" PRIu64,
                   s->event->node, did, place.index, term_at(s, place), decision_of(g, other)->node, term_at(s, other));
 }
 
@@ -373,7 +374,7 @@ static void commit_majorities(struct step *s) {
     const uint64_t *voters = s->member->voters;
     if (majority_holds(s, voters[0]) && majority_holds(s, voters[1])) return;
     judge_violate(s->judge, COMMIT_QUORUM, (struct counterpart){0},
-                  "n%u committed index %" PRIu64 " in term %" PRIu64
+                  "n%u committed index %" PRIu64 " in " TERM_WORD " %" PRIu64
                   " before a majority of those who vote had acknowledged it",
                   s->event->node, s->event->index, s->event->term);
 }
@@ -418,7 +419,7 @@ static void commit_quorum(struct step *s) {
     }
     if (config->quorum ? config->quorum(config->rule, set) : holders > config->member_count / 2u) return;
     judge_violate(s->judge, COMMIT_QUORUM, against(KIND(ACK), 0, 0, s->event->index),
-                  "n%u committed index %" PRIu64 " in term %" PRIu64
+                  "n%u committed index %" PRIu64 " in " TERM_WORD " %" PRIu64
                   " when only %u of %u member(s) had acknowledged it",
                   s->event->node, s->event->index, s->event->term, holders, config->member_count);
 }
@@ -468,7 +469,8 @@ static void truncate_judge(struct step *s, uint64_t from) {
     const struct decision *d = decision_of(s->group, lowest);
     if (m->term < d->term) return; /* it still follows an older leader: allowed, see above */
     judge_violate(s->judge, COMMITTED_NEVER_TRUNCATED, against(COMMITS, d->node, 0, from),
-                  "n%u, in term %" PRIu64 ", truncated index %" PRIu64 ", which n%u had committed in term %" PRIu64,
+                  "n%u, in " TERM_WORD " %" PRIu64 ", truncated index %" PRIu64
+                  ", which n%u had committed in " TERM_WORD " %" PRIu64,
                   s->event->node, m->term, from, d->node, d->term);
 }
 
@@ -478,8 +480,8 @@ static void log_truncate(struct step *s, uint64_t from) {
     if (member_leads(m)) judge_count(s->judge, LEADER_APPEND_ONLY);
     if (member_leads(m))
         judge_violate(s->judge, LEADER_APPEND_ONLY, against(KIND(APPEND), s->event->node, 0, from),
-                      "n%u, leading term %" PRIu64 ", removed its entries from index %" PRIu64 " on", s->event->node,
-                      m->term, from);
+                      "n%u, leading " TERM_WORD " %" PRIu64 ", removed its entries from index %" PRIu64 " on",
+                      s->event->node, m->term, from);
     truncate_judge(s, from);
     if (m->acked >= from) m->acked = from - 1;
     m->tip = log_tree_cut(&s->group->tree, m->tip, from);
@@ -495,7 +497,7 @@ static void append_against_others(struct step *s, struct log_place mine) {
         if (other.record == mine.record || !r->term_known || r->term != e->term) continue;
         judge_violate(s->judge, LOG_MATCHING,
                       (struct counterpart){.kinds = KIND(APPEND), .term = e->term, .index = e->index, .other = true},
-                      "n%u appended an entry at index %" PRIu64 " with term %" PRIu64
+                      "n%u appended an entry at index %" PRIu64 " with " TERM_WORD " %" PRIu64
                       " that differs, in itself or in what is before it, from another of that index and term",
                       e->node, e->index, e->term);
     } while (log_tree_next(&s->group->tree, &other));
@@ -507,7 +509,7 @@ static void append_known(struct step *s, struct log_place place, uint32_t parent
     const struct log_record *r = log_tree_at(&s->group->tree, place);
     if (parent != LOG_TREE_UNKNOWN && r->parent != LOG_TREE_UNKNOWN && r->parent != parent)
         judge_violate(s->judge, LOG_MATCHING, against(KIND(APPEND), 0, s->event->term, s->event->index),
-                      "n%u appended the entry of term %" PRIu64 " at index %" PRIu64
+                      "n%u appended the entry of " TERM_WORD " %" PRIu64 " at index %" PRIu64
                       ", but its log differs before it from others with that entry",
                       s->event->node, s->event->term, s->event->index);
     if (r->parent == LOG_TREE_UNKNOWN && parent != LOG_TREE_UNKNOWN)
@@ -619,7 +621,8 @@ static void on_term(struct step *s) {
     judge_count(s->judge, MONOTONIC);
     if (e->term < s->member->term)
         judge_violate(s->judge, MONOTONIC, against(KIND(TERM) | KIND(START), e->node, s->member->term, 0),
-                      "the term of n%u went back from %" PRIu64 " to %" PRIu64, e->node, s->member->term, e->term);
+                      "the " TERM_WORD " of n%u went back from %" PRIu64 " to %" PRIu64, e->node, s->member->term,
+                      e->term);
     s->member->term = e->term;
 }
 
@@ -635,8 +638,8 @@ static void elect_complete(struct step *s, struct log_place tip) {
     uint64_t missing = d->end.index;
     if (log_tree_meet(&g->tree, tip, d->end, &common)) missing = common.index + 1;
     judge_violate(s->judge, LEADER_COMPLETENESS, against(COMMITS, d->node, 0, missing),
-                  "n%u leads term %" PRIu64 " without the entry at index %" PRIu64 ", committed by n%u in term %" PRIu64
-                  " or before",
+                  "n%u leads " TERM_WORD " %" PRIu64 " without the entry at index %" PRIu64
+                  ", committed by n%u in " TERM_WORD " %" PRIu64 " or before",
                   s->event->node, s->event->term, missing, d->node, d->term);
 }
 
@@ -649,10 +652,10 @@ static void elect(struct step *s) {
     judge_count(s->judge, ELECTION_SAFETY);
     if (same && same->node != e->node)
         judge_violate(s->judge, ELECTION_SAFETY, against(KIND(ROLE), same->node, e->term, 0),
-                      "n%u and n%u both led term %" PRIu64, same->node, e->node, e->term);
+                      "n%u and n%u both led " TERM_WORD " %" PRIu64, same->node, e->node, e->term);
     else if (same && same->incarnation != m->incarnation)
         judge_violate(s->judge, ELECTION_SAFETY, against(KIND(ROLE), e->node, e->term, 0),
-                      "n%u led term %" PRIu64 " before a crash and was elected to it again", e->node, e->term);
+                      "n%u led " TERM_WORD " %" PRIu64 " before a crash and was elected to it again", e->node, e->term);
     if (g->appends) elect_complete(s, tip);
 }
 
@@ -666,12 +669,12 @@ static void promise_broken(struct step *s, const char *did) {
         judge_violate(
             s->judge, DURABILITY,
             (struct counterpart){.kinds = KIND(VOTE), .node = e->node, .term = m->forgot_term, .peer = m->forgot_peer},
-            "n%u %s in term %" PRIu64 ", but had come back without its vote for n%u in term %" PRIu64, e->node, did,
-            e->term, m->forgot_peer, m->forgot_term);
+            "n%u %s in " TERM_WORD " %" PRIu64 ", but had come back without its vote for n%u in " TERM_WORD " %" PRIu64,
+            e->node, did, e->term, m->forgot_peer, m->forgot_term);
     else
         judge_violate(s->judge, DURABILITY, against(KIND(ACK), e->node, m->forgot_term, m->forgot_index),
-                      "n%u %s in term %" PRIu64 ", but had come back with its log as promised only up to index %" PRIu64
-                      " of %" PRIu64,
+                      "n%u %s in " TERM_WORD " %" PRIu64
+                      ", but had come back with its log as promised only up to index %" PRIu64 " of %" PRIu64,
                       e->node, did, e->term, m->kept_index, m->forgot_index);
 }
 
@@ -702,10 +705,12 @@ static void on_vote(struct step *s) {
     if (has_voted(m) && m->vote_term == e->term && m->vote_peer != e->peer)
         judge_violate(s->judge, DURABILITY,
                       (struct counterpart){.kinds = KIND(VOTE), .node = e->node, .term = e->term, .peer = m->vote_peer},
-                      "n%u voted for n%u and for n%u in term %" PRIu64, e->node, m->vote_peer, e->peer, e->term);
+                      "n%u voted for n%u and for n%u in " TERM_WORD " %" PRIu64, e->node, m->vote_peer, e->peer,
+                      e->term);
     if (e->term < m->vote_term) {
         judge_unknown(s->judge, DURABILITY,
-                      "n%u voted in term %" PRIu64 " after term %" PRIu64 ", and only its last vote is remembered",
+                      "n%u voted in " TERM_WORD " %" PRIu64 " after " TERM_WORD " %" PRIu64
+                      ", and only its last vote is remembered",
                       e->node, e->term, m->vote_term);
         return;
     }

@@ -77,6 +77,7 @@ void verdicts_free(struct verdicts *v) {
 
 void property_set(struct property *p, enum verdict verdict, const char *text) {
     p->verdict = verdict;
+    p->terms.count = 0;
     text_fit(p->text, sizeof p->text, "%s", text);
 }
 

@@ -29,9 +29,11 @@ static void show_entry(const struct trace *t, uint64_t index, struct explain_poi
         if (e->node != p->node || e->group != group) continue;
         bool sets_end = kind_in(e->kind, KIND(APPEND) | KIND(START));
         if (e->kind == QRT_KIND_APPEND && e->index == index)
-            text_format(p->shows, sizeof p->shows, "; its entry %" PRIu64 " is of term %" PRIu64, index, e->term);
+            text_format(p->shows, sizeof p->shows, "; its entry %" PRIu64 " is of " TERM_WORD " %" PRIu64, index,
+                        e->term);
         else if ((sets_end && e->index < index) || (e->kind == QRT_KIND_TRUNCATE && e->index <= index))
             text_format(p->shows, sizeof p->shows, "; it has no entry %" PRIu64, index);
+        p->shows_terms = terms_take(p->shows);
         if (*p->shows || e->kind == QRT_KIND_RESTORE) return;
     }
 }
@@ -43,9 +45,10 @@ static void add_joining(const struct trace *t, uint64_t number, struct explanati
 static void show_kept(const qrt_event *promise, const qrt_event *start, struct explain_point *p) {
     bool vote = promise->kind == QRT_KIND_VOTE && !promise->detail;
     if (vote && (start->term < promise->term || (start->term == promise->term && start->peer != promise->peer)))
-        text_format(p->shows, sizeof p->shows, "; it has forgotten its vote in term %" PRIu64, promise->term);
+        text_format(p->shows, sizeof p->shows, "; it has forgotten its vote in " TERM_WORD " %" PRIu64, promise->term);
     else if (promise->kind == QRT_KIND_ACK)
         text_format(p->shows, sizeof p->shows, "; its log ends at index %" PRIu64, start->index);
+    p->shows_terms = terms_take(p->shows);
 }
 
 /* Adds a crash of the node of event `from`, before event `to`: the first that destroys its disk, or else the first.

@@ -41,13 +41,14 @@ static const qrt_event *search(const struct trace *t, const struct property *p, 
 
 void explain_point_fill(struct explain_point *p, uint64_t number, const qrt_event *e) {
     *p = (struct explain_point){number, e->time, e->node};
-    explain_event(e, p->says, sizeof p->says);
+    p->says_terms = explain_event(e, p->says, sizeof p->says);
 }
 
 void explain_violation(const struct trace *t, const struct property *p, struct explanation *out) {
     const qrt_event *bad = trace_at(t, p->event);
     *out = (struct explanation){.property = p->name,
                                 .rule = p->says,
+                                .sentence_terms = p->terms,
                                 .event = {.number = p->event, .time = p->time, .node = p->node},
                                 .against.number = EXPLAIN_NONE,
                                 .act.number = EXPLAIN_NONE};

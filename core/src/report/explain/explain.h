@@ -21,6 +21,7 @@ struct explain_point {
     uint16_t node;                /* above QRT_CLIENT: a client */
     char says[EXPLAIN_SAYS_MAX];  /* "n2 votes for n3 in term 4" */
     char shows[EXPLAIN_SAYS_MAX]; /* what the printed list adds to that: "; it has no entry 7" */
+    struct terms says_terms, shows_terms;
 };
 
 enum explain_quorums {
@@ -47,6 +48,7 @@ struct explanation {
     char members[EXPLAIN_SAYS_MAX]; /* the members of both quorums, and the nodes in both */
     struct explain_point between[EXPLAIN_BETWEEN_MAX]; /* further events, which between.c chooses */
     size_t between_count;
+    struct terms sentence_terms, members_terms;
 };
 
 void explain_point_fill(struct explain_point *p, uint64_t number, const qrt_event *e);
@@ -65,7 +67,7 @@ void explain_operation(const struct trace *t, const struct history *h, size_t op
 /* Prints the violation, then its events in the order of time, in at most nine more lines. Each line has its newline. */
 void explain_print(const struct explanation *x, struct buffer *out);
 void explain_why(const struct explanation *x, struct buffer *out); /* only the reason of its first line */
-/* "n2 votes for n3 in term 4". */
-void explain_event(const qrt_event *e, char *out, size_t size);
+/* "n2 votes for n3 in term 4". Returns the marked words of that sentence. */
+struct terms explain_event(const qrt_event *e, char *out, size_t size);
 /* Puts the value that a user's node has decided or noted into these words of that event, if the value is known. */
 void explain_noted(const qrt_event *e, struct noted *noted, char *says, size_t size);

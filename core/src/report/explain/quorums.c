@@ -122,9 +122,9 @@ static void say_members(const struct side *s, struct buffer *out) {
 static void say_side(const struct side *s, struct buffer *out) {
     say_members(s, out);
     if (s->kind == QRT_KIND_VOTE)
-        buffer_printf(out, " voted for n%u in term %" PRIu64, s->whose, s->term);
+        buffer_printf(out, " voted for n%u in " TERM_WORD " %" PRIu64, s->whose, s->term);
     else if (s->kind == QRT_KIND_ACK)
-        buffer_printf(out, " had index %" PRIu64 " in term %" PRIu64, s->index, s->term);
+        buffer_printf(out, " had index %" PRIu64 " in " TERM_WORD " %" PRIu64, s->index, s->term);
     else {
         char term[40];
         trace_print_term(term, sizeof term, s->term, true);
@@ -156,5 +156,6 @@ void explain_quorums(const struct trace *t, const qrt_event *bad, const qrt_even
         buffer_printf(&text, "no node");
     buffer_printf(&text, " did both");
     text_format(x->members, sizeof x->members, "%s", buffer_text(&text));
+    x->members_terms = terms_take(x->members);
     buffer_free(&text);
 }

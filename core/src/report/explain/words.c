@@ -22,11 +22,14 @@ static const char *name_of(uint16_t node, char out[16]) {
 }
 
 static void say_role(const qrt_event *e, char *out, size_t size) {
-    static const char *const does[] = {"has no role in",         "follows in",
-                                       "asks for pre-votes for", "stands for election in",
-                                       "becomes the leader of",  "recovers what it has lost in"};
+    static const char *const does[] = {"has no role in",
+                                       "follows in",
+                                       "asks for pre-votes for",
+                                       "stands for election in",
+                                       ("becomes the " LEADER_WORD " of"),
+                                       "recovers what it has lost in"};
     const char *does_that = e->detail <= QRT_ROLE_RECOVERING ? does[e->detail] : "changes its role in";
-    text_format(out, size, "%s term %" PRIu64, does_that, e->term);
+    text_format(out, size, "%s " TERM_WORD " %" PRIu64, does_that, e->term);
 }
 
 static void say_vote(const qrt_event *e, char *out, size_t size) {
@@ -36,7 +39,7 @@ static void say_vote(const qrt_event *e, char *out, size_t size) {
     if (e->detail && e->detail <= QRT_VOTE_READ_ONLY)
         text_format(out, size, "votes %s on transaction %s", votes[e->detail], index);
     else
-        text_format(out, size, "votes for %s in term %" PRIu64, name_of(e->peer, peer), e->term);
+        text_format(out, size, "votes for %s in " TERM_WORD " %" PRIu64, name_of(e->peer, peer), e->term);
 }
 
 /* The value in quotes. False: it is not known, and `out` has the beginning of its hash. */
@@ -82,7 +85,7 @@ static void say_ballot(const qrt_event *e, char *out, size_t size) {
 
 static void say_index(const char *does, const qrt_event *e, char *out, size_t size) {
     if (e->term)
-        text_format(out, size, "%s index %" PRIu64 " in term %" PRIu64, does, e->index, e->term);
+        text_format(out, size, "%s index %" PRIu64 " in " TERM_WORD " %" PRIu64, does, e->index, e->term);
     else
         text_format(out, size, "%s index %" PRIu64, does, e->index);
 }
@@ -99,7 +102,7 @@ static void say_ack(const qrt_event *e, char *out, size_t size) {
     if (e->peer == e->node)
         say_index("has made its own log durable up to", e, out, size);
     else
-        text_format(out, size, "tells %s in term %" PRIu64 " that it has the log up to index %" PRIu64,
+        text_format(out, size, "tells %s in " TERM_WORD " %" PRIu64 " that it has the log up to index %" PRIu64,
                     name_of(e->peer, peer), e->term, e->index);
 }
 
@@ -150,11 +153,11 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
         break;
     case QRT_KIND_START: say_start(e, out, size); break;
     case QRT_KIND_CRASH: text_format(out, size, "crashes"); break;
-    case QRT_KIND_TERM: text_format(out, size, "enters term %" PRIu64, e->term); break;
+    case QRT_KIND_TERM: text_format(out, size, "enters " TERM_WORD " %" PRIu64, e->term); break;
     case QRT_KIND_ROLE: say_role(e, out, size); break;
     case QRT_KIND_VOTE: say_vote(e, out, size); break;
     case QRT_KIND_APPEND:
-        text_format(out, size, "appends an entry of term %" PRIu64 " at index %" PRIu64, e->term, e->index);
+        text_format(out, size, "appends an entry of " TERM_WORD " %" PRIu64 " at index %" PRIu64, e->term, e->index);
         break;
     case QRT_KIND_TRUNCATE: text_format(out, size, "removes its log from index %" PRIu64 " on", e->index); break;
     case QRT_KIND_ACK: say_ack(e, out, size); break;
@@ -196,7 +199,7 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
     }
 }
 
-void explain_event(const qrt_event *e, char *out, size_t size) {
+struct terms explain_event(const qrt_event *e, char *out, size_t size) {
     char name[16], does[EXPLAIN_SAYS_MAX];
     char own[NAME_TEXT_MAX];
     if (trace_own_name(e, own))
@@ -204,6 +207,7 @@ void explain_event(const qrt_event *e, char *out, size_t size) {
     else
         say_kind(e, does, sizeof does);
     text_format(out, size, "%s %s", name_of(e->node, name), does);
+    return terms_take(out);
 }
 
 /* A message that broadcasts.c has named by its sender and number keeps that name. */
@@ -259,42 +263,31 @@ static const struct explain_point *next_point(const struct explanation *x, uint6
     return next;
 }
 
-static void print_lines(const struct explanation *x, struct buffer *out) {
-    char last[32];
-    int width = (int)text_format(last, sizeof last, "%.6f", (double)x->event.time / 1e9);
-    buffer_printf(out, "%s is violated: %s\n", x->property, *x->finding ? x->finding : x->sentence);
-    for (const struct explain_point *p = next_point(x, 0); p; p = next_point(x, p->number + 1)) {
-        if (!x->of_history) buffer_printf(out, "  %*.6f s", width, (double)p->time / 1e9);
-        buffer_printf(out, "  %s%s%s\n", p->says, p->shows,
-                      p->number == x->act.number ? "  <- the bug takes effect" : "");
-    }
-    if (*x->members) buffer_printf(out, "%s\n", x->members);
-    if (x->mistake) buffer_printf(out, "the bug: %s\n", x->mistake);
-    buffer_printf(out, "the rule: %s\n", x->rule);
-    if (*x->warning) buffer_printf(out, "%s\n", x->warning);
-}
-
-/* Checkers and events know no protocol, so they speak of terms and leaders. */
-static void print_translated(const struct explanation *x, const char *text, struct buffer *out) {
-    bool quoted = false; /* a user's value stays as it is */
-    for (const char *at = text; *at;) {
-        quoted ^= *at == '"' && (at == text || at[-1] != '\\');
-        if (!quoted && x->term && text_skip(&at, " term "))
-            buffer_printf(out, " %s ", x->term);
-        else if (!quoted && x->leader && text_skip(&at, "becomes the leader"))
-            buffer_printf(out, "becomes the %s", x->leader);
-        else
-            buffer_append(out, at++, 1);
-    }
+void explain_why(const struct explanation *x, struct buffer *out) {
+    if (!x->property) return;
+    if (*x->finding)
+        buffer_printf(out, "%s", x->finding);
+    else
+        terms_print(x->sentence, &x->sentence_terms, x->term, x->leader, out);
 }
 
 void explain_print(const struct explanation *x, struct buffer *out) {
-    struct buffer lines = {0};
-    if (x->property) print_lines(x, &lines);
-    print_translated(x, buffer_text(&lines), out);
-    buffer_free(&lines);
-}
-
-void explain_why(const struct explanation *x, struct buffer *out) {
-    if (x->property) print_translated(x, *x->finding ? x->finding : x->sentence, out);
+    if (!x->property) return;
+    char last[32];
+    int width = (int)text_format(last, sizeof last, "%.6f", (double)x->event.time / 1e9);
+    buffer_printf(out, "%s is violated: ", x->property);
+    explain_why(x, out);
+    buffer_printf(out, "\n");
+    for (const struct explain_point *p = next_point(x, 0); p; p = next_point(x, p->number + 1)) {
+        if (!x->of_history) buffer_printf(out, "  %*.6f s", width, (double)p->time / 1e9);
+        buffer_printf(out, "  ");
+        terms_print(p->says, &p->says_terms, x->term, x->leader, out);
+        terms_print(p->shows, &p->shows_terms, x->term, x->leader, out);
+        buffer_printf(out, "%s\n", p->number == x->act.number ? "  <- the bug takes effect" : "");
+    }
+    terms_print(x->members, &x->members_terms, x->term, x->leader, out);
+    if (*x->members) buffer_printf(out, "\n");
+    if (x->mistake) buffer_printf(out, "the bug: %s\n", x->mistake);
+    buffer_printf(out, "the rule: %s\n", x->rule);
+    if (*x->warning) buffer_printf(out, "%s\n", x->warning);
 }
