@@ -3,6 +3,8 @@
  * touched and is not solved, and says why. */
 'use strict';
 
+const TRANSACTION_BLOCKED = 5; /* as in quorate.h */
+
 const leadersOf = ({nodes}) => nodes.filter((node, i) => i && node.up && !node.paused && node.life === 'leads');
 const downIn = ({nodes}) => allNodes(nodes.length - 1).filter(id => !nodes[id].up);
 const breaks =
@@ -25,7 +27,7 @@ function afterCoordinator({standing, events, cuts}, suits) {
 
 /* Whether a node got its decision from the coordinator, which sent it before it crashed. */
 function wasTold(events, {node, index}) {
-  const sent = events.filter(e => e.node === coordinatorOf(index) && e.index === index && e.all.startsWith('commit_decision'));
+  const sent = events.filter(e => e.node === coordinatorOf(index) && e.index === index && e.wire === 'commit_decision');
   return events.some(e => e.kind === 'receive' && e.node === node && sent.some(one => one.message === e.message));
 }
 
@@ -93,7 +95,7 @@ const missesCoordinator =
     const sent = events.filter(e => e.kind === 'send' && e.node === crash.node && coordinatorOf(e.index) === crash.node);
     const last = sent.filter(e => e.index === Math.max(...sent.map(one => one.index)));
     if (!last.length) return 'The crash came too early: the coordinator had asked nobody. Go back.';
-    if (last.some(e => e.all.startsWith('commit_decision')))
+    if (last.some(e => e.wire === 'commit_decision'))
       return 'The crash came too late: the coordinator had sent its decision. Go back.';
     return otherwise;
   };
@@ -168,7 +170,7 @@ const CHALLENGES = [
     title: 'Two-phase commit: block the others with one crash',
     protocol: '2pc',
     nodes: 3,
-    solved: now => afterCoordinator(now, e => e.kind === 'state' && e.says === 'blocked'),
+    solved: now => afterCoordinator(now, e => e.kind === 'state' && e.detail === TRANSACTION_BLOCKED),
     miss: missesCoordinator('Not all others have been blocked since the crash. Wait, or crash it when all have voted yes.'),
     hint: 'Begin a transaction. Crash the coordinator when the others are prepared, before it sends its decision.',
     lesson: 'They have voted yes, so they may neither commit nor abort until the coordinator is back.',

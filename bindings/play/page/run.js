@@ -7,6 +7,7 @@
  * user goes back. */
 'use strict';
 
+const DROP_PARTITION = 2; /* as in quorate.h */
 const MARK_EVERY = 500; /* events */
 const KEPT = {events: 4000, seconds: 60}; /* the minimum kept before the time shown */
 const DRAWN = 40; /* seconds before the time shown that a picture needs */
@@ -63,7 +64,7 @@ class Run {
       run.leaders = this.leaders.filter(moment => moment.end <= count);
       run.messages = this.messages
         .filter(message => message.sent < count)
-        .map(message => (message.got < count ? message : {...message, got: Infinity, arrived: null, lost: ''}));
+        .map(message => (message.got < count ? message : {...message, got: Infinity, arrived: null, lost: '', cut: false}));
       for (const message of run.messages) if (!message.arrived) run.underWay.set(`#${message.name}`, message);
     }
     for (let number = count; number < shared; number++) run.event(this.eventAt(number));
@@ -157,6 +158,7 @@ class Run {
       type: e.type,
       hue: e.hue,
       lost: '',
+      cut: false,
     };
     this.said.set(way, e.gist);
     this.messages.push(message);
@@ -166,6 +168,7 @@ class Run {
     const message = this.underWay.get(e.message);
     if (!message) return;
     Object.assign(message, {got: number, arrived: moment, lost: e.kind === 'drop' ? e.says || 'lost' : ''});
+    message.cut = e.kind === 'drop' && e.detail === DROP_PARTITION;
     this.underWay.delete(e.message);
   }
 

@@ -32,13 +32,26 @@ static struct face_text caption_of(const struct protocol *p, struct bytes frame)
     return caption;
 }
 
+static bool is_heartbeat(struct bytes frame) {
+    struct message m;
+    if (!wire_decode_unsealed(frame, &m)) return false;
+    if (m.kind == WIRE_APPEND_REQUEST) return !m.as.append_request.count;
+    if (m.kind == WIRE_REPLICATE_REQUEST) return !m.as.replicate_request.count;
+    if (m.kind == WIRE_CHAIN_UPDATE) return !m.as.chain_update.count;
+    return m.kind == WIRE_MULTI_HEARTBEAT || m.kind == WIRE_HEARTBEAT;
+}
+
 /* ---- following a cursor ---- */
 
 static void hear_frame(void *narrator, struct bytes frame) {
     struct narrator *n = narrator;
     struct face_text caption = caption_of(n->protocol, frame);
     rerun_frame(n->frames, frame);
-    if (*caption.text) put_text(n->captions, message_key(wire_id(frame.data)).text, caption.text);
+    if (!*caption.text) return;
+    json_t *heard = json_object();
+    put_text(heard, "text", caption.text);
+    put_bool(heard, "routine", is_heartbeat(frame));
+    json_object_set_new(n->captions, message_key(wire_id(frame.data)).text, heard);
 }
 
 static void hear_first(void *narrator, struct bytes frame, uint16_t from, uint16_t to, int64_t arrives) {
@@ -120,45 +133,33 @@ static void say_deed(const struct word *deed, const qrt_event *e, struct buffer 
 
 /* Different instances may decide different values, so a decision names its instance. Other steps do so from the second
  * instance on. The outcome of a transaction has the name of its column in the table. NULL: the words need no name. */
-static json_t *with_instance(const struct protocol_face *f, const qrt_event *e, const char *words) {
-    const char *value = strchr(words, '"'), *why = strstr(words, ": ");
-    if (e->kind == QRT_KIND_DECIDE && f->transacts && text_skip(&words, "decides"))
-        return play_text("decides n%u:%" PRIu64 "%.*s%s%s", (unsigned)(e->index >> 48), e->index << 16 >> 16,
-                         (int)(why ? (size_t)(why - words) : strlen(words)), words, why ? "," : "", why ? why + 1 : "");
+static json_t *with_instance(const struct protocol_face *f, const qrt_event *e, const char *words, const char *value) {
+    if (e->kind == QRT_KIND_DECIDE && f->transacts)
+        return play_text("decides n%u:%" PRIu64 ", %s", (unsigned)(e->index >> 48), e->index << 16 >> 16,
+                         e->detail == 1 ? "commit" : "abort");
     if (e->kind == QRT_KIND_DECIDE && f->instances)
-        return play_text("decides instance %" PRIu64 "%s%s", e->index, value ? ": " : "", value ? value : "");
+        return play_text("decides instance %" PRIu64 "%s%s", e->index, *value ? ": " : "", value);
     if (f->instances && e->index > 1 && (e->kind == QRT_KIND_SEND || e->kind == QRT_KIND_BALLOT))
         return play_text("%s, instance %" PRIu64, words, e->index);
     return NULL;
 }
 
-static void put_caption(const struct narrator *n, const qrt_event *e, json_t *event) {
+static void put_caption(const struct narrator *n, const qrt_event *e, const char *value, json_t *event) {
     const struct protocol_face *f = face_of(n->protocol);
     const struct word *deed = word_of(f->deeds, e->kind, e->detail);
     struct buffer caption = {0};
+    const json_t *heard = e->kind == QRT_KIND_SEND ? json_object_get(n->captions, message_key(e->link).text) : NULL;
     if (e->kind == QRT_KIND_SEND)
-        buffer_printf(&caption, "%s", text_at(n->captions, message_key(e->link).text));
+        buffer_printf(&caption, "%s", text_at(heard, "text"));
     else if (deed)
         say_deed(deed, e, &caption);
-    if (!strncmp(buffer_text(&caption), "heartbeat", strlen("heartbeat"))) put_bool(event, "routine", true);
+    if (has(heard, "routine")) put_bool(event, "routine", true);
     if (caption.size && e->group) buffer_printf(&caption, ", shard %u", e->group);
     if (caption.size) play_put(event, "caption", buffer_text(&caption));
     if (caption.size && !has(event, "part")) put_text(event, "part", scene_parts[PART_DOES]);
-    json_t *named = with_instance(f, e, caption.size ? buffer_text(&caption) : text_at(event, "says"));
+    json_t *named = with_instance(f, e, caption.size ? buffer_text(&caption) : text_at(event, "says"), value);
     if (named) json_object_set_new(event, "caption", named);
     buffer_free(&caption);
-}
-
-/* The fields `round` and `number` of a built-in message only count its repetitions. */
-static uint32_t gist_of(const char *all) {
-    uint64_t gist = 0;
-    while (*all) {
-        if (text_skip(&all, "round ") || text_skip(&all, "number "))
-            all += strspn(all, "0123456789");
-        else
-            gist = hash_fold(gist, (uint8_t)*all++);
-    }
-    return (uint32_t)gist;
 }
 
 static void put_words(const struct narrator *n, struct scene *scene, uint64_t number, json_t *event) {
@@ -182,9 +183,10 @@ static void put_words(const struct narrator *n, struct scene *scene, uint64_t nu
         if (s.told) put_contents(n->frames, s.told, event);
         play_put(event, "type", s.type);
         put_int(event, "hue", s.hue);
-        put_int(event, "gist", gist_of(text_at(event, "all")));
+        put_text(event, "wire", wire_kind_name(e->detail));
+        put_int(event, "gist", s.told ? s.told->gist : (uint32_t)hash_bytes(s.words.all, strlen(s.words.all), 0));
     }
-    put_caption(n, e, event);
+    put_caption(n, e, s.words.value, event);
 }
 
 static void write_events(const struct narrator *n, struct cluster *c, struct buffer *out) {

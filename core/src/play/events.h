@@ -3,6 +3,7 @@
  *   "caption"            in the words of the protocol's paper
  *   "shard", "quiet"     quiet: it is about a disk or a timer
  *   "gist", "routine"    of a send: equal for messages that say the same; routine: it is a heartbeat
+ *   "wire"               of a send: the name of its kind of frame, such as "commit_decision"
  *   "hash", "network"    of the last event of an instant; the network only if it has changed
  *   "replicas", "raised" of a node's last event in an instant, if its face has changed; without unchanged "cells" */
 #pragma once
@@ -15,7 +16,7 @@ struct narrator {
     json_t *noted;         /* the events since, with what only their instant knows */
     json_t *faces;         /* by node: the last one */
     json_t *network;       /* likewise */
-    json_t *captions;      /* of messages, by id */
+    json_t *captions;      /* of messages, by id: {"text", "routine"} */
     struct rerun *frames;  /* their contents */
     struct catalog *types; /* of the session's custom messages, so that each keeps its colour */
     const struct protocol *protocol;

@@ -34,6 +34,8 @@ struct sentence {
     uint32_t variant;
     uint8_t topic;
     size_t said, used;
+    uint64_t gist; /* the hash of `all` up to `hashed`, without the fields that only count repetitions */
+    size_t hashed;
 };
 
 /* The word for a field's numeric value; NULL if it has no word. */
@@ -58,6 +60,10 @@ static void say_answer(struct sentence *s, const char *answer) {
     text_format(s->name + size, sizeof s->name - size, " %s", answer);
 }
 
+static uint64_t gist_of(const struct sentence *s) {
+    return hash_bytes(s->all + s->hashed, strlen(s->all + s->hashed), s->gist);
+}
+
 /* Adds a numeric field. The short form shows only the term or ballot, and flags that are set. */
 static void say_number(struct sentence *s, const char *name, uint64_t value, size_t size) {
     char text[40];
@@ -65,7 +71,11 @@ static void say_number(struct sentence *s, const char *name, uint64_t value, siz
         trace_print_term(text, sizeof text, value, true);
     else
         trace_print_index(text, sizeof text, value);
+    /* A number with its node, such as n2:7, names a message instead. */
+    bool counts_repetitions = text_lists("round number", name) && !(value >> 48);
+    if (counts_repetitions) s->gist = gist_of(s);
     s->used += text_format(s->all + s->used, sizeof s->all - s->used, "%s%s %s", s->used ? ", " : "", name, text);
+    if (counts_repetitions) s->hashed = s->used;
     if (text_lists("stage what", name)) s->variant = STAGES_AFTER + (uint32_t)value;
     const char *answer = word_of_number(name, value);
     if (answer)
@@ -288,6 +298,7 @@ void rerun_frame(void *rerun, struct bytes frame) {
         .id = m.id, .says = texts_number(&t->texts, says), .variant = s.variant, .topic = s.topic, .own = own};
     told->all = texts_number(&t->texts, s.all);
     told->type = texts_number(&t->texts, s.type);
+    told->gist = (uint32_t)gist_of(&s);
 }
 
 /* ---- states ---- */

@@ -13,6 +13,7 @@ struct rerun_message {
     uint64_t id;
     uint32_t says, all, type; /* numbers in `texts`. type: the name of its kind */
     uint32_t variant;         /* among the kinds that share a kind of frame: its stage, or its number in `types` */
+    uint32_t gist;            /* equal for messages that say the same */
     uint8_t topic;            /* enum view_topic, if only its contents tell it; else 0 */
     bool own;                 /* a user's protocol or program has sent it to a node */
 };

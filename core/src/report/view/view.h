@@ -146,8 +146,9 @@ void view_write_history(const struct view_history *h, int64_t origin, struct buf
 enum view_look { LOOK_PLAIN = 0, LOOK_GOOD = 1, LOOK_BAD = 2, VIEW_LOOKS };
 
 struct event_words {
-    char says[VIEW_SAYS_MAX]; /* in the diagram; "": its message or state already says it */
-    char all[VIEW_ALL_MAX];   /* the details beside the diagram */
+    char says[VIEW_SAYS_MAX];  /* in the diagram; "": its message or state already says it */
+    char all[VIEW_ALL_MAX];    /* the details beside the diagram */
+    char value[VIEW_SAYS_MAX]; /* the quoted value in `says`, or "" */
     uint8_t look;
 };
 

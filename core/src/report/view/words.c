@@ -92,14 +92,14 @@ static bool is_text(const json_t *value) {
 /* Shows the value itself, if it is known. */
 static void say_value(const struct view_run *run, const qrt_event *e, const char *verb, const char *index,
                       struct event_words *w) {
-    char name[20], value[VIEW_SAYS_MAX];
+    char name[20];
     text_format(name, sizeof name, "%016" PRIx64, e->value);
     const json_t *known = json_object_get(run->values, name);
     if (!is_text(known)) known = NULL;
     w->look = e->kind == QRT_KIND_DECIDE ? LOOK_GOOD : LOOK_PLAIN;
-    if (known) words_quote(bytes_of(json_string_value(known), json_string_length(known)), value, sizeof value);
+    if (known) words_quote(bytes_of(json_string_value(known), json_string_length(known)), w->value, sizeof w->value);
     const char *gap = e->kind == QRT_KIND_PROPOSE ? ": " : " ";
-    text_format(w->says, sizeof w->says, "%s%s%s", verb, known || *index ? gap : "", known ? value : index);
+    text_format(w->says, sizeof w->says, "%s%s%s", verb, known || *index ? gap : "", known ? w->value : index);
 }
 
 /* A client's request (put x = a), or its reply ("a"). */
