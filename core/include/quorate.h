@@ -1254,7 +1254,9 @@ QRT_API qrt_status qrt_campaign_enter(qrt_campaign *c, qrt_cluster *run);
  *    "limit","what","where","seeds"} if you have ended the process that ran the seeds}
  * The report then has "grade":
  *   {"name","seeds","events","seconds","points","of","ok","hints":[..],"properties":[{"name","verdict","points","of",
- *    "held","seeds","first","text","judged","evidence"}],"not_judged":{name: reason},"excluded":[faults]}
+ *    "held","seeds","first","text","judged","evidence"}],"not_judged":{name: reason},"excluded":[faults],
+ *    "timeout_hints":[the hints that are caveats]}
+ * A violated property has "scenario", from which its text comes, or "". One that is not checked has "left_out".
  * A property that nothing could have violated is "unknown" and earns nothing. The first run whose callbacks take longer
  * than 10 s, and 1 ms more for each of "events", ends the grade. */
 /* Takes {"grades": [..]}, and returns it with the same properties and the same total in each grade. The reports "marks",

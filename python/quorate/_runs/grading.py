@@ -8,7 +8,7 @@ import sys
 from collections.abc import Iterable, Mapping, Sequence
 from concurrent.futures import Executor
 from contextlib import redirect_stderr, suppress
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, fields
 from io import StringIO
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -92,6 +92,8 @@ class Grade(Report, Checked, kind="grade"):
             out.
         cause: The likely cause of the first failure. It is set only when :func:`~quorate.mark` writes
             feedback.
+        timeout_hints: The hints that warn of a timeout that may be untested. Each gives the grade a caveat.
+            It is None in a grade of release 0.7.0 or earlier.
     """
 
     name: str
@@ -108,6 +110,7 @@ class Grade(Report, Checked, kind="grade"):
     why_raised: str = ""
     excluded: Sequence[str] = field(default=(), hash=False)
     cause: str = ""
+    timeout_hints: Sequence[str] | None = field(default=None, hash=False)
 
     def __getitem__(self, name: str) -> Points:
         for p in self.properties:
@@ -260,7 +263,9 @@ def graded(
 def grade_of(report: Mapping[str, Any]) -> Grade:
     """Reads the grade from the report of a campaign of `graded`."""
     found = dict(report["grade"])
-    found["properties"] = tuple(Points(**row) for row in found["properties"])
+    names = {one.name for one in fields(Points)}  # a row has more, for marking
+    rows = ({name: row[name] for name in row.keys() & names} for row in found["properties"])
+    found["properties"] = tuple(Points(**row) for row in rows)
     return Grade(**{**found, "hints": tuple(found["hints"])})
 
 

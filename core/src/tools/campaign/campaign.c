@@ -727,12 +727,19 @@ static bool clock_is_untested(const struct campaign *c, char text[ERROR_TEXT_MAX
     return !c->failure_count && timing_clock_warning(&c->asked.timing, grade_is_exam(c->asked.grade), text);
 }
 
-static void add_timing(const struct campaign *c, json_t *root) {
+static void warn_of_timeouts(const struct campaign *c, bool stuck, json_t *root) {
     char warning[ERROR_TEXT_MAX];
-    json_object_set_new(root, "time_scales", timing_scales(&c->asked.timing));
     if (timing_warning(&c->asked.timing, warning)) add_warning(root, warning);
     if (clock_is_untested(c, warning)) add_warning(root, warning);
-    if (has(root, "stuck") && timing_explains_stuck(&c->asked.timing, warning)) add_warning(root, warning);
+    if (stuck && timing_explains_stuck(&c->asked.timing, warning)) add_warning(root, warning);
+}
+
+/* These hints of a grade are its caveats. */
+static void put_timeout_hints(const struct campaign *c, json_t *root) {
+    json_t *found = json_pack("{s:[]}", "warnings");
+    warn_of_timeouts(c, has(root, "stuck"), found);
+    json_object_set(json_object_get(root, "grade"), "timeout_hints", json_object_get(found, "warnings"));
+    json_decref(found);
 }
 
 /* Returns the number of events of all seeds. */
@@ -758,7 +765,8 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     impure_warn(protocol_impure(c->own), root);
     unjudged_warn(c->unjudged, root);
     warn_of_differences(c, root);
-    add_timing(c, root);
+    json_object_set_new(root, "time_scales", timing_scales(&c->asked.timing));
+    warn_of_timeouts(c, has(root, "stuck"), root);
     json_object_set(root, "limits", c->limits);
     directives_report(idle_rows(c->directives), root, "warnings");
     put_int(root, "events", events);
@@ -880,6 +888,7 @@ const char *campaign_report(struct campaign *c) {
             root, "grade",
             grade_value(c->asked.grade, c->pool.done, events, (double)(c->ended - c->started) / 1e9, left_out));
     json_array_extend(json_object_get(json_object_get(root, "grade"), "hints"), json_object_get(root, "warnings"));
+    if (c->asked.grade) put_timeout_hints(c, root);
     return dump_value(root, &c->report, 12);
 }
 

@@ -34,6 +34,7 @@ struct row {
     bool pointed;       /* points were given for it, so it is listed too */
     bool absent;        /* only its points are known: this protocol is not judged by it */
     bool acted;         /* some seed had events of its checker */
+    size_t lost_in;     /* the row of the scenario that gave it its text, from 1; 0: none did */
     bool scenario;
     bool required; /* it is in must_reach, and `held` counts the seeds that reached it */
 };
@@ -145,6 +146,7 @@ static qrt_status list_scenarios(struct grade *g, json_t *scenarios, struct erro
             row->held = row->seeds ? row->seeds - 1 : 0;
             if (!lost || lost->first != UINT64_MAX) continue;
             lost->first = IN_SCENARIO;
+            lost->lost_in = first + i + 1;
             text_format(lost->text, sizeof lost->text, "in the scenario %s: %s", name, text);
         }
     }
@@ -493,10 +495,14 @@ static bool shares(const struct grade *g) {
     return false;
 }
 
+static bool is_left_out(const struct grade *g, const struct row *r, const char *left_out) {
+    return left_out || (r->absent && !grade_ended(g));
+}
+
 /* Why a property earns no points, apart from violations. False: it earns them. */
 static bool earns_nothing(const struct grade *g, const struct row *r, const char *left_out, char *why, size_t size) {
     const char *text = NULL;
-    if (left_out || (r->absent && !grade_ended(g)))
+    if (is_left_out(g, r, left_out))
         text = "it is not judged";
     else if (grade_ended(g))
         text = *g->unloaded ? "nothing has run" : "not every seed has run";
@@ -559,6 +565,11 @@ static json_t *row_value(const struct grade *g, const struct row *r, const char 
         nothing ? 0 : points_of(g, r), "of", r->of, "held", (json_int_t)r->held, "seeds", (json_int_t)r->seeds, "first",
         r->first < IN_SCENARIO ? json_integer(seed_shown(g, r->first)) : json_null(), "text", words_value(why));
     add_evidence(value, total_evidence(&r->total));
+    if (violated)
+        json_object_set_new(value, "scenario",
+                            words_value(r->first == IN_SCENARIO && r->lost_in ? g->rows[r->lost_in - 1].name : ""));
+    else if (!r->total.unknown && is_left_out(g, r, left_out))
+        put_bool(value, "left_out", true);
     return value;
 }
 

@@ -6,7 +6,6 @@
 
 #include "base/json.h"
 #include "base/timer_log.h"
-#include "check/outcome.h"
 #include "protocol/shared/models.h"
 
 void timing_init(struct timing *t) {
@@ -123,7 +122,7 @@ bool timing_warning(const struct timing *t, char text[ERROR_TEXT_MAX]) {
     if (!t->longest_fault || duration < t->longest_fault || duration < PILOT_TIMER_LONG_NS) return false;
     text_format(text, ERROR_TEXT_MAX,
                 "the timer '%s' is set to %.4g s, but the longest fault lasted %.4g s, so a bug that needs a longer "
-                "fault stays hidden. Run more seeds, or set " ADVICE_TIME_SCALE " to the timeout that you "
+                "fault stays hidden. Run more seeds, or set time_scale in the fault model to the timeout that you "
                 "want to test",
                 longest, (double)duration / 1e9, (double)t->longest_fault / 1e9);
     return true;
@@ -133,7 +132,7 @@ bool timing_clock_warning(const struct timing *t, bool exam, char text[ERROR_TEX
     if (!t->clock_read || !t->longest_fault) return false;
     text_format(text, ERROR_TEXT_MAX,
                 "the protocol reads its clock, and the faults were fitted only to its timers. If a longer timeout is a "
-                "comparison with the clock, it was not tested: %s " ADVICE_TIME_SCALE " to that timeout",
+                "comparison with the clock, it was not tested: %s time_scale in the fault model to that timeout",
                 exam ? "the author of the exam can set" : "set");
     return true;
 }
