@@ -50,9 +50,6 @@ enum outcome_of { OF_CHECK, OF_CAMPAIGN, OF_SEARCH, OF_HISTORY, OF_CAPTURE, OF_T
 enum caveat_kind { CAVEAT_KINDS(X) CAVEAT_KIND_COUNT };
 #undef X
 
-/* In each warning of a timeout that may be untested. A grade has only these texts, because stored marks gain no field. */
-#define ADVICE_TIME_SCALE "time_scale in the fault model"
-
 /* Set `of` and leave the rest zero. End it with outcome_end, outcome_end_verdict or outcome_put. */
 struct outcome {
     enum outcome_of of;

@@ -341,8 +341,8 @@ class Marking:
         failures = [result.get("failure") for result in results]
         plain = json.dumps({"grades": [{**result, "failure": None} for result in results]})
         grades = json.loads(library_text(lib.qrt_marks(encode(plain))))["grades"]
-        rows = [row for grade in grades if grade["events"] for row in grade["properties"]]
-        judged = {row["name"] for row in rows if row["text"] != "it is not judged"}
+        rows = [row for grade in results if grade["events"] for row in grade["properties"]]
+        judged = {row["name"] for row in rows if not row.get("left_out")}
         for name in (name for name in self.exam.points if rows and name not in (*judged, "*")):
             if self.exam.points[name]:
                 warnings.warn(f"there are points for {name!r}, but no hand-in is judged by it", stacklevel=2)

@@ -153,14 +153,16 @@ static bool is_visible(const json_t *visibility, const json_t *row) {
     return !strcmp(visibility_of(visibility, row), "visible");
 }
 
-/* A scenario gives its text to the properties that it violates (tools/campaign/grade.c). Takes that text back. */
+/* A scenario gives its text to the properties that it violates (tools/campaign/grade.c). Takes that text back.
+ * A row of a release up to 0.7.0 names the scenario only in that text. */
 static void hide_scenario(json_t *rows, const char *name) {
     struct buffer start = {0};
     size_t i;
     json_t *p;
     buffer_printf(&start, "in the scenario %s:", name);
     json_array_foreach(rows, i, p) {
-        if (strncmp(text_at(p, "text"), buffer_text(&start), start.size)) continue;
+        const char *scenario = json_string_value(json_object_get(p, "scenario"));
+        if (scenario ? strcmp(scenario, name) : strncmp(text_at(p, "text"), buffer_text(&start), start.size)) continue;
         json_object_set_new(p, "text", json_string("it is violated in a hidden scenario"));
     }
     buffer_free(&start);
