@@ -1,5 +1,6 @@
 /* What users read, as JSON: the table of nodes, one node's fields, a workload's figures. */
 #include "base/names.h"
+#include "base/revision.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "cluster/json/availability.h"
@@ -186,6 +187,7 @@ const char *report_status(struct cluster *c) {
     if (c->config.protocol->elects) put_bool(root, "elects", true);
     bool worded = face_of(c->config.protocol)->outcome && c->config.protocol != protocol_at(0); /* see write_unworded */
     if (c->config.protocol->elects || worded) put_bool(root, "outcomes", true);
+    if (!revision_has(c->config.options.revision, BEHAVIOUR_FAIR_TURNS)) put_bool(root, "long_turns", true);
     add_summary(c, headline, warnings, root);
     if (sharded) json_object_set_new(root, "shards", cluster_shards(c));
     add_periods(c->config.protocol, json_object_get(root, "shards"));
