@@ -12,17 +12,13 @@ local workers = {}
 local RANGES <const> = 8 -- for each job, so that none is idle for long
 local SEEDS_MAX <const> = 200 -- of a range: a campaign that ends early waits for those that run
 
-local function write_file(path, bytes)
-   local file <close> = assert(io.open(path, "wb"))
-   assert(file:write(bytes))
-end
-
 --- Starts a fresh interpreter that finds this library, and runs the program. mode: as for system.start. Returns the
 --- pipe, and a function that waits and says whether the program succeeded. The program is in a file, because the shell
 --- of Windows cannot quote all text.
 function workers.start(program, mode)
    local path = os.tmpname()
-   write_file(path, string.format("package.path, package.cpath = %q, %q\n%s", package.path, package.cpath, program))
+   local paths = string.format("package.path, package.cpath = %q, %q\n", package.path, package.cpath)
+   assert(core.file_save(path, paths .. program))
    local pipe = assert(system.start(system.quoted(livenode.interpreter()) .. " " .. system.quoted(path), mode))
    return pipe, function()
       local succeeded = pipe:close()
@@ -46,7 +42,7 @@ function workers.main(cargo, out, first, seeds, generation)
    end)
    local result = done and { part = part, message = message, name = name, warning = warning }
       or { raised = tostring(part) }
-   write_file(out, core.plain_encode(result))
+   assert(core.file_save(out, core.plain_encode(result)))
 end
 
 --- Waits for a worker, and returns what it wrote.
@@ -79,7 +75,7 @@ function workers.run(made, cargo, spec, progress)
          os.remove(path)
       end,
    })
-   write_file(path, cargo)
+   assert(core.file_save(path, cargo))
    io.stdout:flush()
    local ready, begun, done = made:_generation(), 0, 0
    local size = math.min(-(-ready.seeds // (RANGES * spec.jobs)), SEEDS_MAX)
