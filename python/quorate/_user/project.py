@@ -131,7 +131,7 @@ def member(module: ModuleType | None, qualified_name: str) -> Any:
     return found
 
 
-def load(home: Home, *, as_is: bool = False) -> ModuleType:
+def load(home: Home) -> ModuleType:
     """The module at that home. If this process has it, it is loaded again only if its code has changed, and
     never if the user has imported it. See `execute`.
     """
@@ -141,7 +141,7 @@ def load(home: Home, *, as_is: bool = False) -> ModuleType:
         homes = [home_of(one) for one in [*sys.modules.values()] if was_loaded(one)]  # they may share modules
         forget(one for h in homes if h and h.root == home.root for one in imported_for(h.root, h.file))
     enter(home.root)
-    return execute(home, as_is=as_is)
+    return execute(home, as_is=False)
 
 
 def was_loaded(module: object) -> bool:
