@@ -19,6 +19,7 @@ import zlib
 from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
+from types import ModuleType
 from typing import Any
 
 import matplotlib.pyplot as plt
@@ -90,7 +91,8 @@ class Lesson:
         self.path = path
         self.notebook = json.loads(path.read_text(encoding="utf-8"))
         self.cells = [cell for cell in self.notebook["cells"] if cell["cell_type"] == "code"]
-        self.names: dict[str, Any] = {"__name__": "__main__"}
+        self.module = ModuleType("__main__")
+        self.names = vars(self.module)
         self.code = ""  # of the cells that have run
 
     @plt.rc_context()  # a lesson's style ends with it
@@ -123,6 +125,9 @@ class Lesson:
         if "live" in cell.get("metadata", {}).get("tags", ()):
             yield display({"text/plain": LIVE})
             return
+        if source == "c.play()":  # without a kernel, it would serve its page until Ctrl-C
+            yield display({"text/plain": PLAY})
+            return
         if source.startswith("q.play("):
             with contextlib.suppress(q.UnsupportedError):  # this build has no page
                 self.evaluate(source, cell["id"])
@@ -149,10 +154,14 @@ class Lesson:
         self.code += source
         tree = ast.parse(source)
         last = tree.body.pop() if isinstance(tree.body[-1], ast.Expr) else None
-        exec(compile(tree, name, "exec"), self.names)
-        if not isinstance(last, ast.Expr):
-            return None
-        return eval(compile(ast.Expression(last.value), name, "eval"), self.names)
+        main, sys.modules["__main__"] = sys.modules["__main__"], self.module  # a replay finds classes there
+        try:
+            exec(compile(tree, name, "exec"), self.names)
+            if not isinstance(last, ast.Expr):
+                return None
+            return eval(compile(ast.Expression(last.value), name, "eval"), self.names)
+        finally:
+            sys.modules["__main__"] = main
 
 
 if __name__ == "__main__":
