@@ -9,7 +9,19 @@ import sys
 import pytest
 from browser import Browser
 from playing import needs_the_page, printed
-from steering import SUPPORT, frame_in, free_port, jupyterlab, press_row, ready, rested, running, ten_clicks
+from steering import (
+    SUPPORT,
+    frame_in,
+    free_port,
+    jupyterlab,
+    press_row,
+    ready,
+    rested,
+    running,
+    ten_clicks,
+    tutorial_cells,
+    tutorial_clicks,
+)
 
 BEGIN = "import quorate as q\nfrom vote import Vote\n"
 MARKUP = "<img src=x onerror=alert(1)></script>"
@@ -63,6 +75,13 @@ def test_a_lua_script_goes_on_after_ctrl_c(browser, tmp_path):
         opened(browser, command).keyboard.type("2c")
         shown = rested(browser.page)
     assert f"then\t{shown}" in command.said and "c:crash(2" in command.printed and browser.errors == []
+
+
+@pytest.mark.slow
+def test_the_clicks_of_the_tutorial(browser, tmp_path):
+    with running(["-c", "\n".join([*tutorial_cells(), "print(c.check())"])], tmp_path) as program:
+        tutorial_clicks(opened(browser, program))
+    assert "violated: linearizability (MajorityWrites" in program.printed and browser.errors == []
 
 
 def test_markup_a_large_field_and_an_error(browser, tmp_path):

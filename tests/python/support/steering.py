@@ -125,3 +125,24 @@ def ten_clicks(page):
     press_row(page, "n2 → n3", "deliver")
     page.get_by_text("agreement is violated").wait_for()
     return rested(page)
+
+
+def tutorial_cells():
+    """The code that the tutorial's page needs, and the cell that shows the page."""
+    notebook = json.loads((SUPPORT.parents[2] / "examples/tutorial/tutorial.ipynb").read_text("utf-8"))
+    cells = ["".join(cell["source"]) for cell in notebook["cells"] if cell["cell_type"] == "code"]
+    return ["\n".join(cells[: cells.index("c.play()")]), "c.play()"]
+
+
+def tutorial_clicks(page):
+    """The steps of the tutorial's second chapter, which end in a stale read."""
+    write = ["c1 → n1", "n1 → n2", "n2 → n1", "n1 → n2", "n2 → n1", "n1 → c1"]
+    page.get_by_role("button", name="hold").click()
+    for client, action, rows in ("c1", "write x = “a”", write), ("c2", "read x", ["c2 → n3", "n3 → c2"]):
+        rested(page)
+        page.get_by_role("button", name=f"client {client}").click()
+        page.get_by_role("menuitem", name=action).first.click()
+        for row in rows:
+            press_row(page, row, "deliver")
+    page.get_by_text("linearizability is violated").wait_for()
+    return rested(page)

@@ -1,0 +1,82 @@
+"""Each chapter of the tutorial ends as its text says, in the notebook and in Lua."""
+
+import os
+import re
+import runpy
+import subprocess
+import sys
+
+import pytest
+from checkout import ROOT
+from lua_support import lua_environment
+
+NOTEBOOK = ROOT / "examples/tutorial/tutorial.ipynb"
+VIOLATED = "linearizability is violated"
+# What each chapter prints, in this order. The text explains these very runs.
+CHAPTERS = [
+    ["the read returns old", VIOLATED, 'write("new") by client 1 succeeded'],
+    ["the write got no answer\nthe read returns old\nok\n", VIOLATED, 'client 2 returned "old"'],
+    ["returns a\nok\n", "violated: 1 of", VIOLATED, 'write("c6-4', "crash n3", "crash n1", "crash n2"],
+    [VIOLATED, 'client 3 returned "c1-1', "client 4 found nothing", "scene n3 with n2"],
+    [
+        "ok: no violation in 30 seeds",
+        VIOLATED,
+        "n1 restarts with its disk",
+        'n1 receives ["answer", "n1.1"',
+        "complete: no order of events violates a property\nRegister",
+        "WriteBack violated",
+        "Register ok",
+    ],
+    ["the read returns kept\nok: 1 property held (Register, 3 nodes, live"],
+]
+needs_linux = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux: nodes as processes")
+
+
+def assert_chapters(printed, count):
+    for rest, phrases in zip(printed[:count], CHAPTERS[:count], strict=True):
+        for phrase in phrases:
+            assert phrase in rest
+            rest = rest.partition(phrase)[2]
+
+
+def by_chapter(cells):
+    printed = []
+    for cell in cells:
+        if re.search(r"^## (\d|Your)", "".join(cell["source"]), re.M):
+            printed.append("")
+        for output in cell.get("outputs", []):
+            assert output.get("name") != "stderr", output
+            printed[-1] += "".join(output.get("text", ""))
+    return printed
+
+
+@pytest.mark.slow(but=["replay"])
+@pytest.mark.parametrize("last", ["replay", "your-own"])
+def test_the_stored_outputs_are_current(last):
+    pytest.importorskip("matplotlib").use("Agg")
+    lesson = runpy.run_path(str(ROOT / "examples/course/store_outputs.py"))["Lesson"](NOTEBOOK)
+    del lesson.cells[[cell["id"] for cell in lesson.cells].index(last) + 1 :]
+    assert lesson.run(draw=False) == [], "store the outputs with `make lessons`, and compare the text"
+    assert_chapters(by_chapter(lesson.notebook["cells"]), 5)
+
+
+@needs_linux
+@pytest.mark.slow
+def test_the_notebook_in_a_kernel(tmp_path):
+    """It needs no file beside it. pages/test_play_steer.py does the clicks."""
+    pytest.importorskip("ipykernel")
+    notebook = pytest.importorskip("nbformat").read(NOTEBOOK, as_version=4)
+    notebook.cells = [cell for cell in notebook.cells if cell.id != "play"]
+    pytest.importorskip("nbclient").execute(notebook, cwd=tmp_path, timeout=None, kernel_name="python3")
+    assert_chapters(printed := by_chapter(notebook.cells), 6)
+    assert "\nviolated\none-choice is violated" in printed[6]
+
+
+@pytest.mark.slow(but=["3"])
+@pytest.mark.parametrize("count", [3, pytest.param(6, marks=needs_linux)])
+def test_lua(count, tmp_path):
+    command = ["lua5.4", NOTEBOOK.with_suffix(".lua"), str(count)]
+    printed = subprocess.check_output(command, cwd=tmp_path, env=os.environ | lua_environment(), text=True)
+    assert_chapters(printed.split("\n== ")[1:], count)
+    for title in re.findall(r"^== (.*)", printed, re.M):
+        assert f"## {title}" in NOTEBOOK.read_text("utf-8")
