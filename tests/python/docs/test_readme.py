@@ -219,3 +219,10 @@ def test_the_page_of_raft_lists_every_mistake_and_property():
     with q.Cluster("raft", seed=1) as c:
         for p in c.check():
             assert f"| `{p.name}` |" in page, p.name
+
+
+def test_each_release_begins_with_its_corrections():
+    """Except the first, which had nothing to correct."""
+    for release in (ROOT / "CHANGELOG.md").read_text("utf-8").split("\n## ")[1:-1]:
+        opening = release.partition("**You can now**")[0].partition("\n\n")[2]
+        assert opening.startswith("**Corrected safety bugs.") and "upgrade.md#to-" in opening, release[:20]
