@@ -157,6 +157,20 @@ def play_page(path: Path) -> None:
         page.screenshot(path=path)
 
 
+def notebook_page(path: Path) -> None:
+    """`c.play()` in JupyterLab, after the clicks of the tutorial."""
+    from playwright.sync_api import sync_playwright
+
+    steering = runpy.run_path(str(FOLDER.parents[1] / "tests/python/support/steering.py"))
+    with tempfile.TemporaryDirectory() as folder, sync_playwright() as playwright:
+        browser = playwright.chromium.launch(executable_path=shutil.which("chromium"))
+        page = browser.new_page(viewport={"width": 1300, "height": 1200})
+        with steering["jupyterlab"](page, folder, steering["tutorial_cells"]()) as run:
+            run(0)
+            steering["tutorial_clicks"](steering["frame_in"](run(1)))
+            page.locator(".jp-Cell").last.screenshot(path=path)
+
+
 def main(folder: Path = FOLDER) -> None:
     """Draws them all."""
     folder.mkdir(parents=True, exist_ok=True)
@@ -164,6 +178,7 @@ def main(folder: Path = FOLDER) -> None:
         (folder / f"{name}.svg").write_text(draw(), encoding="utf-8")
     readme_plot(folder / "readme.png")
     play_page(folder / "play.png")
+    notebook_page(folder / "notebook.png")
 
 
 if __name__ == "__main__":
