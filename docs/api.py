@@ -22,6 +22,7 @@ from quorate._other_names import other_names
 ROOT = Path(__file__).parents[1]
 ALIASES = re.findall(r"^\| `(\w+)`", (ROOT / "docs/reference/python/types.md").read_text("utf-8"), re.M)
 SOURCE = re.compile(r"^\[Docstrings? of `?([\w. ]+)`?\]\((.*)\)$", re.M)
+HEADING = re.compile(r"^(#+) \[(`[\w.]+`)\](\(.*\))$", re.M)
 ENTRY = re.compile(r"    (?P<stars>\**)(?P<name>\w+)(?: \((?P<type>.+?)\))?: (?P<text>.+)")
 FAULTS = {name: method for name, method in vars(Faults).items() if name[0] != "_"}
 FIELD_TYPES = runpy.run_path(str(ROOT / "bindings/verbs.py"))["TYPES"]
@@ -78,9 +79,14 @@ def member_directive(cls: type, name: str) -> str:
     return f"   .. auto{'method' if callable(getattr(cls, name)) else 'property'}:: {name}"
 
 
+def expanded(page: str) -> str:
+    """The page with the link of each heading below that heading."""
+    return HEADING.sub(r"\1 \2\n\n[Docstring of \2]\3", page)
+
+
 def insert_docstrings(app: Any, page: str, source: list[str]) -> None:
     block = "```{{eval-rst}}\n.. currentmodule:: quorate\n\n{}\n```"
-    source[0] = SOURCE.sub(lambda link: block.format(directives(link[1])), source[0])
+    source[0] = SOURCE.sub(lambda link: block.format(directives(link[1])), expanded(source[0]))
 
 
 def short_signature(app: Any, what: str, name: str, thing: Any, options: Any, found: str, _: str) -> Any:

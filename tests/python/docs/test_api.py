@@ -57,7 +57,7 @@ def test_awaitable_forms_add_no_parameter():
 
 
 def test_every_name_has_a_section_that_links_to_its_source():
-    links = [link for page in API for link in api.SOURCE.findall(page.read_text(encoding="utf-8"))]
+    links = [link for page in API for link in api.SOURCE.findall(api.expanded(page.read_text("utf-8")))]
     assert sorted(link for link in links if link[0] != "the fault methods") == [
         (name, f"../../../python/quorate/{q._HOME.get(name, name).replace('.', '/')}.py")
         for name in sorted({*dir(q), "adapter", "strategies"} - ALIASES)

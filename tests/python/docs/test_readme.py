@@ -194,7 +194,7 @@ def test_links_to_headings():
     for page, text in texts.items():
         for file, anchor in re.findall(r"\]\(((?:[\w./-]+\.md)?)#([^)]+)\)", text):
             target = texts.get((page.parent / file).resolve(), "") if file else text
-            headings = re.findall(r"^#+ (.*)", re.sub(r"(?ms)^```.*?^```$", "", target), re.M)
+            headings = re.findall(r"^#+ (.*)", re.sub(r"(?ms)^```.*?^```$|\]\(\S*\)", "", target), re.M)
             if anchor not in [re.sub(r"[^\w -]", "", h).lower().replace(" ", "-") for h in headings]:
                 wrong.append(f"{page.name}: {file}#{anchor}")
     assert not wrong
