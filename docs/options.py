@@ -8,6 +8,7 @@ A test compares the page.
 from __future__ import annotations
 
 import re
+import textwrap
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
@@ -32,7 +33,7 @@ A cluster takes [the options of every cluster](#every-cluster) and those of its 
 A duration is a number of seconds, or a string with a unit. A size is a number of bytes, or a string such as
 `64KiB`. An unknown option, and a value outside its range, is refused. An option that *needs* others has no
 effect without them, and gives a warning. The fields of [workloads](workloads.md), [plans](faults.md) and
-[networks](networks.md) are on their own pages. The last table has
+[networks](networks.md) are on their own pages. The last section has
 [what does not work together](#what-does-not-work-together).
 
 A *fixed* option keeps its value once the nodes have data; the pages on
@@ -41,6 +42,13 @@ A *fixed* option keeps its value once the nodes have data; the pages on
 CHANGES = {"no": ". *Fixed*", "together": ". *Fixed* for standalone nodes"}
 REFUSALS = """Quorate refuses these combinations; `q.refusals()` returns them. Options have
 [limits](limits.md) too, and [model checking](../guides/explore.md) supports only some protocols."""
+
+# An error that says more than which protocols have a feature; and an opening that only repeats the row.
+EXPLAINS = re.compile(r"because|: use |is decided|state machine")
+RESTATES = re.compile(
+    r"^(a cluster with shards has no |standalone nodes have no |this cluster cannot |'\S+' needs a simulated "
+    r"|\S+ (does not work with |needs (quorum|mode)=))[^:,]*: "
+)
 
 Option = Mapping[str, Any]
 UNITS: dict[str, dict[str, float]] = {
@@ -82,26 +90,49 @@ def table(options: Iterable[Option]) -> str:
     return "\n".join(rows)
 
 
-def refusals() -> str:
-    """A row for each combination that is refused."""
-    rows = ["| this | is refused with | the error says |", "|---|---|---|"]
-    return "\n".join(rows + [f"| {r['feature']} | {r['with']} | {r['reason']} |" for r in q.refusals()])
+def sections(owners: Mapping[str, list[Option]]) -> Iterator[str]:
+    """A section for each protocol or detector. A row that an earlier section has is only named."""
+    first: dict[str, str] = {}
+    for owner, options in owners.items():
+        homes: dict[str, list[Option]] = {}
+        for option in options:
+            homes.setdefault(first.setdefault(table([option]), owner), []).append(option)
+        if options:
+            yield f"### {owner}"
+        if owner in homes:
+            yield table(homes.pop(owner))
+        for home, shared in homes.items():
+            names = ", ".join(f"`{option['name']}`" for option in shared)
+            yield textwrap.fill(f"As in [{home}](#{home}): {names}.", 128)
+
+
+def refusals() -> Iterator[str]:
+    """The features that only some protocols have, and a row for each other combination that is refused."""
+    only: dict[str, list[str]] = {}
+    rows = ["| this | is refused with | reason or remedy |", "|---|---|---|"]
+    for r in q.refusals():
+        protocols = r["with"].removeprefix("protocols other than ")
+        if protocols != r["with"] and not EXPLAINS.search(r["reason"]):
+            only.setdefault(protocols, []).append(r["feature"])
+        else:
+            rows.append(f"| {r['feature']} | {r['with']} | {RESTATES.sub('', r['reason'])} |")
+    listed = [f"| {protocols} | {'; '.join(features)} |" for protocols, features in only.items()]
+    yield "\n".join(["| only in | features |", "|---|---|", *listed])
+    yield "\n".join(rows)
 
 
 def parts() -> Iterator[str]:
     """Clusters, protocols, and what works without a cluster."""
     yield from (HEAD, "## Every cluster", table(o for o in q.options("raft") if o["section"] == "cluster"))
     yield "## Protocols"
-    for name in (protocol["name"] for protocol in q.protocols()):
-        if own := [option for option in q.options(name) if option["section"] != "cluster"]:
-            yield from (f"### {name}", table(own))
+    names = [protocol["name"] for protocol in q.protocols()]
+    yield from sections({name: [o for o in q.options(name) if o["section"] != "cluster"] for name in names})
     yield "## Detectors"
     yield "For [failure detectors](../guides/detectors.md#on-your-own-data) without a cluster."
-    for kind in q.detector_kinds():
-        yield from (f"### {kind}", table(q.detector_options(kind)))
+    yield from sections({kind: list(q.detector_options(kind)) for kind in q.detector_kinds()})
     rings = "For [`q.HashRing`](../guides/placement.md), whose own default `dialect` is `xxh3-twice`."
     yield from ("## Hash rings", rings, table(q.ring_options()))
-    yield from ("## What does not work together", REFUSALS, refusals())
+    yield from ("## What does not work together", REFUSALS, *refusals())
 
 
 def page() -> str:

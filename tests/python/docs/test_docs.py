@@ -86,11 +86,13 @@ def test_generated_references_are_current(name: str) -> None:
 
 
 def test_the_reference_of_options_names_what_there_is() -> None:
-    """Every option has a row with its default, in the table of its protocol or of every cluster."""
-    tables = dict(re.findall(r"^#+ (.*)\n\n((?:\|.*\n)+)", text(ROOT / "docs/reference/options.md"), re.M))
+    """Every option has a row with its default, in its section or in the one to which that refers."""
+    tables = dict(re.findall(r"^#+ (.*)\n((?:(?!#).*\n)+)", text(ROOT / "docs/reference/options.md"), re.M))
     for protocol in (protocol["name"] for protocol in q.protocols()):
         for option in q.options(protocol):
             table = tables["Every cluster" if option["section"] == "cluster" else protocol]
+            if home := re.search(rf"^As in \[(.*?)\][^.]*`{option['name']}`", table, re.M):
+                table = tables[home[1]]
             assert f"| {option['name']} | {option['default']} |" in table.replace("`", ""), option
 
 
