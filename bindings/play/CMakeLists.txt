@@ -17,7 +17,6 @@ include(QuorateSources) # core_sources
 
 # Only the simulator, its protocols and checkers: no code for campaigns or live clusters.
 list(FILTER core_sources EXCLUDE REGEX "/core/src/((.*/)?live|deploy|tools)/")
-list(FILTER core_sources EXCLUDE REGEX "/base/pool\\.c$") # threads
 list(FILTER core_sources EXCLUDE REGEX "/client/rpc/|/(sim|cluster)/rpc\\.c$|/runtime/nemesis\\.c$") # named workloads
 list(FILTER core_sources EXCLUDE REGEX "/workloads/(answers|bank|causal|counters|logs|programs|sequential|sets)\\.c$") # their checkers
 list(FILTER core_sources EXCLUDE REGEX "/(core/src/guest/.*|(abi|cluster)/program(_command|_disks)?\\.c)$") # child processes

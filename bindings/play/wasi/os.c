@@ -41,11 +41,20 @@ int64_t os_clock_ns(enum os_clock clock) {
     return clock == OS_CLOCK_QUEUED ? 0 : now.tv_sec * INT64_C(1000000000) + now.tv_nsec;
 }
 
+int os_processors(void) {
+    return 1;
+}
+bool os_thread_start(os_thread *thread, void *(*body)(void *), void *self, const char *name) {
+    return unsupported();
+}
+void os_thread_join(os_thread thread) {}
+
 void os_mutex_init(os_mutex *m) {}
 void os_mutex_free(os_mutex *m) {}
 void os_lock(os_mutex *m) {}
 void os_unlock(os_mutex *m) {}
 void os_condition_init(os_condition *c) {}
+void os_condition_free(os_condition *c) {}
 void os_wait(os_condition *c, os_mutex *m) {}
 void os_wake_one(os_condition *c) {}
 void os_wake_all(os_condition *c) {}
