@@ -76,10 +76,17 @@ static PyObject *copy_dict(struct copying *c, PyObject *id, PyObject *value) {
     return made;
 }
 
-/* A tuple or a frozenset. */
+/* A tuple or a frozenset. If it holds nothing that is copied, it stays the same object: `is` may compare it. */
 static PyObject *copy_frozen(struct copying *c, PyObject *id, PyObject *value) {
-    PyObject *items = copy_items(c, PySequence_List(value));
-    PyObject *made = !items ? NULL : PyTuple_CheckExact(value) ? PyList_AsTuple(items) : PyFrozenSet_New(items);
+    PyObject *before = PySequence_Tuple(value), *items = before ? copy_items(c, PySequence_List(before)) : NULL;
+    PyObject *made = NULL;
+    Py_ssize_t same = 0;
+    while (items && same < Py_SIZE(items) && PyList_GetItem(items, same) == PyTuple_GetItem(before, same)) same++;
+    if (items && same == Py_SIZE(items))
+        made = Py_NewRef(value);
+    else if (items)
+        made = PyTuple_CheckExact(value) ? PyList_AsTuple(items) : PyFrozenSet_New(items);
+    Py_XDECREF(before);
     Py_XDECREF(items);
     return enter(c, id, made);
 }

@@ -190,6 +190,17 @@ def _fill_with_dict(made: Any, state: tuple[Any, ...]) -> None:
     fill_object(made, state[1])
 
 
+def _parts_of_view(one: Any) -> Parts | None:
+    """NumPy's own parts of a view, such as a row of a matrix, would detach it from its base."""
+    kind = type(one)
+    if (kind.__module__, kind.__name__) != ("numpy", "ndarray") or type(one.base) is not kind:
+        return None
+    if one.dtype.hasobject or not (one.size and one.base.flags.forc and one.base.dtype.isnative):
+        return None
+    offset = one.ctypes.data - one.base.ctypes.data
+    return Parts(kind, (one.shape, one.dtype, one.base, offset, one.strides))
+
+
 def copied(
     value: Any,
     describe: Callable[[Any], str | Parts | None],
@@ -207,6 +218,6 @@ def copied(
             return (copy.deepcopy(one, memo),)
         if parts.make is blank and type(one).__dictoffset__:
             return blank, parts.args, (vars(one), parts.state), _fill_with_dict
-        return parts
+        return _parts_of_view(one) or parts
 
     return state_copy(ask, {**replaced}, shared.ids(), value)

@@ -7,6 +7,7 @@ import random
 import sys
 import weakref
 
+import numpy as np
 import pytest
 import quorate as q
 from quorate._user.canonical import NOTHING_SHARED, Form, copied
@@ -61,3 +62,22 @@ def test_a_crash_frees_a_node_without_the_garbage_collector():
         assert node() is None
     with pytest.raises(q.UsageError, match="only by a handler"):
         generator.random()
+
+
+BOTTOM = (0, frozenset([None]))
+
+
+def test_a_fork_keeps_a_constant_tuple_and_the_views_of_an_array():
+    class Rows(q.Node):
+        def on_start(self):
+            self.accepted, self.matrix = BOTTOM, np.zeros((40, 40), int, "CF"[self.id - 1])
+            self.views = self.matrix[1], self.matrix[::-2, 3], self.matrix.T[2:2]
+
+        def on_propose(self, value, ticket):
+            for view in self.views:
+                view += 1
+            self.reply(ticket, f"{self.accepted is BOTTOM} {self.matrix[1, 3]} {self.matrix.sum()}")
+
+    c = q.Cluster(Rows, nodes=2)
+    for one in (c.fork().fork(), c.fork(), c):
+        assert {one.propose("a", node=node).answer for node in (1, 2)} == {b"True 2 60"}
