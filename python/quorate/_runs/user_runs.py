@@ -6,6 +6,7 @@ from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, closing, nullcontext, redirect_stdout, suppress
 from functools import partial
 from io import StringIO
+from types import FunctionType
 from typing import Any
 
 from quorate._bridge.ffi import Handle, c_text, encode, ffi, lib, warn
@@ -17,10 +18,11 @@ from quorate._user.node import Node
 from quorate._user.parcel import Parcel
 from quorate._user.reachable import reachable
 from quorate._user.record import code_of
-from quorate._user.returns import meaning_of_none
+from quorate._user.returns import meaning_of_none, unwrapped
 from quorate._user.saved_settings import Change, applied
 from quorate._user.scripts import Scripts
 from quorate._user.shared_state import Sharing, state_form
+from quorate._user.shared_watch import SharedWatch
 from quorate.errors import ArgumentError, QuorateError
 
 
@@ -70,6 +72,12 @@ class OwnRuns:
     def reach(self) -> dict[str, Any]:
         """The field of a campaign that says what its seeds should reach in the user's class."""
         return {"reach": reachable(self.kind, self.scripts.operations)} if self.kind and self.scripts else {}
+
+    def watch_claims(self) -> SharedWatch | None:
+        """Watches the variables that the functions of the specification reach."""
+        claims = self.scripts.specification.claims if self.scripts and self.scripts.watch else ()
+        functions = [one for claim in claims if isinstance(one := unwrapped(claim.function), FunctionType)]
+        return SharedWatch(functions) if functions else None
 
     def repeats(self, spec: Mapping[str, Any]) -> None:
         """Prepares for a grade, which repeats seeds of this specification to check determinism
