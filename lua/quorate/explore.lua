@@ -6,6 +6,7 @@ local fields = require "quorate.fields"
 local node = require "quorate.node"
 local owncode = require "quorate.owncode"
 local results = require "quorate.results"
+local running = require "quorate.running"
 local shared = require "quorate.shared"
 local specification = require "quorate.specification"
 
@@ -89,7 +90,7 @@ end
 --- What the constraint returns for these nodes.
 local function answer_of(constraint, driver, nodes)
    local changed = driver.claims:watch(nodes)
-   local what, text = specification.answer("constraint", constraint, arguments.copy(nodes))
+   local what, text = specification.answer("constraint", constraint, setmetatable(arguments.copy(nodes), running))
    if changed() then
       error(string.format("the constraint (%s) changes a node; it may only read the nodes", line_of(constraint)), 0)
    end

@@ -5,6 +5,7 @@ local core = require "quorate.core"
 local machine = require "quorate.machine"
 local node = require "quorate.node"
 local shared = require "quorate.shared"
+local running = require "quorate.running"
 local specification = require "quorate.specification"
 
 -- A finished run, as properties see it: first with faults, then healed with a demand for progress, then drained.
@@ -31,7 +32,7 @@ function Run:states()
          states[n.node] = self.cluster:state(n.node)
       end
    end
-   return states
+   return setmetatable(states, running)
 end
 
 --- The events of a kind ("crash", "decide", "state", ..), in order.
@@ -183,7 +184,7 @@ function Runs:shares(seed)
    local function outcome(class, copied, each)
       local made <close> = ownruns.seed(class, self.graded, seed, false, copied, each)
       local run = run_of(made)
-      local plain, states = pcall(function() return core.plain_encode(run:states(), "states") end)
+      local plain, states = pcall(function() return core.plain_encode(setmetatable(run:states(), nil), "states") end)
       return { made.hash, plain and states, table.concat(run.report.violated, " ") }
    end
    local first = outcome(self.pristine())

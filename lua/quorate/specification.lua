@@ -4,6 +4,7 @@ local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local project = require "quorate.project"
 local returns = require "quorate.returns"
+local running = require "quorate.running"
 
 -- In the order in which the core numbers them.
 local specification = { KINDS = { "invariants", "eventually", "sometimes", "must_reach", "steps", "leads_to" } }
@@ -135,6 +136,9 @@ local STACK_MAX <const> = 20 -- levels that say where a function has failed
 
 --- Tells an assertion, which says that a claim is false, from a mistake in its function.
 local function caught(why)
+   if getmetatable(why) == running.Misuse then
+      return { text = tostring(why), misuse = true }
+   end
    local raiser = debug.getinfo(2, "f").func
    local meant, lines = raiser == assert or raiser == error, {}
    for level = 2, STACK_MAX do
@@ -152,6 +156,8 @@ local function described(name, f, done, ...)
    local answer, message = ...
    if answer == true then
       return RETURNED["true"], ""
+   elseif not done and answer.misuse then
+      return RETURNED.misuse, ("%s() cannot be checked: %s (%s)"):format(name, answer.text, place_of(f))
    elseif not done then
       return answer.meant and RETURNED.assertion or RETURNED.error,
          answer.meant and answer.text or ("%s() raised %s"):format(name, answer.text)
@@ -242,7 +248,7 @@ end
 
 --- A table of its own for a claim, which may change it.
 local function part(nodes, skipped, count)
-   return table.move(nodes, skipped + 1, skipped + count, 1, {})
+   return setmetatable(table.move(nodes, skipped + 1, skipped + count, 1, {}), running)
 end
 
 --- What the claim of that number returns, as `answer`. nodes: by the `count` places of the core's array. Raises an

@@ -1,0 +1,26 @@
+--- The metatable of a table of the running nodes by id, as a user's function gets it. A node that is down leaves a gap.
+--- `ipairs` and `#` would stop there, and the function would pass without seeing the later nodes.
+local running = { Misuse = {} }
+
+local IPAIRS_STEP <const> = ipairs {}
+
+function running.Misuse:__tostring()
+   return ("ipairs stops at n%d, which is down or Byzantine, and misses later nodes; use pairs"):format(self.id)
+end
+
+--- The highest id.
+function running:__len()
+   local last = 0
+   for id in next, self do
+      last = math.type(id) == "integer" and id > last and id or last
+   end
+   return last
+end
+
+function running:__index(id)
+   if math.type(id) == "integer" and id < #self and debug.getinfo(2, "f").func == IPAIRS_STEP then
+      error(setmetatable({ id = id }, running.Misuse))
+   end
+end
+
+return running
