@@ -43,6 +43,8 @@ static void list_proposals(const struct system *s, json_t *list) {
         add(list, "no node accepted a proposal: each was refused or failed at once");
     if (s->bounds.proposals && !s->bounds.anywhere && s->proposer_count > 1)
         add(list, "no proposal was made at another node than its own; set `anywhere`");
+    if (taken && n->protocol->user && !n->clients && !n->retries)
+        add(list, "no client resent a proposal; a campaign tests that");
 }
 
 static bool joins_writes(const struct nodes *n) {
