@@ -136,6 +136,23 @@ def test_a_server_may_exit_after_an_io_error_and_returns_with_its_disk():
     assert faults == [("wear", 2), ("crash", 2)] and log[-3:] == ["Input/output", "error", "up"]
 
 
+@pytest.mark.parametrize(
+    ("end", "revision", "verdict"),
+    [
+        ("kill -SEGV $$", 5, "violated"),
+        ("sh -c 'kill -ILL $$'", 5, "violated"),
+        ("exit 136", 5, "violated"),
+        ("kill -ABRT $$", 5, "ok"),
+        ("kill -SEGV $$", 4, "ok"),
+    ],
+)
+def test_an_io_error_excuses_no_crash(end, revision, verdict):
+    with cluster(f"ulimit -c 0; sleep 2; sync . || {end}; sleep 99", revision) as c:
+        c.wear(1, eio="sync", for_=2)
+        c.load()
+        assert c.check().verdicts["no-exception"] == verdict
+
+
 def test_an_io_error_excuses_no_exit_long_after_it():
     with cluster("sleep 2; sync . || sleep 31; false") as c:
         c.wear(1, eio="sync", for_=2)

@@ -11,7 +11,6 @@
 #include "guest/server/resolver.h"
 #include "protocol/program/line.h"
 
-#define SIGNALLED 128 /* the shell adds a signal to this exit code */
 /* As in Docker, the delay of a restart doubles until the processes run long enough. */
 #define RESTART_DELAY_MIN_NS (QRT_SECOND / 10)
 #define RESTART_DELAY_MAX_NS (60 * QRT_SECOND)

@@ -8,6 +8,7 @@
 
 #define EXIT_NOT_EXECUTABLE 126 /* exit codes of the shell */
 #define EXIT_NOT_FOUND 127
+#define SIGNALLED 128 /* the shell adds a signal to this exit code */
 
 struct task {
     const char *name, *command; /* NULL: the computer has no task */

@@ -9,6 +9,8 @@
 #define EXCUSED_NS (30 * QRT_SECOND) /* after the last error */
 #define DISK_LOOK_NS (QRT_SECOND / 20)
 
+enum { LINUX_SIGILL = 4, LINUX_SIGFPE = 8, LINUX_SIGSEGV = 11 };
+
 bool sim_servers_is_stopping(const struct sim *s, uint16_t node) {
     const struct computer *c = node <= s->servers->count ? s->servers->all[node - 1] : NULL;
     return c && c->stopping;
@@ -79,8 +81,15 @@ void sim_servers_note_io_error(struct sim *s, uint16_t node) {
     servers_computer(s, node)->excused_until = s->now + EXCUSED_NS;
 }
 
+/* A server may call abort() on purpose, so SIGABRT is not among these. */
+static bool has_crashed(const struct computer *c) {
+    int number = c->exit_code - SIGNALLED;
+    return number == LINUX_SIGSEGV || number == LINUX_SIGILL || number == LINUX_SIGFPE;
+}
+
 bool servers_excuse_exit(struct sim *s, struct computer *c) {
     if (!c->stopping && s->now >= c->excused_until) return false;
+    if (!c->stopping && has_crashed(c) && runtime_has(&s->config, BEHAVIOUR_CRASH_AFTER_EIO)) return false;
     c->awaits_disk = !c->stopping;
     if (c->awaits_disk) faults_log_exit(s->faults, c->id, c->exit_code, s->now);
     if (c->awaits_disk) take_down(s, c, QRT_DISK_KEPT);
