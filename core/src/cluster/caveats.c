@@ -129,11 +129,12 @@ static void add_test_calls(const struct cluster *c, struct outcome *o) {
                        "raise time_limit");
 }
 
-static void add_unclean_stop(const struct cluster *c, struct outcome *o) {
+static void add_process_endings(const struct cluster *c, struct outcome *o) {
     struct runtime_counts n;
     if (!protocol_server(c->config.protocol)) return;
     c->class->counts(c->runtime, &n);
     if (n.log->unclean_stop) outcome_caveat(o, CAVEAT_UNCLEAN_STOP, "%s", n.log->unclean_stop);
+    if (n.log->hidden_failure) outcome_caveat(o, CAVEAT_PARTLY_CHECKED, "%s", n.log->hidden_failure);
 }
 
 /* A dead node violates nothing. The workload of a program has a property for it. */
@@ -228,7 +229,7 @@ struct outcome cluster_outcome(struct cluster *c) {
     add_unreached_links(c, &o);
     add_unreached_files(c, &o);
     add_test_calls(c, &o);
-    add_unclean_stop(c, &o);
+    add_process_endings(c, &o);
     add_dead_nodes(c, &o);
     add_lost_writes(c, &o);
     add_blocked(c, &o);
@@ -248,7 +249,7 @@ json_t *cluster_seed_caveats(const struct cluster *c) {
     add_unreached_links(c, &o);
     add_unreached_files(c, &o);
     add_test_calls(c, &o);
-    add_unclean_stop(c, &o);
+    add_process_endings(c, &o);
     add_liveness(c, &o);
     caveat_of_breach(c, cluster_planned_breach(c), &o);
     add_mapped_files(c, &o);

@@ -120,3 +120,28 @@ def test_a_compose_file_is_refused_with_the_right_format():
     Path("compose.yml").write_text("services:\n  db:\n    command: sleep 9\n")
     with pytest.raises(q.ParseError, match=r"line 1: .* TOML, not YAML"):
         q.Server("compose.yml")
+
+
+@pytest.mark.parametrize(
+    ("test", "hidden"),
+    [
+        ("ls missing | tee out", "ls exited with code 2"),
+        ("echo | (sleep 1; exit 7) 2>&1 | cat | true >&2; echo | cat", "sh exited with code 7"),
+        ("x=$(sh -c 'kill -KILL $$' | cat)", "sh exited with code 137"),
+        ("yes | head -1; (yes; :) | head -1", None),
+        ("(false || true) | cat; echo $(false) | cat; x=$(false) || true", None),
+        ("if false | cat | grep x; then false; fi", None),
+        ("! bash -eo pipefail -c 'false | cat'", None),
+    ],
+)
+def test_a_failure_that_a_pipeline_hides_is_a_caveat(test, hidden):
+    result = checked(q.Server(**IDLE, test=CALL + test), nodes=1)
+    said = "".join(c.text for c in result.caveats if c.kind == "partly-checked")
+    assert result.ok and (hidden in said if hidden else not said)
+
+
+@pytest.mark.parametrize("revision", [4, 5])
+def test_a_campaign_has_the_hidden_failure_of_a_check(revision):
+    server = q.Server(**IDLE, test=CALL, check="false | cat")
+    found = q.campaign(server, 1, nodes=1, time_limit=2, jobs=1, revision=revision)
+    assert ("in the command 'check', sh exited with code 1" in str(found)) == (revision == 5)

@@ -27,6 +27,11 @@ struct child_log {
     struct buffer *copy; /* also takes the log, for as long as the child lives; may be NULL */
 };
 
+struct hidden_failure { /* of a program in a pipeline whose last program has succeeded */
+    int code;           /* as the shell has it; 0: there was no such failure */
+    char program[16];
+};
+
 struct child_config {
     const char *path;                            /* the file to execute */
     char *const *arguments, *const *environment; /* each ends with NULL */
@@ -40,9 +45,10 @@ struct child_config {
     uint64_t seed;
     int64_t spin_ns; /* the processor time that one step may take in virtual time */
 
-    struct tcp *tcp;           /* of a server's computer; it outlives the child. NULL: the program has no sockets */
-    const char *host_name;     /* that of its node or client */
-    struct limits_met *limits; /* of the run; may be NULL */
+    struct tcp *tcp;               /* of a server's computer; it outlives the child. NULL: the program has no sockets */
+    const char *host_name;         /* that of its node or client */
+    struct limits_met *limits;     /* of the run; may be NULL */
+    struct hidden_failure *hidden; /* gets the last one of a task's command; may be NULL */
 };
 
 struct child_ending { /* of a graceful stop, so far */

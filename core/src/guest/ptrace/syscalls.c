@@ -96,6 +96,7 @@ static void on_close(struct tracer *p, struct thread *t) {
         call_of(t) == CALL_CLOSE_RANGE ? argument(t, 2) & SPAWN_CLOSE_ON_EXEC : first == (unsigned)argument(t, 0);
     if (!p->first_revision && (call_of(t) == SYS_close || !stays)) spares_make(p, t, first, last);
     if (call_of(t) == SYS_close || (!p->first_revision && !stays)) timers_close(p, t->process, first, last);
+    if (p->hidden && call_of(t) == SYS_dup2) pipeline_note_dup(p, t->process, (int)argument(t, 0), (int)first);
     files_forget(t->process, first, last);
     if (!p->first_revision && first <= 2 && last >= 1) calls_stop_more(t, FEATURE_REDIRECTED);
 }

@@ -43,7 +43,7 @@ static void note_told(struct tracer *p, struct process *process) {
     if (runs_one_of(process->pid, SHELLS)) note_wrapper(p, process->pid);
 }
 
-static bool is_command_shell(pid_t pid) {
+bool is_command_shell(pid_t pid) {
     static const char start[] = "/bin/sh\0-ec";
     char arguments[sizeof start + 1] = "";
     return thread_report(pid, "cmdline", arguments, sizeof arguments) && memcmp(arguments, start, sizeof start) == 0;

@@ -106,6 +106,7 @@ static void end_process(struct tracer *p, struct process *process, int status) {
     timers_forget(p, process);
     files_forget(process, 0, UINT_MAX);
     close(process->handle);
+    free(process->stages);
     process->ended = p->signalled = p->bereaved = true;
     release_parent(p, process);
     if (process->pid == p->first.pid && !p->ended.status) spawned_ended(status, &p->ended);
@@ -118,6 +119,7 @@ static void on_end(struct tracer *p, pid_t id, int status) {
         if (p->threads[i]->id != id) continue;
         remove_thread(p, i);
         if (id == process->pid && p->ending) terminate_note_end(p, process, status);
+        if (id == process->pid && p->hidden) pipeline_note_end(p, process, status);
         if (id == process->pid) end_process(p, process, status);
         return;
     }

@@ -115,6 +115,7 @@ static void *start(const struct child_config *config, struct pipes *pipes, struc
     p->processors = config->processors;
     p->pipes = pipes;
     p->limits = config->limits;
+    p->hidden = config->hidden;
     if (p->limits) text_format(p->name, sizeof p->name, "%s", config->host_name);
     p->disk = config->disk;
     p->origin = BOOT_NS - (p->disk ? p->disk->last_cut : 0);

@@ -25,6 +25,7 @@
  *   fd_passing.c       how such a copy is made in a container
  *   signals.c          signals that end a wait
  *   terminate.c        the graceful stop of a server
+ *   pipelines.c        failures that a pipeline of a test's command hides
  *   timers.c           the kernel's timers: timerfd, setitimer, alarm, timer_create
  *   clock.c            the clock in a shared page, and what else a new program is told about time and chance
  *   disk.h             the node's own disk
@@ -144,6 +145,9 @@ struct process {
     enum runtime runtime;
     bool idles;        /* Go: one of its processors is known to be idle */
     unsigned features; /* that it has gained */
+
+    struct pipe_stage *stages; /* of a shell: see pipelines.c */
+    size_t stage_count, stage_capacity;
 };
 
 struct thread {
@@ -271,6 +275,7 @@ struct tracer {
     bool yielded;         /* the last call asked that other threads run */
     bool worked;          /* this step has read, changed or discovered a file; or polled, and not yet for long */
     int64_t rest;         /* the pause after a step that used its whole slice */
+    struct hidden_failure *hidden;
     struct limits_met *limits;
     char name[LIMIT_NAME_MAX]; /* of its computer */
     struct error ended;
@@ -441,11 +446,16 @@ void signal_mask_at(struct thread *t, uint64_t at); /* before wait_begin; addres
 struct thread *signals_wake(struct tracer *p);      /* a thread whose wait a signal has ended; it must run next */
 
 /* terminate.c */
+bool is_command_shell(pid_t pid); /* it runs a command of a server definition, or is a subshell of such a shell */
 void terminate_begin(void *tracer, struct child_ending *ending);
 void terminate_note_kill(struct tracer *p, const struct process *sender, pid_t to); /* to: as for kill */
 void terminate_note_end(struct tracer *p, const struct process *process, int status);
 void terminate_find_missed(struct tracer *p);
 bool terminate_is_over(const struct tracer *p); /* all processes that the stop waits for have ended */
+
+/* pipelines.c */
+void pipeline_note_dup(struct tracer *p, const struct process *process, int from, int to);
+void pipeline_note_end(struct tracer *p, const struct process *process, int status);
 
 /* timers.c */
 void on_timer_call(struct tracer *p, struct thread *t);

@@ -156,6 +156,7 @@ static bool start(struct computer *c, struct error *e) {
         .processors = 1,
         .disk = c->disk,
         .limits = c->limits,
+        .hidden = may_call(c) && revision_has(o->rpc.revision, BEHAVIOUR_HIDDEN_FAILURES) ? &c->task.hidden : NULL,
         .tcp = c->tcp,
         .host_name = name.text,
     };

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/memory.h"
+#include "guest/process/child.h"
 #include "guest/server/assertion.h"
 #include "guest/server/failure.h"
 
@@ -18,6 +19,7 @@ struct task {
     struct task_lines last;     /* of its output */
     struct assertion_reader assertions;
     struct failure failure;
+    struct hidden_failure hidden;
     bool overdue,
         hung; /* of a test: its time is up, so its further output is a dump of stacks; it had stalled by then */
     struct cause waits; /* its place in that dump */

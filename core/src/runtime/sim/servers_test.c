@@ -97,6 +97,15 @@ static const char *why_unjudged(const struct own_test *own, const struct task *t
     return NULL;
 }
 
+static void note_hidden_failure(struct run_log *log, const struct task *t) {
+    if (!t->hidden.code || log->hidden_failure) return;
+    log->hidden_failure = mem_format(
+        "a pipeline hid a failure\n  in the command '%s', %s exited with code %d, but only a pipeline's last program "
+        "counts: remove the pipe, or use bash -eo pipefail -c '...'. If you expect that failure, write (... || true) | "
+        "...",
+        t->name, t->hidden.program, t->hidden.code);
+}
+
 void own_test_take_end(struct sim *s, const struct task *t) {
     struct own_test *own = &s->servers->own;
     bool checks = own->result.test.state != COMMAND_OPEN;
@@ -114,6 +123,8 @@ void own_test_take_end(struct sim *s, const struct task *t) {
     buffer_free(&text);
     if (command->state != COMMAND_PASSED)
         run_log_note(&s->servers->log, (struct incident){t->name, task_cause(t), TESTER, s->now}, command->text);
+    else
+        note_hidden_failure(&s->servers->log, t);
     own->calls = false;
     own->result.early |= s->now < own->time_limit && faults_coming(s->faults);
     test_calls_drop(&s->servers->calls);
