@@ -62,6 +62,7 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_STOP_SPARES_PIPES] = 5,
     [BEHAVIOUR_CRASH_AFTER_EIO] = 5,
     [BEHAVIOUR_HIDDEN_FAILURES] = 5,
+    [BEHAVIOUR_WAITS_FOLLOW_JUMPS] = 5,
 };
 /* clang-format on */
 

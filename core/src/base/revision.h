@@ -36,6 +36,7 @@ enum behaviour {
     BEHAVIOUR_WORN_SYNCS,         /* the fault `wear` slows the syncs of a private disk */
     BEHAVIOUR_ROOM_IN_BLOCKS,     /* a full disk refuses only new blocks, so a write may be short */
     BEHAVIOUR_ERRSEQ,             /* each open file reports a failed sync of its file once */
+    BEHAVIOUR_WAITS_FOLLOW_JUMPS, /* a wait until a time of the wall clock follows a jump of that clock */
 
     /* Servers. */
     BEHAVIOUR_FULL_NETWORK,         /* UDP, fast retransmit, and a host's own interfaces */

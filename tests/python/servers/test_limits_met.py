@@ -15,6 +15,34 @@ AIO = "python3 -Sc 'import ctypes; ctypes.CDLL(None).syscall(206, 0, 0)'"
 EXPIRED = "echo certificate has expired; sleep 1; false"
 STORE = {"command": "python3 -S tcp_store.py {folder}", "client": "python3 tcp_store.py client"}
 SHORT = {"workload": "lin-kv", "concurrency": 1, "rate": 20, "time_limit": 2}
+# Waits for 100 s of virtual time in several ways at once, and prints how long each wait took.
+WAITS = r"""
+import ctypes, os, threading, time
+libc = ctypes.CDLL(None)
+ABSOLUTE = 1
+def longs(*values):
+    return (ctypes.c_long * len(values))(*values)
+def timerfd(flags, when):
+    timer = libc.timerfd_create(time.CLOCK_REALTIME, 0)
+    libc.timerfd_settime(timer, flags, longs(0, 0, *when), None)
+    os.read(timer, 8)
+def report(name, wait):
+    wait()
+    os.write(2, f"{name} {time.monotonic() - start:.0f}\n".encode())
+start = time.monotonic()
+wall = longs(*divmod(time.time_ns() + 100 * 10**9, 10**9))
+monotonic = longs(*divmod(time.monotonic_ns() + 100 * 10**9, 10**9))
+WAITS = {
+    "sleep": lambda: libc.clock_nanosleep(time.CLOCK_REALTIME, ABSOLUTE, wall, None),
+    "futex": lambda: libc.sem_timedwait(longs(0, 0, 0, 0), wall),
+    "timerfd": lambda: timerfd(ABSOLUTE, wall),
+    "monotonic": lambda: libc.clock_nanosleep(time.CLOCK_MONOTONIC, ABSOLUTE, monotonic, None),
+    "relative-sleep": lambda: libc.clock_nanosleep(time.CLOCK_REALTIME, 0, longs(100, 0), None),
+    "relative-timerfd": lambda: timerfd(0, (100, 0)),
+}
+for one in WAITS.items():
+    threading.Thread(target=report, args=one).start()
+"""
 
 
 @pytest.fixture(autouse=True)
@@ -94,3 +122,33 @@ def test_the_log_has_what_python_printed_and_how_a_child_died():
     checked(command="""python3 -Sc 'import os; os.wait() if os.fork() else (print("leads"), os.abort())'""")
     printed, note = Path("logs/n0.log").read_text().splitlines()
     assert printed == "leads" and note.endswith("(python3) was killed by signal 6")
+
+
+def after_a_jump(protocol, offset, **options):
+    with q.Cluster(protocol, nodes=1, seed=1, logs="logs", **options) as c:
+        c.run(5)
+        c.skew(1, f"{offset}s")
+        c.run(200)
+        return c.check()
+
+
+@pytest.mark.parametrize(
+    ("offset", "revision", "took"), [(60, 5, 40), (-60, 5, 160), (600, 5, 5), (60, 4, 100)]
+)
+def test_waits_on_the_wall_clock_follow_its_jump(offset, revision, took):
+    Path("waits.py").write_text(WAITS)
+    server = q.Server(command="python3 -S waits.py; false", ready="true")
+    assert bool(after_a_jump(server, offset, revision=revision).limits) == (revision == 4)
+    moved = {f"{name} {took}" for name in ("sleep", "futex", "timerfd")}
+    others = {"monotonic 100", "relative-sleep 100", "relative-timerfd 100"}
+    assert set(Path("logs/n0.log").read_text().splitlines()) == moved | others
+
+
+def test_a_program_notices_a_jump_late():
+    assert "the wall clock jumped" in after_a_jump(q.Program(PYTHON, "-c", WAITS), 600).limits[0]
+
+
+def test_a_jump_cancels_no_timer():
+    timer = "import ctypes; c = ctypes.CDLL(None); c.timerfd_settime(c.timerfd_create(0, 0), 3, bytes(32), 0)"
+    server = q.Server(command=f"python3 -Sc '{timer}; c.sleep(9)'", ready="true")
+    assert "TFD_TIMER_CANCEL_ON_SET" in after_a_jump(server, 60).limits[0]

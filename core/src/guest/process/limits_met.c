@@ -29,6 +29,8 @@ static const struct {
     [LIMIT_SPIN] = {"a thread kept spinning, so it was put to sleep", "Give its loop a sleep or a lock"},
     [LIMIT_LOOP] = {"a loop made no system call, so no other thread could run",
                     "If it waits for another thread, give it a sleep"},
+    [LIMIT_CLOCK_JUMP] = {"the wall clock jumped, and a wait on that clock did not notice it at once",
+                          "Wait in short steps, or leave out the faults skew and jump"},
 };
 
 void limit_meet(struct limits_met *all, const char *name, enum our_limit limit, const char *detail) {

@@ -21,6 +21,7 @@ enum our_limit { /* limits_met.c has their sentences */
                  LIMIT_BUSY,
                  LIMIT_SPIN,
                  LIMIT_LOOP,
+                 LIMIT_CLOCK_JUMP,
                  LIMIT_COUNT,
 };
 

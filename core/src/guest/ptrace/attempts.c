@@ -54,8 +54,10 @@ void on_attempted(struct tracer *p, struct thread *t) {
         deadline = time_after(p, time_read(t, argument(t, 3), 1));
         ahead_argument(t, 3, 0);
     } else if (call_of(t) == SYS_mq_timedsend || call_of(t) == SYS_mq_timedreceive) {
-        deadline = time_of(p, time_read(t, argument(t, 4), 1), true);
+        int64_t time = time_read(t, argument(t, 4), 1);
         ahead_argument(t, 4, 0);
+        if (!attempt(p, t)) wait_until(p, t, WAIT_ATTEMPT, time, true);
+        return;
     }
     attempt_until(p, t, deadline);
 }

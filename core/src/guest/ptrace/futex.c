@@ -72,7 +72,10 @@ static void await_word(struct tracer *p, struct thread *t, enum wait wait) {
     t->word = word_at(t, argument(t, 0));
     t->since = p->clock->now;
     t->watches_word = !(t->process->features & FEATURE_WAKES) || !(argument(t, 1) & FUTEX_PRIVATE_FLAG);
-    wait_begin(p, t, wait, command_of(t) == FUTEX_WAIT ? time_after(p, time) : time_of(p, time, wall));
+    if (command_of(t) == FUTEX_WAIT)
+        wait_begin(p, t, wait, time_after(p, time));
+    else
+        wait_until(p, t, wait, time, wall);
 }
 
 void futex_wake(struct thread *t) {

@@ -125,7 +125,7 @@ static void put_to_sleep(struct tracer *p, struct thread *t) {
     t->deadline = p->clock->now +
                   (1 + (revision_has(p->revision, BEHAVIOUR_BUSY_WAITS) ? p->spins / SPINS_PER_MS : 0)) * MILLISECOND;
     t->slack = 0;
-    t->can_go = t->has_mask = false;
+    t->can_go = t->has_mask = t->until_wall = false;
 }
 
 enum spin spin_look(struct tracer *p, struct thread *t) {

@@ -43,8 +43,10 @@ static void on_sleep(struct tracer *p, struct thread *t) {
 
 static void on_clock_sleep(struct tracer *p, struct thread *t) {
     int64_t time = time_read(t, argument(t, 2), 1);
-    bool absolute = argument(t, 1) & TIMER_ABSTIME;
-    wait_begin(p, t, WAIT_SLEEP, absolute ? time_of(p, time, clock_is_wall(p, argument(t, 0))) : time_after(p, time));
+    if (argument(t, 1) & TIMER_ABSTIME)
+        wait_until(p, t, WAIT_SLEEP, time, clock_is_wall(p, argument(t, 0)));
+    else
+        wait_begin(p, t, WAIT_SLEEP, time_after(p, time));
 }
 
 /* ---- waiting for descriptors ---- */

@@ -115,6 +115,8 @@ static int64_t exchange(struct tracer *p, const struct thread *t, struct timer *
     if (!new) return 0;
     m->interval = interval == NEVER ? 0 : interval;
     m->deadline = !time ? NEVER : absolute ? time_of(p, time, m->wall) : time_after(p, time);
+    m->until_wall = absolute && m->wall;
+    m->cancels = m->until_wall && m->kind == TIMER_FILE && argument(t, 1) & TFD_TIMER_CANCEL_ON_SET;
     return 0;
 }
 

@@ -227,7 +227,9 @@ static bool step(void *tracer, int64_t mono, int64_t wall, int64_t *due, struct 
     struct clock_page *clock = p->clock;
     bool waits, more;
     if (clock->now < p->origin + mono) clock->now = p->origin + mono;
-    clock->ahead = wall - (p->origin + mono);
+    int64_t ahead = wall - (p->origin + mono);
+    if (ahead != clock->ahead) waits_follow_jump(p, ahead - clock->ahead);
+    clock->ahead = ahead;
     clock->limit = clock->now + SLICE_NS;
     p->watchdog.steps++;
     p->worked = false;

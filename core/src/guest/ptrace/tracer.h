@@ -175,6 +175,7 @@ struct thread {
     enum wait wait;
     int64_t deadline;
     int64_t slack;             /* the wait may last this much longer, if that saves a step */
+    bool until_wall;           /* its deadline stands for a time of the wall clock */
     bool never_blocks;         /* so its call goes ahead at the deadline too */
     bool can_go;               /* at the last look, its call would not have blocked */
     uint32_t in_vain;          /* calls in a row that polled or yielded, and found nothing to do */
@@ -199,6 +200,8 @@ struct timer {
     int id;       /* the descriptor, or the id of timer_create */
     int64_t mark; /* TIMER_FILE: by which timers.c knows its file under any descriptor */
     bool wall;
+    bool until_wall; /* as for a thread */
+    bool cancels;    /* TFD_TIMER_CANCEL_ON_SET, which is not simulated */
     int64_t deadline, interval;
     int signal;   /* 0: none */
     pid_t thread; /* that gets it; 0: the process */
@@ -403,6 +406,7 @@ bool write_on(struct tracer *p, struct thread *t); /* true: its wait is over */
 
 /* waits.c */
 void wait_begin(struct tracer *p, struct thread *t, enum wait wait, int64_t deadline);
+void wait_until(struct tracer *p, struct thread *t, enum wait wait, int64_t absolute, bool wall);
 void wait_for_file(struct thread *t, int fd, short events); /* before wait_begin */
 void wait_yield(struct tracer *p, struct thread *t);
 void waits_look(struct tracer *p);   /* finds the threads whose wait is over */
@@ -410,6 +414,7 @@ void waits_expire(struct tracer *p); /* ends the waits whose deadline has come, 
 void wait_interrupt(struct tracer *p, struct thread *t);
 void waits_forget_reaped(struct tracer *p); /* the processes that have ended and were waited for */
 int64_t waits_due(const struct tracer *p);
+void waits_follow_jump(struct tracer *p, int64_t jump); /* of the wall clock; for timers too */
 
 /* polls.c */
 void poll_charge(struct tracer *p, struct thread *t); /* a wait begins: sets its slack, and may delay its deadline */

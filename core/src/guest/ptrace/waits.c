@@ -37,6 +37,7 @@ void wait_begin(struct tracer *p, struct thread *t, enum wait wait, int64_t dead
     bool polls = deadline <= p->clock->now;
     t->wait = wait;
     t->deadline = deadline;
+    t->until_wall = false;
     poll_charge(p, t);
     if (t->process->runtime == RUNTIME_GO && !polls) go_wait_begins(p, t);
     t->can_go = false;
@@ -45,8 +46,36 @@ void wait_begin(struct tracer *p, struct thread *t, enum wait wait, int64_t dead
     p->signalled |= t->has_mask && p->signals; /* the mask may let a pending one through */
 }
 
+void wait_until(struct tracer *p, struct thread *t, enum wait wait, int64_t absolute, bool wall) {
+    int64_t deadline = time_of(p, absolute, wall);
+    wait_begin(p, t, wait, deadline);
+    t->until_wall = wall && deadline > p->clock->now;
+}
+
 void wait_yield(struct tracer *p, struct thread *t) {
     wait_begin(p, t, WAIT_SLEEP, p->clock->now);
+}
+
+/* ---- jumps of the wall clock ---- */
+
+/* A server gets a step at the jump. Any other program sees the jump in its next step, which may be too late. */
+static void move_deadline(const struct tracer *p, int64_t *deadline, int64_t jump) {
+    bool follows = revision_has(p->revision, BEHAVIOUR_WAITS_FOLLOW_JUMPS);
+    if (*deadline == NEVER) return;
+    if (follows) *deadline -= jump;
+    if (!follows || (!p->sockets && *deadline < p->clock->now)) tracer_meet(p, LIMIT_CLOCK_JUMP, "");
+}
+
+void waits_follow_jump(struct tracer *p, int64_t jump) {
+    for (size_t i = 0; i < p->thread_count; i++) {
+        struct thread *t = p->threads[i];
+        if (t->wait != WAIT_NONE && t->until_wall) move_deadline(p, &t->deadline, jump);
+    }
+    for (size_t i = 0; i < p->timer_count; i++) {
+        struct timer *m = &p->timers[i];
+        if (m->cancels) tracer_meet(p, LIMIT_CLOCK_JUMP, "TFD_TIMER_CANCEL_ON_SET");
+        if (m->until_wall) move_deadline(p, &m->deadline, jump);
+    }
 }
 
 /* ---- looking ---- */

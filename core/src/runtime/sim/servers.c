@@ -247,6 +247,12 @@ void sim_servers_wake(struct sim *s, uint16_t node) {
     servers_alarm(s, ALARM_STEP, node, s->now + (c->child ? 0 : (int64_t)(bits % START_MAX_NS)));
 }
 
+void sim_servers_note_jump(struct sim *s, uint16_t node) {
+    const struct computer *c = *place_of(s, node);
+    if (c && c->child && runtime_has(&s->config, BEHAVIOUR_WAITS_FOLLOW_JUMPS))
+        servers_alarm(s, ALARM_STEP, node, s->now);
+}
+
 void sim_servers_ended(struct sim *s, uint16_t node) {
     struct computer *c = *place_of(s, node);
     tcp_advance(c->tcp, s->now);

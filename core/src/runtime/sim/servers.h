@@ -18,9 +18,10 @@
 
 #include "runtime/sim/sim.h"
 
-void sim_servers_begin(struct sim *s);               /* after the faults, before the nodes */
-void sim_servers_free(struct sim *s);                /* before the nodes' disks */
-void sim_servers_wake(struct sim *s, uint16_t node); /* it has started, or resumed */
+void sim_servers_begin(struct sim *s);                    /* after the faults, before the nodes */
+void sim_servers_free(struct sim *s);                     /* before the nodes' disks */
+void sim_servers_wake(struct sim *s, uint16_t node);      /* it has started, or resumed */
+void sim_servers_note_jump(struct sim *s, uint16_t node); /* of its wall clock */
 void sim_servers_ended(struct sim *s, uint16_t node);
 /* Shows a fault of a node, before it is carried out. True: it has begun a graceful stop, or waits for one, so it is done. */
 bool sim_servers_hit(struct sim *s, const struct directive *d, uint16_t node, uint8_t fate);
