@@ -152,3 +152,13 @@ def test_a_jump_cancels_no_timer():
     timer = "import ctypes; c = ctypes.CDLL(None); c.timerfd_settime(c.timerfd_create(0, 0), 3, bytes(32), 0)"
     server = q.Server(command=f"python3 -Sc '{timer}; c.sleep(9)'", ready="true")
     assert "TFD_TIMER_CANCEL_ON_SET" in after_a_jump(server, 60).limits[0]
+
+
+@pytest.mark.parametrize(("path", "code", "named"), [(".", 1, True), (".", 0, False), ("missing", 1, False)])
+def test_a_failure_names_an_inotify_watch(path, code, named):
+    watch = f'import ctypes; c = ctypes.CDLL(None); c.inotify_add_watch(c.inotify_init(), b"{path}", 0x100)'
+    test = f"bash -c ': </dev/tcp/n0/1' || exit {code}"
+    server = q.Server(command=f"python3 -Sc '{watch}'; sleep 99", ready="true", test=test)
+    with q.Cluster(server, nodes=1) as c:
+        c.load()
+        assert ("an inotify watch misses" in str(c.check())) == named

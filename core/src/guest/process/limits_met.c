@@ -31,6 +31,7 @@ static const struct {
                     "If it waits for another thread, give it a sleep"},
     [LIMIT_CLOCK_JUMP] = {"the wall clock jumped, and a wait on that clock did not notice it at once",
                           "Wait in short steps, or leave out the faults skew and jump"},
+    [LIMIT_INOTIFY] = {"an inotify watch misses most events on a simulated disk", "Let the program poll the files"},
 };
 
 void limit_meet(struct limits_met *all, const char *name, enum our_limit limit, const char *detail) {

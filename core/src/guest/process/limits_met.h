@@ -22,6 +22,7 @@ enum our_limit { /* limits_met.c has their sentences */
                  LIMIT_SPIN,
                  LIMIT_LOOP,
                  LIMIT_CLOCK_JUMP,
+                 LIMIT_INOTIFY,
                  LIMIT_COUNT,
 };
 

@@ -134,7 +134,10 @@ int64_t on_execute(struct file_call *c) {
 int64_t on_other_path(struct file_call *c) {
     struct place at;
     int64_t error = call_file(c, &at);
-    if (!error && call_of(c->thread) == SYS_inotify_add_watch) at.inode->watched = true;
+    if (!error && call_of(c->thread) == SYS_inotify_add_watch) {
+        at.inode->watched = true;
+        tracer_meet(c->tracer, LIMIT_INOTIFY, "");
+    }
     return error ? error : call_go_to(c, &at);
 }
 
