@@ -7,6 +7,10 @@ Where it holds the object of another field, it gets the loaded one. It is saved 
 with a saved field. The key "" has the fields of ``__init__`` that were deleted; the key "=" has those that
 have their first value, but no longer hold the same other fields.
 
+A command may have written that first value. Saving it would stop a node whose ``__init__`` differs, because
+the released hash covers the fields that differ from the node's own first values. So a standalone node only
+adds "name=hash" to "=", which earlier releases ignore, and loading warns if its first value is different.
+
 A live node never refuses a machine that format 1 can save, because 0.4.0 ran it. A field that cannot be kept
 exactly is kept as plain data, or else left out, with a warning. The simulator refuses to leave out a changed
 field that may hold data, so that a test finds it. It only warns of a library's value, such as an address,
@@ -28,6 +32,7 @@ from typing import Any, NamedTuple
 from quorate._user import values
 from quorate._user.contents import contents, is_bookkeeping
 from quorate._user.graph import Code, Written, hashed_by_value
+from quorate._user.shared_code import mentions
 from quorate._user.state import (
     CACHE,
     SCALARS,
@@ -50,6 +55,11 @@ _VIEWS = (MappingView, MappingProxyType, memoryview)  # after a load, they would
 _LEFT_OUT = "snapshots leave all of it out, so no answer may depend on it"
 _NEVER_AGAIN = 1 << 62  # as the bytes that a check has read
 _AS_PLAIN = "snapshots keep it only as plain data, so no answer may depend on more"
+_OTHER_DEFAULT = (
+    "has changed by loading a snapshot: the snapshot omits it because it had its initial value, and __init__ "
+    "now sets a different value; if commands write this field, keep the old value in __init__, and change it "
+    "in migrate()"
+)
 
 
 class _LibraryValueError(NotStateError):
@@ -131,6 +141,16 @@ def _closed_over(kind: type, code: Code) -> list[Any]:
     return met[1:]
 
 
+def _writable(fields: dict[str, Any], code: Code) -> list[str]:
+    """The fields that code outside ``__init__`` may assign, or change in place."""
+    later = [mentions(one.__code__) for one in code.shared.functions() if one.__name__ != "__init__"]
+    words = {word for one in later for word in one.words}
+    assigned = {name for one in later for where, name in one.assigned if where == "attribute"}
+    if words & {"setattr", "vars", "__dict__"}:
+        return list(fields)
+    return [name for name, one in fields.items() if name in (assigned if type(one) in SCALARS else words)]
+
+
 class Form(NamedTuple):
     """One field by itself."""
 
@@ -165,6 +185,18 @@ class Fields:
         self._first |= {name: self._alone[name] for name in self._kept}
         self._closed = _closed_over(type(machine), code)
         self._beside = self._beside_fields()
+        exact = {name: now[name] for name, form in self._alone.items() if form.is_exact}
+        self._notes = {name: self._note(name) for name in _writable(exact, code)} if by_hand else {}
+
+    def _note(self, name: str) -> str:
+        return f"{name}={values.digest(self._alone[name].data).decode()}"
+
+    def _check_notes(self, notes: Iterable[str], saved: dict[str, Any]) -> None:
+        for note in notes:
+            name = note.rpartition("=")[0]
+            if name in self._alone and name not in saved and note != self._note(name):
+                with suppress(UserWarning):  # the snapshot must also load where warnings are errors
+                    self._warn(f"self.{name} {_OTHER_DEFAULT}")
 
     def _now(self) -> dict[str, Any]:
         fields = attributes(self._machine)
@@ -229,10 +261,12 @@ class Fields:
             if not self._live or not self._fits_format_1(fields):
                 raise NotStateError(f"{what}; {_ADVICE}")
             self._warn(f"{what}; {_LEFT_OUT}")
+        if notes := [note for name, note in self._notes.items() if name in same]:
+            fields["="] = notes
         written = changed = self._write(fields, fields)
-        changed_fields = dict(fields)
+        changed_fields = {name: one for name, one in fields.items() if name != "="}
         more = {name: now[name] for name in sorted(self._parted(same, alone))} | (
-            {"=": alone} if alone else {}
+            {"=": alone + notes} if alone else {}
         )
         while True:
             if more:
@@ -349,6 +383,7 @@ class Fields:
         saved = code.read(data, machine)
         if type(saved) is not dict or not all(type(name) is str and name != "_begun" for name in saved):
             raise TypeError("it holds no fields")
+        self._check_notes(saved.get("=", ()), saved)
         deleted, alone = saved.pop("", ()), self._first.keys() & saved.pop("=", ())
         given = {name: self._first_value(name, before) for name in self._kept}
         given |= {name: self._first_value(name, {}) for name in alone} | saved

@@ -277,3 +277,31 @@ def test_an_object_that_frees_something_is_never_copied():
 def test_a_frozendict_is_kept():
     one, other = (Version(step="s.x = []; s.state = frozendict(b=s.x, a=1)") for _ in range(2))
     assert other.reads(one.saved(), "repr(s.state), s.state['b'] is s.x") == (repr(one.machine.state), True)
+
+
+def standalone(init, step):
+    version = Version(init=init, step=step)
+    version.fields = Fields(Code([version.names["M"]]), version.machine, live=True, by_hand=True)
+    return version
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "step"),
+    [
+        ("100", "500", "s.x = 100"),
+        ("100", "500", "setattr(s, 'x', 100)"),
+        ("[]", "['root']", "s.x.clear()"),
+        ("{1}", "{2}", "s.x.add(1)"),
+    ],
+)
+def test_loading_warns_if_a_new_default_replaces_what_a_command_may_have_written(old, new, step):
+    data = standalone(f"s.x = {old}", step).saved()
+    assert data.split(VALUES)[1] == standalone("pass", "pass").saved().split(VALUES)[1]
+    with pytest.warns(match="self.x has changed by loading"):
+        standalone(f"s.x = {new}", step).fields.load(data)
+
+
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize(("new", "step", "read"), [(1, "s.x = 1", 1), (2, "s.x = 3", 3), (2, "s.y = s.x", 2)])
+def test_loading_is_silent_if_no_write_can_be_lost(new, step, read):
+    assert standalone(f"s.x = {new}", step).reads(standalone("s.x = 1", step).saved(), "s.x") == read
