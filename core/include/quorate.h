@@ -181,7 +181,7 @@ QRT_API qrt_status qrt_cluster_rollback(qrt_cluster *c, qrt_cluster *to);
  *     (connections closed for using too much memory), "unaccepted" (connections for which the system had no
  *     descriptor), "memory" and "memory_budget" (bytes). With metrics there is "metrics_port"; with a capture
  *     "capture": {"bytes", "lost" (inputs), "why"}. Standalone nodes have "injected": the faults that operators have
- *     injected, since when, and what ends each.
+ *     injected, since when, and what ends each. While their data differs, the status has "diverged": the cause.
  *   With a detector that uses samples each node has "sample": {"processor","memory" (shares),"queue" (requests),
  *     "disk" (seconds for a sync)}, from its last heartbeat; null: not known. */
 QRT_API const char *qrt_cluster_status(qrt_cluster *c);

@@ -210,6 +210,7 @@ bool view_version_text(const struct node_view *v, char *out, size_t size);
 /* All warnings about a node that is up: the two above, "damaged: wal-...; records of index 812 to 1000 are taken
  * from the peers", and others. False: it has no warning. */
 bool view_warning_text(const struct node_view *v, char *out, size_t size);
+bool view_diverged(const struct node_view *v); /* it serves, although it differs from a peer and no majority decides */
 /* Fills in what a host shows by itself. death: why it is down. */
 void view_host(const struct host *h, const char *death, struct node_view *v);
 struct face_row view_row(const struct host *h); /* for a custom protocol, it has only a role that its author named */

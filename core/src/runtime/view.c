@@ -46,6 +46,11 @@ bool view_warning_text(const struct node_view *v, char *out, size_t size) {
     return *out != 0;
 }
 
+/* Released nodes report this only in the words of replicas_text. */
+bool view_diverged(const struct node_view *v) {
+    return v->up && strstr(v->differs, " differs from n") && !strstr(v->differs, "that node stops");
+}
+
 static void view_capture(const struct capture *c, struct node_view *v) {
     const char *why = c ? capture_why(c) : NULL;
     v->captured = c ? capture_written(c) : 0;

@@ -112,6 +112,17 @@ static bool any_injected(struct cluster *c) {
     return *v.injected;
 }
 
+static void add_diverged(struct cluster *c, json_t *status) {
+    for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
+        struct node_view v = cluster_view(c, i);
+        char text[2 * ERROR_TEXT_MAX];
+        if (!view_diverged(&v) || !*cluster_part(c, i)) continue;
+        text_format(text, sizeof text, "n%u has diverged: %s", v.node, v.differs);
+        put_text(status, "diverged", text);
+        return;
+    }
+}
+
 static void add_words(char *headline, size_t size, const char *words) {
     size_t length = strlen(headline);
     snprintf(headline + length, size - length, "; %s", words);
@@ -189,6 +200,7 @@ const char *report_status(struct cluster *c) {
     if (c->config.protocol->elects || worded) put_bool(root, "outcomes", true);
     if (!revision_has(c->config.options.revision, BEHAVIOUR_FAIR_TURNS)) put_bool(root, "long_turns", true);
     add_summary(c, headline, warnings, root);
+    if (c->remote) add_diverged(c, root);
     if (sharded) json_object_set_new(root, "shards", cluster_shards(c));
     add_periods(c->config.protocol, json_object_get(root, "shards"));
     if (sharded) json_object_set_new(root, "unserved", unserved);

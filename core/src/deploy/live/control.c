@@ -5,6 +5,7 @@
  *   status   read   cluster: its name; node: the node's own view (view.c)
  *   inspect  read   fields: the protocol's own fields
  *   holds    read   held, in hexadecimal: its log, a value, or the reason if "outcome" is an error (node/holdings.h)
+ *   digests  read   its current digests (verify.h); from release 0.8.0 on
  *   members  read   leader: the leader that the node follows; roster: the members and their addresses (roster.h)
  *   member   admin  adds or removes a member (members.h); only at the leader
  *   trace    read   events: the latest events; last: how many (default 50, at most 2,000)
@@ -149,6 +150,10 @@ static void ask_copy(struct question *q) {
     copy_answer(q->live, q->asked, q->answer, &q->request->bytes, &q->error);
 }
 
+static void ask_digests(struct question *q) {
+    verify_answer(q->live, q->answer, &q->error);
+}
+
 static void ask_stop(struct question *q) {
     deploy_of(q->live)->stops = live_now(q->live) + LAST_WORD_NS;
 }
@@ -158,9 +163,10 @@ static const struct {
     uint8_t role;
     void (*answer)(struct question *q);
 } questions[] = {
-    {"status", DEPLOY_READ, ask_status},  {"inspect", DEPLOY_READ, ask_inspect}, {"trace", DEPLOY_READ, ask_trace},
-    {"fault", DEPLOY_ADMIN, ask_fault},   {"stop", DEPLOY_ADMIN, ask_stop},      {"members", DEPLOY_READ, ask_members},
-    {"member", DEPLOY_ADMIN, ask_member}, {"holds", DEPLOY_READ, ask_holds},     {"copy", DEPLOY_ADMIN, ask_copy},
+    {"status", DEPLOY_READ, ask_status},   {"inspect", DEPLOY_READ, ask_inspect}, {"trace", DEPLOY_READ, ask_trace},
+    {"fault", DEPLOY_ADMIN, ask_fault},    {"stop", DEPLOY_ADMIN, ask_stop},      {"members", DEPLOY_READ, ask_members},
+    {"member", DEPLOY_ADMIN, ask_member},  {"holds", DEPLOY_READ, ask_holds},     {"copy", DEPLOY_ADMIN, ask_copy},
+    {"digests", DEPLOY_READ, ask_digests},
 };
 
 /* ---- */

@@ -115,19 +115,40 @@ static void judge(struct live *l) {
     act(l, &v);
 }
 
-void verify_hear(struct live *l, uint16_t node, const json_t *answer) {
-    struct verify *c = deploy_of(l)->verify;
+void verify_read(const json_t *answer, struct digests *out) {
     const json_t *list = json_object_get(answer, NAME), *one;
     size_t i;
-    if (!c) return;
-    c->all[node] = (struct digests){0};
+    *out = (struct digests){0};
     json_array_foreach(list, i, one) {
         struct digest d;
         const char *text = json_string_value(one);
-        if (i < DIGESTS && text && sscanf(text, FORM(SCNx64), &d.index, &d.term, &d.log, &d.state) == 4)
-            c->all[node].at[i] = d;
+        if (i < DIGESTS && text && sscanf(text, FORM(SCNx64), &d.index, &d.term, &d.log, &d.state) == 4) out->at[i] = d;
     }
+}
+
+void verify_hear(struct live *l, uint16_t node, const json_t *answer) {
+    struct verify *c = deploy_of(l)->verify;
+    if (!c) return;
+    verify_read(answer, &c->all[node]);
     judge(l);
+}
+
+static void publish_now(struct actor *a, struct order *o) {
+    (void)o;
+    deploy_of(a->live)->verify->next = 0;
+    verify_tick(a);
+}
+
+void verify_answer(struct live *l, json_t *answer, struct error *e) {
+    struct verify *c = deploy_of(l)->verify;
+    char text[ERROR_TEXT_MAX / 2];
+    if (!c || deploy_order(l, &(struct order){.kind = ORDER_CALL, .call = publish_now}, e)) return;
+    judge(l);
+    say(l, c->verdict, text, sizeof text);
+    if (*c->why || *text)
+        error_set(e, QRT_ECORRUPT, "%s", *c->why ? c->why : text);
+    else
+        verify_say(l, answer);
 }
 
 /* ---- what its folder has applied ---- */

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "deploy/live/node.h"
+#include "node/digest.h"
 #include "node/lineage.h"
 
 struct verify;
@@ -11,11 +12,14 @@ struct verify;
 /* Returns NULL, which disables these checks, if the protocol does not promise identical replicas. */
 struct verify *verify_new(const struct live *l);
 void verify_free(struct deploy *h);
+void verify_read(const json_t *answer, struct digests *out); /* zeroed if the answer has none of this version */
 
 /* ---- the main thread ---- */
 
 void verify_say(const struct live *l, json_t *answer);
 void verify_hear(struct live *l, uint16_t node, const json_t *answer);
+/* Answers a client with current digests. Fails with QRT_ECORRUPT if they differ from those last heard from a peer. */
+void verify_answer(struct live *l, json_t *answer, struct error *e);
 void verify_show(const struct live *l, struct node_view *v);
 
 /* Loads the folder's lineage (node/lineage.h) before the host starts. last: the log's last index; the disk may have

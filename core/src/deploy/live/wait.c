@@ -6,12 +6,16 @@
 
 #include "cluster/json/values.h"
 #include "deploy/deploy.h"
+#include "deploy/live/verify.h"
+#include "deploy/replicas.h"
 
 #define LOOK_NS INT64_C(20000000)
+#define COMPARE_NS INT64_C(1000000000) /* between two comparisons, because each makes the nodes hash their data */
 
 struct waiting {
     struct cluster *cluster;
-    uint64_t target; /* the commit index when the cluster was first seen serving; 0: not seen yet */
+    uint64_t target;  /* the commit index when the cluster was first seen serving; 0: not seen yet */
+    int64_t compares; /* the earliest time of the next comparison */
     uint16_t members;
     char why[ERROR_TEXT_MAX - 64]; /* why it is still waiting */
 };
@@ -43,6 +47,8 @@ static bool is_back(struct waiting *w, uint16_t place, const struct node_view *v
     bool full = view_full_text(v, disk, sizeof disk);
     if (missing)
         text_format(w->why, sizeof w->why, "n%u %s%s%s", v->node, missing, *v->why_down ? ": " : "", v->why_down);
+    else if (view_diverged(v))
+        text_format(w->why, sizeof w->why, "n%u: %s", v->node, v->differs);
     else if (!logless && s->applied < w->target)
         text_format(w->why, sizeof w->why, "n%u has applied %llu of %llu entr(ies)%s%s", v->node,
                     (unsigned long long)s->applied, (unsigned long long)w->target, full ? "; " : "", disk);
@@ -60,6 +66,42 @@ static uint64_t committed(struct cluster *c) {
     return most;
 }
 
+/* A node of an earlier release refuses the request. Its newer peers compare themselves with it. */
+static bool ask_digests(struct waiting *w, uint16_t place, struct digests *out) {
+    struct cluster *c = w->cluster;
+    struct error e = {0};
+    json_t *answer = deploy_asked(c->runtime, cluster_number(c, place), json_pack("{s:s}", "ask", "digests"), &e);
+    verify_read(answer, out);
+    json_decref(answer);
+    if (e.status != QRT_ECORRUPT && e.status != QRT_EDOWN) return true;
+    text_format(w->why, sizeof w->why, "%s", e.text);
+    return false;
+}
+
+static bool agrees(struct waiting *w, const struct digests *all, uint16_t last, uint16_t place) {
+    struct replicas_verdict verdict = replicas_judge(all, last, w->members, place);
+    if (verdict.step == REPLICAS_ALIKE || verdict.step == REPLICAS_PEER) return true;
+    struct node_view v = cluster_view(w->cluster, place);
+    size_t at = text_format(w->why, sizeof w->why, "n%u: ", v.node);
+    verdict.who = cluster_number(w->cluster, verdict.who);
+    replicas_text(&verdict, machine_find(v.machine) ? NULL : v.machine, w->why + at, sizeof w->why - at);
+    return false;
+}
+
+/* The nodes compare their digests only once a second. Nodes without digests at a common index count as equal. */
+static bool all_agree(struct waiting *w) {
+    struct cluster *c = w->cluster;
+    if (cluster_now(c) < w->compares) return false;
+    uint16_t last = (uint16_t)(c->config.options.nodes - runtime_logless(&c->config));
+    struct digests *all = mem_zero((size_t)last + 1, sizeof *all);
+    bool agree = true;
+    for (uint16_t i = 1; agree && i <= last; i++) agree = !*cluster_part(c, i) || ask_digests(w, i, &all[i]);
+    for (uint16_t i = 1; agree && i <= last; i++) agree = agrees(w, all, last, i);
+    free(all);
+    w->compares = cluster_now(c) + COMPARE_NS;
+    return agree;
+}
+
 static bool all_are_back(struct waiting *w) {
     struct cluster *c = w->cluster;
     cluster_look(c);
@@ -73,7 +115,7 @@ static bool all_are_back(struct waiting *w) {
         if (!is_back(w, i, &v)) return false;
         w->members++;
     }
-    return true;
+    return all_agree(w);
 }
 
 /* Whether every member refuses this client's key. Then waiting does not help. */
