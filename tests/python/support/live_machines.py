@@ -50,6 +50,23 @@ class UnsavedSum(NewSum):
         raise OSError("it cannot save")
 
 
+class Unsavable(Sum):
+    def snapshot(self) -> bytes:
+        raise OSError("it cannot save")
+
+
+class SlowlyUnsavable(Unsavable):
+    """Fails only after the CPU time that a backup spends on trying a snapshot."""
+
+    time_limit = 10.0
+
+    def snapshot(self) -> bytes:
+        until = time.thread_time() + 0.3
+        while time.thread_time() < until:
+            pass
+        return super().snapshot()
+
+
 class ThirdSum(NewSum):
     version = 3
 

@@ -31,6 +31,8 @@ struct taking {
     uint64_t ticket, index;
     int64_t until; /* deadline for the answer to the read */
     uint16_t node;
+    bool custom; /* that node was asked for a snapshot of a user's machine, and has not finished it */
+    int32_t pid; /* of that node */
     int fd, tries;
     uint64_t at, front; /* at: bytes of the checkpoint received; front: its offset in the file */
     struct backup about;
@@ -65,13 +67,29 @@ static qrt_status confirm(struct cluster *c, struct taking *t, struct error *e) 
     return cluster_submit(c, 0, CLIENT_CONFIRM, none, &t->ticket, e);
 }
 
+/* A snapshot that has stopped one node would stop the next one too. */
+static qrt_status check_survived(struct cluster *c, const struct taking *t, struct error *e) {
+    if (!t->custom) return QRT_OK;
+    struct node_view v = cluster_view(c, live_place(c->runtime, t->node));
+    if (v.up && v.pid == t->pid) return QRT_OK;
+    error_clear(e);
+    return error_set(e, QRT_EDOWN,
+                     "no backup was made, because n%u went down while it saved a snapshot; the machine's snapshot() "
+                     "has probably failed, so no other node was asked: see the log of n%u",
+                     t->node, t->node);
+}
+
 static qrt_status hear_confirmed(struct cluster *c, struct taking *t, int64_t slice_ns, struct error *e) {
     qrt_result result;
     qrt_status status = cluster_await(c, t->ticket, t->until, slice_ns, &result, e);
+    if (status != QRT_MORE && check_survived(c, t, e)) return e->status;
     if (status || result.status) return status ? status : result.status;
     t->phase = SAVES;
     t->index = result.index;
     t->node = result.node;
+    struct node_view v = cluster_view(c, live_place(c->runtime, t->node));
+    t->custom = *v.machine && !machine_find(v.machine);
+    t->pid = v.pid;
     return QRT_OK;
 }
 
@@ -101,6 +119,7 @@ static qrt_status ask_saved(struct cluster *c, struct taking *t, struct error *e
     if (status) return status;
     if (!ready) return c->class->run(c->runtime, cluster_now(c) + AGAIN_NS, NULL, 0);
     t->phase = FETCHES;
+    t->custom = false;
     return begin_file(t, e);
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "base/os/linux.h"
+#include "base/stopwatch.h"
 #include "deploy/backup.h"
 #include "deploy/live/node.h"
 #include "deploy/member.h"
@@ -74,6 +75,22 @@ static void describe(struct live *l, json_t *answer) {
     free(m);
 }
 
+static void try_snapshot(struct actor *a, struct order *o) {
+    const struct host *h = &a->live->nodes[a->id].host;
+    const struct instance *in = h->instances;
+    struct error e = {0};
+    if (!h->up || !in->machine_state || !in->machine->try_snapshot) return;
+    int64_t until = stopwatch_work_ns() + runtime_election_timeout(&a->live->config) / 4;
+    o->status = in->machine->try_snapshot(in->machine_state, until, &e);
+    if (o->status) buffer_printf(&o->data, "no backup was made, because the machine cannot be saved: %s", e.text);
+}
+
+/* A checkpoint whose snapshot fails would stop the node. */
+static void save(struct live *l, struct error *e) {
+    struct order o = {.kind = ORDER_CALL, .call = try_snapshot};
+    if (!deploy_order(l, &o, e)) deploy_wish(l, CHANGE_CHECKPOINT, e);
+}
+
 static void begin(struct live *l, uint64_t index, json_t *answer, struct error *e) {
     struct node_view v;
     live_class.view(l, deploy_of(l)->self, &v);
@@ -89,7 +106,7 @@ static void begin(struct live *l, uint64_t index, json_t *answer, struct error *
             e, QRT_EFULL,
             "its disk had no room for its newest checkpoint: free some space, and try again after the next write");
     else if (st->applied >= index && !st->saving)
-        deploy_wish(l, CHANGE_CHECKPOINT, e);
+        save(l, e);
 }
 
 static void give_part(struct live *l, const char *file, uint64_t at, struct buffer *part, struct error *e) {
