@@ -20,6 +20,7 @@ static qrt_status submit(qrt_cluster *q, uint16_t client, enum feature feature, 
     cluster_judge_reset(c);
     coordination_encode(what, &request);
     qrt_status status = cluster_submit(c, client, CLIENT_COORDINATE, bytes_of(request.data, request.size), ticket, e);
+    if (!status) cluster_proposal(c, *ticket, e)->fence = what->token;
     buffer_free(&request);
     return status;
 }

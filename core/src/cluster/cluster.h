@@ -34,6 +34,7 @@ struct proposal {      /* a ticket of the cluster: a proposal on its way to a le
     struct blob *data; /* of operations: only for a versioned store, without the value */
     int64_t made;
     struct proposal_route route;
+    uint64_t fence; /* the token of a lock that the operation needs, or 0 */
     uint64_t maker; /* ancestry.h: the cluster that gave out its ticket */
     bool foreign;   /* a rollback has brought it here, where its ticket means an undone request */
     bool awaited;   /* a wait for it is between two slices */

@@ -422,6 +422,10 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
         c->class->ticket(c->runtime, p->inner, &t, &data);
     }
     if (!t.done) return QRT_MORE;
+    if (t.status == QRT_EFENCED && c->remote && p->fence && !p->told) { /* in a simulation it would change the trace */
+        c->class->call_clients(c->runtime, &(struct client_call){CLIENT_FORGETS, p->fence});
+        c->class->ticket(c->runtime, p->inner, &t, &data);
+    }
     int64_t latency = t.answered > p->made ? t.answered - p->made : 0;
     uint16_t who = c->remote && t.leader ? t.leader : t.node; /* a client proposed it, but users expect the node */
     *result = (qrt_result){t.status, who, t.leader, t.term, t.index, latency, data.data, data.size};
