@@ -22,6 +22,7 @@ jobs:
       # --init reaps the nodes that tests kill. Docker's seccomp profile would leave the addresses of programs random.
       options: --init --security-opt seccomp=unconfined
     env:
+      MAY_SKIP: "no" # a skipped phase fails .ci/run
       QUORATE_NEEDS_VIRTUAL_TIME: 1 # else the tests of programs are skipped where tracing is refused
     timeout-minutes: 45
     strategy:
@@ -32,9 +33,12 @@ jobs:
       - name: Install git and make
         run: |
           apt-get -qq update
-          apt-get -qq install -y --no-install-recommends ca-certificates git make
+          apt-get -qq install -y --no-install-recommends bzip2 ca-certificates curl git make
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2 # for the other Pythons
+        with:
+          init-shell: none
       - run: ${{ matrix.command }}

@@ -1,5 +1,5 @@
-# Before a release: .ci/release, then its wheels on their own systems. A maintainer runs two phases by hand: `all` needs the
-# public test data, and `debian_13` needs mounts.
+# Before a release: .ci/release, then its wheels on their own systems. A maintainer runs three phases by hand: `all` needs the
+# public test data, and `debian_13` and `ext4` need mounts.
 name: Release
 
 on:
@@ -25,8 +25,9 @@ jobs:
       matrix:
         phases:
           - long verdicts upgrades
-          - laws
-          - released
+          - laws overload
+          - released_0_4 released_0_5
+          - released_0_6
           - browser lite
           - address threads
           - without_live portable warnings optimised aarch64 newest rock

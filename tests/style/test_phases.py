@@ -1,4 +1,7 @@
-"""The summary of .ci/run and .ci/release tells what passed, what was skipped and what failed."""
+"""The summary of .ci/run and .ci/release tells what passed, what was skipped and what failed.
+
+The workflows run the phases that these scripts have.
+"""
 
 from __future__ import annotations
 
@@ -10,6 +13,7 @@ from pathlib import Path
 import pytest
 
 CI = Path(__file__).resolve().parents[2] / ".ci"
+WORKFLOWS = CI.parent / ".github/workflows"
 pytestmark = pytest.mark.skipif(sys.platform != "linux" or not CI.exists(), reason="needs Linux and .ci")
 
 SCRIPT = """
@@ -28,7 +32,7 @@ PHASES=(good lacking bad silent partial red)
 
 def run(folder: Path, *names: str, settings: str = "") -> tuple[int, dict[str, str], str]:
     """The exit code, the result of each phase, and the summary."""
-    script = f'source "$0"\n{SCRIPT}\n{settings}\nLOGS=logs\nrun_phases "$@"'
+    script = f'unset MAY_SKIP\nsource "$0"\n{SCRIPT}\n{settings}\nLOGS=logs\nrun_phases "$@"'
     command = ["bash", "-uo", "pipefail", "-c", script, CI / "phases.sh", *names]
     done = subprocess.run(command, cwd=folder, capture_output=True, text=True)
     assert "reached" not in done.stdout
@@ -86,9 +90,27 @@ def test_an_unknown_name_runs_nothing(tmp_path):
     assert run(tmp_path, "good", "goood") == (2, {}, "")
 
 
+def phases_of(script: str) -> list[str]:
+    text = (CI / script).read_text(encoding="utf-8")
+    return sorted(re.search(r"(?m)^PHASES=\(([^)]*)\)", text)[1].split())
+
+
 @pytest.mark.parametrize("name", ["run", "release"])
 def test_a_script_lists_each_of_its_phases(name):
     text = (CI / name).read_text(encoding="utf-8")
-    listed = re.search(r"(?m)^PHASES=\(([^)]*)\)", text)[1].split()
-    assert sorted(listed) == sorted(re.findall(r"(?m)^phase_(\w+)\(\)", text))
+    assert phases_of(name) == sorted(re.findall(r"(?m)^phase_(\w+)\(\)", text))
     assert ("MAY_SKIP=no" in text) == (name == "release")
+
+
+def test_the_release_workflow_runs_each_phase_or_says_why_not():
+    comment, _, jobs = (WORKFLOWS / "release.yml").read_text(encoding="utf-8").partition("\nname:")
+    in_jobs = re.findall(r"\w+", re.search(r"phases:\n((?: +- .*\n)+)", jobs)[1])
+    by_hand = re.findall(r"`(\w+)`", comment)
+    assert sorted(in_jobs + by_hand) == phases_of("release")
+    assert "setup-micromamba" in jobs
+
+
+def test_the_ci_workflow_runs_all_phases_and_may_skip_none():
+    text = (WORKFLOWS / "ci.yml").read_text(encoding="utf-8")
+    assert ".ci/run" in re.search(r"command: \[(.*)\]", text)[1].split(", ")
+    assert 'MAY_SKIP: "no"' in text and "setup-micromamba" in text
