@@ -15,6 +15,7 @@ import pytest
 CI = Path(__file__).resolve().parents[2] / ".ci"
 WORKFLOWS = CI.parent / ".github/workflows"
 pytestmark = pytest.mark.skipif(sys.platform != "linux" or not CI.exists(), reason="needs Linux and .ci")
+with_workflows = pytest.mark.skipif(not WORKFLOWS.exists(), reason="the sdist has no workflows")
 
 SCRIPT = """
 phase_good() { need bash; echo fine; }
@@ -102,6 +103,7 @@ def test_a_script_lists_each_of_its_phases(name):
     assert ("MAY_SKIP=no" in text) == (name == "release")
 
 
+@with_workflows
 def test_the_release_workflow_runs_each_phase_or_says_why_not():
     comment, _, jobs = (WORKFLOWS / "release.yml").read_text(encoding="utf-8").partition("\nname:")
     in_jobs = re.findall(r"\w+", re.search(r"phases:\n((?: +- .*\n)+)", jobs)[1])
@@ -110,6 +112,7 @@ def test_the_release_workflow_runs_each_phase_or_says_why_not():
     assert "setup-micromamba" in jobs
 
 
+@with_workflows
 def test_the_ci_workflow_runs_all_phases_and_may_skip_none():
     text = (WORKFLOWS / "ci.yml").read_text(encoding="utf-8")
     assert ".ci/run" in re.search(r"command: \[(.*)\]", text)[1].split(", ")
