@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from checkout import ROOT
+from live_processes import own_things
 from lua_support import run_lua
 from program_support import PROGRAMS, virtual
 from quorate.cli import main
@@ -46,12 +47,13 @@ def log_of(server, node="n0", **options):
 
 @pytest.mark.slow
 def test_a_right_server_passes_and_leaves_nothing():
-    before = sorted(os.listdir()), len(os.listdir("/proc/self/fd"))
+    files, things = set(os.listdir()), own_things()
     result = checked(
         q.Server("store.toml"), nemesis="kill,pause,power", time_limit=20, nemesis_interval=4, rate=9
     )
     assert result.verdict == "ok" and len(result.workload["faults"]) > 2, result
-    assert (sorted(os.listdir()), len(os.listdir("/proc/self/fd"))) <= before
+    assert set(os.listdir()) == files
+    assert own_things() <= things
 
 
 @pytest.mark.slow
