@@ -1,7 +1,7 @@
 """Runs the public tests of earlier releases, unedited, against the build here. Needs `make build`.
 
-Exits with 1 if a test fails that expected.txt does not list. Each release is unpacked in build/released,
-where its tests leave their output.
+Exits with 1 unless the failures are exactly those that expected.txt lists. Each release is unpacked in
+build/released, where its tests leave their output.
 """
 
 from __future__ import annotations
@@ -16,41 +16,74 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from xml.etree import ElementTree
 
-RELEASES = {"0.4.0": "bdf6d4ab", "0.5.0": "4a503d21", "0.6.0": "6d83e1c7"}
+RELEASES = {"0.4.0": "bdf6d4ab", "0.5.0": "4a503d21", "0.6.0": "6d83e1c7", "0.7.0": "7ce55131"}
 KINDS = ("text", "internal", "corrected result", "race")
 TRIES = 3  # for a test of the kind "race"
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev")).resolve()
-OF_PAGES = re.compile(r"/pages/|/test_(play|site|view)")  # these read the insides of HTML pages
+OF_PAGES = re.compile(r"/pages/|/lite/|/test_(play|site|view)")  # these read the insides of HTML pages
 ENVIRONMENT = {
     "QUORATE_BUILD": str(BUILD),
     "GIT_CEILING_DIRECTORIES": str(ROOT / "build"),
 }
 LUA_PATHS = {"LUA_PATH": "lua/?.lua;lua/?/init.lua;tests/lua/?.lua;;", "LUA_CPATH": f"{BUILD}/lua/?.so;;"}
 
-Outcomes = dict[str, bool]  # whether each test has passed, by "FILE::NAME"
+PASSED, SKIPPED, ABSENT, NO_LINE = "passed", "skipped", "did not run", "no line"
+Outcomes = dict[str, str]  # by "FILE::NAME": PASSED, SKIPPED, or the place of the failure
+ENTRY = re.compile(r" +([\d. ]+) \| (.+) \| ((?:\S+:)?\d[^|]*)")
 
 
-def expected(text: str, release: str, races: bool = False) -> set[str]:
-    """The tests of that release that expected.txt allows to fail. With `races`, those that have a race."""
-    tests, applies = set(), False
+def expected(text: str, release: str) -> tuple[Outcomes, Outcomes]:
+    """From expected.txt: where tests of that release must fail, and where those with a race may fail."""
+    listed: Outcomes = {}
+    races: Outcomes = {}
+    kind = ""
     for line in text.splitlines():
         if line.startswith(" "):
-            tests |= {line.strip()} if applies else set()
+            entry = ENTRY.fullmatch(line)
+            if not kind or not entry or not set(entry[1].split()) <= RELEASES.keys():
+                sys.exit(f"expected.txt: {line!r} is not RELEASES | TEST | PLACE below a reason")
+            releases, test, where = entry.groups()
+            if release in releases.split():
+                if test in listed or test in races:
+                    sys.exit(f"expected.txt lists {test} of {release} twice")
+                (races if kind == "race" else listed)[test] = where
         elif line and not line.startswith("#"):
-            parts = line.split(" | ", 2)
-            if len(parts) < 3 or parts[1] not in KINDS or not set(parts[0].split()) <= RELEASES.keys():
-                sys.exit(f"expected.txt: {line!r} is not RELEASES | KIND | REASON; the kinds are {KINDS}")
-            applies = release in parts[0].split() and (parts[1] == "race") == races
-    return tests
+            kind, _, reason = line.partition(" | ")
+            if kind not in KINDS or not reason:
+                sys.exit(f"expected.txt: {line!r} is not KIND | REASON; the kinds are {KINDS}")
+    return listed, races
 
 
-def surprises(outcomes: Outcomes, listed: set[str]) -> tuple[list[str], list[str]]:
-    """The failures that are not listed, and the listed tests that have passed."""
-    names = {test: {test, test.partition("[")[0]} for test in outcomes}
-    failed = [test for test, passed in outcomes.items() if not passed]
-    passing = set().union(*names.values()).difference(*(names[test] for test in failed))
-    return sorted(test for test in failed if not names[test] & listed), sorted(passing & listed)
+def surprises(outcomes: Outcomes, listed: Outcomes, selected: list[str]) -> Outcomes:
+    """The outcomes that differ from the list. `selected` has the files and tests that should have run."""
+    due = {test: ABSENT for test in listed if test in selected or file_of(test) in selected}
+    found = sorted((due | outcomes).items())
+    return {test: outcome for test, outcome in found if outcome not in (listed.get(test, PASSED), SKIPPED)}
+
+
+def file_of(test: str) -> str:
+    return test.partition("::")[0]
+
+
+def place(test: str, frames: list[tuple[str, str]]) -> str:
+    """The outermost and the innermost of these files and lines. The test's own file is not named."""
+    lines = [line if file == file_of(test) else f"{Path(file).name}:{line}" for file, line in frames]
+    return " > ".join(dict.fromkeys(lines[:1] + lines[-1:])) or NO_LINE
+
+
+def python_place(test: str, traceback: str) -> str:
+    """Of chained exceptions, the last one counts. Its type is named, unless an assertion has failed."""
+    last = re.split(r"(?m)^(?:During handling of the|The) above exception.*", traceback)[-1]
+    where = place(test, re.findall(r"(?m)^(?:/.*/source/)?(tests/\S+\.py):(\d+): in ", last))
+    raised = re.search(r"(?m)^E +(?:\S+\.)?(\w+)", last)
+    return f"{where} {raised[1]}" if raised and raised[1] not in ("assert", "AssertionError") else where
+
+
+def lua_or_c_place(test: str, output: str) -> str:
+    """Lua prints a stack, the innermost call first. cmocka and the compiler print single lines."""
+    stack = re.findall(r"(tests/\S+\.lua):(\d+): in ", output.rpartition("stack traceback:")[2])
+    return place(test, stack[::-1] or re.findall(r"(tests/\S+\.c):(\d+):(?:\d+:)? error", output)[:1])
 
 
 def unpack(commit: str, source: Path) -> None:
@@ -91,20 +124,25 @@ def run_python(source: Path, tests: list[str], jobs: int, log: str = "python") -
     code, output = run(source, log, sys.executable, "-m", "pytest", *flags, *tests)
     if code not in (0, 1, 5):  # 5: all files have skipped themselves
         sys.exit(f"pytest could not run the tests:\n{output[-2000:]}")
+    return read_junit(report)
+
+
+def read_junit(report: Path) -> Outcomes:
     outcomes: Outcomes = {}
     for case in ElementTree.parse(report).iter("testcase"):
         module, name = case.attrib["classname"], case.attrib["name"]
         parts = [*re.split(r"\.(?=Test)", module), name] if module else [name]  # else the import has failed
         test = "::".join([parts[0].replace(".", "/") + ".py", *parts[1:]])
-        if "skipped" not in (tags := {part.tag for part in case}):
-            outcomes[test] = outcomes.get(test, True) and not tags & {"failure", "error"}
+        places = [python_place(test, part.text or "") for part in case if part.tag in ("failure", "error")]
+        if outcomes.get(test, PASSED) not in (PASSED, SKIPPED, *places):  # its teardown has failed too
+            places.insert(0, outcomes[test])
+        outcomes[test] = " and ".join(places) or (PASSED if case.find("skipped") is None else SKIPPED)
     return outcomes
 
 
 def run_lua_or_c(source: Path, file: str) -> Outcomes:
-    """Both report in the Test Anything Protocol. A file that ends before its last test fails as a whole."""
     if file.endswith(".lua"):
-        code, output = run(source, file, "lua5.4", file, "-o", "tap", **LUA_PATHS)
+        code, output = run(source, file, "lua5.4", file, "-v", "-o", "tap", **LUA_PATHS)
     else:
         program = file.removesuffix(".c")
         flags = [
@@ -118,60 +156,72 @@ def run_lua_or_c(source: Path, file: str) -> Outcomes:
         code, output = run(source, file, "cc", file, "-o", program, *flags, *libraries)
         if not code:
             code, output = run(source, file, program, CMOCKA_MESSAGE_OUTPUT="TAP")
+    return read_tap(file, code, output)
+
+
+def read_tap(file: str, code: int, output: str) -> Outcomes:
+    """Reads the Test Anything Protocol. A plain script, or a file that ends early, counts as one test."""
     # cmocka cuts a long message short, and "not ok" then follows in the same line.
-    found = re.findall(r"(?:^|(not ))ok +\d+[\s-]+(\S+)", output, re.MULTILINE)
-    planned = sum(map(int, re.findall(r"^1\.\.(\d+)$", output, re.MULTILINE)))
-    outcomes = {f"{file}::{name}": not failed for failed, name in found}
-    broken = code and (len(found) < planned or all(outcomes.values()))
-    return outcomes | ({file: not code} if broken or not found else {})
+    parts = re.split(r"(?m)(?:^|(not ))ok +\d+[\s-]+(\S+)", output)
+    outcomes: Outcomes = {}
+    for failed, name, details in zip(parts[1::3], parts[2::3], parts[3::3], strict=True):
+        outcomes[f"{file}::{name}"] = lua_or_c_place(file, details) if failed else PASSED
+    planned = sum(map(int, re.findall(r"(?m)^1\.\.(\d+)$", output)))
+    if code and (len(parts[2::3]) < planned or not any(parts[1::3])):
+        outcomes[file] = lua_or_c_place(file, parts[-1])
+    return outcomes or {file: PASSED}
 
 
-def try_again(source: Path, outcomes: Outcomes, races: set[str]) -> None:
-    """Runs those of these Python tests again that have failed. Each must still pass once."""
+def try_again(source: Path, outcomes: Outcomes, races: Outcomes) -> None:
+    """Runs the Python tests again that have failed at the place of their race. Each must still pass once."""
     for attempt in range(2, TRIES + 1):
-        for test in sorted(test for test in races if not outcomes.get(test, True)):
+        for test in sorted(test for test in races if outcomes.get(test) == races[test]):
             print(f"has a known race, and has failed; try {attempt} of {TRIES}: {test}")
             outcomes |= run_python(source, [test], 1, f"{test.rpartition(':')[2]}-{attempt}")
 
 
 def check(release: str, arguments: argparse.Namespace) -> bool:
-    text = Path(__file__).with_name("expected.txt").read_text("utf-8")
-    listed = expected(text, release)
+    listed, races = expected(Path(__file__).with_name("expected.txt").read_text("utf-8"), release)
     folder = ROOT / "build/released" / release
     source, memory = folder / "source", folder / "failed.txt"
     unpack(RELEASES[release], source)
+    files = public_files(source)
+    if unknown := {file_of(test) for test in listed | races}.difference(files):
+        sys.exit(f"expected.txt lists files that the suite of {release} lacks: {sorted(unknown)}")
     before = memory.read_text("utf-8").splitlines() if memory.exists() else []
-    tests = before if arguments.failed else public_files(source)
+    tests = before if arguments.failed else sorted(listed) if arguments.listed else files
     tests = [test for test in tests if any(part in test for part in arguments.files or [""])]
     if not tests and not arguments.failed:
         sys.exit(f"{release} has no such file of tests")
     python = [test for test in tests if test.startswith("tests/python")]
-    others = {test.partition("::")[0] for test in tests if test not in python}
+    others = {file_of(test) for test in tests if test not in python}
     outcomes = run_python(source, python, arguments.jobs) if python else {}
-    try_again(source, outcomes, expected(text, release, races=True))
+    try_again(source, outcomes, races)
     with ThreadPoolExecutor(arguments.jobs) as pool:
         for some in pool.map(lambda file: run_lua_or_c(source, file), others):
             outcomes |= some
 
-    failed = {test for test, passed in outcomes.items() if not passed}
-    remembered = failed | (set(before) - outcomes.keys() - set(tests))
+    unexpected = surprises(outcomes, listed, tests)
+    remembered = (unexpected.keys() & outcomes.keys()) | (set(before) - outcomes.keys() - set(tests))
     memory.write_text("".join(f"{test}\n" for test in sorted(remembered)), "utf-8")
-    breaks, passing = surprises(outcomes, listed)
+    rest = [outcome for test, outcome in outcomes.items() if test not in unexpected]
+    passed, skipped = rest.count(PASSED), rest.count(SKIPPED)
     print(
-        f"{release}: {len(breaks)} unexpected failures, {len(failed) - len(breaks)} expected ones, "
-        f"{len(outcomes) - len(failed)} passed; the output is in {folder}"
+        f"{release}: {len(unexpected)} unexpected results, {len(rest) - passed - skipped} expected failures, "
+        f"{passed} passed, {skipped} skipped; the output is in {folder}"
     )
-    for label, group in (("FAILED", breaks), ("listed, but passed", passing)):
-        for test in group:
-            print(f"{label}: {test}")
-    return not breaks
+    for test, outcome in unexpected.items():
+        note = f" (expected: {listed[test]})" if test in listed else ""
+        print(f"FAILED: {release} | {test} | {outcome}{note}")
+    return not unexpected
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("files", nargs="*", help="only the files whose paths contain one of these texts")
     parser.add_argument("--release", choices=RELEASES, help="only this release")
-    parser.add_argument("--failed", action="store_true", help="only the tests that failed when they last ran")
+    parser.add_argument("--failed", action="store_true", help="only tests whose last result was unexpected")
+    parser.add_argument("--listed", action="store_true", help="only the tests that must fail")
     parser.add_argument("--jobs", type=int, default=1, help="how many tests run at once")
     arguments = parser.parse_args()
     passed = [check(release, arguments) for release in RELEASES if arguments.release in (None, release)]

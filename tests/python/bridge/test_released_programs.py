@@ -1,15 +1,13 @@
-"""Programs of earlier releases that their own tests do not cover, and the script that runs those tests."""
+"""Programs of earlier releases that their own tests do not cover."""
 
 import ipaddress
 import json
 import re
-import runpy
 import subprocess
 import sys
 
 import pytest
 import quorate as q
-from checkout import ROOT
 
 
 @pytest.mark.parametrize("make", [lambda: ipaddress.ip_address("192.0.2.1"), lambda: re.match("a", "a")])
@@ -41,28 +39,3 @@ def test_failed_in_the_json_of_a_plot_counts_all_failures(tmp_path):
     step = plot["times"][1] - plot["times"][0]
     assert round(sum(filter(None, plot["throughput"]["failed"])) * step) == 2
     assert len(plot["latency"]["failed"]["time"]) == 2
-
-
-def test_only_listed_tests_of_a_release_may_fail():
-    suites = runpy.run_path(str(ROOT / "tests/released/suites.py"))
-    older, newer, *_ = suites["RELEASES"]
-    text = f"{older} | text | why\n  a\n  b[1]\n  c\n  skipped\n{newer} | internal | why\n  d\n"
-    outcomes = {"a[1]": False, "a[2]": True, "b[1]": False, "b[2]": False, "c": True, "d": False}
-    assert suites["surprises"](outcomes, suites["expected"](text, older)) == (["b[2]", "d"], ["c"])
-    with pytest.raises(SystemExit, match="kinds"):
-        suites["expected"](f"{older} | flaky | why", older)
-
-
-@pytest.mark.slow
-def test_a_test_with_a_race_must_pass_one_of_its_tries(tmp_path):
-    suites = runpy.run_path(str(ROOT / "tests/released/suites.py"))
-    release = next(iter(suites["RELEASES"]))
-    (source := tmp_path / "source").mkdir()
-    (source / "test_a.py").write_text(
-        "def test_race(): pass\ndef test_unlisted(): pass\ndef test_broken(): 1 / 0"
-    )
-    race, unlisted, broken = tests = [f"test_a.py::test_{name}" for name in ("race", "unlisted", "broken")]
-    text = f"{release} | race | why\n  {race}\n  {broken}\n"
-    outcomes = dict.fromkeys(tests, False)
-    suites["try_again"](source, outcomes, suites["expected"](text, release, races=True))
-    assert suites["surprises"](outcomes, suites["expected"](text, release)) == ([broken, unlisted], [])
