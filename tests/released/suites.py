@@ -25,6 +25,7 @@ OF_PAGES = re.compile(r"/pages/|/lite/|/test_(play|site|view)")  # these read th
 ENVIRONMENT = {
     "QUORATE_BUILD": str(BUILD),
     "GIT_CEILING_DIRECTORIES": str(ROOT / "build"),
+    "PYTHONHASHSEED": "1000",  # where a test fails may depend on the order of a set
 }
 LUA_PATHS = {"LUA_PATH": "lua/?.lua;lua/?/init.lua;tests/lua/?.lua;;", "LUA_CPATH": f"{BUILD}/lua/?.so;;"}
 
