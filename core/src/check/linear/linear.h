@@ -27,7 +27,7 @@ struct linear_options {
     enum linear_model model;
     struct bytes initial; /* the register's or key's first value; NULL data: nil (absent) */
     bool any;             /* registers and keys may have any initial value */
-    double seconds;       /* processor time of the calling thread; <= 0: no limit */
+    double seconds;       /* CPU time of the calling thread; <= 0: no limit */
     size_t memory;        /* bytes for memoised states; 0: 256 MiB */
     bool search;          /* search without zones, so that tests can compare the two */
     bool wants_answers;   /* a history without any answer proves nothing: the verdict is unknown */

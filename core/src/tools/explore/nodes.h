@@ -47,7 +47,7 @@ struct input {
     uint8_t draw;     /* the outcomes of the step's random draws: struct draws */
     uint8_t disk;     /* enum disk_fault */
     uint8_t write;    /* enum write_fate */
-    bool stays;       /* a copy of the message stays under way */
+    bool stays;       /* a copy of the message stays in flight */
     bool newest;      /* of a loss on a FIFO link: it hits the last message, and not the first */
     /* Not 0: the crash comes after effects - 1 of the step's effects. With CRASH_WHEN_DURABLE, only those count that
      * have waited for the disk. */

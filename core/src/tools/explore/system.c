@@ -345,7 +345,7 @@ uint32_t system_judge(struct system *s, uint32_t account, const struct reaction 
     return account;
 }
 
-/* The most frequent action: a message that stays under way arrives once more, and nothing happens. */
+/* The most frequent action: a message that stays in flight arrives again, and nothing happens. */
 static bool is_repetition(const struct system *s, const struct reaction *r) {
     return r->from == r->to && !(r->sent_count | r->event_count | r->retried) && r->input.kind == INPUT_MESSAGE &&
            !nodes_tracked(&s->nodes);
