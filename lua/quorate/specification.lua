@@ -260,7 +260,7 @@ function Specification:judge(number, nodes, count, compares)
       count = count // 2
       what, text = specification.answer(claim.name, claim.call, part(nodes, 0, count), part(nodes, count, count))
    else
-      what, text = described(claim.name, claim.call, xpcall(claim.call, caught, part(nodes, 0, count)))
+      what, text = specification.answer(claim.name, claim.call, part(nodes, 0, count))
    end
    local at = changed and changed()
    if at then

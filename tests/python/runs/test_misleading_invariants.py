@@ -28,6 +28,20 @@ def test_a_lua_loop_misses_no_node_behind_one_that_is_down(loop, down, said):
     assert done.stdout.startswith("violated") and said in done.stdout
 
 
+def test_nor_does_a_lua_property():
+    done = run_lua("""
+        local Idle = { judged_by = "", state = 1 }
+        function Idle:on_propose(_, ticket) self:reply(ticket) end
+        local function all(run)
+           run.cluster:crash(1)
+           for _ in ipairs(run:states()) do end
+           return true
+        end
+        local q = require "quorate"
+        print(q.campaign { protocol = Idle, nodes = 3, seeds = 1, properties = { all = all } })""")
+    assert done.stdout.startswith("violated") and "ipairs stops at n1" in done.stdout
+
+
 class Counter(q.Node):
     judged_by = ""
     fault_model = {"crashes": "0"}  # noqa: RUF012
