@@ -4,12 +4,14 @@
 ---
 --- A snapshot is MARK, then "t" and a table as plain data, or "g" and that table as carry.rows gives it; then VALUES.
 --- The table has `fields`, `upvalues` and `meta`; each variable in it is a list of its value, empty for nil. A variable
---- beside `state` is left out while it has its first value, and shares no table with a saved one.
+--- beside `state` is left out while it has its first value, and shares no table with a saved one. A standalone node
+--- adds `omitted`: see quorate.defaults.
 ---
 --- A live node never refuses a machine that format 1 can save, because 0.4.0 ran it. A variable that cannot be kept
 --- exactly is left out, with a warning. The simulator allows that only for a file, so that a test finds the rest.
 local carry = require "quorate.carry"
 local core = require "quorate.core"
+local defaults = require "quorate.defaults"
 local shared = require "quorate.shared"
 local state = require "quorate.state"
 local values = require "quorate.values"
@@ -54,6 +56,18 @@ local function encoded(graph)
    return core.plain_encode(carry.rows(state.order(graph)), "self", true)
 end
 
+--- The user's functions that a new machine can reach, without the one that has made it.
+local function later_functions(born, constants)
+   local found, factory = {}, constants.owners[1][2]
+   for _, graph in ipairs { born, constants.graph } do
+      for _, entry in ipairs(graph) do
+         local f = entry.kind == "function" and graph.object[entry]
+         found[#found + 1] = f ~= factory and f or nil
+      end
+   end
+   return found
+end
+
 local Keeper = {}
 Keeper.__index = Keeper
 
@@ -78,6 +92,7 @@ function snapshot.keeper(machine, constants, by_hand, live)
    end
    self.begun = self:walk(self:variables())
    self.at_first = state.build(self.begun) -- a copy that never changes
+   self.defaults = by_hand and defaults.of(self.at_first, machine.apply, later_functions(self.born, constants)) or {}
    return self
 end
 
@@ -290,6 +305,7 @@ function Keeper:save()
       end
    end
    local variables, others = self:changed()
+   variables.omitted = defaults.notes(self.defaults, variables)
    local bytes, tables, hash = self:write(variables)
    while self:add_sharing(variables, others, tables) do
       bytes, tables = self:write(variables)
@@ -335,6 +351,7 @@ function Keeper:load(bytes)
          missing(name)
       end
    end
+   defaults.check(self.defaults, saved)
    values.undo(self.methods)
    local first = values.build(self.begun)
    for key in next, machine do

@@ -528,6 +528,32 @@ function TestSnapshots.test_nodes_by_hand_compare_only_plain_values()
    lu.assertNotEquals(hashed({ 1 }, Queue), hashed({ 2 }, Queue))
 end
 
+function TestSnapshots.test_loading_warns_if_a_new_default_replaces_what_a_command_may_have_written()
+   local function version(default)
+      local driver = machine.driver(function()
+         local quota = default
+         local made = { limit = default, users = { default }, host = default, moved = default, query = nothing }
+         function made:apply()
+            self.limit, quota, self.moved = 100, math.min(quota, 100), self.host + 1
+            self.users[1] = 100
+         end
+         return made
+      end, true)
+      return driver, driver.create()
+   end
+   local old, a = version(100)
+   old[a]:apply()
+   local bytes = old.save(a)
+   lu.assertEquals(warnings_of(old.load, a, bytes), {})
+   local new, b = version(500)
+   local names = warnings_of(new.load, b, bytes)
+   for i, text in ipairs(names) do
+      names[i] = text:match "^(%S+) has changed by loading"
+   end
+   lu.assertItemsEquals(names, { "quota", "self.limit", "self.users" })
+   lu.assertEquals(new.save(b):sub(-16), bytes:sub(-16))
+end
+
 function TestSnapshots.test_a_class_whose_constructor_sets_its_index()
    local top = [[local A = { get = function() return 7 end }
       function A:new() self.__index = self return setmetatable({}, self) end]]
