@@ -331,6 +331,8 @@ class Cluster(Faults, Led, ClusterSlips):
         self._call(lib.qrt_cluster_fork, place)
         fork = self._from_handle(Handle(place, lib.qrt_cluster_free, self._user_code), self._user_code, self)
         fork._repair, fork._merge = self._repair, self._merge
+        if self._user_code and self._user_code.watch and self._user_code.watch.ignored:
+            warn(self._user_code.watch.ignored)
         return fork
 
     def rollback(self, to: Cluster) -> None:

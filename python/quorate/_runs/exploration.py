@@ -438,6 +438,10 @@ class OwnWatcher(Watcher):
         except UnsupportedError as error:  # the core may have seen the effect of a change first
             if self._nodes.changed() in str(error):
                 raise
+        except ArgumentError as error:  # equal states have acted differently, and the core blames a reader
+            if ignored := self._nodes.shared.ignored:
+                raise ArgumentError(f"{error}. Another possible cause: {ignored}") from None
+            raise
         if why := self._nodes.changed():
             raise UnsupportedError(f"{self._nodes.kind.__name__} cannot be explored: {why}")
         return result
@@ -466,7 +470,7 @@ class OwnWatcher(Watcher):
             own = error.__traceback__.tb_next  # the first frame is the library's
             report["traceback"] = "".join(traceback.format_exception(type(error), error, own))
             report["text"] += "\n" + report["traceback"].rstrip()
-        warnings = []
+        warnings = [f"warning: {ignored}"] if (ignored := self._nodes.shared.ignored) else []
         if name := self._kept.changed():
             warnings.append(
                 f"warning: a function of the specification changes {name}. A search jumps between runs, so a "

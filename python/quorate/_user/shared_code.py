@@ -18,7 +18,7 @@ from types import (
 from typing import Any, NamedTuple
 
 from quorate._user.contents import contents, is_bookkeeping, is_installed
-from quorate._user.state import CONTAINERS, HOLDERS, SCALARS, Parts, parts_of, public_name
+from quorate._user.state import CACHE, CONTAINERS, HOLDERS, SCALARS, Parts, parts_of, public_name
 
 Key = tuple[str, str]  # of a variable: "attribute", "global", "cell", "default" or "import"; and its name
 _PLACES = {"GLOBAL": "global", "DEREF": "cell", "ATTR": "attribute"}  # by the end of an instruction's name
@@ -95,6 +95,7 @@ class Shared:
         self._packages = {(one.__module__ or "").partition(".")[0] for one in met if callable(one) and
                           isinstance(one, HOLDERS)} - {"quorate", *sys.stdlib_module_names}  # fmt: skip
         self._without = without
+        self.ignored = ""  # a warning, once `describe` has left out the entries of a node's cache
         self.words: set[str] = set()  # all names and texts in the user's code
         self.assigned: set[Key] = set()  # what its statements assign or delete
         self._uses: dict[int, tuple[list[str], dict[Key, Any]]] = {}  # a function's globals and imports
@@ -134,6 +135,11 @@ class Shared:
         if type(value) in SCALARS:
             return None
         name = self._names.get(id(value)) or public_name(value)
+        if type(value) is CACHE and name is None and value.cache_info().currsize:
+            self.ignored = (
+                f"a node holds a functools cache of {getattr(value, '__name__', 'a function')}, and forks "
+                "and model checking ignore its entries; if they affect the node, keep them in a dict"
+            )
         return name if name is not None or type(value) in CONTAINERS else parts_of(value)
 
     def knows(self, value: Any) -> bool:
