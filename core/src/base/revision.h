@@ -53,7 +53,7 @@ enum behaviour {
     BEHAVIOUR_OVERDUE_STACKS,       /* a Python test that has not ended prints its stack before it is killed */
     BEHAVIOUR_STOP_SPARES_PIPES,    /* in `server | tee log`, only the server gets the stop signal */
     BEHAVIOUR_CRASH_AFTER_EIO,      /* an I/O error does not excuse death by SIGSEGV, SIGILL or SIGFPE */
-    BEHAVIOUR_HIDDEN_FAILURES,      /* in `pytest | tee log`, a failure of pytest is a caveat */
+    BEHAVIOUR_HIDDEN_FAILURES,      /* a failing `pytest | tee log` has a caveat, as has a suite that only skips */
 
     /* Built-in protocols. */
     BEHAVIOUR_DROPS_DUPLICATES, /* two election protocols recognise a duplicated message */

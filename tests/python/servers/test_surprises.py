@@ -1,5 +1,8 @@
 """What a run of servers must not hide, overwrite or pass over in silence."""
 
+import shutil
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -145,3 +148,35 @@ def test_a_campaign_has_the_hidden_failure_of_a_check(revision):
     server = q.Server(**IDLE, test=CALL, check="false | cat")
     found = q.campaign(server, 1, nodes=1, time_limit=2, jobs=1, revision=revision)
     assert ("in the command 'check', sh exited with code 1" in str(found)) == (revision == 5)
+
+
+UNITTEST = """import unittest
+class T(unittest.TestCase):
+    def test_a(self): self.skipTest("no database")
+    def test_b(self): %s
+"""
+NODE = "const test = require('node:test'); test('a', t => t.skip()); test('b', t => { %s })"
+GO = 'package x; import "testing"; func TestA(t *testing.T) { t.Skip() }; func TestB(t *testing.T) { %s }'
+RUNNERS = {
+    "pytest": ("x_test.py", UNITTEST, "self.test_a()", "pass", [sys.executable, "-m", "pytest"]),
+    "pytest -q": ("x_test.py", UNITTEST, "self.test_a()", "pass", [sys.executable, "-m", "pytest", "-q"]),
+    "unittest": ("x_test.py", UNITTEST, "self.test_a()", "pass", [sys.executable, "-m", "unittest"]),
+    "tap": ("x.js", NODE, "t.skip()", "", ["node", "--test", "--test-reporter=tap"]),
+    "spec": ("x.js", NODE, "t.skip()", "", ["node", "--test", "--test-reporter=spec"]),
+    "go": ("x_test.go", GO, "t.Skip()", "", ["go", "test", "-v"]),
+}
+
+
+@pytest.mark.parametrize("skips", [True, False])
+@pytest.mark.parametrize(
+    "runner", [pytest.param(name, marks=() if name == "unittest" else pytest.mark.slow) for name in RUNNERS]
+)
+def test_a_suite_that_only_skips_has_a_caveat(runner, skips):
+    file, source, skipping, passing, command = RUNNERS[runner]
+    if not shutil.which(command[0]):
+        pytest.skip(f"there is no {command[0]} here")
+    Path(file).write_text(source % (skipping if skips else passing))
+    with Path("output").open("w") as output:
+        subprocess.run([*command, file], stdout=output, stderr=output, check=True)
+    result = checked(q.Server(**IDLE, test=CALL + "cat output"), nodes=1)
+    assert result.ok and ("all tests were skipped" in str(result)) == skips

@@ -1,6 +1,7 @@
 /* See assertion.h. The reader is a state machine: the first row of FORMATS that fits its state and the line applies. */
 #include "guest/server/assertion.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/hash.h"
@@ -170,9 +171,37 @@ static void take_captured(struct assertion_reader *r, enum line_role role, const
     if (a->failed && a->reason.count) r->found = *a;
 }
 
+/* The number that a pattern captures, or 0. */
+static long long number_at(const char *pattern, char *text) {
+    struct captured c = {text, text};
+    return pattern_fits(pattern, text, &c) ? strtoll(c.from, NULL, 10) : 0;
+}
+
+/* Reads the totals of pytest, unittest and node --test, and the results of go test -v. */
+static void take_totals(struct assertion_reader *r, char *text) {
+    struct captured c;
+    text += strspn(text, "= ");
+    char *counted = text + strspn(text, "0123456789");
+    r->skipped |= pattern_fits(" skipped* in *s ", counted, &c) || number_at("# skipped <", text) ||
+                  number_at("ℹ skipped <", text) || pattern_fits("--- SKIP: ", text, &c);
+    r->passed |= pattern_fits(" passed* in *s ", counted, &c) || number_at("# pass <", text) ||
+                 number_at("ℹ pass <", text) || pattern_fits("--- PASS: ", text, &c);
+    if (pattern_fits("Ran * test", text, &c)) r->total = number_at("Ran <", text);
+    if (!pattern_fits("OK ", text, &c)) return;
+    long long skipped = number_at("OK (skipped=<", text);
+    r->skipped |= skipped > 0;
+    r->passed |= r->total > skipped;
+    r->total = 0;
+}
+
+bool assertion_only_skips(const struct assertion_reader *r) {
+    return r->skipped && !r->passed;
+}
+
 void assertion_take_line(struct assertion_reader *r, struct bytes line) {
     char text[MATCHED_MAX + 2];
     size_t size = text_format(text, sizeof text, "%.*s ", (int)unicode_cut(line, MATCHED_MAX), (const char *)line.data);
+    take_totals(r, text);
     for (const struct format_row *row = FORMATS; row < FORMATS + sizeof FORMATS / sizeof *FORMATS; row++) {
         struct captured c = {text, text + size - 1};
         if (!(row->states >> r->state & 1) || !pattern_fits(row->pattern, text, &c)) continue;

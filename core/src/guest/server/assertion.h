@@ -1,4 +1,5 @@
-/* Finds the last failed assertion in the output of pytest, unittest, go test or node --test. */
+/* Finds the last failed assertion in the output of pytest, unittest, go test or node --test, and notices if all
+ * their tests were skipped. */
 #pragma once
 
 #include <stdbool.h>
@@ -31,7 +32,10 @@ struct assertion_reader { /* starts as zeros */
     size_t current, newest;
     size_t quoted; /* lines of the current reason */
     unsigned state;
+    bool skipped, passed; /* some test */
+    long long total;      /* of unittest's latest run */
 };
 
 void assertion_take_line(struct assertion_reader *r, struct bytes line);
+bool assertion_only_skips(const struct assertion_reader *r);
 bool task_lines_add(struct task_lines *lines, const char *text); /* the oldest gives way. False: the text is blank */

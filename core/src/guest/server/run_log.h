@@ -48,9 +48,10 @@ struct run_log {
     size_t incident_count, incident_capacity;
     struct stack_reader *readers; /* nodes and clients alternate */
     size_t reader_count, reader_capacity;
-    char *warning;        /* the first that a fault of the test has caused, or NULL */
-    char *unclean_stop;   /* the caveat of the first such stop, or NULL */
-    char *hidden_failure; /* the caveat of a command that has passed although a part of a pipeline failed, or NULL */
+    char *warning;           /* the first that a fault of the test has caused, or NULL */
+    char *unclean_stop;      /* the caveat of the first such stop, or NULL */
+    char *hidden_failure;    /* the caveat of a command that has passed although a part of a pipeline failed, or NULL */
+    const char *all_skipped; /* the name of a command that has passed by skipping all its tests, or NULL */
 };
 
 void run_log_begin(struct run_log *log, const char *directory); /* "": the logs are not saved */

@@ -125,6 +125,9 @@ void own_test_take_end(struct sim *s, const struct task *t) {
         run_log_note(&s->servers->log, (struct incident){t->name, task_cause(t), TESTER, s->now}, command->text);
     else
         note_hidden_failure(&s->servers->log, t);
+    if (command->state == COMMAND_PASSED && assertion_only_skips(&t->assertions) &&
+        runtime_has(&s->config, BEHAVIOUR_HIDDEN_FAILURES))
+        s->servers->log.all_skipped = t->name;
     own->calls = false;
     own->result.early |= s->now < own->time_limit && faults_coming(s->faults);
     test_calls_drop(&s->servers->calls);
