@@ -90,7 +90,7 @@ end
 --- What the constraint returns for these nodes.
 local function answer_of(constraint, driver, nodes)
    local changed = driver.claims:watch(nodes)
-   local what, text = specification.answer("constraint", constraint, setmetatable(arguments.copy(nodes), running))
+   local what, text = specification.answer("constraint", constraint, running.guard(arguments.copy(nodes)))
    if changed() then
       error(string.format("the constraint (%s) changes a node; it may only read the nodes", line_of(constraint)), 0)
    end

@@ -32,7 +32,7 @@ function Run:states()
          states[n.node] = self.cluster:state(n.node)
       end
    end
-   return setmetatable(states, running)
+   return running.guard(states)
 end
 
 --- The events of a kind ("crash", "decide", "state", ..), in order.

@@ -1,6 +1,6 @@
---- The metatable of a table of the running nodes by id, as a user's function gets it. A node that is down leaves a gap.
+--- A table of the running nodes by id, as a user's function gets it. A node that is down leaves a gap.
 --- `ipairs` and `#` would stop there, and the function would pass without seeing the later nodes.
-local running = { Misuse = {} }
+local running, WithGaps = { Misuse = {} }, {}
 
 local IPAIRS_STEP <const> = ipairs {}
 
@@ -9,7 +9,7 @@ function running.Misuse:__tostring()
 end
 
 --- The highest id.
-function running:__len()
+function WithGaps:__len()
    local last = 0
    for id in next, self do
       last = math.type(id) == "integer" and id > last and id or last
@@ -17,10 +17,20 @@ function running:__len()
    return last
 end
 
-function running:__index(id)
+function WithGaps:__index(id)
    if math.type(id) == "integer" and id < #self and debug.getinfo(2, "f").func == IPAIRS_STEP then
       error(setmetatable({ id = id }, running.Misuse))
    end
+end
+
+--- Returns the table. It gets a metatable only if it has a gap.
+function running.guard(nodes)
+   for id in next, nodes do
+      if id > 1 and nodes[id - 1] == nil then
+         return setmetatable(nodes, WithGaps)
+      end
+   end
+   return nodes
 end
 
 return running

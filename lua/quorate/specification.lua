@@ -248,7 +248,7 @@ end
 
 --- A table of its own for a claim, which may change it.
 local function part(nodes, skipped, count)
-   return setmetatable(table.move(nodes, skipped + 1, skipped + count, 1, {}), running)
+   return running.guard(table.move(nodes, skipped + 1, skipped + count, 1, {}))
 end
 
 --- What the claim of that number returns, as `answer`. nodes: by the `count` places of the core's array. Raises an
