@@ -19,7 +19,7 @@ SEEDS = sized(2, 3)
 # The property that each wrong solution loses, and what its feedback says.
 WRONG = {
     "counter": {
-        "sends_once": ("same-total", "forgot it in its crash"),
+        "sends_once": ("same-total", "nothing sends it again"),
         "persists_nothing": ("nothing-lost", "had persisted nothing"),
         "counts_copies": ("nothing-invented", '"one more"'),
     },
@@ -46,6 +46,15 @@ def test_each_wrong_solution_loses_points_and_is_told_why(name, tmp_path):
     for wrong, (lost, cause) in WRONG[name].items():
         assert marks[wrong][lost].verdict == "violated" and marks[wrong].points < model.points
         assert cause in marks[wrong].cause and (tmp_path / f"{wrong}.run.json").exists()
+
+
+@pytest.mark.slow
+def test_feedback_names_a_message_that_a_crash_has_erased(tmp_path):
+    folder = shutil.copytree(ASSIGNMENTS / "counter", tmp_path / "counter")
+    with (folder / "exam.py").open("a") as exam:
+        exam.write('draws = "0.7"\n')
+    (grade,) = q.mark([folder / "solutions/sends_once.py"], folder / "exam.py", feedback=tmp_path / "out")
+    assert "forgot it in its crash" in grade.cause
 
 
 @pytest.mark.slow

@@ -62,13 +62,23 @@ static const struct rerun_message *message_at(const struct cause *c, uint64_t nu
     return c->run->rerun ? rerun_message(c->run->rerun, at(c, number)->link) : NULL;
 }
 
+/* The receiver of a corrupted message does not know its sender. */
+static uint16_t message_sender(const struct cause *c, uint64_t number) {
+    const qrt_event *e = at(c, number);
+    if (e->kind != QRT_KIND_REJECT || !message_at(c, number)) return e->peer;
+    for (uint64_t i = number; i-- > 0;)
+        if (at(c, i)->kind == QRT_KIND_SEND && at(c, i)->link == e->link && at(c, i)->peer == e->node)
+            return at(c, i)->node;
+    return e->peer;
+}
+
 /* "the message ["one more"] from n1". */
 static const char *message_words(const struct cause *c, uint64_t number, char out[MESSAGE_SAYS_MAX]) {
     const struct rerun_message *m = message_at(c, number);
     char all[VIEW_SAYS_MAX] = "";
     if (m) texts_copy(&c->run->rerun->texts, m->all, all, sizeof all);
     text_format(out, MESSAGE_SAYS_MAX, "%s%s from %s", m ? "the message " : "a message", all,
-                name_of(c, at(c, number)->peer).text);
+                name_of(c, message_sender(c, number)).text);
     return out;
 }
 
@@ -270,9 +280,10 @@ static bool say_two_leaders(struct cause *c) {
 static bool is_resent(const struct cause *c, uint64_t lost) {
     const struct rerun_message *m = message_at(c, lost), *again;
     const qrt_event *e = at(c, lost);
+    uint16_t sender = message_sender(c, lost);
     for (uint64_t i = lost + 1; m && i < c->end; i++) {
         const qrt_event *send = at(c, i);
-        if (send->kind != QRT_KIND_SEND || send->node != e->peer || send->peer != e->node) continue;
+        if (send->kind != QRT_KIND_SEND || send->node != sender || send->peer != e->node) continue;
         if ((again = message_at(c, i)) && again->all == m->all && !is_kind(c, input_of(c, i), QRT_KIND_PROPOSE))
             return true;
     }
@@ -287,19 +298,23 @@ static uint64_t crash_after(const struct cause *c, uint64_t received) {
     return NONE;
 }
 
-/* kinds: the messages that were lost on their way, or those that arrived before a crash. */
+/* kinds: the messages that were lost or corrupted on their way, or those that arrived before a crash. */
 static bool say_lost(struct cause *c, uint64_t kinds) {
     char words[MESSAGE_SAYS_MAX];
     size_t tried = 0;
     for (uint64_t i = c->end; i-- > 0 && tried < LOSSES_MAX;) {
         const qrt_event *e = at(c, i);
-        if (!kind_in(e->kind, kinds) || !between_nodes(e)) continue;
+        if (!kind_in(e->kind, kinds)) continue;
+        bool corrupted = e->kind == QRT_KIND_REJECT;
+        qrt_event known = *e;
+        known.peer = message_sender(c, i);
+        if (!between_nodes(&known) || (corrupted && e->detail != QRT_DROP_CORRUPT)) continue;
         uint64_t crash = e->kind == QRT_KIND_RECEIVE ? crash_after(c, i) : i;
         if (crash == NONE || (tried++, is_resent(c, i))) continue;
         if (crash == i)
-            text_format(c->text, sizeof c->text,
-                        "%s never got %s, which was lost at %.3f s, and nothing sends it again.",
-                        name_of(c, e->node).text, message_words(c, i, words), seconds_at(c, i));
+            text_format(c->text, sizeof c->text, "%s never got %s, which was %s at %.3f s, and nothing sends it again.",
+                        name_of(c, e->node).text, message_words(c, i, words), corrupted ? "corrupted" : "lost",
+                        seconds_at(c, i));
         else
             text_format(c->text, sizeof c->text,
                         "%s got %s, but forgot it in its crash at %.3f s, and nothing sends it again.",
@@ -420,7 +435,7 @@ void view_cause(const struct trace *t, const struct view_run *run, const struct 
     bool said = say_raised(&c, p) || say_timeout(&c) || say_old_entry(&c) || say_forgotten(&c, true) ||
                 say_two_leaders(&c) || say_twice(&c, true) || say_twice(&c, false) || say_later_leader(&c) ||
                 (whole && say_lost(&c, KIND(DROP) | KIND(REJECT))) || (whole && say_lost(&c, KIND(RECEIVE))) ||
-                say_forgotten(&c, false) || say_lost(&c, KIND(DROP));
+                say_forgotten(&c, false) || say_lost(&c, KIND(DROP) | KIND(REJECT));
     if (!said) say_nothing_found(&c);
     buffer_printf(out, "{\"text\":");
     view_text(out, c.text, strlen(c.text));
