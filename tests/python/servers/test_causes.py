@@ -156,4 +156,5 @@ def test_the_command_and_lua_show_a_trace_of_passing_seeds(capsys):
     heading = "also seen in 2 seeds (1, 2), of which 2 passed: KeyError at b.py:9"
     assert heading in said and heading in lua.stdout, lua.stderr
     assert main(shlex.split(said.partition("with all logs: quorate ")[2].splitlines()[0])) == 0
-    assert "KeyError" in Path("my runs/app-1/n0.log").read_text()
+    (log,) = Path("my runs").glob("app*-1/n0.log")  # a later server of one name gets a number
+    assert "KeyError" in log.read_text()
