@@ -438,7 +438,7 @@ class OwnWatcher(Watcher):
         except UnsupportedError as error:  # the core may have seen the effect of a change first
             if self._nodes.changed() in str(error):
                 raise
-        except ArgumentError as error:  # equal states have acted differently, and the core blames a reader
+        except ArgumentError as error:  # the core blames the specification if equal states act differently
             if ignored := self._nodes.shared.ignored:
                 raise ArgumentError(f"{error}. Another possible cause: {ignored}") from None
             raise
