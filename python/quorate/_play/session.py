@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-import io
 import json
 import sys
 from collections.abc import Callable
-from contextlib import redirect_stdout
 from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.extras import need, need_processes
 from quorate._bridge.ffi import c_text, lib
 from quorate._bridge.page import with_page
 from quorate._user.derived import as_written, given_to
+from quorate._user.interpreter import silenced
 from quorate.errors import QuorateError, error_from
 
 if TYPE_CHECKING:
@@ -69,7 +68,7 @@ class PlaySession:
         if code is None or cluster._live:
             return cluster._handle.text(lib.qrt_cluster_play, c_text(request))
         known = len(code.tracebacks)
-        with redirect_stdout(io.StringIO()), code.called():
+        with silenced(), code.called():
             answer = cluster._handle.text(lib.qrt_cluster_play, c_text(request))
         new = [text for text in dict.fromkeys(code.tracebacks[known:]) if text not in code.tracebacks[:known]]
         code.tracebacks[known:] = new if new and cluster.metrics["raised"] else []

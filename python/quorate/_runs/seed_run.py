@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from contextlib import redirect_stdout
 from dataclasses import dataclass
 from functools import cached_property
-from io import StringIO
 from typing import Any
 
 from quorate._bridge.ffi import Handle, encode, lib, text_at
@@ -15,6 +13,7 @@ from quorate._cluster.cluster import Cluster
 from quorate._results.display import Result
 from quorate._results.trace import Trace
 from quorate._user.callbacks import explain
+from quorate._user.interpreter import silenced
 from quorate._user.machine import Machines
 from quorate._user.node import Node, note_numbers
 from quorate._user.returns import answer_of
@@ -262,7 +261,7 @@ def violation(name: str, what: int, text: str = "") -> str:
 
 def hash_of(kind: type[Node], spec: Mapping[str, Any], seed: int) -> str:
     """The trace hash of a seed's run. Released as ``quorate.seedrun.hash_of``."""
-    with redirect_stdout(StringIO()):
+    with silenced():
         run = SeedRun(kind, spec, seed, record=False)
     run.close()
     return run.hash

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, closing, nullcontext, redirect_stdout, suppress
+from contextlib import AbstractContextManager, closing, nullcontext, suppress
 from functools import partial
-from io import StringIO
 from types import FunctionType
 from typing import Any
 
@@ -13,6 +12,7 @@ from quorate._bridge.ffi import Handle, c_text, encode, ffi, lib, warn
 from quorate._runs.seed_run import PropertyFunction, SeedRun, judge_one, names_of, property_answer, violation
 from quorate._runs.twice import can_repeat, importable, packed, twice_of
 from quorate._system import BROWSER
+from quorate._user.interpreter import silenced
 from quorate._user.machine import MachineFactory, Machines
 from quorate._user.node import Node
 from quorate._user.parcel import Parcel
@@ -175,7 +175,7 @@ class OwnRuns:
     def outcome(self, seed: int, kind: type[Node]) -> list[object]:
         """What another run of a seed shows: its trace hash, answers, verdicts and last states."""
         spec = {"draws": "0.6", **self._spec}  # without pilot runs, which would change shared variables first
-        with redirect_stdout(StringIO()), closing(SeedRun(kind, spec, seed)) as run:
+        with silenced(), closing(SeedRun(kind, spec, seed)) as run:
             answers, states = run.cluster.history().to_json(), state_form(run.states)
             own = [bool(judge_one(function, run)) for function in self.properties]
             return [run.hash, answers, states, run.report["violated"], own]

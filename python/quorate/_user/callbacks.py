@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import _signal as signal  # type: ignore[import-not-found]  # the enums of `signal` cost more than a fork
 import contextlib
-import io
 import os
 import random
 import threading
@@ -14,6 +13,7 @@ from contextlib import AbstractContextManager, contextmanager
 from typing import Any
 
 from quorate._bridge.ffi import encode, ffi, hint, lib
+from quorate._user.interpreter import silenced
 
 _TRACEBACKS_MAX = 100
 _PACKAGE = os.path.dirname(os.path.dirname(__file__))
@@ -52,7 +52,7 @@ class Callbacks:
         """
         generator = random.getstate()
         before = {name: value.copy() for name, value in vars(self).items() if type(value) in (dict, list)}
-        with contextlib.redirect_stdout(io.StringIO()), self.called():
+        with silenced(), self.called():
             yield
         vars(self).update(before)
         random.setstate(generator)
@@ -77,7 +77,7 @@ class Callbacks:
 
             signal.signal(signal.SIGINT, note)
         try:
-            output = contextlib.redirect_stdout(io.StringIO()) if self.quiet else contextlib.nullcontext()
+            output = silenced() if self.quiet else contextlib.nullcontext()
             with output, self.settings():
                 yield
         finally:

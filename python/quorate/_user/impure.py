@@ -14,6 +14,7 @@ from types import BuiltinMethodType, FrameType, MethodType
 from typing import Any
 
 from quorate._bridge.ffi import lib
+from quorate._user.interpreter import set_profile
 
 _EVENTS_MAX = 2000  # calls and returns of one step; the rest of a long handler runs at full speed
 _CLOCKS = [
@@ -87,15 +88,15 @@ def watch(kind: type, x: Any, step: Callable[..., None], *args: Any) -> None:
     def observe(frame: FrameType, event: str, function: Any) -> None:
         nonlocal left
         if (left := left - 1) < 0:
-            sys.setprofile(None)
+            set_profile(None)
         elif event == "c_call" and function.__name__ in _NAMES and (call := _name_of(function)) in _KINDS:
             _report(kind, x, call, frame)
 
     try:
         if sys.getprofile() is None:
-            sys.setprofile(observe)
+            set_profile(observe)
         step(*args)
     finally:
         left = 0  # the handler may have saved the function, and set it again later
         if sys.getprofile() is observe:
-            sys.setprofile(None)
+            set_profile(None)

@@ -4,7 +4,9 @@ import cProfile
 import io
 import logging
 import random
+import subprocess
 import sys
+import threading
 import time
 import uuid
 from dataclasses import dataclass, field
@@ -136,3 +138,44 @@ def test_an_explanation_has_the_warning():
 
     with q.Cluster(Dice, invariants=[lambda nodes: False]) as c:
         assert "calls random.random()" in str(c.check().explain())
+
+
+THREADS = """
+import sys, time
+from concurrent.futures import ThreadPoolExecutor
+import quorate as q
+
+class Clock(q.Node):
+    judged_by = ""
+    def on_start(self):
+        time.time()
+
+def check(seed):
+    with q.Cluster(Clock, nodes=5, seed=seed) as c:
+        c.run(0.1)
+        result = c.check()
+        return result.why_raised, "time.time" in str(result)
+
+sys.addaudithook(lambda event, _: event == "sys.setprofile" and time.sleep(0.001))
+with ThreadPoolExecutor(4) as pool:
+    print(set(pool.map(check, range(1, 9))))
+"""
+
+
+def test_threads_may_switch_in_an_audit_hook():
+    done = subprocess.run([sys.executable, "-c", THREADS], capture_output=True, text=True, check=False)
+    assert done.stdout.strip() == "{('', True)}", done.stderr
+
+
+def test_a_second_run_silences_only_its_own_thread(capsys):
+    def speak():
+        print("handler")
+        other = threading.Thread(target=print, args=["other"])
+        other.start()
+        other.join()
+        return time.time()
+
+    c, stdout = run(speak), sys.stdout
+    capsys.readouterr()
+    c.check()
+    assert set(capsys.readouterr().out.split()) == {"other"} and sys.stdout is stdout
