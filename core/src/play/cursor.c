@@ -114,6 +114,10 @@ qrt_status cursor_go(struct cursor *c, const struct origin *o, json_t *touches, 
     }
     if (repeat_until(c, o, t, e) || approach(c->cluster, &(struct call){.now = t, .amid = CALL_BETWEEN}, e))
         return e->status;
+    /* A call of this instant may have given a waiting proposal a node. Any later run would send it at this time. */
+    if (c->cluster->routing.routed && cluster_now(c->cluster) == t &&
+        routing_run(c->cluster, t, &(struct condition){0}, 0))
+        return cluster_spent(c->cluster, e);
     c->t = t;
     CHECK(cluster_now(c->cluster) >= t);
     pass_frames(c);
