@@ -135,6 +135,7 @@ def real(image: Path, steps: str) -> str:
         subprocess.Popen([*program, *steps.split("; ")], cwd=home, stdin=pipe, stderr=pipe) as running,
     ):
         assert running.stderr and b"done\n" in running.stderr
+        copy.unlink(missing_ok=True)  # another process's mount namespace may keep the last copy mounted
         shutil.copyfile(image, copy)
     with mounted(copy) as home:
         return subprocess.run(program, cwd=home, capture_output=True, text=True, check=True).stderr.strip()
