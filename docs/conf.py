@@ -69,8 +69,8 @@ def prepare(app: Sphinx, page: str, source: list[str]) -> None:
         text += menu([*folders, "CHANGELOG", "CONTRIBUTING"])
     elif re.fullmatch(r"docs/\w+/README|docs/reference/python", page):
         text += menu(re.findall(ITEM, text, re.M))
-    elif page in ("docs/reference/commands", "docs/reference/live-commands"):
-        text += commands(live="live" in page)
+    elif page == "docs/reference/command-line":
+        text += commands(live=False) + "\n" + commands(live=True)
     elif page == "CONTRIBUTING":
         text += menu(["tests/data/README"])
     elif page == "docs/guides/servers":

@@ -353,7 +353,7 @@ class Cluster(Faults, Led, ClusterSlips):
             self._call(lib.qrt_cluster_rollback, there)
 
     def play(self) -> PlaySession:
-        """Shows this cluster in a page, where your clicks steer it (docs/guides/steer.md).
+        """Shows this cluster in a page, where your clicks steer it (docs/start/play.md).
 
         In a notebook, make it the last line of a cell. Elsewhere it serves the page until Ctrl-C.
 

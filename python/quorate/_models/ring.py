@@ -362,7 +362,7 @@ class HashRing(Ring):
 
     The option `dialect` selects how nodes and keys are hashed. The default, "xxh3-twice", spreads keys evenly
     whatever the names of the nodes are. Other dialects place keys as memcached clients or nginx do
-    (docs/reference/hash-rings.md).
+    (docs/guides/placement.md).
 
     Args:
         nodes: The names of the nodes, or a dict from each name to the node's weight.

@@ -35,7 +35,7 @@ TERMS = {
     "two-phase commit": "protocols/two-phase-commit",
     "state machine replication": "guides/machines reference/state-machines",
     "failure detector": "guides/detectors reference/detectors",
-    "consistent hashing": "guides/placement reference/hash-rings",
+    "consistent hashing": "guides/placement",
     "sharding": "guides/shards reference/shards",
     "stale read": "guides/reads reference/reads",
     "fencing token": "guides/locks reference/locks",
@@ -104,7 +104,7 @@ def test_entries_show_types_and_defaults() -> None:
 
 
 def test_every_command_is_described() -> None:
-    described = re.findall(r"usage: quorate (\w+)", text_of("commands") + text_of("live-commands"))
+    described = re.findall(r"usage: quorate (\w+)", text_of("command-line"))
     assert sorted(described) == sorted(COMMANDS)
 
 

@@ -56,7 +56,7 @@ def test_the_client_and_the_nemesis_find_the_leader(nemesis, verdict, tmp_path, 
 
 
 def test_the_guide_shows_the_files_of_the_job_queue():
-    (definition,), (test,) = blocks("services.md", "toml"), blocks("services.md", "py")
+    (_, definition), (_, test) = blocks("services.md", "toml"), blocks("services.md", "py")
     assert definition in (RECIPES / "jobs.toml").read_text()
     assert test == (RECIPES / "jobs_test.py").read_text() and (definition + test).count("\n") <= 50
 
@@ -72,8 +72,8 @@ def test_only_the_unreliable_worker_loses_a_job(reliable, verdict):
 
 
 def test_the_guide_shows_the_files_of_the_counter():
-    assert blocks("own-tests.md", "toml")[0] in (RECIPES / "counter.toml").read_text()
-    assert blocks("own-tests.md", "py") == [(RECIPES / "counter_test.py").read_text()]
+    assert blocks("services.md", "toml")[0] in (RECIPES / "counter.toml").read_text()
+    assert blocks("services.md", "py")[0] == (RECIPES / "counter_test.py").read_text()
 
 
 @pytest.mark.slow
