@@ -1,6 +1,6 @@
 """Names that keep working, although another name does their job.
 
-Completion and hints leave them out, docs/reference/other-names.md lists them, and a test keeps them out of
+Completion and hints leave them out, docs/reference/upgrade.md lists them, and a test keeps them out of
 the rest of the manual and the examples.
 """
 

@@ -1,7 +1,6 @@
 """One name for one job: the others work, and stand only in one table."""
 
 import re
-import runpy
 
 import pytest
 import quorate as q
@@ -9,7 +8,7 @@ from checkout import ROOT
 from lua_support import run_lua
 from quorate._other_names import OTHER_NAMES
 
-PAGE = ROOT / "docs/reference/other-names.md"
+PAGE = ROOT / "docs/reference/upgrade.md"
 OWNERS = {  # in Python and in Lua
     "q": ("q", "q"),
     "Cluster": ("q.Cluster()", "q.cluster {}"),
@@ -49,5 +48,8 @@ def test_the_manual_and_the_examples_use_one_name():
 
 
 def test_the_table_is_current():
-    """If this fails, run python docs/other_names.py."""
-    assert runpy.run_path(str(ROOT / "docs/other_names.py"))["page"]() == PAGE.read_text(encoding="utf-8")
+    rows = [
+        f"| `{owner}` | {python and f'`{python}`'} | {lua and f'`{lua}`'} | {use} |"
+        for owner, python, lua, use in OTHER_NAMES
+    ]
+    assert PAGE.read_text(encoding="utf-8").rpartition("---|\n")[2].splitlines() == rows
