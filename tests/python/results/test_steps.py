@@ -41,7 +41,7 @@ def test_a_counterexample_and_its_replay_have_the_same_steps():
     found = q.explore(Hasty, nodes=2, proposals=["a", "b"], jobs=1)
     with q.replay(found.violations[0].run, protocol=Hasty) as c:
         replayed = steps_of(c.check().explain())
-    assert [line for line in replayed if not line.endswith("persists")] == steps_of(found)
+    assert [line for line in replayed if "persists" not in line] == steps_of(found)
     assert "choice = 'a'" in replayed
 
 
@@ -57,12 +57,12 @@ def test_a_schedule_by_hand_is_listed_across_a_restart_and_a_rollback():
             '1. n1 receives the proposal "a"',
             'n1 sends {"type": "choose", "value": "a"} to n2, n3',
             '2. n2 receives {"type": "choose", "value": "a"} from n1',
-            *["choice = 'a'", "n2 persists", 'n2 decides "a" in instance 1'],
+            *["choice = 'a'", "n2 persists 1", 'n2 decides "a" in instance 1'],
             *["3. n2 crashes", "4. n2 restarts with its disk", "choice = None"],
             '5. n3 receives the proposal "b"',
             'n3 sends {"type": "choose", "value": "b"} to n1, n2',
             '6. n2 receives {"type": "choose", "value": "b"} from n3',
-            *["choice = 'b'", "n2 persists", 'n2 decides "b" in instance 1'],
+            *["choice = 'b'", "n2 persists 1", 'n2 decides "b" in instance 1'],
         ]
 
 

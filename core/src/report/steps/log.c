@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/cbor.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "components/machine/command.h"
@@ -101,7 +102,10 @@ static void record_effect(struct step_log *log, const struct effect *e, uint8_t 
     struct buffer does = {0};
     switch (e->kind) {
     case FX_SEND: return step_list_send(&log->list, e->peer, data, e->flags & FX_BEFORE_DURABLE);
-    case FX_PERSIST: return step_list_line(&log->list, "actions", "persists");
+    case FX_PERSIST:
+        buffer_printf(&does, "persists ");
+        cbor_print_message(data, &does);
+        break;
     case FX_NOTE: return step_list_event(&log->list, &note);
     case FX_REPLY: say_reply(log, e, data, &does); break;
     case FX_RAISE:
@@ -111,7 +115,7 @@ static void record_effect(struct step_log *log, const struct effect *e, uint8_t 
         break;
     default: return;
     }
-    step_list_line(&log->list, "then", buffer_text(&does));
+    step_list_line(&log->list, e->kind == FX_PERSIST ? "actions" : "then", buffer_text(&does));
     buffer_free(&does);
 }
 
