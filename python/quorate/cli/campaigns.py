@@ -432,7 +432,8 @@ def shrink(arguments: argparse.Namespace) -> int:
                 pass
     counts = run["shrunk"]
     runs = counted(counts["tries"], "run")
-    lines = [f"{counted(counts['from'], 'directive')}, now {counts['to']}, after {runs}"]
+    left = f"a schedule of {counted(counts['steps'], 'step')}" if "steps" in counts else counts["to"]
+    lines = [f"{counted(counts['from'], 'directive')}, now {left}, after {runs}"]
     if "steps" in counts and file:
         lines.append(_explained(arguments, out, counts["kept"]))
     else:

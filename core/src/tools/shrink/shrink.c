@@ -80,7 +80,7 @@ struct shrinker {
     int64_t deadline; /* stopwatch_ns; 0: no budget */
     bool spent;
     int64_t violated_at;
-    struct step_shrinker *steps; /* NULL: STEPS is not under way */
+    struct step_shrinker *steps; /* only during STEPS */
     unsigned step_attempts;      /* that are left */
     struct in_steps stepped;
     bool ends;            /* END is to be tried */
