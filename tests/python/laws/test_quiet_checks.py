@@ -77,6 +77,7 @@ def test_python(setup, act, tmp_path, monkeypatch):
     for name in vars(module).keys() & {"held", "other"}:
         getattr(module, name).close()
     assert result.verdict == "violated" and not result.raised and "not-repeatable" not in str(result.caveats)
+    assert "so the run may not repeat" in " ".join(str(result).split())
     assert ("on_start" in called) == ("count = 400" in str(result)) == ((setup, act) in INSIDE)
 
 
