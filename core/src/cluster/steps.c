@@ -6,6 +6,8 @@
 
 #define FREE_STEPS_MAX 60 /* more are not listed, unless the run is held or shrunk */
 #define STUCK_NODES_MAX 12
+#define JUDGING_SECONDS 5
+#define JUDGING_MEMORY ((size_t)128 << 20)
 
 void cluster_steps_attach(struct cluster *c, const struct cluster *from) {
     const struct protocol_user *user = c->config.protocol->user;
@@ -44,8 +46,16 @@ void cluster_steps_note_replay(struct cluster *c, const struct plan *plan, const
     c->steps->replayed = true;
     c->steps->shrunk = has(run, "shrunk");
     json_decref(run);
+    if (c->steps->shrunk && plan->count && plan->directives->in_model) c->steps->dictated = plan->count;
     cluster_steps_note_plan(c, plan);
     begin_recording(c);
+}
+
+bool cluster_has_failed(struct cluster *c) {
+    struct runtime_counts counts;
+    c->class->counts(c->runtime, &counts);
+    cluster_judge(c, (struct check_budget){JUDGING_SECONDS, JUDGING_MEMORY}, 0, &(struct error){0});
+    return verdicts_first(cluster_verdicts(c)) || counts.raised;
 }
 
 /* ---- a stuck run ---- */

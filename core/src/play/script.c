@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "base/unicode.h"
+#include "cluster/steps.h"
 #include "fault/verbs.h"
 #include "play/cursor.h"
 #include "play/named.h"
@@ -23,8 +24,6 @@
 #define REST_SCALES 7      /* time scales for a healed cluster to recover */
 #define KIND_SHOWN_MAX 39  /* bytes that `tell` gives of a kind */
 #define FIRST_INSTANT_NS 1
-#define CHECK_SECONDS 5
-#define CHECK_MEMORY ((size_t)128 << 20)
 
 /* A cut replay has only the first instant of its run. The rest follows as calls, so it may differ from the saved run. */
 enum script_start { FROM_NEW_CLUSTER, FROM_REPLAY, FROM_CUT_REPLAY, STARTS };
@@ -511,11 +510,6 @@ static bool dictates_steps(const struct plan *plan) {
     return plan->count && plan->directives->verb == FAULT_HOLD;
 }
 
-static bool has_failed_so_far(struct cluster *c) {
-    cluster_judge(c, (struct check_budget){CHECK_SECONDS, CHECK_MEMORY}, 0, &(struct error){0});
-    return verdicts_first(cluster_verdicts(c)) || ((const struct sim *)c->runtime)->counts.raised;
-}
-
 /* The touches that the script's cluster has had when it is made: those of a replay, or the plan of a nemesis. */
 static size_t touches_done(const struct cluster *c, struct error *e) {
     struct sim_rerun *r = sim_rerun_new(c->runtime);
@@ -567,7 +561,7 @@ static void write_run(struct cluster *c, const struct sim_rerun *r, struct expor
         write_body(w, touches, e);
         bool same = trace_hash(cluster_trace(w->cluster)) == trace_hash(cluster_trace(c));
         if (!same && w->wish->regression && start != FROM_REPLAY)
-            same = has_failed_so_far(w->cluster) == has_failed_so_far(c);
+            same = cluster_has_failed(w->cluster) == cluster_has_failed(c);
         if (!e->status && !same) error_set(e, QRT_EUNSUPPORTED, "%s", why_different(r));
     }
     cluster_free(w->cluster);

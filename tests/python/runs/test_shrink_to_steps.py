@@ -38,7 +38,7 @@ def test_a_shrunk_run_can_be_shrunk_again():
 class Eager(q.Node):
     """n1 has a register. It tells n2 of a write before that is durable, and n2 answers the client."""
 
-    at_once, fault_model = True, {"duplicates": False}
+    fault_model = {"duplicates": False}  # noqa: RUF012
 
     def on_start(self):
         self.value, self.starts = self.stored or [None, 0]
@@ -56,13 +56,14 @@ class Eager(q.Node):
         if kind == "write":
             self.value = value
             self.persist([value, self.starts])
-            self.send(2, ["written", value, starts, ticket], at_once=self.at_once)
+            self.send(2, ["written", value, starts, ticket], at_once=True)
         elif starts == self.starts:
             self.reply(ticket)
 
 
 class Patient(Eager):
-    at_once = False
+    def send(self, to, message, **how):
+        super().send(to, message)
 
 
 @pytest.mark.filterwarnings("ignore:the protocol has changed")
@@ -78,10 +79,16 @@ class Renamed(Eager):
 
 
 @pytest.mark.filterwarnings("ignore:the protocol has changed")
-def test_a_replay_whose_steps_do_not_happen_is_no_clean_pass():
+def test_a_replay_fails_after_a_renaming_and_passes_after_a_fix():
     small = q.shrink(failure_of(Eager, seeds=500, nodes=2), "linearizability")
-    with pytest.raises(AssertionError, match='"written" did nothing'):
-        q.replay(small, protocol=Renamed).check().assert_ok()
+    assert q.replay(small, protocol=Renamed).check()["linearizability"].verdict == "violated"
+    with q.replay(small, protocol=Patient) as c:
+        c.check().assert_ok()
+        assert c.check()["progress"].verdict == "ok"
+        assert 'no longer happened, first deliver from n1 to n2 "written"' in " ".join(str(c.check()).split())
+        assert c.hash in q.PlaySession(c).script()
+        c.crash(1, at=100)
+        assert [caveat.kind for caveat in c.check().caveats] == ["fault-never-happened"]
 
 
 class Synchronous(Hasty):

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "client/rpc/clients.h"
 #include "cluster/bind.h"
+#include "cluster/steps.h"
 #include "fault/idle.h"
 #include "fault/roles.h"
 #include "fault/verbs.h"
@@ -164,8 +165,14 @@ json_t *directives_value(struct cluster *c) {
         force[r->outcome].messages += r->messages;
         force[r->outcome].instants += r->since == (r->until == INT64_MAX ? now : r->until);
     }
-    for (size_t i = 0; i < log.outcomes.count; i++)
-        json_array_append_new(rows, directive_value(c, &log.outcomes.all[i], force[i + 1]));
+    for (size_t i = 0; i < log.outcomes.count; i++) {
+        json_t *row = directive_value(c, &log.outcomes.all[i], force[i + 1]);
+        if (i < cluster_steps_dictated(c) && has(row, "fault")) {
+            put_bool(row, "fault", false);
+            put_bool(row, "skipped", !has(row, "happened"));
+        }
+        json_array_append_new(rows, row);
+    }
     if (protocol_is_program(c->config.protocol)) mark_vain_restarts(c, &log.outcomes, rows);
     if (protocol_asks_for_leader(c->config.protocol) && runtime_workload(&c->config)) mark_leader_answers(c, rows);
     free(force);
@@ -173,7 +180,22 @@ json_t *directives_value(struct cluster *c) {
     return rows;
 }
 
+static void note_skipped_steps(const json_t *rows, json_t *notes) {
+    const json_t *first = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        if (has(json_array_get(rows, i), "skipped") && !count++) first = json_array_get(rows, i);
+    if (!first) return;
+    char *note =
+        mem_format("%zu step(s) of the shrunk run no longer happened, first %s. A fix has that effect, but so may "
+                   "any other edit: run the campaign again",
+                   count, text_at(first, "says"));
+    json_array_append_new(notes, words_value(note));
+    free(note);
+}
+
 void directives_report(json_t *rows, json_t *root, const char *list) {
+    note_skipped_steps(rows, json_object_get(root, list));
     json_t *idle = idle_value(rows);
     if (json_array_size(rows)) json_object_set(root, "directives", rows);
     json_decref(rows);

@@ -9,6 +9,7 @@
 #define HEAD_BYTES 150 /* that remain of a long content */
 #define TAIL_BYTES 80
 #define WORDS_MAX (FAULT_LIKE_MAX / 2)
+#define ONE_OTHER_WORD 3 /* as a distance */
 #define PUNCTUATION " ,:\"'[]{}()="
 
 static void say_fields(const struct message *m, struct buffer *out) {
@@ -111,6 +112,14 @@ bool sim_resolve(const struct sim *s, struct directive *d) {
     d->from = d->to = 0;
     *d->name = *d->like = 0;
     return true;
+}
+
+void sim_follow_renaming(const struct sim *s, struct directive *d) {
+    if (d->message || !*d->like || sim_match(s, d)) return;
+    struct directive any_kind = *d;
+    *any_kind.name = 0;
+    const struct queued_event *at = sim_match(s, &any_kind);
+    if (at && distance_of(d->like, at) == ONE_OTHER_WORD) *d->name = 0;
 }
 
 void directive_name_message(struct directive *d, struct bytes frame) {

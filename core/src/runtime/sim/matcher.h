@@ -19,7 +19,9 @@ const struct queued_event *sim_match(const struct sim *s, const struct directive
 const struct queued_event *sim_match_in(const struct sim *s, const struct directive *d, struct match_range range);
 /* Replaces the directive's name of a message by its id. False, and no change: no message matches. */
 bool sim_resolve(const struct sim *s, struct directive *d);
-/* The reverse: names that frame in the directive. */
+/* If no message has the directive's kind, lets it mean one that differs in nothing but the kind. */
+void sim_follow_renaming(const struct sim *s, struct directive *d);
+/* The reverse of sim_resolve: names that frame in the directive. */
 void directive_name_message(struct directive *d, struct bytes frame);
 
 static inline struct bytes queued_event_bytes(const struct queued_event *at) {

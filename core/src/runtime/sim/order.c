@@ -107,9 +107,8 @@ static void take_step(struct sim *s, const struct directive *d, void (*step)(str
         step(s, d);
 }
 
-void sim_order(struct sim *s, const struct directive *d) {
+static void obey_order(struct sim *s, const struct directive *d) {
     struct sim_node *n = &s->nodes[d->node];
-    sim_first_sends_leave(s);
     bool admitted = !s->in_model || in_model_admit(s, d);
     bool runs = admitted && n->host.up && !n->life.paused;
     if (d->verb == FAULT_SCENE) return scenes_begin(s, d);
@@ -129,6 +128,14 @@ void sim_order(struct sim *s, const struct directive *d) {
     enum fault_miss miss = d->verb == FAULT_EXPIRE && runs ? MISS_NO_TIMER : MISS_REFUSED;
     if (d->verb != FAULT_DELIVER) faults_note(s->faults, d, holds || s->trace.count != events ? MISS_NONE : miss);
     if (!s->held) steer_draws(s, -1);
+}
+
+void sim_order(struct sim *s, const struct directive *d) {
+    sim_first_sends_leave(s);
+    if (!s->in_model || d->verb != FAULT_DELIVER) return obey_order(s, d);
+    struct directive meant = *d;
+    sim_follow_renaming(s, &meant);
+    obey_order(s, &meant);
 }
 
 void sim_release(struct sim *s) {

@@ -7,6 +7,7 @@
 #include "cluster/breach.h"
 #include "cluster/program.h"
 #include "cluster/rpc.h"
+#include "cluster/steps.h"
 #include "fault/at_start.h"
 #include "fault/verbs.h"
 #include "protocol/untimed.h"
@@ -251,9 +252,17 @@ static void await_decisions(struct runner *r) {
     buffer_free(&text);
 }
 
+/* Shrunk steps end at their violation. With edited code that avoids it, they may end before anything was decided. So
+ * such a run goes on to the liveness test. */
 static void run_until(struct runner *r) {
     advance(r, r->spec.until);
-    if (now_of(r) >= r->spec.until) r->phase = RUN_CHECK;
+    if (now_of(r) < r->spec.until) return;
+    if (cluster_steps_dictated(r->cluster) && !r->spec.hash && !cluster_has_failed(r->cluster)) {
+        r->spec.until = 0;
+        r->spec.unprobed = false;
+    } else {
+        r->phase = RUN_CHECK;
+    }
 }
 
 /* The clients of a named workload heal the faults and demand progress by themselves. */

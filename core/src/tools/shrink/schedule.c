@@ -153,5 +153,5 @@ void schedule_run(const struct schedule *s, struct run_spec *spec) {
     for (size_t i = 0; i < s->count; i++) plan_add(&spec->plan, &s->steps[i].d);
     plan_add(&spec->plan, &(struct directive){.verb = FAULT_HEAL, .timing = FAULT_AT, .at = s->end + TICK_NS});
     spec->until = s->end;
-    spec->whole_plan = true; /* so a replay with other code has a caveat for each step that does not happen */
+    spec->whole_plan = true; /* so a replay with other code can name the steps that do not happen */
 }
