@@ -66,6 +66,11 @@ static const uint8_t first_revision[BEHAVIOURS] = {
 
     [BEHAVIOUR_DOWN_AT_A_TIME] = 6,
     [BEHAVIOUR_MESSAGE_SCENES] = 6,
+    [BEHAVIOUR_CRASH_POINTS] = 6,
+    [BEHAVIOUR_WRITE_BACK] = 6,
+    [BEHAVIOUR_STANDSTILL_ENDS] = 6,
+    [BEHAVIOUR_POLICY_AFTER_LEAK] = 6,
+    [BEHAVIOUR_NO_TEST_PASSED] = 6,
 };
 /* clang-format on */
 

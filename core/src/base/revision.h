@@ -38,6 +38,9 @@ enum behaviour {
     BEHAVIOUR_ROOM_IN_BLOCKS,     /* a full disk refuses only new blocks, so a write may be short */
     BEHAVIOUR_ERRSEQ,             /* each open file reports a failed sync of its file once */
     BEHAVIOUR_WAITS_FOLLOW_JUMPS, /* a wait until a time of the wall clock follows a jump of that clock */
+    BEHAVIOUR_CRASH_POINTS,       /* a fault can follow each call that changes a file */
+    BEHAVIOUR_WRITE_BACK,         /* old changes become durable without a sync */
+    BEHAVIOUR_STANDSTILL_ENDS,    /* a run ends if a program takes steps while no time passes */
 
     /* Servers. */
     BEHAVIOUR_FULL_NETWORK,         /* UDP, fast retransmit, and a host's own interfaces */
@@ -55,6 +58,8 @@ enum behaviour {
     BEHAVIOUR_STOP_SPARES_PIPES,    /* in `server | tee log`, only the server gets the stop signal */
     BEHAVIOUR_CRASH_AFTER_EIO,      /* an I/O error does not excuse death by SIGSEGV, SIGILL or SIGFPE */
     BEHAVIOUR_HIDDEN_FAILURES,      /* a failing `pytest | tee log` has a caveat, as has a suite that only skips */
+    BEHAVIOUR_POLICY_AFTER_LEAK,    /* a restart policy also applies to a node that has run out of memory */
+    BEHAVIOUR_NO_TEST_PASSED,       /* more styles of a runner's output show that no test has passed */
 
     /* Built-in protocols. */
     BEHAVIOUR_DROPS_DUPLICATES, /* two election protocols recognise a duplicated message */
