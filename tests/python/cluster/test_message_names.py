@@ -36,6 +36,11 @@ def test_the_nearest_content_wins_and_then_the_oldest(c):
         c.deliver(kind="short", like="[short, 3]")
 
 
+def test_a_field_may_have_moved(c):
+    c.deliver(link=(1, 2), kind="short", like="[2, short, x]")
+    assert c.state(2) == [2]
+
+
 def test_a_script_tells_long_messages_apart(c):
     *_, first, _, second = c.under_way()
     c.deliver(second), c.lose(first), c.postpone(c.under_way()[2], 0.1)

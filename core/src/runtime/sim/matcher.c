@@ -5,12 +5,12 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "base/unicode.h"
+#include "runtime/sim/by_hand.h"
 
 #define HEAD_BYTES 150 /* that remain of a long content */
 #define TAIL_BYTES 80
 #define WORDS_MAX (FAULT_LIKE_MAX / 2)
-#define ONE_OTHER_WORD 3 /* as a distance */
-#define PUNCTUATION " ,:\"'[]{}()="
+#define PUNCTUATION " ,:\"'[]{}()=.-/"
 
 static void say_fields(const struct message *m, struct buffer *out) {
 #define F(type, field) buffer_printf(out, "%s" #field "=%llu", out->size ? " " : "", (unsigned long long)as->field);
@@ -50,31 +50,58 @@ static void say_content(struct bytes frame, char out[FAULT_LIKE_MAX]) {
     buffer_free(&whole);
 }
 
-static size_t split_words(const char *text, uint64_t hashes[WORDS_MAX]) {
-    size_t count = 0;
+struct content_words {
+    uint64_t hashes[WORDS_MAX];
+    size_t count;
+};
+
+static void split_words(const char *text, struct content_words *out) {
+    out->count = 0;
     for (text += strspn(text, PUNCTUATION); *text; text += strspn(text, PUNCTUATION)) {
         size_t size = strcspn(text, PUNCTUATION);
-        hashes[count++] = hash_bytes(text, size, 0);
+        out->hashes[out->count++] = hash_bytes(text, size, 0);
         text += size;
     }
-    return count;
 }
 
-/* 0 only for an equal content. */
-static size_t distance_of(const char *like, const struct queued_event *at) {
-    char content[FAULT_LIKE_MAX];
-    say_content(queued_event_bytes(at), content);
-    if (!strcmp(like, content)) return 0;
-    uint64_t wanted[WORDS_MAX], found[WORDS_MAX];
-    size_t wanted_count = split_words(like, wanted), found_count = split_words(content, found);
-    size_t common[WORDS_MAX + 1] = {0}; /* a row of the table of longest common subsequences */
-    for (size_t i = 0; i < wanted_count; i++)
-        for (size_t k = 0, diagonal = 0; k < found_count; k++) {
-            size_t above = common[k + 1], longer = above > common[k] ? above : common[k];
-            common[k + 1] = wanted[i] == found[k] ? diagonal + 1 : longer;
+/* The length of their longest common subsequence. */
+static size_t words_in_order(const struct content_words *a, const struct content_words *b) {
+    size_t row[WORDS_MAX + 1] = {0};
+    for (size_t i = 0; i < a->count; i++)
+        for (size_t k = 0, diagonal = 0; k < b->count; k++) {
+            size_t above = row[k + 1], longer = above > row[k] ? above : row[k];
+            row[k + 1] = a->hashes[i] == b->hashes[k] ? diagonal + 1 : longer;
             diagonal = above;
         }
-    return 1 + wanted_count + found_count - 2 * common[found_count];
+    return row[b->count];
+}
+
+static size_t words_in_common(const struct content_words *a, const struct content_words *b) {
+    struct content_words rest = *b;
+    for (size_t i = 0; i < a->count; i++) {
+        size_t k = 0;
+        while (k < rest.count && rest.hashes[k] != a->hashes[i]) k++;
+        if (k < rest.count) rest.hashes[k] = rest.hashes[--rest.count];
+    }
+    return b->count - rest.count;
+}
+
+struct likeness {
+    size_t distance; /* 0 only for an equal content */
+    size_t missing;  /* wanted words that the message lacks */
+};
+
+/* The order of words only breaks ties, because a field that is renamed moves to another place. */
+static struct likeness likeness_of(const char *like, const struct queued_event *at) {
+    char content[FAULT_LIKE_MAX];
+    struct content_words wanted, found;
+    say_content(queued_event_bytes(at), content);
+    if (!strcmp(like, content)) return (struct likeness){0};
+    split_words(like, &wanted);
+    split_words(content, &found);
+    size_t common = words_in_common(&wanted, &found), moved = common - words_in_order(&wanted, &found);
+    size_t missing = wanted.count - common, added = found.count - common;
+    return (struct likeness){1 + (missing + added) * WORDS_MAX + moved, missing};
 }
 
 bool sim_message_fits(const struct sim *s, const struct directive *d, const struct queued_event *at) {
@@ -93,7 +120,7 @@ const struct queued_event *sim_match_in(const struct sim *s, const struct direct
         if (at->type != QUEUED_FRAME || at->sent < range.first || (range.end && at->sent >= range.end)) continue;
         bool wins_tie = !best || (now - at->sent > now - best->sent) != range.newest;
         if ((!least && !wins_tie) || !sim_message_fits(s, d, at)) continue;
-        size_t distance = *d->like && !range.newest ? distance_of(d->like, at) : 0;
+        size_t distance = *d->like && !range.newest ? likeness_of(d->like, at).distance : 0;
         if (distance > least || (distance == least && !wins_tie)) continue;
         best = at;
         least = distance;
@@ -114,12 +141,31 @@ bool sim_resolve(const struct sim *s, struct directive *d) {
     return true;
 }
 
-void sim_follow_renaming(const struct sim *s, struct directive *d) {
+static void follow_kind(const struct sim *s, struct directive *d) {
     if (d->message || !*d->like || sim_match(s, d)) return;
+    struct content_words kind;
     struct directive any_kind = *d;
+    split_words(d->name, &kind);
     *any_kind.name = 0;
     const struct queued_event *at = sim_match(s, &any_kind);
-    if (at && distance_of(d->like, at) == ONE_OTHER_WORD) *d->name = 0;
+    if (at && likeness_of(d->like, at).missing <= kind.count) *d->name = 0;
+}
+
+static void follow_timer(const struct sim *s, struct directive *d) {
+    const struct sim_node *n = &s->nodes[d->node];
+    const struct alarm *latest = NULL;
+    for (size_t i = 0; *d->name && n->host.up && i < n->alarms.count; i++) {
+        const struct alarm *a = &n->alarms.alarms[i];
+        const char *name = a->group ? NULL : sim_timer_name(n, a);
+        if (name && !strcmp(name, d->name)) return;
+        if (name && a->due <= s->now && (!latest || a->due > latest->due)) latest = a;
+    }
+    if (latest) text_format(d->name, sizeof d->name, "%s", sim_timer_name(n, latest));
+}
+
+void sim_follow_renaming(const struct sim *s, struct directive *d) {
+    if (d->verb == FAULT_DELIVER) follow_kind(s, d);
+    if (d->verb == FAULT_EXPIRE) follow_timer(s, d);
 }
 
 void directive_name_message(struct directive *d, struct bytes frame) {

@@ -1,8 +1,8 @@
 /* Names a message in flight by its link, kind and content. Unlike its id, such a name survives edits of the protocol.
  * Plans, calls, exported scripts and the shrinker all find their messages here.
  *
- * The link and the kind must be equal. The content is a text, and the nearest one wins: the one that takes the fewest
- * insertions and deletions of words. Of equally near messages, the oldest wins. */
+ * The link and the kind must be equal. The content is a text, and the nearest one wins: the one with the fewest
+ * missing and added words. Of equally near messages, the oldest wins. */
 #pragma once
 
 #include "runtime/sim/sim.h"
@@ -19,7 +19,8 @@ const struct queued_event *sim_match(const struct sim *s, const struct directive
 const struct queued_event *sim_match_in(const struct sim *s, const struct directive *d, struct match_range range);
 /* Replaces the directive's name of a message by its id. False, and no change: no message matches. */
 bool sim_resolve(const struct sim *s, struct directive *d);
-/* If no message has the directive's kind, lets it mean one that differs in nothing but the kind. */
+/* If no message has the kind of a `deliver`, lets it mean one that has all other words of its content. If the node has
+ * never set the timer of an `expire`, lets it mean the timer that has fallen due last. */
 void sim_follow_renaming(const struct sim *s, struct directive *d);
 /* The reverse of sim_resolve: names that frame in the directive. */
 void directive_name_message(struct directive *d, struct bytes frame);

@@ -132,7 +132,7 @@ static void obey_order(struct sim *s, const struct directive *d) {
 
 void sim_order(struct sim *s, const struct directive *d) {
     sim_first_sends_leave(s);
-    if (!s->in_model || d->verb != FAULT_DELIVER) return obey_order(s, d);
+    if (!s->in_model) return obey_order(s, d);
     struct directive meant = *d;
     sim_follow_renaming(s, &meant);
     obey_order(s, &meant);
