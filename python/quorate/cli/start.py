@@ -93,7 +93,7 @@ def play(arguments: argparse.Namespace) -> int:
     for name in ("bug", "challenge"):
         if getattr(arguments, name):
             options[name] = getattr(arguments, name)
-    if names_code(arguments.protocol):
+    if names_code(arguments.protocol) or arguments.protocol.endswith(".json"):
         from quorate.cli.steer import steer
 
         return steer(arguments, {**options, "nodes": arguments.nodes, "seed": arguments.seed})

@@ -37,7 +37,10 @@ def steer(arguments: argparse.Namespace, options: dict[str, Any]) -> int:
         if file.endswith(".lua"):
             checked_path(file)
             return _steer_lua(arguments, {"file": file, "name": name or None, "options": options})
-        if not name and _calls_play(Path(file)):
+        if file.endswith(".json"):
+            with q.replay(Path(file)) as cluster:
+                cluster.play()
+        elif not name and _calls_play(Path(file)):
             sys.argv = [file]
             sys.path.insert(0, str(Path(file).resolve().parent))
             runpy.run_path(file, run_name="__main__")
