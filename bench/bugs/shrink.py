@@ -17,6 +17,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import traceback
 import warnings
 from pathlib import Path
 from statistics import median
@@ -62,12 +63,14 @@ def edited(protocol: Any, edit: str) -> Any:
 
 def outcome(script: str, protocol: Any) -> str:
     """Runs a regression test on that class. It "objects" if it raises without having found a bug."""
-    scope = {"Tested": protocol}
+    scope = {"Tested": protocol, "__name__": "__main__"}
     try:
         with contextlib.redirect_stdout(io.StringIO()):
             exec(re.sub(r"(?m)^from \w+ import (\w+)$", r"\1 = Tested", script), scope)
-    except AssertionError:
-        return "fails" if scope["result"].violations or scope["result"].why_raised else "objects"
+    except AssertionError as error:
+        variables = (frame.f_locals for frame, _ in traceback.walk_tb(error.__traceback__))
+        result = next(some["result"] for some in variables if "result" in some)
+        return "fails" if result.violations or result.why_raised else "objects"
     return "passes"
 
 

@@ -403,7 +403,8 @@ static void write_head(const struct exporter *w, json_t *options) {
         write_replay(w);
     } else {
         buffer_printf(w->out, w->lua ? "\nlocal c <close> = q.cluster { protocol = " : "\nwith q.Cluster(");
-        buffer_printf(w->out, p->user ? "%s" : "\"%s\"", p->user ? own : p->name);
+        const char *variable = w->lua && !*w->wish->source ? "assert(%s)" : "%s"; /* nil would mean Raft */
+        buffer_printf(w->out, p->user ? variable : "\"%s\"", p->user ? own : p->name);
         json_object_foreach(options, name, value) {
             if (!is_idle_hardware(c, name)) json_object_set_new(named, name, readable_option(value));
         }
@@ -497,6 +498,20 @@ static void write_check(const struct exporter *w) {
     json_decref(names);
 }
 
+/* pytest collects only functions. */
+static void wrap_in_function(struct buffer *script) {
+    struct buffer plain = buffer_copy(script);
+    const char *body = strstr(buffer_text(&plain), "\nwith q.");
+    script->size = (size_t)(body - buffer_text(&plain));
+    buffer_printf(script, "\n\ndef test_regression():");
+    for (const char *at = body; *at; at++) {
+        bool line_follows = *at == '\n' && at[1] && at[1] != '\n';
+        buffer_printf(script, line_follows ? "%c    " : "%c", *at);
+    }
+    buffer_printf(script, "\n\nif __name__ == \"__main__\":\n    test_regression()\n");
+    buffer_free(&plain);
+}
+
 /* ---- scripts ---- */
 
 static const char *why_different(const struct sim_rerun *r) {
@@ -540,6 +555,7 @@ static void write_body(const struct exporter *w, const json_t *touches, struct e
     if (!w->wish->regression) return write_end(w, cluster_trace(w->cluster));
     if (!has_healed) write_healing(w);
     write_check(w);
+    if (!w->lua) wrap_in_function(w->out);
 }
 
 /* Steps that are spelled out have other ids than in their plan, so only the verdict can be compared. */

@@ -1,5 +1,6 @@
 """Every replay exports a script, and a regression test outlives edits of its protocol."""
 
+import json
 import re
 import subprocess
 import sys
@@ -9,6 +10,7 @@ import quorate as q
 from clicker import Clicker
 from hasty import HASTY_IN_LUA, Hasty, failure_of
 from lua_support import run_lua
+from quorate.cli import main
 
 pytestmark = pytest.mark.slow
 
@@ -45,7 +47,7 @@ class Election(q.Node):
 
 def run(script, protocol=Election, **edits):
     edited = type(protocol.__name__, (protocol,), edits)
-    exec(re.sub(r"(?m)^from .*", "", script), {protocol.__name__: edited})
+    exec(re.sub(r"(?m)^from .*", "", script), {protocol.__name__: edited, "__name__": "__main__"})
 
 
 def by_hand():
@@ -116,7 +118,7 @@ def test_replays_of_a_built_in_protocol():
         session = q.PlaySession(q.replay(found.run))
         exec(session.script(), {})
         with pytest.raises(AssertionError, match="violated"):
-            exec(session.script(regression=True), {})
+            exec(session.script(regression=True), {"__name__": "__main__"})
 
 
 def test_a_regression_test_in_lua():
@@ -130,6 +132,28 @@ def test_a_regression_test_in_lua():
     renamed = HASTY_IN_LUA.replace('"value"', '"other"')
     printed = run_lua(f"{renamed} print(pcall(function() {script} end))").stdout
     assert "is skipped" in printed and "no node has sent or set 'value'" in printed
+
+
+def test_pytest_collects_it(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    with q.replay(q.shrink(failure_of(Hasty), "agreement")) as c:
+        (tmp_path / "test_bug.py").write_text(q.PlaySession(c).script(regression=True))
+    done = subprocess.run([sys.executable, "-m", "pytest"], capture_output=True, text=True)
+    assert "1 failed" in done.stdout and "violated: agreement" in done.stdout
+
+
+@pytest.mark.filterwarnings("ignore:.*since the run was saved")
+@pytest.mark.parametrize("edit", [{"timer": "other"}, {"asks": "pre-vote", "extra": (7,)}], ids=str)
+def test_the_replay_of_a_shrunk_run_follows_a_renaming(edit):
+    small = q.shrink(failure_of(Election, seeds=500))
+    assert q.replay(small, protocol=type("Edited", (Election,), edit)).check().violations
+
+
+def test_the_command_plays_a_saved_run(tmp_path, monkeypatch):
+    run, played = failure_of(Hasty), []
+    (tmp_path / "bug.run.json").write_text(json.dumps(run))
+    monkeypatch.setattr(q.Cluster, "play", lambda c: played.append(c.hash))
+    assert main(["play", str(tmp_path / "bug.run.json")]) == 0 and played == [run["hash"]]
 
 
 def test_a_script_imports_its_protocol_from_another_directory(tmp_path, monkeypatch):
