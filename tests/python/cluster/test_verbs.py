@@ -216,6 +216,7 @@ print(q.verbs()["scram"]["help"], inspect.signature(q.Cluster.scram))
 
 
 @pytest.mark.linux("it compiles with the commands of build/dev")
+@pytest.mark.slow
 def test_a_new_verb_and_option_work_from_lua(more):
     """The same from Lua."""
     said = in_lua(

@@ -40,6 +40,7 @@ def test_raft_is_without_a_leader_as_long_as_published(elections):
     assert elections.ratio.tolist() == pytest.approx([1] * 9, abs=0.12)
 
 
+@pytest.mark.slow
 def test_the_published_medians_are_quoted_correctly(elections):
     rows = csv.DictReader((OWN_DATA / "raft-election.csv").read_text().splitlines())
     assert elections.published.to_dict().items() <= {r["timeout_ms"]: int(r["p50"]) for r in rows}.items()

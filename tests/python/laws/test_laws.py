@@ -42,6 +42,7 @@ def _conditions():
         yield
 
 
+@pytest.mark.slow(but=[str(seed) for seed in range(40)])
 @pytest.mark.parametrize("seed", range(sized(80, 400)))
 def test_a_generated_script_keeps_the_laws(seed):
     found = broken(script := generate(seed))

@@ -43,6 +43,7 @@ def test_no_warning_with_a_time_scale_or_without_a_clock(protocol):
     assert found.ok and "reads its clock" not in str(found)
 
 
+@pytest.mark.slow
 def test_a_grade_has_the_caveat():
     with pytest.raises(AssertionError, match="reads its clock"):
         q.grade(Stamps, seeds=4, events=300).assert_ok()

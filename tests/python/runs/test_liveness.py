@@ -140,6 +140,7 @@ def test_only_the_fair_lock_earns_the_points_for_progress():
     assert fair.points == fair.of and unfair["progress"].points == 0
 
 
+@pytest.mark.slow
 def test_a_run_that_is_not_drained_earns_no_points_for_progress():
     grade = q.grade(variant(Lock, hold=2), seeds=1, **SMALL)
     assert "not tested in 1 of 1 runs (not-drained)" in str(grade)

@@ -198,6 +198,7 @@ def test_others_pay_nothing(suite: pytest.Pytester) -> None:
 
 
 @pytest.mark.filterwarnings("ignore:.*the plan is empty")
+@pytest.mark.slow
 def test_strategies() -> None:
     """Examples are plans and workloads that a cluster takes; the smallest has no faults at all."""
     hypothesis = pytest.importorskip("hypothesis")

@@ -223,6 +223,7 @@ def test_clients_wait_for_a_slow_disk_under_a_given_plan():
     campaign(Stores, 1, plan=q.Plan().delay(0.01, at=1), sync="2s", properties=[all_answered]).assert_ok()
 
 
+@pytest.mark.slow
 def test_settle_fits_the_timers_under_a_given_plan():
     class Late(Answers):
         eventually: ClassVar = {"ready": lambda nodes: nodes[1].ready}
