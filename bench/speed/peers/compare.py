@@ -212,7 +212,7 @@ def rows(commit: str | None) -> dict[str, Row]:
     }
     if commit:
         site = f"commits/{commit}/site"
-        for name, unit in ("campaign", "seeds/s"), ("start", "clusters/s"):
+        for name, unit in ("messages", "messages/s"), ("campaign", "seeds/s"), ("start", "clusters/s"):
             found[name] = Row(unit, partial(python, name), commit, partial(python, name, site))
         for name in PROTOCOLS:
             unit = "checks/h" if "explore" in name else "events/s"
