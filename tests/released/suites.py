@@ -16,7 +16,13 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from xml.etree import ElementTree
 
-RELEASES = {"0.4.0": "bdf6d4ab", "0.5.0": "4a503d21", "0.6.0": "6d83e1c7", "0.7.0": "7ce55131"}
+RELEASES = {
+    "0.4.0": "bdf6d4ab",
+    "0.5.0": "4a503d21",
+    "0.6.0": "6d83e1c7",
+    "0.7.0": "7ce55131",
+    "0.8.0": "c148c6ab",
+}
 KINDS = ("text", "internal", "corrected result", "race")
 TRIES = 3  # for a test of the kind "race"
 ROOT = Path(__file__).resolve().parents[2]
