@@ -6,7 +6,7 @@
  *   inspect  read   fields: the protocol's own fields
  *   holds    read   held, in hexadecimal: its log, a value, or the reason if "outcome" is an error (node/holdings.h)
  *   digests  read   its current digests (verify.h); from release 0.8.0 on
- *   fields   read   the same with the hashes of the machine's fields; after 0.8.0
+ *   fields   read   the same with the hashes of the machine's fields; rewritten; unmigrated: see upgrade.h; after 0.8.0
  *   omitted  read   omitted: the fields that its latest snapshot lacks; rewritten: see backup.h; after 0.8.0
  *   members  read   leader: the leader that the node follows; roster: the members and their addresses (roster.h)
  *   member   admin  adds or removes a member (members.h); only at the leader
@@ -158,6 +158,8 @@ static void ask_digests(struct question *q) {
 
 static void ask_fields(struct question *q) {
     verify_answer(q->live, true, q->answer, &q->error);
+    put_bool(q->answer, "rewritten", verify_replay_differed(q->live));
+    put_bool(q->answer, "unmigrated", atomic_load(&deploy_of(q->live)->upgrade.state) == UPGRADE_WAITS);
 }
 
 static void ask_omitted(struct question *q) {

@@ -19,6 +19,7 @@ struct waiting {
     int64_t compares; /* the earliest time of the next comparison */
     uint16_t members;
     bool fields_differ;            /* in a way that stops no node */
+    bool rewritten;                /* a node's replay of its log has given other data */
     char why[ERROR_TEXT_MAX - 64]; /* why it is still waiting */
 };
 
@@ -68,6 +69,16 @@ static uint64_t committed(struct cluster *c) {
     return most;
 }
 
+/* Only then do the nodes migrate their state. */
+static bool all_run_machine_of(struct cluster *c, uint16_t place) {
+    struct node_view own = cluster_view(c, place);
+    for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
+        struct node_view v = cluster_view(c, i);
+        if (*cluster_part(c, i) && strcmp(v.machine, own.machine)) return false;
+    }
+    return true;
+}
+
 /* A node before release 0.8.0 refuses both requests. Its newer peers compare themselves with it. */
 static bool ask_digests(struct waiting *w, uint16_t place, struct digests *out) {
     struct cluster *c = w->cluster;
@@ -78,6 +89,9 @@ static bool ask_digests(struct waiting *w, uint16_t place, struct digests *out) 
     if (earlier) error_clear(&e);
     if (earlier) answer = deploy_asked(c->runtime, node, json_pack("{s:s}", "ask", "digests"), &e);
     digests_read(json_object_get(answer, earlier ? DIGESTS_1 : DIGESTS_2), out);
+    w->rewritten |= has(answer, "rewritten");
+    if (!e.status && has(answer, "unmigrated") && all_run_machine_of(c, place))
+        error_set(&e, QRT_EDOWN, "n%u has not migrated its state yet", node);
     json_decref(answer);
     if (e.status != QRT_ECORRUPT && e.status != QRT_EDOWN) return true;
     text_format(w->why, sizeof w->why, "%s", e.text);
@@ -148,8 +162,11 @@ static void tell(const struct waiting *w, struct buffer *out) {
     uint16_t leader = cluster_number(c, c->class->leader(c->runtime));
     char who[32] = "the cluster serves", text[256];
     if (leader) snprintf(who, sizeof who, "n%u leads", leader);
+    const char *caveat = w->rewritten       ? "; but the replay of a log has changed data: see `quorate status`"
+                         : w->fields_differ ? "; but their machines have different values: see `quorate status`"
+                                            : "";
     snprintf(text, sizeof text, "%s, and all %u members have caught up: the next node can be restarted%s", who,
-             w->members, w->fields_differ ? "; but their machines have different values: see `quorate status`" : "");
+             w->members, caveat);
     print_value(json_pack("{s:i, s:i, s:I, s:s}", "leader", leader, "members", w->members, "applied",
                           (json_int_t)w->target, "text", text),
                 JSON_INDENT(1), out);
