@@ -361,6 +361,10 @@ static void save(void *context, uint64_t machine, qrt_reply *reply) {
     saving = NULL;
 }
 
+static uint64_t inventory(void *context, uint64_t machine, qrt_reply *reply) {
+    return callback_call(context, "inventory", NULL, reply, "i", (lua_Integer)machine);
+}
+
 int machine_heed_limit(lua_State *L) {
     return qrt_reply_time_left(saving) > 0 ? 0 : luaL_error(L, "the node cannot wait for this snapshot");
 }
@@ -379,9 +383,12 @@ const qrt_machine *machine_of(lua_State *L, int driver) {
     own->table.machine.context = own;
     own->table.machine.snapshot = snapshot;
     own->plain = (lua_getfield(L, driver, "plain"), lua_toboolean(L, -1));
-    own->exact = (qrt_exact){.save = save, .load = exact_callbacks.load};
-    if (lua_getfield(L, driver, "save") != LUA_TNIL) qrt_machine_exact(&own->table.machine, &own->exact);
-    lua_pop(L, 2);
+    own->exact = (qrt_exact){0};
+    if (lua_getfield(L, driver, "save") != LUA_TNIL)
+        own->exact = (qrt_exact){.save = save, .load = exact_callbacks.load};
+    if (lua_getfield(L, driver, "inventory") != LUA_TNIL) own->exact.check = inventory;
+    qrt_machine_exact(&own->table.machine, &own->exact);
+    lua_pop(L, 3);
     return &own->table.machine;
 }
 

@@ -154,6 +154,24 @@ static void keep_inventory(struct own_machine *m, struct buffer *reply) {
     os_unlock(&m->mutex);
 }
 
+/* The user's own snapshot may end with any bytes, so its inventory comes from another callback. */
+static void ask_inventory(const struct own_state *s, uint32_t purpose, struct buffer *out) {
+    const struct own_machine *m = s->machine;
+    if (!m->by_hand || !m->exact.check) return;
+    struct qrt_reply r = begin(s, out);
+    r.purpose = purpose;
+    m->exact.check(m->user.context, s->id, &r);
+    if (finish(&r, NULL)) buffer_clear(out);
+}
+
+static void keep_asked_inventory(const struct own_state *s) {
+    struct buffer reply = {0};
+    if (s->loads || !s->id) return;
+    ask_inventory(s, QRT_SAVE_KEPT, &reply);
+    keep_inventory(s->machine, &reply);
+    buffer_free(&reply);
+}
+
 static void own_inventory(void *context, struct inventory *out) {
     struct own_machine *m = context;
     os_lock(&m->mutex);
@@ -165,6 +183,7 @@ static qrt_status own_snapshot(const void *state, struct buffer *out, struct err
     const struct own_state *s = state;
     qrt_status status = snapshot_until(s, QRT_SAVE_KEPT, 0, out, e);
     if (!status && s->saves) keep_inventory(s->machine, out);
+    keep_asked_inventory(s);
     return status;
 }
 
@@ -176,6 +195,7 @@ static void *own_image(const void *state, struct error *e) {
     image->machine = s->machine;
     image->saves = s->saves;
     image->apart = (struct apart){-1, -1, -1};
+    keep_asked_inventory(s);
     if (size && size < LARGE) {
         int64_t until = stopwatch_work_ns() + SLOW_NS;
         if (!snapshot_until(s, QRT_SAVE_KEPT, until, &image->data, e)) return image;
@@ -201,6 +221,7 @@ static qrt_status own_restore(void *state, struct bytes snapshot, struct error *
     atomic_store(&m->size, snapshot.size);
     (s->loads ? m->exact.load : m->user.restore)(m->user.context, s->id, snapshot.data, snapshot.size, &r);
     if (s->loads && !r.raised) keep_inventory(m, &reply);
+    keep_asked_inventory(s);
     buffer_free(&reply);
     return finish(&r, e);
 }
@@ -251,6 +272,12 @@ static uint64_t own_digest(const void *state, uint32_t purpose, int64_t until, s
     if (s->saves && s->machine->by_hand) inventory_take(&snapshot, out);
     uint64_t f =
         s->saves ? snapshot_hash(bytes_of(snapshot.data, snapshot.size)) : hash_bytes(snapshot.data, snapshot.size, 0);
+    if (!s->loads && purpose) {
+        buffer_clear(&snapshot);
+        ask_inventory(s, purpose, &snapshot);
+        inventory_take(&snapshot, out);
+        out->hashes.complete = false; /* only the bytes say whether two nodes agree */
+    }
     buffer_free(&snapshot);
     return f;
 }
@@ -302,7 +329,9 @@ static uint64_t create_marked(void *context) {
 
 QRT_API void qrt_machine_exact(qrt_machine *machine, qrt_exact *exact) {
     if (!machine || !machine->create || machine->create == create_marked) return;
-    if (!exact || !exact->save || !exact->load) return;
+    if (!exact) return;
+    bool only_checks = exact->check && !exact->save && !exact->load;
+    if (!only_checks && !(exact->save && exact->load)) return;
     exact->before = *machine;
     machine->context = exact;
     machine->create = create_marked;
@@ -312,6 +341,7 @@ static void take_exact(struct own_machine *m) {
     m->exact = *(const qrt_exact *)m->user.context;
     m->user.context = m->exact.before.context;
     m->user.create = m->exact.before.create;
+    if (!m->exact.save) return;
     m->inexact = m->class;
     m->class.inexact = &m->inexact;
     m->class.create = own_create_exact;

@@ -116,6 +116,12 @@ void digests_note(const struct host *h, const struct instance *in, const struct 
     if (entry->index % apart == 0) record_digest(h, entry, purpose, digests_place(&h->digests->taken, entry->index));
 }
 
+void digests_loaded(const struct host *h) {
+    struct own_digests *d = h->digests;
+    bool is_awaited = d && d->awaited && d->awaited == h->instances->applied;
+    if (is_awaited && !h->instances->machine->make_exact) hash_custom(h, FULLY, 0, &d->arrived);
+}
+
 void digests_look(const struct host *h) {
     const struct instance *in = h->instances;
     struct entry entry;

@@ -195,6 +195,7 @@ static void recover_checkpoint(void *context, const struct store_checkpoint *c) 
     in->applied = c->index;
     if (r->host->lineage && in == r->host->instances) lineage_begin(r->host->lineage, c->index, c->term);
     skipping_based(in, c->blob, c->index, true);
+    digests_loaded(r->host);
     struct event event = {.kind = EVENT_CHECKPOINT, .mono = r->host->mono, .wall = r->host->wall};
     event.as.checkpoint.index = c->index;
     event.as.checkpoint.term = c->term;

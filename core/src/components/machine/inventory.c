@@ -22,14 +22,22 @@ static void list_add(char list[FIELD_LIST_MAX], const char *name) {
     text_fit(list, FIELD_LIST_MAX, "%s%s%s", before, *before ? ", " : "", name);
 }
 
+static bool is_plain(const struct field_hash *field) {
+    return field->kind == FIELD_PLAIN || field->kind == FIELD_MEMO;
+}
+
+static bool is_compared(const struct field_hash *field) {
+    return field->kind != FIELD_MEMO && field->kind != FIELD_CUSTOM && field->kind != FIELD_LOOSE;
+}
+
 static void add_hash(struct inventory *i, struct field_hash field, const char name[FIELD_NAME_MAX]) {
     if (field.kind == FIELD_VARIABLE) i->has_variables = true;
     if (i->hashes.count < FIELDS_MAX) {
         memcpy(i->names[i->hashes.count], name, FIELD_NAME_MAX);
         i->hashes.at[i->hashes.count++] = field;
-    } else if (field.kind == FIELD_PLAIN) {
+    } else if (is_plain(&field)) {
         i->hashes.complete = false;
-    } else if (field.kind != FIELD_INITIAL) {
+    } else if (field.kind != FIELD_INITIAL && is_compared(&field)) {
         list_add(i->uncompared, name);
     }
 }
@@ -45,6 +53,7 @@ static void add_line(struct inventory *i, const uint8_t *line, size_t size) {
     case FIELD_OMITTED: list_add(i->omitted, name); break;
     case FIELD_UNSURE: list_add(i->unsure, name); break;
     case FIELD_RESET: list_add(i->reset, name); break;
+    case FIELD_STALE: list_add(i->stale, name); break;
     default: add_hash(i, field, name); break;
     }
 }
@@ -68,6 +77,11 @@ static const struct field_hash *find(const struct field_hashes *all, uint32_t na
     return NULL;
 }
 
+static const char *name_of(const struct inventory *names, const struct field_hash *field) {
+    const struct field_hash *named = names ? find(&names->hashes, field->name) : NULL;
+    return named ? names->names[named - names->hashes.at] : "a field";
+}
+
 bool inventory_differences(const struct inventory *names, const struct field_hashes *a, const struct field_hashes *b,
                            char list[FIELD_LIST_MAX]) {
     *list = 0;
@@ -75,8 +89,18 @@ bool inventory_differences(const struct inventory *names, const struct field_has
         const struct field_hash *one = &a->at[i], *other = find(b, one->name);
         if (!other || other->value == one->value) continue;
         if (one->kind == FIELD_INITIAL && other->kind == FIELD_INITIAL) continue;
-        const struct field_hash *named = names ? find(&names->hashes, one->name) : NULL;
-        list_add(list, named ? names->names[named - names->hashes.at] : "a field");
+        if (is_compared(one) && is_compared(other)) list_add(list, name_of(names, one));
+    }
+    return *list != 0;
+}
+
+bool inventory_differences_of(enum field_kind kind, const struct inventory *names, const struct field_hashes *a,
+                              const struct field_hashes *b, char list[FIELD_LIST_MAX]) {
+    *list = 0;
+    for (int i = 0; i < a->count; i++) {
+        const struct field_hash *one = &a->at[i], *other = find(b, one->name);
+        bool differs = other ? other->value != one->value : kind == FIELD_MEMO;
+        if (one->kind == (char)kind && differs) list_add(list, name_of(names, one));
     }
     return *list != 0;
 }
@@ -84,7 +108,7 @@ bool inventory_differences(const struct inventory *names, const struct field_has
 static bool has_plain_fields_of(const struct field_hashes *a, const struct field_hashes *b) {
     for (int i = 0; i < b->count; i++) {
         const struct field_hash *found = find(a, b->at[i].name);
-        if (b->at[i].kind == FIELD_PLAIN && (!found || found->value != b->at[i].value)) return false;
+        if (is_plain(&b->at[i]) && (!found || found->value != b->at[i].value)) return false;
     }
     return b->complete;
 }

@@ -17,10 +17,14 @@ enum field_kind {
     FIELD_WRITTEN = 'w',  /* any other written field */
     FIELD_VARIABLE = 'v', /* a written variable outside the machine; releases up to 0.8.0 do not load it */
     FIELD_INITIAL = 'i',  /* no command is known to have written it, so nodes may differ in it */
+    FIELD_MEMO = 'q',     /* as FIELD_PLAIN, and a query has changed it */
+    FIELD_CUSTOM = 'c',   /* written, and left to the user's snapshot(); compared only across a restart */
+    FIELD_LOOSE = 'b',    /* first, with a hash of the code: that snapshot() may write other bytes for equal data */
     /* These have no hash. */
     FIELD_OMITTED = 'o', /* commands keep data in it, and snapshots omit it */
     FIELD_UNSURE = 'u',  /* snapshots omit it, and a command may have written it unnoticed */
     FIELD_RESET = 'r',   /* the last snapshot that was loaded could not give it its earlier value */
+    FIELD_STALE = 'd',   /* that snapshot has replaced its new default by the old one */
 };
 
 #define INVENTORY_OMITS "snapshots omit " /* in a node's warning, before the names and " (" */
@@ -43,6 +47,7 @@ struct inventory {
     char names[FIELDS_MAX][FIELD_NAME_MAX];
     /* Lists of names. uncompared: the written fields that `hashes` has no room for. */
     char omitted[FIELD_LIST_MAX], unsure[FIELD_LIST_MAX], reset[FIELD_LIST_MAX], uncompared[FIELD_LIST_MAX];
+    char stale[FIELD_LIST_MAX];
     bool has_variables;
 };
 
@@ -51,6 +56,9 @@ void inventory_take(struct buffer *reply, struct inventory *out);
 /* Lists the fields that both have with different values, if either has written them. Returns whether there is one. */
 bool inventory_differences(const struct inventory *names, const struct field_hashes *a, const struct field_hashes *b,
                            char list[FIELD_LIST_MAX]);
+/* The same for the fields that have this kind in `a`. A memo also differs if `b` lacks it. */
+bool inventory_differences_of(enum field_kind kind, const struct inventory *names, const struct field_hashes *a,
+                              const struct field_hashes *b, char list[FIELD_LIST_MAX]);
 /* Whether both have the same values in all that snapshot_hash covers for either. That hash itself leaves out a field
  * that has its node's initial value, so it may differ between right nodes whose code has other defaults. */
 bool fields_plainly_equal(const struct field_hashes *a, const struct field_hashes *b);

@@ -22,12 +22,15 @@ static const struct {
                        "and migrate()"},
     [NOTICE_RESET] = {"loading a snapshot may have undone writes to ", "",
                       "the code has another initial value or name; keep the old one, and change it in migrate()"},
-    [NOTICE_OMITTED] =
-        {INVENTORY_OMITS, " (not compared either)",
-         "a restart or a restore loses that data; store other values, or write snapshot() and restore()"},
+    [NOTICE_RESTORE] = {INVENTORY_OMITS "data of ", " (it differs after the restart)",
+                        "save all of it in snapshot(), and set it in restore()"},
+    [NOTICE_OMITTED] = {INVENTORY_OMITS, " (not compared either)",
+                        "a restart or a restore loses that data; save it in snapshot(), and set it in restore()"},
     [NOTICE_PEER] = {"it has other values in ", "",
                      "the nodes run different code, the machine is not deterministic, or a query writes there"},
     [NOTICE_FAILURE] = {"its snapshots fail (", ")", "correct that, or the node stops at its next regular snapshot"},
+    [NOTICE_STALE] = {"a snapshot has kept the old initial value of ", "",
+                      "it is part of an object that commands write; set the new value in migrate()"},
     [NOTICE_UNCOMPARED] = {"these fields are not compared: ", "", "the machine has too many; put them into one object"},
 };
 
@@ -84,12 +87,22 @@ void audit_store(struct audit *a, const struct digest *d, bool of_majority) {
     free(path);
 }
 
-static enum replay check_replay(struct audit *a, const struct own_digests *own) {
+static bool bytes_may_differ(const struct digest *before, const struct digest *now) {
+    const struct field_hash *code = now->fields.at;
+    return code->kind == FIELD_LOOSE && code->value == before->fields.at->value;
+}
+
+static enum replay check_replay(struct audit *a, const struct own_digests *own, uint64_t saved) {
     const struct digest *before = &a->stored, *now = &own->arrived;
-    char changed[FIELD_LIST_MAX];
-    if (!now->wide || now->log != before->log) return REPLAY_SETTLED; /* such as after a later snapshot */
+    char changed[FIELD_LIST_MAX], lost[FIELD_LIST_MAX];
+    bool replayed = now->index != 0; /* else the node has loaded a snapshot of that index */
+    if (!now->wide || (replayed && now->log != before->log)) return REPLAY_SETTLED; /* such as after a later snapshot */
     bool named = inventory_differences(&own->inventory, &before->fields, &now->fields, changed);
-    bool unnamed = !now->fields.count && digests_conflict(before, now);
+    bool has_lost = inventory_differences_of(FIELD_CUSTOM, &own->inventory, &before->fields, &now->fields, lost);
+    bool is_exact = a->live->config.machine->make_exact && now->fields.count;
+    bool bytes_decide = !is_exact && (has_lost || !bytes_may_differ(before, now));
+    bool unnamed = replayed && bytes_decide && digests_conflict(before, now);
+    if (saved && !unnamed) notify(a, NOTICE_RESTORE, lost);
     if (!named && !unnamed) return REPLAY_SETTLED;
     notify(a, NOTICE_REPLAY, named ? changed : "its data");
     return REPLAY_DIFFERS;
@@ -106,6 +119,7 @@ static void look_at_inventory(struct audit *a, const struct own_digests *own) {
     bool digest_knows_more = strlen(own->inventory.omitted) > strlen(kept.omitted);
     notify(a, NOTICE_OMITTED, digest_knows_more ? own->inventory.omitted : kept.omitted);
     notify(a, NOTICE_RESET, kept.reset);
+    notify(a, NOTICE_STALE, kept.stale);
     notify(a, NOTICE_UNCOMPARED, own->inventory.uncompared);
     text_fit(failure, sizeof failure, "%.*s", (int)strcspn(own->failure.text, "\n"), own->failure.text);
     notify(a, NOTICE_FAILURE, failure);
@@ -114,7 +128,7 @@ static void look_at_inventory(struct audit *a, const struct own_digests *own) {
 void audit_look(struct audit *a, const struct own_digests *own, uint64_t applied, uint64_t saved) {
     const struct digest *latest = &own->taken.at[DIGEST_LATEST];
     look_at_inventory(a, own);
-    if (a->replay == REPLAY_AWAITED && applied >= a->stored.index) a->replay = check_replay(a, own);
+    if (a->replay == REPLAY_AWAITED && applied >= a->stored.index) a->replay = check_replay(a, own, saved);
     if (a->replay == REPLAY_DIFFERS && saved >= a->stored.index) a->replay = REPLAY_SETTLED;
     if (a->replay == REPLAY_SETTLED && latest->wide && latest->index > a->stored.index) audit_store(a, latest, false);
 }
@@ -142,5 +156,6 @@ const char *audit_objection(struct audit *a, const struct own_digests *own, uint
     if (*own->inventory.unsure) return a->unsure;
     if (saved) return NULL; /* the node depends on such snapshots already */
     if (own->inventory.has_variables) return "it would be the first with variables that release 0.8.0 does not load";
-    return own->inventory.hashes.count ? NULL : "it would be the first that the machine's own snapshot() writes";
+    bool is_exact = a->live->config.machine->make_exact && own->inventory.hashes.count;
+    return is_exact ? NULL : "it would be the first that the machine's own snapshot() writes";
 }

@@ -14,7 +14,17 @@
 #include "deploy/live/node.h"
 
 /* In the order of the status. */
-enum notice { NOTICE_REPLAY, NOTICE_RESET, NOTICE_OMITTED, NOTICE_PEER, NOTICE_FAILURE, NOTICE_UNCOMPARED, NOTICES };
+enum notice {
+    NOTICE_REPLAY,
+    NOTICE_RESET,
+    NOTICE_RESTORE,
+    NOTICE_OMITTED,
+    NOTICE_PEER,
+    NOTICE_FAILURE,
+    NOTICE_STALE,
+    NOTICE_UNCOMPARED,
+    NOTICES
+};
 
 enum replay { REPLAY_SETTLED, REPLAY_AWAITED, REPLAY_DIFFERS };
 

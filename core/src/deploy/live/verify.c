@@ -74,11 +74,29 @@ static void stop_host(struct actor *a, struct order *o) {
     pthread_mutex_unlock(&h->mutex);
 }
 
+/* Whether this node differs from the verdict's peer only in fields that its queries have changed. */
+static bool differs_by_queries(const struct live *l, const struct replicas_verdict *v, char fields[FIELD_LIST_MAX]) {
+    const struct verify *c = deploy_of(l)->verify;
+    const struct digest *own = digests_find(&c->all[deploy_of(l)->self], v->index);
+    const struct digest *other = digests_find(&c->all[v->who], v->index);
+    if (!own || !other || v->log || v->step == REPLICAS_PEER) return false;
+    return !inventory_differences_of(FIELD_PLAIN, NULL, &own->fields, &other->fields, fields) &&
+           inventory_differences_of(FIELD_MEMO, &c->seen.inventory, &own->fields, &other->fields, fields);
+}
+
 /* The verdict as text for the operator. */
 static void say(const struct live *l, struct replicas_verdict v, char *out, size_t size) {
+    char fields[FIELD_LIST_MAX];
+    bool by_queries = differs_by_queries(l, &v, fields);
     v.who = deploy_of(l)->config->nodes[v.who].node;
     const struct machine_class *machine = l->config.machine;
-    replicas_text(&v, machine_find(machine->name) == machine ? NULL : machine->name, out, size);
+    if (by_queries)
+        text_format(out, size,
+                    "its data differs from n%u: query() has changed %.64s, and a query runs on one node only; let "
+                    "query() change no field, and restart this node",
+                    v.who, fields);
+    else
+        replicas_text(&v, machine_find(machine->name) == machine ? NULL : machine->name, out, size);
 }
 
 void verify_stop(struct live *l, const char *why) {
