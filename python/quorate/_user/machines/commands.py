@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-import io
+import linecache
 import re
-import socket
 from collections.abc import Iterable
-from types import FunctionType, GeneratorType
+from functools import cache, cached_property
+from types import FunctionType
 from typing import Any
+from zlib import crc32
 
-from quorate._user.objects.state import CONTAINERS, HOLDERS, NotStateError, parts_of
-from quorate._user.sharing.shared_code import Shared, mentions, source_of
+from quorate._user.objects.contents import contents
+from quorate._user.objects.state import CONTAINERS, HOLDERS, attributes
+from quorate._user.sharing.shared_code import mentions, source_of
+from quorate._user.sharing.shared_watch import SharedWatch, is_cache
 
 _PATH = r"\b{0}\b(\[[^=\n]*\]|\.\w+|\([^()\n]*\)(?=[.\[]))"
 _MUTATORS = r"add|append\w*|clear|discard|extend\w*|insert|pop\w*|remove|setdefault|sort|update"
@@ -19,15 +22,103 @@ _WRITES = rf"{_PATH}+\s*[-+*/|&]?=[^=]|{_PATH}*\.({_MUTATORS})\(|\b(del |heapp\w
 # x.deposit(1), alias = self.x, helper(self.x)
 _ESCAPES = rf"{_PATH}*\.(?!(get|items|keys|values)\()\w+\(|[=(,]\s*\w+\.{{0}}\s*[,)\n]"
 # The start of a statement that reads nothing from x: global x, x = now(), M.x += 1, x.put(event)
-_FEEDS = r"(?m)\b(global|nonlocal) [\w, ]+|(^|;|\):)\s*(\w+\.)?{0}(?=[.\[]| ?[-+]?=[^=])"
-STORES = {"sqlite3", "shelve", "dbm"}  # modules that keep data in files
+_FED = r"(?m)(^|;|\):)\s*(\w+\.)?{0}(?=[.\[]| ?[-+]?=[^=])"
+_FEEDS = rf"{_FED}|\b(global|nonlocal) [\w, ]+|file=(\w+\.)?{{0}}\b"
+# state["x"] += 1
+_ASSIGNS = r"""["']{0}["']\]\s*[-+*/|&]?=[^=]"""
+# alias = x(), for alias in self.x.values()
+_ALIASES = r"(\w+)(?: ?:?= ?| in )(?:\w+\.)?{0}\b"
+# vars(self), pickle.dumps(self), super().snapshot()
+_ANY_FIELD = r"\bself\.__(dict|[gs]etstate)__|(?<!type)[(,]\s*self\s*[,)]|super\(\)\.(snapshot|restore)"
 _ASSIGNS_FIELDS = {"vars", "__dict__", "__setattr__"}
 
 
-class Commands:
+class Calls:
+    """What some of the user's functions seem to do."""
+
+    def __init__(self, shared: SharedWatch, functions: set[FunctionType]) -> None:
+        self.shared, self.functions = shared, functions
+        seen = [mentions(one.__code__) for one in functions]
+        self.words = {word for one in seen for word in one.words}
+        cells = {name for one in functions for name in one.__code__.co_freevars}
+        self.words |= cells
+        self.globals = {name for one in seen for name in one.globals}
+        self.globals |= self.words if "globals" in self.words else set()
+        self.assigned = {key for one in seen for key in one.assigned}
+        self.imported = {name for one in seen for name, _ in one.imports if not shared.is_own(name)}
+        self._source = "".join(line for one in functions for line in source_of(one.__code__))
+        followed = "|".join([r"def \w+", *cells])  # a decorator calls the method in its cell
+        bodies = re.sub(rf"\b({followed})\(\s*self", "", self._source)
+        self.reach_any_field = not bodies or bool(re.search(_ANY_FIELD, bodies))
+        self._shown: dict[tuple[str, str], bool] = {}
+
+    @staticmethod
+    def of(shared: SharedWatch, method: str) -> Calls:
+        """A method, and the functions that it reaches by their names."""
+        words, found = {method}, set[FunctionType]()
+        while True:
+            values = [
+                value
+                for holder, variables in shared.holders.values()
+                for (_, name), value in variables.items()
+                if (holder in found if type(holder) is FunctionType else name in words)
+            ]
+            inside = [one for value in values for one in shared.data.get(id(value), ([], []))[1]]
+            if not (new := {one for one in inside if type(one) is FunctionType} - found):
+                break
+            found |= new
+            words.update(word for one in new for word in mentions(one.__code__).words if word != "__init__")
+        calls = Calls(shared, found.intersection(shared.functions()))
+        if calls.reach_any_field:  # as by getattr, with a list of names
+            lists = [one for one in inside if type(one) in CONTAINERS]
+            calls.words.update(name for one in lists for name in one if type(name) is str)
+        return calls
+
+    def _shows(self, pattern: str, name: str) -> bool:
+        if not self._source:
+            return name in self.words
+        if (pattern, name) not in self._shown:
+            found = name in self._source and re.search(pattern.format(re.escape(name)), self._source)
+            self._shown[pattern, name] = bool(found)
+        return self._shown[pattern, name]
+
+    def assign(self, name: str) -> bool:
+        """Whether they assign a variable, an attribute or an item of that name."""
+        places = {(where, name) for where in ("attribute", "global", "cell")}
+        return bool(places & self.assigned) or self._shows(_ASSIGNS, name)
+
+    def change(self, name: str) -> bool:
+        """Whether they evidently change that object in place."""
+        return self._shows(_WRITES, name)
+
+    def may_change(self, name: str) -> bool:
+        """The same, or they pass it on, or call one of its methods."""
+        return self.change(name) or self._shows(_ESCAPES, name)
+
+    def write(self, name: str) -> bool:
+        return self.assign(name) or self.change(name)
+
+    def feed(self, name: str) -> bool:
+        """Whether they call one of its methods only for the effect."""
+        return self._shows(_FED, name)
+
+    def change_alias(self, name: str) -> bool:
+        """Whether they change it through a local variable, or through a parameter of their own."""
+        for one in self.functions:
+            code, alone = one.__code__, Calls(self.shared, {one})
+            is_passed = self._shows(rf"\b{re.escape(one.__name__)}\([^()\n]*\b{{0}}\b", name)
+            aliases = [name, *({*code.co_varnames[: code.co_argcount]} - {"self"} if is_passed else ())]
+            for alias in aliases:
+                aliases += {*re.findall(_ALIASES.format(re.escape(alias)), alone._source)} - {*aliases}
+            if any(map(alone.change, aliases)):
+                return True
+        return False
+
+
+class Commands(Calls):
     """The functions that `apply` and `migrate` may call. `held`: the objects in the machine's fields."""
 
-    def __init__(self, shared: Shared, machine: Any, held: Iterable[Any]) -> None:
+    def __init__(self, shared: SharedWatch, machine: Any, held: Iterable[Any]) -> None:
         in_data = [one for _, met in shared.data.values() for one in met[1:]]
         unnamed = {one for one in (*held, *in_data) if type(one) is FunctionType}
         named = [
@@ -38,7 +129,7 @@ class Commands:
         ]
         unnamed |= {one for where, name, one in named if where == "cell" or name.startswith("__")}
         self.words = {"apply", "migrate"}
-        self.functions: set[FunctionType] = set()
+        self.functions = set()
         new = {one for one in unnamed if one.__name__ != "query"}
         while True:
             any_name = "getattr" in self.words
@@ -48,18 +139,21 @@ class Commands:
                 break
             self.functions |= new
             self.words.update(word for one in new for word in mentions(one.__code__).words)
-        codes = [one.__code__ for one in self.functions]
-        self.globals = {name for code in codes for name in mentions(code).globals}
-        self.globals |= self.words if "globals" in self.words else set()
-        self.assigned = {key for code in codes for key in mentions(code).assigned}
-        self._source = "".join(line for code in codes for line in source_of(code))
+        super().__init__(shared, self.functions)
         self._all_source = "".join(line for one in shared.functions() for line in source_of(one.__code__))
         self.bypass_setattr = any(word in self._source for word in _ASSIGNS_FIELDS)
+        self.queries = Calls.of(shared, "query")
+        self.later = Calls(shared, {one for one in self.functions if not one.__name__.endswith("init__")})
+        files = sorted({one.__code__.co_filename for one in shared.functions()})
+        self.source_hash = crc32(ascii([linecache.getlines(file) for file in files]).encode())
 
-    def _shows(self, pattern: str, name: str) -> bool:
-        if not self._source:
-            return name in self.words
-        return bool(re.search(pattern.format(re.escape(name)), self._source))
+        members = [item for _, variables in shared.holders.values() for item in variables.items()]
+        self.cached = {name for (_, name), one in members if isinstance(one, cached_property)}
+        used = self.words | self.queries.words
+        self.caches = {name: one for (_, name), one in members if is_cache(one) and name in used}
+        self._first_fields = {name: id(one) for name, one in attributes(machine).items()}
+        self._alias_changed = cache(self.later.change_alias)
+        self.only_feed = cache(self._only_feed)
 
     def assign_in(self, holder: Any, name: str) -> bool:
         """Whether they assign an attribute of this class, module or function, and not of some object."""
@@ -67,33 +161,29 @@ class Commands:
         pattern = rf"({owner}|cls|type\(self\)|__class__)\.{{0}}\s*[-+*/|&]?=[^=]"
         return ("outside self", name) in self.assigned and self._shows(pattern, name)
 
-    def only_feed(self, name: str) -> bool:
+    def _only_feed(self, name: str) -> bool:
         """Whether no method of the machine reads that variable, as with a metric."""
         rest, count = re.subn(_FEEDS.format(re.escape(name)), "", self._all_source)
         return count > 0 and not re.search(rf"\b{re.escape(name)}\b", rest)
 
-    def change(self, name: str) -> bool:
-        """Whether they evidently change that object in place."""
-        return self._shows(_WRITES, name)
+    def change_objects(self, name: str, objects: Iterable[Any]) -> bool:
+        """Whether they change one of the objects in that value, by its name or by that of an attribute."""
+        samples = {type(one): one for one in objects if not isinstance(one, HOLDERS)}
+        own = [one for kind, one in samples.items() if self.shared.is_own(kind.__module__)]
+        return self._alias_changed(name) or any(
+            self.later.write(key) for one in own for key in attributes(one)
+        )
 
-    def may_change(self, name: str) -> bool:
-        """The same, or they pass it on, or call one of its methods."""
-        return self.change(name) or self._shows(_ESCAPES, name)
-
-
-def hidden_data(objects: Iterable[Any]) -> str:
-    """The kind, as in standalone.py, of a value in which no change may show: "o" for a store such as a
-    database, "u" for a channel such as a log file, or else ""."""
-    found = ""
-    for one in objects:
-        kind = type(one)
-        if kind in CONTAINERS or issubclass(kind, (*HOLDERS, GeneratorType)) or not hasattr(kind, "close"):
-            continue
-        try:
-            parts_of(one)
-        except NotStateError:
-            one_way = isinstance(one, io.IOBase) and "+" not in str(getattr(one, "mode", ""))
-            if not one_way and not isinstance(one, socket.socket):
-                return "o"
-            found = "u"
-    return found
+    def cache_losses(self, caches: dict[str, Any]) -> dict[str, str]:
+        """Kinds of the inventory. A result that can change may be the machine's data, as in a singleton."""
+        found = {}
+        for name, one in caches.items():
+            if self.shared.differs(id(one)):
+                first = set(map(id, self.shared.data[id(one)][1]))
+                names = [name, *(field for field, held in self._first_fields.items() if held in first)]
+                results = contents(one)[1]
+                for alias in self.words.intersection(names):
+                    if self.change_objects(alias, results):
+                        found[f"the cache of {name}"] = "o"
+                    found.setdefault(f"the cache of {name}", "u")
+        return found

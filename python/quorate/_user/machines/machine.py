@@ -37,9 +37,10 @@ from quorate._bridge.ffi import bytes_at, encode, ffi, lib, text_at
 from quorate._user.calls import watchdog
 from quorate._user.calls.callbacks import Callbacks, explain
 from quorate._user.calls.live_node import Launch
+from quorate._user.machines.custom import Custom
 from quorate._user.machines.exact import MARK, Fields, pickled
 from quorate._user.machines.graph import Code, LateError
-from quorate._user.machines.standalone import Standalone
+from quorate._user.machines.standalone import Live, Standalone
 from quorate._user.machines.values import check_plain
 from quorate._user.objects.class_data import copy_class_data
 from quorate._user.objects.state import SCALARS
@@ -185,7 +186,8 @@ class Machines(Callbacks):
             setattr(self.struct, method, getattr(lib, f"machine_{method}"))
         self._fields: dict[int, Fields] = {}
         self._code = None
-        self._standalone: Standalone | None = None  # of the latest machine of a standalone node
+        self._standalone: Standalone | None = None  # of the latest machine of a live node
+        self._custom: Custom | None = None  # the same, if it is standalone and has its own snapshots
         self._live = self._by_hand = False
         if _inherits(first, "snapshot") and _inherits(first, "restore"):
             self._code = Code([factory, type(first)])
@@ -206,6 +208,9 @@ class Machines(Callbacks):
     def watched(self, by_hand: bool = False) -> None:
         """Prepares for a live node, or for a standalone one."""
         self._live, self._by_hand = True, by_hand
+        if by_hand and not self._code:
+            self._exact = ffi.new("qrt_exact *", {"check": lib.machine_check})
+            lib.qrt_machine_exact(self.struct, self._exact)
 
     def create(self) -> int:
         """Makes a machine and returns its id. If the constructor raises an error, every method of the machine
@@ -220,8 +225,12 @@ class Machines(Callbacks):
                 made._begun = fields_beside(made)
             if self._code and self._by_hand:
                 self._fields[self._made] = self._standalone = Standalone(self._code, made, StateMachine)
+            elif self._code and self._live:
+                self._fields[self._made] = self._standalone = Live(self._code, made)
             elif self._code:
-                self._fields[self._made] = Fields(self._code, made, self._live)
+                self._fields[self._made] = Fields(self._code, made)
+            elif self._by_hand:
+                self._custom = Custom(self._factory, made)
         except BaseException as error:
             self._machines[self._made] = _Broken(error)
         return self._made
@@ -229,7 +238,7 @@ class Machines(Callbacks):
     def destroy(self, machine: int) -> None:
         self._machines.pop(machine, None)
         self._fields.pop(machine, None)
-        if self._standalone:
+        if self._standalone and self._by_hand:
             self._standalone.disarm()
 
     def run(self, machine: int, reply: Any, method: str, *args: Any, exact: str = "") -> int:
@@ -243,8 +252,12 @@ class Machines(Callbacks):
                 self._convert(machine, args[0])
                 return 0
             call = getattr(fields, exact) if fields else getattr(self._machines[machine], method)
-            watcher = self._standalone if method in ("apply", "migrate") else None
-            answer = watcher.watch(call, args) if watcher else call(*args)
+            if not self._standalone or method in ("snapshot", "restore"):
+                answer = call(*args)
+            elif method == "query":
+                answer = self._standalone.watch_query(call, args)
+            else:
+                answer = self._standalone.watch(call, args)
             if exact == "check":
                 return int(answer)
             if answer is not None and (fields or method not in ("restore", "migrate")):
@@ -257,6 +270,13 @@ class Machines(Callbacks):
                 self.interrupted = error
             self.keep(error)
             lib.qrt_reply_raise(reply, explain(method, error).encode("utf-8", "replace"))
+        return 0
+
+    def check(self, machine: int, reply: Any) -> int:
+        if self._code:
+            return self.run(machine, reply, "snapshot", exact="check")
+        data = self._custom.inventory(self._machines[machine]) if self._custom else b""
+        lib.qrt_reply_put(reply, data, len(data))
         return 0
 
     def _convert(self, machine: int, data: bytes) -> None:
@@ -378,7 +398,7 @@ def machine_load(context: Any, machine: int, snapshot: Any, size: int, reply: An
 
 @ffi.def_extern(error=0)  # type: ignore[untyped-decorator]
 def machine_check(context: Any, machine: int, reply: Any) -> int:
-    return int(ffi.from_handle(context).run(machine, reply, "snapshot", exact="check"))
+    return int(ffi.from_handle(context).check(machine, reply))
 
 
 # Exact snapshots have no time limit, so that what was saved can be loaded.

@@ -2,7 +2,8 @@
 
 A written field is saved even if it has its first value. The key "=" is a dict, of which earlier releases read
 only the keys. Its key "+" has "written": these fields; "variables": see variables.py; "noted": the hash
-of each omitted value that a command may have written unnoticed; and "known": the names that the code has.
+of each omitted value that a command may have written unnoticed; "known": the names that the code has;
+"memos": the values that a query has changed, in which right nodes differ; and "defaults": see defaults.py.
 
 `save` and `load` end with the inventory for the core (docs/reference/c-api.md), which words all warnings.
 """
@@ -11,31 +12,25 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from contextlib import suppress
-from functools import cached_property, partial
+from functools import partial
 from typing import Any
 from zlib import crc32
 
 from quorate._bridge.ffi import lib
 from quorate._user.machines import values
-from quorate._user.machines.commands import STORES, Commands, hidden_data
+from quorate._user.machines.commands import Commands
+from quorate._user.machines.defaults import Defaults
 from quorate._user.machines.exact import MARK, VALUES, Fields, Form
 from quorate._user.machines.graph import Code, LateError
-from quorate._user.machines.variables import Variable, variables_of
+from quorate._user.machines.inventory import inventory, line
+from quorate._user.machines.outside import Outside
+from quorate._user.machines.variables import Variable, is_signal, variables_of, word_of
 from quorate._user.objects.contents import contents
-from quorate._user.objects.state import CACHE, CONTAINERS
+from quorate._user.objects.state import CONTAINERS
 from quorate._user.objects.state_bytes import glance
-from quorate._user.sharing.shared_watch import SharedWatch, is_cache
+from quorate._user.sharing.shared_watch import SharedWatch
 
 _PROBED = 1024  # bytes: a value up to this size is compared after each command, until it has changed
-
-
-def _line(kind: str, name: str, hashed: int = 0) -> str:
-    return f"{kind}{hashed:08x}{name}\n"
-
-
-def _inventory(lines: list[str]) -> bytes:
-    data = "".join(lines).encode("utf-8", "replace")
-    return data + b"#fields %08x" % len(data)
 
 
 def _glance(read: Callable[[], Any]) -> bytes:
@@ -45,35 +40,33 @@ def _glance(read: Callable[[], Any]) -> bytes:
         return b""
 
 
+def _length(read: Callable[[], Any]) -> int | None:
+    return len(value) if isinstance(value := read(), dict | list | set) else None
+
+
 def _is_empty(value: Any) -> bool:
     return (type(value) in CONTAINERS or type(value).__module__ == "collections") and not value
-
-
-def _is_signal(value: Any) -> bool:
-    """Whether it holds no data, as an event or a cache."""
-    return type(value) is CACHE or type(value).__module__ in ("threading", "_thread")
 
 
 def _holds_data(variable: Variable) -> bool:
     """A queue or a metric that commands only feed belongs to the program around the machine."""
     value = variable.get()
-    return not (_is_signal(value) or (variable.only_fed and type(value) not in CONTAINERS))
+    return not (is_signal(value) or (variable.only_fed and type(value) not in CONTAINERS))
 
 
 class Standalone(Fields):
     """`base`: the class whose ``__setattr__`` it sets while a command may assign an unwritten field."""
 
-    def __init__(self, code: Code, machine: Any, base: Any) -> None:
-        super().__init__(code, machine, live=True, by_hand=True)
+    def __init__(self, code: Code, machine: Any, base: Any, by_hand: bool = True) -> None:
+        super().__init__(code, machine, live=True, by_hand=by_hand)
         self._base, now = base, self._now()
         inside = {name: contents(one, lambda one: one is machine)[1] for name, one in now.items()}
         held = [one for met in inside.values() for one in met if one is not machine]
         common = [one for one in code.shared.functions() if not one.__closure__]  # such as its factory
         watch = SharedWatch([type(machine), *common, *filter(code.shared.knows, filter(callable, held))])
-        commands = Commands(watch, machine, held)
+        commands = self._commands = Commands(watch, machine, held)
         self._variables = variables_of(watch, commands, machine, set(map(id, held)))
-        members = [item for _, variables in watch.holders.values() for item in variables.items()]
-        self._cached = {name for (_, name), one in members if isinstance(one, cached_property)}
+        self._cached = commands.cached
 
         exact = [name for name, form in self._alone.items() if form.is_exact]
         any_field = "setattr" in commands.words or commands.bypass_setattr
@@ -81,22 +74,20 @@ class Standalone(Fields):
         self._suspect = {name for name in exact if self._alone[name].ids and commands.may_change(name)}
         self._suspect |= self._assignable if commands.bypass_setattr else set()
         self._hashes = {f"self.{name}": self._hash(name, now[name]) for name in exact}
-        self._initial = {
-            name: _line("i", f"self.{name}", self._hashes[f"self.{name}"] or 0) for name in exact
-        }
+        self._initial = dict.fromkeys(exact)
         self._hashes |= {name: self._hash_of(one) for name, one in self._variables.items() if one.suspect}
-        self._hidden = {
-            f"self.{name}": hidden_data(inside[name]) for name in self._objects if name in commands.words
+        used = {f"self.{name}": inside[name] for name in self._objects if name in commands.words}
+        used |= {name: one.objects for name, one in self._variables.items() if one.used}
+        outside = Outside(commands)
+        self._hidden = {name: outside.kind_of(word_of(name), objects) for name, objects in used.items()}
+        self._hidden |= outside.files()
+        self._only_read = {
+            name for name, objects in used.items() if outside.is_only_read(word_of(name), objects)
         }
-        self._hidden |= {name: hidden_data(one.objects) for name, one in self._variables.items() if one.used}
-        if "o" not in self._hidden.values():
-            self._hidden |= {f"the data in {name}": "o" for name in sorted(STORES & commands.words)}
         self._watch = watch
-        self._caches = {  # a result that can change may be the machine's data, as in a singleton
-            id(one): (f"the cache of {name}", "o" if commands.change(name) else "u")
-            for (_, name), one in members
-            if is_cache(one) and name in commands.words
-        }
+        self._defaults = Defaults(commands, self._values())
+        self._memos: set[str] = set()
+        self._queried = self._query_probes()
         self._first_variables = {name: self._form(one.saved()) for name, one in self._variables.items()}
         for name, one in self._variables.items():
             first = self._first_variables[name]
@@ -112,7 +103,35 @@ class Standalone(Fields):
         self._more: Callable[[], dict[str, Any]] | None = None
         self._arm()
 
+    def _values(self) -> dict[str, Any]:
+        fields = {f"self.{name}": one for name, one in self._now().items()}
+        return fields | {name: one.get() for name, one in self._variables.items()}
+
     # Noticing writes
+
+    def _query_probes(self) -> dict[str, partial[Any]]:
+        """What shows a change of each value that a query may change. Most queries write nothing."""
+        queries = self._commands.queries
+        if not (written := set(filter(queries.write, queries.words))):
+            return {}
+        fields = written | self._outlines.keys()
+        reads: dict[str, Any] = {f"self.{name}": partial(vars(self._machine).get, name) for name in fields}
+        reads |= {name: one.get for name, one in self._variables.items()}
+        return {
+            name: partial(_glance, read) for name, read in reads.items() if word_of(name) in queries.words
+        }
+
+    def watch_query(self, method: Callable[..., Any], args: tuple[Any, ...]) -> Any:
+        before = [(name, probe, probe()) for name, probe in self._queried.items()]
+        try:
+            return method(*args)
+        finally:
+            for name, probe, seen in before:
+                if probe() != seen:
+                    self._memos.add(name)
+                    del self._queried[name]
+                elif type(seen) is bytes and len(seen) > 4 * _PROBED:
+                    self._queried[name] = partial(_length, *probe.args)
 
     def _suspects(self) -> dict[str, Callable[[], Any]]:
         """How to read each value that commands seem to change, and have not changed yet."""
@@ -208,7 +227,7 @@ class Standalone(Fields):
 
     def _check_closures(self, changed: dict[str, Any], same: dict[str, Form]) -> None:
         """The variables of a factory are saved like others."""
-        self._omitted = [name for name in changed if not _is_signal(changed[name])]
+        self._omitted = [name for name in changed if not is_signal(changed[name])]
         self._omitted += self._changed_closures(same) if self._closures else []
 
     def _fits_format_1(self, changed: dict[str, Any]) -> bool:
@@ -222,6 +241,8 @@ class Standalone(Fields):
         noted = sorted({*self._suspects(), *self._doubted} - saved)
         return {
             "known": sorted({*self._first, *self._variables}),
+            "memos": sorted(self._memos),
+            "defaults": self._defaults.note(),
             "written": sorted(self._written),
             "variables": {name: one.saved() for name, one in variables.items()},
             "noted": {name: self._hashes.get(name) for name in noted},
@@ -242,35 +263,35 @@ class Standalone(Fields):
 
         plain = values.plain_texts(fields, changed.is_tree)
         released = values.digest(b"".join([plain[name] for name in plain if name not in self._as_first]))
-        lines = [_line("p", f"self.{name}", crc32(text)) for name, text in plain.items()]
+        found = {f"self.{name}": ("p", crc32(text)) for name, text in plain.items()}
         if purpose & lib.QRT_SAVE_COMPARED and len(plain) < len(fields):
             wide = values.WideHashes(changed.data, self._cached)
-            lines += [
-                _line("w", f"self.{name}", crc32(wide.of(name))) for name in fields if name not in plain
-            ]
-        lines += [
-            _line("w", name) if variables[name].only_fed else _line("v", name, hashed)
-            for name, hashed in hashes.items()
-        ]
-        lines += [line for name, line in self._initial.items() if name not in fields]
+            found |= {f"self.{name}": ("w", crc32(wide.of(name))) for name in fields if name not in plain}
+        found |= {name: ("w", 0) if variables[name].only_fed else ("v", one) for name, one in hashes.items()}
+        unwritten = [f"self.{name}" for name in self._initial if name not in fields]
+        unwritten += [name for name in self._suspects() if name in self._variables] if purpose else []
+        found |= {name: ("i", self._hashes[name] or 0) for name in unwritten}
+        for name in self._memos & found.keys():
+            kind, hashed = found[name]
+            if kind == "p":
+                found[name] = "q", hashed
+            elif kind != "i":
+                del found[name]
+        lines = [line(kind, name, hashed) for name, (kind, hashed) in found.items()]
         if purpose:
-            lines += [
-                _line("i", name, self._hashes[name] or 0)
-                for name in self._suspects()
-                if name in self._variables
-            ]
             omitted = [f"self.{name}" for name in self._omitted if name not in fields]
             omitted += [name for name, one in variables.items() if name not in hashes and _holds_data(one)]
-            lines += self._losses(omitted)
-        return b"".join((MARK, written.data, VALUES, released, _inventory(lines)))
+            lines += self._losses(name for name in omitted if name not in self._only_read)
+        return b"".join((MARK, written.data, VALUES, released, inventory(lines)))
 
     def _losses(self, omitted: Iterable[str]) -> list[str]:
         """A write that leaves an empty container empty is too rare to keep a stop from saving."""
         kinds = {name: "u" for name, read in self._suspects().items() if not _is_empty(read())}
         kinds |= {name: kind for name, kind in self._hidden.items() if kind}
-        kinds |= dict(named for number, named in self._caches.items() if self._watch.differs(number))
+        kinds |= self._commands.cache_losses(self._commands.caches)
+        kinds |= dict.fromkeys(self._defaults.stale(self._values()), "d")
         kinds |= dict.fromkeys(omitted, "o") | dict.fromkeys(self._reset, "r")
-        return [_line(kind, name) for name, kind in kinds.items()]
+        return [line(kind, name) for name, kind in kinds.items()]
 
     # Loading
 
@@ -316,6 +337,8 @@ class Standalone(Fields):
             self._doubted = noted.keys() & self._hashes.keys()
             self._reset = [name for name in sorted(self._doubted) if noted[name] != self._hashes[name]]
             self._reset += self._renamed(notes["+"], saved)
+            self._memos |= self._queried.keys() & notes["+"]["memos"]
+            self._defaults.load(notes["+"]["defaults"])
         else:  # of an earlier release, which noticed no writes
             super()._check_notes(notes, saved)
             written, by_name = saved, {note.rpartition("=")[0]: note for note in notes}
@@ -327,4 +350,32 @@ class Standalone(Fields):
     def load(self, data: bytes) -> Any:
         super().load(data)
         self._arm()
-        return _inventory(self._losses([]))
+        return inventory(self._losses([]))
+
+
+class Live(Standalone):
+    """A node of a live cluster also has its process to itself. It adds only the written variables."""
+
+    _unchanged = Fields._unchanged
+    _check_closures = Fields._check_closures
+
+    def __init__(self, code: Code, machine: Any) -> None:
+        super().__init__(code, machine, None, by_hand=False)
+        self._queried, self._closed = {}, []
+
+    def _arm(self) -> None:
+        self._probes, self._guarded = [], []
+        for one in self._variables.values():
+            one.guarded = False
+
+    def _remarks(self, notes: list[str]) -> dict[str, Any]:
+        return super()._remarks(notes) or Fields._remarks(self, notes)
+
+    def save(self, purpose: int = lib.QRT_SAVE_KEPT) -> bytes:
+        written = self._written_variables(all_sizes=True) if purpose else {}
+        kept = {name: one for name, one in written.items() if self._hash_of(one) is not None}
+        for name in written.keys() - kept.keys():
+            if _holds_data(written[name]):
+                self._warn(f"{name} has changed, and a snapshot cannot keep it; no answer may depend on it")
+        self._more = partial(self._additions, kept) if kept else None
+        return Fields.save(self)

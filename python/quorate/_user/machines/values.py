@@ -105,8 +105,8 @@ def _plain_size(value: Any, sizes: dict[tuple[int, int], int], depth: int) -> in
 
 
 def plain_texts(fields: dict[str, Any], is_tree: bool) -> dict[str, bytes]:
-    """The fields that are plain data, with sorted dicts. A node by hand stops if their `digest` differs, so
-    they have nothing that newer code may change, such as a class's name."""
+    """The fields that are plain data, with sorted dicts. A standalone node stops if their `digest` differs,
+    so they have nothing that newer code may change, such as a class's name."""
     texts = {}
     for name in sorted(fields):
         with suppress(ValueError):

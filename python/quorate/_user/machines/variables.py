@@ -1,6 +1,6 @@
 """The variables of classes, modules and closures in which a machine's commands may keep data.
 
-Only a standalone node saves them, because it has its process to itself. Loading first refills a variable's
+Only a live node saves them, because it has its process to itself. Loading first refills a variable's
 original object, so that all references to it stay valid. A second reading then finds that object, as it finds
 any constant with the saved value (graph.py).
 """
@@ -17,9 +17,11 @@ from quorate._user.machines.commands import Commands
 from quorate._user.machines.graph import hashed_by_value
 from quorate._user.objects.contents import contents, is_bookkeeping
 from quorate._user.objects.state import (
+    CACHE,
     HOLDERS,
     NotStateError,
     Parts,
+    attributes,
     blank,
     fill_object,
     parts_of,
@@ -30,6 +32,16 @@ from quorate._user.sharing.shared_code import Key, mentions
 from quorate._user.sharing.shared_watch import SharedWatch, is_cache
 
 _LARGE = 1000  # items
+
+
+def word_of(name: str) -> str:
+    """How the code names a field or a variable."""
+    return name.rpartition(".")[2].rstrip("'")
+
+
+def is_signal(value: Any) -> bool:
+    """Whether it holds no data, as an event or a cache."""
+    return type(value) is CACHE or type(value).__module__ in ("threading", "_thread")
 
 
 class Variable:
@@ -115,7 +127,7 @@ def variables_of(watch: SharedWatch, commands: Commands, machine: Any, held: Set
             place = Place(name, vars(holder), name)
         one = found.setdefault((id(place.holder), place.key), Variable(watch, place))
         if where == "attribute":
-            shadowed = holder in type(machine).__mro__ and name in vars(machine)
+            shadowed = holder in type(machine).__mro__ and name in attributes(machine)
             used = name in commands.words or "getattr" in commands.words
             assigned = commands.assign_in(holder, name)
             one.assigned |= ("outside self", name) in commands.assigned or "setattr" in commands.words

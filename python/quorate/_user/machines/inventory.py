@@ -1,0 +1,12 @@
+"""What a standalone node tells the core about a machine's fields (docs/reference/c-api.md)."""
+
+from __future__ import annotations
+
+
+def line(kind: str, name: str, hashed: int = 0) -> str:
+    return f"{kind}{hashed:08x}{name}\n"
+
+
+def inventory(lines: list[str]) -> bytes:
+    data = "".join(lines).encode("utf-8", "replace")
+    return data + b"#fields %08x" % len(data)
