@@ -2,10 +2,13 @@
 ---
 --- A standalone node notes a hash of the value, where earlier releases ignore it. quorate.standalone goes further.
 local core = require "quorate.core"
+local state = require "quorate.state"
 local syntax = require "quorate.syntax"
 local watch = require "quorate.watch"
 
 local defaults = {}
+
+local MOST <const>, DEPTH <const> = 256, 6 -- of the parts of one table
 
 local CHANGED <const> = "%s has changed by loading a snapshot: the snapshot omits it because it had its initial value, "
    .. "and the machine now begins with a different value; if commands write it, keep the old initial value, and change "
@@ -63,6 +66,29 @@ function defaults.check(known, saved)
          watch.warn(CHANGED:format(name:match "[^&]*$"))
       end
    end
+end
+
+--- The hashes of the simple parts of tables that no command assigns, by their paths. A snapshot has the whole table,
+--- so it keeps an old default there. values: lists of one value, by name. only: an earlier result, for its paths.
+function defaults.inside(values, commands, only)
+   local found, room = {}, 0
+   local function add(value, path, word, depth)
+      if commands.assign_field(word) or commands.assign(word) or only and only[path] == nil then
+         return
+      end
+      found[path] = depth > 0 and state.SCALAR[type(value)] and core.hash(tostring(value)) or false
+      for key, held in next, type(value) == "table" and depth < DEPTH and value or {} do
+         room = room - 1
+         if type(key) == "string" and (only or room > 0) then
+            add(held, path .. state.step(key), key, depth + 1)
+         end
+      end
+   end
+   for name, one in next, values do
+      room = MOST
+      add(one[1], name, name:match "[%w_]*$", 0)
+   end
+   return found
 end
 
 return defaults

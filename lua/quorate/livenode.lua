@@ -34,7 +34,7 @@ function livenode.main(kind)
    io.stdout:setvbuf "line"
    local done, driver = xpcall(function()
       local given = carry.unpack(assert(arguments.read_file(CARGO)))
-      return require(kind == "machine" and "quorate.machine" or "quorate.node").driver(given)
+      return kind == "machine" and require "quorate.machine".live(given) or require "quorate.node".driver(given)
    end, debug.traceback)
    if done then
       driver.apart = true

@@ -5,6 +5,7 @@
 --- snapshot() writes format 1: `self.state` and the other fields that have changed, as plain data.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local custom = require "quorate.custom"
 local shared = require "quorate.shared"
 local snapshot = require "quorate.snapshot"
 local standalone = require "quorate.standalone"
@@ -126,7 +127,8 @@ function machine.driver(given, by_hand)
       count = count + 1
       driver[count] = done and made or UNMADE
       begun[driver[count]] = fields_beside(driver[count])
-      keepers[count] = plain and done and snapshot.keeper(made, constants, by_hand, by_hand or driver.apart) or UNMADE
+      local is_kept = done and (plain or by_hand)
+      keepers[count] = is_kept and snapshot.keeper(made, constants, by_hand, by_hand or driver.apart) or UNMADE
       return count
    end
 
@@ -164,13 +166,27 @@ function machine.driver(given, by_hand)
    return driver, keepers
 end
 
---- The driver of a standalone node.
-function machine.standalone(given)
-   local driver, keepers = machine.driver(given, true)
-   if not driver.plain then
-      return driver
+--- Lets the core ask what the machine's own snapshots forget.
+local function with_inventory(driver, keepers)
+   local create = driver.create
+   function driver.inventory() end
+   function driver.create()
+      local number = create()
+      if keepers[number] ~= UNMADE then
+         driver.inventory = custom.watch(standalone.new(keepers[number]))
+      end
+      return number
    end
+   return driver
+end
+
+--- The driver of a node that has its process to itself. by_hand: it is a standalone node.
+function machine.live(given, by_hand)
+   local driver, keepers = machine.driver(given, by_hand)
    local create, load, latest = driver.create, driver.load, UNMADE
+   if not driver.plain then
+      return by_hand and with_inventory(driver, keepers) or driver
+   end
 
    function driver.create()
       if latest ~= UNMADE then -- the node executes its commands again
@@ -181,6 +197,10 @@ function machine.standalone(given)
       return number
    end
 
+   function driver.query(_, command)
+      return latest:query(command)
+   end
+
    function driver.apply(number, index, command)
       local answer = driver[number]:apply(index, command)
       latest:probe()
@@ -188,7 +208,7 @@ function machine.standalone(given)
    end
 
    function driver.save()
-      return latest:save(core.save_purpose())
+      return (by_hand and latest.save or latest.save_live)(latest, core.save_purpose())
    end
 
    function driver.load(number, bytes)
@@ -196,6 +216,10 @@ function machine.standalone(given)
    end
 
    return driver
+end
+
+function machine.standalone(given)
+   return machine.live(given, true)
 end
 
 return machine

@@ -92,7 +92,7 @@ function snapshot.keeper(machine, constants, by_hand, live)
    end
    self.begun = self:walk(self:variables())
    self.at_first = state.build(self.begun) -- a copy that never changes
-   self.functions = by_hand and later_functions(self.born, constants)
+   self.functions = live and later_functions(self.born, constants)
    self.defaults = by_hand and defaults.of(self.at_first, machine.apply, self.functions) or {}
    return self
 end
@@ -368,7 +368,7 @@ end
 
 --- Gives the machine the state of an exact snapshot. Returns all that the snapshot has.
 function Keeper:load(bytes)
-   local machine, saved, cells = self.machine, self:read(bytes, self.by_hand), select(2, self.own:named())
+   local machine, saved, cells = self.machine, self:read(bytes, self.live), select(2, self.own:named())
    for name in next, saved.upvalues do
       if not (cells[name] and cells[name].index) then
          missing(name)

@@ -2,73 +2,24 @@
 ---
 --- A written variable is saved even if it has its first value again. Earlier releases ignore the added keys: `written`,
 --- these variables; `slots` and `tables`, of quorate.variables; `noted`, the hash of each omitted value that a
---- command may have written unnoticed; and `used`, the fields that the code reads, by which a renamed one shows.
+--- command may have written unnoticed; `used` and `known`, the fields that the code reads and all its names, by which
+--- a renamed one shows; `memos`, the values that a query has changed; and `inside` with `source`, of quorate.defaults.
 ---
 --- `save` and `load` end with the inventory for the core (docs/reference/c-api.md), which words all warnings.
 local core = require "quorate.core"
+local defaults = require "quorate.defaults"
+local inventory = require "quorate.inventory"
 local snapshot = require "quorate.snapshot"
 local state = require "quorate.state"
-local syntax = require "quorate.syntax"
 local values = require "quorate.values"
 local variables = require "quorate.variables"
+local watch = require "quorate.watch"
+local writes = require "quorate.writes"
 
 local standalone = {}
 
 local PROBED <const> = 1024 -- bytes: so much plain data is compared after each command, until it has changed
-
--- Patterns for tokens with a space between them.
--- x = 1; x, y = 1, 2; Class.x = 1
-local ASSIGNS <const> = { "[^.{,] NAME = ", "[^{,] NAME , [%w_ ,.]*= ", "[^f] %. NAME = " }
--- self.x = 1; self.x, y = 1, 2; self[name] = 1
-local ASSIGNS_FIELD <const> = { "%. NAME = ", "%. NAME , [%w_ ,.]*= ", " self %b[] = " }
--- x[key] = 1; x.total = 1; table.insert(self.x, 1)
-local CHANGES <const> = {
-   " NAME %b[] = ", " NAME %. [%w_]+ = ", " NAME %b[] %b[] = ", " NAME %b[] %. [%w_]+ = ", " NAME %. [%w_]+ %b[] = ",
-   " NAME %. [%w_]+ %. [%w_]+ = ", " insert %( [%w_ .]-NAME ", " remove %( [%w_ .]-NAME ",
-}
--- x:deposit(1); local alias = self.x; helper(self.x), but not pairs(self.x)
-local ESCAPES <const> = { " NAME : ", "[=,] self %. NAME [^.[]", "[^s] %( self %. NAME [^.[]" }
-
---- Returns a function that says whether the functions' source has one of the patterns for a name.
-local function finder(functions, patterns)
-   local texts, known = {}, {}
-   for _, f in ipairs(functions) do
-      texts[#texts + 1] = syntax.candidates(f)[1] and syntax.text_of(f)
-   end
-   local text = table.concat(texts, " "):gsub(" local [%w_ ,]-= ", " = ")
-   return function(name)
-      if known[name] == nil then
-         known[name] = false
-         for _, pattern in ipairs(name:find "^[%w_]+$" and patterns or {}) do
-            known[name] = known[name] or text:find((pattern:gsub("NAME", name))) ~= nil
-         end
-      end
-      return known[name]
-   end
-end
-
---- What the source of a machine's commands seems to do with a name.
-local function commands_of(keeper)
-   local functions, query = {}, { keeper.machine.query }
-   for _, f in ipairs(keeper.functions) do
-      functions[#functions + 1] = f ~= query[1] and f or nil
-   end
-   local use = finder(functions, { " NAME " })
-   local query_assigns, query_changes = finder(query, ASSIGNS), finder(query, CHANGES)
-   return {
-      use = use, assign = finder(functions, ASSIGNS), assign_field = finder(functions, ASSIGNS_FIELD),
-      change = finder(functions, CHANGES), pass_on = finder(functions, ESCAPES),
-      read = finder(keeper.functions, { " NAME [^=]", " NAME == " }),
-      are_unknown = not syntax.candidates(keeper.machine.apply)[1],
-      leave_to_query = function(name) return not use(name) and (query_assigns(name) or query_changes(name)) end,
-   }
-end
-
---- The kind of an object in which no change shows: "o" for a store such as a database, "u" for a file.
-local function hidden_kind(object)
-   local has_methods, close = pcall(function() return object.close end)
-   return io.type(object) and "u" or type(object) == "userdata" and has_methods and close and "o" or nil
-end
+local QUERIED <const> = 32 -- pairs: the same around each query that may write
 
 local function name_of(group, key)
    return group == "fields" and "self" .. state.step(key) or key:gsub("^&", "")
@@ -99,8 +50,45 @@ function Standalone:add_own(group, key, first, commands)
    end
 end
 
+--- How to read each field and variable, by name.
+function Standalone:readers()
+   local found, machine, given = {}, self.keeper.machine, self.keeper.constants.owners[1][2]
+   for _, keys in ipairs { self.commands.fields, machine } do
+      for key in next, keys do
+         found[name_of("fields", key)] = function()
+            return (type(given) == "table" and { machine[key] } or { rawget(machine, key) })[1]
+         end
+      end
+   end
+   for _, own in ipairs(self.own) do
+      found[own.name] = own.read
+   end
+   for _, slots in ipairs { self.suspects, self.variables.written } do
+      for slot in next, slots do
+         local is_new = slot.entry and not (type(given) == "table" and given[slot.name] and found["self." .. slot.name])
+         local other = is_new and self.slots[slot.name]
+         if is_new and (not other or #slot.id < #other.id) then -- the outermost has the others
+            self.slots[slot.name] = slot
+         end
+      end
+   end
+   for name, slot in next, self.slots do
+      found[name] = function() return self.variables:get(slot) end
+   end
+   return found
+end
+
+--- Their values, each in a list.
+function Standalone:values()
+   local found = {}
+   for name, read in next, self:readers() do
+      found[name] = { read() }
+   end
+   return found
+end
+
 function standalone.new(keeper)
-   local commands = commands_of(keeper)
+   local commands = writes.of_commands(keeper)
    local self = setmetatable({ keeper = keeper, commands = commands }, Standalone)
    self.own, self.suspects, self.written, self.hidden, self.reset = {}, {}, {}, {}, {}
    self.variables = variables.of(keeper, commands)
@@ -116,14 +104,30 @@ function standalone.new(keeper)
       self.suspects[slot] = { id = slot.id, name = slot.name, hash = self:hash(read()), read = read }
    end
    for entry, object in next, keeper.first do
-      local kind = entry.kind == "userdata" and hidden_kind(object)
-      if kind then
-         self.hidden[state.path(entry)] = kind
+      if entry.kind == "userdata" then
+         self.hidden[state.path(entry)] = writes.kind_of_handle(commands, state.path(entry):match "[%w_]*$", object)
       end
    end
    for name, object in next, self.variables.unseen do -- a table here is too large to be watched
-      self.hidden[name] = commands.change(name) and "o" or commands.use(name) and hidden_kind(object) or nil
+      self.hidden[name] = commands.change(name) and "o"
+         or commands.use(name) and writes.kind_of_handle(commands, name, object) or nil
    end
+   for name, kind in next, writes.files(commands, keeper) do
+      self.hidden[name] = kind
+   end
+   self.slots, self.known, self.queried, self.memos, self.stale = {}, {}, {}, {}, {}
+   local queries_assign = commands.queries.source:find "%. [%w_]+ = "
+   for name, read in next, self:readers() do
+      local word = name:match "[%w_]*$"
+      self.known[name] = true
+      if commands.queries.use(word) and (queries_assign or commands.queries.write(word)) then
+         self.queried[name] = read
+      end
+   end
+   for _, slot in next, self.variables.slots do
+      self.known[slot.name] = true
+   end
+   self.inside = defaults.inside(self:values(), commands)
    self:arm()
    return self
 end
@@ -177,15 +181,33 @@ function Standalone:probe()
    end
 end
 
--- Saving and loading.
-
-local function line(kind, name, hash)
-   return ("%s%08x%s\n"):format(kind, (hash or 0) & 0xffffffff, (name:gsub("\n", " ")))
+--- Answers a query, and notes what it changes: right nodes differ there. Of a large value, only the source tells.
+function Standalone:query(command)
+   local before = {}
+   for name, read in next, self.queried do
+      before[name] = select(2, values.small_hashes(read(), QUERIED, {})) or false
+   end
+   local answer = self.keeper.machine:query(command)
+   for name, seen in next, before do
+      if not seen or seen ~= select(2, values.small_hashes(self.queried[name](), QUERIED, {})) then
+         local word = name:match "[%w_]*$"
+         local is_memo = seen or not name:find "^self" and self.commands.queries.change(word)
+         self.memos[word], self.queried[name] = is_memo and true or self.memos[word], nil
+      end
+   end
+   return answer
 end
 
-local function inventory(lines)
-   local text = table.concat(lines)
-   return text .. ("#fields %08x"):format(#text)
+-- Saving and loading.
+
+local line = inventory.line
+
+--- Keeps in `stale` the parts that still have the default of earlier code.
+function Standalone:look_at_stale()
+   local now = next(self.stale) and defaults.inside(self:values(), self.commands, self.inside)
+   for path, hash in next, self.stale do
+      self.stale[path] = now[path] == hash and hash or nil
+   end
 end
 
 --- A write that leaves an empty table empty is too rare to keep a stop from saving.
@@ -199,6 +221,10 @@ function Standalone:losses(omitted)
       for name, kind in next, some do
          kinds[name] = some == omitted and "o" or some == self.reset and "r" or kind
       end
+   end
+   self:look_at_stale()
+   for path in next, self.stale do
+      kinds[path] = "d"
    end
    for name, kind in next, kinds do
       lines[#lines + 1] = line(kind, name)
@@ -241,7 +267,7 @@ function Standalone:add_shared(saved)
       elseif saved then
          self.variables:save(slot, saved)
       end
-      lines[#lines + 1] = hash and self:shared_line("v", slot, hash) or nil
+      lines[#lines + 1] = hash and not self.memos[slot.name] and self:shared_line("v", slot, hash) or nil
    end
    table.sort(lines)
    return table.concat(lines)
@@ -254,6 +280,11 @@ function Standalone:save(is_kept, is_compared)
       shared = (is_kept or is_compared) and self:add_shared(is_kept and saved) or ""
       if is_kept then
          saved.written, saved.noted, saved.used = self.written, {}, {}
+         saved.known, saved.memos, saved.inside = self.known, self.memos, {}
+         saved.source = not next(self.stale) and self.commands.source_hash
+         for path, hash in next, self.inside do
+            saved.inside[path] = self.stale[path] or hash or nil
+         end
          for key in next, saved.fields do
             saved.used[key] = type(key) == "string" and self.commands.read(key) or nil
          end
@@ -269,11 +300,12 @@ function Standalone:save(is_kept, is_compared)
       return added
    end)
    for key, hash in next, plain do
-      lines[#lines + 1] = line("p", name_of("fields", key), hash)
+      lines[#lines + 1] = line(self.memos[key] and "q" or "p", name_of("fields", key), hash)
    end
    for _, one in ipairs(written) do
-      local hash = not (one.group == "fields" and plain[one.key]) and self:hash(one.value)
-      lines[#lines + 1] = hash and line("w", name_of(one.group, one.key), hash) or nil
+      local name, is_plain = name_of(one.group, one.key), one.group == "fields" and plain[one.key]
+      local hash = not is_plain and not self.memos[name:match "[%w_]*$"] and self:hash(one.value)
+      lines[#lines + 1] = hash and line("w", name, hash) or nil
    end
    table.sort(lines)
    lines[#lines + 1] = shared
@@ -285,7 +317,33 @@ function Standalone:save(is_kept, is_compared)
       lines[#lines + 1] = not suspect.group and self:shared_line("i", suspect, suspect.hash) or nil
    end
    lines[#lines + 1] = (is_kept or is_compared) and self:losses(self.keeper.left_out) or nil
-   return bytes .. inventory(lines)
+   return bytes .. inventory.of(lines)
+end
+
+--- A node of a live cluster adds only the written variables.
+function Standalone:save_live(is_kept)
+   return (self.keeper:save(is_kept and function(saved)
+      self:add_shared(saved)
+      for slot in next, self.variables.written do
+         if self.keeper.left_out[slot.name] then
+            watch.warn(slot.name .. " has changed, and a snapshot cannot keep it; no answer may depend on it")
+         end
+      end
+   end))
+end
+
+--- A saved name that this code has dropped counts only if the code also has a new one.
+function Standalone:check_names(saved)
+   local has_new = false
+   for name in next, self.known do
+      has_new = has_new or not (saved.known or {})[name]
+   end
+   for name in next, self.reset do
+      self.reset[name] = has_new or self.commands.read(name) or nil
+   end
+   for key in next, has_new and not self.commands.are_unknown and saved.used or {} do
+      self.reset[name_of("fields", key)] = not self.commands.read(key) or nil
+   end
 end
 
 function Standalone:load(bytes)
@@ -297,15 +355,20 @@ function Standalone:load(bytes)
    self.written, self.reset = saved.written or {}, {}
    self:note(saved.written and self.keeper:changed() or saved)
    self.variables:load(saved, self.reset)
-   for key in next, not self.commands.are_unknown and saved.used or {} do
-      self.reset[name_of("fields", key)] = not self.commands.read(key) or nil
+   self:check_names(saved)
+   self.stale = {}
+   for path, hash in next, saved.source ~= self.commands.source_hash and saved.inside or {} do
+      self.stale[path] = self.inside[path] and self.inside[path] ~= hash and hash or nil
+   end
+   for word in next, saved.memos or {} do
+      self.memos[word] = self.commands.queries.use(word) or nil
    end
    for _, suspect in ipairs(self:unwritten()) do
       local noted = (saved.noted or {})[suspect.id]
       self.reset[suspect.name] = noted and noted ~= suspect.hash or self.reset[suspect.name] or nil
    end
    self:arm()
-   return inventory { self:losses {} }
+   return inventory.of { self:losses {} }
 end
 
 return standalone

@@ -55,8 +55,8 @@ function values.hash(graph)
    return sum
 end
 
---- The hash of the fields that are plain data. A node by hand stops if it differs, so it has nothing that newer code
---- may change, such as a class's name. graph: one that has the fields, unless they are a tree.
+--- The hash of the fields that are plain data. A standalone node stops if it differs, so it has nothing that newer
+--- code may change, such as a class's name. graph: one that has the fields, unless they are a tree.
 --- Also returns the hash of each of these fields; the first result is their sum.
 function values.plain_hash(fields, graph)
    local sum, each = 0, {}
@@ -68,6 +68,33 @@ function values.plain_hash(fields, graph)
       end
    end
    return sum, each
+end
+
+--- Returns a hash without what a right restore() may change, order and empty entries, and then a strict hash.
+--- Nothing if the value has more than `room` pairs. closed: the tables that do not count, as keys.
+function values.small_hashes(root, room, closed)
+   local loose, strict = 0, 0
+   local function add(value, loose_path, path)
+      strict = strict + core.hash(path .. (state.SCALAR[type(value)] and tostring(value) or ""))
+      if state.SCALAR[type(value)] and value and value ~= 0 then
+         loose = loose + core.hash(loose_path .. tostring(math.type(value) and math.tointeger(value) or value))
+      elseif type(value) == "table" and not closed[value] then
+         closed[value] = true
+         for key, held in next, value do
+            room = room - 1
+            if room < 0 then
+               break
+            end
+            local step = state.SCALAR[type(key)] and state.step(key) or ""
+            add(held, loose_path .. (type(key) == "string" and step or ""), path .. step)
+         end
+         closed[value] = nil
+      end
+   end
+   add(root, "", "")
+   if room >= 0 then
+      return loose, strict
+   end
 end
 
 local function object(item)

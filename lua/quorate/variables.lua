@@ -1,5 +1,5 @@
 --- The variables in which a machine's commands may keep data: fields of its table, upvalues, globals and modules.
---- Only a standalone node saves them, because it has its process to itself.
+--- Only a live node saves them, because it has its process to itself.
 ---
 --- A slot is what can be written: an upvalue; one key of a table with code, such as _G; or any other table as
 --- a whole. Loading fills such a table in place, so all references to it stay valid.
@@ -14,7 +14,7 @@ local LARGE <const> = 1000 -- pairs
 local Variables = {}
 Variables.__index = Variables
 
---- keeper: of quorate.snapshot. commands: see quorate.standalone.
+--- keeper: of quorate.snapshot. commands: see quorate.writes.
 function variables.of(keeper, commands)
    local constants = keeper.constants
    local graph = constants.graph

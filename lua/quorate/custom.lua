@@ -1,0 +1,77 @@
+--- What the user's own snapshot() and restore() forget, on a standalone node. Neither is called for that.
+---
+--- A written value is omitted if the code of restore() does not reach it. The core also compares a loose hash of each
+--- small value across a restart of the same code.
+local inventory = require "quorate.inventory"
+local small_hashes = require "quorate.values".small_hashes
+local writes = require "quorate.writes"
+
+local custom = {}
+
+local SMALL <const> = 1000 -- pairs
+
+local function word_of(name)
+   return name:match "[%w_]*$"
+end
+
+--- Returns a function that gives the inventory. node: of quorate.standalone, for a machine that has just been made.
+function custom.watch(node)
+   local keeper, commands, first, losses = node.keeper, node.commands, {}, {}
+   local snapshot, restore = writes.of_method(keeper, "snapshot"), writes.of_method(keeper, "restore")
+   local apply = writes.of_method(keeper, "apply")
+   local queries, saving = writes.of_method(keeper, "query", apply), writes.of_method(keeper, "snapshot", apply)
+
+   local function is_restored(name)
+      local is_saved = snapshot.use(word_of(name)) or name:find "^self" and snapshot.reach_any_field
+      return restore.use(word_of(name)) or is_saved and restore.reach_any_field
+   end
+
+   local function is_data(word)
+      local is_read = commands.need(word) or commands.queries.reach_any_field
+      local is_memo = queries.write(word) or saving.write(word)
+      return (commands.use(word) or commands.reach_any_field) and is_read and not is_memo
+   end
+
+   --- Restored tables inside a value do not count.
+   local function look(name, values)
+      local closed = { [keeper.machine] = true }
+      for other, one in next, is_restored(name) and {} or values do
+         if type(one[1]) == "table" and is_restored(other) then
+            closed[one[1]] = true
+         end
+      end
+      return small_hashes(values[name][1], SMALL, closed)
+   end
+
+   local born = node:values()
+   for name in next, born do
+      first[name] = select(2, look(name, born)) or commands.change(word_of(name))
+   end
+   for name, kind in next, node.hidden do
+      local is_rewritten = name:find "^the data in " and restore.use "open"
+      losses[name] = kind == "o" and not (is_rewritten or is_restored(name)) or nil
+   end
+
+   return function()
+      node.variables:look()
+      local values, lines = node:values(), {}
+      for name in next, values do
+         if is_data(word_of(name)) then
+            local loose, strict = look(name, values)
+            local is_written = first[name] ~= (strict or false)
+            losses[name] = losses[name] or is_written and not is_restored(name) or nil
+            if loose and not commands.queries.write(word_of(name)) then
+               local kind = is_written and "c" or "i"
+               lines[#lines + 1] = inventory.line(kind, name .. "\0" .. commands.source_hash, loose)
+            end
+         end
+      end
+      for name in next, losses do
+         lines[#lines + 1] = inventory.line("o", name)
+      end
+      table.sort(lines)
+      return inventory.of(lines)
+   end
+end
+
+return custom

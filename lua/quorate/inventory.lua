@@ -1,0 +1,13 @@
+--- What a standalone node tells the core about a machine's fields (docs/reference/c-api.md).
+local inventory = {}
+
+function inventory.line(kind, name, hash)
+   return ("%s%08x"):format(kind, (hash or 0) & 0xffffffff) .. name:gsub("\n", " ") .. "\n"
+end
+
+function inventory.of(lines)
+   local text = table.concat(lines)
+   return text .. ("#fields %08x"):format(#text)
+end
+
+return inventory
