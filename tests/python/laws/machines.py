@@ -2,6 +2,7 @@
 
 A seed gives a machine whose fields hold a number inside nested values, and operations on its nodes.
 The oracle is a dict of the acknowledged numbers. A field that no command has written has the code's default.
+Each machine also has a memo that queries fill. Some have their own snapshots, which may forget a field.
 
 More seeds: python -m tests.python.laws.machines FIRST COUNT
 """
@@ -40,6 +41,45 @@ HOMES = {
     "python": {"field": "self.{}", "class": "M.{}", "global": "{}", "closure": "{}"},
     "lua": {"field": "self.{}", "class": "Class.{}", "global": "{}", "closure": "{}", "local": "{}"},
 }
+# Places with a plain number: where and how @ is declared, how `n` is written, and how it is read.
+# Commands write beside a setting, and never to it.
+SHAPES = {
+    "python": {
+        "file": (
+            "global",
+            "@ = Path(sys.argv[1]).parent / 'data' / f'@-{sys.argv[2]}'",
+            "@.write_text(str(n))",
+            "@.read_text() if @.exists() else <default>",
+        ),
+        "singleton": ("global", "@ = cache(lambda: [<default>])", "of_@ = @(); of_@[0] = n", "@()[0]"),
+        "setting": ("field", "self.@ = {'limit': <default>}", "self.@['last'] = n", "self.@['limit']"),
+    },
+    "lua": {
+        "file": (
+            "local",
+            "local @ = arg[1]:match '.*/' .. 'data/@-' .. arg[2]",
+            "io.open(@, 'w'):write(n):close()",
+            "io.open(@) and io.lines(@)() or <default>",
+        ),
+        "setting": ("field", "self.@ = { limit = <default> }", "self.@.last = n", "self.@.limit"),
+    },
+}
+OWN_SNAPSHOTS = {
+    "python": """def snapshot(self): return " ".join(map(str, [<saved>]))
+        def restore(self, data):
+            <scopes>
+            for place, n in enumerate(map(int, data.split())):
+                <restored>""",
+    "lua": """function self:snapshot() return table.concat({ <saved> }, " ") end
+    function self:restore(data)
+        local place = 0
+        for word in data:gmatch "%d+" do
+            local n = tonumber(word)
+            <restored>
+            place = place + 1
+        end
+    end""",
+}
 TEMPLATES = {
     "python": """
 from array import array
@@ -48,7 +88,9 @@ from dataclasses import dataclass
 from datetime import date
 from decimal import Decimal
 from enum import Enum
+from functools import cache
 from itertools import count
+from pathlib import Path
 from threading import Lock
 Level = Enum("Level", [f"L{n}" for n in range(99)])
 Pair = namedtuple("Pair", "<first> <second>", defaults=(0, 0))
@@ -59,6 +101,8 @@ class Box:
 class Frozen:
     <first>: object = 0
     <second>: object = 0
+MEMO = {}
+def text(n): return MEMO.setdefault(n, str(n))
 def closure(held): return lambda: held
 def locked(held):
     lock = Lock()
@@ -81,7 +125,8 @@ def define():
             <writes>
             return str(n)
         def query(self, command):
-            return " ".join(map(str, [<reads>]))
+            return " ".join(map(text, [<reads>]))
+        <own>
     return M
 M = define()""",
     "lua": """
@@ -89,6 +134,8 @@ local NIL, LEVELS, Box, Class = {}, {}, {}, { helper = function() end }
 for n = 1, 99 do LEVELS[n] = { n = n } end
 Box.__index = Box
 function Box:get() return self[1] end
+local memo = {}
+local function text(n) memo[n] = memo[n] or tostring(n) return memo[n] end
 local function closure(held) return function() return held end end
 local function cycle(held) local made = { held } made.me = made return made end
 <global>
@@ -104,10 +151,12 @@ local function M()
         <writes>
         return tostring(n)
     end
-    function self:query() return table.concat({ <reads> }, " ") end
+    function self:query() return text(table.concat({ <reads> }, " ")) end
+    <own>
     return self
 end""",
 }
+PLACES = 6
 OPERATIONS = ("restart", "kill", "restore", "restore", "reload", "member", "defaults", "defaults", "fee")
 
 
@@ -124,6 +173,8 @@ def forms(table):
 
 
 def generate_place(choose, language, number):
+    if number == PLACES - 1 and choose.random() < 0.6:
+        return Place(f"data{number}", choose.choice([*SHAPES[language]]), "", "", False)
     home, (make, read) = choose.choice([*HOMES[language], "field"]), choose.choice(forms(LEAVES[language]))
     wrappers = choose.choices(forms(WRAPPERS[language]), k=choose.randrange(4))
     if home in ("global", "class") and choose.random() < 0.2:
@@ -133,25 +184,37 @@ def generate_place(choose, language, number):
     return Place(f"data{number}", home, make, read, choose.random() < 0.5)
 
 
-def source(language, places, default, fee):
+def statements(language, one):
+    """Those that declare, write and read a place."""
+    lua = language == "lua"
+    path, first = HOMES[language][one.home].format(one.name), one.make.replace("@", "<default>")
+    declared = f"local {path}" if lua and one.home in ("closure", "local") else path.removeprefix("M.")
+    if one.in_place:
+        path, first = f"{path}[1]", f"{{ {first} }}" if lua else f"[0, {first}]"
+    return f"{declared} = {first}", f"{path} = {one.make.replace('@', 'n')}", one.read.replace("@", path)
+
+
+def source(language, places, default, fee, saved):
+    """`saved`: how many places the machine's own snapshots have; 0: it has none."""
     lua = language == "lua"
     lines = {key: [] for key in (*HOMES[language], "scopes", "writes")}
     reads = []
     for number, one in enumerate(places):
-        path, first = HOMES[language][one.home].format(one.name), one.make.replace("@", str(default))
-        declared = f"local {path}" if lua and one.home in ("closure", "local") else path.removeprefix("M.")
-        if one.in_place:
-            path, first = f"{path}[1]", f"{{ {first} }}" if lua else f"[0, {first}]"
-        lines[one.home].append(f"{declared} = {first}")
+        if one.home in SHAPES[language]:
+            home, declared, write, read = (part.replace("@", one.name) for part in SHAPES[language][one.home])
+        else:
+            home, declared, write, read = one.home, *statements(language, one)
+        lines[home].append(declared)
         if one.home in ("global", "closure"):
             lines["scopes"].append(f"{one.home.replace('closure', 'nonlocal')} {one.name}")
-        write = f"{path} = {one.make.replace('@', 'n')}"
         lines["writes"].append(f"if place == {number}" + (f" then {write} end" if lua else f": {write}"))
-        reads.append(f"({one.read.replace('@', path)})")
+        reads.append(f"({read})")
     words = {key: "; ".join(some) or ("" if lua else "pass") for key, some in lines.items()}
     words |= {"writes": "\n            ".join(lines["writes"]), "reads": ", ".join(reads), "fee": str(fee)}
     words["first"], words["second"] = ("held", "other") if default % 2 else ("other", "held")
-    text = TEMPLATES[language]
+    words |= {"saved": ", ".join(reads[:saved]), "restored": f"\n{' ' * 16}".join(lines["writes"][:saved])}
+    words["default"] = str(default)
+    text = TEMPLATES[language].replace("<own>", OWN_SNAPSHOTS[language] if saved else "")
     for key, word in words.items():
         text = text.replace(f"<{key}>", word)
     return text
@@ -160,7 +223,9 @@ def source(language, places, default, fee):
 class Trial:
     def __init__(self, folder, seed):
         self.choose, self.language = random.Random(seed), ("python", "lua")[seed % 2]
-        self.places = [generate_place(self.choose, self.language, number) for number in range(6)]
+        self.places = [generate_place(self.choose, self.language, number) for number in range(PLACES)]
+        self.saved = self.choose.randrange(3, PLACES) if seed % 3 == 2 else 0
+        self.exposed = set()  # the places that were written while `unchecked`
         self.default, self.charge, self.last_node = 10, 0, 1
         self.acknowledged, self.named, self.done, self.counts = {}, set(), [], Counter()
         self.unchecked = False  # the status says that a replay has differed, and covers no later write
@@ -169,28 +234,39 @@ class Trial:
         )
 
     def code(self):
-        return source(self.language, self.places, self.default, self.charge)
+        return source(self.language, self.places, self.default, self.charge, self.saved)
 
-    def write(self):
-        number = self.choose.randrange(len(self.places))
-        value = self.choose.choice([self.default, self.choose.randrange(30, 90)])
-        self.acknowledged[number] = self.nodes.call(f"{number} {value + self.charge}")
-        self.named |= {number} if self.unchecked else set()
+    def write(self, number):
+        """An earlier warning does not cover a new write. Beside own snapshots, only a change shows."""
+        value = self.choose.randrange(30, 90)
+        value = value if self.saved else self.choose.choice([self.default, value])
+        answer = self.nodes.call(f"{number} {value + self.charge}")
+        if self.places[number].home != "setting":
+            self.acknowledged[number] = answer
+        self.named.discard(number)
+        self.exposed = self.exposed | {number} if self.unchecked else self.exposed - {number}
         self.done.append(f"data{number} = {value}")
 
     def hear(self, text):
-        """Lua's variable is the whole table `Class`."""
+        """Lua's variable is the whole table `Class`. Own snapshots are compared as a whole."""
         for number, one in enumerate(self.places):
-            if one.name in text or (one.home == "class" and "Class" in text):
+            as_whole = number < self.saved and "has changed its data" in text
+            if one.name in text or (one.home == "class" and "Class" in text) or as_whole:
                 self.named.add(number)
 
     def check(self):
         answers, said = self.nodes.ask().split(), self.nodes.warnings()
         self.hear(said)
         self.unchecked = "later writes are not checked" in said
-        may_lose = (self.default, self.charge) != (10, 0) or any(
-            one.make.startswith(UNSAVABLE[self.language][0][:-2]) for one in self.places
+        may_lose = (
+            self.saved
+            or (self.default, self.charge) != (10, 0)
+            or any(
+                one.home in ("file", "singleton") or one.make.startswith(UNSAVABLE[self.language][0][:-2])
+                for one in self.places
+            )
         )
+        assert "memo" not in said.lower(), said
         assert may_lose or not said, f"a warning without a cause, after {self.done}: {said}"
         for number, answer in enumerate(answers):
             stands = answer == self.acknowledged.get(number, str(self.default))
@@ -229,6 +305,7 @@ class Trial:
 
     def fee(self):
         self.charge += 1
+        self.named |= self.exposed
         self.restart()
 
 
@@ -236,9 +313,11 @@ def run(folder, seed, steps=6):
     trial = Trial(folder, seed)
     with trial.nodes:
         trial.check()
+        for number in (*range(trial.saved), PLACES - 1):
+            trial.write(number)
         for operation in trial.choose.choices(OPERATIONS, k=steps):
             for _ in range(trial.choose.randrange(1, 4)):
-                trial.write()
+                trial.write(trial.choose.randrange(PLACES))
             trial.hear(trial.nodes.warnings())
             trial.done.append(operation)
             getattr(trial, operation)()
