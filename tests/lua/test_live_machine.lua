@@ -19,6 +19,27 @@ function Sum:query()
    return self.state.total .. " in " .. self.state.count
 end
 
+function TestLiveMachine:test_snapshots_keep_shared_variables()
+   local Orders, calls = { orders = {}, query = function() end }, 0
+   function Orders:apply(_, command)
+      table.insert(self.orders, command)
+      calls = calls + 1
+      return #self.orders .. " " .. calls
+   end
+   local c <close>, why, what = q.cluster {
+      machine = Orders, runtime = "live", transport = "ipc", snapshot_threshold = 10, timeout = 120,
+   }
+   lu.skipIf(what == "unsupported", why)
+   local client = assert(c, why):client()
+   for count = 1, 29 do
+      if count == 25 then
+         c:crash "all"
+         c:restart "all"
+      end
+      lu.assertEquals(client:call "nail", count .. " " .. count)
+   end
+end
+
 -- Each command counts once, whichever node is killed. A wiped node gets everything back from a snapshot.
 function TestLiveMachine:test_lives_dies_and_comes_back()
    local c <close>, why, what = q.cluster {

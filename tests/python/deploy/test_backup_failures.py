@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from coded_nodes import Coded, python
 from machines_by_hand import Served
 
 pytestmark = pytest.mark.slow
@@ -27,3 +28,16 @@ def test_the_leader_refuses_and_keeps_running(tmp_path: Path, kind, protocol):
             r.backup(tmp_path / "backup")
         assert r.client().call("6") == b"11"
         assert all(node.poll() is None for node in hand.running.values())
+
+
+def test_no_second_node_is_asked_after_a_snapshot_has_ended_a_process(tmp_path: Path):
+    """The machine is too large for digests, so only the backup calls snapshot() again."""
+    body = "def snapshot(self): return os._exit(1) if self.state == b'end' else bytes(5 << 20)"
+    with Coded(tmp_path, python("pass", "self.state = command", "1", "import os", body), nodes=3) as nodes:
+        nodes.call("begin")
+        nodes.tool("wait")
+        nodes.call("end")
+        with pytest.raises(q.NodeDownError, match=r"snapshot\(\) has probably failed"):
+            nodes.backup()
+        nodes.call("more")
+        assert sum(node.poll() is None for node in nodes.running.values()) == 2

@@ -7,25 +7,13 @@ import sys
 import pytest
 import quorate as q
 from checkout import ROOT
-from coded_nodes import EARLIER, Coded
+from coded_nodes import EARLIER, Coded, lua, python
 from commands import said_here
 from live_support import eventually
 
 pytestmark = pytest.mark.slow
 both = pytest.mark.parametrize("language", ["python", "lua"])
 OFTEN = ("snapshot_threshold = 10", "snapshot_keep = 0")
-
-
-def python(init, apply, query, top="", body=""):
-    methods = f" def __init__(self): {init}\n def apply(self, index, command): {apply}\n"
-    return f"{top}\nclass M(q.StateMachine):\n {body}\n{methods} def query(self, _): return str({query})"
-
-
-def lua(init, apply, query, top=""):
-    methods = (
-        f"function self:apply(_, command) {apply} end\nfunction self:query() return tostring({query}) end"
-    )
-    return f"{top}\nlocal function M() local self = {{}} {init}\n{methods}\nreturn self end"
 
 
 def fees(fee, language="python"):
@@ -74,6 +62,7 @@ def test_a_clean_stop_keeps_answers_and_a_replay_names_what_it_has_changed(tmp_p
         assert nodes.ask() == "950"
         assert "the replay of the log has changed self.sum" in nodes.warnings()
         assert b"has changed self.sum" in said_here(nodes, "health")[1]
+        assert "but the replay of a log has changed data" in nodes.tool("wait")
         for fee in (1, 5):
             nodes.restart(code=fees(fee, language))
             assert (nodes.ask(), nodes.warnings()) == ("990", "")
@@ -98,6 +87,32 @@ def test_a_contradicted_node_returns_only_with_the_old_code(tmp_path):
         assert eventually(lambda: not nodes.warnings())
         nodes.kill(2)
         assert nodes.ask() == "198"
+
+
+def test_a_contradicted_node_that_wins_an_election_gives_no_wrong_answer(tmp_path):
+    """Its peers start again with a far longer election timeout."""
+    with Coded(tmp_path, fees(1), nodes=3, options=['election_timeout = "300ms"']) as nodes:
+        nodes.call(100)
+        nodes.restart(1, code=fees(5), how=signal.SIGKILL)
+        assert eventually(lambda: "and the majority: the code has changed" in nodes.said(1))
+        nodes.close()
+        nodes.start(1)
+        assert eventually(lambda: nodes.said(1).count("listening on") == 3)
+        nodes.file.write_text(nodes.file.read_text().replace("300ms", "5s"))
+        nodes.code = fees(1)
+        nodes.start(2)
+        nodes.start(3)
+        assert nodes.ask() == "99"
+        assert eventually(lambda: "still differs from the majority" in nodes.said(1))
+
+
+def test_wait_returns_only_after_the_migration(tmp_path):
+    with Coded(tmp_path, fees(1), nodes=3) as nodes:
+        nodes.call(100)
+        for node in (1, 2, 3):
+            nodes.restart(node, code=fees(1) + "\n version = 2\n def migrate(self, _): self.sum *= 100")
+            nodes.tool("wait")
+            assert nodes.ask() == ("9900" if node == 3 else "99")
 
 
 @both

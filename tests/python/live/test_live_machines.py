@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from live_machines import Sum
+from live_machines import Orders, Sum
 from live_processes import pids, state
 from live_support import PATIENCE, PatientCluster, eventually
 from machines_by_hand import Served
@@ -46,6 +46,16 @@ def test_a_machine_lives_dies_and_comes_back(transport: str):
         assert client.call("", read=True) == b"1930 in 61"
         c.run_until(lambda c: len({n.applied for n in c.status().nodes}) == 1)
         assert c.check().verdict == "ok"
+
+
+@pytest.mark.slow
+def test_snapshots_keep_a_variable_of_the_class():
+    with PatientCluster("raft", machine=Orders, runtime="live", transport="ipc", snapshot_threshold=10) as c:
+        for count in range(1, 30):
+            if count == 25:
+                c.crash("all")
+                c.restart("all")
+            assert int(c.client().call("nail")) == count
 
 
 @pytest.mark.slow

@@ -19,6 +19,18 @@ PROGRAMS = {
 }
 
 
+def python(init, apply, query, top="", body=""):
+    methods = f" def __init__(self): {init}\n def apply(self, index, command): {apply}\n"
+    return f"{top}\nclass M(q.StateMachine):\n {body}\n{methods} def query(self, _): return str({query})"
+
+
+def lua(init, apply, query, top=""):
+    methods = (
+        f"function self:apply(_, command) {apply} end\nfunction self:query() return tostring({query}) end"
+    )
+    return f"{top}\nlocal function M() local self = {{}} {init}\n{methods}\nreturn self end"
+
+
 class Coded(ByHand):
     """A node runs the `code` of the time when it starts. `old`: the nodes that run the EARLIER release."""
 

@@ -67,6 +67,16 @@ class SlowlyUnsavable(Unsavable):
         return super().snapshot()
 
 
+class Orders(q.StateMachine):
+    """Keeps its data in the class."""
+
+    orders = []  # noqa: RUF012
+
+    def apply(self, index, command):
+        self.orders.append(command)
+        return str(len(self.orders))
+
+
 class ThirdSum(NewSum):
     version = 3
 
