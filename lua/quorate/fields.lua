@@ -6,6 +6,7 @@ local fields = {}
 
 local LIBRARY <const> = { id = true, peers = true }
 local DEPTH_MAX <const>, ITEMS_MAX <const> = 8, 10000 -- of a field that is described
+local ITEMS_SHORT <const> = 12
 
 --- The fields that the user's code has made, with `state`.
 function fields.own(node)
@@ -99,27 +100,27 @@ function fields.shown(value, depth)
    return "{ " .. table.concat(parts, ", ") .. " }"
 end
 
-local function is_list(value)
+local function is_list(value, items_max)
    local count = 0
    for _ in next, value do
       count = count + 1
-      if rawget(value, count) == nil or count > ITEMS_MAX then
-         return count > ITEMS_MAX
+      if rawget(value, count) == nil or count > items_max then
+         return count > items_max
       end
    end
    return true
 end
 
 --- As `shown`, but it gives a list as its items, shows no address, and calls no metamethod.
-local function text_of(field, node)
-   local above, left = { [node] = "self" }, ITEMS_MAX
+local function text_of(field, node, items_max)
+   local above, left = { [node] = "self" }, items_max or ITEMS_MAX
    local function listed(value, depth)
       if type(value) ~= "table" then
          return state.SCALAR[type(value)] and fields.shown(value) or "<" .. type(value) .. ">"
       elseif above[value] or depth > DEPTH_MAX then
          return above[value] or "{..}"
       end
-      local parts, in_order = {}, is_list(value)
+      local parts, in_order = {}, is_list(value, left)
       above[value] = "{..}"
       for key, held in next, value do
          left = left - 1
@@ -139,13 +140,19 @@ local function text_of(field, node)
    return listed(field, 1)
 end
 
+--- A value that a user's function has returned. It may be a whole log, in every step.
+function fields.short(value)
+   local prints_itself = type(value) ~= "table" or rawget(debug.getmetatable(value) or {}, "__tostring")
+   return prints_itself and tostring(value) or text_of(value, {}, ITEMS_SHORT)
+end
+
 --- The fields as qrt_extension.attributes gives them.
 function fields.described(node)
    local own, parts = fields.own(node), {}
    local function name_of(key)
       return type(key) == "string" and key or text_of(key, node)
    end
-   if type(own.state) == "table" and not is_list(own.state) then
+   if type(own.state) == "table" and not is_list(own.state, ITEMS_MAX) then
       for key, value in next, own.state do
          own["state." .. name_of(key)] = value
       end

@@ -1,4 +1,4 @@
---- Reads from the syntax of a user's goal what it means if it returns nothing (docs/reference/specification.md).
+--- Reads from the syntax of a user's function what it means if it returns nothing (docs/reference/specification.md).
 local syntax = require "quorate.syntax"
 
 local returns = {}
@@ -14,14 +14,15 @@ local function is_string(token)
    return token:find "^[\"']" or token:find "^%[[=[]"
 end
 
---- What the `return` at that token gives: "truth", a "reason" for a failure, an "unknown" value, or "nothing".
+--- What the `return` at that token gives: "truth", a "reason" for a failure, an "unknown" value, or "nothing". Also
+--- returns its last token.
 local function result_at(tokens, at)
-   local kind, depth, operand = nil, 0, at + 1
+   local kind, depth, operand, last = nil, 0, at + 1, nil
    for i = at + 1, #tokens do
       if ENDS[tokens[i]] then
          break
       end
-      depth = depth + (NESTING[tokens[i]] or 0)
+      depth, last = depth + (NESTING[tokens[i]] or 0), tokens[i]
       if depth == 0 and tokens[i] == "and" and is_string(tokens[tokens[i + 1] == "(" and i + 2 or i + 1]) then
          return "reason"
       end
@@ -30,7 +31,7 @@ local function result_at(tokens, at)
    local first = tokens[tokens[operand] == "(" and operand + 1 or operand]
    local is_reason = first == "false" or is_string(first) or first == "string" and tokens[operand + 2] == "format"
       or first == "nil" and tokens[operand + 1] == ","
-   return kind or is_reason and "reason" or (ENDS[first] or first == "nil") and "nothing" or "unknown"
+   return kind or is_reason and "reason" or (ENDS[first] or first == "nil") and "nothing" or "unknown", last
 end
 
 --- Whether it calls `error` or an assertion, such as `assert` or LuaUnit's `assertEquals`; from that token on.
@@ -44,40 +45,79 @@ local function raises(tokens, from)
    return false
 end
 
---- The same for a function, with the local functions that it uses.
-local function may_raise(f, seen)
+--- The same for a function, with the functions and the methods of `class` that it uses.
+local function may_raise(f, class, seen)
+   local tokens, used = syntax.candidates(f)[1] or {}, {}
    seen[f] = true
    for i = 1, debug.getinfo(f, "u").nups do
-      local _, used = debug.getupvalue(f, i)
-      if type(used) == "function" and not seen[used] and may_raise(used, seen) then
+      used[#used + 1] = select(2, debug.getupvalue(f, i))
+   end
+   for i, token in ipairs(tokens) do
+      if tokens[i + 1] == "(" then
+         used[#used + 1] = tokens[i - 1] == ":" and class[token] or rawget(_G, token)
+      end
+   end
+   for _, one in ipairs(used) do
+      if type(one) == "function" and not seen[one] and may_raise(one, class, seen) then
          return true
       end
    end
-   return raises(syntax.candidates(f)[1] or {})
+   return raises(tokens)
 end
 
-local function meaning_of(f, tokens)
-   local gives, parameters_end = {}, nil -- gives: the last `return` of each kind
-   for at, token in ipairs(tokens.own) do
-      gives[token == "return" and result_at(tokens.own, at)] = at
-      parameters_end = parameters_end or token == ")" and at
+--- Whether it assigns to a variable around it, as a function does that only observes.
+local function records(f, tokens)
+   local text = table.concat(tokens, " ")
+   for i = 1, debug.getinfo(f, "u").nups do
+      if text:find(" " .. debug.getupvalue(f, i) .. " = ", 1, true) then
+         return true
+      end
    end
-   if gives.truth and not raises(tokens.own) or parameters_end == #tokens - 1 then
+   return false
+end
+
+--- The place of the last `return` of each kind. `affirms` is that of a plain true, and `computes` that of a value
+--- which is no call's result.
+local function results_of(own)
+   local gives = {}
+   for at, token in ipairs(own) do
+      if token == "return" then
+         local kind, last = result_at(own, at)
+         local is_value = kind == "truth" or kind == "unknown"
+         gives[kind] = at
+         gives.affirms = own[at + 1] == "true" and at or gives.affirms
+         gives.computes = is_value and last ~= ")" and at or gives.computes
+      end
+   end
+   return gives
+end
+
+local function meaning_of(f, tokens, class, is_goal)
+   local gives, asserts = results_of(tokens.own), raises(tokens.own)
+   local last_value = math.max(gives.truth or 0, gives.unknown or 0)
+   local is_empty = table.concat(tokens):find "^[^)]*%)end$"
+   if is_empty or gives.affirms and not asserts then
+      return "none-value"
+   elseif raises(tokens.own, last_value + 1) or last_value == 0 and (gives.reason or may_raise(f, class, {})) then
+      return "none-holds"
+   elseif is_goal then -- an unknown value may be a reason, which only its calls can show
+      return gives.truth and not asserts and "none-guarded" or "nothing"
+   elseif last_value == 0 and not records(f, tokens) then
       return "none-value"
    end
-   local last_value = math.max(gives.truth or 0, gives.unknown or 0)
-   local holds = raises(tokens.own, last_value + 1) or last_value == 0 and (gives.reason or may_raise(f, {}))
-   return holds and "none-holds" or "nothing"
+   return (gives.nothing or gives.computes) and "none-guarded" or "nothing"
 end
 
---- A name of core.returned. It is "nothing" if the syntax leaves the meaning open.
-function returns.meaning_of_nothing(f)
-   local meaning
+--- Two names of core.returned: for no value, and for nil. They are "nothing" and "none-passed" if the syntax leaves the
+--- meaning open.
+function returns.meanings(f, class, is_goal)
+   local meaning, computes
    for _, tokens in ipairs(syntax.candidates(f)) do
-      local one = meaning_of(f, tokens)
+      local one, gives = meaning_of(f, tokens, class, is_goal), results_of(tokens.own)
       meaning = (meaning or one) == one and one or "nothing"
+      computes = computes ~= false and gives.computes ~= nil and not gives.nothing
    end
-   return meaning or "nothing"
+   return meaning or "nothing", computes and "none-value" or "none-passed"
 end
 
 return returns

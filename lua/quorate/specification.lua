@@ -2,6 +2,7 @@
 --- KINDS; a `leads_to` is two claims of one name (docs/guides/specification.md).
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local fields = require "quorate.fields"
 local project = require "quorate.project"
 local returns = require "quorate.returns"
 local running = require "quorate.running"
@@ -172,7 +173,7 @@ local function described(name, f, done, ...)
    elseif type(answer) == "table" and rawlen(answer) == 2 and rawget(answer, 1) == false then
       return RETURNED.pair, place_of(f)
    end
-   return RETURNED.truthy, tostring(answer)
+   return RETURNED.truthy, fields.short(answer)
 end
 
 --- Calls a user's function. Returns what it has returned, as a number of core.returned and a text. The core decides
@@ -190,7 +191,8 @@ function specification.new(class, known)
    project.record()
    for _, claim in ipairs(self.claims) do
       names.places[claim.name] = place_of(claim.call)
-      claim.nothing = claim.kind ~= "invariants" and claim.kind ~= "steps" and returns.meaning_of_nothing(claim.call)
+      local no_value, a_nil = returns.meanings(claim.call, class, claim.kind ~= "invariants" and claim.kind ~= "steps")
+      claim.by_source = { [RETURNED.nothing] = RETURNED[no_value], [RETURNED["none-passed"]] = RETURNED[a_nil] }
       names[claim.kind] = names[claim.kind] or {}
       names[claim.kind][#names[claim.kind] + 1] = not claim.second and claim.name or nil
    end
@@ -267,7 +269,7 @@ function Specification:judge(number, nodes, count, compares)
       error(("%s() changes n%d, but may only read the nodes (%s)")
          :format(claim.name, (at - 1) % count + 1, place_of(claim.call)), 0)
    end
-   return what == RETURNED.nothing and RETURNED[claim.nothing] or what, text
+   return claim.by_source[what] or what, text
 end
 
 return specification

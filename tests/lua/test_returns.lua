@@ -35,28 +35,28 @@ local TABLE <const> = {
    ["false and why"] = { returning(false, "why"), "no no no no no" },
    ["nil and why"] = { returning(nil, "why"), "no no no no no" },
    text = { returning "why", "no no no ok no" },
-   ["empty text"] = { returning "", "ok ok ok no* ok*" },
-   ["0"] = { returning(0), "no ok ok ok no" },
-   ["empty table"] = { returning {}, "no ok ok ok no" },
+   ["empty text"] = { returning "", "warns warns warns no* ok*" },
+   ["0"] = { returning(0), "no warns warns ok no" },
+   ["empty table"] = { returning {}, "no warns warns ok no" },
    pair = { returning { false, "why" }, "wrong* wrong* wrong* wrong* wrong*" },
    iterator = { function(given) return pairs(given) end, "wrong* wrong* wrong* wrong* wrong*" },
    assertion = { function() assert(false) end, "no no no wrong no" },
    error = { function(given) return #given + {} end, "wrong wrong* wrong wrong wrong*" },
-   asserts = { function(given) assert(given) end, "says* ok ok no says*" },
-   forgets = { function(given) asked(given) end, "says* unknown* warns* no says*" },
-   objects = { function(given) if not given then return "return true" end end, "says ok ok no says" },
-   ["objects with nil"] = { function(given) if not given then return nil, "no" end end, "says ok ok no says" },
-   ["never a value"] = { function(given) if not given then return given end end, "says unknown* warns no says" },
-   ["words in a comment"] = { function(it) if not it then return true end --[[ assert ]] end, "says no no no says" },
+   asserts = { function(given) assert(given) end, "ok ok ok no says*" },
+   forgets = { function(given) asked(given) end, "warns* unknown* warns* no says*" },
+   objects = { function(given) if not given then return "return true" end end, "ok ok ok no says" },
+   ["objects with nil"] = { function(given) if not given then return nil, "no" end end, "ok ok ok no says" },
+   ["never a value"] = { function(given) if not given then return given end end, "ok unknown* warns no says" },
+   ["words in a comment"] = { function(it) if not it then return true end --[[ assert ]] end, "warns no no no says" },
    ["no source"] = { load "assert(...)", "says unknown* warns no says" },
-   conjunction = { function(given) return assert(given) and nil end, "says* no* no* no ok" },
+   conjunction = { function(given) return assert(given) and nil end, "warns* no* no* no ok" },
    ["affirms late"] = { function(given) if asked(given) then return true end end, "wrong* ok ok no ok" },
    ["affirms early"] = { function(given) if not asked(given) then return true end end, "wrong* no ok ok says*" },
 }
 
 local function cell(holds, text, warnings, evidence)
    if not holds then
-      return (text:find "it%(%) r" or text:find "constraint.* failed") and "wrong" or "no"
+      return (text:gsub("warning: it", ""):find "it%(%) r" or text:find "constraint.* failed") and "wrong" or "no"
    end
    return next(warnings or {}) and "warns" or (evidence or ""):find "returned nothing" and "says" or "ok"
 end

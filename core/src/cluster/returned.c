@@ -1,15 +1,22 @@
 /* See returned.h. */
 #include "cluster/returned.h"
 
+#include <string.h>
+
 #include "base/json.h"
 #include "base/status.h"
 #include "base/text.h"
+#include "base/unicode.h"
 #include "check/check.h"
 #include "cluster/json/values.h"
 
 #define WAVERS "returns nothing, and true for other states; let it return true or false"
 #define UNSURE "returns nothing, which may mean true or false; let it return one of them"
 #define FORGETS "returns nothing and asserts nothing, so it judges nothing; add `return`"
+#define COUNTS_AS "returns %s, which counts as %s; let it return true or false, such as the result of a comparison"
+
+/* Rule 6. A claim keeps its first answer of the highest kind. Up to ODD_FALSY, a clear answer ends the doubt. */
+enum oddity { ODD_NONE, ODD_NOTHING, ODD_TEXT, ODD_FALSY, ODD_TRUE, ODD_VIOLATES, ODD_ERROR };
 
 static enum claim_answer is_false(struct buffer *why, const char *unless_said) {
     if (!why->size) buffer_printf(why, "%s", unless_said);
@@ -24,6 +31,14 @@ static enum claim_answer is_mistake(const char *name, const char *mistake, const
     return CLAIM_FAILED;
 }
 
+/* An empty list of offenders is no reason, so it needs words. Lua takes 0 and {} for true. */
+static enum claim_answer is_found_wrong(qrt_returned what, struct buffer *why) {
+    const char *shown = buffer_text(why);
+    bool empty = what == QRT_RETURNED_FALSY || !strcmp(shown, "0") || !strcmp(shown, "{}");
+    if (empty && why->size) buffer_printf(why, " is not true; let it return true if it finds nothing wrong");
+    return is_false(why, "it does not hold");
+}
+
 /* Rules 1 to 3. */
 static enum claim_answer read_value(const char *name, const char *place, bool by_truth, qrt_returned what,
                                     struct buffer *why) {
@@ -33,10 +48,12 @@ static enum claim_answer read_value(const char *name, const char *place, bool by
     case QRT_RETURNED_ASSERTION: return is_false(why, "an assertion failed");
     case QRT_RETURNED_TRUTHY:
     case QRT_RETURNED_FALSY:
-        if (by_truth) buffer_clear(why);
-        return by_truth && what == QRT_RETURNED_TRUTHY ? CLAIM_TRUE : is_false(why, "it does not hold");
+        if (!by_truth) return is_found_wrong(what, why);
+        buffer_clear(why);
+        return what == QRT_RETURNED_TRUTHY ? CLAIM_TRUE : is_false(why, "it does not hold");
     case QRT_RETURNED_GENERATOR:
-        return is_mistake(name, "returns a generator, which nothing runs; let it return true or false", place, why);
+        return is_mistake(name, "returns a generator or a function, which nothing runs; let it return true or false",
+                          place, why);
     case QRT_RETURNED_PAIR:
         return is_mistake(name, "returns a pair that begins with false; let it return the reason alone", place, why);
     case QRT_RETURNED_ERROR:
@@ -52,12 +69,54 @@ static enum claim_answer read_nothing(const struct specification *s, size_t i, q
     uint64_t bit = claim_bit(i);
     bool goal = !(claims_of_safety(s) & bit), unread = what == QRT_RETURNED_NOTHING;
     buffer_clear(why);
-    if (what == QRT_RETURNED_NONE_HOLDS || (what == QRT_RETURNED_NONE_GUARDED && !goal)) return CLAIM_TRUE;
+    bool holds = what == QRT_RETURNED_NONE_HOLDS || (what == QRT_RETURNED_NONE_GUARDED && !goal);
+    if (holds || unread) h->clear |= bit;
+    if (holds) return CLAIM_TRUE;
     if (what == QRT_RETURNED_NONE_FORGOTTEN && !(s->lenient & bit)) return is_mistake(c->name, FORGETS, c->place, why);
     if (goal && (!unread || h->valued & bit)) return is_false(why, RETURNED_NOTHING);
     h->silent |= bit;
     if (goal || (!unread && what != QRT_RETURNED_NONE_PASSED)) h->doubted |= bit;
     return c->kind == CLAIM_WHEN ? is_false(why, RETURNED_NOTHING) : CLAIM_TRUE;
+}
+
+static enum oddity oddity_of(bool goal, qrt_returned what, const char *text, enum oddity earlier) {
+    switch ((int)what) {
+    case QRT_RETURNED_TRUTHY: return goal ? ODD_TRUE : ODD_VIOLATES;
+    case QRT_RETURNED_FALSY: return goal ? ODD_FALSY : ODD_VIOLATES;
+    case QRT_RETURNED_TEXT:
+        if (!*text) return ODD_TRUE;
+        /* Several words are a reason, unless the function's other answer was false too. */
+        return strchr(text, ' ') && earlier != ODD_NOTHING ? ODD_NONE : ODD_TEXT;
+    case QRT_RETURNED_NONE_GUARDED:
+    case QRT_RETURNED_NONE_VALUE:
+    case QRT_RETURNED_NONE_PASSED: return goal ? ODD_NOTHING : ODD_NONE;
+    default: return ODD_NONE;
+    }
+}
+
+static void hear_odd(struct odd_answer *odd, bool goal, qrt_returned what, const char *text) {
+    enum oddity kind = oddity_of(goal, what, text, (enum oddity)odd->kind);
+    if (kind <= odd->kind) return;
+    struct buffer shown = {0};
+    unicode_show(&shown, bytes_text(kind == ODD_NOTHING ? "nothing" : text), sizeof odd->shown, 0);
+    odd->kind = (uint8_t)kind;
+    text_fit(odd->shown, sizeof odd->shown, what == QRT_RETURNED_TEXT ? "the string \"%s\"" : "%s",
+             buffer_text(&shown));
+    buffer_free(&shown);
+}
+
+/* Only true shows that an invariant's nothing may be false. Its other values say what is wrong. */
+static void hear_answer(const struct specification *s, size_t i, qrt_returned what, struct buffer *why,
+                        struct claims_heard *h) {
+    uint64_t bit = claim_bit(i);
+    bool goal = !(claims_of_safety(s) & bit);
+    bool valued = goal ? what <= QRT_RETURNED_FALSY : what == QRT_RETURNED_TRUE;
+    h->valued |= valued ? bit : s->affirms & bit;
+    if (!valued && what <= QRT_RETURNED_TEXT) h->worded |= bit;
+    if (what <= QRT_RETURNED_FALSE)
+        h->clear |= bit;
+    else
+        hear_odd(&h->odd[i], goal, what, why->size ? buffer_text(why) : "");
 }
 
 static bool lacks_a_node(const uint64_t *nodes, size_t count) {
@@ -72,13 +131,13 @@ enum claim_answer returned_claim(const struct specification *s, size_t i, const 
     uint64_t bit = claim_bit(i);
     origin_take(); /* of an earlier call */
     qrt_returned what = s->judge(s->context, (uint32_t)i, nodes, count, why);
-    h->valued |= what <= QRT_RETURNED_FALSY ? bit : s->affirms & bit;
-    if (what == QRT_RETURNED_TEXT) h->worded |= bit;
+    hear_answer(s, i, what, why, h);
     enum claim_answer answer = what >= QRT_RETURNED_NOTHING
                                    ? read_nothing(s, i, what, h, why)
                                    : read_value(c->name, c->place, !(claims_of_safety(s) & bit), what, why);
     if (what == QRT_RETURNED_ERROR && claims_of_progress(s) & bit) return CLAIM_FALSE;
     if (what == QRT_RETURNED_ERROR && c->kind == CLAIM_WHEN && lacks_a_node(nodes, count)) return CLAIM_FALSE;
+    if (what == QRT_RETURNED_ERROR && !(claims_of_safety(s) & bit)) h->odd[i].kind = ODD_ERROR;
     if (answer != CLAIM_TRUE) return answer;
     if (h->silent & h->valued & claims_of_safety(s) & ~s->lenient & bit)
         return is_mistake(c->name, WAVERS, c->place, why);
@@ -117,13 +176,43 @@ const char *returned_why_unsure(const struct claim *c) {
     return c->kind == CLAIM_THEN ? "its second function " UNSURE : "it " UNSURE;
 }
 
-void returned_tally(const struct specification *s, const struct claims_heard *h, uint64_t tally[TALLY_SIZE]) {
+static void keep_odder(struct odd_answer *kept, const struct odd_answer *other) {
+    bool sorts_first = other->kind == kept->kind && strcmp(other->shown, kept->shown) < 0;
+    if (other->kind > kept->kind || sorts_first) *kept = *other;
+}
+
+void returned_tally(const struct specification *s, const struct claims_heard *h, struct claims_tally *tally) {
     if (!s) return;
     const uint64_t rows[TALLY_ROWS] = {h->reached | (h->silent & ~h->valued & h->worded),
                                        returned_only_nothing(h) & h->doubted, h->valued,
-                                       returned_wavering(s, h) & s->lenient};
-    for (size_t i = 0; i < s->count; i++)
-        for (size_t row = 0; row < TALLY_ROWS; row++) tally[i * TALLY_ROWS + row] += rows[row] >> i & 1;
+                                       returned_wavering(s, h) & s->lenient, h->clear};
+    for (size_t i = 0; i < s->count; i++) {
+        for (size_t row = 0; row < TALLY_ROWS; row++) tally->rows[i][row] += rows[row] >> i & 1;
+        keep_odder(&tally->odd[i], &h->odd[i]);
+    }
+}
+
+json_t *returned_tally_part(const struct claims_tally *tally) {
+    json_t *part = json_array();
+    for (size_t i = 0; i < CLAIMS_MAX; i++) {
+        json_t *rows = json_array();
+        for (size_t row = 0; row < TALLY_ROWS; row++)
+            json_array_append_new(rows, json_integer((json_int_t)tally->rows[i][row]));
+        json_array_append_new(part, json_pack("{s:o, s:i, s:o}", "rows", rows, "odd", tally->odd[i].kind, "shown",
+                                              words_value(tally->odd[i].shown)));
+    }
+    return part;
+}
+
+void returned_tally_add(struct claims_tally *tally, const json_t *part) {
+    for (size_t i = 0; i < CLAIMS_MAX; i++) {
+        const json_t *claim = json_array_get(part, i), *rows = json_object_get(claim, "rows");
+        for (size_t row = 0; row < TALLY_ROWS; row++)
+            tally->rows[i][row] += (uint64_t)json_integer_value(json_array_get(rows, row));
+        struct odd_answer odd = {.kind = (uint8_t)whole_at(claim, "odd")};
+        text_format(odd.shown, sizeof odd.shown, "%s", text_at(claim, "shown"));
+        keep_odder(&tally->odd[i], &odd);
+    }
 }
 
 static void warn(json_t *report, struct buffer *text) {
@@ -139,7 +228,24 @@ static void add_missed(json_t *report, const char *name) {
     json_array_append_new(json_object_get(report, "missed"), words_value(name));
 }
 
-void returned_report(const struct specification *s, const uint64_t tally[TALLY_SIZE], const char *where,
+static void warn_of_odd(const struct claim *c, const struct odd_answer *odd, json_t *report) {
+    struct buffer text = {0};
+    const char *meaning = odd->kind == ODD_TRUE ? "true" : odd->kind == ODD_VIOLATES ? "a violation" : "false";
+    if (c->kind == CLAIM_WHEN || c->kind == CLAIM_THEN)
+        buffer_printf(&text, "the %s function of %s ", c->kind == CLAIM_WHEN ? "first" : "second", c->name);
+    else
+        buffer_printf(&text, "%s() ", c->name);
+    if (odd->kind == ODD_ERROR)
+        buffer_printf(&text, "raises an error, which counts as a violation; let it return false instead");
+    else
+        buffer_printf(&text, COUNTS_AS, *odd->shown ? odd->shown : "an object", meaning);
+    bool has_place = *c->place && c->kind != CLAIM_WHEN; /* a pair has that of its second function */
+    if (has_place && odd->kind == ODD_TRUE) buffer_printf(&text, " (%s)", c->place);
+    warn(report, &text);
+    buffer_free(&text);
+}
+
+void returned_report(const struct specification *s, const struct claims_tally *tally, const char *where,
                      json_t *report) {
     struct buffer text = {0};
     if (s && s->of[CLAIM_SOMETIMES]) {
@@ -148,7 +254,7 @@ void returned_report(const struct specification *s, const uint64_t tally[TALLY_S
     }
     for (size_t i = 0; s && i < s->count; i++) {
         const struct claim *c = &s->claims[i];
-        const uint64_t *row = &tally[i * TALLY_ROWS];
+        const uint64_t *row = tally->rows[i];
         bool sometimes = c->kind == CLAIM_SOMETIMES, when = c->kind == CLAIM_WHEN;
         uint64_t assumed = (sometimes || when) && row[TALLY_VALUED] ? 0 : row[TALLY_ASSUMED];
         if (sometimes) put_int(json_object_get(report, "sometimes"), c->name, row[TALLY_REACHED] + assumed);
@@ -167,6 +273,8 @@ void returned_report(const struct specification *s, const uint64_t tally[TALLY_S
             buffer_printf(&text, "%s was never reached %s, %s", c->name, where,
                           required ? "but it is in must_reach" : "so the verdicts say nothing about that case");
         if (text.size) warn(report, &text);
+        bool may_be_false = row[TALLY_CLEAR] || ((sometimes || when) && !where);
+        if (tally->odd[i].kind > (may_be_false ? ODD_FALSY : ODD_NONE)) warn_of_odd(c, &tally->odd[i], report);
     }
     buffer_free(&text);
 }

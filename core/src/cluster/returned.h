@@ -4,13 +4,15 @@
  *  1. True and an empty text hold. False, another text and a failed assertion do not.
  *  2. A number or a container counts by its truth. But it violates an invariant, a property of steps or a campaign's
  *     property, which may return what they have found wrong.
- *  3. A generator, or a pair that begins with false, is a mistake in the function. So is an error, except in
- *     `eventually` and the second function of `leads_to`, which need not make sense in every state; and in its
- *     first function while a node is missing.
+ *  3. A generator, an uncalled method, or a pair that begins with false, is a mistake in the function. So is an error,
+ *     except in `eventually` and the second function of `leads_to`, which need not make sense in every state; and in
+ *     its first function while a node is missing.
  *  4. Nothing means what the function's source says. Without a source it counts as true, until the function returns a
  *     truth value. The evidence then says so, `sometimes` warns, and `eventually` and `leads_to` are unknown. But
  *     it never begins a wait: for the first function of `leads_to` it counts as false.
- *  5. A constraint only counts by its truth, also if it is a text. */
+ *  5. A constraint only counts by its truth, also if it is a text.
+ *  6. An answer that can be read in two ways is shown in the report's warnings: a count of offenders and a leader's id
+ *     are the same number. */
 #pragma once
 
 #include <jansson.h>
@@ -37,10 +39,17 @@ uint64_t returned_unsure(const struct specification *s, const struct claims_hear
 const char *returned_why_unsure(const struct claim *c);
 
 /* A tally counts runs or searches: for each claim, those in which it was reached, and so on. */
-enum { TALLY_REACHED, TALLY_ASSUMED, TALLY_VALUED, TALLY_WAVERED, TALLY_ROWS, TALLY_SIZE = TALLY_ROWS * CLAIMS_MAX };
-void returned_tally(const struct specification *s, const struct claims_heard *h, uint64_t tally[TALLY_SIZE]);
+enum { TALLY_REACHED, TALLY_ASSUMED, TALLY_VALUED, TALLY_WAVERED, TALLY_CLEAR, TALLY_ROWS };
+struct claims_tally {
+    uint64_t rows[CLAIMS_MAX][TALLY_ROWS];
+    struct odd_answer odd[CLAIMS_MAX];
+};
+void returned_tally(const struct specification *s, const struct claims_heard *h, struct claims_tally *tally);
+/* For the parts of a campaign. The sum does not depend on their order. */
+json_t *returned_tally_part(const struct claims_tally *tally);
+void returned_tally_add(struct claims_tally *tally, const json_t *part);
 /* Adds the table "sometimes" to a report, and lines to its "warnings"; also the list "missed", if something in must_reach
  * was not reached. where: "in this run"; NULL: the test has ended early, so nothing is said about what it has not seen.
- * s may be NULL in both functions. */
-void returned_report(const struct specification *s, const uint64_t tally[TALLY_SIZE], const char *where,
+ * s may be NULL here and in returned_tally. */
+void returned_report(const struct specification *s, const struct claims_tally *tally, const char *where,
                      json_t *report);

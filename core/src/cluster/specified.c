@@ -468,10 +468,10 @@ struct claims_heard specified_heard(const struct cluster *c) {
 }
 
 void specified_report(const struct cluster *c, json_t *report) {
-    uint64_t tally[TALLY_SIZE] = {0};
+    struct claims_tally tally = {0};
     if (!c->specified) return;
-    returned_tally(c->specified->of, &c->specified->heard, tally);
-    returned_report(c->specified->of, tally, "in this run", report);
+    returned_tally(c->specified->of, &c->specified->heard, &tally);
+    returned_report(c->specified->of, &tally, "in this run", report);
     int64_t left = specified_until(c, false) - cluster_now(c);
     put_seconds(report, "settles_in", left > 0 ? left : 0);
 }

@@ -40,12 +40,20 @@ struct specification {
     void *(*copy)(const void *state, struct error *why);
 };
 
-/* What the claims have answered so far, in a run or a search (cluster/returned.h). Each is a set of claims. */
+/* An answer that is no truth value, and may not mean what it counts as (cluster/returned.c). */
+struct odd_answer {
+    uint8_t kind;
+    char shown[47];
+};
+
+/* What the claims have answered so far, in a run or a search (cluster/returned.h). Each number is a set of claims. */
 struct claims_heard {
     uint64_t reached;        /* were true */
-    uint64_t valued, worded; /* returned a truth value; a text */
+    uint64_t valued, worded; /* returned a truth value; a reason */
     uint64_t silent;         /* returned nothing, and it counted as true without a sign that it is */
     uint64_t doubted;        /* those of them that get a warning if they return nothing else */
+    uint64_t clear;          /* returned true or false, or held by returning nothing */
+    struct odd_answer odd[CLAIMS_MAX];
 };
 
 static inline uint64_t claim_bit(size_t claim) {

@@ -131,15 +131,15 @@ TABLE = {
     "true": (returning(True), "ok ok ok ok ok"),
     "false": (returning(False), "no no no no no"),
     "text": (returning("why"), "no no no ok no"),
-    "empty text": (returning(""), "ok ok ok no ok"),
-    "1": (returning(1), "no ok ok ok no"),
+    "empty text": (returning(""), "warns warns warns no ok"),
+    "1": (returning(1), "no warns warns ok no"),
     "0": (returning(0), "no no no no no"),
-    "list": (returning([False, 2]), "no ok ok ok no"),
+    "list": (returning([False, 2]), "no warns warns ok no"),
     "empty list": (returning([]), "no no no no no"),
     "numpy true": (partial(numpy, lambda np: np.all([1])), "ok* ok ok ok ok*"),
     "numpy false": (partial(numpy, lambda np: np.all([0])), "no no no no no"),
     "pair": (returning((False, "why")), "wrong* wrong* wrong* wrong* wrong*"),
-    "true pair": (returning((True, "why")), "no ok ok ok no"),
+    "true pair": (returning((True, "why")), "no warns warns ok no"),
     "generator": (yields, "wrong* wrong* wrong* wrong* wrong*"),
     "iterator": (lambda given: map(bool, [0]), "wrong* wrong* wrong* wrong* wrong*"),
     "assertion": (fails, "no no no wrong no"),
@@ -161,7 +161,7 @@ TABLE = {
     "forgets beside a list": (forgets_beside_a_list, "wrong* wrong* wrong* no warns*"),
     "forgets a helper": (forgets_a_helper, "wrong wrong wrong no warns"),
     "forgets a method": (forgets_a_method, "wrong wrong wrong no warns"),
-    "no source, asserts": (without_source("assert given"), "says* unknown* warns* no says*"),
+    "no source, asserts": (without_source("assert given"), "ok ok ok no ok"),
     "no source, forgets": (without_source("bool(given)"), "says* unknown* warns* no says*"),
     "no source, lambda": (eval("lambda given: given and None"), "says* no no no ok"),
 }
@@ -224,7 +224,7 @@ def test_the_table(row):
 
 @pytest.mark.parametrize("role", ROLES[:3])
 def test_a_campaign_tells_of_a_function_that_only_returned_nothing(role):
-    function, cells = TABLE["no source, asserts"]
+    function, cells = TABLE["no source, forgets"]
     assert in_a_campaign(role, function) == cells.split()[ROLES.index(role)].rstrip("*")
 
 

@@ -72,12 +72,12 @@ struct campaign {
     os_condition turned;
     struct failure *failures;
     size_t failure_count, failure_capacity, saved_count;
-    uint64_t
-        sometimes[COVERAGE_COUNT + TALLY_SIZE]; /* seeds, by condition of coverage and then as a tally of the claims */
-    uint64_t unjudged;                          /* see run_result */
-    uint64_t differed;                          /* seeds whose second run was different, if that is only a warning */
-    json_t *directives;                         /* their sum: fault/idle.h */
-    json_t *limits;                             /* of the first seed that has met any and is not ok */
+    uint64_t sometimes[COVERAGE_COUNT]; /* seeds, by condition of coverage */
+    struct claims_tally claims;
+    uint64_t unjudged;  /* see run_result */
+    uint64_t differed;  /* seeds whose second run was different, if that is only a warning */
+    json_t *directives; /* their sum: fault/idle.h */
+    json_t *limits;     /* of the first seed that has met any and is not ok */
     uint64_t limits_seed;
     json_t *caveats; /* by kind: that of the first seed that has one, with its "seed" and the number of "seeds" */
     json_t *groups, *causes; /* of causes.h; their list, once the campaign has ended */
@@ -332,7 +332,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
         row->violated |= slot_bit(slot);
     }
     for (size_t k = 0; k < COVERAGE_COUNT; k++) c->sometimes[k] += r->sometimes >> k & 1;
-    returned_tally(protocol_specification(c->own), &r->heard, c->sometimes + COVERAGE_COUNT);
+    returned_tally(protocol_specification(c->own), &r->heard, &c->claims);
     fault_tally_enter(&c->faults, &r->fault_kinds);
     c->unjudged |= r->unjudged;
     c->differed += r->differed;
@@ -604,11 +604,12 @@ const char *campaign_part(struct campaign *c) {
         json_array_append_new(hits, json_integer((json_int_t)c->properties[i].hits));
         json_array_append_new(totals, total_part(&c->properties[i].total));
     }
-    for (size_t i = 0; i < COVERAGE_COUNT + TALLY_SIZE; i++)
+    for (size_t i = 0; i < COVERAGE_COUNT; i++)
         json_array_append_new(sometimes, json_integer((json_int_t)c->sometimes[i]));
     json_t *root = json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s}", "version", version_text(), "rows", rows, "failures",
                              failures, "properties", names, "hits", hits, "sometimes", sometimes, "error", c->error);
     json_object_set_new(root, "totals", totals);
+    json_object_set_new(root, "claims", returned_tally_part(&c->claims));
     json_object_set_new(root, "faults", fault_tally_part(&c->faults));
     put_int(root, "unjudged", c->unjudged);
     put_int(root, "differed", c->differed);
@@ -667,12 +668,12 @@ static bool add_part(struct campaign *c, json_t *root) {
         c->properties[slot].hits += (uint64_t)json_integer_value(json_array_get(hits, i));
         if (!total_add(&c->properties[slot].total, json_array_get(json_object_get(root, "totals"), i))) return false;
     }
-    for (i = 0; i < COVERAGE_COUNT + TALLY_SIZE; i++)
-        c->sometimes[i] += (uint64_t)json_integer_value(json_array_get(sometimes, i));
+    for (i = 0; i < COVERAGE_COUNT; i++) c->sometimes[i] += (uint64_t)json_integer_value(json_array_get(sometimes, i));
     if (!timing_add(&c->asked.timing, json_object_get(root, "timing"))) return false;
     json_array_foreach(rows, i, one) if (!add_row(c, one, bits)) return false;
     json_array_foreach(failures, i, one) if (!add_failure(c, one)) return false;
     if (c->asked.grade && !grade_add(c->asked.grade, json_object_get(root, "grade"))) return false;
+    returned_tally_add(&c->claims, json_object_get(root, "claims"));
     fault_tally_add(&c->faults, json_object_get(root, "faults"));
     c->unjudged |= (uint64_t)json_integer_value(json_object_get(root, "unjudged"));
     c->differed += (uint64_t)json_integer_value(json_object_get(root, "differed"));
@@ -761,7 +762,7 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     }
     json_object_set_new(root, "properties", properties);
     json_object_set_new(root, "sometimes", sometimes);
-    returned_report(protocol_specification(c->own), c->sometimes + COVERAGE_COUNT, "in any seed", root);
+    returned_report(protocol_specification(c->own), &c->claims, "in any seed", root);
     impure_warn(protocol_impure(c->own), root);
     unjudged_warn(c->unjudged, root);
     warn_of_differences(c, root);

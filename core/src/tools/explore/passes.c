@@ -46,13 +46,13 @@ static void judge_required(const struct specification *s, const struct claims_he
 }
 
 static void report_heard(const struct specification *s, const struct claims_heard *h, bool violated, json_t *root) {
-    uint64_t tally[TALLY_SIZE] = {0};
+    struct claims_tally tally = {0};
     for (uint64_t left = returned_wavering(s, h) & ~s->lenient & ~s->affirms; left; left &= left - 1) {
         if (!json_object_get(root, "wavering")) json_object_set_new(root, "wavering", json_array());
         json_array_append_new(json_object_get(root, "wavering"), words_value(s->claims[__builtin_ctzll(left)].name));
     }
-    returned_tally(s, h, tally);
-    returned_report(s, tally, violated ? NULL : "in this search", root);
+    returned_tally(s, h, &tally);
+    returned_report(s, &tally, violated ? NULL : "in this search", root);
 }
 
 /* A run to a violation comes with the text of its own pass alone. Otherwise the passes follow each other, and the first

@@ -7,19 +7,24 @@ from __future__ import annotations
 
 import ast
 import contextlib
+import dis
 import inspect
+import itertools
 import os
+import sys
 import traceback
 from collections.abc import Iterator
-from types import FunctionType
+from types import BuiltinMethodType, FunctionType, MethodType
 from typing import Any
 
 from quorate._bridge.ffi import lib
 from quorate._user.calls.callbacks import note_origin, place_in_code
 from quorate._user.calls.debuggers import interrupt_of
+from quorate._user.objects.state import SCALARS
 from quorate._user.source.syntax import tree_of
 
 _TRUE = lib.QRT_RETURNED_TRUE, ""  # the usual answer
+_ITEMS_SHOWN = 9
 
 
 def unwrapped(function: Any) -> Any:
@@ -43,7 +48,7 @@ def _place_of_error(error: AssertionError, with_source: bool) -> str:
 
 
 def answer_of(function: Any, argument: object, none: int, *, shown: bool = True) -> tuple[int, str]:
-    """Calls it, and returns a qrt_returned with its text. Without `shown`, an object gets no text."""
+    """Calls it, and returns a qrt_returned with its text. Without `shown`, an object's text is short."""
     try:
         answer = function(argument)
     except AssertionError as error:
@@ -64,11 +69,23 @@ def answer_of(function: Any, argument: object, none: int, *, shown: bool = True)
         return lib.QRT_RETURNED_TRUE if answer else lib.QRT_RETURNED_FALSE, ""
     if isinstance(answer, str):
         return lib.QRT_RETURNED_TEXT, answer
-    if isinstance(answer, Iterator) or inspect.iscoroutine(answer) or inspect.isasyncgen(answer):
+    not_run = isinstance(answer, (Iterator, MethodType, BuiltinMethodType))
+    if not_run or inspect.iscoroutine(answer) or inspect.isasyncgen(answer):
         return lib.QRT_RETURNED_GENERATOR, place_of(function)
     if type(answer) is tuple and len(answer) == 2 and _is_truth(answer[0]) and not answer[0]:
         return lib.QRT_RETURNED_PAIR, place_of(function)
-    return lib.QRT_RETURNED_TRUTHY if answer else lib.QRT_RETURNED_FALSY, str(answer) if shown else ""
+    text = str(answer) if shown else _short(answer)
+    return lib.QRT_RETURNED_TRUTHY if answer else lib.QRT_RETURNED_FALSY, text
+
+
+def _short(value: Any) -> str:
+    """A goal may return a whole log in every step. So this is quick, and calls none of the user's code."""
+    kind = type(value)
+    is_few = kind in (list, tuple) and len(value) <= _ITEMS_SHOWN
+    if all(type(one) in SCALARS for one in (value if is_few else [value])):
+        with contextlib.suppress(ValueError):  # an int with thousands of digits
+            return repr(value)
+    return f"a value of type {kind.__name__}"
 
 
 def _is_truth(value: Any) -> bool:
@@ -82,6 +99,8 @@ def meaning_of_none(function: Any, kind: type) -> Any:
     function = unwrapped(function)
     function = function if isinstance(function, FunctionType) else type(function).__call__
     if (tree := tree_of(function)) is None:
+        if isinstance(function, FunctionType) and _only_objects(function, kind):
+            return lib.QRT_RETURNED_NONE_HOLDS
         expression = getattr(function, "__name__", "") == "<lambda>"
         return lib.QRT_RETURNED_NONE_PASSED if expression else lib.QRT_RETURNED_NOTHING
     results = list(_results(tree.body, last=True))
@@ -98,6 +117,34 @@ def meaning_of_none(function: Any, kind: type) -> Any:
         return lib.QRT_RETURNED_NONE_HOLDS
     affirms = not asserts and any(_is(one, True) for one in values)
     return lib.QRT_RETURNED_NONE_VALUE if affirms else lib.QRT_RETURNED_NONE_GUARDED
+
+
+def _only_objects(function: FunctionType, kind: type) -> bool:
+    """Whether its bytecode says what is wrong, and nothing else. `python -c` keeps no source."""
+    results: list[object] = []
+    for before, step in itertools.pairwise(dis.get_instructions(function)):
+        if step.opname == "RETURN_CONST":
+            results.append(step.argval)
+        elif step.opname == "RETURN_VALUE":
+            is_text = before.opname == "BUILD_STRING"
+            if step.is_jump_target or not (is_text or "_CONST" in before.opname):
+                return False
+            results.append("text" if is_text else before.argval)
+    if values := [one for one in results if one is not None]:
+        return all(one is False or isinstance(one, str) for one in values)
+    return _raises(function, kind, set())
+
+
+def _raises(function: FunctionType, kind: type, seen: set[FunctionType]) -> bool:
+    """Whether it asserts or raises, or a function or method that it names does."""
+    seen.add(function)
+    names, outer = function.__code__.co_names + function.__code__.co_freevars, _outer(function)
+    if any(step.opname == "RAISE_VARARGS" for step in dis.get_instructions(function)):
+        return True
+    named = [outer.get(name, getattr(kind, name, None)) for name in names]
+    helpers = [one for one in named if isinstance(one, FunctionType)]
+    by_library = any(name.startswith("assert") for name in names)
+    return by_library or any(one not in seen and _raises(one, kind, seen) for one in helpers)
 
 
 def may_be_guarded(function: Any) -> bool:
@@ -147,23 +194,43 @@ def _results(code: Any, last: bool) -> Iterator[ast.expr]:
             yield ast.Constant(None)
 
 
+def _outer(function: FunctionType) -> dict[str, Any]:
+    """The variables around a function."""
+    outer = dict(function.__globals__)
+    for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
+        with contextlib.suppress(ValueError):  # the cell is empty
+            outer[name] = cell.cell_contents
+    return outer
+
+
+def _queries(name: str, kind: type) -> list[Any]:
+    """The methods of that name in the node's class and the classes beside it, if each returns a value."""
+    modules = [sys.modules.get(base.__module__) for base in kind.__mro__[:-1]]
+    beside = [one for module in modules if module for one in vars(module).values() if isinstance(one, type)]
+    methods = [getattr(owner, name) for owner in (kind, *beside) if hasattr(owner, name)]
+    for tree in map(tree_of, methods):
+        if tree is None or any(_is(one, None) for one in _results(tree.body, last=True)):
+            return []
+    return methods
+
+
 def _may_object(function: Any, kind: type, seen: set[int]) -> bool:
     """Whether it, or a function that it names, raises an error or may have an effect outside of itself."""
     if id(function) in seen or (tree := tree_of(function)) is None:
         return id(function) not in seen
     seen.add(id(function))
-    outer = dict(function.__globals__)
-    for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
-        with contextlib.suppress(ValueError):  # the cell is empty
-            outer[name] = cell.cell_contents
+    outer = _outer(function)
     named = []
     for one in ast.walk(tree):
         match one:
             case ast.Assert() | ast.Raise() | ast.Global() | ast.Nonlocal():
                 return True
             case ast.Expr(ast.Call(ast.Attribute(attr=name))):
-                if not any(hasattr(owner, name) for owner in (list, set, dict)):
+                if any(hasattr(owner, name) for owner in (list, set, dict)):
+                    continue
+                if not (queries := _queries(name, kind)):
                     return True
+                named += queries
             case ast.Expr(ast.Call(ast.Name(name))) if name in function.__code__.co_varnames:
                 return True
             case ast.Attribute(attr=name) if inspect.isfunction(getattr(kind, name, None)):

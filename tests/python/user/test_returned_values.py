@@ -1,0 +1,214 @@
+"""Ways to write a property, in both languages: each gets the right verdict, or advice on what to return."""
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+import quorate as q
+from lua_support import run_lua
+
+pytestmark = pytest.mark.filterwarnings("error")
+
+# Each means "n is ok". These get the right verdict everywhere, and no advice.
+PLAIN = {
+    "bool": ("return n.ok", "return n.ok"),
+    "numpy bool": ("return numpy.all([n.ok])", None),
+    "assert": ("assert n.ok", "assert(n.ok)"),
+    "assert, true": ("assert n.ok; return True", "assert(n.ok) return true"),
+    "return assert": (None, "return assert(n.ok, 'not ok')"),
+    "numpy assert": ("numpy.testing.assert_equal(bad(n), [])", None),
+    "reason or nothing": ("if bad(n): return f'not {n.id}'", "if not n.ok then return 'not ok' end"),
+    "condition or reason": ("return n.ok or 'not ok'", "return n.ok or 'not ok'"),
+    "condition, reason": (None, "return n.ok, 'not ok'"),
+    "nil, reason": (None, "if not n.ok then return nil, 'not ok' end return true"),
+    "false or nothing": ("if bad(n): return False", "if not n.ok then return false end"),
+    "guard": (
+        "if not n.asked: return\n return not bad(n)",
+        "if not n.asked then return end return #bad(n) == 0",
+    ),
+    "helper": ("return fine(n)", "return fine(n)"),
+    "helper asserts": ("insist(n)", "insist(n)"),
+    "method asserts": ("n.check()", "n:check()"),
+}
+ODD = {
+    "raise": ("if bad(n): raise ValueError('not ok')", "if not n.ok then error 'not ok' end"),
+    "reason or empty": ("return ', '.join(map(str, bad(n)))", "return table.concat(bad(n), ', ')"),
+    "reason in a variable": (
+        "why = 'not ok'\n if bad(n): return why",
+        "local why = 'not ok' if not n.ok then return why end",
+    ),
+    "true or nothing": ("if n.ok: return True", "if n.ok then return true end"),
+    "a and b": ("return n.leader and n.ok", "return n.leader and n.ok"),
+    "return helper that asserts": ("return insist(n)", "return insist(n)"),
+    "return helper's reason": ("return problem(n)", "return problem(n)"),
+    "offenders": ("return bad(n)", "return bad(n)"),
+    "offenders or nothing": ("return bad(n) or None", "return #bad(n) > 0 and bad(n) or nil"),
+    "offenders if any": ("if bad(n): return bad(n)", "if not n.ok then return bad(n) end"),
+    "count of offenders": ("return len(bad(n))", "return #bad(n)"),
+    "pair": ("return n.ok, 'must be ok'", "return { n.ok, 'must be ok' }"),
+    "yield offenders": ("yield from bad(n)", "return ipairs(bad(n))"),
+    "id or nothing": ("return n.leader", "return n.leader"),
+    "flag or nothing": ("return n.ok or None", "return n.ok or nil"),
+    "value or nothing": ("return n.decided", "return n.decided"),
+    "value or empty": ("return n.value", "return n.value"),
+    "no return": ("all([n.ok])", "local _ = n.ok"),
+    "helper's result dropped": ("fine(n)", "fine(n)"),
+    "method's result dropped": ("n.is_ok()", "n:is_ok()"),
+    "generator without all": ("return (one.ok for one in [n])", None),
+    "list without all": ("return [n.ok]", "return { n.ok }"),
+    "method not called": ("return n.is_ok", "return n.is_ok"),
+}
+FORMS = PLAIN | ODD
+SAFETY = ("invariants", "steps")
+CASES = [  # with whether n is ok at first, and after a proposal
+    (tool, role, role in SAFETY, holds)
+    for tool in ("run", "explore", "campaign")
+    for role in (*SAFETY, "eventually", "sometimes", "must_reach", "leads_to")
+    for holds in (True, False)
+]
+ADVICE = re.compile(r"let it return|add `return`")
+
+PYTHON = """
+def bad(n): return [] if n.ok else [n.id]
+def fine(n): return not bad(n)
+def insist(n): assert n.ok
+def problem(n): return None if n.ok else "not ok"
+def of_state(nodes):\n n = nodes[1]\n BODY
+def of_step(before, after):\n n = after[1]\n BODY
+"""
+LUA = """
+local function bad(n) return n.ok and {} or { n.id } end
+local function fine(n) return #bad(n) == 0 end
+local function insist(n) assert(n.ok) end
+local function problem(n) if not n.ok then return "not ok" end end
+local function of_state(nodes) local n = nodes[1] BODY end
+local function of_step(before, after) local n = after[1] BODY end
+return of_state, of_step
+"""
+
+
+class Flips(q.Node):
+    judged_by, fault_model, settle = "", {"crashes": "0"}, 0.1
+    asked, first, later = False, False, True
+
+    def set(self, ok):
+        self.ok, self.leader, self.decided, self.value = (
+            (True, 1, "v", "v") if ok else (False, None, None, "")
+        )
+
+    def is_ok(self):
+        return self.ok
+
+    def check(self):
+        assert self.ok
+
+    def on_start(self):
+        self.set(self.first)
+
+    def on_propose(self, value, ticket):
+        self.asked = True
+        self.set(self.later)
+        self.reply(ticket)
+
+
+def result_of(tool, kind, **given):
+    if tool == "explore":
+        return q.explore(kind, nodes=1, proposals=["a"], **given)
+    if tool == "campaign":
+        return q.campaign(kind, 1, nodes=1, events=20, jobs=1, **given)
+    with q.Cluster(kind, nodes=1, **given) as c:
+        c.propose("a")
+        c.run(0.3)
+        return c.check()
+
+
+def in_python(body, file):
+    scope = {"numpy": pytest.importorskip("numpy")} if "numpy" in body else {}
+    file.write_text(PYTHON.replace("BODY", body))
+    exec(compile(file.read_text(), file, "exec"), scope)
+    for tool, role, first, later in CASES:
+        function = scope["of_step" if role == "steps" else "of_state"]
+        claim = (lambda nodes: True, function) if role == "leads_to" else function
+        result = result_of(
+            tool, type("Case", (Flips,), {role: {"it": claim}, "first": first, "later": later})
+        )
+        yield result.verdict, result.sometimes.get("it"), str(result), "\n".join(result.warnings)
+
+
+def in_lua(body, file):
+    file.write_text(LUA.replace("BODY", body))
+    half = Path(__file__).with_name("returned_values.lua")
+    ran = run_lua(f"local f, g = dofile [[{file}]]; dofile [[{half}]](f, g, '{json.dumps(CASES)}')")
+    assert not ran.stderr
+    return map(json.loads, ran.stdout.splitlines())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("form", "language", "body"),
+    [
+        pytest.param(form, language, body, id=f"{form} {language.__name__}")
+        for form, bodies in FORMS.items()
+        for language, body in zip((in_python, in_lua), bodies, strict=True)
+        if body
+    ],
+)
+def test_a_verdict_is_right_or_has_advice(form, language, body, tmp_path):
+    for case, (verdict, reached, text, warnings) in zip(
+        CASES, language(body, tmp_path / "form"), strict=True
+    ):
+        _, role, _, holds = case
+        if role in ("sometimes", "must_reach"):
+            right = bool(reached) == holds
+        else:
+            right = verdict == ("ok" if holds else "violated")
+        advised = ADVICE.search(text)
+        assert (right and not advised) if form in PLAIN else (right or advised), (case, text)
+        assert all(line in text for line in warnings.splitlines())
+
+
+@pytest.mark.parametrize("tool", ["run", "explore", "campaign"])
+def test_advice_shows_the_value_and_keeps_the_pass(tool):
+    result = result_of(tool, Flips, eventually={"it": lambda nodes: [not nodes[1].id]})
+    result.assert_ok()
+    (warning,) = result.warnings
+    assert "it() returns [False], which counts as true" in warning and "test_returned_values.py" in warning
+
+
+def leader(nodes):
+    return nodes[1].leader and len(nodes)
+
+
+@pytest.mark.slow
+def test_workers_give_the_same_advice():
+    one, two = (q.campaign(Flips, 40, events=50, jobs=jobs, sometimes=[leader]).warnings for jobs in (1, 2))
+    assert one == two and "counts as true" in one[0]
+
+
+class Log:
+    def is_empty(self):
+        return True
+
+
+def drops_a_result(nodes):
+    Log().is_empty()
+
+
+@pytest.mark.parametrize("goal", [drops_a_result, lambda nodes: nodes[1].is_ok])
+def test_a_goal_that_cannot_be_false_is_violated(goal):
+    assert result_of("run", Flips, eventually=[goal]).verdict == "violated"
+
+
+def test_an_empty_list_of_offenders_has_advice_in_its_verdict():
+    assert "let it return true" in result_of("run", Flips, invariants={"it": lambda nodes: []})["it"].text
+
+
+@pytest.mark.parametrize("form", [form for form, (body, _) in PLAIN.items() if body and form != "guard"])
+def test_a_goal_needs_no_source(form):
+    """As in `python -c`."""
+    scope = {"numpy": pytest.importorskip("numpy")} if "numpy" in form else {}
+    exec(PYTHON.replace("BODY", PLAIN[form][0]), scope)
+    kinds = [type("Case", (Flips,), {"later": later}) for later in (True, False)]
+    results = [result_of("run", kind, eventually=[scope["of_state"]]) for kind in kinds]
+    assert [one.verdict for one in results] == ["ok", "violated"] and not results[0].warnings
