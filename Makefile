@@ -152,7 +152,7 @@ play: $(page)
 # --- The docs as a website --------------------------------------------------------------------------------------
 
 $(STAMPS)/site-tools: $(STAMPS)/venv Makefile
-	$(INSTALL) 'furo>=2024.8' 'myst-parser>=4' 'sphinx-argparse>=0.5'
+	$(INSTALL) 'furo>=2024.8' 'myst-parser>=4'
 	@touch $@
 
 # Pages of protocols link to runs in the page of `quorate play`. Without that page, the site has no such links.

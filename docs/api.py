@@ -1,16 +1,20 @@
-"""A Sphinx extension that tells autodoc what is public, and adds types and defaults to docstring entries.
+"""Writes the Python API (docs/reference/python) from docstrings, and the commands from their parsers.
 
-A page of docs/reference/python links to the source of each name, which serves readers of the repository. On
-the website, the rendered docstring replaces that link.
+    python docs/api.py
+
+A page's opening and its headings that link to a source file are written by hand. This writes what is below
+each such heading. A test compares the pages.
 """
 
 from __future__ import annotations
 
+import argparse
 import inspect
 import re
 import runpy
-from functools import cached_property
-from operator import attrgetter
+import textwrap
+from collections.abc import Iterator
+from functools import cache, cached_property
 from pathlib import Path
 from types import FunctionType
 from typing import Any
@@ -18,11 +22,15 @@ from typing import Any
 import quorate as q
 from quorate._cluster.faults import Faults, PlanFaults
 from quorate._other_names import other_names
+from quorate.cli.families import FAMILIES, parser
 
 ROOT = Path(__file__).parents[1]
+TOPICS = {page: page.read_text("utf-8") for page in sorted(ROOT.glob("docs/reference/python/*.md"))}
+COMMANDS = ROOT / "docs/reference/command-line.md"
+MARK = "<!-- Written by docs/api.py from here on. Change the docstring or the flag's help, and run it. -->"
 ALIASES = re.findall(r"^\| `(\w+)`", (ROOT / "docs/reference/python/types.md").read_text("utf-8"), re.M)
-SOURCE = re.compile(r"^\[Docstrings? of `?([\w. ]+)`?\]\((.*)\)$", re.M)
-HEADING = re.compile(r"^(#+) \[(`[\w.]+`)\](\(.*\))$", re.M)
+HEADING = re.compile(r"^## \[`?([\w ]+)`?\]\((.*)\)$", re.M)
+CODE = re.compile(r"((?::\w+:)?`+[^`]+`+)")
 ENTRY = re.compile(r"    (?P<stars>\**)(?P<name>\w+)(?: \((?P<type>.+?)\))?: (?P<text>.+)")
 FAULTS = {name: method for name, method in vars(Faults).items() if name[0] != "_"}
 FIELD_TYPES = runpy.run_path(str(ROOT / "bindings/verbs.py"))["TYPES"]
@@ -61,86 +69,150 @@ def parameters(thing: Any) -> dict[str, inspect.Parameter]:
     return {name: p for name, p in inspect.signature(thing).parameters.items() if name not in ("self", "cls")}
 
 
-def directives(name: str) -> str:
-    """The autodoc directives for a public name."""
-    if name == "the fault methods":
-        return "\n".join(f".. automethod:: Cluster.{fault}" for fault in FAULTS)
-    thing = attrgetter(name)(q)
-    if inspect.ismodule(thing):
-        return f".. automodule:: quorate.{name}\n   :members:"
-    if not inspect.isclass(thing):
-        return f".. autofunction:: {name}"
-    if issubclass(thing, Exception):
-        return f".. autoexception:: {name}\n   :show-inheritance:"
-    return "\n\n".join([f".. autoclass:: {name}", *(member_directive(thing, one) for one in members(thing))])
+def described(name: str) -> Iterator[tuple[str, Any]]:
+    """What the section of a name describes, each with its full name."""
+    if name == "All fault methods":
+        yield from ((f"Cluster.{fault}", method) for fault, method in FAULTS.items())
+        return
+    yield name, (thing := getattr(q, name))
+    if inspect.ismodule(thing) or inspect.isclass(thing):
+        for member in members(thing) if inspect.isclass(thing) else thing.__all__:
+            yield f"{name}.{member}", getattr(thing, member)
 
 
-def member_directive(cls: type, name: str) -> str:
-    return f"   .. auto{'method' if callable(getattr(cls, name)) else 'property'}:: {name}"
+@cache
+def addresses() -> dict[str, str]:
+    """Where each name is described. `play` and `Play` share an anchor, so the second gets a number."""
+    found = dict.fromkeys(ALIASES, "types.md")
+    for page, text in TOPICS.items():
+        for section, _ in HEADING.findall(text):
+            for name, _ in described(section):
+                address = f"{page.name}#{name.lower().replace('.', '')}"
+                found[name] = f"{address}-1" if address in found.values() else address
+    return found
 
 
-def expanded(page: str) -> str:
-    """The page with the link of each heading below that heading."""
-    return HEADING.sub(r"\1 \2\n\n[Docstring of \2]\3", page)
+def code(shown: str, *names: str) -> str:
+    """Code that links to the first of these names that the reference has."""
+    address = next(filter(None, map(addresses().get, names)), None)
+    return f"[`{shown}`]({address})" if address else f"`{shown}`"
 
 
-def insert_docstrings(app: Any, page: str, source: list[str]) -> None:
-    block = "```{{eval-rst}}\n.. currentmodule:: quorate\n\n{}\n```"
-    source[0] = SOURCE.sub(lambda link: block.format(directives(link[1])), expanded(source[0]))
+def type_name(kind: str) -> str:
+    return code(kind, *re.findall(r"\b[A-Z]\w+", kind))
 
 
-def short_signature(app: Any, what: str, name: str, thing: Any, options: Any, found: str, _: str) -> Any:
-    """A signature without the types of its parameters, because their entries show these."""
-    if not found or not callable(thing):
-        return None
-    call = str(inspect.Signature([p.replace(annotation=p.empty) for p in parameters(thing).values()]))
-    if inspect.isclass(thing):
-        return call.removeprefix("()"), ""
-    return call, inspect.get_annotations(inspect.unwrap(thing)).get("return", "")
+def prose(text: str, owner: str = "", docs: str = "../..") -> str:
+    """Text of a docstring as Markdown. References to names and to pages become links."""
+    parts = []
+    for part in CODE.split(" ".join(text.split())):
+        if not CODE.fullmatch(part):
+            escaped = re.sub(r"[*<]|__", r"\\\g<0>", part)
+            parts.append(re.sub(r"\bdocs/([\w/-]+\.md(#[\w-]+)?)", rf"[\1]({docs}/\1)", escaped))
+        elif part.startswith(":"):
+            target = part.split("`")[1].lstrip("~")
+            name = target.removeprefix("quorate.")
+            parts.append(code(name, f"{owner}.{target}", name))
+        else:
+            parts.append(code(part.strip("`")))
+    return "".join(parts)
 
 
-def facts(thing: Any, section: str, name: str, written: str | None) -> str:
+def wrapped(text: str, indent: str = "") -> str:
+    return textwrap.fill(text, 128, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False)
+
+
+def facts(thing: Any, section: str, name: str, written: str | None) -> list[str]:
     """The type and the default of an entry. A type that is `written` in the docstring takes precedence."""
-    if section == "Attributes:":
-        return fields(thing).get(name, "")
+    if section != "Args:":
+        kind = fields(thing).get(name, written) if section == "Attributes:" else None
+        return [type_name(kind)] if kind else []
     p = parameters(thing)[name]
+    if p.kind is p.VAR_KEYWORD:
+        return []
     kind = written or getattr(p.annotation, "__forward_arg__", p.annotation)
     if written in FIELD_TYPES:  # the core's name for the type of a fault's field
         kind = FIELD_TYPES[written][0]
-    if p.kind in (p.VAR_POSITIONAL, p.VAR_KEYWORD):
-        return kind if p.kind is p.VAR_POSITIONAL else "keywords"
-    return f"{kind}, " + ("required" if p.default is p.empty else f"default {p.default!r}")
+    return [type_name(kind)] if p.default is p.empty else [type_name(kind), f"default `{p.default!r}`"]
 
 
-def complete_entries(app: Any, what: str, name: str, thing: Any, options: Any, lines: list[str]) -> None:
-    """Gives each entry its type and its default, and turns the paths of pages into links."""
-    section = ""
-    for i, line in enumerate(lines):
-        section = section if line.startswith(" ") else line
-        entry = section in ("Args:", "Attributes:") and ENTRY.fullmatch(line)
-        if entry and (known := facts(thing, section, entry["name"], entry["type"])):
-            line = f"    {entry['stars']}{entry['name']} ({known}): {entry['text']}"
-        lines[i] = re.sub(r"\b(docs/[\w/-]+)\.md", r":doc:`/\1`", line)
+def entries(thing: Any, owner: str, section: str, body: str) -> Iterator[str]:
+    """The items of a section such as "Args:"."""
+    for line in re.sub(r"\n {5,}", " ", body).splitlines():
+        stars, name, written, text = ENTRY.fullmatch(line).groups()
+        label = code(name, name) if section == "Raises:" else code(stars + name)
+        if known := facts(thing, section, name, written):
+            label += f" ({', '.join(known)})"
+        yield wrapped(f"- {label}: {prose(text, owner)}", "  ")
 
 
-def skip_field(app: Any, what: str, name: str, thing: Any, skip: bool, options: Any) -> bool | None:
-    """The field of a named tuple has its entry in the docstring of its class."""
-    return type(thing).__name__ == "_tuplegetter" or None
+def declaration(name: str, thing: Any) -> Iterator[str]:
+    """How it is called, and its type. The entries have the types of the parameters."""
+    getter = getattr(thing, "fget", None) or getattr(thing, "func", None)
+    if inspect.isfunction(thing) or inspect.ismethod(thing) or parameters(thing):
+        call = inspect.Signature([p.replace(annotation=p.empty) for p in parameters(thing).values()])
+        awaited = "await " if inspect.iscoroutinefunction(thing) else ""
+        yield f"```py\n{wrapped(f'{awaited}{name}{call}', '    ')}\n```"
+    if inspect.isclass(thing) and issubclass(thing, Exception):
+        yield f"Derives from {', '.join(type_name(base.__name__) for base in thing.__bases__)}."
+    elif (kind := inspect.get_annotations(inspect.unwrap(getter or thing)).get("return", "None")) != "None":
+        yield f"{'Property' if getter else 'Result'}: {type_name(kind)}"
 
 
-def link_alias(app: Any, env: Any, reference: Any, shown: Any) -> Any:
-    """Links a type such as `Seconds` to the table of aliases."""
-    from sphinx.util.nodes import make_refnode  # tests read this file without Sphinx
+def docstring(thing: Any, owner: str) -> Iterator[str]:
+    for paragraph in inspect.cleandoc(thing.__doc__).split("\n\n"):
+        first, _, body = paragraph.partition("\n")
+        if first in ("Args:", "Attributes:", "Raises:"):
+            yield first
+            yield "\n".join(entries(thing, owner, first, body))
+        elif first == "Example:" or first.startswith((">>>", " ")):
+            yield f"```pycon\n{textwrap.dedent(body if first == 'Example:' else paragraph)}\n```"
+        else:
+            yield wrapped(prose(paragraph, owner))
 
-    if reference["reftarget"] not in ALIASES:
-        return None
-    return make_refnode(app.builder, "docs/reference/python/", "docs/reference/python/types", None, shown)
+
+def topic(text: str) -> Iterator[str]:
+    """The paragraphs of the names that a page has headings for."""
+    for heading in HEADING.finditer(text):
+        yield heading[0]
+        for name, thing in described(heading[1]):
+            if name != heading[1]:
+                yield f"### `{name}`"
+            yield from declaration(name, thing)
+            yield from docstring(thing, name.partition(".")[0])
 
 
-def setup(app: Any) -> None:
-    """Called by Sphinx."""
-    app.connect("source-read", insert_docstrings)
-    app.connect("autodoc-process-signature", short_signature)
-    app.connect("autodoc-process-docstring", complete_entries, priority=400)  # before napoleon reads them
-    app.connect("autodoc-skip-member", skip_field)
-    app.connect("missing-reference", link_alias)
+def argument(action: argparse.Action) -> str:
+    """The item of a flag or of a positional argument."""
+    value = action.metavar or "|".join(map(str, action.choices or [action.dest.upper()]))
+    value = " ".join(value) if isinstance(value, tuple) else value
+    forms = {0: "", "?": f"[{value}]", "+": f"{value}...", "*": f"[{value}...]", "...": f"[{value}...]"}
+    typed = f"{', '.join(action.option_strings)} {forms.get(action.nargs, value)}".strip()
+    required = " (required)" if action.required and action.option_strings else ""
+    meaning = f": {prose(action.help, docs='..')}" if action.help else ""
+    return wrapped(f"- `{typed}`{required}{meaning}", "  ")
+
+
+def commands() -> Iterator[str]:
+    parsers = next(action.choices for action in parser()._actions if action.dest == "command")
+    for heading, names in FAMILIES.values():
+        yield f"## {heading.capitalize()}"
+        for name in names:
+            yield from (f"### quorate {name}", parsers[name].description)
+            actions = sorted(parsers[name]._actions, key=lambda action: bool(action.option_strings))
+            own = [a for a in actions if not {"--help", "--version", "--json"} & {*a.option_strings}]
+            yield "\n".join(argument(action) for action in own if action.help != argparse.SUPPRESS)
+
+
+def pages() -> Iterator[tuple[Path, str]]:
+    """Each page that has a generated part, as it should be."""
+    for page, text in {**TOPICS, COMMANDS: COMMANDS.read_text("utf-8")}.items():
+        opening, mark, _ = text.partition(MARK)
+        if mark:
+            paragraphs = commands() if page == COMMANDS else topic(text)
+            yield page, "\n\n".join([opening + mark, *filter(None, paragraphs)]) + "\n"
+
+
+if __name__ == "__main__":
+    for page, text in pages():
+        page.write_text(text, encoding="utf-8")

@@ -3,19 +3,16 @@
 from __future__ import annotations
 
 import re
-import sys
 from pathlib import Path
 from typing import Any
 
 from docutils import nodes
-from quorate.cli.families import FAMILIES, LIVE_FAMILIES
 from sphinx.application import Sphinx
 
 DOCS = Path(__file__).parent
-sys.path.append(str(DOCS))  # for the extension api.py
 
 project = html_title = "Quorate"
-extensions = ["myst_parser", "sphinx.ext.autodoc", "sphinx.ext.napoleon", "sphinxarg.ext", "api"]
+extensions = ["myst_parser"]
 root_doc = "README"
 include_patterns = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/*/*.md", "examples/*/README.md"]
 include_patterns += ["examples/assignments/*/handout.md", "tests/data/README.md"]
@@ -27,11 +24,7 @@ html_theme = "furo"
 html_copy_source = html_use_index = html_show_copyright = html_show_sphinx = False
 html_show_search_summary = False  # needs a server
 html_search_scorer = str(DOCS / "scorer.js")
-html_static_path = html_css_files = ["site.css"]
-default_role = "literal"
 smartquotes = False  # they would change "strings" and --flags in docstrings and help
-napoleon_custom_sections = [("Attributes", "params_style")]
-toc_object_entries_show_parents = "hide"
 
 ITEM = r"^(?:\d+\.|-) \[[^]]+\]\(([\w./-]+)\.md\)"  # a page in the list of an index page
 # The heading of each group in the index pages, by the group's first page.
@@ -48,19 +41,6 @@ def menu(pages: list[str]) -> str:
     return "\n".join(["\n```{toctree}", ":hidden:", "", *pages, "```\n"])
 
 
-def commands(live: bool) -> str:
-    """A section for each command, which sphinx-argparse fills from the command's parser."""
-    parts = []
-    for family, (heading, names) in FAMILIES.items():
-        if (family in LIVE_FAMILIES) == live:
-            parts.append(f"\n## {heading[0].upper()}{heading[1:]}")
-            for name in names:
-                options = [":ref: quorate.cli.parser", f":path: {name}", ":noepilog:", ":nodefault:"]
-                directive = "\n   ".join([".. argparse::", *options])
-                parts.append(f"### quorate {name}\n\n```{{eval-rst}}\n{directive}\n```")
-    return "\n\n".join(parts)
-
-
 def prepare(app: Sphinx, page: str, source: list[str]) -> None:
     """The list of an index page becomes its menu. Images that are centred with HTML become ordinary ones."""
     text = re.sub(r'<p align="center">(<img [^>]*>)</p>', r"\1", source[0])
@@ -69,8 +49,6 @@ def prepare(app: Sphinx, page: str, source: list[str]) -> None:
         text += menu([*folders, "CHANGELOG", "CONTRIBUTING"])
     elif re.fullmatch(r"docs/\w+/README|docs/reference/python", page):
         text += menu(re.findall(ITEM, text, re.M))
-    elif page == "docs/reference/command-line":
-        text += commands(live=False) + "\n" + commands(live=True)
     elif page == "CONTRIBUTING":
         text += menu(["tests/data/README"])
     elif page == "docs/guides/servers":

@@ -2,10 +2,10 @@
  * any heading. Here a hit gains for each word of the query that is in its title. */
 /* global Stemmer, location */
 globalThis.Scorer = {
-  score([, title, , , score, , kind]) {
+  score([, title, , , score]) {
     const stems = (text) => (text.toLowerCase().match(/\w+/g) ?? []).map((word) => new Stemmer().stemWord(word));
     const wanted = stems(new URLSearchParams(location.search).get("q") ?? "");
-    const found = kind === "object" ? [] : stems(title);
+    const found = stems(title);
     return score + 5 * wanted.filter((stem) => found.includes(stem)).length;
   },
   // Sphinx's default weights, which a scorer has to repeat.

@@ -57,11 +57,16 @@ def test_awaitable_forms_add_no_parameter():
 
 
 def test_every_name_has_a_section_that_links_to_its_source():
-    links = [link for page in API for link in api.SOURCE.findall(api.expanded(page.read_text("utf-8")))]
-    assert sorted(link for link in links if link[0] != "the fault methods") == [
+    links = [link for page in API for link in api.HEADING.findall(page.read_text("utf-8"))]
+    assert sorted(link for link in links if link[0] != "All fault methods") == [
         (name, f"../../../python/quorate/{q._HOME.get(name, name).replace('.', '/')}.py")
         for name in sorted({*dir(q), "adapter", "strategies"} - ALIASES)
     ]
+
+
+def test_the_pages_are_current():
+    stale = [page.name for page, text in api.pages() if text != page.read_text("utf-8")]
+    assert not stale, "run .venv/bin/python docs/api.py"
 
 
 def test_the_opening_lists_every_topic():

@@ -195,7 +195,8 @@ def test_links_to_headings():
         for file, anchor in re.findall(r"\]\(((?:[\w./-]+\.md)?)#([^)]+)\)", text):
             target = texts.get((page.parent / file).resolve(), "") if file else text
             headings = re.findall(r"^#+ (.*)", re.sub(r"(?ms)^```.*?^```$|\]\(\S*\)", "", target), re.M)
-            if anchor not in [re.sub(r"[^\w -]", "", h).lower().replace(" ", "-") for h in headings]:
+            anchors = [re.sub(r"[^\w -]", "", h).lower().replace(" ", "-") for h in headings]
+            if anchor not in anchors and anchors.count(anchor.removesuffix("-1")) < 2:
                 wrong.append(f"{page.name}: {file}#{anchor}")
     assert not wrong
 

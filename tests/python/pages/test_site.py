@@ -104,7 +104,7 @@ def test_entries_show_types_and_defaults() -> None:
 
 
 def test_every_command_is_described() -> None:
-    described = re.findall(r"usage: quorate (\w+)", text_of("command-line"))
+    described = re.findall(r"quorate (\w+)¶", text_of("command-line"))
     assert sorted(described) == sorted(COMMANDS)
 
 
