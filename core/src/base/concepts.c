@@ -17,7 +17,9 @@ static const struct {
      "suspect suspects suspected suspicion",
      "failure detectors are an option of every cluster: detector=\"timeout\" (heartbeats) or detector=\"phi\", "
      "with detector_interval and detector_threshold; node(1).suspects has the result"},
-    {ANYWHERE, "gmm gaussian mixture threshold_detector",
+    {GUESS_VALUE, "heartbeat heartbeats adaptive accrual phi_accrual",
+     "detector=\"timeout\" waits a fixed time for heartbeats, and detector=\"phi\" adapts that time"},
+    {ANYWHERE | GUESS_VALUE, "gmm gaussian mixture threshold_detector",
      "the option detector=\"mixture\" or detector=\"threshold\" watches the metrics of the nodes"},
     {ANYWHERE, "checkpoint checkpoints checkpointing checkpoint_interval snapshots compaction",
      "a replicated log takes snapshots by the options snapshot_interval (time), snapshot_threshold (entries) "
@@ -76,7 +78,7 @@ static const struct {
      "nodes that vote no"},
     {GUESS_OPTION | GUESS_CLUSTER, "disk_latency disk_delay fsync_latency slow_disk",
      "the options write and sync set the times of a disk; slow(1, \"20ms\") with the argument disk slows one"},
-    {GUESS_OPTION | GUESS_CLUSTER, "corrupt_disk disk_failure disk_corruption corrupt_log power_cut",
+    {GUESS_OPTION | GUESS_CLUSTER, "damage damaged corrupt_disk disk_failure disk_corruption corrupt_log power_cut",
      "crash takes disk=\"unsynced\", \"damaged\" or \"wiped\""},
     {GUESS_OPTION, "batch batching batch_size pipeline pipelining",
      "a leader batches entries by itself, up to the option max_append_bytes"},

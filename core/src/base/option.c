@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/concepts.h"
 #include "base/real.h"
 #include "base/synonyms.h"
 #include "base/text.h"
@@ -91,7 +92,11 @@ static int choice_index(const char *choices, const char *text) {
 }
 
 static qrt_status refuse_type(const struct option_spec *s, const char *text, struct error *e) {
-    if (s->choices) return error_set(e, QRT_ETYPE, "option '%s' is one of %s, not '%s'", s->name, s->choices, text);
+    if (s->choices) {
+        const char *advice = concept_named(text, GUESS_VALUE);
+        return error_set(e, QRT_ETYPE, "option '%s' is one of %s, not '%s'%s%s", s->name, s->choices, text,
+                         advice ? "; " : "", advice ? advice : "");
+    }
     const char *hint = s->type == OPTION_DURATION ? " (seconds, or with a unit: 150ms)"
                        : s->type == OPTION_SIZE   ? " (bytes, or with a unit: 64KiB)"
                        : s->type == OPTION_BOOL   ? " (true or false)"

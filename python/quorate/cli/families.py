@@ -29,8 +29,8 @@ FAMILIES = {
     "plots": ("see a run over time", {
         "plot": "draw throughput, latency, faults and leaders of a saved run or a history, as SVG",
     }),
-    "programs": ("test a program in any language", {
-        "test": "run a program as the nodes of a cluster, with the flags of `maelstrom test`",
+    "programs": ("test a real server, or a program in any language", {
+        "test": "run real servers such as etcd or Redis, or a program for Maelstrom, under faults",
     }),
     "checks": ("check histories and custom protocols", {
         "check": "check histories for linearizability or an isolation level",

@@ -448,6 +448,7 @@ static const struct protocol_campaign campaign = {
 
 const struct protocol protocol_floodset = {
     .name = "floodset",
+    .synonyms = "voting flooding",
     .summary = "the minimum value by flooding in synchronous rounds (Lynch 1996, section 6.2)",
     .judged_by = "consensus",
     .leaderless = true,
