@@ -97,21 +97,12 @@ _STEPS_WITH_USER_CODE = 100  # fewer, because a user's machine or protocol may b
 
 
 class _WithOptions:
-    """The signature of Cluster, with every option as a keyword, for ``help`` and for editors that look at the
-    running program. It is made on demand, because `inspect` is slow to load.
-    """
+    """The signature of Cluster. It is made on demand, because `inspect` is slow to load."""
 
     def __get__(self, instance: object, cls: type) -> Any:
-        from inspect import Parameter, Signature, signature
+        from quorate._cluster.signature import with_options
 
-        if instance is not None or cls is not Cluster:
-            return None
-        _, *own, rest = signature(Cluster.__init__).parameters.values()
-        names = {option["name"]: None for p in quorate.protocols() for option in quorate.options(p["name"])}
-        new = [name for name in names if name not in [parameter.name for parameter in own]]
-        return Signature(
-            [*own, *(Parameter(name, Parameter.KEYWORD_ONLY, default=...) for name in new), rest]
-        )
+        return with_options(Cluster.__init__) if instance is None and cls is Cluster else None
 
 
 class Cluster(Faults, Led, ClusterSlips):
