@@ -150,6 +150,12 @@ def page(here: Installation) -> None:
     here.has("play.html", b'data-start="protocol=raft')
 
 
+def tutorial(here: Installation) -> None:
+    """The wheel has the tutorial."""
+    here.quorate("tutorial")
+    here.has("tutorial.ipynb", b"class Register")
+
+
 def failing_run(here: Installation) -> None:
     """A campaign saves a run, and the other commands read it."""
     saved = here.folder / "Läufe"
@@ -208,7 +214,7 @@ def main(wheel: str, keep: str | None = None) -> None:
         folder.mkdir(parents=True)
         here = Installation(folder)
         here.install(Path(wheel).resolve())
-        for check in (first_steps, page, failing_run, own_code, live_threads):
+        for check in (first_steps, page, tutorial, failing_run, own_code, live_threads):
             check(here)
         (live_runs if sys.platform == "linux" else live_refuses)(here)
     print(f"{Path(wheel).name} installs, and prints the hashes of Linux")

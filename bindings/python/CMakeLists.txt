@@ -43,6 +43,10 @@ endif()
 
 # Installed only where the component is named: its destination is a folder of Python packages, not a prefix.
 install(TARGETS _quorate LIBRARY DESTINATION quorate COMPONENT python EXCLUDE_FROM_ALL)
+if(for_wheel)
+  set(tutorial ${PROJECT_SOURCE_DIR}/examples/tutorial/tutorial)
+  install(FILES ${tutorial}.ipynb ${tutorial}.lua DESTINATION quorate/_tutorial COMPONENT python EXCLUDE_FROM_ALL)
+endif()
 # The node program lies beside the extension, which looks for it there.
 if(with_processes)
   install(TARGETS quorate-node RUNTIME DESTINATION quorate COMPONENT python EXCLUDE_FROM_ALL)

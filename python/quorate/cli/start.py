@@ -1,10 +1,11 @@
-"""The commands to get started with: demo, play, run."""
+"""The commands to get started with: demo, tutorial, play, run."""
 
 from __future__ import annotations
 
 import argparse
 import contextlib
 import json
+import os
 import runpy
 import sys
 import traceback
@@ -30,6 +31,7 @@ from quorate.errors import (
     ArgumentError,
 )
 
+_TUTORIAL = ("tutorial.ipynb", "tutorial.lua")
 _TRY_A_PROTOCOL = "this command runs a script; to run a protocol, use `quorate campaign {} --seeds 10`"
 
 
@@ -64,6 +66,23 @@ def demo(arguments: argparse.Namespace) -> int:
     text = f"{worded(arguments, story.result)}\n\n{story.conclusion}"
     show(arguments, data, text, story.result._outcome())
     return exit_code(arguments, story.result._outcome()) if story.whole else EXIT["violated"]
+
+
+def tutorial(arguments: argparse.Namespace) -> int:
+    """Copies the tutorial's files. A file that exists is kept, because it may have the user's work."""
+    package = Path(q.__file__).resolve().parent
+    source = package / "_tutorial"
+    if not source.is_dir():  # the package is imported from a checkout
+        source = package.parents[1] / "examples/tutorial"
+    kept = [name for name in _TUTORIAL if os.path.lexists(name)]
+    written = [name for name in _TUTORIAL if name not in kept]
+    for name in written:
+        save_file(name, (source / name).read_bytes())
+    lines = [f"wrote {name}" for name in written]
+    lines += [f"kept {name}, which exists; for a new copy, move it away" for name in kept]
+    lines += ["next: `jupyter lab tutorial.ipynb` (needs the extra notebook), or `quorate run tutorial.lua`"]
+    show(arguments, {"written": written, "kept": kept}, "\n".join(lines))
+    return EXIT["ok"]
 
 
 def play_arguments(sub: Parser) -> None:

@@ -9,6 +9,7 @@ import sys
 import pytest
 from checkout import ROOT
 from lua_support import lua_environment
+from quorate.cli import main
 
 NOTEBOOK = ROOT / "examples/tutorial/tutorial.ipynb"
 VIOLATED = "linearizability is violated"
@@ -80,3 +81,11 @@ def test_lua(count, tmp_path):
     assert_chapters(printed.split("\n== ")[1:], count)
     for title in re.findall(r"^== (.*)", printed, re.M):
         assert f"## {title}" in NOTEBOOK.read_text("utf-8")
+
+
+def test_the_command_writes_it_and_keeps_what_exists(tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "tutorial.lua").write_text("mine")
+    assert main(["tutorial"]) == 0 and "kept tutorial.lua" in capsys.readouterr().out
+    assert (tmp_path / "tutorial.ipynb").read_bytes() == NOTEBOOK.read_bytes()
+    assert (tmp_path / "tutorial.lua").read_text() == "mine"
