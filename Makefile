@@ -58,7 +58,7 @@ PACKAGES = PYTHON="$(PYTHON)" bash .ci/install-packages
   bench-build bench-peers bench-bugs lite test-lite
 
 # pip uses one processor at most, so it works beside the compiler.
-build: $(configured)
+build: $(STAMPS)/tests-configured
 	@$(MAKE) -s $(STAMPS)/test-tools &>$(BUILD)/test-tools.log & tools=$$!; \
 	failed=0; $(MAKE) c || failed=1; wait $$tools || failed=1; cat $(BUILD)/test-tools.log; exit $$failed
 
@@ -70,10 +70,14 @@ lessons: python $(STAMPS)/test-tools
 
 # --- System packages and the virtual environment ----------------------------------------------------------------
 
-system: $(STAMPS)/system
+system: $(STAMPS)/test-system
 $(STAMPS)/system: packages.txt .ci/install-packages
 	@$(PACKAGES) packages.txt
 	@mkdir -p $(@D) && touch $@
+
+$(STAMPS)/test-system: tests/packages.txt $(STAMPS)/system
+	@$(PACKAGES) tests/packages.txt
+	@touch $@
 
 # pip installs the package's metadata, its command and a path to python/. It compiles nothing.
 editable = $(INSTALL) --no-build-isolation \
@@ -94,7 +98,7 @@ $(STAMPS)/venv: $(STAMPS)/system $(STAMPS)/place pyproject.toml
 	@$(STAGE) "the command quorate" $(editable) .
 	@touch $@
 
-$(STAMPS)/test-tools: $(STAMPS)/venv
+$(STAMPS)/test-tools: $(STAMPS)/venv | $(STAMPS)/test-system
 	@$(STAGE) "the Python packages for tests" $(editable) '.[test]'
 	@touch $@
 
@@ -112,10 +116,15 @@ $(STAMPS)/dev-tools: $(STAMPS)/test-tools
 
 $(configured): $(STAMPS)/venv Makefile
 	@$(STAGE) "the compiler and the libraries" $(CMAKE) -S . -B $(DEV) -G Ninja -DCMAKE_BUILD_TYPE=Dev \
-	  -DQUORATE_WERROR=$(WERROR) -DQUORATE_TESTS=ON \
+	  -DQUORATE_WERROR=$(WERROR) \
 	  -DQUORATE_STATIC=ON -DQUORATE_LUA=ON -DQUORATE_PYTHON=ON -DPython_EXECUTABLE="$(call absolute,$(BIN)/python)" \
 	  -DQUORATE_PLAY=OFF -DQUORATE_PLAY_LATER=ON -DQUORATE_SOURCES="$$QUORATE_SOURCES"
 	@rm -f $(STAMPS)/configured-*; touch $@
+
+# The tests join the same tree later, so that the demo needs none of their packages.
+$(STAMPS)/tests-configured: $(configured) $(STAMPS)/test-system
+	@$(STAGE) "the libraries for tests" $(CMAKE) -DQUORATE_TESTS=ON $(DEV)
+	@touch $@
 
 compile = $(CMAKE) --build $(DEV) -j $(JOBS) --target
 
@@ -131,7 +140,7 @@ python: $(configured)
 	@$(BIN)/python -m compileall -q python/quorate
 	@[[ ! -e $(page) || -z $$(find $(page_sources) -newer $(page)) ]] || rm $(page)
 
-libraries: python
+libraries: $(STAMPS)/tests-configured python
 	@$(STAGE) "the C library" $(compile) quorate quorate_static
 
 c: libraries

@@ -10,7 +10,7 @@ export QUORATE_TEST_INVARIANTS=1 # every simulated step checks the invariants of
 # The public test data (CONTRIBUTING.md), where continuous integration has it.
 [[ -n ${QUORATE_DATA:-} || ! -d ../shared/data ]] || export QUORATE_DATA=$PWD/../shared/data
 
-packages() { echo "$@" | .ci/install-packages packages.txt -; } # packages NAME...: Debian's, beside those for building
+packages() { echo "$@" | .ci/install-packages {,tests/}packages.txt -; } # packages NAME...: Debian's, beside those for building
 
 configure() { # configure FOLDER COMPILER OPTION...: a development build with tests, without the Lua module
     local folder=build/$1 compiler=$2

@@ -74,3 +74,12 @@ def test_a_moved_checkout_forgets_its_old_paths(tmp_path):
     folder = folder.rename(tmp_path / "moved")
     assert run(*make, cwd=folder)[0] == 0
     assert not any((folder / name).exists() for name in made) and (folder / "python/x.py").exists()
+
+
+def test_the_demo_needs_no_package_of_the_tests(tmp_path):
+    def commands(target):
+        return " ".join(run("make", "--dry-run", f"BUILD={tmp_path}", target, cwd=ROOT)[1])
+
+    demo, tests = commands("demo"), commands("test-c")
+    assert "quorate demo" in demo
+    assert all(word in tests and word not in demo for word in ("tests/packages.txt", "QUORATE_TESTS=ON"))
