@@ -20,6 +20,7 @@ from pathlib import Path
 
 PROGRESS = re.compile(r"\[ *(\d+)%\]$|^ *(\d+)/(\d+) Test ", re.MULTILINE)
 CLOSING = re.compile(r"^(?:SKIPPED .*|\d+ \w+.* in [\d.]+s.*|\d+% tests passed.*)$", re.MULTILINE)
+WITHOUT_DATA = re.compile(r"(?:^SKIPPED \[(\d+)\]|skipped:) .*QUORATE_DATA", re.MULTILINE)
 FAILURE = re.compile(
     r"""^(?: (?:FAILED|ERROR)\ (\S+\.py\b.*)    # pytest
            | \t\ *\d+\ -\ (\S+\ \(.+?\)).*      # ctest: a file
@@ -40,11 +41,11 @@ class Runner:
     """A command that runs tests. It has its own session, so a terminal that closes does not end it."""
 
     def __init__(self, title: str, command: str, folder: Path) -> None:
-        self.title = title
+        self.title, self.words = title, shlex.split(command)
         self.log = folder / f"test-{title.lower().replace(' ', '-')}.log"
         with self.log.open("w") as log:
             self.process = subprocess.Popen(
-                shlex.split(command),
+                self.words,
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
@@ -66,6 +67,14 @@ class Runner:
             return []
         names = dict.fromkeys(map("".join, FAILURE.findall(self.output())))
         return [*names] or [f"{self.title}: exit code {self.process.returncode}; see {self.log}"]
+
+    def without_data(self) -> int:
+        """The tests that lacked outside data. ctest counts them as passed, and only its own log has them."""
+        log = self.log
+        if "--test-dir" in self.words:
+            log = Path(self.words[self.words.index("--test-dir") + 1], "Testing/Temporary/LastTest.log")
+        text = log.read_text(encoding="utf-8", errors="replace") if log.exists() else ""
+        return sum(int(count or 1) for count in WITHOUT_DATA.findall(text))
 
     def interrupt(self) -> None:
         if self.process.poll() is None:
@@ -90,6 +99,8 @@ def report(runners: list[Runner]) -> int:
     for runner in runners:
         lines = [runner.output()] if runner.process.returncode else CLOSING.findall(runner.output())
         print(f"== {runner.title} ({runner.log})", *lines, sep="\n")
+    if skipped := [f"{count} in {runner.title}" for runner in runners if (count := runner.without_data())]:
+        print(f"== skipped comparisons with outside data: {', '.join(skipped)}; see CONTRIBUTING.md")
     failures = [f"FAILED {name}" for runner in runners for name in runner.failures()]
     print("== these tests have failed" if failures else "== all tests have passed", *failures, sep="\n")
     return 1 if failures else 0

@@ -9,7 +9,10 @@ local weights = { 600, 300, 200, 350, 1000, 800, 950, 100 }
 local function vectors(name)
    local folder = os.getenv "QUORATE_DATA"
    local file <close> = folder and io.open(folder .. "/hashing/" .. name)
-   lu.skipIf(not file, "needs hashing/" .. name .. " in QUORATE_DATA; see CONTRIBUTING.md")
+   if not file then
+      print("skipped: needs hashing/" .. name .. " in QUORATE_DATA; see CONTRIBUTING.md") -- tests/run.py counts these
+      lu.skip "no data"
+   end
    local rows = {}
    file:read "l" -- the heading
    for line in file:lines() do

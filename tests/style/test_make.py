@@ -83,3 +83,11 @@ def test_the_demo_needs_no_package_of_the_tests(tmp_path):
     demo, tests = commands("demo"), commands("test-c")
     assert "quorate demo" in demo
     assert all(word in tests and word not in demo for word in ("tests/packages.txt", "QUORATE_TESTS=ON"))
+
+
+@pytest.mark.slow
+def test_skipped_comparisons_with_outside_data_are_counted(tmp_path):
+    (tmp_path / "CTestTestfile.cmake").write_text('add_test(a echo skipped: needs x in QUORATE_DATA)\n')
+    runners = ["C", "ctest --test-dir .", "Python", "echo SKIPPED [3] x.py:1: QUORATE_DATA has no x"]
+    code, lines = run(sys.executable, ROOT / "tests/run.py", ".", *runners, cwd=tmp_path)
+    assert code == 0 and "outside data: 1 in C, 3 in Python;" in lines[-2]
