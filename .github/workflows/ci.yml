@@ -35,10 +35,10 @@ jobs:
           apt-get -qq update
           apt-get -qq install -y --no-install-recommends bzip2 ca-certificates curl git make
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2 # for the other Pythons
+      - uses: mamba-org/setup-micromamba@v3 # for the other Pythons
         with:
           init-shell: none
       - run: ${{ matrix.command }}
