@@ -42,3 +42,14 @@ jobs:
         with:
           init-shell: none
       - run: ${{ matrix.command }}
+
+  ubuntu:
+    name: the README's commands on Ubuntu, as an ordinary user
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: make demo WERROR=OFF
+      - run: make test WERROR=OFF
