@@ -1,98 +1,66 @@
-"""Prints random sentences of the reference, so that a new reader can count the unclear ones.
+"""Counts the manual's words, and prints a sample of its sentences, for a new reader to find unclear ones.
 
-    make site && python docs/sample.py SEED
+    python docs/sample.py [SALT]
 
-It reads the built site, so docstrings and help texts count. Tables, code blocks and fragments of fewer than
-three words are left out. The same site and seed give the same sample.
+Generated text is left out, unless you pass --generated. The sample also leaves out tables, code blocks and
+fragments of fewer than three words. It has the sentences whose SHA-256 with the salt is lowest.
 """
 
 from __future__ import annotations
 
 import argparse
-import random
+import hashlib
 import re
-from html.parser import HTMLParser
+from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-SITE = Path(__file__).parents[1] / "build/site"
-HEADINGS = {"h1", "h2", "h3", "h4", "h5", "h6"}
+GENERATED = re.compile(r"<!-- Written by docs/.*", re.S)
+NOT_PROSE = re.compile(r"^ *```.*?^ *```$|^ *\|[^\n]*|^<!--.*?-->|^<p .*?</p>", re.M | re.S)
+PARAGRAPH_BREAK = re.compile(r"\n\s*(?:-|\d+\.) |\n\n+")
 SENTENCE = re.compile(r"""(?=\S)(?:`[^`]*`|.)+?(?:(?<!\.)[.?!]["”)]?(?= )|$)""")  # never ends within code
 
 
 class Sentence(NamedTuple):
-    """A sentence, with the context that its reader has."""
+    """A sentence, with its headings and the two sentences before it."""
 
-    page: str
-    heading: str
+    place: str
     before: str
     text: str
 
 
-class Page(HTMLParser):
-    """Collects the sentences of a page's article. A signature or a parameter's name extends the heading."""
-
-    def __init__(self, name: str, html: str) -> None:
-        super().__init__()
-        self.name = name
-        self.sentences: list[Sentence] = []
-        self.headings = [""]  # the section's, and then the term of each open definition list
-        self.before = self.text = ""
-        article = "".join(re.findall(r"(?s)<article\b.*</article>", html))
-        article = re.sub(r'(?s)<(table|pre)\b.*?</\1>|<a class="headerlink".*?</a>', "", article)
-        self.feed(re.sub(r"</?code\b[^>]*>", "`", article))
-
-    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        """A paragraph or heading begins."""
-        if tag == "dl":
-            self.headings.append("")
-        elif tag in {"p", "dt", *HEADINGS}:
-            self.text = ""
-
-    def handle_data(self, data: str) -> None:
-        """Its text goes on."""
-        self.text += data
-
-    def handle_endtag(self, tag: str) -> None:
-        """It is complete."""
-        text = " ".join(self.text.split())
-        if tag == "dl":
-            self.headings.pop()
-        elif tag == "dt" or tag in HEADINGS:
-            self.headings[-1], self.before = re.sub(r"(?<=\w)\(.{80,}", "(...)", text), ""
-        elif tag == "p":
-            for sentence in SENTENCE.findall(text):
-                if len(sentence.split()) >= 3:
-                    heading = " > ".join(self.headings)
-                    self.sentences.append(Sentence(self.name, heading, self.before, sentence))
-                self.before = sentence
-            self.text = ""  # the description of a command is in two nested paragraphs
-
-
-def sentences(site: Path) -> list[Sentence]:
-    """The sentences of the reference. A repeated one, such as the help of a common flag, counts once."""
-    reference = site / "docs/reference"
-    found = []
-    for path in sorted(reference.rglob("*.html")):
-        found += Page(path.relative_to(reference).as_posix(), path.read_text(encoding="utf-8")).sentences
-    return list({one.text: one for one in found}.values())
+def sentences(name: str, page: str) -> Iterator[Sentence]:
+    prose = re.sub(r"\[([^]]*)\]\([^)]*\)|\*\*", r"\1", NOT_PROSE.sub("", page))
+    headings: list[str] = []
+    before: list[str] = []
+    for paragraph in PARAGRAPH_BREAK.split(prose):
+        if heading := re.match(r"(#+) (.*)", paragraph):
+            headings, before = [*headings[: len(heading[1]) - 1], heading[2]], []
+            continue
+        for text in SENTENCE.findall(" ".join(paragraph.split())):
+            if len(text.split()) >= 3:
+                yield Sentence(f"{name}: {' > '.join(headings)}", " ".join(before[-2:]), text)
+            before.append(text)
 
 
 def main() -> None:
-    """Prints the sample."""
-    parser = argparse.ArgumentParser(description="Prints random sentences of the reference.")
-    parser.add_argument("seed", type=int)
+    parser = argparse.ArgumentParser(description="Counts the manual's words, and samples its sentences.")
+    parser.add_argument("salt", nargs="?", help="any text; without it, only the counts are printed")
     parser.add_argument("--count", type=int, default=100)
-    parser.add_argument("--site", type=Path, default=SITE)
+    parser.add_argument("--generated", action="store_true", help="include generated text")
+    parser.add_argument("--docs", type=Path, default=Path(__file__).parent)
     given = parser.parse_args()
-    found = sentences(given.site)
-    if not found:
-        parser.error(f"{given.site} has no reference: run `make site`")
-    if not 0 < given.count <= len(found):
-        parser.error(f"--count must be from 1 to {len(found)}, the number of sentences")
-    print(f"{given.count} of {len(found)} sentences, seed {given.seed}")
-    for number, one in enumerate(random.Random(given.seed).sample(found, given.count), 1):
-        print(f"\n{number}. {one.page}: {one.heading}\n   before:   {one.before}\n   sentence: {one.text}")
+    words, found = 0, {}
+    for path in sorted(given.docs.rglob("*.md")):
+        page = path.read_text(encoding="utf-8")
+        page = page if given.generated else GENERATED.sub("", page)
+        words += len(page.split())
+        found |= {one.text: one for one in sentences(path.relative_to(given.docs).as_posix(), page)}
+    print(f"{words} words, {len(found)} sentences")
+    if given.salt:
+        order = sorted(found, key=lambda text: hashlib.sha256((given.salt + text).encode()).digest())
+        for number, text in enumerate(order[: given.count], 1):
+            print(f"\n{number}. {found[text].place}\n   before:   {found[text].before}\n   sentence: {text}")
 
 
 if __name__ == "__main__":
