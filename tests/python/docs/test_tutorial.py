@@ -1,5 +1,6 @@
 """Each chapter of the tutorial ends as its text says, in the notebook and in Lua."""
 
+import json
 import os
 import re
 import runpy
@@ -7,6 +8,7 @@ import subprocess
 import sys
 
 import pytest
+import quorate as q
 from checkout import ROOT
 from lua_support import lua_environment
 from quorate.cli import main
@@ -89,3 +91,19 @@ def test_the_command_writes_it_and_keeps_what_exists(tmp_path, monkeypatch, caps
     assert main(["tutorial"]) == 0 and "kept tutorial.lua" in capsys.readouterr().out
     assert (tmp_path / "tutorial.ipynb").read_bytes() == NOTEBOOK.read_bytes()
     assert (tmp_path / "tutorial.lua").read_text() == "mine"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("number", "wrong"),
+    [(1, ["return False", "return True", "return self.newest == newest"]), (2, ["pass", "self.rounds = {}"])],
+)
+def test_an_exercise_passes_only_with_its_solution(number, wrong, capsys):
+    cells = {cell["id"]: "".join(cell["source"]) for cell in json.loads(NOTEBOOK.read_bytes())["cells"]}
+    solution = re.findall(r"(?s)```python\n(.*?)\n```", cells["solutions"])[number - 1]
+    given = cells["register"].rpartition("print(")[0] + cells["mark"]
+    for answer in [*wrong, solution]:
+        lines = answer.replace("\n", "\n" + " " * 8)
+        solved = re.sub(r"(return False  )?# your \w+", lines, cells[f"exercise-{number}"])
+        exec(f"{given}\n{solved}", {"q": q, "__name__": "exercise"})
+        assert capsys.readouterr().out.startswith("passed" if answer == solution else "not yet"), answer
