@@ -27,7 +27,7 @@ jobs:
           - long verdicts upgrades
           - laws overload
           - released_0_4 released_0_5
-          - released_0_6 released_0_7
+          - released_0_6 released_0_7 released_0_8
           - browser lite
           - address threads
           - without_live portable warnings optimised aarch64 newest rock
