@@ -86,7 +86,7 @@ def tutorial(arguments: argparse.Namespace) -> int:
 
 
 def play_arguments(sub: Parser) -> None:
-    protocol = "see `quorate protocols`; or your own, as FILE.py, FILE.lua or FILE:NAME (default: raft)"
+    protocol = "see `quorate protocols`; your FILE.py, FILE.lua or FILE:NAME; or a saved run (default: raft)"
     sub.add_argument("protocol", metavar="P", nargs="?", default="raft", help=protocol)
     sub.add_argument(
         "--nodes", metavar="N", type=int, default=5, help="number of nodes, 1 to 25 (default: 5)"
