@@ -44,6 +44,7 @@ def menu(pages: list[str]) -> str:
 def prepare(app: Sphinx, page: str, source: list[str]) -> None:
     """The list of an index page becomes its menu. Images that are centred with HTML become ordinary ones."""
     text = re.sub(r'<p align="center">(<img [^>]*>)</p>', r"\1", source[0])
+    text = re.sub(r"(?m)^## \[(.*)\](\(.*\))$", r"## \1\n\n[Source]\2", text)  # Sphinx fails on such a link
     if page == root_doc:
         folders = re.findall(r"\((docs/\w+/README)\.md\)", text)
         text += menu([*folders, "CHANGELOG", "CONTRIBUTING"])
@@ -51,6 +52,8 @@ def prepare(app: Sphinx, page: str, source: list[str]) -> None:
         text += menu(re.findall(ITEM, text, re.M))
     elif page == "CONTRIBUTING":
         text += menu(["tests/data/README"])
+    elif page == "docs/protocols/classics":
+        text += menu(["/examples/protocols/README"])
     elif page == "docs/guides/servers":
         text += menu(["/examples/servers/README"])
     elif page == "docs/guides/marking":
