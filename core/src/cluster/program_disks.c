@@ -65,7 +65,7 @@ static struct node_disk *make(const struct runtime_config *c, uint16_t node) {
 
 static const struct disk_means means = {
     make,           node_disk_crash,  node_disk_fill, node_disk_free, node_disk_syncing,
-    node_disk_sync, node_disk_inject, node_disk_slow};
+    node_disk_sync, node_disk_inject, node_disk_slow, node_disk_watch};
 const struct disk_means *const program_disks = &means;
 
 /* ---- the verdict ---- */

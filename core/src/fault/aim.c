@@ -5,9 +5,11 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/text.h"
 #include "fault/fields.h"
 
-#define COUNTERS 1024 /* kinds and orders of steps share them; two that collide only seem less rare */
+#define COUNTERS 1024   /* kinds and orders of steps share them; two that collide only seem less rare */
+#define POINT_KINDS 256 /* likewise, for crash points */
 
 enum { RARE_KIND = 64, RARE_ORDER = 65 };
 enum step_needs { NEEDS_PEER = 1, NEEDS_UNREQUESTED = 2 }; /* bits */
@@ -54,6 +56,11 @@ struct aims {
     uint64_t steps, decided; /* decided: the highest step_done.decided */
     uint16_t counters[COUNTERS];
     uint16_t latest[SIM_NODES_MAX + 1]; /* by node: the counter of its latest kind of step */
+    struct point_kind {
+        uint8_t seen;
+        bool hit;
+    } points[POINT_KINDS]; /* only programs have them, and their state has no fingerprint */
+    uint64_t point_count;
 };
 
 uint64_t aim_label(uint8_t kind, struct bytes name) {
@@ -151,8 +158,12 @@ static uint64_t count_one(struct aims *a, uint64_t hash) {
 }
 
 /* A step of a new kind is taken once in three times; one that has happened 30 times before, once in thirty. */
+static uint64_t odds_after(uint64_t before) {
+    return 3 + before * before / 32;
+}
+
 static bool is_taken(const struct aims *a, const struct waiting *w, uint64_t before) {
-    return random_scale(random_keyed(w->key, a->steps, 0), 3 + before * before / 32) == 0;
+    return random_scale(random_keyed(w->key, a->steps, 0), odds_after(before)) == 0;
 }
 
 /* How often the step has the moment that w waits for. before: how often the step's kind, and its order, have happened. */
@@ -196,6 +207,35 @@ size_t aims_hit(struct aims *a, const struct step_done *step, int64_t now, struc
     a->count = kept;
     if (step->decided > a->decided) a->decided = step->decided;
     return found;
+}
+
+/* Files that differ only in their numbers, such as the segments of a log, are of one kind. */
+static struct point_kind *kind_of_point(struct aims *a, const char *point) {
+    uint64_t hash = 0;
+    for (; *point; point++)
+        if (!text_is_digit(*point)) hash = hash_fold(hash, (uint8_t)*point);
+    return &a->points[hash % POINT_KINDS];
+}
+
+/* In the first half of its time, a directive waits for a rare kind that no fault has hit. Then any kind will do. */
+static bool takes_point(const struct waiting *w, struct point_kind kind, uint64_t bits, int64_t now) {
+    bool patient = w->until != INT64_MAX && now - w->at < w->until - now;
+    if (patient) return !kind.hit && random_scale(bits, odds_after(kind.seen)) == 0;
+    return random_scale(bits, odds_after(0) * (kind.hit ? 3 : 1)) == 0;
+}
+
+bool aims_take_point(struct aims *a, uint16_t node, const char *point, int64_t now) {
+    struct point_kind *kind = kind_of_point(a, point);
+    bool taken = false;
+    a->point_count++;
+    for (const struct waiting *w = a->waiting; w < a->waiting + a->count && !taken; w++) {
+        if (now < w->at || now > w->until || (w->by && w->by != node)) continue;
+        if (w->moments[w->next % w->count].bit != STEP_UNSYNCED) continue;
+        taken = takes_point(w, *kind, random_keyed(w->key, a->point_count, 2), now);
+    }
+    if (kind->seen < UINT8_MAX) kind->seen++;
+    kind->hit |= taken;
+    return taken;
 }
 
 bool aims_drop(struct aims *a, uint32_t *item) {

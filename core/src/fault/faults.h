@@ -66,6 +66,7 @@ bool faults_take(struct faults *f, int64_t now, struct fault_action *action);
 bool faults_aim(const struct faults *f); /* aimed directives wait: the runtime must report each step and message */
 /* Reports a step of a node. True: it has made an action due. */
 bool faults_see(struct faults *f, const struct step_done *step, int64_t now);
+bool faults_take_point(struct faults *f, uint16_t node, const char *point, int64_t now); /* as aims_take_point */
 bool faults_have_traps(const struct faults *f);
 /* As traps_catch, for the traps of the engine's plans. */
 bool faults_catch(struct faults *f, const struct sent_message *m, int64_t now, size_t *at, struct trap_catch *out);
@@ -136,8 +137,9 @@ bool faults_steps_coming(const struct faults *f); /* the same for the steps of a
  * actions whose shape wants the leader (they come with applied = false); harmless for others. */
 void faults_partition(struct faults *f, const struct fault_action *action, uint16_t leader);
 void faults_log_stop(struct faults *f, const struct directive *d, uint16_t node, const char *signal);
-void faults_log_stopped(struct faults *f, uint16_t node, const char *ending); /* of its last such stop */
-void faults_log_exit(struct faults *f, uint16_t node, int code, int64_t now); /* after an I/O error */
+void faults_log_stopped(struct faults *f, uint16_t node, const char *ending);           /* of its last such stop */
+void faults_log_exit(struct faults *f, uint16_t node, int code, int64_t now);           /* after an I/O error */
+void faults_log_point(struct faults *f, uint16_t node, const char *point, int64_t now); /* a fault follows it */
 /* Ends the record of the current scene, and begins one for that group, unless focus is 0. Bit i of group: node i. */
 void faults_log_scene(struct faults *f, uint16_t focus, uint64_t group, int64_t now);
 void faults_log_tally(struct faults *f, struct scene_tally more); /* adds to that record */

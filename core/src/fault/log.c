@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/unicode.h"
 #include "fault/engine.h"
 
 size_t fault_log_add(struct faults *f, const struct directive *d, uint64_t random) {
@@ -99,6 +100,12 @@ void faults_log_exit(struct faults *f, uint16_t node, int code, int64_t now) {
     f->now = now;
     size_t record = fault_log_add(f, &(struct directive){.verb = FAULT_CRASH, .node = node, .eio = FAILING_SYNCS}, 0);
     if (record != FAULT_LOG_MAX) f->log.records[record].exit_code = code;
+}
+
+void faults_log_point(struct faults *f, uint16_t node, const char *point, int64_t now) {
+    f->now = now;
+    size_t record = fault_log_add(f, &(struct directive){.verb = FAULT_CRASH, .node = node}, 0);
+    if (record != FAULT_LOG_MAX) text_fit(f->log.records[record].ending, sizeof f->log.records->ending, "%s", point);
 }
 
 _Static_assert(SCENE_NODES_MAX <= FAULT_LOG_NODES, "a record has the whole group of a scene");

@@ -24,7 +24,7 @@ struct fault_record {     /* one firing; most fields are those of its directive 
     double probability;
     int64_t rate;
     int64_t grace;               /* above 0: the record is that of a graceful stop */
-    char signal[12], ending[84]; /* of that stop, in words */
+    char signal[12], ending[84]; /* of that stop, in words. Without a stop, `ending` is a crash point */
     int64_t offset_ns;
     double drift_ppm;
     uint64_t messages; /* that it has hit; with eio, the calls */

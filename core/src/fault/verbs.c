@@ -57,7 +57,7 @@ static const struct field fields[] = {
              "restart). If you omit this argument, the files of a program are kept."},
     [EFFECT] = {"effect", FIELD_WHOLE, AT(effect), -1, EFFECT_MAX,
      .help = "The node crashes in the middle of its next step, after this number of actions such as sends and writes. "
-             "By default, it crashes immediately."},
+             "A server crashes after this number of calls that change a file. By default, it crashes immediately."},
     [GUARDED] = {"guarded", FIELD_FLAG, AT(guarded),
      .help = "If true, the disk is not wiped or damaged when more than a minority of the nodes would then have to "
              "recover lost data."},

@@ -49,7 +49,7 @@ struct rpc_options {
     {"concurrency", OPTION_TEXT, RPC_AT(concurrency), 0, RPC_WORD_MAX, "", NULL, "number of clients, or 2n for two at each node; default: 1n, for lin-kv 2n", "workload", .change = OPTION_MAY_CHANGE}, \
     {"latency", OPTION_DURATION, RPC_AT(latency), 0, 3600, "0", NULL, "mean delay between nodes, and to services; messages may overtake; 0: the option delay applies", "workload", .change = OPTION_MAY_CHANGE}, \
     {"latency_dist", OPTION_CHOICE, RPC_AT(latency_dist), 0, 0, "constant", "constant|uniform|exponential", "how the latency is distributed; uniform: from 0 to twice the mean", "latency", .change = OPTION_MAY_CHANGE}, \
-    {"nemesis", OPTION_TEXT, RPC_AT(nemesis), 0, 4 * RPC_LIST_MAX, NEMESIS, NULL, "faults that come and go, with commas: partition, kill, power, pause, loss, duplicate, reorder, skew, jump, stop, eio; kill-leader and the like; or none", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"nemesis", OPTION_TEXT, RPC_AT(nemesis), 0, 4 * RPC_LIST_MAX, NEMESIS, NULL, "faults that come and go, with commas: partition, kill, power, pause, loss, duplicate, reorder, skew, jump, stop, eio; kill-all, kill-leader and the like; or none", "workload", .change = OPTION_MAY_CHANGE}, \
     {"nemesis_interval", OPTION_DURATION, RPC_AT(nemesis_interval), 1e-3, 86400, INTERVAL, NULL, "mean length of such a fault, and of the gap after it", "workload", .change = OPTION_MAY_CHANGE}, \
     {"topology", OPTION_CHOICE, RPC_AT(topology), 0, 0, "grid", "grid|line|total|tree|tree2|tree3|tree4", "the neighbors of each node", .change = OPTION_MAY_CHANGE}, \
     {"key_count", OPTION_INTEGER, RPC_AT(key_count), 1, RPC_KEYS_MAX, "10", NULL, "transactions, kafka: keys in use at one time", "workload", .change = OPTION_MAY_CHANGE}, \

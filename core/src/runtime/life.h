@@ -22,6 +22,8 @@ struct disk_means { /* the own disks of programs; guest/disk/disk.h describes th
     void (*sync)(struct node_disk *d);
     void (*inject)(struct node_disk *d, bool (*fails)(void *context, uint16_t node, bool sync), void *context);
     void (*slow)(struct node_disk *d, int64_t (*slowness)(void *context, uint16_t node), void *context);
+    void (*watch)(struct node_disk *d, bool (*halts)(void *context, uint16_t node, const char *point, bool sync),
+                  void *context);
 };
 
 struct life { /* the part of a node that outlives its incarnations */

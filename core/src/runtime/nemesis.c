@@ -9,11 +9,14 @@
 #define FIRINGS_MAX 5000                    /* of one kind */
 #define GRACEFUL "\"crash\", \"grace\": 10" /* the default of docker stop */
 #define POWER_SHARE 4 /* a power cut is this many times shorter than other faults: what counts is its moment */
+#define GAP_PARTS 16  /* a kill at a crash point lasts for one such part of its gap */
 
 /* Each number names a random stream, so it never changes. POWER_IN_SYNC comes with POWER. */
-enum { PARTITION, KILL, PAUSE, LOSS, DUPLICATE, REORDER, SKEW, POWER, JUMP, POWER_IN_SYNC, STOP, IO_ERROR, KINDS };
-static const char *const names[KINDS] = {"partition", "kill",  "pause", "loss",  "duplicate", "reorder",
-                                         "skew",      "power", "jump",  "power", "stop",      "eio"};
+/* clang-format off */
+enum { PARTITION, KILL, PAUSE, LOSS, DUPLICATE, REORDER, SKEW, POWER, JUMP, POWER_IN_SYNC, STOP, IO_ERROR, KILL_ALL, KINDS };
+/* clang-format on */
+static const char *const names[KINDS] = {"partition", "kill", "pause", "loss", "duplicate", "reorder", "skew",
+                                         "power",     "jump", "power", "stop", "eio",       "kill-all"};
 
 enum { AT_ANY, AT_LEADER, AT_FOLLOWER, AT_SERVICE, AIMS };
 static const char *const aim_names[AIMS] = {"", "leader", "follower"};
@@ -45,6 +48,7 @@ static void print_fault(int kind, uint16_t nodes, struct random *r, struct buffe
     static const char *const shapes[] = {"one", "halves", "ring"};
     static const char *const fixed[KINDS] = {
         [KILL] = "\"crash\", \"node\": \"random\"",
+        [KILL_ALL] = "\"crash\", \"node\": \"all\"",
         [PAUSE] = "\"pause\", \"node\": \"random\"",
         [STOP] = GRACEFUL ", \"node\": \"random\"",
         [LOSS] = "\"loss\", \"probability\": 0.3",
@@ -67,10 +71,26 @@ static void print_fault(int kind, uint16_t nodes, struct random *r, struct buffe
     }
 }
 
+/* A further kill, at a crash point. It begins and ends between two other kills, so no more nodes are down at a time. Some
+ * wait from the restart on, and may hit the recovery. */
+static void print_kill_in_gap(int kind, int64_t from, int64_t to, uint64_t seed, struct buffer *out) {
+    int64_t part = (to - from) / GAP_PARTS;
+    if (part <= 0) return;
+    int64_t at = from + part * (int64_t)random_scale(random_keyed(seed, (uint64_t)from, 0), 3);
+    buffer_printf(out, ", {\"at\": \"%lldns\", \"until\": \"%lldns\", \"for\": \"%lldns\", ", (long long)at,
+                  (long long)(to - 2 * part), (long long)part);
+    buffer_printf(out, "\"do\": \"crash\", \"disk\": \"kept\", \"on\": \"unsynced\"%s}",
+                  kind == KILL_ALL ? ", \"node\": \"all\"" : "");
+}
+
 static void print_kind(int kind, int aim, const struct rpc_options *o, uint16_t nodes, uint64_t seed,
                        struct buffer *out) {
     struct random r = random_stream(seed, (uint64_t)(100 + 100 * aim + kind), RANDOM_PLAN);
     int64_t mean = o->nemesis_interval, end = o->time_limit;
+    int64_t calm = 0; /* since then */
+    bool kills = kind == KILL || kind == KILL_ALL;
+    bool has_points = !aim && rpc_program_has(o, BEHAVIOUR_CRASH_POINTS);
+    struct buffer in_gaps = {0};
     for (int64_t at = random_between(&r, 1, mean < end / 2 ? mean : end / 2); at < end;) {
         int64_t length =
             random_between(&r, 1, kind == POWER || kind == POWER_IN_SYNC ? 2 * mean / POWER_SHARE : 2 * mean);
@@ -80,10 +100,17 @@ static void print_kind(int kind, int aim, const struct rpc_options *o, uint16_t 
             buffer_printf(out, "%s, \"node\": \"%s\"", at_role[kind], aim_names[aim]);
         else
             print_fault(kind, nodes, &r, out);
-        if (kind == KILL && rpc_program_has(o, BEHAVIOUR_PRIVATE_DISKS)) buffer_printf(out, ", \"disk\": \"kept\"");
+        if (kills && rpc_program_has(o, BEHAVIOUR_PRIVATE_DISKS)) buffer_printf(out, ", \"disk\": \"kept\"");
+        if (kills && has_points) print_kill_in_gap(kind, calm, at, seed, &in_gaps);
+        calm = at + length;
+        at = calm + random_between(&r, 1, 2 * mean);
+        if (kind == POWER_IN_SYNC && has_points)
+            buffer_printf(out, ", \"until\": \"%lldns\"", (long long)(at < end ? at : end));
         buffer_printf(out, "}");
-        at += length + random_between(&r, 1, 2 * mean);
     }
+    if (kills && has_points) print_kill_in_gap(kind, calm, end, seed, &in_gaps);
+    buffer_printf(out, "%s", buffer_text(&in_gaps));
+    buffer_free(&in_gaps);
 }
 
 static bool skip_kind(const char **word, int kind) {
@@ -145,6 +172,8 @@ static qrt_status add_service_faults(struct plan *plan, struct service_fault f, 
 }
 
 static bool read_kind(const struct rpc_options *o, const char *word, bool wanted[KINDS][AIMS]) {
+    struct service_fault f = read_service_fault(o, word); /* first, because a host may be named "all" */
+    if (f.first) return wanted[f.kind][AT_SERVICE] = true;
     for (int kind = 0; kind < KINDS; kind++) {
         const char *rest = word;
         if (!skip_kind(&rest, kind)) continue;
@@ -152,23 +181,20 @@ static bool read_kind(const struct rpc_options *o, const char *word, bool wanted
         for (int aim = AT_LEADER; at_role[kind] && *rest == '-' && aim < AT_SERVICE; aim++)
             if (!strcmp(rest + 1, aim_names[aim])) return wanted[kind][aim] = true;
     }
-    struct service_fault f = read_service_fault(o, word);
-    if (f.first) wanted[f.kind][AT_SERVICE] = true;
-    return f.first || !strcmp(word, "none");
+    return !strcmp(word, "none");
 }
 
 static qrt_status read_kinds(const struct rpc_options *o, bool wanted[KINDS][AIMS], struct error *e) {
     const char *list = o->nemesis;
     for (char word[RPC_LIST_MAX]; rpc_word(&list, word);)
         if (!read_kind(o, word, wanted))
-            return error_set(
-                e, QRT_ENOTFOUND, "nemesis has no fault '%s'%s%s%.200s", word,
-                option_hint(
-                    word, names, KINDS,
-                    "; it has partition, kill, power, pause, stop, loss, duplicate, reorder, skew, jump and eio. "
-                    "The first five also take a role, as in kill-leader or pause-follower"),
-                *o->node_names ? ". Each takes a service or a host, as in kill-NAME; the hosts are " : "",
-                o->node_names);
+            return error_set(e, QRT_ENOTFOUND, "nemesis has no fault '%s'%s%s%.200s", word,
+                             option_hint(word, names, KINDS,
+                                         "; it has partition, kill, power, pause, stop, loss, duplicate, reorder, "
+                                         "skew, jump, eio and kill-all. "
+                                         "The first five also take a role, as in kill-leader or pause-follower"),
+                             *o->node_names ? ". Each takes a service or a host, as in kill-NAME; the hosts are " : "",
+                             o->node_names);
     return QRT_OK;
 }
 

@@ -37,7 +37,8 @@ OPTIONS = {
     "nemesis": (
         "FAULTS",
         "faults, separated by commas: partition, kill, power, pause, loss, duplicate, reorder, skew, jump, "
-        "stop, eio; append a role or a service to choose the target, as in kill-leader or kill-SERVICE",
+        "stop, eio, kill-all; append a role or a service to choose the target, as in kill-leader or "
+        "kill-SERVICE",
     ),
     "nemesis-interval": ("S", "mean duration of a fault, and of the gap after it, in seconds (default: 10)"),
     "files": (

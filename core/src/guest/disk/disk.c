@@ -58,6 +58,12 @@ void node_disk_inject(struct node_disk *d, bool (*fails)(void *context, uint16_t
     d->fails_context = context;
 }
 
+void node_disk_watch(struct node_disk *d, bool (*halts)(void *context, uint16_t node, const char *point, bool sync),
+                     void *context) {
+    d->halts = halts;
+    d->halts_context = context;
+}
+
 bool disk_fails(struct node_disk *d, const struct inode *inode, bool sync) {
     return d->fails && !inode_is_in_memory(inode) && d->fails(d->fails_context, d->config.node, sync);
 }

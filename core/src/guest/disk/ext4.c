@@ -15,6 +15,7 @@ uint64_t ext4_new_entry(struct node_disk *d) {
 
 /* No cut sets attributes back, so they share the next entry. */
 void ext4_touch(struct node_disk *d, struct inode *inode) {
+    d->changed = (struct changed_name){inode->parent, inode->slot};
     inode->changed = d->now;
     inode->entry = d->journal.last + 1;
 }

@@ -111,6 +111,12 @@ struct node_disk {
     bool full;
     bool (*fails)(void *context, uint16_t node, bool sync); /* may be NULL */
     void *fails_context;
+    bool (*halts)(void *context, uint16_t node, const char *point, bool sync); /* may be NULL */
+    void *halts_context;
+    struct changed_name {
+        struct inode *folder; /* NULL: nothing has changed since the caller cleared it */
+        size_t slot;
+    } changed;             /* of the file that has changed last */
     struct buffer awaited; /* each struct sync that a thread waits for; the caller sets it */
     int64_t used, undo_bytes;
     uint64_t ticks; /* orders changes and syncs */

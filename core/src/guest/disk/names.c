@@ -77,6 +77,7 @@ static void carry_out(struct node_disk *d, struct renaming r) {
     }
     struct inode *replaced = r.changes[0].before;
     if (replaced && inode_has_contents(replaced)) contents_notice(d, replaced);
+    d->changed = (struct changed_name){r.changes[0].folder, r.changes[0].slot};
     r.tick = ++d->ticks;
     r.entry = ext4_new_entry(d);
     for (const struct change *c = r.changes; c < r.changes + r.count; c++) {

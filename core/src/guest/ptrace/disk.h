@@ -5,6 +5,7 @@
  *   disk_names.c    calls that open files, or change names and attributes
  *   disk_status.c   calls that ask about files and folders
  *   disk_writes.c   writes and syncs
+ *   crash_points.c  the calls after which a fault may come
  *   procfs.c        what /proc and sysinfo say of the machine
  *
  * We answer most calls ourselves, in one stop. The kernel opens, reads, writes and maps the files. It also keeps descriptors
@@ -75,6 +76,9 @@ file_handler on_open, on_execute, on_other_path, on_mkdir, on_mknod, on_symlink,
 file_handler on_stat, on_statx, on_statfs, on_access, on_readlink, on_getcwd, on_list;
 /* disk_writes.c */
 file_handler on_file_write, on_truncate, on_allocate, on_map, on_sync, on_map_sync;
+/* crash_points.c */
+void crash_point_of_change(const struct file_call *c, file_handler *handler); /* which has succeeded */
+void crash_point_of_sync(const struct tracer *p, const struct inode *synced); /* NULL: the whole disk */
 /* procfs.c */
 file_handler on_sysinfo;
 int64_t figures_open(const struct file_call *c, const char *path); /* of a file in /proc */

@@ -95,7 +95,9 @@ void on_disk_call(struct tracer *p, struct thread *t) {
     int64_t wall = p->clock->now + p->clock->ahead;
     p->disk->now = (struct timespec){wall / QRT_SECOND, wall % QRT_SECOND};
     uint64_t before = p->disk->ticks + p->disk->inode_count;
+    p->disk->changed.folder = NULL;
     int64_t result = row->handle(&c);
+    if (result >= 0 || result == AHEAD) crash_point_of_change(&c, row->handle);
     p->worked |= p->disk->ticks + p->disk->inode_count != before;
     bool redirected = p->next == t; /* see call_borrow */
     if (result == AHEAD && c.detour && !redirected) result = call_redirect(&c, c.detour);

@@ -36,6 +36,7 @@ static void await_sync(struct tracer *p, struct thread *t, struct sync sync, int
     else if (p->disk->errors.count)
         errseq_report(p->disk, &sync, mapped ? *mapped : thread_opening(p->disk, t, fd));
     t->sync = sync;
+    crash_point_of_sync(p, sync.inode);
     wait_begin(p, t, WAIT_DISK,
                time_after(p, sync_duration(p->disk) + 1)); /* a wait of no time would count as polling */
 }

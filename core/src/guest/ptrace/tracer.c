@@ -189,14 +189,14 @@ static void run_thread(struct tracer *p, struct thread *t) {
         p->next = NULL;
         thread_run(p, t);
         if (!p->next || t->wait != WAIT_NONE || p->ended.status) return;
-        if (calls >= LOOK_EVERY) ahead_then(t, unchanged);
+        if (calls >= LOOK_EVERY || p->halted) ahead_then(t, unchanged);
     }
 }
 
-/* False: the slice is used up. */
+/* False: the slice is used up, or the step has halted. */
 static bool run_until_all_wait(struct tracer *p) {
     for (unsigned stops = 0; !p->ended.status && !p->watchdog.fired; stops++) {
-        if (p->clock->now > p->clock->limit) return false;
+        if (p->clock->now > p->clock->limit || p->halted) return false;
         struct thread *t = choose(p, stops % LOOK_EVERY == 0 || p->yielded);
         if (!t && !p->first_revision && waits_due(p) - p->clock->now < MOMENT_NS && !syncs_are_awaited(p)) {
             p->clock->now = waits_due(p);
@@ -232,7 +232,7 @@ static bool step(void *tracer, int64_t mono, int64_t wall, int64_t *due, struct 
     clock->ahead = ahead;
     clock->limit = clock->now + SLICE_NS;
     p->watchdog.steps++;
-    p->worked = false;
+    p->worked = p->halted = false;
     syncs_expire(p);
     pipes_feed(p->pipes);
     bridges_move(p);

@@ -49,6 +49,7 @@ struct computer {
     struct buffer calls;              /* of the test, each with a NUL: see call.h. The caller takes them after a step */
     char last_line[COMPUTER_LINE_MAX], last_error[COMPUTER_LINE_MAX];
     int64_t error_time;
+    char crash_point[COMPUTER_LINE_MAX]; /* of its last fault, until it is ready again; may be "" */
 };
 
 void computer_init(struct computer *c, uint16_t id, struct server_node at, const struct program_options *o,

@@ -142,6 +142,11 @@ void sim_watch_peer(struct sim *s, uint16_t peer) {
     if (may_fail && !s->watch->step.peer) s->watch->step.peer = peer;
 }
 
+/* The nemesis does not, so its programs keep their batches. */
+static bool may_aim_at_messages(const struct sim *s) {
+    return faults_aim(s->faults) && (user_aims(s) || !runtime_has(&s->config, BEHAVIOUR_CRASH_POINTS));
+}
+
 void sim_watch_receive(struct sim *s, const struct queued_event *at) {
     struct watch *w = s->watch;
     struct message m;
@@ -152,7 +157,7 @@ void sim_watch_receive(struct sim *s, const struct queued_event *at) {
     add_alias(s, &w->step, QRT_KIND_RECEIVE, &m, name);
     w->heard = at->from < QRT_CLIENT;
     if (at->from != at->to) sim_watch_peer(s, at->from);
-    if (m.kind == WIRE_PROGRAM && (faults_aim(s->faults) || s->kept_count)) w->aimed_at = at->to;
+    if (m.kind == WIRE_PROGRAM && (may_aim_at_messages(s) || s->kept_count)) w->aimed_at = at->to;
     if (w->aimed_at) s->nodes[at->to].host.instances->out.aimed_at = true;
     w->step.late = at->stage == STAGE_LATE;
     if (w->heard) sim_link(s, at->from, at->to)->heard = aim_label(QRT_KIND_SEND, kind);
@@ -192,6 +197,14 @@ void sim_watch_sync(struct sim *s, uint16_t node) {
     if (life_disks(&n->life)->syncing(n->host.config.disk)) s->watch->step.node = node;
 }
 
+bool sim_watch_point(struct sim *s, uint16_t node, const char *point) {
+    struct step_done *step = &s->watch->step;
+    if (step->did >> STEP_UNSYNCED & 1 || !faults_take_point(s->faults, node, point, s->now)) return false;
+    step->node = node;
+    mark(step, STEP_UNSYNCED, true);
+    return true;
+}
+
 /* Messages that wait for a write have the cause of that write. */
 static void mark_broadcast(struct watch *w, struct sim_node *n) {
     bool heard = w->step.did & KIND(STORED) ? n->wrote_for_peer : w->heard;
@@ -206,10 +219,10 @@ static void note_write_peer(const struct watch *w, struct sim_node *n) {
 }
 
 /* A program may save in several syncs. An aim at the next one would never reach the later ones. */
-static void mark_sync(struct step_done *step, const struct sim_node *n) {
+static void mark_sync(const struct sim *s, struct step_done *step, const struct sim_node *n) {
     uint64_t sync = life_disks(&n->life) ? life_disks(&n->life)->syncing(n->host.config.disk) : 0;
     mark(step, QRT_KIND_PERSIST, sync);
-    mark(step, STEP_UNSYNCED, sync && !random_scale(sync, 3));
+    if (sync && !runtime_has(&s->config, BEHAVIOUR_CRASH_POINTS)) mark(step, STEP_UNSYNCED, !random_scale(sync, 3));
 }
 
 static void watch_begin(struct sim *s, struct watch *w) {
@@ -254,7 +267,7 @@ static bool watch_show(struct sim *s, struct watch *w) {
     mark_broadcast(w, n);
     note_write_peer(w, n);
     mark(&w->step, STEP_UNSYNCED, w->heard && w->told && w->step.did & KIND(PERSIST));
-    mark_sync(&w->step, n);
+    mark_sync(s, &w->step, n);
     if (s->observer) s->observer(s->observer_context, &w->step, s->now);
     if (s->scenes) scenes_see(s, &w->step);
     sim_release_kept(s, &w->step);

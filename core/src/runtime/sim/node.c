@@ -181,6 +181,18 @@ static int64_t sync_slowness(void *sim, uint16_t node) {
     return vitals_wear(s->faults, node, s->now);
 }
 
+/* The effects of a server are its changes of files. An armed crash counts them down, over any number of steps. */
+static bool halts_at(void *sim, uint16_t node, const char *point, bool sync) {
+    struct sim *s = sim;
+    uint64_t *left = &s->nodes[node].host.crash_after;
+    bool counts = s->servers && !sync && *left && *left != HOST_NO_CRASH;
+    bool halts = counts && --*left == 0;
+    if (!halts && s->watch) halts = sim_watch_point(s, node, point);
+    if (halts) faults_log_point(s->faults, node, point, s->now);
+    if (halts && s->servers) sim_servers_note_point(s, node, point);
+    return halts;
+}
+
 qrt_status sim_node_boot(struct sim *s, uint16_t node, struct error *e) {
     struct sim_node *n = &s->nodes[node];
     struct host_config config = life_config(&s->config, s->members, node);
@@ -197,6 +209,8 @@ qrt_status sim_node_boot(struct sim *s, uint16_t node, struct error *e) {
     if (user && user->disks) config.disk = user->disks->make(&s->config, node);
     if (user && config.disk) user->disks->inject(config.disk, fails_call, s);
     if (user && config.disk) user->disks->slow(config.disk, sync_slowness, s);
+    if (user && config.disk && runtime_has(&s->config, BEHAVIOUR_CRASH_POINTS))
+        user->disks->watch(config.disk, halts_at, s);
     if (user && user->disks && !s->counts.limits) s->counts.limits = mem_zero(1, sizeof *s->counts.limits);
     config.limits = s->counts.limits;
     host_init(&n->host, &config, store, port, s, &s->trace);

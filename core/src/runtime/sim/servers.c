@@ -200,16 +200,30 @@ static void on_reply(void *sim, uint16_t id, struct bytes line) {
     if (*complaint) servers_fail(s, c, strchr(complaint, ' ') + 1, false); /* without the node's name */
 }
 
+void sim_servers_note_point(struct sim *s, uint16_t node, const char *point) {
+    text_fit(servers_computer(s, node)->crash_point, COMPUTER_LINE_MAX, "%s", point);
+}
+
 static void tell_trouble(struct sim *s, struct computer *c, enum computer_trouble trouble, const char *what) {
     bool ended = trouble == TROUBLE_ENDED && c->id < QRT_CLIENT;
     const char *when = !ended               ? ""
                        : c->starts > 1      ? ", after a restart"
                        : !s->servers->begun ? ", before the test began; correct its description"
                                             : "";
-    char *text = mem_format("%s%s", what, when);
+    const char *point = ended && c->starts > 1 ? c->crash_point : "";
+    char *text = mem_format("%s%s%s%s", what, when, *point ? ". It had crashed " : "", point);
     servers_fail(s, c, text, ended && servers_is_under_test(s, c));
     computer_stop(c);
     free(text);
+}
+
+/* True: the node has made the last change of a file that its armed crash allows, and is down. */
+static bool meets_armed_crash(struct sim *s, uint16_t node) {
+    struct sim_node *n = &s->nodes[node];
+    if (n->host.crash_after || !runtime_has(&s->config, BEHAVIOUR_CRASH_POINTS)) return false;
+    sim_clock(s, n);
+    life_end(&n->life);
+    return true;
 }
 
 static void step(struct sim *s, struct computer *c) {
@@ -218,6 +232,8 @@ static void step(struct sim *s, struct computer *c) {
     int64_t mono = clock_mono(&clock, s->now), due;
     struct error e = {0};
     if (n && (!n->host.up || n->life.paused || !servers_may_start(s, computer_service(c)))) return;
+    if (n && meets_armed_crash(s, c->id)) return;
+    if (*c->crash_point && computer_is_ready(c)) *c->crash_point = 0;
     if (!c->child) c->booted = s->now;
     enum computer_trouble trouble = computer_step(c, mono, c->at.server->date + mono + clock.offset,
                                                   &(struct computer_port){on_log, on_reply, s}, &due, &e);
@@ -229,6 +245,7 @@ static void step(struct sim *s, struct computer *c) {
     if (delay) return servers_alarm(s, ALARM_STEP, c->id, s->now + delay);
     if (exited && servers_excuse_exit(s, c)) return;
     if (trouble) return tell_trouble(s, c, trouble, e.text);
+    if (n && meets_armed_crash(s, c->id)) return;
     if (n && s->watch && runtime_has(&s->config, BEHAVIOUR_SILENT_SYNCS)) sim_watch_sync(s, c->id);
     if (c->input.size) due = mono; /* its answer has caused its next request */
     if (due != CHILD_NEVER) servers_alarm(s, ALARM_STEP, c->id, clock_due(&clock, s->now, due > mono ? due - mono : 1));

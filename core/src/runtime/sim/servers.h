@@ -27,6 +27,7 @@ void sim_servers_ended(struct sim *s, uint16_t node);
 bool sim_servers_hit(struct sim *s, const struct directive *d, uint16_t node, uint8_t fate);
 bool sim_servers_is_stopping(const struct sim *s, uint16_t node);
 void sim_servers_note_io_error(struct sim *s, uint16_t node);
+void sim_servers_note_point(struct sim *s, uint16_t node, const char *point); /* a fault follows this crash point */
 /* Each returns false if the event is not for a computer. */
 bool sim_servers_timer(struct sim *s, uint32_t event_id, uint64_t order);
 bool sim_servers_deliver(struct sim *s, const struct queued_event *at);
