@@ -64,8 +64,8 @@ static struct node_disk *make(const struct runtime_config *c, uint16_t node) {
 }
 
 static const struct disk_means means = {
-    make,           node_disk_crash,  node_disk_fill, node_disk_free, node_disk_syncing,
-    node_disk_sync, node_disk_inject, node_disk_slow, node_disk_watch};
+    make,           node_disk_crash,  node_disk_fill, node_disk_free,  node_disk_syncing,
+    node_disk_sync, node_disk_inject, node_disk_slow, node_disk_watch, node_disk_clock};
 const struct disk_means *const program_disks = &means;
 
 /* ---- the verdict ---- */
@@ -85,6 +85,7 @@ static void add_loss(const struct cluster *c, uint16_t node, const struct disk_l
                           json_pack("{s:f, s:s, s:o, s:I, s:s?}", "time", time, "node",
                                     rpc_node_name(o->node_names, node).text, "path", path_value(c, loss->path), "bytes",
                                     (json_int_t)loss->bytes, "change", loss->change));
+    if (loss->age >= 0) put_seconds(json_array_get(list, at), "age", loss->age);
 }
 
 static void put_mapped(const struct cluster *c, const struct disk_account *a, json_t *value) {

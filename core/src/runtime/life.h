@@ -24,6 +24,7 @@ struct disk_means { /* the own disks of programs; guest/disk/disk.h describes th
     void (*slow)(struct node_disk *d, int64_t (*slowness)(void *context, uint16_t node), void *context);
     void (*watch)(struct node_disk *d, bool (*halts)(void *context, uint16_t node, const char *point, bool sync),
                   void *context);
+    void (*clock)(struct node_disk *d, const int64_t *now);
 };
 
 struct life { /* the part of a node that outlives its incarnations */

@@ -1,5 +1,6 @@
 """What a run of servers leaves for debugging: the merged log, stack traces, and the test's files."""
 
+import re
 import shlex
 import sys
 from pathlib import Path
@@ -48,7 +49,10 @@ def test_the_merged_log_has_all_hosts_and_the_faults_in_order():
     ]
     run = ("echo up; : >{folder}/f", "echo one; sleep 1; echo two; sleep 2", plan)
     assert checked(*run, logs="logs").hash == checked(*run).hash
-    rows = [line.split() for line in Path("logs/merged.log").read_text().splitlines()]
+    rows = [
+        re.sub(r", [\d.]+ s old$", "", line).split()
+        for line in Path("logs/merged.log").read_text().splitlines()
+    ]
     assert [(int(2 * float(time)) / 2, " ".join(words)) for time, *words in rows] == [
         (0, "n0 | up"),
         (0.5, "test | one"),

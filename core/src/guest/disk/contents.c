@@ -30,9 +30,10 @@ struct undo {
     enum undo_kind kind;
     uint64_t tick;
     int64_t from, to;
-    uint8_t *bytes;      /* NULL: zeros */
-    uint64_t entry, due; /* a change of size is in the journal from some entry between these two on */
-    uint64_t dropped;    /* the tick of the sync that has failed to save it, or 0 */
+    uint8_t *bytes;        /* NULL: zeros */
+    uint64_t entry, due;   /* a change of size is in the journal from some entry between these two on */
+    uint64_t dropped;      /* the tick of the sync that has failed to save it, or 0 */
+    int64_t time, durable; /* when it was made; when the write-back has saved it */
 };
 
 static const uint8_t ZEROS[SECTOR_BYTES];
@@ -66,9 +67,15 @@ static int64_t cost_of(const struct undo *u) {
     return UNDO_BYTES + (u->bytes ? u->to - u->from : 0);
 }
 
+static void stamp_undo(struct node_disk *d, const struct inode *file, struct undo *u) {
+    u->tick = ++d->ticks;
+    u->time = file->shadow && u->kind == UNDO_SECTOR ? d->period : file->written;
+    u->durable = u->time + DIRTY_MAX_NS;
+}
+
 /* Without a tick, it is a new change. */
 static void add_undo(struct node_disk *d, struct inode *file, struct undo u) {
-    if (!u.tick) u.tick = ++d->ticks;
+    if (!u.tick) stamp_undo(d, file, &u);
     d->undo_bytes += cost_of(&u);
     file->undos = mem_grow(file->undos, &file->undo_capacity, file->undo_count + 1, sizeof u);
     file->undos[file->undo_count++] = u;
@@ -139,7 +146,7 @@ void contents_enter_size(struct node_disk *d, struct inode *file) {
 
 static bool is_covered(const struct undo *u, struct sync sync) {
     if (u->kind != UNDO_SECTOR || sync.tick == UINT64_MAX) return u->tick <= sync.tick;
-    if (u->dropped && u->dropped < sync.tick) return false;
+    if (u->dropped && (u->dropped < sync.tick || sync.background)) return false;
     return u->tick <= sync.tick && (!sync.to || (sync.from <= u->from && u->from < sync.to));
 }
 
@@ -175,6 +182,36 @@ void contents_sync(struct node_disk *d, struct inode *file, struct sync sync) {
     file->undo_capacity = 0;
 }
 
+uint64_t contents_entry_at(const struct inode *file, int64_t time) {
+    uint64_t entry = 0;
+    for (size_t i = 0; i < file->undo_count; i++)
+        if (file->undos[i].kind >= UNDO_RESIZE && file->undos[i].time <= time) entry = file->undos[i].entry;
+    return entry;
+}
+
+void contents_write_back(struct node_disk *d, struct inode *file) {
+    struct sync sync = {file, .background = true};
+    if (!inode_has_contents(file)) return;
+    if (file->appended) contents_notice(d, file);
+    file->appended = false;
+    for (size_t i = 0; i < file->undo_count; i++) {
+        const struct undo *u = &file->undos[i];
+        bool dirty = u->kind != UNDO_SECTOR || !u->dropped;
+        if (dirty && u->durable <= disk_time(d) && u->tick > sync.tick) sync.tick = u->tick;
+    }
+    if (sync.tick) contents_sync(d, file, sync);
+}
+
+void contents_flush(struct node_disk *d, struct inode *file) {
+    file->emptied = false;
+    if (!disk_writes_back(d) || !inode_has_contents(file)) return;
+    contents_notice(d, file);
+    if (!file->delayed || !file->undo_count) return;
+    struct undo *last = &file->undos[file->undo_count - 1]; /* it takes the earlier ones along */
+    last->durable = least(last->durable, disk_time(d) + COMMIT_NS);
+    lookup_free(&file->saved);
+}
+
 void contents_forget(struct node_disk *d, struct inode *file) {
     contents_sync(d, file, (struct sync){.tick = UINT64_MAX});
     mapped_end(file);
@@ -192,7 +229,7 @@ void contents_drop(struct node_disk *d, struct inode *file, struct sync failed) 
         struct undo u = old[i];
         for (int64_t at = u.from, end; u.kind == UNDO_APPEND && !u.dropped && at < u.to; at = end) {
             end = least(sector_start(at) + SECTOR_BYTES, u.to);
-            add_undo(d, file, (struct undo){UNDO_SECTOR, u.tick, at, end, .dropped = failed.tick});
+            add_undo(d, file, (struct undo){UNDO_SECTOR, u.tick, at, end, .dropped = failed.tick, .time = u.time});
         }
         dirty |= (u.kind == UNDO_SECTOR || u.kind == UNDO_APPEND) && !u.dropped && is_covered(&u, failed);
         if (is_covered(&u, failed)) u.dropped = failed.tick;
@@ -210,7 +247,7 @@ static void redirty(struct node_disk *d, struct inode *file, int64_t from, int64
         int64_t block = u->from - u->from % BLOCK_BYTES;
         if (u->kind != UNDO_SECTOR || !u->dropped || to <= block || from >= block + BLOCK_BYTES) continue;
         u->dropped = 0;
-        u->tick = ++d->ticks;
+        stamp_undo(d, file, u);
     }
 }
 
@@ -220,6 +257,7 @@ static void begin_change(struct node_disk *d, struct inode *file) {
     if (file->links) undo_limit(d); /* a sync would take a file without a name away */
     contents_notice(d, file);
     file->modified = d->now;
+    file->written = disk_time(d);
     ext4_touch(d, file);
 }
 
@@ -261,6 +299,7 @@ int contents_resize(struct node_disk *d, struct inode *file, int64_t size) {
     uint64_t before = file->layout_entry;
     int error = set_size(d, file, size);
     if (file->layout_entry != before) contents_enter_size(d, file);
+    file->emptied |= !error && !size;
     return error;
 }
 
@@ -298,6 +337,7 @@ int contents_write(struct node_disk *d, struct inode *file, int64_t offset, int6
     if (d->config.counts_blocks && offset > SIZE_MAX_BYTES) return -EFBIG;
     *size = fit_write(d, file, offset, *size);
     if (!*size) return -ENOSPC;
+    file->appended |= *size > file->size - offset;
     redirty(d, file, offset, least(offset, SIZE_MAX_BYTES) + *size);
     if (offset > file->size) return set_size(d, file, offset);
     int64_t overwritten = least(*size, file->size - offset);
@@ -390,18 +430,25 @@ struct rewind { /* goes through the undo log of a file, from its end */
     struct inode *file;
     double share;
     uint64_t key;
-    int64_t limit;   /* from here on, a later change that is kept has decided the bytes */
-    bool restores;   /* the last change of size was undone */
-    bool truncation; /* one was undone */
-    uint64_t lost;   /* bytes */
+    int64_t limit;                 /* from here on, a later change that is kept has decided the bytes */
+    bool restores;                 /* the last change of size was undone */
+    const struct undo *truncation; /* the oldest that was undone; may be NULL */
+    uint64_t lost;                 /* bytes */
+    int64_t since;                 /* the time of the oldest of them */
 };
 
-static void restore_if_lost(struct rewind *r, const uint8_t *bytes, int64_t from, int64_t to, double share) {
+static void count_lost(struct rewind *r, const struct undo *u, int64_t bytes) {
+    bool again = disk_writes_back(r->disk) && u->kind == UNDO_SECTOR && !u->dropped && !mark_saved(r->file, u->from);
+    if (!again) r->lost += (uint64_t)bytes;
+    r->since = least(r->since, u->time);
+}
+
+static void restore_if_lost(struct rewind *r, const struct undo *u, int64_t from, int64_t to, double share) {
     to = least(least(to, r->limit), r->file->size);
     if (from >= to || random_unit_of(random_keyed(r->key, (uint64_t)sector_start(from), 0)) >= share) return;
-    put(r->disk, r->file, bytes, from, to);
-    if (bytes) room_take(r->disk, r->file, from, to);
-    r->lost += (uint64_t)(to - from);
+    put(r->disk, r->file, u->bytes, from, to);
+    if (u->bytes) room_take(r->disk, r->file, from, to);
+    count_lost(r, u, to - from);
 }
 
 static void restore_size(struct rewind *r, const struct undo *u, int64_t size) {
@@ -412,8 +459,8 @@ static void restore_size(struct rewind *r, const struct undo *u, int64_t size) {
     room_free(r->disk, r->file, reserved ? r->file->allocated : size, r->file->size + BLOCK_BYTES - 1);
     room_restore(r->disk, r->file, r->file->size, size);
     r->file->size = size;
-    r->truncation |= u->to < size;
-    if (u->kind == UNDO_APPEND) r->lost += (uint64_t)(u->to - size);
+    if (u->to < size) r->truncation = u;
+    if (u->kind == UNDO_APPEND) count_lost(r, u, u->to - size);
 }
 
 static void keep_size(struct rewind *r, const struct undo *u, int64_t size) {
@@ -423,7 +470,7 @@ static void keep_size(struct rewind *r, const struct undo *u, int64_t size) {
     bool data_first = !r->disk->config.strict && !r->disk->config.journaled;
     if (data_first) r->limit = least(r->limit, sector_start(u->from));
     for (int64_t at = u->from; at < r->limit; at = sector_start(at) + SECTOR_BYTES)
-        restore_if_lost(r, NULL, at, sector_start(at) + SECTOR_BYTES, r->share);
+        restore_if_lost(r, u, at, sector_start(at) + SECTOR_BYTES, r->share);
 }
 
 /* How many of the file's changes of size survive. */
@@ -447,16 +494,17 @@ static int64_t torn_size(const struct undo *u, struct cut *cut) {
 }
 
 void contents_cut(struct node_disk *d, struct inode *file, struct cut *cut) {
-    struct rewind r = {d, file, cut->share, random_u64(&cut->random), INT64_MAX};
+    struct rewind r = {d, file, cut->share, random_u64(&cut->random), INT64_MAX, .since = INT64_MAX};
     size_t resizes = 0;
     contents_notice(d, file);
+    lookup_free(&file->saved); /* now it has the sectors that were counted */
     for (size_t i = 0; i < file->undo_count; i++) resizes += file->undos[i].kind >= UNDO_RESIZE;
     size_t kept = d->config.journaled ? sizes_in_journal(file, cut)
                   : cut->share < 1    ? random_below(&cut->random, resizes + 1)
                                       : 0;
     for (size_t i = file->undo_count; i-- > 0;) {
         const struct undo *u = &file->undos[i];
-        if (u->kind == UNDO_SECTOR) restore_if_lost(&r, u->bytes, u->from, u->to, u->dropped ? 1 : r.share);
+        if (u->kind == UNDO_SECTOR) restore_if_lost(&r, u, u->from, u->to, u->dropped ? 1 : r.share);
         if (u->kind == UNDO_CUT_OFF && r.restores) put(d, file, u->bytes, u->from, u->to);
         if (u->kind < UNDO_RESIZE) continue;
         resizes--;
@@ -465,9 +513,9 @@ void contents_cut(struct node_disk *d, struct inode *file, struct cut *cut) {
         if (r.restores) restore_size(&r, u, size);
         if (size != u->from) keep_size(&r, u, size);
     }
-    if (r.lost && file->links) cut_note(d, cut, file, r.lost, NULL);
-    if (r.truncation && file->links) cut_note(d, cut, file, 0, "truncation");
+    if (r.lost && file->links) cut_note(d, cut, file, r.lost, NULL, r.since);
+    if (r.truncation && file->links) cut_note(d, cut, file, 0, "truncation", r.truncation->time);
     set_space(d, file, file->space);
     contents_forget(d, file);
-    file->mapped = false;
+    file->mapped = file->emptied = false;
 }

@@ -48,6 +48,10 @@ void node_disk_slow(struct node_disk *d, int64_t (*slowness)(void *context, uint
     d->slowness_context = context;
 }
 
+void node_disk_clock(struct node_disk *d, const int64_t *now) {
+    d->clock = now;
+}
+
 void node_disk_fill(struct node_disk *d, bool full) {
     for (size_t i = 0; i < d->inode_count; i++) room_notice_stores(d, d->inodes[i], 0, INT64_MAX);
     d->full = full;
@@ -155,6 +159,7 @@ struct sync sync_begin_range(struct node_disk *d, struct inode *file, int64_t fr
 
 void sync_fail(struct node_disk *d, struct sync *sync) {
     sync->failed = true;
+    write_back_data(d);
     if (sync->inode) contents_drop(d, sync->inode, *sync);
     for (size_t i = 0; !sync->inode && i < d->inode_count; i++) contents_drop(d, d->inodes[i], *sync);
 }
@@ -189,13 +194,15 @@ void undo_limit(struct node_disk *d) {
 
 /* ---- crashes ---- */
 
-void cut_note(struct node_disk *d, const struct cut *cut, const struct inode *of, uint64_t bytes, const char *change) {
+void cut_note(struct node_disk *d, const struct cut *cut, const struct inode *of, uint64_t bytes, const char *change,
+              int64_t since) {
     char path[DISK_PATH_MAX];
     if (inode_is_in_memory(of)) return; /* no sync could have saved it */
     d->account.loss_count++;
     if (d->account.listed >= (change ? DISK_LOSSES_MAX / 2 : DISK_LOSSES_MAX)) return;
     inode_path(of, path);
-    d->account.losses[d->account.listed++] = (struct disk_loss){cut->time, mem_string(path), bytes, change};
+    d->account.losses[d->account.listed++] =
+        (struct disk_loss){cut->time, mem_string(path), bytes, change, d->clock ? *d->clock - since : -1};
 }
 
 static void flip_bit(struct node_disk *d, struct cut *cut) {
@@ -260,6 +267,8 @@ void node_disk_crash(struct node_disk *d, qrt_disk_fate fate, int64_t time) {
     struct cut cut = {time, 1, random_stream(d->config.seed ^ random_mix((uint64_t)time), d->config.node, RANDOM_DISK),
                       d->journal.last};
     if (fate != QRT_DISK_LOST) cut.share = shares[random_below(&cut.random, sizeof shares / sizeof *shares)];
+    write_back_data(d);
+    write_back_journal(d);
     if (d->config.journaled) ext4_cut(d, &cut);
     for (size_t i = 0; i < d->inode_count; i++)
         if (inode_has_contents(d->inodes[i])) contents_cut(d, d->inodes[i], &cut);

@@ -12,6 +12,7 @@
  *   room.c      the blocks that files have allocated
  *   errseq.c    which syncs report an earlier error
  *   ext4.c      the journal, which saves such changes together
+ *   write_back.c  what becomes durable with age
  *   backing.c   the temporary folder with the node's own files
  *   export.c    copies what the node has written
  *
@@ -56,6 +57,7 @@ struct disk_loss { /* what one power cut took from one file */
     char *path;
     uint64_t bytes;
     const char *change; /* "creation", "removal", "renaming" or "truncation"; NULL: bytes */
+    int64_t age;        /* of the oldest part; -1: the disk has no clock */
 };
 
 #define DISK_MAPPED_MAX 5
@@ -93,6 +95,8 @@ void node_disk_crash(struct node_disk *d, qrt_disk_fate fate, int64_t time);
 void node_disk_sync(struct node_disk *d); /* everything, at once */
 /* From now on, `slowness` says for each sync how many ns longer it takes. */
 void node_disk_slow(struct node_disk *d, int64_t (*slowness)(void *context, uint16_t node), void *context);
+/* From now on, changes have an age, and ext4 writes old ones back. *now: the time of the run. */
+void node_disk_clock(struct node_disk *d, const int64_t *now);
 void node_disk_fill(struct node_disk *d, bool full);
 /* From now on, `fails` says for each write or sync of the program whether it gets EIO. */
 void node_disk_inject(struct node_disk *d, bool (*fails)(void *context, uint16_t node, bool sync), void *context);

@@ -14,6 +14,9 @@
 #define BLOCK_BYTES 4096
 #define DISK_CAPACITY (INT64_C(4) << 30)
 #define UNDO_MAX (INT64_C(128) << 20) /* bytes that the undo logs may hold; then the disk syncs by itself */
+#define COMMIT_NS (5 * QRT_SECOND)    /* see write_back.c */
+#define FLUSHER_NS (5 * QRT_SECOND)
+#define DIRTY_MAX_NS (30 * QRT_SECOND + FLUSHER_NS + COMMIT_NS)
 #define SHARED_MEMORY "/dev/shm"
 #define BACKING_PREFIX "quorate-disk-"
 
@@ -78,6 +81,9 @@ struct inode {
     size_t block_bytes;
     bool has_dropped; /* its undo log may have sectors that a failed sync has dropped */
     bool delayed;     /* some of them have no place on the disk yet */
+    bool appended;    /* since the write-back has last looked at its size */
+    bool emptied;     /* by a truncation, and not closed since */
+    int64_t written;  /* the disk_time of its last change */
 
     struct block_set taken, freed; /* room.c: its allocated blocks; those that a power cut may give back to it */
     struct errseq errors;
@@ -105,9 +111,11 @@ struct node_disk {
     char *gaps[DISK_GAPS]; /* the path of the first file that has met each; NULL: no file has */
     struct backing backing;
     struct ext4_journal journal;
-    struct error failed; /* the host has refused us something, so the run must end */
-    struct timespec now; /* for the times of files; the caller sets it */
-    int64_t last_cut;    /* its time; 0 before the first cut */
+    struct error failed;  /* the host has refused us something, so the run must end */
+    struct timespec now;  /* for the times of files; the caller sets it */
+    int64_t last_cut;     /* its time; 0 before the first cut */
+    const int64_t *clock; /* may be NULL */
+    int64_t period;       /* when the current one of write_back.c began */
     bool full;
     bool (*fails)(void *context, uint16_t node, bool sync); /* may be NULL */
     void *fails_context;
@@ -164,10 +172,18 @@ struct sync {
     bool data_only;      /* as fdatasync */
     int64_t from, to;    /* as msync: of the overwritten bytes, it saves only these. to 0: all */
     bool failed;         /* it saves nothing, and returns EIO */
+    bool background;     /* it is the write-back, which saves nothing that was dropped */
 };
 
 static inline int64_t least(int64_t a, int64_t b) {
     return a < b ? a : b;
+}
+
+static inline int64_t disk_time(const struct node_disk *d) {
+    return d->clock ? *d->clock : 0;
+}
+static inline bool disk_writes_back(const struct node_disk *d) {
+    return d->clock && d->config.journaled;
 }
 
 /* disk.c */
@@ -180,7 +196,8 @@ void sync_fail(struct node_disk *d, struct sync *sync); /* right after it began 
 int64_t sync_duration(struct node_disk *d);             /* of the program's next sync, which it counts */
 void undo_limit(struct node_disk *d);                   /* before a change */
 void gap_note(struct node_disk *d, enum disk_gap gap, const struct inode *of);
-void cut_note(struct node_disk *d, const struct cut *cut, const struct inode *of, uint64_t bytes, const char *change);
+void cut_note(struct node_disk *d, const struct cut *cut, const struct inode *of, uint64_t bytes, const char *change,
+              int64_t since);
 
 /* ext4.c */
 uint64_t ext4_new_entry(struct node_disk *d);              /* returns the new entry */
@@ -189,6 +206,11 @@ void ext4_touch(struct node_disk *d, struct inode *inode); /* its attributes or 
 uint64_t ext4_begin_sync(struct node_disk *d, const struct inode *synced, bool data_only);
 void ext4_commit(struct node_disk *d, uint64_t entry);
 void ext4_cut(struct node_disk *d, struct cut *cut); /* sets cut->entry */
+
+/* write_back.c */
+void write_back_advance(struct node_disk *d); /* before each step */
+void write_back_data(struct node_disk *d);
+void write_back_journal(struct node_disk *d);
 
 /* overlay.c */
 void overlay_begin(struct node_disk *d);
@@ -214,6 +236,7 @@ int names_rename(struct node_disk *d, const struct place *from, const struct pla
 void names_forget_last(struct node_disk *d);            /* makes the latest change durable */
 void names_sync(struct node_disk *d, struct sync sync); /* without a journal */
 void names_commit(struct node_disk *d, uint64_t entry);
+uint64_t names_entry_at(const struct node_disk *d, int64_t time); /* the last in the undo log until then, or 0 */
 /* Removes for good what the node has put into the folder, except inodes with an index below `first`. */
 void names_clear(struct node_disk *d, struct inode *folder, uint32_t first);
 void names_cut(struct node_disk *d, struct cut *cut);
@@ -232,6 +255,9 @@ void contents_notice(struct node_disk *d, struct inode *file); /* looks whether 
 /* Puts its size into the journal's last entry. After a write, the kernel may do that at any time. */
 void contents_enter_size(struct node_disk *d, struct inode *file);
 void contents_sync(struct node_disk *d, struct inode *file, struct sync sync);
+uint64_t contents_entry_at(const struct inode *file, int64_t time); /* as names_entry_at */
+void contents_write_back(struct node_disk *d, struct inode *file);
+void contents_flush(struct node_disk *d, struct inode *file); /* its write-back begins now */
 void contents_drop(struct node_disk *d, struct inode *file, struct sync failed);
 void contents_forget(struct node_disk *d, struct inode *file); /* its undo log and its shadow, so all is durable */
 void contents_cut(struct node_disk *d, struct inode *file, struct cut *cut);

@@ -24,6 +24,7 @@ struct renaming {
     struct change changes[2];
     size_t count;
     uint64_t tick, entry;
+    int64_t time;
     int64_t bytes; /* that it holds, with the file that it has replaced */
     bool kept;
 };
@@ -79,6 +80,7 @@ static void carry_out(struct node_disk *d, struct renaming r) {
     if (replaced && inode_has_contents(replaced)) contents_notice(d, replaced);
     d->changed = (struct changed_name){r.changes[0].folder, r.changes[0].slot};
     r.tick = ++d->ticks;
+    r.time = disk_time(d);
     r.entry = ext4_new_entry(d);
     for (const struct change *c = r.changes; c < r.changes + r.count; c++) {
         if (c->before) c->before->entry = r.entry;
@@ -143,13 +145,19 @@ void names_commit(struct node_disk *d, uint64_t entry) {
     forget_kept(d);
 }
 
+uint64_t names_entry_at(const struct node_disk *d, int64_t time) {
+    uint64_t entry = 0;
+    for (size_t i = 0; i < d->renaming_count && d->renamings[i].time <= time; i++) entry = d->renamings[i].entry;
+    return entry;
+}
+
 static void undo(struct node_disk *d, const struct renaming *r, const struct cut *cut) {
     const struct change *first = r->changes;
     for (size_t k = r->count; k-- > 0;) set_name(d, &r->changes[k], r->changes[k].before);
     if (first->after)
-        cut_note(d, cut, first->after, 0, r->count > 1 ? "renaming" : "creation");
+        cut_note(d, cut, first->after, 0, r->count > 1 ? "renaming" : "creation", r->time);
     else
-        cut_note(d, cut, first->before, 0, "removal");
+        cut_note(d, cut, first->before, 0, "removal", r->time);
     forget(d, r);
 }
 
@@ -257,7 +265,9 @@ int names_rename(struct node_disk *d, const struct place *from, const struct pla
     if (error) return error;
     carry_out(d, (struct renaming){{change_of(to, from->inode), change_of(from, swaps ? to->inode : NULL)}, 2});
     /* With auto_da_alloc, ext4 begins to write a file that replaces another. A commit does not wait for that data. */
-    if (d->config.journaled && to->inode && !swaps && inode_has_contents(from->inode))
+    if (d->config.journaled && to->inode && !swaps && inode_has_contents(from->inode)) {
         contents_enter_size(d, from->inode);
+        contents_flush(d, from->inode);
+    }
     return 0;
 }

@@ -67,11 +67,14 @@ int64_t on_open(struct file_call *c) {
     if ((flags & O_TMPFILE) == O_TMPFILE) return -EOPNOTSUPP;
     bool writes = flags & (O_ACCMODE | O_CREAT | O_TRUNC);
     struct place at;
+    uint64_t last_entry = c->disk->journal.last;
     int64_t error = find_or_create(c, flags, call_rest(c, creat ? 0 : 1), &at);
     if (error == AHEAD && !writes) return figures_open(c, at.outside);
     if (!error && !(flags & O_TRUNC)) at.inode->seen = true;
+    bool created = c->disk->journal.last != last_entry;
     if (!error && writes) error = prepare_writing(c->disk, at.inode, flags);
     if (error) return error;
+    if (created) at.inode->emptied = false; /* Linux does not truncate a new file */
     if (S_ISDIR(at.inode->mode) && !at.inode->own) return open_stand_in(c, at.inode);
     if (at.inode->own && !creat) ahead_argument(c->thread, c->rest, (uint64_t)(flags & ~(O_EXCL | O_DIRECT)));
     if (inode_has_contents(at.inode) && revision_has(c->tracer->revision, BEHAVIOUR_ERRSEQ))

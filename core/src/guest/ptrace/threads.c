@@ -79,6 +79,7 @@ static struct thread *add_thread(struct tracer *p, pid_t id, struct process *pro
 struct thread *threads_begin(struct tracer *p, pid_t pid, pid_t parent) {
     struct process *process = mem_zero(1, sizeof *process);
     *process = (struct process){pid, parent, id_invent(p, pid), (int)syscall(SYS_pidfd_open, pid, 0)};
+    process->disk = p->disk;
     if (!p->first_revision) process->runtime = runtime_of(pid);
     p->processes = mem_grow(p->processes, &p->process_capacity, p->process_count + 1, sizeof *p->processes);
     p->processes[p->process_count++] = process;

@@ -233,6 +233,7 @@ static bool step(void *tracer, int64_t mono, int64_t wall, int64_t *due, struct 
     clock->limit = clock->now + SLICE_NS;
     p->watchdog.steps++;
     p->worked = p->halted = false;
+    if (p->disk) write_back_advance(p->disk);
     syncs_expire(p);
     pipes_feed(p->pipes);
     bridges_move(p);

@@ -115,8 +115,8 @@ struct file { /* a descriptor of the program */
     bool can_block; /* the kernel has once let a read of it wait */
     bool spare;     /* see spare_fds.c */
     uint64_t inode;
-    const struct inode *written; /* the node's file that it has written; may be NULL */
-    bool missed_error;           /* a sync of that file has failed, and this descriptor has not yet reported that */
+    struct inode *written; /* the node's file that it has written; may be NULL */
+    bool missed_error;     /* a sync of that file has failed, and this descriptor has not yet reported that */
 };
 
 struct word { /* of a futex */
@@ -138,6 +138,7 @@ struct process {
     bool ended;                                      /* its parent may not have waited for it yet */
     bool terminated;                                 /* a graceful stop waits for its end */
     enum { STOP_UNTOLD, STOP_OWED, STOP_TOLD } stop; /* owed: its wrapper has not passed a signal on */
+    struct node_disk *disk;                          /* of its written files */
     struct file *files;
     size_t file_count, file_capacity;
     int64_t used; /* its processor time */

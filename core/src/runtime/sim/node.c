@@ -211,6 +211,7 @@ qrt_status sim_node_boot(struct sim *s, uint16_t node, struct error *e) {
     if (user && config.disk) user->disks->slow(config.disk, sync_slowness, s);
     if (user && config.disk && runtime_has(&s->config, BEHAVIOUR_CRASH_POINTS))
         user->disks->watch(config.disk, halts_at, s);
+    if (user && config.disk && runtime_has(&s->config, BEHAVIOUR_WRITE_BACK)) user->disks->clock(config.disk, &s->now);
     if (user && user->disks && !s->counts.limits) s->counts.limits = mem_zero(1, sizeof *s->counts.limits);
     config.limits = s->counts.limits;
     host_init(&n->host, &config, store, port, s, &s->trace);
