@@ -139,6 +139,10 @@ static void add_process_endings(const struct cluster *c, struct outcome *o) {
         outcome_caveat(o, CAVEAT_PARTLY_CHECKED,
                        "all tests were skipped\n  the command '%s' reported no test as passed: see test.log",
                        n.log->all_skipped);
+    if (n.log->none_passed)
+        outcome_caveat(o, CAVEAT_PARTLY_CHECKED,
+                       "no test passed\n  the command '%s' skipped its tests, or found none: see test.log",
+                       n.log->none_passed);
 }
 
 /* A dead node violates nothing. The workload of a program has a property for it. */

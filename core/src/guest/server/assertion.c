@@ -194,6 +194,43 @@ static void take_totals(struct assertion_reader *r, char *text) {
     r->total = 0;
 }
 
+/* The first row that fits applies, after a leading count. */
+/* clang-format off */
+static const struct {
+    const char *pattern;
+    bool busy;
+} SIGNS[] = {
+    {"* xpassed* in *s ", true}, {" deselected* in *s "}, {" xfailed* in *s "}, {"* test* collected* in *s "},
+    {"no tests ran in "}, {"Ran 0 tests in "},
+    {"# pass 0 "}, {"ℹ pass 0 "}, {"*!-- pass 0 "}, {"*!-- pass ", true},
+    {"*[no tests to run]"}, {"*[no test files]"}, {"testing: warning: no tests to run"}, {"ok ~\t", true},
+    {"{*\"Output\":\"~--- SKIP: "}, {"{*\"Output\":\"~--- PASS: ", true},
+};
+/* clang-format on */
+
+/* pytest -qq prints only a letter for each test. */
+static void take_signs(struct assertion_reader *r, char *text) {
+    struct captured c;
+    size_t skips = strspn(text, "sx");
+    if (strstr(text, ".py:")) return; /* the place of a warning may begin with a dot */
+    r->busy |= text[skips] == '.' || text[skips] == 'X';
+    r->idle |= skips && (pattern_fits(" ~[*%] ", text + skips, &c) || pattern_fits(" ~[*/*] ", text + skips, &c));
+    r->bare_skips |= skips && strcmp(text + skips, " ") == 0;
+    text += strspn(text, "= ");
+    text += strspn(text, "0123456789");
+    for (size_t i = 0; i < sizeof SIGNS / sizeof *SIGNS; i++) {
+        if (!pattern_fits(SIGNS[i].pattern, text, &c)) continue;
+        r->busy |= SIGNS[i].busy;
+        r->idle |= !SIGNS[i].busy;
+        return;
+    }
+}
+
+bool assertion_shows_no_pass(const struct assertion_reader *r, const char *command) {
+    bool idle = r->idle || (r->bare_skips && strstr(command, "pytest"));
+    return idle && !r->busy && !r->passed;
+}
+
 bool assertion_only_skips(const struct assertion_reader *r) {
     return r->skipped && !r->passed;
 }
@@ -202,6 +239,7 @@ void assertion_take_line(struct assertion_reader *r, struct bytes line) {
     char text[MATCHED_MAX + 2];
     size_t size = text_format(text, sizeof text, "%.*s ", (int)unicode_cut(line, MATCHED_MAX), (const char *)line.data);
     take_totals(r, text);
+    take_signs(r, text);
     for (const struct format_row *row = FORMATS; row < FORMATS + sizeof FORMATS / sizeof *FORMATS; row++) {
         struct captured c = {text, text + size - 1};
         if (!(row->states >> r->state & 1) || !pattern_fits(row->pattern, text, &c)) continue;

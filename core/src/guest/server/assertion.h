@@ -33,9 +33,12 @@ struct assertion_reader { /* starts as zeros */
     size_t quoted; /* lines of the current reason */
     unsigned state;
     bool skipped, passed; /* some test */
+    bool idle, busy;      /* a line without such totals suggests that no test has passed; or that one has */
+    bool bare_skips;      /* a line is only s and x, as from pytest -qq -s */
     long long total;      /* of unittest's latest run */
 };
 
 void assertion_take_line(struct assertion_reader *r, struct bytes line);
 bool assertion_only_skips(const struct assertion_reader *r);
+bool assertion_shows_no_pass(const struct assertion_reader *r, const char *command); /* by any sign */
 bool task_lines_add(struct task_lines *lines, const char *text); /* the oldest gives way. False: the text is blank */

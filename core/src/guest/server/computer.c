@@ -201,7 +201,22 @@ static void find_limits(const struct computer *c, struct bytes line) {
             limit_meet(c->limits, rpc_node_name(c->at.names, c->id).text, signs[i].limit, "");
 }
 
+/* Leaves out the escape sequences that set colours. */
+static struct bytes without_colours(struct bytes line, uint8_t room[CAUSE_LINE_MAX]) {
+    size_t size = 0;
+    bool escaped = false;
+    for (size_t i = 0; i < line.size && size < CAUSE_LINE_MAX; i++) {
+        escaped |= line.data[i] == '\033';
+        if (!escaped) room[size++] = line.data[i];
+        escaped &= !text_is_letter((char)line.data[i]);
+    }
+    return bytes_of(room, size);
+}
+
 static void show_to_task(struct computer *c, struct bytes line) {
+    uint8_t room[CAUSE_LINE_MAX];
+    if (line_has(line, "\033[") && revision_has(c->options->rpc.revision, BEHAVIOUR_NO_TEST_PASSED))
+        line = without_colours(line, room);
     struct bytes mark = bytes_text(is_client(c) ? "" : INIT_MARK);
     if (line.size > mark.size && bytes_equal(bytes_of(line.data, mark.size), mark))
         task_take_line(&c->task, bytes_of(line.data + mark.size, line.size - mark.size));

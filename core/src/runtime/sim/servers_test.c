@@ -128,6 +128,9 @@ void own_test_take_end(struct sim *s, const struct task *t) {
     if (command->state == COMMAND_PASSED && assertion_only_skips(&t->assertions) &&
         runtime_has(&s->config, BEHAVIOUR_HIDDEN_FAILURES))
         s->servers->log.all_skipped = t->name;
+    else if (command->state == COMMAND_PASSED && assertion_shows_no_pass(&t->assertions, t->command) &&
+             runtime_has(&s->config, BEHAVIOUR_NO_TEST_PASSED))
+        s->servers->log.none_passed = t->name;
     own->calls = false;
     own->result.early |= s->now < own->time_limit && faults_coming(s->faults);
     test_calls_drop(&s->servers->calls);
