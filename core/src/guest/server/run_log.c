@@ -17,6 +17,8 @@
 struct stack_reader {
     char before[TRACEBACK_TEXT_MAX]; /* the last line without indentation; "": frames have followed it */
     bool in_python, in_group, in_go;
+    bool announced;                     /* a logger's line came right before the heading of the latest stack trace */
+    bool caught, outlived;              /* the program has printed that trace itself; it has then gone on */
     char exception[TRACEBACK_TEXT_MAX]; /* of the latest stack trace, as are the next two */
     struct cause cause;
     int64_t time;
@@ -102,7 +104,8 @@ struct cause run_log_last_cause(struct run_log *log, uint16_t node, int64_t sinc
 /* A node that logs on after a stack trace has handled that exception. */
 struct cause run_log_exit_cause(struct run_log *log, uint16_t node, int64_t since) {
     const struct stack_reader *r = reader_for(log, node);
-    if (*r->exception && r->time >= since && r->message_time - r->time <= TRACE_NS) return r->cause;
+    bool handled = r->outlived || r->message_time - r->time > TRACE_NS;
+    if (*r->exception && r->time >= since && !handled) return r->cause;
     return r->message_time >= since ? r->message : (struct cause){0};
 }
 
@@ -112,6 +115,8 @@ static void take_exception(struct run_log *log, int64_t time, uint16_t node, con
     count_traceback(log, time, node, r->exception);
     cause_read_type(&r->cause, text);
     r->time = time;
+    r->outlived = false;
+    r->caught &= r->in_python;
     *r->before = 0;
 }
 
@@ -134,6 +139,18 @@ static void drop_replaced_trace(struct run_log *log, const struct stack_reader *
     memmove(last, last + 1, (size_t)(log->incidents + log->incident_count - last) * sizeof *last);
 }
 
+static void begin_python_trace(struct run_log *log, struct stack_reader *r, int64_t time) {
+    drop_replaced_trace(log, r, time);
+    r->announced = r->message_time == time && (strstr(r->before, "ERROR") || strstr(r->before, "WARNING"));
+}
+
+/* The stack of an exception that ends Python begins at the main module. */
+static void take_outermost_frame(struct stack_reader *r, const char *frame) {
+    bool is_main = strstr(frame, "<module>") || strstr(frame, "_run_module_as_main");
+    r->caught = r->announced || !is_main;
+    cause_read_place(&r->cause, frame);
+}
+
 void run_log_scan(struct run_log *log, int64_t time, uint16_t host, struct bytes line) {
     char whole[CAUSE_LINE_MAX];
     struct stack_reader *r = reader_for(log, host);
@@ -141,7 +158,7 @@ void run_log_scan(struct run_log *log, int64_t time, uint16_t host, struct bytes
     text_fit(r->last[r->lines++ % EXCERPT_LINES], EXCERPT_LINE_MAX, "%s", whole);
     const char *text = cause_skip_margin(&r->in_group, whole);
     if (host > QRT_CLIENT || !*text) return;
-    if (strstr(text, PYTHON_HEADING)) drop_replaced_trace(log, r, time);
+    if (strstr(text, PYTHON_HEADING)) begin_python_trace(log, r, time);
     const char *rest = text + strspn(text, " \t");
     bool indented = rest > text;
     bool is_frame = indented ? text_skip(&rest, "at ") : text_skip(&rest, "goroutine ") && strstr(rest, "[running");
@@ -153,7 +170,7 @@ void run_log_scan(struct run_log *log, int64_t time, uint16_t host, struct bytes
     } else if (indented && text_skip(&rest, "File \"")) {
         if (r->in_python) return cause_read_inner_place(&r->cause, text);
         r->in_python = strstr(r->before, PYTHON_HEADING);
-        if (r->in_python) cause_read_place(&r->cause, text);
+        if (r->in_python) take_outermost_frame(r, text);
     } else if (indented) {
         if (r->in_go && !text_skip(&rest, "runtime/") && !strstr(rest, "/src/runtime/")) end_trace(log, host, text);
     } else if (r->in_python) {
@@ -169,6 +186,7 @@ void run_log_scan(struct run_log *log, int64_t time, uint16_t host, struct bytes
         if (text_skip(&rest, "quorate: ")) return;
         cause_read_words(&r->message, text);
         r->message_time = time;
+        r->outlived |= r->caught || text_skip(&rest, "fatal: ");
     }
 }
 
