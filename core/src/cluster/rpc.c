@@ -211,6 +211,7 @@ struct kind {
     struct bytes name;
     size_t ended, answered, ok;
     bool reads;
+    const char *error; /* the last; may be NULL */
 };
 
 static size_t count_kinds(const struct history *h, bool omits_cas, struct kind kinds[KINDS_MAX], struct kind *all) {
@@ -227,6 +228,7 @@ static size_t count_kinds(const struct history *h, bool omits_cas, struct kind k
         bool reads = op->function == HISTORY_READ || op->function == HISTORY_POLL || op->function == HISTORY_ASSIGN;
         if (i == count) kinds[count++] = (struct kind){name, .reads = reads};
         kinds[i].ended++;
+        if (op->error) kinds[i].error = op->error;
         kinds[i].ok += op->outcome == HISTORY_OK;
         kinds[i].answered += is_answered(op);
     }
@@ -267,8 +269,8 @@ static void judge_availability(struct cluster *c, const struct rpc_summary *s, s
     for (const struct kind *k = kinds; k < kinds + count; k++) {
         if (k->answered || (changes && k->ended < KIND_TRIES)) continue;
         p->verdict = VERDICT_UNKNOWN;
-        text_format(p->text, sizeof p->text, "no %.*s succeeded, of %zu, so these are not judged", (int)k->name.size,
-                    (const char *)k->name.data, k->ended);
+        text_fit(p->text, sizeof p->text, "no %.*s succeeded, of %zu, so these are not judged%s%s", (int)k->name.size,
+                 (const char *)k->name.data, k->ended, k->error ? ". The last error: " : "", k->error ? k->error : "");
     }
     if (s->commits && !s->commits_ok) {
         p->verdict = VERDICT_UNKNOWN;
@@ -402,13 +404,26 @@ static void add_messages(struct cluster *c, const struct rpc_summary *s, json_t 
                                       (double)clients / operations, "all", (double)(servers + clients) / operations));
 }
 
-static json_t *errors_value(const struct rpc_summary *s) {
-    json_t *list = json_array();
-    for (const struct rpc_errors *e = s->errors; e < s->errors + s->error_count; e++)
-        json_array_append_new(list, json_pack("{s:I, s:s?, s:I, s:o}", "code", (json_int_t)e->code, "name",
-                                              rpc_error_name(e->code), "count", (json_int_t)e->count, "text",
-                                              words_value(e->text)));
-    return list;
+static json_t *error_value(const struct rpc_errors *e) {
+    return json_pack("{s:I, s:s?, s:I, s:o}", "code", (json_int_t)e->code, "name", rpc_error_name(e->code), "count",
+                     (json_int_t)e->count, "text", words_value(e->text));
+}
+
+static void add_errors(const struct rpc_summary *s, json_t *figures) {
+    json_t *by_code = json_array();
+    json_t *by_request = json_array();
+    for (const struct rpc_errors *e = s->errors; e < s->errors + s->error_count; e++) {
+        json_t *row = error_value(e);
+        put_text(row, "request", e->request);
+        json_array_append_new(by_request, row);
+        for (size_t i = 0; (row = json_array_get(by_code, i)) && whole_at(row, "code") != e->code;) i++;
+        if (row)
+            put_int(row, "count", (uint64_t)whole_at(row, "count") + e->count);
+        else
+            json_array_append_new(by_code, error_value(e));
+    }
+    json_object_set_new(figures, "errors", by_code);
+    json_object_set_new(figures, "request_errors", by_request);
 }
 
 /* The faults that hit the programs. A program that fails crashes too, which ends the run and is no fault of ours. */
@@ -440,7 +455,7 @@ json_t *rpc_judge(struct cluster *c, double seconds, struct verdicts *out, const
     if (program) json_object_set_new(v.figures, "faults", rpc_faults_value(c, failed));
     if (program) json_object_set_new(v.figures, "disks", program_disks_value(c));
     if (protocol_server(c->config.protocol)) json_object_set_new(v.figures, "tracebacks", server_tracebacks_value(c));
-    json_object_set_new(v.figures, "errors", errors_value(&s));
+    add_errors(&s, v.figures);
     if (s.restarts) json_object_set_new(v.figures, "restarts", restarts_value(c, s.restarts));
     if (s.own) {
         judge_own_test(protocol_server(c->config.protocol), s.own, failed, &v);

@@ -302,21 +302,23 @@ static void end_audit_read(struct rpc_clients *w, const struct rpc_io *io, struc
     c->next = io->now + (answered ? 0 : w->numbers.timeout / 10);
 }
 
-static void count_error(struct rpc_summary *s, int64_t code, const char *text) {
+static void count_error(struct rpc_summary *s, const char *request, int64_t code, const char *text) {
     struct rpc_errors *e = s->errors;
-    while (e < s->errors + s->error_count && e->code != code) e++;
+    while (e < s->errors + s->error_count && (e->code != code || e->request != request)) e++;
     if (e == s->errors + RPC_ERRORS_MAX) return;
     s->error_count += !e->count;
     e->code = code;
+    e->request = request;
     if (!e->count++) text_fit(e->text, sizeof e->text, "%s", text);
 }
 
 /* The history gets its code and its text: "abort (14): no leader". */
-static void keep_error(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c, const json_t *body) {
+static void keep_error(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c, const char *request,
+                       const json_t *body) {
     int64_t code = json_integer_value(json_object_get(body, "code"));
     const char *text = text_at(body, "text"), *name = rpc_error_name(code);
     struct buffer words = {0};
-    count_error(&w->summary, code, text);
+    count_error(&w->summary, request, code, text);
     if (c->operation == NO_OPERATION) return;
     struct history_operation *op = &io->history->operations[c->operation];
     buffer_printf(&words, "%s (%lld)%s", name ? name : "error", (long long)code, *text ? ": " : "");
@@ -357,7 +359,7 @@ static void finish(struct rpc_clients *w, const struct rpc_io *io, struct rpc_cl
     struct buffer answer = {0};
     c->busy = false;
     w->busy--;
-    if (end.error) keep_error(w, io, c, end.error);
+    if (end.error) keep_error(w, io, c, t->name, end.error);
     if (t->function == HISTORY_CAS && lacks_request(w, end)) w->summary.omits_cas = w->requests.omits_cas = true;
     if (!strcmp(t->name, "commit_offsets")) end_commit(w, request, end.outcome == HISTORY_OK);
     if (t->function == HISTORY_ASSIGN) w->summary.listed |= has_advanced(end.answer);

@@ -45,9 +45,10 @@ struct rpc_late {
     struct buffer result;
 };
 
-#define RPC_ERRORS_MAX 16 /* codes that are counted */
+#define RPC_ERRORS_MAX 48 /* pairs of a code and a type of request that are counted */
 
-struct rpc_errors { /* the answers with one code */
+struct rpc_errors { /* the answers with one code to one type of request */
+    const char *request;
     int64_t code;
     uint64_t count;
     char text[160]; /* of the first */

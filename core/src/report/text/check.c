@@ -151,9 +151,10 @@ static void write_tracebacks(struct sheet *s, const json_t *tracebacks) {
 static void write_errors(struct sheet *s, const json_t *errors) {
     size_t i;
     json_t *e;
-    json_array_foreach(errors, i, e) sheet_line(s, "answers with error %lld%s%s: %lld%s%s", whole_at(e, "code"),
-                                                has(e, "name") ? ", " : "", text_at(e, "name"), whole_at(e, "count"),
-                                                has(e, "text") ? "; the first says: " : "", text_at(e, "text"));
+    json_array_foreach(errors, i, e)
+        sheet_line(s, "answers to %s with error %lld%s%s: %lld%s%s", text_at(e, "request"), whole_at(e, "code"),
+                   has(e, "name") ? ", " : "", text_at(e, "name"), whole_at(e, "count"),
+                   has(e, "text") ? "; the first says: " : "", text_at(e, "text"));
 }
 
 static void write_restarts(struct sheet *s, const json_t *by_host) {
@@ -166,7 +167,7 @@ static void write_restarts(struct sheet *s, const json_t *by_host) {
 
 static void write_workload(struct sheet *s, const json_t *w, bool with_faults) {
     const json_t *each = json_object_get(w, "messages_per_operation"), *stable = json_object_get(w, "stable_latencies");
-    write_errors(s, json_object_get(w, "errors"));
+    write_errors(s, json_object_get(w, "request_errors"));
     if (with_faults && json_object_get(w, "faults")) write_faults_met(s, json_object_get(w, "faults"));
     write_restarts(s, json_object_get(w, "restarts"));
     write_disks(s, json_object_get(w, "disks"));
