@@ -15,6 +15,7 @@
 #include "cluster/server_logs.h"
 #include "guest/server/server.h"
 #include "record/history/record.h"
+#include "report/explain/explain.h"
 #include "report/plot/plot.h"
 #include "runtime/nemesis.h"
 
@@ -82,6 +83,7 @@ struct rpc_verdicts {
     json_t *figures;
     const char *note;
     int64_t now;
+    bool of_program; /* its verdict is printed without an explanation */
 };
 
 /* A verdict of ok, which the caller may change until it adds the next one. */
@@ -89,6 +91,14 @@ static struct property *add(struct rpc_verdicts *v, const char *name, const char
     verdicts_put(v->list, &(struct property){name, says, .event = EXPLAIN_NONE, .time = v->now, .evidence = evidence,
                                              .operation = SIZE_MAX, .judge = BY_WORKLOAD});
     return verdicts_find(v->list, name);
+}
+
+static void name_contradicted(const struct history *h, const struct linear_result *r, struct property *p) {
+    struct explanation x;
+    size_t used = strlen(p->text);
+    explain_history(h, r, &x);
+    if (x.against.number != EXPLAIN_NONE)
+        text_fit(p->text + used, sizeof p->text - used, ". It contradicts: %s", x.against.says);
 }
 
 static struct property *judge_history(const struct history *h, struct model_choice *choice, struct rpc_verdicts *v) {
@@ -103,6 +113,7 @@ static struct property *judge_history(const struct history *h, struct model_choi
     struct property *p = add(v, j.verdicts.all->name, NULL, j.verdicts.all->evidence);
     *p = *j.verdicts.all;
     p->time = v->now;
+    if (v->of_program && j.linear) name_contradicted(j.observed.count ? &j.observed : h, linear_result(j.linear), p);
     if (j.workload) {
         json_t *measures = workloads_measures_value(&j.result), *stable = json_object_get(measures, "stable-latencies");
         if (stable) json_object_set(v->figures, "stable_latencies", stable);
@@ -452,6 +463,7 @@ json_t *rpc_judge(struct cluster *c, double seconds, struct verdicts *out, const
     put_text(v.figures, "name", rpc_workload_name(cluster_workload(c)->workload));
     put_bool(v.figures, "done", s.done);
     bool program = protocol_is_program(c->config.protocol), failed = program && !judge_program(c, &v);
+    v.of_program = program;
     if (program) json_object_set_new(v.figures, "faults", rpc_faults_value(c, failed));
     if (program) json_object_set_new(v.figures, "disks", program_disks_value(c));
     if (protocol_server(c->config.protocol)) json_object_set_new(v.figures, "tracebacks", server_tracebacks_value(c));

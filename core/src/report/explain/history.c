@@ -17,6 +17,18 @@ static bool is_writing(const struct history_operation *op) {
     return op->function != HISTORY_GET && op->function != HISTORY_READ && op->status == QRT_OK;
 }
 
+static bool is_refused_cas(const struct history_operation *op) {
+    return op->function == HISTORY_CAS && op->status == QRT_ECAS && !op->result.data;
+}
+
+/* Whether `bad` could not come right after `op`. A refused cas shows only which value the key did not have. */
+static bool excludes(const struct history_operation *op, const struct history_operation *bad) {
+    if (is_refused_cas(bad)) return op->outcome == HISTORY_OK && !is_refused_cas(op) && alike(shown(op), bad->expected);
+    struct bytes found = bad->function == HISTORY_CAS && bad->status == QRT_OK ? bad->expected : shown(bad);
+    if (is_refused_cas(op)) return alike(op->expected, found);
+    return op->outcome == HISTORY_OK && !alike(shown(op), found);
+}
+
 /* Among the operations on that key that ended before `bad` began, the last to end that shows another value. If that is
  * a read, and the write that it saw had also ended, returns the write. */
 static size_t contradicted(const struct history *h, size_t bad) {
@@ -26,13 +38,13 @@ static size_t contradicted(const struct history *h, size_t bad) {
         struct bytes seen = last == SIZE_MAX ? (struct bytes){0} : shown(&h->operations[last]);
         for (size_t i = 0; i < h->count; i++) {
             const struct history_operation *op = &h->operations[i];
-            if (op->outcome != HISTORY_OK || op->return_order > b->invoke_order || !alike(op->key, b->key)) continue;
-            if (op->flags & HISTORY_STALE || alike(shown(op), shown(b))) continue;
+            if (op->return_order > b->invoke_order || !alike(op->key, b->key)) continue;
+            if (op->flags & HISTORY_STALE || !excludes(op, b)) continue;
             if (pass ? is_writing(op) && alike(shown(op), seen)
                      : last == SIZE_MAX || op->return_order > h->operations[last].return_order)
                 last = i;
         }
-        if (last == SIZE_MAX || is_writing(&h->operations[last])) break;
+        if (last == SIZE_MAX || is_writing(&h->operations[last]) || is_refused_cas(&h->operations[last])) break;
     }
     return last;
 }
