@@ -32,6 +32,8 @@ static const struct {
     [LIMIT_CLOCK_JUMP] = {"the wall clock jumped, and a wait on that clock did not notice it at once",
                           "Wait in short steps, or leave out the faults skew and jump"},
     [LIMIT_INOTIFY] = {"an inotify watch misses most events on a simulated disk", "Let the program poll the files"},
+    [LIMIT_REPLICA_DOWN] = {"a service's name leads to all replicas, and a call went to a replica that was down",
+                            "Retry, or try each address of the name"},
 };
 
 void limit_meet(struct limits_met *all, const char *name, enum our_limit limit, const char *detail) {

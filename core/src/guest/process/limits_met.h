@@ -23,6 +23,7 @@ enum our_limit { /* limits_met.c has their sentences */
                  LIMIT_LOOP,
                  LIMIT_CLOCK_JUMP,
                  LIMIT_INOTIFY,
+                 LIMIT_REPLICA_DOWN,
                  LIMIT_COUNT,
 };
 

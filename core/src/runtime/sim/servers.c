@@ -108,10 +108,21 @@ static struct segment segment_of_message(const struct message *m) {
     return (struct segment){w->type, from, to, w->connection, w->offset, w->received, w->limit, w->data};
 }
 
+/* The replicas of one service call each other by their own names. */
+static void note_call(struct sim *s, uint16_t from, uint16_t to) {
+    if (!s->servers->begun || to > s->config.options.nodes) return;
+    const struct computer *callee = servers_computer(s, to);
+    const struct server_service *v = computer_service(callee);
+    if (callee->child || !v->name || v->replicas < 2 || v == computer_service(servers_computer(s, from))) return;
+    limit_meet(callee->limits, rpc_node_name(callee->at.names, from).text, LIMIT_REPLICA_DOWN,
+               rpc_node_name(callee->at.names, to).text);
+}
+
 static void send_segment(void *sim, const struct segment *g) {
     struct sim *s = sim;
     struct message m = message_of_segment(g);
     struct buffer frame = {0};
+    if (g->type == SEGMENT_CONNECT) note_call(s, m.from, m.to);
     if (s->own_test) own_test_see(s, m.from, m.to, g);
     if (m.from > QRT_CLIENT) return sim_rpc_post(s, &m);
     struct host *h = &s->nodes[m.from].host;
