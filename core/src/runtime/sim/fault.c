@@ -33,8 +33,10 @@ static void hit(void *sim, const struct fault_action *a, uint16_t node) {
     if (crash_bound_skips(s, d, node)) return faults_note(s->faults, d, MISS_REFUSED);
     if (s->rerun) sim_rerun_look(s);
     sim_clock(s, n);
+    bool has_no_memory = s->servers && faults_strain(s->faults, FAULT_LEAK, node, s->now) == FAULT_WHOLE;
     faults_hit(s->faults, a, node); /* so that the matching restart or resume finds this node */
     if (s->servers && sim_servers_hit(s, d, node, fate_of(n, d))) return;
+    if (has_no_memory && d->verb == FAULT_CRASH) sim_servers_note_no_memory(s, node);
     uint64_t events = s->trace.count;
     bool arms = d->verb == FAULT_CRASH && d->effect >= 0 && n->host.up;
     enum fault_miss miss = arms ? MISS_ARMED : MISS_UNCHANGED; /* unless the node has an event */

@@ -25,6 +25,7 @@ void sim_servers_note_jump(struct sim *s, uint16_t node); /* of its wall clock *
 void sim_servers_ended(struct sim *s, uint16_t node);
 /* Shows a fault of a node, before it is carried out. True: it has begun a graceful stop, or waits for one, so it is done. */
 bool sim_servers_hit(struct sim *s, const struct directive *d, uint16_t node, uint8_t fate);
+void sim_servers_note_no_memory(struct sim *s, uint16_t node); /* right before that crash */
 bool sim_servers_is_stopping(const struct sim *s, uint16_t node);
 void sim_servers_note_io_error(struct sim *s, uint16_t node);
 void sim_servers_note_point(struct sim *s, uint16_t node, const char *point); /* a fault follows this crash point */

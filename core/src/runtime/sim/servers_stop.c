@@ -9,7 +9,7 @@
 #define EXCUSED_NS (30 * QRT_SECOND) /* after the last error */
 #define DISK_LOOK_NS (QRT_SECOND / 20)
 
-enum { LINUX_SIGILL = 4, LINUX_SIGFPE = 8, LINUX_SIGSEGV = 11 };
+enum { LINUX_SIGILL = 4, LINUX_SIGFPE = 8, LINUX_SIGKILL = 9, LINUX_SIGSEGV = 11 };
 
 bool sim_servers_is_stopping(const struct sim *s, uint16_t node) {
     const struct computer *c = node <= s->servers->count ? s->servers->all[node - 1] : NULL;
@@ -75,6 +75,18 @@ void servers_continue_stop(struct sim *s, struct computer *c, bool exited) {
     if (waits) return;
     if (c->restart_waits || c->awaits_disk) sim_node_restart(s, c->id);
     c->restart_waits = c->awaits_disk = false;
+}
+
+void sim_servers_note_no_memory(struct sim *s, uint16_t node) {
+    struct computer *c = servers_computer(s, node);
+    if (c->stopping || !runtime_has(&s->config, BEHAVIOUR_POLICY_AFTER_LEAK)) return;
+    c->exit_code = SIGNALLED + LINUX_SIGKILL;
+    tcp_advance(c->tcp, s->now);
+    int64_t delay = computer_restart(c, s->nodes[node].host.mono);
+    if (!delay) return;
+    s->servers->restarts[node]++;
+    c->restart_waits = true;
+    servers_alarm(s, ALARM_STOP, node, s->now + delay);
 }
 
 void sim_servers_note_io_error(struct sim *s, uint16_t node) {
