@@ -129,6 +129,12 @@ static void possible_print(const struct partition *p, uint64_t until, bool compl
 /* A file does not state its register's initial value, and nil is often the wrong guess: advises `initial`. */
 static const char *beginning(const struct partition *p, const struct history_operation *op) {
     bool untouched = p->possible_count == 1 && p->possible[0] == STATE_NIL;
+    bool reads = op->function == HISTORY_READ || op->function == HISTORY_GET;
+    bool has_strings = p->model.kind == LINEAR_KV || p->model.kind == LINEAR_CAS_REGISTER;
+    bool found_empty = reads && has_strings && op->result.data && !op->result.size;
+    size_t count = p->possible_count < POSSIBLE_MAX ? p->possible_count : POSSIBLE_MAX;
+    if (op->line && found_empty && is_possible(p, p->possible, count, (struct bytes){0}, false))
+        return "; if an unwritten key reads as empty, say so: `initial`, as in --initial ''";
     if (!op->line || !untouched || p->model.kind != LINEAR_CAS_REGISTER) return "";
     if (op->function == HISTORY_READ) return "; if it began with that value, say so: `initial`";
     bool changed = op->function == HISTORY_CAS && op->status == QRT_OK;

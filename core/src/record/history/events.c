@@ -380,10 +380,11 @@ static qrt_status result_find(const struct events *s, const struct edn_reader *r
     *result = op->status == QRT_ECAS ? &v->found : word ? &nothing : &v->result;
     if (op->status == QRT_ECAS || !is_read(op)) return QRT_OK;
     const struct edn_form *answer = *result;
-    *result = is_there(&v->value) || !is_there(answer) ? &v->value : answer;
+    bool has_value = s->whole && !event_word(answer) ? has_text(&v->value) : is_there(&v->value);
+    *result = has_value || !is_there(answer) ? &v->value : answer;
     bool zero = !has_text(*result) || cell_truth(*result) == TRUTH_FALSE; /* as Go returns for a missing key */
     if (cell_truth(&v->found) == TRUTH_FALSE && zero) *result = &nothing;
-    if (!is_there(&v->value) || !is_there(answer) || bytes_equal(v->value.text, answer->text)) return QRT_OK;
+    if (!has_value || !is_there(answer) || bytes_equal(v->value.text, answer->text)) return QRT_OK;
     return edn_error(e, r, answer->text.data, "what did this read return? It has both a value and a result");
 }
 

@@ -88,6 +88,10 @@ static qrt_status objects_open(struct events *s, const struct edn_reader *r, str
         status = object_open(s, r, input, false, v, e);
     }
     if (!is_there(&v->function)) v->function = v->type;
+    bool is_zero =
+        !has_text(&v->value) || bytes_equal(v->value.text, bytes_text("0")); /* Go writes unused fields too */
+    if (input.kind == EDN_MAP && is_reading(v) && is_zero && output.kind != EDN_END && !event_word(&output))
+        v->value = (struct edn_form){0};
     if (s->gathers && !is_reading(v) && event_function(&v->function)) fields_note(s, r, &v->value);
     if (status != QRT_OK || output.kind != EDN_MAP || result_is_document(s, r, v)) return status;
     v->result = (struct edn_form){0};
