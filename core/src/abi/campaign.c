@@ -378,10 +378,9 @@ static json_t *questions_value(uint8_t asks) {
 
 static const char *print_seed(const struct runner *run) {
     const struct run_result *r = &run->result;
-    json_t *root = json_object(), *judged = json_array(), *texts = json_object();
+    json_t *root = json_object(), *judged = json_array(), *texts = result_texts(r);
     VERDICTS_EACH(p, &r->verdicts) {
         if (!property_is_missing(p)) json_array_append_new(judged, words_value(p->name));
-        if (p->verdict == VERDICT_VIOLATED) put_text(texts, p->name, *p->text ? p->text : "it does not hold");
     }
     put_text(root, "verdict", verdict_name(r->verdict));
     json_object_set_new(root, "violated", result_violated(r));

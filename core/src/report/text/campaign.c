@@ -27,6 +27,11 @@ static void write_failure(struct sheet *s, const json_t *r, const char *indent, 
     if (*text && strcmp(text, has(r, "raised") ? text_at(r, "why_raised") : ""))
         buffer_printf(&how, "%s%s", json_object_size(broken) ? "\n    " : ": ", text);
     sheet_line(s, "%sseed %lld %s", indent, whole_at(r, "seed"), buffer_text(&how));
+    json_array_foreach(json_object_get(r, "properties"), i, name) {
+        const char *own = text_at(json_object_get(r, "texts"), text_of(name));
+        bool shown = strcmp(own, text) == 0 || strcmp(own, text_at(r, "why_raised")) == 0;
+        if (*own && !shown) sheet_line(s, "%s  %s: %s", indent, text_of(name), own);
+    }
     write_raised(s, r);
     buffer_free(&how);
 }

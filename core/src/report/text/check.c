@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "check/outcome.h"
+#include "check/verdicts.h"
 #include "fault/loss.h"
 #include "report/text/report.h"
 #include "report/text/words.h"
@@ -68,12 +69,20 @@ static void write_verdicts(struct sheet *s, const json_t *r) {
     sheet_table_end(s, false);
 }
 
-/* The texts of the properties that held, or of the others. */
-static void write_texts(struct sheet *s, const json_t *r, bool held) {
+enum standing { UNSAFE, STUCK_OR_UNKNOWN, HELD };
+
+static enum standing standing_of(const json_t *property) {
+    const char *verdict = text_at(property, "verdict");
+    if (strcmp(verdict, "ok") == 0) return HELD;
+    bool is_progress = strcmp(text_at(property, "name"), PROGRESS) == 0;
+    return strcmp(verdict, "violated") == 0 && !is_progress ? UNSAFE : STUCK_OR_UNKNOWN;
+}
+
+static void write_texts(struct sheet *s, const json_t *r, enum standing standing) {
     size_t i;
     json_t *p;
     json_array_foreach(json_object_get(r, "properties"), i, p) {
-        if (held != !strcmp(text_at(p, "verdict"), "ok")) continue;
+        if (standing_of(p) != standing) continue;
         if (has(p, "text")) sheet_line(s, "%s: %s", text_at(p, "name"), text_at(p, "text"));
         if (has(p, "step")) sheet_line(s, "  the step: %s", text_at(p, "step"));
         if (!s->html && !strcmp(text_at(p, "verdict"), "violated")) sheet_line(s, "  the rule: %s", text_at(p, "says"));
@@ -82,8 +91,9 @@ static void write_texts(struct sheet *s, const json_t *r, bool held) {
 
 void write_properties(struct sheet *s, const json_t *r) {
     write_verdicts(s, r);
-    write_texts(s, r, false);
-    write_texts(s, r, true);
+    write_texts(s, r, UNSAFE);
+    write_texts(s, r, STUCK_OR_UNKNOWN);
+    write_texts(s, r, HELD);
 }
 
 static void write_faults_met(struct sheet *s, const json_t *faults) {
@@ -298,7 +308,8 @@ void write_check(struct sheet *s, const json_t *r) {
         write_check_headline(s, r, outcome);
     write_remarks(s, r, "limits");
     if (has(r, "headline")) sheet_line(s, "the run that is shown: %s", text_at(r, "title"));
-    write_texts(s, r, false);
+    write_texts(s, r, UNSAFE);
+    write_texts(s, r, STUCK_OR_UNKNOWN);
     write_raised(s, r);
     write_caveats(s, outcome, "property-unknown history-unknown never-reached node-died assumption-broken");
     json_decref(outcome);
@@ -307,7 +318,7 @@ void write_check(struct sheet *s, const json_t *r) {
     if (violated) write_faults_and_next(s, r);
     sheet_gap(s);
     write_verdicts(s, r);
-    write_texts(s, r, true);
+    write_texts(s, r, HELD);
     write_not_judged(s, r);
     write_figures(s, r);
     write_workload(s, json_object_get(r, "workload"), !violated);

@@ -65,13 +65,31 @@ json_t *result_violated(const struct run_result *r) {
     return names;
 }
 
+/* A lack of progress says least, even if it came first. */
+static const struct property *leading_violation(const struct run_result *r) {
+    const struct property *first = NULL;
+    VERDICTS_EACH(p, &r->verdicts) {
+        if (p->verdict != VERDICT_VIOLATED || strcmp(p->name, PROGRESS) == 0) continue;
+        if (!first || p->time < first->time) first = p;
+    }
+    return first ? first : verdicts_first(&r->verdicts);
+}
+
+json_t *result_texts(const struct run_result *r) {
+    json_t *texts = json_object();
+    VERDICTS_EACH(p, &r->verdicts) {
+        if (p->verdict == VERDICT_VIOLATED) put_text(texts, p->name, *p->text ? p->text : "it does not hold");
+    }
+    return texts;
+}
+
 const char *result_text(const struct run_result *r) {
-    const struct property *first = verdicts_first(&r->verdicts);
+    const struct property *first = leading_violation(r);
     return first ? first->text : "";
 }
 
 int64_t result_time(const struct run_result *r) {
-    const struct property *first = verdicts_first(&r->verdicts);
+    const struct property *first = leading_violation(r);
     return first ? first->time : 0;
 }
 

@@ -43,8 +43,9 @@ void result_copy(struct run_result *to, const struct run_result *from); /* frees
 void result_free(struct run_result *r);
 void result_put(struct run_result *r, const struct property *p); /* and updates its verdict */
 json_t *result_violated(const struct run_result *r);             /* their names, as an array */
-const char *result_text(const struct run_result *r);             /* of the first violation; else "" */
-int64_t result_time(const struct run_result *r);                 /* likewise; else 0 */
+json_t *result_texts(const struct run_result *r);                /* their texts, by name */
+const char *result_text(const struct run_result *r); /* of the first violation, safety before progress; else "" */
+int64_t result_time(const struct run_result *r);     /* likewise; else 0 */
 /* Whether the saved run has violated that property, and nothing judges it in its replay. */
 bool property_is_missing(const struct property *p);
 
