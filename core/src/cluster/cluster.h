@@ -129,6 +129,7 @@ struct cluster {
     bool other_settings;         /* it is a replay without the saved settings */
     bool replaces_nemesis;       /* its plan is that of the user, or of a failure that may have been shrunk */
     const char *differs;         /* the warning that another run of this seed was different, or NULL */
+    const char *slow;            /* why its run is slow (tools/run/pace.h), or NULL */
     struct specified *specified; /* specified.h; NULL: no claims are judged */
     struct buffer text;          /* JSON handed out by other calls */
 };

@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "base/order.h"
 #include "cluster/program_disks.h"
+#include "cluster/results_folder.h"
 #include "cluster/rpc.h"
 #include "fault/loss.h"
 #include "guest/server/run_log.h"
@@ -137,12 +138,26 @@ static void print_merged(struct cluster *c, const char *names, struct buffer *ou
                       RUN_LOG_MIB);
 }
 
-void server_logs_merge(struct cluster *c) {
+static void write_merged(struct cluster *c, int file) {
     const struct rpc_options *o = c->protocol_options;
-    int file = server_counts(c).log->file;
     struct buffer text = {0};
     if (file < 0) return;
     print_merged(c, o->node_names, &text);
     file_write(file, text.data, text.size);
     buffer_free(&text);
+}
+
+void server_logs_merge(struct cluster *c) {
+    write_merged(c, server_counts(c).log->file);
+}
+
+void server_logs_rescue(struct cluster *c, const char *folder) {
+    char name[32];
+    text_format(name, sizeof name, "seed-%llu", (unsigned long long)c->config.options.seed);
+    if (!results_folder_reserve(folder, name)) return;
+    char *path = mem_format("%s/%s.log", folder, name);
+    int file = os_open(path, OS_REPLACE, OS_PUBLIC);
+    write_merged(c, file);
+    if (file >= 0) os_close(file);
+    free(path);
 }

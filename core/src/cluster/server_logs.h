@@ -11,3 +11,5 @@ json_t *server_tracebacks_value(struct cluster *c);
 json_t *server_incidents_value(struct cluster *c);
 /* Writes merged.log, if the cluster has the option logs: the lines of all hosts, and the faults, in virtual time. */
 void server_logs_merge(struct cluster *c);
+/* Writes the same as seed-N.log, for a run that is abandoned. It replaces no file of the user's. */
+void server_logs_rescue(struct cluster *c, const char *folder);

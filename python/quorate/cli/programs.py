@@ -15,15 +15,15 @@ from typing import Any
 import quorate as q
 from quorate._bridge.ffi import Handle, encode, lib
 from quorate._bridge.files import save_file
-from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
 from quorate._results.display import counted, report_details, report_text
 from quorate._results.outcome import joined
 from quorate._runs import campaigns
-from quorate._runs.replays import replay_begun, replay_steps
+from quorate._runs.replays import replay_begun
 from quorate.cli import flags
 from quorate.cli.command import Parser
 from quorate.cli.output import check_data, exit_code, saving, show, tell, typed
+from quorate.cli.pace import Pace, position
 from quorate.cli.result_files import nodes_of, save_results, sharing_note, writing_results
 from quorate.errors import ArgumentError, RangeError
 
@@ -229,10 +229,31 @@ def test(arguments: argparse.Namespace) -> int:
 def _campaign(spec: dict[str, Any]) -> campaigns.CampaignResult:
     whole = campaigns.Campaign(spec)
     try:
-        return whole.run()
+        with Pace() as pace:
+            for done in whole.steps():
+                if pace.is_due():
+                    pace.show(_running(whole), f"; {done} of {spec['seeds']} seeds are done")
+        return whole._result()
     except BaseException:
-        whole.close()
+        with closing(whole):
+            running = _running(whole)
+        for run in running:
+            log = Path(spec["save"], f"seed-{run['seed']}.log")
+            alone = f"for its logs, run it alone with --seed {run['seed']} --seeds 1"
+            tell(
+                f"quorate: stopped {position(run)}; "
+                + (f"its logs are in {typed(log)}" if log.exists() else alone)
+            )
         raise
+
+
+def _running(campaign: campaigns.Campaign) -> list[dict[str, Any]]:
+    return list(campaign._handle.json(lib.qrt_campaign_generation).get("running", {}).values())
+
+
+def _status(handle: Handle) -> dict[str, Any]:
+    status = handle.json(lib.qrt_cluster_status)
+    return {**status, "seed": status["options"]["seed"]}
 
 
 def _campaign_lines(many: campaigns.CampaignResult, failed: int, shown: int, causes: str) -> list[str]:
@@ -325,9 +346,15 @@ def _run_beside(handle: Handle, again: q.Run | None) -> tuple[q.Cluster, q.Check
     with ThreadPoolExecutor(1) as thread:
         try:
             other = thread.submit(_result_of, again, abandoned) if again else None
-            with handle.held():
-                cluster = Progress("test").through(replay_steps(handle, None))
-            return cluster, other.result() if other else None
+            with handle.held(), Pace() as pace:
+                while handle.more(lib.qrt_cluster_replay_run):
+                    if pace.is_due():
+                        pace.show([_status(handle)])
+            return q.Cluster._from_handle(handle), other.result() if other else None
+        except KeyboardInterrupt:
+            run = _status(handle)
+            tell(f"quorate: stopped {position(run)}; its logs are in {typed(run['options']['logs'])}")
+            raise
         finally:
             abandoned.set()
 

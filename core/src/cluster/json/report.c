@@ -209,6 +209,7 @@ const char *report_status(struct cluster *c) {
         c->class->name, "machine", words_value(c->config.machine->name), "now", seconds_value(cluster_now(c)), "leader",
         leader, "ready", ready, "writable", ready && (!full || cluster_has_room(c)), "reason", words_value(why),
         "headline", words_value(headline), "nodes", nodes, "counts", counts_value(&counts), "options", options);
+    if (c->slow) put_text(root, "slow", c->slow);
     if (c->config.protocol->versioned) put_bool(root, "versioned", true);
     if (c->config.protocol->elects) put_bool(root, "elects", true);
     bool worded = face_of(c->config.protocol)->outcome && c->config.protocol != protocol_at(0); /* see write_unworded */

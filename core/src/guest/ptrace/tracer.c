@@ -20,6 +20,7 @@
 #define SLICE_NS MILLISECOND
 #define MOMENT_NS (20 * MICROSECOND) /* a wait that is over so soon does not end the step */
 #define REST_MAX_NS (100 * MILLISECOND)
+#define INSTANT_STEPS_MAX 100000
 #define LOOK_EVERY 16     /* stops, so that a busy thread does not starve those that wait */
 #define PIDS_FROM 5000000 /* above any real one */
 
@@ -222,6 +223,15 @@ static int64_t next_step(struct tracer *p, bool waits) {
     return due == NEVER ? NEVER : due - p->origin;
 }
 
+static void end_standstill(struct tracer *p, int64_t mono) {
+    if (mono / MILLISECOND != p->instant) p->instant_steps = 0;
+    p->instant = mono / MILLISECOND;
+    if (++p->instant_steps <= INSTANT_STEPS_MAX || !revision_has(p->revision, BEHAVIOUR_STANDSTILL_ENDS)) return;
+    error_set(&p->ended, QRT_EUNSUPPORTED,
+              "took %d steps in 1 ms, so virtual time stood still: look for an endless exchange of messages",
+              INSTANT_STEPS_MAX);
+}
+
 static bool step(void *tracer, int64_t mono, int64_t wall, int64_t *due, struct error *e) {
     struct tracer *p = tracer;
     struct clock_page *clock = p->clock;
@@ -232,6 +242,7 @@ static bool step(void *tracer, int64_t mono, int64_t wall, int64_t *due, struct 
     clock->ahead = ahead;
     clock->limit = clock->now + SLICE_NS;
     p->watchdog.steps++;
+    end_standstill(p, mono);
     p->worked = p->halted = false;
     if (p->disk) write_back_advance(p->disk);
     syncs_expire(p);

@@ -275,11 +275,12 @@ struct tracer {
     bool moved;          /* a look has moved data, which may end another wait */
     uint64_t words_seen; /* the number of stops at the last look at futexes */
     int64_t spins, spins_since;
-    char busy_thread[32]; /* the last one that was interrupted; "": it is alone in its process */
-    bool halted;          /* this step ends with the current call, which is a crash point */
-    bool yielded;         /* the last call asked that other threads run */
-    bool worked;          /* this step has read, changed or discovered a file; or polled, and not yet for long */
-    int64_t rest;         /* the pause after a step that used its whole slice */
+    int64_t instant, instant_steps; /* the millisecond of the last step, and how many steps it has had */
+    char busy_thread[32];           /* the last one that was interrupted; "": it is alone in its process */
+    bool halted;                    /* this step ends with the current call, which is a crash point */
+    bool yielded;                   /* the last call asked that other threads run */
+    bool worked;  /* this step has read, changed or discovered a file; or polled, and not yet for long */
+    int64_t rest; /* the pause after a step that used its whole slice */
     struct hidden_failure *hidden;
     struct limits_met *limits;
     char name[LIMIT_NAME_MAX]; /* of its computer */

@@ -37,7 +37,7 @@ void run_log_begin(struct run_log *log, const char *directory) {
 
 void run_log_keep(struct run_log *log, int64_t time, uint16_t host, const char *task, struct bytes line) {
     log->full |= log->text.size + log->count * sizeof *log->lines > (size_t)RUN_LOG_MIB << 20;
-    if (log->full || log->file < 0) return;
+    if (log->full) return;
     log->lines = mem_grow(log->lines, &log->capacity, log->count + 1, sizeof *log->lines);
     log->lines[log->count++] = (struct logged_line){time, (uint32_t)log->text.size, line.size, host, task};
     buffer_append(&log->text, line.data, line.size);
@@ -68,9 +68,13 @@ static struct stack_reader *reader_for(struct run_log *log, uint16_t host) {
     return &log->readers[i];
 }
 
+size_t run_log_lines(const struct run_log *log, uint16_t host) {
+    return reader_index(host) < log->reader_count ? log->readers[reader_index(host)].lines : 0;
+}
+
 char *run_log_excerpt(const struct run_log *log, uint16_t host, size_t lines) {
     struct buffer text = {0};
-    size_t count = reader_index(host) < log->reader_count ? log->readers[reader_index(host)].lines : 0;
+    size_t count = run_log_lines(log, host);
     for (size_t i = count > lines ? count - lines : 0; i < count; i++)
         buffer_printf(&text, "%s\n", log->readers[reader_index(host)].last[i % EXCERPT_LINES]);
     return buffer_text(&text);
@@ -147,7 +151,7 @@ static void begin_python_trace(struct run_log *log, struct stack_reader *r, int6
 /* The stack of an exception that ends Python begins at the main module. */
 static void take_outermost_frame(struct stack_reader *r, const char *frame) {
     bool is_main = strstr(frame, "<module>") || strstr(frame, "_run_module_as_main");
-    r->caught = r->announced || !is_main;
+    r->caught = r->announced || (!is_main && !r->in_group);
     cause_read_place(&r->cause, frame);
 }
 

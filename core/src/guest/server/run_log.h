@@ -34,7 +34,7 @@ struct run_log {
     } * lines;
     size_t count, capacity;
     struct buffer text;
-    int file;  /* merged.log, which is written at the end. -1: no lines are kept */
+    int file;  /* merged.log, which is written at the end. -1: there is no such file */
     bool full; /* later lines are missing */
 
     struct traceback { /* the first with each type of exception */
@@ -63,4 +63,5 @@ void run_log_note(struct run_log *log, struct incident incident, const char *tex
 struct cause run_log_last_cause(struct run_log *log, uint16_t node, int64_t since); /* of its stack traces */
 struct cause run_log_exit_cause(struct run_log *log, uint16_t node, int64_t since); /* or of a later line */
 char *run_log_excerpt(const struct run_log *log, uint16_t host, size_t lines);      /* its last lines, for free() */
+size_t run_log_lines(const struct run_log *log, uint16_t host);
 void run_log_free(struct run_log *log);

@@ -17,6 +17,7 @@
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
 #include "cluster/program.h"
+#include "cluster/server_logs.h"
 #include "fault/idle.h"
 #include "guest/server/server.h"
 #include "tools/campaign/arguments.h"
@@ -81,6 +82,7 @@ struct campaign {
     uint64_t limits_seed;
     json_t *caveats; /* by kind: that of the first seed that has one, with its "seed" and the number of "seeds" */
     json_t *groups, *causes; /* of causes.h; their list, once the campaign has ended */
+    json_t *running;         /* of programs, by seed: {"seed", "now", "slow"} */
     struct fault_tally faults;
     struct counted *properties;
     size_t property_count, property_capacity;
@@ -116,6 +118,7 @@ static struct campaign *make(struct bytes text, const struct protocol *own, cons
     c->directives = json_object();
     c->caveats = json_object();
     c->groups = json_object();
+    c->running = json_object();
     thread_pool_init(&c->pool, 0, work, c);
     os_condition_init(&c->turned);
     if (arguments_read(&c->asked, text, own, machine, e) || begin_learning(c, e)) {
@@ -179,11 +182,29 @@ static void learn_from(struct campaign *c, uint64_t seed, const struct runner *r
     os_unlock(&c->pool.lock);
 }
 
+/* Shows the caller how far a seed of programs has got. run NULL: it has ended. */
+static void show_running(struct campaign *c, uint64_t seed, const struct cluster *run) {
+    char key[24];
+    if (!protocol_is_program(c->asked.request.protocol)) return;
+    text_format(key, sizeof key, "%llu", (unsigned long long)seed);
+    os_lock(&c->pool.lock);
+    if (run)
+        json_object_set_new(c->running, key,
+                            json_pack("{s:I, s:o, s:s?}", "seed", (json_int_t)seed, "now",
+                                      seconds_value(cluster_now(run)), "slow", run->slow));
+    else
+        json_object_del(c->running, key);
+    os_unlock(&c->pool.lock);
+}
+
 /* result: zeroed. Returns its hash. */
 static uint64_t run_once(struct campaign *c, uint64_t seed, bool again, struct run_result *result, struct error *e) {
     struct runner *r = runner_of(c, seed, again, e);
     if (!r) return 0;
-    while (!runner_step(r, SLICE_NS) && !c->closing) continue;
+    while (!runner_step(r, SLICE_NS) && !c->closing) show_running(c, seed, r->cluster);
+    show_running(c, seed, NULL);
+    if (c->closing && *c->asked.save.folder && protocol_server(c->asked.request.protocol))
+        server_logs_rescue(r->cluster, c->asked.save.folder);
     runner_spent(r, e);
     learn_from(c, seed, r);
     result_copy(result, &r->result);
@@ -217,6 +238,8 @@ static json_t *failure_value(const struct campaign *c, uint64_t seed, const stru
     json_object_set_new(value, "properties", result_violated(r));
     put_seconds(value, "time", result_time(r));
     put_text(value, "text", text);
+    if (*text && json_array_size(json_object_get(value, "properties")) > 1)
+        json_object_set_new(value, "texts", result_texts(r));
     add_raised(value, r->raisers, r->why_raised);
     if (r->broken.assumes)
         json_object_set_new(value, "assumption",
@@ -367,7 +390,7 @@ static void work(void *context, uint64_t i) {
     struct error e = {0};
     int64_t begin = stopwatch_ns();
     uint64_t seed = c->first + i, hash = run_once(c, seed, false, &result, &e);
-    if (runs_twice(c, seed, &result) && run_once(c, seed, true, &second, &e) != hash)
+    if (!c->closing && runs_twice(c, seed, &result) && run_once(c, seed, true, &second, &e) != hash)
         note_difference(c, &result, &second);
     result_free(&second);
     double seconds = (double)(stopwatch_ns() - begin) / 1e9;
@@ -568,6 +591,7 @@ void campaign_free(struct campaign *c) {
     json_decref(c->directives);
     json_decref(c->caveats);
     json_decref(c->groups);
+    json_decref(c->running);
     json_decref(c->causes);
     json_decref(c->limits);
     result_free(&c->first_run);
@@ -581,10 +605,13 @@ void campaign_free(struct campaign *c) {
 /* ---- parts that run elsewhere ---- */
 
 const char *campaign_generation(struct campaign *c) {
+    os_lock(&c->pool.lock);
     uint64_t seeds = is_over(c) ? 0 : seeds_ready(c) - c->entered, most = GENERATION + c->entered / 4;
     if (c->asked.time_ns && seeds > most) seeds = most; /* the time is looked at only between parts */
     json_t *root = json_pack("{s:I, s:I}", "first", (json_int_t)(c->first + c->entered), "seeds", (json_int_t)seeds);
     if (c->learner) json_object_set_new(root, "learned", learner_chosen(c->learner));
+    if (json_object_size(c->running)) json_object_set_new(root, "running", json_deep_copy(c->running));
+    os_unlock(&c->pool.lock);
     return dump_value(root, &c->report, 17);
 }
 

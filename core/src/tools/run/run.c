@@ -15,6 +15,7 @@
 #include "tools/run/culprit.h"
 #include "tools/run/liveness.h"
 #include "tools/run/locks.h"
+#include "tools/run/pace.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -145,6 +146,7 @@ void runner_free(struct runner *r) {
     cluster_free(r->cluster);
     culprit_free(r->culprit);
     free(r->situations);
+    free(r->pace);
     liveness_free(r->liveness);
     result_free(&r->result);
     spec_free(&r->spec);
@@ -268,6 +270,7 @@ static void run_until(struct runner *r) {
 /* The clients of a named workload heal the faults and demand progress by themselves. */
 static void run_workload(struct runner *r) {
     struct condition idle = {CONDITION_IDLE, 0, 0};
+    if (protocol_is_program(r->cluster->config.protocol)) pace_look(&r->pace, r->cluster);
     if (r->cluster->class->run(r->cluster->runtime, INT64_MAX, &idle, SLICE_NS) == QRT_MORE) return;
     r->result.probed = true;
     r->phase = RUN_CHECK;
