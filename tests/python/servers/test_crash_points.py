@@ -4,7 +4,7 @@ from itertools import pairwise
 
 import pytest
 import quorate as q
-from program_support import LONG, PROGRAMS, virtual
+from program_support import LONG, PROGRAMS, program, run, virtual
 
 pytestmark = [virtual, pytest.mark.slow]
 EXPOSED_BY = {
@@ -38,17 +38,17 @@ def test_the_verdict_names_the_call_also_after_shrinking():
     found = campaign("Truncate", "wrong", "kill", fail_fast=True, time_limit=10).violations[0]
     with q.replay(q.shrink(found.run)) as c:
         for text in (str(found), c.check().workload["faults"][-1]["effect"]):
-            assert "right after open(O_TRUNC) of /var/lib/quorate/set" in text
+            assert "right after open(O_TRUNC) of set" in text
 
 
 @pytest.mark.parametrize(
     ("effect", "call", "files"),
     [
-        (1, "open(O_TRUNC) of @/a", {"a": ""}),
-        (2, "write to @/a", {"a": "1\n"}),
-        (3, "link to @/b", {"a": "1\n", "b": "1\n"}),
-        (4, "unlink of @/a", {"b": "1\n"}),
-        (5, "rename to @/c", {"c": "1\n"}),
+        (1, "open(O_TRUNC) of a", {"a": ""}),
+        (2, "write to a", {"a": "1\n"}),
+        (3, "link to b", {"a": "1\n", "b": "1\n"}),
+        (4, "unlink of a", {"b": "1\n"}),
+        (5, "rename to c", {"c": "1\n"}),
     ],
 )
 def test_effect_counts_the_calls_that_change_files(effect, call, files, tmp_path):
@@ -57,7 +57,7 @@ def test_effect_counts_the_calls_that_change_files(effect, call, files, tmp_path
         c.run(0.5)
         c.crash(1, effect=effect)
         c.run(2)
-        assert "right after " + call.replace("@", "/var/lib/quorate") in str(c.faults())
+        assert f"right after {call}" in str(c.faults())
     assert {path.name: path.read_text() for path in tmp_path.rglob("[abc]")} == files
 
 
@@ -72,3 +72,19 @@ def test_how_many_nodes_are_down_at_a_time(nemesis, hit):
     assert {spans.count(span) for span in spans} == {hit}
     assert all(first[1] <= second[0] for first, second in pairwise(spans[::hit]))
     assert any("right after" in fault["effect"] for fault in faults)
+
+
+def test_a_program_without_files_meets_the_same_kills_as_before():
+    def verdict(revision):
+        options = {"nemesis": "kill", "nemesis_interval": 0.5, "time_limit": 3, "files": "private"}
+        result, _ = run(program("gossip_threads.py"), workload="broadcast", revision=revision, **options)
+        return result.workload["faults"], result.caveats
+
+    assert verdict(6) == verdict(5)
+
+
+def test_a_node_may_be_named_all():
+    server = q.Server(command="sleep 99", ready="true", test="sleep 3")
+    with q.Cluster(server, nodes=2, node_names="all,other", nemesis="kill-all", time_limit=3) as c:
+        c.load()
+        assert {fault["says"] for fault in c.check().workload["faults"]} == {"crash all"}

@@ -6,6 +6,8 @@
 #include <fcntl.h>
 #include <sys/syscall.h>
 
+#include "base/text.h"
+
 #define PATH_SHOWN 50 /* bytes; a longer path loses its first directories */
 
 /* clang-format off */
@@ -22,10 +24,14 @@ static const struct {
 static bool offer_point(const struct node_disk *d, const char *call, const struct inode *file, bool sync) {
     char path[DISK_PATH_MAX];
     char point[DISK_PATH_MAX];
-    const char *shown = path;
+    const char *below = path;
     inode_path(file, path);
+    bool at_home = d->config.home && text_skip(&below, d->config.home) && text_skip(&below, "/");
+    const char *whole = at_home ? below : path;
+    const char *shown = whole;
     while (strlen(shown) > PATH_SHOWN && strchr(shown, '/')) shown = strchr(shown, '/') + 1;
-    text_format(point, sizeof point, "%s %s %s", sync ? "during" : "right after", call, shown);
+    text_format(point, sizeof point, "%s %s %s%s", sync ? "during" : "right after", call, shown == whole ? "" : ".../",
+                shown);
     return d->halts(d->halts_context, d->config.node, point, sync);
 }
 
