@@ -294,8 +294,8 @@ earlier = pytest.mark.skipif(not EARLIER, reason="needs an earlier release: .ci/
 
 
 @earlier
-@both
-def test_a_rolling_upgrade_and_back(tmp_path, language):
+@pytest.mark.parametrize("kind", ["python", "lua", "own"])
+def test_a_rolling_upgrade_and_back(tmp_path, kind):
     top = "import collections, dataclasses\nSEEN = []\nPair = collections.namedtuple('Pair', 'a b')\n"
     top += "@dataclasses.dataclass(frozen=True, slots=True)\nclass Order: pair: Pair"
     code = {
@@ -311,8 +311,9 @@ def test_a_rolling_upgrade_and_back(tmp_path, language):
             "#self.state",
             "local seen = {}",
         ),
+        "own": python("self.sum = 0", "self.sum += 1", "self.sum") + OWN_SNAPSHOT,
     }
-    with Coded(tmp_path, code[language], language, 3, OFTEN, old=(1, 2, 3)) as nodes:
+    with Coded(tmp_path, code[kind], kind.replace("own", "python"), 3, OFTEN, old=(1, 2, 3)) as nodes:
         nodes.call(*range(12))
         for step, node in enumerate((1, 2, 3, 1, 2, 3), 1):
             nodes.kill(node, signal.SIGTERM)

@@ -74,14 +74,15 @@ static void stop_host(struct actor *a, struct order *o) {
     pthread_mutex_unlock(&h->mutex);
 }
 
-/* Whether this node differs from the verdict's peer only in fields that its queries have changed. */
+/* Whether the verdict's wrong node differs only in fields that its queries have changed. */
 static bool differs_by_queries(const struct live *l, const struct replicas_verdict *v, char fields[FIELD_LIST_MAX]) {
     const struct verify *c = deploy_of(l)->verify;
-    const struct digest *own = digests_find(&c->all[deploy_of(l)->self], v->index);
-    const struct digest *other = digests_find(&c->all[v->who], v->index);
-    if (!own || !other || v->log || v->step == REPLICAS_PEER) return false;
-    return !inventory_differences_of(FIELD_PLAIN, NULL, &own->fields, &other->fields, fields) &&
-           inventory_differences_of(FIELD_MEMO, &c->seen.inventory, &own->fields, &other->fields, fields);
+    uint16_t self = deploy_of(l)->self;
+    const struct digest *wrong = digests_find(&c->all[v->step == REPLICAS_PEER ? v->who : self], v->index);
+    const struct digest *right = digests_find(&c->all[v->step == REPLICAS_PEER ? self : v->who], v->index);
+    if (!wrong || !right || v->log) return false;
+    return !inventory_differences_of(FIELD_PLAIN, NULL, &wrong->fields, &right->fields, fields) &&
+           inventory_differences_of(FIELD_MEMO, &c->seen.inventory, &wrong->fields, &right->fields, fields);
 }
 
 /* The verdict as text for the operator. */
@@ -92,9 +93,9 @@ static void say(const struct live *l, struct replicas_verdict v, char *out, size
     const struct machine_class *machine = l->config.machine;
     if (by_queries)
         text_format(out, size,
-                    "its data differs from n%u: query() has changed %.64s, and a query runs on one node only; let "
-                    "query() change no field, and restart this node",
-                    v.who, fields);
+                    "its data differs from n%u: query() has changed %.64s, and a query runs on one node only; %s",
+                    v.who, fields,
+                    v.step == REPLICAS_PEER ? "that node stops" : "let query() change no field, and restart this node");
     else
         replicas_text(&v, machine_find(machine->name) == machine ? NULL : machine->name, out, size);
 }
