@@ -1,9 +1,10 @@
 --- What the user's own snapshot() and restore() forget, on a standalone node. Neither is called for that.
 ---
---- A written value is omitted if the code of restore() does not reach it. The core also compares a loose hash of each
---- small value across a restart of the same code.
+--- A written value is omitted if the code of restore() does not reach it, or only resets it. The core also compares
+--- a loose hash of each small value across a restart of the same code.
 local inventory = require "quorate.inventory"
 local small_hashes = require "quorate.values".small_hashes
+local standalone = require "quorate.standalone"
 local writes = require "quorate.writes"
 
 local custom = {}
@@ -15,7 +16,7 @@ local function word_of(name)
 end
 
 --- Returns a function that gives the inventory. node: of quorate.standalone, for a machine that has just been made.
-function custom.watch(node)
+local function watch(node)
    local keeper, commands, first, losses = node.keeper, node.commands, {}, {}
    local snapshot, restore = writes.of_method(keeper, "snapshot"), writes.of_method(keeper, "restore")
    local apply = writes.of_method(keeper, "apply")
@@ -23,7 +24,8 @@ function custom.watch(node)
 
    local function is_restored(name)
       local is_saved = snapshot.use(word_of(name)) or name:find "^self" and snapshot.reach_any_field
-      return restore.use(word_of(name)) or is_saved and restore.reach_any_field
+      local sets = commands.queries.write(word_of(name)) and restore.use or restore.rebuild
+      return sets(word_of(name)) or is_saved and restore.reach_any_field
    end
 
    local function is_data(word)
@@ -71,6 +73,15 @@ function custom.watch(node)
       end
       table.sort(lines)
       return inventory.of(lines)
+   end
+end
+
+--- The same for a keeper of quorate.snapshot. The user's metamethods may raise anything.
+function custom.watch(keeper)
+   local is_watched, look = pcall(function() return watch(standalone.new(keeper)) end)
+   return function()
+      local done, text = pcall(is_watched and look)
+      return done and text or inventory.of { inventory.line("u", "any data") }
    end
 end
 

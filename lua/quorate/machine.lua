@@ -172,9 +172,7 @@ local function with_inventory(driver, keepers)
    function driver.inventory() end
    function driver.create()
       local number = create()
-      if keepers[number] ~= UNMADE then
-         driver.inventory = custom.watch(standalone.new(keepers[number]))
-      end
+      driver.inventory = custom.watch(keepers[number])
       return number
    end
    return driver

@@ -75,7 +75,8 @@ end
 function values.small_hashes(root, room, closed)
    local loose, strict = 0, 0
    local function add(value, loose_path, path)
-      strict = strict + core.hash(path .. (state.SCALAR[type(value)] and tostring(value) or ""))
+      local is_leaf = state.SCALAR[type(value)] or type(value) == "function"
+      strict = strict + core.hash(path .. (is_leaf and tostring(value) or ""))
       if state.SCALAR[type(value)] and value and value ~= 0 then
          loose = loose + core.hash(loose_path .. tostring(math.type(value) and math.tointeger(value) or value))
       elseif type(value) == "table" and not closed[value] then

@@ -51,6 +51,8 @@ function writes.of(functions)
       change = finder(source, CHANGES), pass_on = finder(source, ESCAPES),
       reach_any_field = source == "" or finder(source:gsub("function[%w_ .:]*%( self", ""), ANY_FIELD) "self",
    }
+   local unreset = source:gsub(" [%w_]+ = { }", ""):gsub(" [%w_]+ = %d+ %f[%a;]", " "):gsub(" [%w_]+ = nil ", " ")
+   calls.rebuild = finder(unreset, { " NAME " }) -- they do more than give it a constant value
    function calls.write(name)
       return calls.assign(name) or calls.assign_field(name) or calls.change(name)
    end

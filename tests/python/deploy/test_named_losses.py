@@ -75,6 +75,19 @@ function M:restore() end"""
         own("self.n = 0", "self.n += 1", "self.n", top=TRACED).replace("\n def ", "\n @traced\n def "),
         "self.n",
     ),
+    reset=(
+        own("self.n = []", "self.n += [1]", "self.n", restore="self.items = json.loads(data); self.n = []"),
+        "self.n",
+    ),
+    constructor=(
+        own("self.n = 0", "self.n += 1", "self.n", restore="self.__init__(); self.items = json.loads(data)"),
+        "self.n",
+    ),
+    lua_reset=(own_lua("self.n = 0", "self.n = self.n + 1", "self.n", "self.n = 0"), "self.n"),
+    lua_closure=(
+        own_lua("self.n = { print }", "self.n[1] = function() return command end", "self.n[1]()"),
+        "self.n",
+    ),
     only_saved=(own("self.n = 0", "self.n += 1", "self.n", "json.dumps(self.items[: self.n])"), "self.n"),
     large=(own("self.n = [0] * 5000", "n = self.n; n[7] += 1", "self.n[7]"), "self.n"),
     variable=(own("", "SEEN.add(index)", "len(SEEN)", top="SEEN = set()"), "SEEN"),
@@ -117,6 +130,7 @@ def test_a_loss_is_named_before_it_matters(tmp_path, case):
 
 MEMO = "MEMO = {}\ndef twice(n): return MEMO.setdefault(n, 2 * n)"
 LUA_MEMO = "local memo = {}\nlocal function twice(n) memo[n] = memo[n] or 2 * n return memo[n] end"
+ODD = "class Odd:\n def __eq__(self, *_): raise KeyError\n __hash__ = __repr__ = __getattr__ = __bool__ = __eq__"
 BOOK = """class Book:
  def __init__(self): self.rows, self.known = [], None
  def total(self): self.known = sum(self.rows); return self.known"""
@@ -160,6 +174,8 @@ BOOK = """class Book:
         "self.n += self.db.execute('select 1').fetchone()[0]; sqlite3.connect(PATH).execute('SELECT 2')",
         "self.n",
     ),
+    odd_object=own("self.odd = Odd()", "self.odd", "self.items", top=ODD),
+    no_source=f"exec({own('', '', 'self.items')!r})",
     constant_cache=python("self.n = 0", "r = rows(); self.n += len(r)", "self.n", STORE),
     memo=python("self.n = 0", "self.n += twice(1)", "twice(self.n)", MEMO),
     inner_memo=python("self.book = Book()", "self.book.rows.append(1)", "self.book.total()", BOOK),
@@ -192,7 +208,7 @@ def test_a_right_machine_gets_no_warning(tmp_path, case):
 @pytest.mark.parametrize("how", [signal.SIGKILL, signal.SIGTERM])
 @each(
     python=own("self.n = 0", "self.n += 1", "self.n", restore="self.items, self.n = json.loads(data), 0"),
-    lua=own_lua("self.n = 0", "self.n = self.n + 1", "self.n", "self.n = 0"),
+    lua=own_lua("self.n = 0", "self.n = self.n + 1", "self.n", "self.n = #data * 0"),
 )
 def test_a_field_that_restore_sets_wrongly_is_named_after_the_restart(tmp_path, case, how):
     with started(tmp_path, case) as nodes:

@@ -23,9 +23,14 @@ _WRITES = rf"{_PATH}+\s*[-+*/|&]?=[^=]|{_PATH}*\.({_MUTATORS})\(|\b(del |heapp\w
 _ESCAPES = rf"{_PATH}*\.(?!(get|items|keys|values)\()\w+\(|[=(,]\s*\w+\.{{0}}\s*[,)\n]"
 # The start of a statement that reads nothing from x: global x, x = now(), M.x += 1, x.put(event)
 _FED = r"(?m)(^|;|\):)\s*(\w+\.)?{0}(?=[.\[]| ?[-+]?=[^=])"
-_FEEDS = rf"{_FED}|\b(global|nonlocal) [\w, ]+|file=(\w+\.)?{{0}}\b"
+_DECLARES = r"\b(global|nonlocal) [\w, ]+"
+_FEEDS = rf"{_FED}|{_DECLARES}|file=(\w+\.)?{{0}}\b"
 # state["x"] += 1
 _ASSIGNS = r"""["']{0}["']\]\s*[-+*/|&]?=[^=]"""
+# self.x = [], x.clear()
+_RESETS = (
+    r"""(?m)\b{0}( *= *(\d+|None|True|False|''|""|\[\]|\{{\}}|(set|dict|list)\(\))|\.clear\(\)) *([;#]|$)"""
+)
 # alias = x(), for alias in self.x.values()
 _ALIASES = r"(\w+)(?: ?:?= ?| in )(?:\w+\.)?{0}\b"
 # vars(self), pickle.dumps(self), super().snapshot()
@@ -102,6 +107,11 @@ class Calls:
         """Whether they call one of its methods only for the effect."""
         return self._shows(_FED, name)
 
+    def only_reset(self, name: str) -> bool:
+        """Whether they do no more than give it a constant value."""
+        rest, count = re.subn(f"{_RESETS.format(re.escape(name))}|{_DECLARES}", "", self._source)
+        return count > 0 and name in self._source and not re.search(rf"\b{re.escape(name)}\b", rest)
+
     def change_alias(self, name: str) -> bool:
         """Whether they change it through a local variable, or through a parameter of their own."""
         for one in self.functions:
@@ -142,6 +152,7 @@ class Commands(Calls):
         super().__init__(shared, self.functions)
         self._all_source = "".join(line for one in shared.functions() for line in source_of(one.__code__))
         self.bypass_setattr = any(word in self._source for word in _ASSIGNS_FIELDS)
+        self.has_source = bool(self._source)
         self.queries = Calls.of(shared, "query")
         self.later = Calls(shared, {one for one in self.functions if not one.__name__.endswith("init__")})
         files = sorted({one.__code__.co_filename for one in shared.functions()})

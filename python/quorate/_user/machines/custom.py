@@ -1,7 +1,7 @@
 """What the user's own snapshot() and restore() forget, on a standalone node. Neither is called for that.
 
-A written value is omitted if the code of restore() does not reach it. The core also compares a loose hash of
-each small value across a restart of the same code.
+A written value is omitted if the code of restore() does not reach it, or only resets it. The core also
+compares a loose hash of each small value across a restart of the same code.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from typing import Any
 from zlib import crc32
 
 from quorate._user.machines.commands import Calls, Commands
-from quorate._user.machines.inventory import inventory, line
+from quorate._user.machines.inventory import UNKNOWN, inventory, line
 from quorate._user.machines.outside import Outside
 from quorate._user.machines.variables import is_signal, variables_of, word_of
 from quorate._user.objects.contents import contents
@@ -78,6 +78,9 @@ class Custom:
         applied = Calls.of(watch, "apply").functions
         self._readers = Calls(watch, (commands.queries.functions | snapshot.functions) - applied)
         self._memos = {word for word in watch.words if commands.queries.write(word)} | commands.cached
+        self._rebuilt = {
+            word for word in restore.words if word in self._memos or not restore.only_reset(word)
+        }
 
         outside, first = Outside(commands), self._values()
         self._first = {name: self._look(name, first) for name in first}
@@ -88,6 +91,7 @@ class Custom:
             name: "o" for name in forgotten if outside.kind_of(word_of(name), inside[name]) == "o"
         }
         self._losses |= outside.files(restore)
+        self._losses |= {} if commands.has_source else {UNKNOWN: "u"}
         self._caches = {name: one for name, one in commands.caches.items() if name not in restore.words}
 
     def _values(self) -> dict[str, Any]:
@@ -103,7 +107,7 @@ class Custom:
     def _is_restored(self, name: str) -> bool:
         word, is_field = word_of(name), name.startswith("self.")
         is_saved = word in self._snapshot.words or (is_field and self._saves_all)
-        return word in self._restore.words or (is_saved and self._restore.reach_any_field)
+        return word in self._rebuilt or (is_saved and self._restore.reach_any_field)
 
     def _look(self, name: str, values: dict[str, Any]) -> tuple[int | None, Any]:
         """A value's loose hash, and what shows a change of it. Restored objects inside it do not count."""

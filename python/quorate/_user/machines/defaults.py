@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
+from contextlib import suppress
 from datetime import timedelta
 from enum import Enum
 from numbers import Number
@@ -47,11 +48,16 @@ class Defaults:
             for path, value in met:
                 parts = self._parts(value)
                 if value is not root and isinstance(value, _SETTINGS):
-                    found[path] = crc32(ascii(value).encode())
+                    with suppress(Exception):  # a user's class may raise anything
+                        found[path] = crc32(ascii(value).encode())
                 if path not in self._paths:
                     self._paths[path] = self._unwritten(parts) if len(met) < _MOST else []
                 step = "{}[{!r}]" if parts is value else "{}.{}"
-                met += [(step.format(path, key), parts[key]) for key in self._paths[path] if key in parts]
+                met += [
+                    (step.format(path, key), dict.get(parts, key))
+                    for key in self._paths[path]
+                    if key in parts
+                ]
         return found
 
     def load(self, note: list[Any]) -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+UNKNOWN = "any data"  # the name of what cannot be examined
+
 
 def line(kind: str, name: str, hashed: int = 0) -> str:
     return f"{kind}{hashed:08x}{name}\n"

@@ -40,6 +40,7 @@ from quorate._user.calls.live_node import Launch
 from quorate._user.machines.custom import Custom
 from quorate._user.machines.exact import MARK, Fields, pickled
 from quorate._user.machines.graph import Code, LateError
+from quorate._user.machines.inventory import UNKNOWN, inventory, line
 from quorate._user.machines.standalone import Live, Standalone
 from quorate._user.machines.values import check_plain
 from quorate._user.objects.class_data import copy_class_data
@@ -225,12 +226,15 @@ class Machines(Callbacks):
                 made._begun = fields_beside(made)
             if self._code and self._by_hand:
                 self._fields[self._made] = self._standalone = Standalone(self._code, made, StateMachine)
-            elif self._code and self._live:
-                self._fields[self._made] = self._standalone = Live(self._code, made)
             elif self._code:
-                self._fields[self._made] = Fields(self._code, made)
+                self._fields[self._made] = Fields(self._code, made, self._live)
+                if self._live:
+                    with suppress(Exception):
+                        self._fields[self._made] = self._standalone = Live(self._code, made)
             elif self._by_hand:
-                self._custom = Custom(self._factory, made)
+                self._custom = None
+                with suppress(Exception):  # a user's object may raise anything
+                    self._custom = Custom(self._factory, made)
         except BaseException as error:
             self._machines[self._made] = _Broken(error)
         return self._made
@@ -275,7 +279,9 @@ class Machines(Callbacks):
     def check(self, machine: int, reply: Any) -> int:
         if self._code:
             return self.run(machine, reply, "snapshot", exact="check")
-        data = self._custom.inventory(self._machines[machine]) if self._custom else b""
+        data = inventory([line("u", UNKNOWN)])
+        with suppress(Exception):
+            data = self._custom.inventory(self._machines[machine]) if self._custom else data
         lib.qrt_reply_put(reply, data, len(data))
         return 0
 

@@ -139,6 +139,8 @@ class Outside:
 
     def files(self, restore: Calls | None = None) -> dict[str, str]:
         """The files and databases with such data, unless `restore` writes them. Call `kind_of` first."""
+        if not self._commands.has_source and self._commands.words & {"connect", *_PATH_METHODS}:
+            return {"the files that commands open": "u"}
         later = self._running | self._commands.queries.functions
         readers = [one for one in self._openings if "r" in one.access]
         writers = [one for one in self._openings if "w" in one.access]

@@ -22,7 +22,7 @@ from quorate._user.machines.commands import Commands
 from quorate._user.machines.defaults import Defaults
 from quorate._user.machines.exact import MARK, VALUES, Fields, Form
 from quorate._user.machines.graph import Code, LateError
-from quorate._user.machines.inventory import inventory, line
+from quorate._user.machines.inventory import UNKNOWN, inventory, line
 from quorate._user.machines.outside import Outside
 from quorate._user.machines.variables import Variable, is_signal, variables_of, word_of
 from quorate._user.objects.contents import contents
@@ -78,12 +78,12 @@ class Standalone(Fields):
         self._hashes |= {name: self._hash_of(one) for name, one in self._variables.items() if one.suspect}
         used = {f"self.{name}": inside[name] for name in self._objects if name in commands.words}
         used |= {name: one.objects for name, one in self._variables.items() if one.used}
-        outside = Outside(commands)
-        self._hidden = {name: outside.kind_of(word_of(name), objects) for name, objects in used.items()}
-        self._hidden |= outside.files()
-        self._only_read = {
-            name for name, objects in used.items() if outside.is_only_read(word_of(name), objects)
-        }
+        self._hidden, self._only_read = {UNKNOWN: "u"}, set()
+        with suppress(Exception):  # a user's object may raise anything
+            outside = Outside(commands)
+            handles = {name: outside.kind_of(word_of(name), objects) for name, objects in used.items()}
+            self._only_read = {name for name in used if outside.is_only_read(word_of(name), used[name])}
+            self._hidden = handles | outside.files()
         self._watch = watch
         self._defaults = Defaults(commands, self._values())
         self._memos: set[str] = set()
