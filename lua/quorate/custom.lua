@@ -7,6 +7,8 @@ local small_hashes = require "quorate.values".small_hashes
 local standalone = require "quorate.standalone"
 local writes = require "quorate.writes"
 
+local Kind = inventory.Kind
+
 local custom = {}
 
 local SMALL <const> = 1000 -- pairs
@@ -51,7 +53,7 @@ local function watch(node)
    end
    for name, kind in next, node.hidden do
       local is_rewritten = name:find "^the data in " and restore.use "open"
-      losses[name] = kind == "o" and not (is_rewritten or is_restored(name)) or nil
+      losses[name] = kind == Kind.OMITTED and not (is_rewritten or is_restored(name)) or nil
    end
 
    return function()
@@ -63,13 +65,13 @@ local function watch(node)
             local is_written = first[name] ~= (strict or false)
             losses[name] = losses[name] or is_written and not is_restored(name) or nil
             if loose and not commands.queries.write(word_of(name)) then
-               local kind = is_written and "c" or "i"
+               local kind = is_written and Kind.CUSTOM or Kind.INITIAL
                lines[#lines + 1] = inventory.line(kind, name .. "\0" .. commands.source_hash, loose)
             end
          end
       end
       for name in next, losses do
-         lines[#lines + 1] = inventory.line("o", name)
+         lines[#lines + 1] = inventory.line(Kind.OMITTED, name)
       end
       table.sort(lines)
       return inventory.of(lines)
@@ -81,7 +83,7 @@ function custom.watch(keeper)
    local is_watched, look = pcall(function() return watch(standalone.new(keeper)) end)
    return function()
       local done, text = pcall(is_watched and look)
-      return done and text or inventory.of { inventory.line("u", "any data") }
+      return done and text or inventory.of { inventory.line(Kind.UNSURE, "any data") }
    end
 end
 

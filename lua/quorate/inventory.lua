@@ -1,6 +1,12 @@
 --- What a standalone node tells the core about a machine's fields (docs/reference/c-api.md).
 local inventory = {}
 
+--- As in core/src/components/machine/inventory.h.
+inventory.Kind = {
+   PLAIN = "p", WRITTEN = "w", VARIABLE = "v", INITIAL = "i", MEMO = "q", CUSTOM = "c",
+   OMITTED = "o", UNSURE = "u", RESET = "r", STALE = "d",
+}
+
 function inventory.line(kind, name, hash)
    return ("%s%08x"):format(kind, (hash or 0) & 0xffffffff) .. name:gsub("\n", " ") .. "\n"
 end

@@ -16,6 +16,8 @@ local variables = require "quorate.variables"
 local watch = require "quorate.watch"
 local writes = require "quorate.writes"
 
+local Kind = inventory.Kind
+
 local standalone = {}
 
 local PROBED <const> = 1024 -- bytes: so much plain data is compared after each command, until it has changed
@@ -109,7 +111,7 @@ function standalone.new(keeper)
       end
    end
    for name, object in next, self.variables.unseen do -- a table here is too large to be watched
-      self.hidden[name] = commands.change(name) and "o"
+      self.hidden[name] = commands.change(name) and Kind.OMITTED
          or commands.use(name) and writes.kind_of_handle(commands, name, object) or nil
    end
    for name, kind in next, writes.files(commands, keeper) do
@@ -215,16 +217,16 @@ function Standalone:losses(omitted)
    local kinds, lines = {}, {}
    for _, suspect in ipairs(self:unwritten()) do
       local value = suspect.read()
-      kinds[suspect.name] = (type(value) ~= "table" or next(value)) and "u" or kinds[suspect.name]
+      kinds[suspect.name] = (type(value) ~= "table" or next(value)) and Kind.UNSURE or kinds[suspect.name]
    end
    for _, some in ipairs { self.hidden, omitted, self.reset } do
       for name, kind in next, some do
-         kinds[name] = some == omitted and "o" or some == self.reset and "r" or kind
+         kinds[name] = some == omitted and Kind.OMITTED or some == self.reset and Kind.RESET or kind
       end
    end
    self:look_at_stale()
    for path in next, self.stale do
-      kinds[path] = "d"
+      kinds[path] = Kind.STALE
    end
    for name, kind in next, kinds do
       lines[#lines + 1] = line(kind, name)
@@ -267,7 +269,7 @@ function Standalone:add_shared(saved)
       elseif saved then
          self.variables:save(slot, saved)
       end
-      lines[#lines + 1] = hash and not self.memos[slot.name] and self:shared_line("v", slot, hash) or nil
+      lines[#lines + 1] = hash and not self.memos[slot.name] and self:shared_line(Kind.VARIABLE, slot, hash) or nil
    end
    table.sort(lines)
    return table.concat(lines)
@@ -300,21 +302,21 @@ function Standalone:save(is_kept, is_compared)
       return added
    end)
    for key, hash in next, plain do
-      lines[#lines + 1] = line(self.memos[key] and "q" or "p", name_of("fields", key), hash)
+      lines[#lines + 1] = line(self.memos[key] and Kind.MEMO or Kind.PLAIN, name_of("fields", key), hash)
    end
    for _, one in ipairs(written) do
       local name, is_plain = name_of(one.group, one.key), one.group == "fields" and plain[one.key]
       local hash = not is_plain and not self.memos[name:match "[%w_]*$"] and self:hash(one.value)
-      lines[#lines + 1] = hash and line("w", name, hash) or nil
+      lines[#lines + 1] = hash and line(Kind.WRITTEN, name, hash) or nil
    end
    table.sort(lines)
    lines[#lines + 1] = shared
    for _, own in ipairs(self.own) do
-      own.line = own.line or line("i", own.name, own.hash)
+      own.line = own.line or line(Kind.INITIAL, own.name, own.hash)
       lines[#lines + 1] = not self.written[own.id] and own.line or nil
    end
    for _, suspect in ipairs(is_compared and self:unwritten() or {}) do
-      lines[#lines + 1] = not suspect.group and self:shared_line("i", suspect, suspect.hash) or nil
+      lines[#lines + 1] = not suspect.group and self:shared_line(Kind.INITIAL, suspect, suspect.hash) or nil
    end
    lines[#lines + 1] = (is_kept or is_compared) and self:losses(self.keeper.left_out) or nil
    return bytes .. inventory.of(lines)

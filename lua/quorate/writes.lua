@@ -3,6 +3,8 @@ local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local syntax = require "quorate.syntax"
 
+local Kind = require "quorate.inventory".Kind
+
 local writes = {}
 
 -- Patterns for tokens with a space between them.
@@ -122,16 +124,17 @@ end
 
 -- Data that no snapshot has: commands may write it through a handle or a file, and the machine reads it back.
 
---- For an object that commands use by that name: "o" if it is a handle of such data, "u" if it is another file.
+--- For an object that commands use by that name: OMITTED for a handle of such data, UNSURE for another file.
 function writes.kind_of_handle(commands, word, object)
    local source = commands.source .. " " .. commands.queries.source
    if io.type(object) then
       local is_written = finder(source, { " NAME : write " })(word)
       commands.hold_output = commands.hold_output or is_written and object ~= io.stdout and object ~= io.stderr
-      return is_written and finder(source, { " NAME : read ", " NAME : lines " })(word) and "o" or "u"
+      local is_read = finder(source, { " NAME : read ", " NAME : lines " })(word)
+      return is_written and is_read and Kind.OMITTED or Kind.UNSURE
    end
    local has_methods, close = pcall(function() return object.close or object.flush end)
-   return type(object) == "userdata" and has_methods and close and "o" or nil
+   return type(object) == "userdata" and has_methods and close and Kind.OMITTED or nil
 end
 
 --- The calls that open a file or a database, as { path, reads, writes, is_local }.
@@ -161,7 +164,7 @@ function writes.files(commands, keeper)
    for _, writer in ipairs(openings(commands.hold_output and all or commands.source)) do
       for _, reader in ipairs(writer.writes and openings(all) or {}) do
          if reader.reads and (reader.is_local or writer.is_local or writer.path:find(reader.path, 1, true)) then
-            found["the data in " .. writer.path:gsub(" ", "")] = "o"
+            found["the data in " .. writer.path:gsub(" ", "")] = Kind.OMITTED
          end
       end
    end

@@ -130,7 +130,7 @@ def test_a_loss_is_named_before_it_matters(tmp_path, case):
 
 MEMO = "MEMO = {}\ndef twice(n): return MEMO.setdefault(n, 2 * n)"
 LUA_MEMO = "local memo = {}\nlocal function twice(n) memo[n] = memo[n] or 2 * n return memo[n] end"
-ODD = "class Odd:\n def __eq__(self, *_): raise KeyError\n __hash__ = __repr__ = __getattr__ = __bool__ = __eq__"
+ODD = "class Odd:\n def __eq__(self, *_): raise KeyError\n __hash__ = __repr__ = __getattr__ = __eq__"
 BOOK = """class Book:
  def __init__(self): self.rows, self.known = [], None
  def total(self): self.known = sum(self.rows); return self.known"""

@@ -10,6 +10,7 @@ from types import FunctionType
 from typing import Any
 from zlib import crc32
 
+from quorate._user.machines.inventory import Kind
 from quorate._user.objects.contents import contents
 from quorate._user.objects.state import CONTAINERS, HOLDERS, attributes
 from quorate._user.sharing.shared_code import mentions, source_of
@@ -195,6 +196,6 @@ class Commands(Calls):
                 results = contents(one)[1]
                 for alias in self.words.intersection(names):
                     if self.change_objects(alias, results):
-                        found[f"the cache of {name}"] = "o"
-                    found.setdefault(f"the cache of {name}", "u")
+                        found[f"the cache of {name}"] = Kind.OMITTED
+                    found.setdefault(f"the cache of {name}", Kind.UNSURE)
         return found

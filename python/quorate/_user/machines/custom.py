@@ -12,7 +12,7 @@ from typing import Any
 from zlib import crc32
 
 from quorate._user.machines.commands import Calls, Commands
-from quorate._user.machines.inventory import UNKNOWN, inventory, line
+from quorate._user.machines.inventory import UNKNOWN, Kind, inventory, line
 from quorate._user.machines.outside import Outside
 from quorate._user.machines.variables import is_signal, variables_of, word_of
 from quorate._user.objects.contents import contents
@@ -88,10 +88,12 @@ class Custom:
         self._suspects = {name for name in first if commands.change_objects(word_of(name), inside[name])}
         forgotten = [name for name in first if not self._is_restored(name)]
         self._losses = {
-            name: "o" for name in forgotten if outside.kind_of(word_of(name), inside[name]) == "o"
+            name: Kind.OMITTED
+            for name in forgotten
+            if outside.kind_of(word_of(name), inside[name]) == Kind.OMITTED
         }
         self._losses |= outside.files(restore)
-        self._losses |= {} if commands.has_source else {UNKNOWN: "u"}
+        self._losses |= {} if commands.has_source else {UNKNOWN: Kind.UNSURE}
         self._caches = {name: one for name, one in commands.caches.items() if name not in restore.words}
 
     def _values(self) -> dict[str, Any]:
@@ -138,10 +140,14 @@ class Custom:
             hashed, _ = now = self._look(name, values)
             is_written = now != self._first.get(name) or (hashed is None and name in self._suspects)
             if is_written and not self._is_restored(name):
-                self._losses[name] = "o"
+                self._losses[name] = Kind.OMITTED
             if hashed is not None and word not in self._memos:
-                lines.append(line("c" if is_written else "i", f"{name}\0{commands.source_hash}", hashed))
+                lines.append(
+                    line(
+                        Kind.CUSTOM if is_written else Kind.INITIAL, f"{name}\0{commands.source_hash}", hashed
+                    )
+                )
         if "pickle" in self._snapshot.words:  # its bytes depend on which objects are identical
-            lines.append(line("b", "pickle", commands.source_hash))
+            lines.append(line(Kind.LOOSE, "pickle", commands.source_hash))
         losses = self._losses | commands.cache_losses(self._caches)
         return inventory(sorted(lines) + [line(kind, name) for name, kind in losses.items()])

@@ -5,6 +5,13 @@ from __future__ import annotations
 UNKNOWN = "any data"  # the name of what cannot be examined
 
 
+class Kind:
+    """As in core/src/components/machine/inventory.h."""
+
+    PLAIN, WRITTEN, VARIABLE, INITIAL, MEMO, CUSTOM, LOOSE = "p", "w", "v", "i", "q", "c", "b"
+    OMITTED, UNSURE, RESET, STALE = "o", "u", "r", "d"
+
+
 def line(kind: str, name: str, hashed: int = 0) -> str:
     return f"{kind}{hashed:08x}{name}\n"
 

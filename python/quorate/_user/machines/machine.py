@@ -40,7 +40,7 @@ from quorate._user.calls.live_node import Launch
 from quorate._user.machines.custom import Custom
 from quorate._user.machines.exact import MARK, Fields, pickled
 from quorate._user.machines.graph import Code, LateError
-from quorate._user.machines.inventory import UNKNOWN, inventory, line
+from quorate._user.machines.inventory import UNKNOWN, Kind, inventory, line
 from quorate._user.machines.standalone import Live, Standalone
 from quorate._user.machines.values import check_plain
 from quorate._user.objects.class_data import copy_class_data
@@ -279,7 +279,7 @@ class Machines(Callbacks):
     def check(self, machine: int, reply: Any) -> int:
         if self._code:
             return self.run(machine, reply, "snapshot", exact="check")
-        data = inventory([line("u", UNKNOWN)])
+        data = inventory([line(Kind.UNSURE, UNKNOWN)])
         with suppress(Exception):
             data = self._custom.inventory(self._machines[machine]) if self._custom else data
         lib.qrt_reply_put(reply, data, len(data))

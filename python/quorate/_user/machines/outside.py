@@ -20,6 +20,7 @@ from types import FunctionType, ModuleType
 from typing import Any, NamedTuple
 
 from quorate._user.machines.commands import Calls, Commands
+from quorate._user.machines.inventory import Kind
 from quorate._user.objects.state import HOLDERS, NotStateError, parts_of, public_name
 from quorate._user.sharing.shared_code import source_of
 
@@ -113,8 +114,8 @@ class Outside:
         return Opening(function, f"the data in {owner or path or name}", words, access)
 
     def kind_of(self, word: str, objects: Iterable[Any]) -> str:
-        """For a value that commands use by that name: "o" if it has a handle of such data, "u" if it has
-        any other object in which no change shows, or else ""."""
+        """For a value that commands use by that name: OMITTED if it has a handle of such data, UNSURE if
+        it has any other object in which no change shows, or else ""."""
         return min((self._kind_of_handle(word, one) for one in objects if _is_opaque(one)), default="")
 
     def is_only_read(self, word: str, objects: list[Any]) -> bool:
@@ -135,12 +136,12 @@ class Outside:
         else:
             is_store = hasattr(type(handle), "close") or hasattr(type(handle), "flush")
             holds_data = (is_store or commands.feed(word)) and not commands.only_feed(word)
-        return "o" if holds_data else "u"
+        return Kind.OMITTED if holds_data else Kind.UNSURE
 
     def files(self, restore: Calls | None = None) -> dict[str, str]:
         """The files and databases with such data, unless `restore` writes them. Call `kind_of` first."""
         if not self._commands.has_source and self._commands.words & {"connect", *_PATH_METHODS}:
-            return {"the files that commands open": "u"}
+            return {"the files that commands open": Kind.UNSURE}
         later = self._running | self._commands.queries.functions
         readers = [one for one in self._openings if "r" in one.access]
         writers = [one for one in self._openings if "w" in one.access]
@@ -152,7 +153,7 @@ class Outside:
             restored = [one for one in self._openings if one.function in restore.functions]
             writers = [w for w in writers if not (w.words & restore.words or any(map(w.may_be, restored)))]
         return {
-            writer.name: "o"
+            writer.name: Kind.OMITTED
             for writer in writers
             for reader in readers
             if reader.may_be(writer)

@@ -22,7 +22,7 @@ from quorate._user.machines.commands import Commands
 from quorate._user.machines.defaults import Defaults
 from quorate._user.machines.exact import MARK, VALUES, Fields, Form
 from quorate._user.machines.graph import Code, LateError
-from quorate._user.machines.inventory import UNKNOWN, inventory, line
+from quorate._user.machines.inventory import UNKNOWN, Kind, inventory, line
 from quorate._user.machines.outside import Outside
 from quorate._user.machines.variables import Variable, is_signal, variables_of, word_of
 from quorate._user.objects.contents import contents
@@ -78,7 +78,7 @@ class Standalone(Fields):
         self._hashes |= {name: self._hash_of(one) for name, one in self._variables.items() if one.suspect}
         used = {f"self.{name}": inside[name] for name in self._objects if name in commands.words}
         used |= {name: one.objects for name, one in self._variables.items() if one.used}
-        self._hidden, self._only_read = {UNKNOWN: "u"}, set()
+        self._hidden, self._only_read = {UNKNOWN: Kind.UNSURE}, set()
         with suppress(Exception):  # a user's object may raise anything
             outside = Outside(commands)
             handles = {name: outside.kind_of(word_of(name), objects) for name, objects in used.items()}
@@ -263,19 +263,24 @@ class Standalone(Fields):
 
         plain = values.plain_texts(fields, changed.is_tree)
         released = values.digest(b"".join([plain[name] for name in plain if name not in self._as_first]))
-        found = {f"self.{name}": ("p", crc32(text)) for name, text in plain.items()}
+        found = {f"self.{name}": (Kind.PLAIN, crc32(text)) for name, text in plain.items()}
         if purpose & lib.QRT_SAVE_COMPARED and len(plain) < len(fields):
             wide = values.WideHashes(changed.data, self._cached)
-            found |= {f"self.{name}": ("w", crc32(wide.of(name))) for name in fields if name not in plain}
-        found |= {name: ("w", 0) if variables[name].only_fed else ("v", one) for name, one in hashes.items()}
+            found |= {
+                f"self.{name}": (Kind.WRITTEN, crc32(wide.of(name))) for name in fields if name not in plain
+            }
+        found |= {
+            name: (Kind.WRITTEN, 0) if variables[name].only_fed else (Kind.VARIABLE, one)
+            for name, one in hashes.items()
+        }
         unwritten = [f"self.{name}" for name in self._initial if name not in fields]
         unwritten += [name for name in self._suspects() if name in self._variables] if purpose else []
-        found |= {name: ("i", self._hashes[name] or 0) for name in unwritten}
+        found |= {name: (Kind.INITIAL, self._hashes[name] or 0) for name in unwritten}
         for name in self._memos & found.keys():
             kind, hashed = found[name]
-            if kind == "p":
-                found[name] = "q", hashed
-            elif kind != "i":
+            if kind == Kind.PLAIN:
+                found[name] = Kind.MEMO, hashed
+            elif kind != Kind.INITIAL:
                 del found[name]
         lines = [line(kind, name, hashed) for name, (kind, hashed) in found.items()]
         if purpose:
@@ -286,11 +291,11 @@ class Standalone(Fields):
 
     def _losses(self, omitted: Iterable[str]) -> list[str]:
         """A write that leaves an empty container empty is too rare to keep a stop from saving."""
-        kinds = {name: "u" for name, read in self._suspects().items() if not _is_empty(read())}
+        kinds = {name: Kind.UNSURE for name, read in self._suspects().items() if not _is_empty(read())}
         kinds |= {name: kind for name, kind in self._hidden.items() if kind}
         kinds |= self._commands.cache_losses(self._commands.caches)
-        kinds |= dict.fromkeys(self._defaults.stale(self._values()), "d")
-        kinds |= dict.fromkeys(omitted, "o") | dict.fromkeys(self._reset, "r")
+        kinds |= dict.fromkeys(self._defaults.stale(self._values()), Kind.STALE)
+        kinds |= dict.fromkeys(omitted, Kind.OMITTED) | dict.fromkeys(self._reset, Kind.RESET)
         return [line(kind, name) for name, kind in kinds.items()]
 
     # Loading
