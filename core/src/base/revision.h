@@ -65,6 +65,8 @@ enum behaviour {
     BEHAVIOUR_DROPS_DUPLICATES, /* two election protocols recognise a duplicated message */
     BEHAVIOUR_LATE_HINTS,       /* a sloppy write leaves hints even after it has its quorum */
     BEHAVIOUR_ALL_COUNT_TTL,    /* every node counts the time of a lock, so a new leader does not begin again */
+    BEHAVIOUR_LATE_CHAIN,       /* a master that has crashed before its first write still forms the chain */
+    BEHAVIOUR_SPARES_SESSION,   /* a client uses no session that the copies of its own opening may evict */
 
     /* Faults and timers. */
     BEHAVIOUR_HEALS_AFTER_CANCEL,  /* the end of the plan does not cancel the steps that heal */
@@ -85,12 +87,14 @@ enum behaviour {
     BEHAVIOUR_REPLICATED_DATA, /* the condition `replicated` waits for the data of reachable replicas */
     BEHAVIOUR_WRITES_PROPOSE,  /* a value that a client writes to a register counts as proposed */
     BEHAVIOUR_DURABLE_NOTES,   /* a custom protocol's notes for checkers wait for the writes before them */
+    BEHAVIOUR_HANDLERS_ASSERT, /* a failed assertion in a handler is a violation in a check too */
 
     /* Calls of a script. */
     BEHAVIOUR_ROUTES_PROPOSALS, /* a proposal finds its leader while any call runs the cluster */
     BEHAVIOUR_LOAD_ENDS,        /* a load waits for other clients than its own only for the option `timeout` */
     BEHAVIOUR_CLEAN_REFUSALS,   /* a refused call leaves no event, and starts no client */
     BEHAVIOUR_FAIR_TURNS,       /* while several tasks of a binding wait, each runs the cluster only briefly */
+    BEHAVIOUR_WAITS_FOR_ROOM,   /* proposals that have waited for a leader also wait for room in its queue */
 
     BEHAVIOURS
 };
