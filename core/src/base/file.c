@@ -118,21 +118,19 @@ static int temporary_open(const char *target, enum os_access access, char **name
 }
 
 /* Returns 0, or the errno of the step that failed. */
-static int write_and_rename(const char *target, const void *data, size_t size) {
+static int write_beside_first(const char *target, const void *data, size_t size) {
     bool exists = os_about(target, &(struct os_about){0});
-    if (exists && !os_may(target, OS_MAY_WRITE)) return errno; /* a rename would replace a read-only file */
     char *name;
     int fd = temporary_open(target, exists ? OS_PRIVATE : OS_PUBLIC, &name);
-    bool written = fd >= 0 && (!exists || os_copy_access(fd, target)) && file_write(fd, data, size);
-    int why = written ? 0 : errno;
+    int why = fd >= 0 && file_write(fd, data, size) ? 0 : errno;
     if (fd >= 0 && !os_close(fd) && !why) why = errno;
-    if (!why && !os_rename(name, target)) why = errno;
-    if (fd >= 0 && why) os_remove(name);
+    if (!why && !(exists ? file_replace(target, data, size) : os_rename(name, target))) why = errno;
+    if (fd >= 0 && (why || exists)) os_remove(name);
     free(name);
     return why;
 }
 
-/* Whether the system has refused a new name, a mode or a rename. A full or failing disk is no refusal. */
+/* Whether the system has refused a new name or a rename. A full or failing disk is no refusal. */
 static bool errno_is_refusal(int why) {
     return why == EACCES || why == EPERM || why == EROFS || why == EBUSY || why == EXDEV || why == ENOENT ||
            why == ENAMETOOLONG || why == EINVAL || why == ENOSYS || why == ENOTSUP;
@@ -141,7 +139,7 @@ static bool errno_is_refusal(int why) {
 bool file_export(const char *path, const void *data, size_t size) {
     char *target = os_rename_target(path);
     if (!target) return file_replace(path, data, size);
-    int why = write_and_rename(target, data, size);
+    int why = write_beside_first(target, data, size);
     free(target);
     if (errno_is_refusal(why)) return file_replace(path, data, size);
     errno = why;

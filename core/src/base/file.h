@@ -17,6 +17,7 @@ qrt_status file_read(const char *path, uint64_t most, struct buffer *out, struct
 /* These write all of it; false with errno. */
 bool file_write(int fd, const void *data, uint64_t size);
 bool file_write_at(int fd, const void *data, uint64_t size, uint64_t offset);
-/* Saves a file for the user; false with errno. It renames a temporary file, so a failure or a kill leaves the earlier
- * file whole. Where no rename can replace the file, it writes in place. It does not sync. */
+/* Saves a file for the user; false with errno. It first writes a temporary file, where that is allowed: a lack of room
+ * shows there, and after a kill one of the two files is whole. A file that exists is then overwritten, so it keeps its
+ * identity. It does not sync. */
 bool file_export(const char *path, const void *data, size_t size);

@@ -4,6 +4,7 @@ import errno
 import os
 import resource
 import signal
+import struct
 import subprocess
 import sys
 from contextlib import contextmanager, suppress
@@ -160,7 +161,24 @@ def test_a_file_keeps_its_mode_and_owner():
     PLAN.save(file)
     after = file.stat()
     assert (after.st_mode, after.st_uid, after.st_gid) == (before.st_mode, before.st_uid, before.st_gid)
-    assert after.st_ino != before.st_ino and contents() == {file.name: TEXT}
+    assert after.st_ino == before.st_ino and contents() == {file.name: TEXT}
+
+
+def test_a_save_reaches_an_open_file():
+    with earlier().open() as file:
+        PLAN.save(file.name)
+        assert file.read() == TEXT
+
+
+def test_a_file_keeps_its_access_control_list():
+    owner, one_user, group, mask, others = (1, 6, -1), (2, 6, NOBODY), (4, 0, -1), (16, 6, -1), (32, 0, -1)
+    acl = struct.pack("<I" + "HHi" * 5, 2, *owner, *one_user, *group, *mask, *others)
+    try:
+        os.setxattr(file := earlier(), "system.posix_acl_access", acl)
+    except OSError:
+        pytest.skip("no access control lists here")
+    PLAN.save(file)
+    assert os.getxattr(file, "system.posix_acl_access") == acl
 
 
 def test_a_new_file_has_the_usual_mode():

@@ -69,8 +69,6 @@ bool os_rename(const char *from, const char *to); /* replaces `to` */
 /* The name at the end of the path's symbolic links, which may not exist yet. The caller frees it. NULL, without errno: no
  * rename can replace this file, as with several hard links, a pipe, a device, or an open descriptor (/dev/stdout). */
 char *os_rename_target(const char *path);
-/* Gives an open file the mode of another file, and its owner and group where that is allowed. */
-bool os_copy_access(int fd, const char *from);
 /* For a program: its standard input and outputs pass bytes unchanged. */
 void os_streams_binary(void);
 

@@ -126,13 +126,6 @@ char *os_rename_target(const char *path) {
     return target;
 }
 
-bool os_copy_access(int fd, const char *from) {
-    struct stat s;
-    if (stat(from, &s)) return false;
-    if (fchown(fd, s.st_uid, s.st_gid)) (void)!fchown(fd, (uid_t)-1, s.st_gid);
-    return !fchmod(fd, s.st_mode & 0777);
-}
-
 void os_streams_binary(void) {}
 
 bool os_folder_make(const char *path, enum os_access access) {

@@ -181,11 +181,6 @@ char *os_rename_target(const char *path) {
     return size && size < WIDE_MAX && narrow(full, text, sizeof text) ? mem_string(text) : NULL;
 }
 
-bool os_copy_access(int fd, const char *from) {
-    (void)fd, (void)from; /* the folder decides */
-    return true;
-}
-
 static UINT console_page; /* before this program; the console outlives it */
 
 static void restore_console(void) {
