@@ -506,6 +506,7 @@ static void *chain_create(const struct protocol_config *config) {
     if (c->node != c->master) return c;
     c->rule = mem_zero(1, sizeof *c->rule);
     c->rule->joiner = -1;
+    c->rule->founds_late = revision_has(config->revision, BEHAVIOUR_LATE_CHAIN);
     return c;
 }
 

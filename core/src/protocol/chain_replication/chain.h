@@ -47,6 +47,7 @@ struct chain_master {
     int joiner;                         /* a slot, fed by the tail until it has caught up; -1: none */
     struct pursuit pursuit;             /* of the tail by the joiner, in this version */
     bool keeps_pace;                    /* the joiner lags only by the delay of its link */
+    bool founds_late;                   /* BEHAVIOUR_LATE_CHAIN */
     struct chain_server servers[MEMBERS_MAX];
 };
 

@@ -254,13 +254,15 @@ void master_on_beat(struct chain *c) {
 void master_start(struct chain *c, uint8_t how) {
     struct chain_master *r = c->rule;
     if (start_forgot(how) || c->gap) return; /* no other node knows the chain's members */
+    /* Without a record, it has told no server its position yet. */
+    bool founds = how == QRT_START_FORMAT || (r->founds_late && !r->version);
     for (int i = 0; i < c->members.count; i++) {
         r->servers[i].alive = i != c->slot;
         r->servers[i].heard = c->now;
-        if (how != QRT_START_FORMAT || i == c->slot) continue;
+        if (!founds || i == c->slot) continue;
         r->servers[i].whole = true;
         r->order[r->count++] = (uint16_t)i;
     }
-    change(c, how == QRT_START_FORMAT);
+    change(c, founds);
     outbox_timer(c->out, CHAIN_TIMER_BEAT, c->options.heartbeat_interval);
 }
