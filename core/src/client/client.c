@@ -48,6 +48,7 @@ struct client *client_new(const struct client_config *config) {
     c->apart = config->apart;
     c->cache = cache_new(&config->cache);
     c->once = config->once;
+    c->sessions = config->sessions;
     c->elects = config->elects;
     routes_init(&c->routes, &config->shards, c->asked);
     if (is_sharded(c)) {
