@@ -232,6 +232,12 @@ static bool only_reads(const struct cluster *c, uint8_t operation, struct bytes 
     return operation != CLIENT_WRITE && operation != CLIENT_RAW;
 }
 
+static bool has_negative_limit(const struct cluster *c, struct bytes command) {
+    struct command scan;
+    if (strcmp(c->config.machine->name, "kv") || !command_decode(command, &scan)) return false;
+    return scan.operation == COMMAND_SCAN && scan.value.size && *scan.value.data == '-';
+}
+
 qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation, struct bytes command, uint64_t *ticket,
                           struct error *e) {
     uint64_t inner = 0;
@@ -241,6 +247,8 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
     if (operation == CLIENT_WRITE && cluster_refuses(c, FEATURE_COMMANDS, e)) return e->status;
     bool one = command_decode(command, &decoded) ? decoded.operation != COMMAND_SCAN : transaction_is_whole(command);
     if (!one && cluster_refuses(c, FEATURE_SCANS, e)) return e->status;
+    if (!one && operation != CLIENT_RAW && has_negative_limit(c, command))
+        return error_set(e, QRT_EINVAL, "the limit of a scan must not be negative: leave it out to get all pairs");
     if (operation == CLIENT_WRITE && is_unsharded_transaction(c, command)) operation = CLIENT_COORDINATE;
     if (needs_sweeper(c, client, command)) cluster_start_sweeper(c, c->config.options.client_retry);
     int64_t made = cluster_now(c);
@@ -468,6 +476,10 @@ static void end_unproposed(struct cluster *c, const struct proposal *p, qrt_resu
     if (refused) {
         error_set(e, QRT_EFULL, "%s; nothing was proposed", full);
         return;
+    }
+    if (p->route.room == ROOM_AWAITED && c->class->leader(c->runtime)) {
+        result->status = error_set(e, QRT_EFULL, "the leader's queue was full, and nothing was proposed: wait longer");
+        return add_limits(c->config.protocol, e);
     }
     cluster_no_leader(c, why, sizeof why);
     if (c->config.protocol->user && p->route.refuser) add_refuser(&p->route, why, sizeof why);

@@ -49,8 +49,11 @@ void routing_begin(struct cluster *c, uint64_t ticket) {
 
 void routing_adopt(struct cluster *c, uint64_t first, uint64_t count) {
     if (!runtime_has(&c->config, BEHAVIOUR_ROUTES_PROPOSALS)) return;
+    bool waits_for_room = runtime_has(&c->config, BEHAVIOUR_WAITS_FOR_ROOM) && !c->config.protocol->user;
     for (uint64_t ticket = first; ticket < first + count; ticket++) {
-        proposal_at(c, ticket)->route.by_user = true;
+        struct proposal *p = proposal_at(c, ticket);
+        p->route.by_user = true;
+        if (waits_for_room && !p->inner) p->route.room = ROOM_MAY_BE_AWAITED;
         routing_begin(c, ticket);
     }
 }
@@ -60,11 +63,15 @@ static void take_back(struct cluster *c, struct proposal *p, const struct ticket
     p->inner = 0;
     p->route.refuser = t->status == QRT_EFULL ? 0 : t->node;
     p->route.named = t->leader;
-    if (t->status == QRT_EFULL) p->route.pause = cluster_now(c) + FULL_PAUSE_NS;
+    if (ticket_met_full_queue(t) && p->route.room != ROOM_AWAITED)
+        p->route.room = ROOM_AWAITED;
+    else if (t->status == QRT_EFULL)
+        p->route.pause = cluster_now(c) + FULL_PAUSE_NS;
 }
 
 bool routing_refused(struct cluster *c, struct proposal *p, const struct ticket *t) {
-    if (p->node || !ticket_is_refused(t)) return false;
+    bool waits_for_room = p->route.room != ROOM_NOT_AWAITED && ticket_met_full_queue(t);
+    if (p->node || !(ticket_is_refused(t) || waits_for_room)) return false;
     if (p->route.state == ROUTE_RESTING) take_back(c, p, t);
     return true;
 }
@@ -117,7 +124,19 @@ static int64_t route_alarm(const struct proposal_route *r) {
     return r->due == DUE_AFTER_PAUSE ? r->pause : INT64_MAX;
 }
 
+/* Whether a node still has a proposal that is older than the queued ones. */
+static bool earlier_is_open(struct cluster *c) {
+    for (uint64_t i = c->routing.first_queued; i-- > c->routing.first_routed;) {
+        const struct proposal *p = proposal_at(c, i);
+        struct ticket t;
+        if (!p || p->route.state != ROUTE_SENT) continue;
+        if (c->class->ticket(c->runtime, p->inner, &t, &(struct bytes){0}) && !t.done) return true;
+    }
+    return false;
+}
+
 static bool route_is_due(struct cluster *c, const struct proposal_route *r) {
+    if (r->room == ROOM_AWAITED && earlier_is_open(c)) return false;
     if (cluster_now(c) > route_alarm(r)) return true;
     switch ((enum route_due)r->due) {
     case DUE_NOW: break;

@@ -8,7 +8,9 @@
  *
  * Invariants
  *  1. A queued proposal is at no node. The oldest one is sent first.
- *  2. A simulation sends it after the event that makes it due. So slices and looks do not change the run. */
+ *  2. A simulation sends it after the event that makes it due. So slices and looks do not change the run.
+ *  3. Proposals that have waited for a leader reach it together. One that its full queue refuses is sent again when
+ *     the earlier ones have ended. */
 #pragma once
 
 #include "runtime/condition.h"
@@ -19,10 +21,12 @@ struct ticket;
 
 enum route_state { ROUTE_RESTING = 0, ROUTE_QUEUED, ROUTE_SENT };
 enum route_due { DUE_NOW = 0, DUE_WITH_LEADER, DUE_AFTER_EVENTS, DUE_AFTER_PAUSE };
+enum route_room { ROOM_NOT_AWAITED = 0, ROOM_MAY_BE_AWAITED, ROOM_AWAITED };
 
 struct proposal_route {      /* of one proposal */
     uint8_t state;           /* enum route_state */
     uint8_t due;             /* enum route_due, while it is queued */
+    uint8_t room;            /* enum route_room */
     bool by_user;            /* it is also routed while no call waits for it */
     uint16_t leader, target; /* at the last attempt */
     int64_t tried;           /* the time of that attempt, if it had a target */

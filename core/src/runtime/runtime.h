@@ -116,6 +116,10 @@ static inline bool ticket_is_refused(const struct ticket *t) {
            (t->status == QRT_ENOTLEADER || t->status == QRT_ENOLEADER || (t->status == QRT_EFULL && !t->leader));
 }
 
+static inline bool ticket_met_full_queue(const struct ticket *t) {
+    return t->node < QRT_CLIENT && t->done && t->status == QRT_EFULL && t->leader;
+}
+
 struct tickets { /* zeroed: none */
     struct ledger all;
     uint64_t open_from; /* all up to it are done or forgotten */

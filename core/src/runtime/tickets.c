@@ -21,7 +21,7 @@ void tickets_answer(struct tickets *t, const struct answer *a, int64_t now) {
     k->term = a->term;
     k->index = a->index;
     k->answered = now;
-    if (ticket_is_refused(k)) __atomic_fetch_add(&t->refusals, 1, __ATOMIC_RELAXED);
+    if (ticket_is_refused(k) || ticket_met_full_queue(k)) __atomic_fetch_add(&t->refusals, 1, __ATOMIC_RELAXED);
     if (!a->data.size) return;
     k->data = blob_room(a->data.size);
     memcpy(k->data->data, a->data.data, a->data.size);
