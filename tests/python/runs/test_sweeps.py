@@ -168,6 +168,28 @@ def test_rows_that_were_corrected_are_not_mixed_with_those_of_0_5(tmp_path, aske
         q.sweep(save=file, seeds=2, **asked)
 
 
+@pytest.mark.parametrize("options", [{}, {"revision": "4"}])
+@pytest.mark.parametrize("release", [{"quorate": "0.7.0"}, {"quorate": "0.8.0", "revision": 5}])
+def test_a_released_sweep_with_a_proposal_resumes(tmp_path, release, options):
+    file, plan = tmp_path / "rows", q.Plan([{"at": 0.5, "do": "propose", "id": 1, "node": 1, "value": "a"}])
+    asked = {"time": 1, "measure": ["events"], "plan": plan, "jobs": 1, **options}
+    q.sweep(save=file, seeds=1, **asked)
+    head = json.loads(file.read_text().splitlines()[0]) | release
+    file.write_text(json.dumps(head) + "\n0 1 68c34b6c6c01e085 398\n")  # as 0.7.0 wrote it
+    assert q.sweep(save=file, seeds=2, **asked).hash == q.sweep(seeds=2, **asked).hash
+
+
+def test_a_sweep_of_0_7_with_generated_faults_resumes(tmp_path):
+    class Idle(q.Node):
+        pass
+
+    file, asked = tmp_path / "rows", {"time": 0.2, "measure": ["events"], "plan": "drawn", "jobs": 1}
+    q.sweep(Idle, save=file, seeds=1, **asked)
+    head, row = file.read_text().splitlines()
+    file.write_text(json.dumps(json.loads(head) | {"quorate": "0.7.0", "revision": 4}) + f"\n{row}\n")
+    assert len(q.sweep(Idle, save=file, seeds=2, **asked)) == 2
+
+
 def test_rows_of_two_revisions_are_not_mixed(tmp_path):
     file, plan = tmp_path / "rows", q.Plan().isolate("follower", at=1)
     for seeds in 1, 2:

@@ -516,6 +516,7 @@ static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
     const char *link_axis = NULL;
     int64_t begins = INT64_MAX, heals = -1;
     unsigned streams = 0;
+    bool has_orders = false, has_triggers = false;
     if (c->config.protocol->user) rows_since(s, protocol_is_program(c->config.protocol) ? ROWS_OF_0_8 : ROWS_OF_0_7);
     for (size_t i = 0; i <= s->axis_count; i++) {
         const json_t *given = plan_at(s, point, i);
@@ -527,7 +528,7 @@ static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
         plan_warn_of_names(&plan, c->config.protocol);
         cluster_warn_of_skews(c, &plan);
         if (read && plan_hits_first_sends(&plan)) rows_since(s, ROWS_OF_0_5); /* in 0.4.0 it missed them */
-        if (given && is_drawn(given)) rows_since(s, c->config.protocol->user ? ROWS_OF_0_8 : ROWS_OF_0_6);
+        if (given && is_drawn(given)) rows_since(s, ROWS_OF_0_6);
         streams += read ? plan_draws(&plan) : given != NULL;
         if (streams > 1) rows_since(s, ROWS_OF_0_7); /* in 0.6.0 they shared one */
         for (size_t k = 0; read && k < plan.count; k++) {
@@ -535,8 +536,9 @@ static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
             if (d->moment_count || d->target == FAULT_FOLLOWER)
                 rows_since(s, ROWS_OF_0_6); /* 0.5.0 aimed differently */
             if (differs_from_0_6(c, d)) rows_since(s, ROWS_OF_0_7);
-            if (verb_scope(d->verb) == SCOPE_ORDER) rows_since(s, ROWS_OF_0_8); /* no trigger saw these steps */
-            if (d->verb == FAULT_SCENE) rows_since(s, ROWS_NEW);
+            has_orders |= verb_scope(d->verb) == SCOPE_ORDER;
+            has_triggers |= d->moment_count > 0;
+            if (d->verb == FAULT_SCENE && runtime_has(&c->config, BEHAVIOUR_MESSAGE_SCENES)) rows_since(s, ROWS_NEW);
             if (d->verb == FAULT_HEAL && d->at < s->length_ns && d->at > heals) heals = d->at;
             bool healable = verb_scope(d->verb) == SCOPE_LINK || verb_scope(d->verb) == SCOPE_REACH;
             if (!i || !strcmp(s->axes[i - 1].name, "plan") || !healable || d->hold) continue;
@@ -545,6 +547,7 @@ static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
         }
         plan_free(&plan);
     }
+    if (has_orders && has_triggers && runtime_has(&c->config, BEHAVIOUR_WATCHED_ORDERS)) rows_since(s, ROWS_OF_0_8);
     if (begins < heals) s->healed = link_axis;
 }
 
@@ -579,7 +582,7 @@ static qrt_status try_points(struct sweep *s, struct error *e) {
         inspect_plans(s, point, c);
         if (differs_from_0_4(s, c)) rows_since(s, ROWS_OF_0_5);
         if (differs_from_0_5(c)) rows_since(s, ROWS_OF_0_6);
-        if (c->workload.ttl_ns) rows_since(s, ROWS_OF_0_8); /* each leader counted the whole ttl */
+        if (c->workload.ttl_ns && runtime_has(&c->config, BEHAVIOUR_ALL_COUNT_TTL)) rows_since(s, ROWS_OF_0_8);
         cluster_free(c);
     }
     return QRT_OK;

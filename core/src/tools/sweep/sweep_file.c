@@ -149,7 +149,9 @@ static qrt_status resume(struct sweep_saved *saved, json_t *head, enum sweep_row
     if (read_head(saved, e)) return e->status;
     if (has(saved->head, "quorate") && text_lists(SAME_ROWS[since], text_at(saved->head, "quorate")))
         put_text(saved->head, "quorate", version_text());
-    put_code(head, json_object_get(saved->head, "code")); /* other code is no other sweep */
+    put_code(head, json_object_get(saved->head, "code"));               /* other code is no other sweep */
+    if (whole_at(saved->head, "revision") > whole_at(head, "revision")) /* its release was more cautious */
+        json_object_set(head, "revision", json_object_get(saved->head, "revision"));
     if (!json_equal(saved->head, head))
         return error_set(e, QRT_EFOREIGN,
                          "%.200s does not belong to this sweep, or another version than this one (%s) wrote it: save "
