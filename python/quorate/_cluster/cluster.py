@@ -319,12 +319,20 @@ class Cluster(Faults, Led, ClusterSlips):
     def fork(self) -> Cluster:
         """Returns an independent copy of a simulated cluster in its present state."""
         place = ffi.new("qrt_cluster **")
-        self._call(lib.qrt_cluster_fork, place)
-        fork = self._from_handle(Handle(place, lib.qrt_cluster_free, self._user_code), self._user_code, self)
+        with self._keeping_caches():
+            self._call(lib.qrt_cluster_fork, place)
+            fork = self._from_handle(
+                Handle(place, lib.qrt_cluster_free, self._user_code), self._user_code, self
+            )
         fork._repair, fork._merge = self._repair, self._merge
-        if self._user_code and self._user_code.watch and self._user_code.watch.ignored:
-            warn(self._user_code.watch.ignored)
         return fork
+
+    def _keeping_caches(self) -> AbstractContextManager[None]:
+        if not self._user_code:
+            return nullcontext()
+        from quorate._user.objects import caches
+
+        return caches.kept()
 
     def rollback(self, to: Cluster) -> None:
         """Restores the state of a fork of this cluster, including its time, clients, logs and trace.
@@ -340,7 +348,7 @@ class Cluster(Faults, Led, ClusterSlips):
         Raises:
             ArgumentError: `to` is not a fork of this cluster, and has other options.
         """
-        with to._handle.held() as there:
+        with to._handle.held() as there, self._keeping_caches():
             self._call(lib.qrt_cluster_rollback, there)
 
     def play(self) -> PlaySession:
@@ -1074,8 +1082,6 @@ class Cluster(Faults, Led, ClusterSlips):
         report = self._handle.json(lib.qrt_cluster_node, self._id(node))
         report["suspects"] = tuple(report["suspects"])
         own = self._own_values(report["node"]) if self._has_user_protocol else {}
-        if isinstance(own.get("state"), str):
-            own["_own_state"] = own["state"]
         own = {name: value for name, value in own.items() if name not in ("state", "node", "up", "paused")}
         return quorate.NodeStatus.from_report({**report, **own, "_report": report} if own else report)
 

@@ -27,6 +27,7 @@ from quorate._results.run_report import note_outcome
 from quorate._runs.campaigns import Violation
 from quorate._runs.seed_run import name_of
 from quorate._user.calls.callbacks import Callbacks, explain
+from quorate._user.objects import caches
 from quorate._user.objects.attributes import form_of
 from quorate._user.objects.canonical import Form
 from quorate._user.objects.state import attributes
@@ -453,12 +454,24 @@ class OwnWatcher(Watcher):
             if self._nodes.changed() in str(error):
                 raise
         except ArgumentError as error:  # the core blames the specification if equal states act differently
-            if ignored := self._nodes.shared.ignored:
-                raise ArgumentError(f"{error}. Another possible cause: {ignored}") from None
+            if "may only read the nodes" in str(error) and (ignored := self._ignored_cache()):
+                raise ArgumentError(
+                    f"{self._nodes.kind.__name__} cannot be explored, because equal states act differently: "
+                    f"{ignored}. If they do not, a function of the specification changes a node"
+                ) from None
             raise
         if why := self._nodes.changed():
             raise UnsupportedError(f"{self._nodes.kind.__name__} cannot be explored: {why}")
         return result
+
+    def _ignored_cache(self) -> str:
+        shared = self._nodes.shared
+        of_methods = (caches.name_of(one.cache) for one in caches.entries_of_objects(shared))
+        name = shared.ignored or next(of_methods, "")
+        return name and (
+            f"a node has a functools cache of {name}, and model checking ignores its entries; if they affect "
+            "the node, keep them in a dict"
+        )
 
     def judge(self, numbers: list[int]) -> tuple[int, str]:
         nodes = {at: node_of(number) for at, number in enumerate(numbers, 1) if number}
@@ -484,7 +497,7 @@ class OwnWatcher(Watcher):
             own = error.__traceback__.tb_next  # the first frame is the library's
             report["traceback"] = "".join(traceback.format_exception(type(error), error, own))
             report["text"] += "\n" + report["traceback"].rstrip()
-        warnings = [f"warning: {ignored}"] if (ignored := self._nodes.shared.ignored) else []
+        warnings = [f"warning: {ignored}"] if (ignored := self._ignored_cache()) else []
         if name := self._kept.changed():
             warnings.append(
                 f"warning: a function of the specification changes {name}. A search jumps between runs, so a "

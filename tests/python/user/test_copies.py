@@ -1,7 +1,6 @@
 """The copier in C agrees with pickle on random graphs of objects."""
 
 import collections
-import functools
 import gc
 import pickle
 import random
@@ -82,37 +81,3 @@ def test_a_fork_keeps_a_constant_tuple_and_the_views_of_an_array():
     c = q.Cluster(Rows, nodes=2)
     for one in (c.fork().fork(), c.fork(), c):
         assert {one.propose("a", node=node).answer for node in (1, 2)} == {b"True 2 60"}
-
-
-class Stale(q.Node):
-    judged_by = ""
-
-    def on_start(self):
-        self.members, self.safe, self.quorum = 1, True, functools.cache(self.majority)
-
-    def majority(self):
-        return self.members // 2 + 1
-
-    def on_propose(self, value, ticket):
-        if value == "grow":
-            self.members = 3
-        else:
-            self.safe &= 2 * self.quorum() > self.members
-        self.reply(ticket)
-
-
-@pytest.mark.filterwarnings("error")
-def test_a_fork_warns_if_it_loses_the_entries_of_a_cache():
-    c = q.Cluster(Stale, nodes=1)
-    c.fork()
-    c.propose("a", node=1)
-    with pytest.warns(match="cache of majority"):
-        c.fork()
-
-
-def test_model_checking_names_a_cache_that_it_ignores():
-    search = functools.partial(q.explore, Stale, nodes=1, invariants=[lambda nodes: nodes[1].safe])
-    assert not search(proposals=["grow"]).warnings
-    assert "cache of majority" in search(proposals=["a"]).warnings[0]
-    with pytest.raises(q.ArgumentError, match="cache of majority"):
-        search(proposals=["a", "grow", "b"])

@@ -7,8 +7,10 @@ from functools import singledispatch
 from typing import Any
 
 from quorate import plain
+from quorate._user.objects import caches
 from quorate._user.objects.canonical import Form, copied, data_of_class
-from quorate._user.objects.state import NotStateError, Parts, attributes, fill_object
+from quorate._user.objects.state import CACHE, NotStateError, Parts, attributes, fill_object
+from quorate._user.objects.state_bytes import glance
 from quorate._user.objects.value_text import text_of
 from quorate._user.protocols.node import Node
 from quorate._user.protocols.randomness import NodeRandom
@@ -57,19 +59,48 @@ def save(node: Node) -> bytes:
         return form_of(node)
 
 
-def _copy(value: Any, original: Node, node: Node) -> Any:
+def _copy(value: Any, original: Node, node: Node, entries: list[caches.Entry] | None = None) -> Any:
+    """`entries` gets those of the caches that belong to the value. They are not copied."""
     shared: Shared = node._scripts.shared
 
     def describe(one: Any) -> str | Parts | None:
         for name, data in data_of_class(one, shared) if isinstance(one, type) else ():
             if type(data).__hash__ is None and not shared.knows(data):
                 raise NotStateError(f"a copy would share {one.__name__}.{name}, as it shares all classes")
-        return shared.describe(one)
+        parts = shared.describe(one)
+        if entries is not None and type(one) is CACHE and isinstance(parts, Parts):
+            entries.extend(caches.entries_of(one))
+        return "" if one is caches.KEYWORDS else parts
 
     replaced = {id(original): node, id(vars(original)): vars(node), id(original._scripts): node._scripts}
     if isinstance(original.random, NodeRandom):  # else the user has put other data there
         replaced[id(original.random)] = node.random
-    return copied(value, describe, replaced, shared)
+    if entries is None or not shared.caches:
+        return copied(value, describe, replaced, shared)
+    made = copied(value, describe, replaced, shared, met := set[int]())
+    entries += [one for one in caches.entries_of_objects(shared) if id(one.key[0]) in met]
+    return made
+
+
+def _fill(node: Node, copies: dict[str, Any]) -> None:
+    object.__setattr__(node, "__class__", copies.pop("__class__", node.__made_as__))
+    vars(node).clear()
+    fill_object(node, (copies,))
+
+
+def _fill_with_entries(
+    node: Node, original: Node, named: dict[str, Any], entries: list[caches.Entry]
+) -> bool:
+    """Copies the attributes and the entries together, since they may share objects. False: that has failed,
+    or a cached function has changed the node."""
+    try:
+        copies, entries = _copy((named, entries), original, node)
+    except Exception:  # a result may be anything
+        return False
+    _fill(node, copies)
+    before = glance(node)
+    caches.note_lost([one for one in entries if not caches.put(one, node._scripts.shared)])
+    return glance(node) == before
 
 
 @singledispatch
@@ -77,8 +108,9 @@ def copy_node(node: Node, original: Node) -> None:
     """Gives a new node a copy of the attributes of another. Raises TypeError as `form_of` does."""
     named = attributes(original) | new_class(original)
     del named["__made_as__"]
+    entries: list[caches.Entry] | None = [] if caches.are_kept() else None
     try:
-        copies = _copy(named, original, node)
+        copies = _copy(named, original, node, entries)
     except Exception as error:  # a user's class may raise anything
         form_of(original)
         for name, value in named.items():
@@ -87,9 +119,11 @@ def copy_node(node: Node, original: Node) -> None:
                 continue
             raise TypeError(f"self.{name} of n{node.id} cannot be copied: {error}; keep data there") from None
         raise
-    object.__setattr__(node, "__class__", copies.pop("__class__", node.__made_as__))
-    vars(node).clear()
-    fill_object(node, (copies,))
+    if entries:
+        if _fill_with_entries(node, original, named, entries):
+            return
+        caches.note_lost(entries)
+    _fill(node, copies)
 
 
 def shown(node: Node, value: Any) -> Any:

@@ -221,9 +221,11 @@ def copied(
     describe: Callable[[Any], str | Parts | None],
     replaced: Mapping[int, Any],
     shared: Shared = NOTHING_SHARED,
+    met: set[int] | None = None,
 ) -> Any:
     """A copy that shares the constants. `replaced`: what takes the place of some objects, by their id.
-    `shared` says which containers are constants, and `describe` gets all other objects."""
+    `shared` says which containers are constants, and `describe` gets all other objects. `met` gets the ids
+    of the originals."""
     memo: dict[int, Any] = {}
 
     def ask(one: Any) -> tuple[Any, ...]:
@@ -237,4 +239,7 @@ def copied(
             return blank, parts.args, (vars(one), parts.state), _fill_with_dict
         return _parts_of_view(one) or parts
 
-    return state_copy(ask, {**replaced}, shared.ids(), shared.plain, value)
+    made = state_copy(ask, copies := {**replaced}, shared.ids(), shared.plain, value)
+    if met is not None:
+        met.update(copies)
+    return made

@@ -95,7 +95,7 @@ class Shared:
         self._packages = {(one.__module__ or "").partition(".")[0] for one in met if callable(one) and
                           isinstance(one, HOLDERS)} - {"quorate", *sys.stdlib_module_names}  # fmt: skip
         self._without = without
-        self.ignored = ""  # a warning, once `describe` has left out the entries of a node's cache
+        self.ignored = ""  # the name of a node's cache, once `describe` has left out its entries
         self.words: set[str] = set()  # all names and texts in the user's code
         self.assigned: set[Key] = set()  # what its statements assign or delete
         self._uses: dict[int, tuple[list[str], dict[Key, Any]]] = {}  # a function's globals and imports
@@ -128,6 +128,7 @@ class Shared:
         for path, objects in nested:
             for number, one in enumerate(objects):
                 self._name(one, f"{path}/{number}")
+        self.caches = [one for one in self.constants.values() if type(one) is CACHE]
 
     def describe(self, value: Any) -> str | Parts | None:
         """A constant's name; an own value's parts; None for a scalar or for a container that is an own value.
@@ -137,10 +138,7 @@ class Shared:
             return None
         name = self._names.get(id(value)) or public_name(value)
         if type(value) is CACHE and name is None and value.cache_info().currsize:
-            self.ignored = (
-                f"a node holds a functools cache of {getattr(value, '__name__', 'a function')}, and forks "
-                "and model checking ignore its entries; if they affect the node, keep them in a dict"
-            )
+            self.ignored = getattr(value, "__name__", "a function")
         return name if name is not None or type(value) in CONTAINERS else parts_of(value)
 
     def knows(self, value: Any) -> bool:
