@@ -24,6 +24,12 @@ class Vector(array.array):  # type: ignore[type-arg]
     def __setitem__(self, index: Any, value: Any) -> NoReturn:
         raise TypeError("this array is read-only: change a copy, such as its tolist()")
 
+    def __enter__(self) -> Any:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        pass
+
     def __iter__(self) -> Iterator[Any]:
         return iter(self._view)
 
@@ -36,18 +42,32 @@ class Vector(array.array):  # type: ignore[type-arg]
         return text if len(self) <= _SHOWN_MAX else f"{text[:-1]}, ... ({len(self)} in all)]"
 
 
+class Rows(tuple[Any, ...]):
+    """A slice of a `Matrix`."""
+
+    _view: memoryview
+    __getattr__, __enter__, __exit__ = Vector.__getattr__, Vector.__enter__, Vector.__exit__
+
+    def __getitem__(self, index: Any) -> Any:
+        return self._view[index] if isinstance(index, tuple) else super().__getitem__(index)
+
+
 class Matrix:
     """Several dimensions: both ``m[0][1]`` and ``m[0, 1]`` give a number. It is also a ctypes array,
     because before Python 3.12 a class can only inherit a buffer."""
 
     _view: memoryview
     _rows: tuple[Any, ...]
-    __setitem__ = Vector.__setitem__
+    __setitem__, __enter__, __exit__ = Vector.__setitem__, Vector.__enter__, Vector.__exit__
 
     def __getattr__(self, name: str) -> Any:
         return getattr(object.__getattribute__(self, "_view"), name)
 
     def __getitem__(self, index: Any) -> Any:
+        if isinstance(index, slice):
+            rows = Rows(self._rows[index])
+            rows._view = self._view[index]
+            return rows
         return self._view[index] if isinstance(index, tuple) else self._rows[index]
 
     def __eq__(self, other: object) -> bool:

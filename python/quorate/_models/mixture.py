@@ -208,7 +208,8 @@ class GaussianMixture:
         ]
 
     def __repr__(self) -> str:
-        return f"<GaussianMixture of {self.components} components in {self.dimensions} dimensions>"
+        blind = "" if any(self.failed) else '; without a label "failed", failure_probability is 0'
+        return f"<GaussianMixture of {self.components} components in {self.dimensions} dimensions{blind}>"
 
     def _repr_html_(self) -> str | None:
         if not any(self.weights):  # nothing was set or fitted yet
@@ -276,7 +277,7 @@ class GaussianMixture:
         """Returns, for each sample, the probability that it belongs to a component labelled as failed.
 
         The probability is the weighted likelihood of those components, divided by the likelihood of the whole
-        mixture. If no component is labelled as failed, it is always 0, and the call warns.
+        mixture. If no component is labelled as failed, it is always 0.
 
         Args:
             samples: An array with one row for each sample and one column for each dimension, or the same
@@ -285,7 +286,6 @@ class GaussianMixture:
         given, count = self._rows(samples)
         made = OutputArray("d", count)
         self._handle.call(lib.qrt_mixture_failure, given.pointer, count, made.pointer)
-        warn()
         return made.result()
 
 

@@ -6,7 +6,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from quorate._bridge.ffi import warn
 from quorate._results.display import Report
 
 
@@ -112,12 +111,10 @@ class NodeStatus(Report, kind="node"):
     def state(self) -> str:
         """The string "down" or "paused" if the node is not running, and otherwise the node's role.
 
-        It warns if it hides another string in the ``self.state`` of your running node.
+        For the ``self.state`` of your own node, call :meth:`quorate.Cluster.state`.
         """
         if not self.up or self.paused:
             return "paused" if self.up else "down"
-        if (own := vars(self).get("_own_state", self.role)) != self.role:
-            warn(f"`state` is the node's role here, not its self.state, {own!r}: call c.state({self.node})")
         return self.role
 
 

@@ -39,3 +39,11 @@ def test_failed_in_the_json_of_a_plot_counts_all_failures(tmp_path):
     step = plot["times"][1] - plot["times"][0]
     assert round(sum(filter(None, plot["throughput"]["failed"])) * step) == 2
     assert len(plot["latency"]["failed"]["time"]) == 2
+
+
+def test_the_parameters_of_a_mixture_act_as_memoryviews():
+    mixture = q.GaussianMixture(2, 2, "diag")
+    mixture.set([0.25, 0.75], [[1, 2], [3, 4]], [[1, 1], [1, 1]])
+    with mixture.weights as weights, mixture.means as means, means[1:] as last:
+        assert (weights[1:].tolist(), last.tolist(), last[0, 1]) == ([0.75], [[3, 4]], 4)
+        assert last == ((3, 4),)

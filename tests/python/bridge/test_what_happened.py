@@ -85,6 +85,8 @@ def test_no_keys_have_no_values():
         assert c.now == 0
 
 
+@pytest.mark.filterwarnings("error")
 def test_a_mixture_without_labels_says_why_nothing_fails():
-    with pytest.warns(UserWarning, match="label one first"):
-        q.GaussianMixture(1, 1).fit([19.0, 20.0, 21.0]).failure_probability([100.0])
+    mixture = q.GaussianMixture(1, 1).fit([19.0, 20.0, 21.0])
+    assert "without a label" in repr(mixture)
+    assert mixture.failure_probability([100.0])[0] == 0

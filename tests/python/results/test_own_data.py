@@ -77,12 +77,13 @@ def test_a_printed_node_has_its_attributes():
         assert "balance=-4" in c.node(1)._repr_html_()
 
 
+@pytest.mark.filterwarnings("error")
 def test_the_role_does_not_hide_a_state_in_silence():
     class Candidate(Bank):
         state = "candidate"
 
-    with run(Candidate) as c, pytest.warns(UserWarning, match=r"'candidate': call c.state\(1\)"):
-        assert c.node(1).state == c.node(1).role
+    with run(Candidate) as c:
+        assert c.node(1).state == c.node(1).role and "state='candidate'" in str(c.node(1))
 
 
 @pytest.mark.parametrize("checker", ["convergence", "consensus"])
