@@ -79,6 +79,10 @@ struct columns {
     struct column_cells assumed; /* 1: the operation is ok only because nothing says otherwise */
     bool unnamed;                /* an operation has no client */
     bool keyless;                /* a write has no key */
+    struct two_keys {            /* of the first operation whose completion names another key than its invocation */
+        uint32_t line;           /* 0: no operation does */
+        struct bytes invoked, completed;
+    } two_keys;
 };
 
 /* As history_parse, and keeps the columns that were not read. Zero-initialise them, and free them before h. */

@@ -436,6 +436,19 @@ static qrt_status answer_take(struct events *s, const struct edn_reader *r, cons
     return status == QRT_OK ? text_keep(s, r, result, &op->result, op, HISTORY_RESULT, e) : status;
 }
 
+/* The invocation's key counts. Another key in the completion may explain a violation. */
+static qrt_status end_key_take(struct events *s, const struct edn_reader *r, const struct event *v,
+                               struct history_operation *op, struct error *e) {
+    if (!op->key.data) return text_keep(s, r, &v->key, &op->key, op, HISTORY_KEY, e);
+    struct bytes key;
+    if (s->columns.two_keys.line || !is_there(&v->key)) return QRT_OK;
+    buffer_clear(&s->scratch);
+    if (edn_decode(r, &v->key, &s->scratch, &key, &(struct error){0})) return QRT_OK;
+    if (key.size && !bytes_equal(key, op->key))
+        s->columns.two_keys = (struct two_keys){op->line, op->key, history_copy(s->history, key)};
+    return QRT_OK;
+}
+
 static qrt_status completion_take(struct events *s, const struct edn_reader *r, const struct event *v,
                                   const struct event_place *at, uint32_t process, uint8_t function,
                                   enum event_type type, struct error *e) {
@@ -465,7 +478,7 @@ static qrt_status completion_take(struct events *s, const struct edn_reader *r, 
     int64_t time;
     bool tells = op->outcome == HISTORY_OK || (op->outcome == HISTORY_UNKNOWN && op->function == HISTORY_TRANSACTION);
     qrt_status status = tells ? answer_take(s, r, v, op, e) : QRT_OK;
-    if (status == QRT_OK && !op->key.data) status = text_keep(s, r, &v->key, &op->key, op, HISTORY_KEY, e);
+    if (status == QRT_OK) status = end_key_take(s, r, v, op, e);
     if (status == QRT_OK) status = stale_take(r, v, op, e);
     if (status == QRT_OK) status = time_take(s, r, v, at->position, &time, e);
     if (status != QRT_OK) return status;
