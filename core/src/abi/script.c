@@ -626,6 +626,7 @@ struct own_script *own_script_new(const qrt_script *user, struct error *e) {
     s->code.timers = &s->class.timers;
     s->code.noted = noted_new();
     s->code.impure = impure_new();
+    s->code.suspects = user->opinion;
     s->code.usual = !user->judged_by;
     for (size_t i = 0; protocol_script.options.specs[i].name; i++) s->options[i] = protocol_script.options.specs[i];
     s->protocol.options.specs = s->options;

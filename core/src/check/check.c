@@ -308,6 +308,17 @@ size_t checkers_violations(const void *checkers) {
     return violated;
 }
 
+/* For the checker of consensus, tools/explore/judge.c decides that. */
+bool checkers_can_be_searched(const char *judged_by) {
+    struct buffer saved = {0};
+    struct checkers *c =
+        checkers_new(&(struct check_config){.members = &(uint16_t){1}, .member_count = 1, .judged_by = judged_by});
+    bool can = checkers_save(c, &saved) || !strcmp(judged_by, "consensus");
+    checkers_free(c);
+    buffer_free(&saved);
+    return can;
+}
+
 bool checkers_save(const struct checkers *c, struct buffer *out) {
     for (size_t i = 0; i < CHECKERS; i++) {
         if (!c->states[i]) continue;

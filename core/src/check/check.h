@@ -144,6 +144,8 @@ size_t checkers_violations(const void *checkers);   /* how many properties are v
 /* Appends the state that later verdicts depend on: checkers with equal bytes judge all later events alike. False: a
  * checker does not support this. */
 bool checkers_save(const struct checkers *c, struct buffer *out);
+/* Whether the model checker can tell when two runs are the same to these checkers. */
+bool checkers_can_be_searched(const char *judged_by);
 /* False when no active checker knows the replicated values. */
 bool checkers_measure(const struct checkers *c, int64_t now, struct agreement_measure *m);
 /* Writes, as JSON, the times at which the nodes began and ceased to agree, from the events that the trace holds; see

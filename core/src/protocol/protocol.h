@@ -501,6 +501,7 @@ struct protocol_user {
     const struct server *server; /* the program is that server (guest/server/); may be NULL */
     bool expects;                /* it has handlers for the requests of a named workload, and no others */
     bool usual;                  /* its checkers are only the default, which a named workload replaces */
+    bool suspects;               /* it has a handler for the failure detector's suspicions */
     const char *requests;        /* JSON: its own operations, with the values of their arguments; NULL: it has none */
     /* With `requests`: executes a call, which is JSON, on its sequential model. Appends the result as a line of JSON,
      * and the next state. */

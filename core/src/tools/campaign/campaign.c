@@ -885,6 +885,7 @@ static json_t *left_out_of(struct campaign *c) {
 
 static bool can_be_searched(const struct campaign *c) {
     const struct protocol *p = c->asked.request.protocol;
+    if (c->own && (c->own->user->suspects || !checkers_can_be_searched(c->own->judged_by))) return false;
     return !c->asked.grade && !c->asked.serves && !c->asked.timing.clock_read && (c->own || p->untimed);
 }
 

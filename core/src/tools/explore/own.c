@@ -29,18 +29,6 @@ static qrt_status refuse(const struct wanted *w, const char *why) {
     return error_set(w->e, QRT_EUNSUPPORTED, "%s cannot be explored: %s", w->protocol->name, why);
 }
 
-/* A search must know when two runs are the same to the checkers. For the checker of consensus, judge.c decides that. */
-static bool can_judge(const struct wanted *w) {
-    const char *names = w->protocol->judged_by;
-    struct buffer saved = {0};
-    struct checkers *c = checkers_new(
-        &(struct check_config){.members = w->members, .member_count = (uint16_t)w->nodes, .judged_by = names});
-    bool can = checkers_save(c, &saved) || !strcmp(names, "consensus");
-    checkers_free(c);
-    buffer_free(&saved);
-    return can;
-}
-
 static qrt_status check_class(const struct wanted *w) {
     const struct protocol *p = w->own->proxies.logs.protocol;
     const struct script_class *class = protocol_class(p);
@@ -64,7 +52,7 @@ static qrt_status check_class(const struct wanted *w) {
     if (node_list_last(protocol_byzantine(p)) > w->nodes)
         return error_set(w->e, QRT_ERANGE, "byzantine names n%u, but the search has only %u node(s)",
                          node_list_last(protocol_byzantine(p)), (unsigned)w->nodes);
-    if (can_judge(w)) return QRT_OK;
+    if (checkers_can_be_searched(w->protocol->judged_by)) return QRT_OK;
     return error_set(
         w->e, QRT_EUNSUPPORTED,
         "%s cannot be explored: a search cannot judge by '%s'; judged_by may be consensus alone, or any of "
