@@ -346,6 +346,22 @@ local function validate(class)
    end
 end
 
+--- Whether another of its functions has that name, or builds names such as "on_" .. kind. Stripped bytecode has each
+--- string after its length.
+local function may_call(class, name)
+   local takes_ticket = type(class[name]) == "function" and debug.getlocal(class[name], 3) == "ticket"
+   for other, f in pairs(class) do
+      local dumped, code = pcall(string.dump, f, true)
+      if dumped and other ~= name then
+         local builds = code:find "\x84on_" or code:find "on_%%s"
+         if code:find(name, 1, true) or builds and not takes_ticket then
+            return true
+         end
+      end
+   end
+   return false
+end
+
 --- Warns of a function that looks like a handler, and that nothing calls.
 local function warn_of_unheard(class)
    local missing, title = {}, class.name or "the protocol"
@@ -355,7 +371,7 @@ local function warn_of_unheard(class)
    for name in pairs(class) do
       local hint = type(name) == "string" and name:find "^on_" and not node.HANDLERS[name]
          and arguments.hint("", name, missing) or ""
-      if hint ~= "" then
+      if hint ~= "" and not may_call(class, name) then
          warn_once("%s has %s, which Quorate never calls%s", title, name, hint)
       end
    end
@@ -466,6 +482,9 @@ end
 
 --- The history judges a register; checkers of decisions do only if its table names them.
 local function judged_by(class)
+   arguments.need(type(class.judged_by or "") == "string",
+      'judged_by of %s is a string, such as "election leaders", or "" for no checker; not a %s',
+      class.name or "the protocol", type(class.judged_by))
    if not is_register(class) then
       return class.judged_by
    end

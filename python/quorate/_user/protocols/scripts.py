@@ -5,6 +5,7 @@ from __future__ import annotations
 import inspect
 import itertools
 import json
+import re
 from functools import partial
 from typing import Any
 
@@ -72,7 +73,7 @@ class Scripts(Callbacks):
         self.shared = self.watch = SharedWatch([kind, *self.byzantine.values()], JUDGES)
         clients = requests.declared(kind, _overrides(kind, "on_propose"))
         self.operations = [name[3:] for name in OPERATIONS if _serves(kind, name, bool(clients))]
-        _warn_of_unheard(kind, bool(self.operations or clients))
+        _warn_of_unheard(kind, self.shared, bool(self.operations or clients))
         warn_of_misspelt(kind)
         self._ids: list[int] = []
         model = (
@@ -201,13 +202,26 @@ def _serves(kind: type[Node], operation: str, has_workload: bool = False) -> boo
     return "ticket" in parameters or (fits and (operation == "on_read" or _serves(kind, "on_read")))
 
 
-def _warn_of_unheard(kind: type[Node], takes_requests: bool) -> None:
+def _may_call(shared: SharedWatch, name: str, method: Any, missing: list[str]) -> bool:
+    """Whether the user's code names the method, has it in a table, or builds names such as "on_" + kind."""
+    in_tables = (one for _, met in shared.data.values() for one in met[1:])
+    if name in shared.words or not inspect.isfunction(method) or any(one is method for one in in_tables):
+        return True
+    parameters = inspect.signature(method).parameters.keys()
+    like_a_handler = any(
+        inspect.signature(getattr(Node, one)).parameters.keys() == parameters for one in missing
+    )
+    return not like_a_handler and any(re.match("on_($|[{%])", word) for word in shared.words)
+
+
+def _warn_of_unheard(kind: type[Node], shared: SharedWatch, takes_requests: bool) -> None:
     """Warns of a method that looks like a handler, and that nothing calls. A protocol that does nothing
     violates no property.
     """
     missing = [name for name in _HANDLERS if not _overrides(kind, name)]
     for name in dir(kind):
-        if name.startswith("on_") and not hasattr(Node, name) and (meant := hint(name, missing)):
+        meant = name.startswith("on_") and not hasattr(Node, name) and hint(name, missing)
+        if meant and not _may_call(shared, name, getattr(kind, name), missing):
             warn(f"{kind.__name__} has {name}, which Quorate never calls{meant}")
     if "on_propose" in missing and _overrides(kind, "on_read") and not takes_requests:
         warn(f"{kind.__name__} takes no requests: on_read of a register has one parameter, the ticket")
@@ -217,6 +231,11 @@ def _judged_by(kind: type[Node], operations: list[str]) -> str:
     """The checkers for a class. A register is judged by its history; checkers of decisions apply only if the
     class names them.
     """
+    if not isinstance(kind.judged_by, str | bytes):
+        raise WrongTypeError(
+            f'judged_by of {kind.__name__} is a string, such as "election leaders", or "" for no checker; '
+            f"not {kind.judged_by!r:.80}"
+        )
     if not operations:
         return kind.judged_by
     return " ".join([*operations, *(kind.judged_by.split() if _names_judges(kind) else [])])
