@@ -36,7 +36,7 @@ enum property_number { ATOMICITY, DECISION_STABLE, COMMIT_VALIDITY, NON_TRIVIALI
 static const struct property_entry properties[PROPERTIES] = {
     {"atomicity", "all nodes that decide on a transaction decide the same", "decision(s)", "transaction(s)"},
     {"decision-stable", "no node reverses its decision on a transaction, even after crashes", "decision(s)"},
-    {"commit-validity", "a transaction commits only if every participant has voted yes", "decision(s) to commit"},
+    {"commit-validity", "a transaction commits only if every participant has voted yes", "commit(s) with noted votes"},
     {"non-triviality", "a transaction commits if every participant votes yes and nothing fails",
      "decision(s) after all voted yes and nothing failed"},
 };

@@ -99,6 +99,8 @@ qrt_status protocol_bug(const struct protocol *p, const char *name, uint64_t *bi
         *bit = UINT64_C(1) << count;
         return QRT_OK;
     }
-    return error_set(e, QRT_ENOTFOUND, "%s has no bug '%s' to switch on%s; `quorate bugs` lists them", p->name, name,
-                     option_hint(name, known, count, ""));
+    return error_set(e, QRT_ENOTFOUND,
+                     "%s has no bug '%s' to switch on%s; `quorate bugs` lists them, and also the museum's exhibits, "
+                     "which run with `quorate bugs --prove --only NAME`",
+                     p->name, name, option_hint(name, known, count, ""));
 }

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "check/unjudged.h"
 #include "cluster/json/values.h"
+#include "protocol/crashes.h"
 #include "report/text/report.h"
 #include "tools/explore/advice.h"
 #include "tools/explore/eventually.h"
@@ -153,6 +154,24 @@ static const char *run_title(const struct wanted *w, const struct search *s, con
     return "a run that does this (it may not be the shortest)";
 }
 
+static void say_excess_crashes(const struct wanted *w, const struct search *s, const struct stall *run,
+                               struct buffer *text) {
+    const struct fault_model *m = w->protocol->model;
+    int allowed = model_down(m->crashes, (int)w->nodes), most = 0;
+    unsigned down = 0;
+    for (const struct step *step = run->path; step < run->path + run->count; step++) {
+        unsigned node = 1u << s->system.nodes.places[step->place].node;
+        if (step->input.kind == INPUT_RESTART) down &= ~node;
+        if (step->input.kind == INPUT_CRASH || step->input.crash) down |= node;
+        if (__builtin_popcount(down) > most) most = __builtin_popcount(down);
+    }
+    if (m->all_may_crash || allowed < 0 || most <= allowed) return;
+    buffer_printf(text,
+                  "\nthis run has %d node(s) down at a time, but the fault model allows %d; lower `crashes` to stay "
+                  "within it",
+                  most, allowed);
+}
+
 /* Adds the run to the violation, and has the simulator repeat it. */
 static void put_run(const struct wanted *w, struct search *s, const struct stall *stall, const struct verdicts *v,
                     json_t *root, struct buffer *text) {
@@ -173,6 +192,7 @@ static void put_run(const struct wanted *w, struct search *s, const struct stall
     eventually_say_rest(&run, hidden, text);
     if (run.kind != STALL_UNSAFE) put_int(root, "repeats_after", run.stem - hidden);
     if (w->own) own_say(w->own, text);
+    if (w->own) say_excess_crashes(w, s, &run, text);
     simulated_report(w, &s->system.nodes, &run, v, root, text);
     free(run.path);
 }

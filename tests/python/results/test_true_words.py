@@ -1,0 +1,128 @@
+"""Evidence, warnings, advice and refusals say only what is true, and lead somewhere."""
+
+import json
+
+import pytest
+import quorate as q
+from lua_support import run_lua
+
+pytestmark = pytest.mark.filterwarnings("error")
+
+
+class Answers(q.Node):
+    judged_by = ""
+
+    def on_propose(self, value, ticket):
+        self.reply(ticket)
+
+
+def test_evidence_does_not_deny_a_commit():
+    class Commits(q.Node):
+        judged_by = "atomic-commit"
+
+        def on_start(self):
+            self.decide(1, "commit", outcome="commit")
+
+    with q.Cluster(Commits) as c:
+        c.run(0.1)
+        assert c.check()["commit-validity"].evidence == "no commits with noted votes"
+
+
+@pytest.mark.parametrize(
+    "dispatch",
+    [
+        lambda self, sender, message: self.on_promise(sender, message),
+        lambda self, sender, message: getattr(self, "on_" + message[0])(sender, message),
+        lambda self, sender, message: getattr(self, f"on_{message[0]}")(sender, message),
+    ],
+)
+def test_a_method_that_the_class_calls_is_no_misspelt_handler(dispatch):
+    kind = type(
+        "Calls", (q.Node,), {"on_message": dispatch, "on_promise": lambda self, sender, message: None}
+    )
+    q.Cluster(kind).close()
+    with pytest.warns(match="has on_proposal"):
+        q.Cluster(type("Slips", (kind,), {"on_proposal": Answers.on_propose}))
+
+
+@pytest.mark.parametrize("dispatch", ["self:on_promise(m)", "self['on_' .. m.type](self, m)", ""])
+def test_nor_is_it_in_lua(dispatch):
+    methods = f"on_promise = function() end, on_message = function(self, _, m) {dispatch} end"
+    said = run_lua(f"require('quorate').cluster {{ {{ {methods} }} }}").stderr
+    assert ("never calls" in said) == (not dispatch)
+
+
+def test_a_wrong_judged_by_is_named():
+    with pytest.raises(TypeError, match="judged_by of Listed is a string"):
+        q.Cluster(type("Listed", (Answers,), {"judged_by": []}))
+    program = (
+        "print(pcall(require('quorate').cluster, { { name = 'Listed', judged_by = {}, on_start = print } }))"
+    )
+    assert "judged_by of Listed is a string" in run_lua(program).stdout
+
+
+def test_a_failed_assertion_of_a_handler_is_a_violation():
+    class Insists(q.Node):
+        def on_start(self):
+            self.set_timer("t", 0.1)
+
+        def on_timer(self, name):
+            assert self.id != 2, "not me"
+
+    with q.Cluster(Insists) as c, q.Cluster(Insists, revision=5) as old:
+        before = c.fork()
+        c.run(1)
+        old.run(1)
+        assert [one.check().verdict for one in (c, c.fork(), old)] == ["violated", "violated", "ok"]
+        assert "not me" in str(c.check().explain())
+        c.rollback(before)
+        assert c.check().verdict == "ok"
+
+
+@pytest.mark.parametrize(("failure", "verdict"), [("assert(false, 'no')", "violated"), ("error 'no'", "ok")])
+def test_so_it_is_in_lua(failure, verdict):
+    cluster = f"require('quorate').cluster {{ {{ on_propose = function() {failure} end }} }}"
+    assert run_lua(f"local c = {cluster} c:propose 'a' print(c:check().verdict)").stdout.strip() == verdict
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("more", [{}, {"on_opinion": lambda *_: None}, {"judged_by": "consensus election"}])
+def test_a_campaign_recommends_only_a_search_that_is_possible(more):
+    result = q.campaign(type("Tested", (Answers,), more), 1, events=50, jobs=1, invariants=[bool])
+    assert result.ok and ("q.explore" in str(result)) == (not more)
+
+
+@pytest.mark.parametrize("allowed", ["0", "1", "2"])
+def test_a_counterexample_says_that_it_exceeds_the_fault_model(allowed):
+    kind = type("Few", (Answers,), {"fault_model": {"crashes": allowed}})
+    result = q.explore(kind, nodes=3, proposals=["a"], crashes=2, invariants=[lambda nodes: len(nodes) > 1])
+    assert result.verdict == "violated"
+    assert (f"2 nodes down at a time, but the fault model allows {allowed}" in str(result)) == (
+        allowed != "2"
+    )
+
+
+def test_an_operation_with_two_keys_is_refused_if_that_may_explain_a_violation():
+    def checked(invoked, completed):
+        rows = [
+            ("invoke", "put", invoked),
+            ("ok", "put", completed),
+            ("invoke", "get", "a"),
+            ("ok", "get", "a"),
+        ]
+        events = [{"process": 1, "type": kind, "f": f, "key": key, "value": "v"} for kind, f, key in rows]
+        return q.History.parse(json.dumps(events)).check("kv").verdict
+
+    assert (checked("a", "/a"), checked("b", "/b")) == ("ok", "violated")
+    with pytest.raises(q.QuorateError, match="ends with the key a, but began with the key A"):
+        checked("A", "a")
+
+
+def test_a_refused_exhibit_says_how_to_run_it():
+    with pytest.raises(q.NotFoundError, match="quorate bugs --prove"):
+        q.Cluster("raft", bug="raft-no-log-check")
+
+
+def test_a_refused_scan_names_its_limit():
+    with q.Cluster("raft") as c, pytest.raises(q.UsageError, match="limit of a scan"):
+        c.client().scan(prefix="a/", limit=-1)
