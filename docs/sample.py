@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 GENERATED = re.compile(r"<!-- Written by docs/.*", re.S)
-NOT_PROSE = re.compile(r"^ *```.*?^ *```$|^ *\|[^\n]*|^<!--.*?-->|^<p .*?</p>", re.M | re.S)
+NOT_PROSE = re.compile(r"^ *```.*?^ *```$|^(?: *\||\[\S+\]: )[^\n]*|^<!--.*?-->|^<p .*?</p>", re.M | re.S)
 PARAGRAPH_BREAK = re.compile(r"\n\s*(?:-|\d+\.) |\n\n+")
 SENTENCE = re.compile(r"""(?=\S)(?:`[^`]*`|.)+?(?:(?<!\.)[.?!]["”)]?(?= )|$)""")  # never ends within code
 
