@@ -99,7 +99,7 @@ local function meaning_of(f, tokens, class, is_goal)
    if is_empty or gives.affirms and not asserts then
       return "none-value"
    elseif raises(tokens.own, last_value + 1) or last_value == 0 and (gives.reason or may_raise(f, class, {})) then
-      return "none-holds"
+      return (is_goal or last_value > 0) and "none-holds" or "nothing" -- which an invariant's evidence mentions
    elseif is_goal then -- an unknown value may be a reason, which only its calls can show
       return gives.truth and not asserts and "none-guarded" or "nothing"
    elseif last_value == 0 and not records(f, tokens) then
