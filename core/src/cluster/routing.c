@@ -1,6 +1,8 @@
 /* See routing.h. */
 #include "cluster/routing.h"
 
+#include <string.h>
+
 #include "base/check.h"
 #include "base/stopwatch.h"
 #include "cluster/cluster.h"
@@ -10,6 +12,8 @@
 #define LIVE_PAUSE_NS 1000000    /* between two looks for a live node that takes proposals */
 #define RETRY_EVENTS 64          /* before a simulated node that has refused is asked again */
 #define RETRY_PAUSE_NS 250000000 /* or this time, if that comes first */
+#define OWN_ENTRIES 2            /* that a new leader may have in its queue */
+#define ENTRY_OVERHEAD 64        /* bytes, at most */
 
 uint16_t routing_target(struct cluster *c) {
     uint16_t leader = c->class->leader(c->runtime);
@@ -47,13 +51,30 @@ void routing_begin(struct cluster *c, uint64_t ticket) {
     p->route.due = cluster_now(c) < p->route.pause ? DUE_AFTER_PAUSE : DUE_NOW;
 }
 
+static bool exceeds_option(const struct cluster *c, const char *name, uint64_t amount) {
+    const struct option_spec *option = option_find(&c->config.protocol->options, name);
+    int64_t limit = INT64_MAX;
+    if (option) memcpy(&limit, (const char *)c->protocol_options + option->offset, sizeof limit);
+    return amount > (uint64_t)limit;
+}
+
+/* A live leader makes room while the proposals arrive, so a later one could overtake one that it has refused. */
+static bool may_overtake(const struct cluster *c, uint64_t first, uint64_t count) {
+    if (c->class->step || c->remote) return false;
+    uint64_t entries = c->routing.queued + count + OWN_ENTRIES, bytes = entries * ENTRY_OVERHEAD;
+    for (uint64_t ticket = first; ticket < first + count; ticket++)
+        bytes += blob_bytes(proposal_at(c, ticket)->data).size;
+    return exceeds_option(c, "max_pending", entries) || exceeds_option(c, "max_pending_bytes", bytes);
+}
+
 void routing_adopt(struct cluster *c, uint64_t first, uint64_t count) {
     if (!runtime_has(&c->config, BEHAVIOUR_ROUTES_PROPOSALS)) return;
     bool waits_for_room = runtime_has(&c->config, BEHAVIOUR_WAITS_FOR_ROOM) && !c->config.protocol->user;
+    bool one_by_one = waits_for_room && count && !proposal_at(c, first)->inner && may_overtake(c, first, count);
     for (uint64_t ticket = first; ticket < first + count; ticket++) {
         struct proposal *p = proposal_at(c, ticket);
         p->route.by_user = true;
-        if (waits_for_room && !p->inner) p->route.room = ROOM_MAY_BE_AWAITED;
+        if (waits_for_room && !p->inner) p->route.room = one_by_one ? ROOM_AWAITED : ROOM_MAY_BE_AWAITED;
         routing_begin(c, ticket);
     }
 }

@@ -14,6 +14,17 @@ def test_proposals_that_wait_for_a_leader_also_wait_for_room(protocol, limit):
     assert indexes == list(range(indexes[0], indexes[0] + 200))
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("limit", [{"max_pending": 8}, {"max_pending_bytes": 200}])
+def test_they_keep_their_order_in_a_live_cluster(limit):
+    with q.Cluster("raft", runtime="live", election_timeout="1s", **limit) as c:
+        c.pause("all")
+        waiting = [c.propose_later(str(number)) for number in range(1000)]
+        c.resume("all")
+        indexes = [one.result(timeout=60).index for one in waiting]
+    assert indexes == sorted(indexes)
+
+
 def test_a_wait_for_room_that_times_out_names_the_option():
     with q.Cluster("raft", seed=1, max_pending=8) as c, pytest.raises(q.QuorateError) as raised:
         c.propose_many(map(str, range(1000)), timeout=0.5)
