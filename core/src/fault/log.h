@@ -8,6 +8,7 @@
 
 #define FAULT_LOG_MAX 65536 /* records; later firings are not logged */
 #define FAULT_LOG_NODES 31  /* the groups of a partition are logged for this many nodes */
+#define FAULT_ENDING_MAX 84
 
 struct scene_tally { /* messages of a scene */
     uint32_t lost, copied;
@@ -23,8 +24,8 @@ struct fault_record {     /* one firing; most fields are those of its directive 
     struct distribution delay;
     double probability;
     int64_t rate;
-    int64_t grace;               /* above 0: the record is that of a graceful stop */
-    char signal[12], ending[84]; /* of that stop, in words. Without a stop, `ending` is a crash point */
+    int64_t grace;                             /* above 0: the record is that of a graceful stop */
+    char signal[12], ending[FAULT_ENDING_MAX]; /* of that stop, in words. Without a stop, `ending` is a crash point */
     int64_t offset_ns;
     double drift_ppm;
     uint64_t messages; /* that it has hit; with eio, the calls */

@@ -90,6 +90,8 @@ static void print_kind(int kind, int aim, const struct rpc_options *o, uint16_t 
     int64_t calm = 0; /* since then */
     bool kills = kind == KILL || kind == KILL_ALL;
     bool has_points = !aim && rpc_program_has(o, BEHAVIOUR_CRASH_POINTS);
+    /* A program that seldom syncs may never restart after cuts at its writes, which would hide the writes that it loses. */
+    bool syncs_only = has_points && kind == POWER_IN_SYNC && seed % 2 == 0;
     struct buffer in_gaps = {0};
     for (int64_t at = random_between(&r, 1, mean < end / 2 ? mean : end / 2); at < end;) {
         int64_t length =
@@ -98,6 +100,8 @@ static void print_kind(int kind, int aim, const struct rpc_options *o, uint16_t 
                       (long long)at, (long long)(length < end - at ? length : end - at));
         if (aim)
             buffer_printf(out, "%s, \"node\": \"%s\"", at_role[kind], aim_names[aim]);
+        else if (syncs_only)
+            buffer_printf(out, "%s, \"on\": \"persist\", \"probability\": 0.3", at_role[POWER]);
         else
             print_fault(kind, nodes, &r, out);
         if (kills && rpc_program_has(o, BEHAVIOUR_PRIVATE_DISKS)) buffer_printf(out, ", \"disk\": \"kept\"");

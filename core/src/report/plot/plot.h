@@ -67,7 +67,6 @@ struct interval {
     uint16_t nodes[INTERVAL_NODES], node_count;
     char kind[32], says[96]; /* "crash", "crash n3" */
     char effect[128];        /* "dropped 41 messages" */
-    bool at_crash_point;     /* `effect` names it, which says more than its trigger */
 };
 
 struct intervals {

@@ -17,11 +17,12 @@
 struct watch {
     struct step_done step;
     struct trace_sink next;
-    bool heard;        /* the step is caused by a node's message */
-    uint16_t told;     /* the first node that it sent to */
-    bool several;      /* it also sent to another one */
-    uint16_t aimed_at; /* the program whose outbox has that flag for this step; 0: none */
-    uint64_t sequence; /* of the heap, before the step */
+    bool heard;                  /* the step is caused by a node's message */
+    uint16_t told;               /* the first node that it sent to */
+    bool several;                /* it also sent to another one */
+    uint16_t aimed_at;           /* the program whose outbox has that flag for this step; 0: none */
+    uint64_t sequence;           /* of the heap, before the step */
+    char sync[FAULT_ENDING_MAX]; /* the crash point of a sync that the step has begun, or "" */
 };
 
 /* What the runtime and the clients emit is not a step of a node. */
@@ -197,8 +198,9 @@ void sim_watch_sync(struct sim *s, uint16_t node) {
     if (life_disks(&n->life)->syncing(n->host.config.disk)) s->watch->step.node = node;
 }
 
-bool sim_watch_point(struct sim *s, uint16_t node, const char *point) {
+bool sim_watch_point(struct sim *s, uint16_t node, const char *point, bool sync) {
     struct step_done *step = &s->watch->step;
+    if (sync) text_fit(s->watch->sync, sizeof s->watch->sync, "%s", point);
     if (step->did >> STEP_UNSYNCED & 1 || !faults_take_point(s->faults, node, point, s->now)) return false;
     step->node = node;
     mark(step, STEP_UNSYNCED, true);
@@ -271,7 +273,10 @@ static bool watch_show(struct sim *s, struct watch *w) {
     if (s->observer) s->observer(s->observer_context, &w->step, s->now);
     if (s->scenes) scenes_see(s, &w->step);
     sim_release_kept(s, &w->step);
-    return !oversees && faults_see(s->faults, &w->step, s->now);
+    bool due = !oversees && faults_see(s->faults, &w->step, s->now);
+    if (due && *w->sync && !(w->step.did >> STEP_UNSYNCED & 1))
+        faults_log_point(s->faults, w->step.node, w->sync, s->now);
+    return due;
 }
 
 bool sim_step_watched(struct sim *s) {

@@ -187,7 +187,7 @@ static bool halts_at(void *sim, uint16_t node, const char *point, bool sync) {
     uint64_t *left = &s->nodes[node].host.crash_after;
     bool counts = s->servers && !sync && *left && *left != HOST_NO_CRASH;
     bool halts = counts && --*left == 0;
-    if (!halts && s->watch) halts = sim_watch_point(s, node, point);
+    if (!halts && s->watch) halts = sim_watch_point(s, node, point, sync);
     if (halts) faults_log_point(s->faults, node, point, s->now);
     if (halts && s->servers) sim_servers_note_point(s, node, point);
     return halts;

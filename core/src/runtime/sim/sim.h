@@ -250,7 +250,7 @@ bool sim_message_is(const struct sim *s, const struct queued_event *at, const ch
 /* A server has answered. m: what its client makes of that; NULL: it counts as a success. */
 void sim_watch_reply(struct sim *s, uint16_t node, const struct message *m);
 void sim_watch_sync(struct sim *s, uint16_t node); /* a server has made a step, which may have begun a sync */
-bool sim_watch_point(struct sim *s, uint16_t node, const char *point); /* true: this crash point triggers a fault */
+bool sim_watch_point(struct sim *s, uint16_t node, const char *point, bool sync); /* true: it triggers a fault */
 /* A proposal from outside sets off no aimed fault, but it may release kept messages. */
 void sim_propose_watched(struct sim *s, struct host *h, struct bytes data, uint64_t ticket);
 /* sim_propose for a call. The step is a moment for the user's aimed faults. */
