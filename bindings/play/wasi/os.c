@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "cluster/specified.h"
 #include "runtime/memory_budget.h"
 
 static bool unsupported(void) {
@@ -85,4 +86,14 @@ qrt_status memory_budget_allows(struct memory_budget *b, const uint8_t copies[ME
 }
 qrt_status memory_process_allows(double bytes, const char *what, uint64_t *room, struct error *e) {
     return QRT_OK;
+}
+
+/* Only the protocols of users have a specification. */
+void specified_attach(struct cluster *c, const struct cluster *from) {}
+void specified_begin(struct cluster *c) {}
+void specified_free(struct specified *s) {}
+void specified_put(struct cluster *c, struct verdicts *v) {}
+void specified_report(const struct cluster *c, json_t *report) {}
+size_t specified_violations(const struct cluster *c) {
+    return 0;
 }
