@@ -26,7 +26,7 @@
  *    "Thread-local": it lives until this thread calls such a function again. NULL means an error.
  *  - Structured results are JSON text. The comments list their fields; ".." stands for more of the same.
  *  - Times are nanoseconds (int64_t, names end in _ns); in JSON they are seconds.
- *  - Nodes have the ids 1..n, clients 1..m. 0 means no node.
+ *  - Nodes have the ids 1..n, clients 1..m. 0 means no node. The logs of programs and servers call node 1 "n0".
  */
 #ifndef QUORATE_H
 #define QUORATE_H
@@ -869,8 +869,8 @@ typedef struct qrt_exact {
     void (*save)(void *context, uint64_t machine, qrt_reply *reply);
     /* Takes the place of `restore`, for the bytes of `save` and of `snapshot`. */
     void (*load)(void *context, uint64_t machine, const uint8_t *snapshot, size_t size, qrt_reply *reply);
-    /* The simulator calls it after commands: raises if `save` would. Returns how many bytes of state it has read; the
-     * more, the less often it is called. NULL: the simulator calls `save`. */
+    /* The simulator calls it after commands, or `save` if it is NULL: raises if `save` would. Returns the bytes of state
+     * read; the more, the rarer the calls. Without `save` and `load`, it only gives a standalone node its inventory. */
     uint64_t (*check)(void *context, uint64_t machine, qrt_reply *reply);
     qrt_machine before; /* set by qrt_machine_exact */
 } qrt_exact;

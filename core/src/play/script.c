@@ -403,7 +403,7 @@ static void write_head(const struct exporter *w, json_t *options) {
         write_replay(w);
     } else {
         buffer_printf(w->out, w->lua ? "\nlocal c <close> = q.cluster { protocol = " : "\nwith q.Cluster(");
-        const char *variable = w->lua && !*w->wish->source ? "assert(%s)" : "%s"; /* nil would mean Raft */
+        const char *variable = w->lua && !*w->wish->source ? "assert(%s)" : "%s"; /* nil would mean the default */
         buffer_printf(w->out, p->user ? variable : "\"%s\"", p->user ? own : p->name);
         json_object_foreach(options, name, value) {
             if (!is_idle_hardware(c, name)) json_object_set_new(named, name, readable_option(value));
