@@ -78,7 +78,7 @@ UNSAFE = [
     Case("postgres", "power", "--synchronous-commit=off"),
     Case("redis", "power", "--appendfsync everysec"),
     Case("sentinel", "partition"),
-    Case("zookeeper", "power", "-Dzookeeper.forceSync=no"),
+    Case("zookeeper", "blackout.json", "-Dzookeeper.forceSync=no"),
 ]
 
 
