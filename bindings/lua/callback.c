@@ -147,11 +147,6 @@ static int push_driver(lua_State *L, const void *own) {
     return lua_rawgetp(L, -1, own);
 }
 
-static bool is_raised_by_assert(lua_State *L) {
-    lua_Debug raiser;
-    return lua_getstack(L, 1, &raiser) && lua_getinfo(L, "n", &raiser) && raiser.name && !strcmp(raiser.name, "assert");
-}
-
 /* Saves the traceback for `cluster.tracebacks`. The error comes first, because the core truncates the end. */
 static int explain(lua_State *L) {
     if (qrt_reply_time_left(saving) <= 0) return luaL_tolstring(L, 1, NULL), 1; /* no mistake to report */
@@ -165,7 +160,7 @@ static int explain(lua_State *L) {
     }
     luaL_traceback(L, L, NULL, 1);
     bool endless = step.main && step.instructions >= INSTRUCTIONS_MAX; /* it is stopped in any of its lines */
-    qrt_failed_at(is_raised_by_assert(L) ? "AssertionError" : "error", endless ? "" : lua_tostring(L, -1));
+    qrt_failed_at("error", endless ? "" : lua_tostring(L, -1));
     lua_settop(L, 3);
     return 1;
 }

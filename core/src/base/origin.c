@@ -9,8 +9,7 @@ static _Thread_local struct failure_origin noted;
 
 void origin_note(const char *type, const char *place) {
     uint64_t of_type = type ? hash_bytes(type, strlen(type), 0) : 0;
-    noted = (struct failure_origin){hash_bytes(place, strlen(place), of_type), type != NULL,
-                                    type && !strcmp(type, "AssertionError")};
+    noted = (struct failure_origin){hash_bytes(place, strlen(place), of_type), type != NULL};
 }
 
 struct failure_origin origin_take(void) {

@@ -8,7 +8,6 @@
 struct failure_origin {
     uint64_t hash; /* of the type and the place; 0: unknown, or no code has failed */
     bool raised;   /* by an exception, not by an assertion */
-    bool asserted; /* that exception has the type "AssertionError": a handler has not caught its own assertion */
 };
 
 /* A binding notes the origin, for this thread. The code that then records the failure takes it, which clears it. */

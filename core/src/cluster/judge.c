@@ -137,19 +137,6 @@ static void judge_workload(struct cluster *c, double seconds) {
 
 /* ---- all ---- */
 
-/* Another exception is only a crash. An assertion says what must hold. */
-static void judge_assertions(struct cluster *c) {
-    struct runtime_counts n;
-    const struct protocol *p = c->config.protocol;
-    if (!p->user || protocol_is_program(p) || !runtime_has(&c->config, BEHAVIOUR_HANDLERS_ASSERT)) return;
-    c->class->counts(c->runtime, &n);
-    if (!n.origin.asserted) return;
-    n.why_raised[strcspn(n.why_raised, "\n")] = 0; /* where a traceback begins */
-    struct property failed = property_of_run(c, BY_RUN, NO_EXCEPTION, n.why_raised);
-    failed.origin = n.origin;
-    cluster_tell(c, &failed);
-}
-
 qrt_status cluster_judge(struct cluster *c, struct check_budget budget, int64_t slice_ns, struct error *e) {
     const struct trace *t = cluster_trace(c); /* live: merges what its nodes have written, which feeds the checkers */
     bool inherited = c->class->inherited && c->class->inherited(c->runtime);
@@ -158,7 +145,6 @@ qrt_status cluster_judge(struct cluster *c, struct check_budget budget, int64_t 
     if (cluster_workload(c)) judge_workload(c, budget.seconds);
     qrt_status s = cluster_judge_history(c, t, cluster_history(c), inherited, budget, slice_ns, e);
     if (!s) cluster_verdicts(c);
-    if (!s) judge_assertions(c);
     return s;
 }
 

@@ -164,7 +164,7 @@ class Dies(Agrees):
         self.set_timer("t", 0.5)
 
     def on_timer(self, timer):
-        1 / (self.id - 2)
+        assert self.id != 2
 
 class Misses(Agrees):
     must_reach = {"far": lambda nodes: False}

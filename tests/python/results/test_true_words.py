@@ -61,30 +61,6 @@ def test_a_wrong_judged_by_is_named():
     assert "judged_by of Listed is a string" in run_lua(program).stdout
 
 
-def test_a_failed_assertion_of_a_handler_is_a_violation():
-    class Insists(q.Node):
-        def on_start(self):
-            self.set_timer("t", 0.1)
-
-        def on_timer(self, name):
-            assert self.id != 2, "not me"
-
-    with q.Cluster(Insists) as c, q.Cluster(Insists, revision=5) as old:
-        before = c.fork()
-        c.run(1)
-        old.run(1)
-        assert [one.check().verdict for one in (c, c.fork(), old)] == ["violated", "violated", "ok"]
-        assert "not me" in str(c.check().explain())
-        c.rollback(before)
-        assert c.check().verdict == "ok"
-
-
-@pytest.mark.parametrize(("failure", "verdict"), [("assert(false, 'no')", "violated"), ("error 'no'", "ok")])
-def test_so_it_is_in_lua(failure, verdict):
-    cluster = f"require('quorate').cluster {{ {{ on_propose = function() {failure} end }} }}"
-    assert run_lua(f"local c = {cluster} c:propose 'a' print(c:check().verdict)").stdout.strip() == verdict
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize("more", [{}, {"on_opinion": lambda *_: None}, {"judged_by": "consensus election"}])
 def test_a_campaign_recommends_only_a_search_that_is_possible(more):

@@ -370,7 +370,6 @@ static void counts_add(struct runtime_counts *sum, const struct runtime_counts *
     sum->wipes += c->wipes;
     sum->raised += c->raised;
     for (size_t i = 0; i < SIM_NODE_WORDS; i++) sum->raisers[i] |= c->raisers[i];
-    if (!*sum->why_raised) sum->origin = c->origin;
     if (!*sum->why_raised) memcpy(sum->why_raised, c->why_raised, sizeof sum->why_raised);
     sum->faults += c->faults;
     sum->late += c->late;
