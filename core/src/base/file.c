@@ -78,31 +78,35 @@ bool file_write_at(int fd, const void *data, uint64_t size, uint64_t offset) {
     return true;
 }
 
-/* The file keeps its blocks until the end, so a full disk still has room for the earlier content. */
-static bool overwrite_or_undo(int fd, const char *text, size_t size, const struct buffer *earlier) {
-    if (file_write_at(fd, text, size, 0) && os_resize(fd, size)) return true;
+enum replacement { REPLACED, REPLACEMENT_UNDONE, REPLACEMENT_TORN };
+
+/* The file keeps its blocks until the end, so a full disk still has room for the earlier content, unless it copies on
+ * write. */
+static enum replacement overwrite_or_undo(int fd, const char *text, size_t size, const struct buffer *earlier) {
+    if (file_write_at(fd, text, size, 0) && os_resize(fd, size)) return REPLACED;
     int why = errno;
-    os_resize(fd, earlier->size);
-    file_write_at(fd, earlier->data, earlier->size, 0);
+    bool resized = os_resize(fd, earlier->size), rewritten = file_write_at(fd, earlier->data, earlier->size, 0);
     errno = why;
-    return false;
+    return resized && rewritten ? REPLACEMENT_UNDONE : REPLACEMENT_TORN;
 }
 
-/* Writes in place, and undoes a write that fails. A kill in between can still damage the file. */
-static bool file_replace(const char *path, const char *text, size_t size) {
+/* Writes in place, and undoes a write that fails if it could read the file. A kill in between can damage the file. */
+static enum replacement file_replace(const char *path, const char *text, size_t size) {
     struct buffer earlier = {0};
     struct error e = {0};
     bool known = !file_check(path, FILE_SIZE_MAX, &e) && !file_read(path, FILE_SIZE_MAX, &earlier, &e);
     int fd = os_open(path, known ? OS_UPDATE : OS_CREATE, OS_PUBLIC);
     bool created = fd >= 0 && !known;
     if (fd < 0 && !known) fd = os_open(path, OS_REPLACE, OS_PUBLIC); /* a pipe, a device, or a link to no file */
-    bool written = fd >= 0 && (known ? overwrite_or_undo(fd, text, size, &earlier) : file_write(fd, text, size));
-    if (fd >= 0 && !os_close(fd)) written = false;
+    enum replacement result = REPLACEMENT_UNDONE;
+    if (fd >= 0 && known) result = overwrite_or_undo(fd, text, size, &earlier);
+    if (fd >= 0 && !known) result = file_write(fd, text, size) ? REPLACED : REPLACEMENT_TORN;
+    if (fd >= 0 && !os_close(fd)) result = REPLACEMENT_TORN;
     int why = errno;
-    if (created && !written) os_remove(path);
+    if (created && result != REPLACED) os_remove(path);
     buffer_free(&earlier);
     errno = why;
-    return written;
+    return result;
 }
 
 /* Creates a file in the target's folder. The caller frees *name, also after a failure. */
@@ -117,6 +121,18 @@ static int temporary_open(const char *target, enum os_access access, char **name
     }
 }
 
+/* Gives the target the content of the complete temporary file. That file replaces a torn target, or else stays
+ * beside it: a whole content matters more than the identity. */
+static bool temporary_adopt(const char *name, const char *target, const void *data, size_t size) {
+    enum replacement result = file_replace(target, data, size);
+    if (result == REPLACEMENT_TORN) return os_rename(name, target);
+    int why = errno;
+    os_remove(name);
+    errno = why;
+    if (result == REPLACEMENT_UNDONE) result = file_replace(target, data, size); /* now it has that room too */
+    return result == REPLACED;
+}
+
 /* Returns 0, or the errno of the step that failed. */
 static int write_beside_first(const char *target, const void *data, size_t size) {
     bool exists = os_about(target, &(struct os_about){0});
@@ -124,8 +140,9 @@ static int write_beside_first(const char *target, const void *data, size_t size)
     int fd = temporary_open(target, exists ? OS_PRIVATE : OS_PUBLIC, &name);
     int why = fd >= 0 && file_write(fd, data, size) ? 0 : errno;
     if (fd >= 0 && !os_close(fd) && !why) why = errno;
-    if (!why && !(exists ? file_replace(target, data, size) : os_rename(name, target))) why = errno;
-    if (fd >= 0 && (why || exists)) os_remove(name);
+    if (!why && !exists && !os_rename(name, target)) why = errno;
+    if (fd >= 0 && why) os_remove(name);
+    if (!why && exists && !temporary_adopt(name, target, data, size)) why = errno;
     free(name);
     return why;
 }
@@ -138,10 +155,10 @@ static bool errno_is_refusal(int why) {
 
 bool file_export(const char *path, const void *data, size_t size) {
     char *target = os_rename_target(path);
-    if (!target) return file_replace(path, data, size);
+    if (!target) return file_replace(path, data, size) == REPLACED;
     int why = write_beside_first(target, data, size);
     free(target);
-    if (errno_is_refusal(why)) return file_replace(path, data, size);
+    if (errno_is_refusal(why)) return file_replace(path, data, size) == REPLACED;
     errno = why;
     return !why;
 }

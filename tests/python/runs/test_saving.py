@@ -246,6 +246,15 @@ def another_user(directory_mode):
         os.setresuid(0, 0, 0)
 
 
+@pytest.mark.parametrize("mode", [0o666, 0o222], ids=["undone", "unreadable"])
+def test_room_for_one_copy_of_the_new_content_is_enough(small_disk, mode):
+    file, page = earlier(mode=mode), Play("x" * 40_000)
+    inode = file.stat().st_ino
+    with another_user(0o777):
+        page.save(file)
+    assert contents() == {"file": page.html} and (file.stat().st_ino == inode) == (mode == 0o666)
+
+
 def test_a_read_only_file_is_refused():
     file = earlier(mode=0o444)
     with another_user(0o777), pytest.raises(PermissionError):
