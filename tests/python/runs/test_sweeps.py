@@ -190,6 +190,22 @@ def test_a_sweep_of_0_7_with_generated_faults_resumes(tmp_path):
     assert len(q.sweep(Idle, save=file, seeds=2, **asked)) == 2
 
 
+@pytest.mark.slow
+@pytest.mark.linux("it runs a program")
+def test_a_program_s_sweep_of_0_8_resumes_only_with_its_revision(tmp_path):
+    file, echo = tmp_path / "rows", q.Program(f"{ROOT}/examples/programs/python/echo.py")
+    asked = {"workload": "echo", "nodes": 1, "time": 0.2, "measure": ["events"], "jobs": 1, "save": file}
+    q.sweep(echo, seeds=1, revision=5, **asked)
+    head, row = file.read_text().splitlines()
+    head = json.loads(head) | {"quorate": "0.8.0", "revision": 5}
+    del head["sweep"]["options"]["revision"]
+    file.write_text(f"{json.dumps(head)}\n{row}\n")
+    for other in {}, {"revision": 4}:
+        with pytest.raises(q.ForeignError, match="another version"):
+            q.sweep(echo, seeds=2, **other, **asked)
+    assert len(q.sweep(echo, seeds=2, revision=5, **asked)) == 2
+
+
 def test_rows_of_two_revisions_are_not_mixed(tmp_path):
     file, plan = tmp_path / "rows", q.Plan().isolate("follower", at=1)
     for seeds in 1, 2:

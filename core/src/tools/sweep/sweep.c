@@ -518,6 +518,8 @@ static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
     unsigned streams = 0;
     bool has_orders = false, has_triggers = false;
     if (c->config.protocol->user) rows_since(s, protocol_is_program(c->config.protocol) ? ROWS_OF_0_8 : ROWS_OF_0_7);
+    if (protocol_is_program(c->config.protocol) && runtime_has(&c->config, BEHAVIOUR_WRITE_BACK))
+        rows_since(s, ROWS_NEW);
     for (size_t i = 0; i <= s->axis_count; i++) {
         const json_t *given = plan_at(s, point, i);
         struct plan plan = {0};

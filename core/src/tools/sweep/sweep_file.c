@@ -142,11 +142,23 @@ static bool write_json_line(int fd, const json_t *value) {
     return written;
 }
 
+/* A sweep that names the default revision of the release that saved the file is the same sweep. */
+static void name_default_revision(json_t *saved, const json_t *head) {
+    static const char *const defaults[][2] = {{"0.7.0", REVISION_OF_0_7}, {"0.8.0", REVISION_OF_0_8}};
+    json_t *options = json_object_get(json_object_get(saved, "sweep"), "options");
+    const json_t *asked = json_object_get(json_object_get(head, "sweep"), "options");
+    if (!options || has(options, "revision") || !has(asked, "revision")) return;
+    for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++)
+        if (!strcmp(text_at(saved, "quorate"), defaults[i][0]) && whole_at(saved, "revision") <= atoi(defaults[i][1]))
+            put_text(options, "revision", defaults[i][1]);
+}
+
 /* Passes the rows of this sweep's file to `row`, and removes a last line that was cut short. The headings' values
  * count, not their text: versions of jansson write one number in several forms, 0.1 and 0.10000000000000001. */
 static qrt_status resume(struct sweep_saved *saved, json_t *head, enum sweep_rows since, size_t columns,
                          sweep_row_fn *row, void *context, struct error *e) {
     if (read_head(saved, e)) return e->status;
+    name_default_revision(saved->head, head);
     if (has(saved->head, "quorate") && text_lists(SAME_ROWS[since], text_at(saved->head, "quorate")))
         put_text(saved->head, "quorate", version_text());
     put_code(head, json_object_get(saved->head, "code"));               /* other code is no other sweep */
