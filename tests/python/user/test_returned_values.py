@@ -55,6 +55,7 @@ ODD = {
     "no return": ("all([n.ok])", "local _ = n.ok"),
     "helper's result dropped": ("fine(n)", "fine(n)"),
     "method's result dropped": ("n.is_ok()", "n:is_ok()"),
+    "assert, result dropped": ("assert n.id\n fine(n)", None),
     "generator without all": ("return (one.ok for one in [n])", None),
     "list without all": ("return [n.ok]", "return { n.ok }"),
     "method not called": ("return n.is_ok", "return n.is_ok"),

@@ -162,7 +162,7 @@ TABLE = {
     "forgets a helper": (forgets_a_helper, "wrong wrong wrong no warns"),
     "forgets a method": (forgets_a_method, "wrong wrong wrong no warns"),
     "no source, asserts": (without_source("assert given"), "ok ok ok no ok"),
-    "no source, forgets": (without_source("bool(given)"), "says* unknown* warns* no says*"),
+    "no source, forgets": (without_source("bool(given)"), "warns* unknown* warns* no says*"),
     "no source, lambda": (eval("lambda given: given and None"), "says* no no no ok"),
 }
 

@@ -110,6 +110,8 @@ def meaning_of_none(function: Any, kind: type) -> Any:
     drops = not asserts and isinstance(last, ast.Expr) and _is_condition(last.value)
     if all(_is(one, None) for one in results) and (drops or not _may_object(function, kind, set())):
         return lib.QRT_RETURNED_NONE_FORGOTTEN
+    if all(_is(one, None) for one in results) and _drops_an_answer(last, function, kind):
+        return lib.QRT_RETURNED_NONE_VALUE
     if not any(_is(one, None) for one in results):
         calls = all(isinstance(one, ast.Call) for one in values)
         return lib.QRT_RETURNED_NONE_PASSED if calls else lib.QRT_RETURNED_NONE_VALUE
@@ -119,8 +121,25 @@ def meaning_of_none(function: Any, kind: type) -> Any:
     return lib.QRT_RETURNED_NONE_VALUE if affirms else lib.QRT_RETURNED_NONE_GUARDED
 
 
-def _only_objects(function: FunctionType, kind: type) -> bool:
-    """Whether its bytecode says what is wrong, and nothing else. `python -c` keeps no source."""
+def _drops_an_answer(last: ast.stmt | None, function: FunctionType, kind: type) -> bool:
+    """Whether its last statement only computes a truth value, whatever it has asserted before."""
+    match last:
+        case ast.Expr(ast.Call(ast.Name(name))) if tree := tree_of(helper := _outer(function).get(name)):
+            return all(map(_is_condition, _results(tree.body, last=True))) and not _may_object(
+                helper, kind, set()
+            )
+    return isinstance(last, ast.Expr) and isinstance(last.value, ast.Compare)
+
+
+def meaning_for_safety(function: Any, kind: type) -> Any:
+    """As `meaning_of_none`, for an invariant or a property of steps: one that cannot fail is in doubt."""
+    meaning, function = meaning_of_none(function, kind), unwrapped(function)
+    is_unread = meaning == lib.QRT_RETURNED_NOTHING and isinstance(function, FunctionType)
+    return lib.QRT_RETURNED_NONE_VALUE if is_unread and _returned_constants(function) == [] else meaning
+
+
+def _returned_constants(function: FunctionType) -> list[object] | None:
+    """Those beside None, by its bytecode. None: it also computes a result."""
     results: list[object] = []
     for before, step in itertools.pairwise(dis.get_instructions(function)):
         if step.opname == "RETURN_CONST":
@@ -128,11 +147,16 @@ def _only_objects(function: FunctionType, kind: type) -> bool:
         elif step.opname == "RETURN_VALUE":
             is_text = before.opname == "BUILD_STRING"
             if step.is_jump_target or not (is_text or "_CONST" in before.opname):
-                return False
+                return None
             results.append("text" if is_text else before.argval)
-    if values := [one for one in results if one is not None]:
+    return [one for one in results if one is not None]
+
+
+def _only_objects(function: FunctionType, kind: type) -> bool:
+    """Whether its bytecode says what is wrong, and nothing else. `python -c` keeps no source."""
+    if values := _returned_constants(function):
         return all(one is False or isinstance(one, str) for one in values)
-    return _raises(function, kind, set())
+    return values is not None and _raises(function, kind, set())
 
 
 def _raises(function: FunctionType, kind: type, seen: set[FunctionType]) -> bool:

@@ -28,7 +28,13 @@ from quorate._bridge.ffi import lib, to_ns, warn
 from quorate._user.calls.callbacks import explain, is_library
 from quorate._user.calls.watchdog import EndlessLoop
 from quorate._user.objects.state_bytes import glance
-from quorate._user.properties.returns import answer_of, may_be_guarded, meaning_of_none, place_of
+from quorate._user.properties.returns import (
+    answer_of,
+    may_be_guarded,
+    meaning_for_safety,
+    meaning_of_none,
+    place_of,
+)
 from quorate._user.protocols.derived import as_written, derive, given_to
 from quorate._user.protocols.node import Node
 from quorate._user.source.lines import line_of_attribute
@@ -270,7 +276,8 @@ class Specification:
         invariants = [c for c in self.claims if c.kind == KINDS[0]]
         excused = [c for c in invariants if (searched and c.given) or may_be_guarded(c.function)]
         self.fields["lenient"] = [c.name for c in excused]
-        self._none_means = [meaning_of_none(claim.function, kind) for claim in self.claims]
+        readers = dict.fromkeys(("invariants", "steps"), meaning_for_safety)
+        self._none_means = [readers.get(c.kind, meaning_of_none)(c.function, kind) for c in self.claims]
         self._each = _COMPARED_IN_SEARCH if searched else _COMPARED_EACH
         self.begin()
 
