@@ -55,7 +55,7 @@ static enum claim_answer read_value(const char *name, const char *place, bool by
         return is_mistake(name, "returns a generator or a function, which nothing runs; let it return true or false",
                           place, why);
     case QRT_RETURNED_PAIR:
-        return is_mistake(name, "returns a pair that begins with false; let it return the reason alone", place, why);
+        return is_mistake(name, "returns a pair that begins with false; let it return `ok or reason`", place, why);
     case QRT_RETURNED_ERROR:
     case QRT_RETURNED_MISUSE: is_false(why, "it raised an error"); return CLAIM_FAILED;
     default: return CLAIM_TRUE; /* true, or nothing */

@@ -332,7 +332,7 @@ class Cluster(Faults, Led, ClusterSlips):
             return nullcontext()
         from quorate._user.objects import caches
 
-        return caches.kept()
+        return caches.Keeping()
 
     def rollback(self, to: Cluster) -> None:
         """Restores the state of a fork of this cluster, including its time, clients, logs and trace.

@@ -61,8 +61,9 @@ def test_a_bounded_cache_keeps_a_fresh_entry_and_warns_of_a_stale_one(cache, pla
     c.propose("a")
     assert verdict_after(c.fork(), "grow", "b") == "violated"
     c.propose("grow")
-    with pytest.warns(match="cache of majority"):
+    with pytest.warns(match="cache of majority") as said:
         c.fork()
+    assert said[0].filename == __file__
 
 
 def test_a_cached_method_does_not_change_a_fork():

@@ -167,7 +167,7 @@ static qrt_status resume(struct sweep_saved *saved, json_t *head, enum sweep_row
     if (!json_equal(saved->head, head))
         return error_set(e, QRT_EFOREIGN,
                          "%.200s does not belong to this sweep, or another version than this one (%s) wrote it: save "
-                         "to a new file; SweepResult.load reads the rows of the old one",
+                         "to a new file; SweepResult.load reads the rows of any saved sweep",
                          saved->path, version_text());
     if (sweep_saved_rows(saved, columns, row, context, e)) return e->status;
     const char *text = buffer_text(&saved->text);

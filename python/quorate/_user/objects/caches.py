@@ -8,8 +8,6 @@ from __future__ import annotations
 
 import functools
 import gc
-from collections.abc import Iterator
-from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Any, NamedTuple
 
@@ -94,27 +92,28 @@ def put(entry: Entry, shared: Shared) -> bool:
 
 
 def are_kept() -> bool:
-    """Whether this is within `kept`."""
+    """Whether this is within `Keeping`."""
     return _lost.get() is not None
 
 
 def note_lost(entries: list[Entry]) -> None:
-    """Within `kept`: a copy lacks these."""
+    """Within `Keeping`: a copy lacks these."""
     names = _lost.get()
     assert names is not None
     names.update(name_of(one.cache) for one in entries)
 
 
-@contextmanager
-def kept() -> Iterator[None]:
+class Keeping:
     """The nodes that are copied in this block keep their entries. Warns of those that they cannot keep."""
-    token = _lost.set(names := set[str]())
-    try:
-        yield
-    finally:
-        _lost.reset(token)
-    for name in sorted(names):
-        warn(
-            f"the copy of a node lacks an entry in the cache of {name}, which a new call does not reproduce, "
-            "so it may act differently; use functools.cache without a maxsize, or keep the entries in a dict"
-        )
+
+    def __enter__(self) -> None:
+        self._names: set[str] = set()
+        self._token = _lost.set(self._names)
+
+    def __exit__(self, *_: object) -> None:
+        _lost.reset(self._token)
+        for name in sorted(self._names):
+            warn(
+                f"the copy of a node lacks an entry in the cache of {name}, which a new call does not "
+                "reproduce, so it may act differently; use functools.cache without a maxsize, or a dict"
+            )
