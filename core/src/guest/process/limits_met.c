@@ -32,8 +32,9 @@ static const struct {
     [LIMIT_CLOCK_JUMP] = {"the wall clock jumped, and a wait on that clock did not notice it at once",
                           "Wait in short steps, or leave out the faults skew and jump"},
     [LIMIT_INOTIFY] = {"an inotify watch misses most events on a simulated disk", "Let the program poll the files"},
-    [LIMIT_REPLICA_DOWN] = {"a service's name leads to all replicas, and a call went to a replica that was down",
-                            "Retry, or try each address of the name"},
+    [LIMIT_REPLICA_DOWN] =
+        {"it called a replica that was down",
+         "A service's name also leads to such replicas, so a client of that name must try each address"},
 };
 
 void limit_meet(struct limits_met *all, const char *name, enum our_limit limit, const char *detail) {
@@ -45,11 +46,16 @@ void limit_meet(struct limits_met *all, const char *name, enum our_limit limit, 
     if (!*m->names[i]) text_format(m->names[i], sizeof m->names[i], "%s", name);
 }
 
+static const char *what_happened(size_t limit) {
+    if (limit == LIMIT_REPLICA_DOWN) return "had a failed connection";
+    return limit == LIMIT_LOOPBACK ? "refused a connection" : "met a limit of Quorate";
+}
+
 static json_t *limit_line(const struct limit_meeting *m, size_t limit, bool of_services) {
     struct buffer line = {0};
     for (size_t i = 0; i < LIMIT_NAMED && *m->names[i]; i++) buffer_printf(&line, "%s%s", i ? ", " : "", m->names[i]);
-    buffer_printf(&line, "%s %s: %s", *m->names[LIMIT_NAMED] ? " and others" : "",
-                  limit == LIMIT_LOOPBACK ? "refused a connection" : "met a limit of Quorate", LIMITS[limit].says);
+    buffer_printf(&line, "%s %s: %s", *m->names[LIMIT_NAMED] ? " and others" : "", what_happened(limit),
+                  LIMITS[limit].says);
     if (*m->detail) buffer_printf(&line, " (%s)", m->detail);
     buffer_printf(&line, ". %s",
                   of_services && LIMITS[limit].for_services ? LIMITS[limit].for_services : LIMITS[limit].advice);
