@@ -45,6 +45,11 @@ def test_a_sector_that_keeps_changing_loses_only_its_recent_writes(tmp_path):
     assert 159 <= int(files["f"]) <= 165 and loss["bytes"] == 3
 
 
+def test_a_store_is_no_older_than_its_mapping(tmp_path):
+    _, (loss,) = after_a_cut(tmp_path, f'sleep 3; python3 -S -c "{STORE}"', 4)
+    assert loss["age"] == pytest.approx(1, abs=0.2)
+
+
 def test_the_write_back_goes_on_after_a_kill(tmp_path):
     assert after_a_cut(tmp_path, OVERWRITE, 41, {"at": 11, "do": "crash", "node": 1})[0] == {"f": "new"}
 

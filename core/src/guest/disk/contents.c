@@ -69,7 +69,7 @@ static int64_t cost_of(const struct undo *u) {
 
 static void stamp_undo(struct node_disk *d, const struct inode *file, struct undo *u) {
     u->tick = ++d->ticks;
-    u->time = file->shadow && u->kind == UNDO_SECTOR ? d->period : file->written;
+    u->time = file->shadow && u->kind == UNDO_SECTOR ? file->compared : file->written;
     u->durable = u->time + DIRTY_MAX_NS;
 }
 

@@ -74,6 +74,7 @@ struct inode {
     int64_t allocated;     /* where its furthest fallocate has ended */
     bool mapped;           /* writes may bypass us, so it has no undo log */
     struct shadow *shadow; /* mapped.c; NULL: it has none */
+    int64_t compared;      /* the disk_time at which the whole shadow was last up to date */
     struct undo *undos;
     size_t undo_count, undo_capacity;
     struct lookup saved; /* the sectors that need no further undo */

@@ -76,11 +76,13 @@ void mapped_begin(struct node_disk *d, struct inode *file) {
     contents_notice(d, file);
     file->shadow = mem_zero(1, sizeof *file->shadow);
     update_shadow(d, file, 0, file->size, false);
+    file->compared = disk_time(d);
 }
 
 void mapped_compare(struct node_disk *d, struct inode *file, int64_t from, int64_t to) {
     room_notice_stores(d, file, from, to);
     if (file->shadow) update_shadow(d, file, from - from % SECTOR_BYTES, least(to, file->size), true);
+    if (!from && to >= file->size) file->compared = disk_time(d);
 }
 
 void mapped_resize(struct node_disk *d, struct inode *file, int64_t size) {
