@@ -228,6 +228,7 @@ def test(arguments: argparse.Namespace) -> int:
 
 def _campaign(spec: dict[str, Any]) -> campaigns.CampaignResult:
     whole = campaigns.Campaign(spec)
+    done = 0
     try:
         with Pace() as pace:
             for done in whole.steps():
@@ -237,6 +238,8 @@ def _campaign(spec: dict[str, Any]) -> campaigns.CampaignResult:
     except BaseException:
         with closing(whole):
             running = _running(whole)
+        if done:
+            tell(f"quorate: {counted(done, 'seed')} had ended; any failing runs are in {typed(spec['save'])}")
         for run in running:
             log = Path(spec["save"], f"seed-{run['seed']}.log")
             alone = f"for its logs, run it alone with --seed {run['seed']} --seeds 1"

@@ -201,8 +201,8 @@ static void show_running(struct campaign *c, uint64_t seed, const struct cluster
 static uint64_t run_once(struct campaign *c, uint64_t seed, bool again, struct run_result *result, struct error *e) {
     struct runner *r = runner_of(c, seed, again, e);
     if (!r) return 0;
+    show_running(c, seed, r->cluster);
     while (!runner_step(r, SLICE_NS) && !c->closing) show_running(c, seed, r->cluster);
-    show_running(c, seed, NULL);
     if (c->closing && *c->asked.save.folder && protocol_server(c->asked.request.protocol))
         server_logs_rescue(r->cluster, c->asked.save.folder);
     runner_spent(r, e);
@@ -210,6 +210,7 @@ static uint64_t run_once(struct campaign *c, uint64_t seed, bool again, struct r
     result_copy(result, &r->result);
     uint64_t hash = r->result.hash;
     runner_free(r);
+    show_running(c, seed, NULL);
     return hash;
 }
 

@@ -8,8 +8,8 @@
 #include "cluster/rpc.h"
 #include "guest/server/run_log.h"
 
-#define USUAL_RATE 10000    /* events in a virtual second */
-#define STORM_EVENTS 100000 /* so many above that rate are no mere burst */
+#define USUAL_RATE 10000   /* events in a virtual second */
+#define STORM_EVENTS 30000 /* so many above that rate are no mere burst */
 #define LINE_SHOWN 120
 
 struct activity {
