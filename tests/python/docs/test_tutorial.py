@@ -96,7 +96,10 @@ def test_the_command_writes_it_and_keeps_what_exists(tmp_path, monkeypatch, caps
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("number", "wrong"),
-    [(1, ["return False", "return True", "return self.newest == newest"]), (2, ["pass", "self.rounds = {}"])],
+    [
+        (1, ["return False", "return True", "return self.newest == newest"]),
+        (2, ["pass", "for name in self.rounds: self.send_all(['store', name, [0, '', None]])"]),
+    ],
 )
 def test_an_exercise_passes_only_with_its_solution(number, wrong, capsys):
     cells = {cell["id"]: "".join(cell["source"]) for cell in json.loads(NOTEBOOK.read_bytes())["cells"]}
