@@ -147,8 +147,10 @@ class Cluster(Faults, Led, ClusterSlips):
             true then or later.
         settle: The time that `eventually` and `leads_to` have to become true, in seconds. None uses the
             `settle` of the protocol's class, which is 5 by default.
-        **options: Further options, such as ``delay="2ms"``. ``q.options("raft")`` lists the options with
-            their types, defaults and units (docs/reference/options.md).
+        **options: Further options, such as `transport` (of a live cluster), `profile` (of the simulated
+            network), `timeout` (of calls, in seconds), `quorum`, `detector` and `shards`.
+            ``q.options("raft")`` lists the options with their types, defaults and units
+            (docs/reference/options.md).
 
     Raises:
         OptionError: An option is unknown. The message suggests the most similar name.
