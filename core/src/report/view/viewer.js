@@ -240,6 +240,8 @@ function view(element, model, from, back) {
       show('connections', 'log lines', 'lost messages');
       return choose();
     }
+    const SHORT_RUN = 100; /* steps. In a shrunk run, every message that arrives is part of the cause. */
+    if (story && run.steps.length <= SHORT_RUN) show('protocol');
     if (story) return choose();
     counts.forEach((count, topic) => count && topic && run.topics[topic] !== 'disk and timers' && topics.add(topic));
     choose();
