@@ -1,6 +1,7 @@
 """A verdict quotes the evidence that belongs to it, and a slow test says why."""
 
 import json
+import shutil
 import signal
 import subprocess
 import sys
@@ -145,3 +146,29 @@ while True: s.sendto(*s.recvfrom(9))""")
     server = q.Server(command=command, ready="true", test="sleep 2")
     result = checked(server, nodes=2, delay="1ns", delay_kind="constant")
     assert result.verdict == "unknown" and "virtual time stood still" in str(result)
+
+
+GO_TEST = 'package a\nimport "testing"\nfunc TestSkips(t *testing.T) {t.Skip()}\nfunc TestOk(*testing.T) {}'
+JS_TEST = "const test = require('node:test'); test.skip('Skips', () => {}); test('Ok', () => {});"
+PY_TEST = "from unittest import TestCase, main\nclass T(TestCase):\n  def testOk(self): pass\nmain()"
+
+
+@pytest.mark.parametrize(
+    ("file", "source", "command", "idle"),
+    [
+        ("a_test.go", GO_TEST, "go test a_test.go -run {}", "Nothing"),
+        ("a_test.go", GO_TEST, "go test a_test.go -json -run {}", "Skips"),
+        ("a.js", JS_TEST, "node --test-reporter=spec --test-name-pattern={} a.js", "Skips"),
+        ("a.js", JS_TEST, "node --test-reporter=tap --test-name-pattern={} a.js", "Nothing"),
+        ("a.py", PY_TEST, "python3 a.py -k {}", "Nothing"),
+    ],
+    ids=["go", "go-json", "node-spec", "node-tap", "unittest"],
+)
+def test_other_runners_without_a_pass_have_a_caveat(file, source, command, idle):
+    if not shutil.which(program := command.split()[0]):
+        pytest.skip(f"needs {program}")
+    Path(file).write_text(source)
+    for chosen in (idle, "Ok"):
+        subprocess.run(f"{command.format(chosen)} > output.txt 2>&1", shell=True, check=chosen == "Ok")
+        result = checked(q.Server(**IDLE, test=CALL + "cat output.txt"), nodes=1)
+        assert ("see test.log" in str(result)) == (chosen == idle), Path("output.txt").read_text()
