@@ -1,6 +1,7 @@
 """A verdict quotes the evidence that belongs to it, and a slow test says why."""
 
 import json
+import os
 import shutil
 import signal
 import subprocess
@@ -172,3 +173,16 @@ def test_other_runners_without_a_pass_have_a_caveat(file, source, command, idle)
         subprocess.run(f"{command.format(chosen)} > output.txt 2>&1", shell=True, check=chosen == "Ok")
         result = checked(q.Server(**IDLE, test=CALL + "cat output.txt"), nodes=1)
         assert ("see test.log" in str(result)) == (chosen == idle), Path("output.txt").read_text()
+
+
+def test_a_terminal_shows_the_progress_of_slow_steps(monkeypatch):
+    monkeypatch.setenv("TERM", "xterm")
+    Path("s.toml").write_text('command = "while :; do sleep 1; done"\nready = "true"\ntest = "sleep 9999"')
+    flags = "test --server s.toml --node-count 1 --time-limit 9999s"
+    ours, theirs = os.openpty()
+    with subprocess.Popen([sys.executable, "-m", "quorate", *flags.split()], stderr=theirs) as child:
+        os.close(theirs)
+        shown = os.read(ours, 1000)
+        child.terminate()
+    os.close(ours)
+    assert b"\rseed 1 at " in shown

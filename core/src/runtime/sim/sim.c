@@ -203,6 +203,7 @@ qrt_status sim_run(struct sim *s, int64_t until, const struct condition *conditi
     int64_t deadline = 0; /* a short run never reads the clock */
     bool conditional = condition && condition->kind != CONDITION_NONE;
     if (conditional && condition_holds(condition, &witness, s)) return QRT_OK;
+    bool steps_are_slow = protocol_is_program(s->config.protocol);
     s->until = until;
     const uint64_t *taken = memory_budget_counter();
     for (uint32_t n = 1; s->heap.count && s->heap.keys[0].time <= until; n++) {
@@ -210,7 +211,7 @@ qrt_status sim_run(struct sim *s, int64_t until, const struct condition *conditi
         sim_step(s);
         if (conditional && condition_holds(condition, &witness, s)) return QRT_OK;
         if (slice_ns && s->repairer && repair_asks(s->repairer)) return QRT_MORE;
-        if (!slice_ns || n % 256) continue;
+        if (!slice_ns || (n % 256 && !steps_are_slow)) continue;
         int64_t now = stopwatch_ns();
         if (!deadline) deadline = now + slice_ns;
         if (now >= deadline) return QRT_MORE;
