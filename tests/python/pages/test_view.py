@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 import quorate as q
 from browser import Browser
+from hasty import Hasty
 from live_support import PatientCluster
 from quorate._results.trace import COLUMNS
 from quorate.cli import main
@@ -503,3 +504,15 @@ def test_notebook_cell(browser: Browser, tmp_path: Path) -> None:
     page.write_text(f"<!doctype html><meta charset=utf-8><body><p id=run>cell</p>{cell}")
     browser.open(page)
     assert browser.errors == [] and {r for r in browser.requests if r.startswith("http")} == set()
+
+
+@pytest.mark.slow
+def test_a_short_failure_shows_all_its_messages(browser: Browser, tmp_path: Path) -> None:
+    with q.Cluster(Hasty, nodes=3) as c:
+        c.hold()
+        c.propose_later("a", node=1), c.deliver(link=(1, 3)), c.propose_later("b", node=2)
+        assert c.check().violations
+        c.trace.save(tmp_path / "short.html")
+    browser.open(tmp_path / "short.html")
+    pressed = "[...document.querySelectorAll('.chips [aria-pressed=true]')].map(b => b.textContent).join()"
+    assert browser.run(pressed).startswith("what led to it,protocol")
