@@ -19,7 +19,7 @@ from pathlib import Path
 import quorate as q
 from quorate.remote import Remote, node_command
 
-ROUNDS, BATCHES = 7, 128
+ROUNDS, BATCHES = 31, 128
 
 
 @dataclass
