@@ -336,6 +336,7 @@ QRT_API qrt_status qrt_mixture_failure(qrt_mixture *m, const double *samples, si
     if (count && (!samples || !probabilities)) return handle_null(m, "samples and probabilities");
     ENTER(m);
     qrt_status status = mixture_failure(m->mixture, samples, count, probabilities, &m->handle.error);
+    if (!status && !mixture_can_suspect(m->mixture)) warning_set(MIXTURE_BLIND ": label one first");
     return handle_leave(&m->handle, status);
 }
 

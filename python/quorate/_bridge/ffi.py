@@ -9,7 +9,7 @@ import os
 import sys
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import partial
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any, Literal, cast
@@ -242,6 +242,12 @@ def warn(text: str = "") -> None:
     while frame.f_back and frame.f_globals.get("__name__", "").partition(".")[0] == "quorate":
         level, frame = level + 1, frame.f_back
     warnings.warn(text, stacklevel=level)
+
+
+def advise(text: str = "") -> None:
+    """As `warn`, for a result that is correct but easy to misread. It does not raise under ``-W error``."""
+    with suppress(UserWarning):
+        warn(text)
 
 
 def hint(name: str, known: Iterable[str], owner: str = "", cluster: Any = None) -> str:

@@ -1084,6 +1084,8 @@ class Cluster(Faults, Led, ClusterSlips):
         report = self._handle.json(lib.qrt_cluster_node, self._id(node))
         report["suspects"] = tuple(report["suspects"])
         own = self._own_values(report["node"]) if self._has_user_protocol else {}
+        if isinstance(own.get("state"), str):
+            own["_own_state"] = own["state"]
         own = {name: value for name, value in own.items() if name not in ("state", "node", "up", "paused")}
         return quorate.NodeStatus.from_report({**report, **own, "_report": report} if own else report)
 

@@ -6,7 +6,7 @@ import math
 from typing import Any
 
 from quorate._bridge.arrays import InputArray, OutputArray
-from quorate._bridge.ffi import Handle, bytes_at, c_text, ffi, lib, warn
+from quorate._bridge.ffi import Handle, advise, bytes_at, c_text, ffi, lib, warn
 from quorate._bridge.numbers import printable
 from quorate._results.display import html_table
 from quorate.errors import ArgumentError, WrongTypeError
@@ -277,7 +277,7 @@ class GaussianMixture:
         """Returns, for each sample, the probability that it belongs to a component labelled as failed.
 
         The probability is the weighted likelihood of those components, divided by the likelihood of the whole
-        mixture. If no component is labelled as failed, it is always 0.
+        mixture. If no component is labelled as failed, it is always 0, and the call warns.
 
         Args:
             samples: An array with one row for each sample and one column for each dimension, or the same
@@ -286,6 +286,7 @@ class GaussianMixture:
         given, count = self._rows(samples)
         made = OutputArray("d", count)
         self._handle.call(lib.qrt_mixture_failure, given.pointer, count, made.pointer)
+        advise()
         return made.result()
 
 

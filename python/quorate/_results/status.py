@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from quorate._bridge.ffi import advise
 from quorate._results.display import Report
 
 
@@ -111,10 +112,12 @@ class NodeStatus(Report, kind="node"):
     def state(self) -> str:
         """The string "down" or "paused" if the node is not running, and otherwise the node's role.
 
-        For the ``self.state`` of your own node, call :meth:`quorate.Cluster.state`.
+        It warns if it hides another string in the ``self.state`` of your running node.
         """
         if not self.up or self.paused:
             return "paused" if self.up else "down"
+        if (own := vars(self).get("_own_state", self.role)) != self.role:
+            advise(f"`state` is the node's role here, not its self.state, {own!r}: call c.state({self.node})")
         return self.role
 
 

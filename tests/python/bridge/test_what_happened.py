@@ -90,3 +90,5 @@ def test_a_mixture_without_labels_says_why_nothing_fails():
     mixture = q.GaussianMixture(1, 1).fit([19.0, 20.0, 21.0])
     assert "without a label" in repr(mixture)
     assert mixture.failure_probability([100.0])[0] == 0
+    with pytest.warns(UserWarning, match="label one first"):
+        mixture.failure_probability([100.0])

@@ -84,6 +84,8 @@ def test_the_role_does_not_hide_a_state_in_silence():
 
     with run(Candidate) as c:
         assert c.node(1).state == c.node(1).role and "state='candidate'" in str(c.node(1))
+        with pytest.warns(UserWarning, match=r"'candidate': call c.state\(1\)"):
+            assert c.node(1).state == c.node(1).role
 
 
 @pytest.mark.parametrize("checker", ["convergence", "consensus"])
