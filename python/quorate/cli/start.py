@@ -88,10 +88,8 @@ def tutorial(arguments: argparse.Namespace) -> int:
 def play_arguments(sub: Parser) -> None:
     protocol = "see `quorate protocols`; your FILE.py, FILE.lua or FILE:NAME; or a saved run (default: raft)"
     sub.add_argument("protocol", metavar="P", nargs="?", default="raft", help=protocol)
-    sub.add_argument(
-        "--nodes", metavar="N", type=int, default=5, help="number of nodes, 1 to 25 (default: 5)"
-    )
-    sub.add_argument("--seed", metavar="S", type=int, default=7, help="the random seed (default: 7)")
+    sub.add_argument("--nodes", metavar="N", type=int, help="number of nodes, 1 to 25 (default: 5)")
+    sub.add_argument("--seed", metavar="S", type=int, help="the random seed (default: 7)")
     sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
     challenge = "open an exercise on a prepared cluster, such as two-leaders (see docs/start/play.md)"
     sub.add_argument("--challenge", metavar="C", help=challenge)
@@ -112,11 +110,16 @@ def play(arguments: argparse.Namespace) -> int:
     for name in ("bug", "challenge"):
         if getattr(arguments, name):
             options[name] = getattr(arguments, name)
-    if names_code(arguments.protocol) or arguments.protocol.endswith(".json"):
+    numbers = {name: value for name in ("nodes", "seed") if (value := getattr(arguments, name)) is not None}
+    is_run = arguments.protocol.endswith(".json")
+    if is_run and (unused := options | numbers):
+        raise ArgumentError(f"a saved run has its own options: leave out {', '.join(unused)}")
+    numbers = {"nodes": 5, "seed": 7} | numbers
+    if is_run or names_code(arguments.protocol):
         from quorate.cli.steer import steer
 
-        return steer(arguments, {**options, "nodes": arguments.nodes, "seed": arguments.seed})
-    given = {"nodes": arguments.nodes, "seed": arguments.seed, "touches": arguments.touches}
+        return steer(arguments, options | numbers)
+    given = {**numbers, "touches": arguments.touches}
     page = q.play(arguments.protocol, **{**options, **given})
     if arguments.html:
         page.save(path := Path(arguments.html))

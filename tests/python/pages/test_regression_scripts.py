@@ -154,6 +154,8 @@ def test_the_command_plays_a_saved_run(tmp_path, monkeypatch):
     (tmp_path / "bug.run.json").write_text(json.dumps(run))
     monkeypatch.setattr(q.Cluster, "play", lambda c: played.append(c.hash))
     assert main(["play", str(tmp_path / "bug.run.json")]) == 0 and played == [run["hash"]]
+    for flag in ("--nodes=5", "--seed=0", "--bug=x", "--option=delay=1ms"):
+        assert main(["play", str(tmp_path / "bug.run.json"), flag]) == 2 and len(played) == 1
 
 
 def test_a_script_imports_its_protocol_from_another_directory(tmp_path, monkeypatch):
