@@ -4,6 +4,8 @@ import asyncio
 import pickle
 import subprocess
 import sys
+import time
+import weakref
 
 import pytest
 import quorate as q
@@ -111,10 +113,20 @@ def test_late_answers_do_not_reach_the_next_client():
         assert c.trace.svg()  # a picture runs it again
 
 
+def id_of_a_dropped_client(c):
+    """The watchdog of an earlier test's handlers reads our frames, and so can keep a client for a moment."""
+    client = c.client()
+    number, alive = client.id, weakref.ref(client)
+    del client
+    while alive():
+        time.sleep(0.001)
+    return number
+
+
 def test_dropped_clients_free_their_places():
     with PatientCluster("raft", nodes=1, runtime="live") as c:
         held = c.client()
-        assert len({c.client().id for _ in range(2 * KEPT)} - {held.id}) == KEPT
+        assert len({id_of_a_dropped_client(c) for _ in range(2 * KEPT)} - {held.id}) == KEPT
 
 
 def test_a_wait_keeps_its_client():
