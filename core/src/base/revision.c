@@ -74,6 +74,7 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_STANDSTILL_ENDS] = 6,
     [BEHAVIOUR_POLICY_AFTER_LEAK] = 6,
     [BEHAVIOUR_NO_TEST_PASSED] = 6,
+    [BEHAVIOUR_EARLY_ENDS] = 6,
 };
 /* clang-format on */
 

@@ -44,6 +44,7 @@ struct moment {
     uint32_t surplus; /* of its aim_hit */
     uint16_t by;      /* the node that had an aimed directive's moment */
     bool urgent;      /* a dictated step has triggered it: see step_done.dictated */
+    bool spent;       /* it ends a crash or pause that the user has already ended */
 };
 
 struct condition { /* an active condition */
@@ -101,7 +102,7 @@ struct faults {
     struct traps traps;
     struct fault_log log;
     int64_t now; /* of the latest moment; only for the log */
-    bool waits_for_leaders, fresh_streams;
+    bool waits_for_leaders, fresh_streams, ends_early;
     size_t scene_record; /* 1 + the place of the current scene in the log; 0: it has no record */
     bool in_scene;       /* further scenes wait */
     uint32_t streams;    /* how many of its plans have drawn something */

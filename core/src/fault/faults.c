@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/order.h"
+#include "base/revision.h"
 #include "base/unicode.h"
 #include "fault/engine.h"
 
@@ -360,8 +361,9 @@ void faults_set_role(struct faults *f, uint16_t id, uint16_t node) {
     f->roles.nodes[id - ID_OF_LEADER] = node;
 }
 
-void faults_fresh_streams(struct faults *f) {
-    f->fresh_streams = true;
+void faults_set_revision(struct faults *f, int64_t revision) {
+    f->fresh_streams = revision_has(revision, BEHAVIOUR_FRESH_STREAMS);
+    f->ends_early = revision_has(revision, BEHAVIOUR_EARLY_ENDS);
 }
 
 void faults_wait_for_leaders(struct faults *f) {
@@ -391,8 +393,35 @@ bool faults_end_scene(struct faults *f, int64_t now) {
     return true;
 }
 
+/* The user has ended the node's crashes, or its pauses, before their time. */
+static void end_early(struct faults *f, uint16_t node, uint8_t verb) {
+    const uint32_t *held = &f->held[node][verb == FAULT_PAUSE];
+    for (size_t i = 0; *held && i < f->moment_count; i++) f->moments[i].spent |= holds(f, &f->moments[i]) == held;
+}
+
+/* Those ends must neither end nor prolong a new crash or pause. Until then they stay, so other runs keep their hashes. */
+static void drop_spent_ends(struct faults *f, uint16_t node, uint8_t verb) {
+    const uint32_t *held = &f->held[node][verb == FAULT_PAUSE];
+    size_t count = f->moment_count;
+    if (!*held) return;
+    f->moment_count = 0;
+    memset(f->held, 0, (f->nodes + 1u) * sizeof *f->held);
+    for (size_t i = 0; i < count; i++) {
+        struct moment m = f->moments[i];
+        if (!m.spent || holds(f, &m) != held) moment_push(f, m);
+        item_release(f, m.item);
+    }
+}
+
+static void settle_ends(struct faults *f, const struct directive *d, uint16_t node) {
+    if (d->verb == FAULT_RESTART) end_early(f, node, FAULT_CRASH);
+    if (d->verb == FAULT_RESUME || (d->verb == FAULT_CRASH && d->effect < 0)) end_early(f, node, FAULT_PAUSE);
+    if (verb_of(d->verb)->stops) drop_spent_ends(f, node, d->verb);
+}
+
 void faults_hit(struct faults *f, const struct fault_action *action, uint16_t node) {
     const struct directive *d = &action->directive;
+    if (f->ends_early && d->given && node <= f->nodes) settle_ends(f, d, node);
     uint32_t item = item_of(f, action);
     if (d->verb == FAULT_CRASH) conditions_end_leaks(f, node);
     if (item == NO_ITEM || d->target == FAULT_NODE || !fault_verb_undo(d->verb)) return;

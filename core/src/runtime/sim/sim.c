@@ -244,7 +244,7 @@ struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink,
         protocol_server(config->protocol) || rpc_program_has(runtime_workload(config), BEHAVIOUR_AWAITS_SETUP);
     if (plan_waits && config->plan) plan_clone(&s->waiting_plan, config->plan);
     s->faults = faults_new(plan_waits ? NULL : config->plan, (uint64_t)o->seed, (uint16_t)o->nodes);
-    if (runtime_has(config, BEHAVIOUR_FRESH_STREAMS)) faults_fresh_streams(s->faults);
+    faults_set_revision(s->faults, o->revision);
     const struct directive *first =
         !plan_waits && config->plan && config->plan->count ? config->plan->directives : NULL;
     s->held = first && first->verb == FAULT_HOLD && !first->at; /* also holds timers that the first start sets to 0 */

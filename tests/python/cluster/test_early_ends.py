@@ -1,0 +1,57 @@
+"""The duration of a crash or pause no longer counts once the user has ended that fault."""
+
+import pytest
+import quorate as q
+
+# The fault, and the calls that end it early.
+WAYS = [("crash", ["restart"]), ("pause", ["resume"]), ("pause", ["crash", "restart"])]
+
+
+def runs(c):
+    node = c.status().nodes[0]
+    return node.up and not node.paused
+
+
+def struck_twice(fault, enders, first, second, **options):
+    """The second fault begins at 2 s."""
+    c = q.Cluster("raft", nodes=3, seed=1, **options)
+    getattr(c, fault)(1, for_=first)
+    c.run(1)
+    for ender in enders:
+        getattr(c, ender)(1)
+    c.run(1)
+    getattr(c, fault)(1, for_=second)
+    return c
+
+
+@pytest.mark.parametrize(("fault", "enders"), WAYS)
+@pytest.mark.parametrize(("first", "second"), [(30, 2), (3, 2)])
+def test_the_second_fault_lasts_for_its_own_time(fault, enders, first, second):
+    with struck_twice(fault, enders, first, second) as c:
+        c.run(1.9)
+        assert not runs(c)
+        c.run(0.2)
+        assert runs(c)
+
+
+@pytest.mark.parametrize(("fault", "enders"), WAYS)
+def test_a_second_fault_without_an_end_stays(fault, enders):
+    with struck_twice(fault, enders, 5, None) as c, c.fork() as fork:
+        for one in c, fork:
+            one.run(10)
+            assert not runs(one)
+
+
+@pytest.mark.parametrize("fault", ["crash", "pause"])
+def test_overlapping_faults_last_until_the_later_end(fault):
+    with struck_twice(fault, [], 6, 2) as c:
+        c.run(3.9)
+        assert not runs(c)
+        c.run(0.2)
+        assert runs(c)
+
+
+def test_a_run_of_0_8_keeps_the_earlier_end():
+    with struck_twice("crash", ["restart"], 5, None, revision=5) as c:
+        c.run(4)
+        assert runs(c)
