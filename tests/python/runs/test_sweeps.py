@@ -192,7 +192,7 @@ def test_a_sweep_of_0_7_with_generated_faults_resumes(tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.linux("it runs a program")
-def test_a_program_s_sweep_of_0_8_resumes_only_with_its_revision(tmp_path):
+def test_a_program_s_sweep_of_0_8_resumes_with_its_revision(tmp_path):
     file, echo = tmp_path / "rows", q.Program(f"{ROOT}/examples/programs/python/echo.py")
     asked = {"workload": "echo", "nodes": 1, "time": 0.2, "measure": ["events"], "jobs": 1, "save": file}
     q.sweep(echo, seeds=1, revision=5, **asked)
@@ -200,10 +200,25 @@ def test_a_program_s_sweep_of_0_8_resumes_only_with_its_revision(tmp_path):
     head = json.loads(head) | {"quorate": "0.8.0", "revision": 5}
     del head["sweep"]["options"]["revision"]
     file.write_text(f"{json.dumps(head)}\n{row}\n")
-    for other in {}, {"revision": 4}:
+    for other in 4, 6:
         with pytest.raises(q.ForeignError, match="another version"):
-            q.sweep(echo, seeds=2, **other, **asked)
-    assert len(q.sweep(echo, seeds=2, revision=5, **asked)) == 2
+            q.sweep(echo, seeds=2, revision=other, **asked)
+    assert len(q.sweep(echo, seeds=2, **asked)) == 2
+    assert len(q.sweep(echo, seeds=3, revision=5, **asked)) == 3
+
+
+def test_a_sweep_of_0_8_goes_on_with_that_release_s_runs(tmp_path):
+    plan = q.Plan().crash(1, at=0.1, for_=0.5).restart(1, at=0.2).crash(1, at=0.3)
+    file, asked = tmp_path / "rows", {"time": 1, "measure": ["events"], "plan": plan, "jobs": 1}
+    q.sweep(save=file, seeds=1, revision=5, **asked)
+    head, row = file.read_text().splitlines()
+    head = json.loads(head) | {"quorate": "0.8.0"}
+    del head["sweep"]["options"]["revision"]
+    file.write_text(f"{json.dumps(head)}\n{row}\n")
+    with pytest.raises(q.ForeignError, match="revision=5"):
+        q.sweep(save=file, seeds=2, revision=6, **asked)
+    resumed = q.sweep(save=file, seeds=2, **asked).hash
+    assert resumed == q.sweep(seeds=2, revision=5, **asked).hash != q.sweep(seeds=2, **asked).hash
 
 
 def test_rows_of_two_revisions_are_not_mixed(tmp_path):

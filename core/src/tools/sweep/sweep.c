@@ -512,6 +512,19 @@ static bool differs_from_0_6(const struct cluster *c, const struct directive *d)
            (directive_is_drawn(d) && (c->config.founders || d->verb == FAULT_PAUSE || d->effect >= 0));
 }
 
+/* Whether the plan may end a crash or pause before its duration has passed, and then begin another. */
+static bool ends_early(const struct plan *plan) {
+    bool timed = false, revives = false;
+    size_t stops = 0;
+    for (const struct directive *d = plan->directives; d < plan->directives + plan->count; d++) {
+        revives |= d->verb == FAULT_RESTART || d->verb == FAULT_RESUME;
+        if (!verb_of(d->verb)->stops) continue;
+        timed |= d->hold || d->length.kind || d->timing == FAULT_DURING;
+        stops += d->timing == FAULT_EVERY || d->moment_count ? 2 : 1;
+    }
+    return timed && revives && stops > 1;
+}
+
 static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
     const char *link_axis = NULL;
     int64_t begins = INT64_MAX, heals = -1;
@@ -547,6 +560,7 @@ static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
             link_axis = s->axes[i - 1].name;
             begins = d->at;
         }
+        if (plan.count && runtime_has(&c->config, BEHAVIOUR_EARLY_ENDS) && ends_early(&plan)) rows_since(s, ROWS_NEW);
         plan_free(&plan);
     }
     if (has_orders && has_triggers && runtime_has(&c->config, BEHAVIOUR_WATCHED_ORDERS)) rows_since(s, ROWS_OF_0_8);
@@ -689,6 +703,16 @@ static qrt_status read_all(struct sweep *s, struct error *e) {
                      s->rows);
 }
 
+/* A file of 0.8.0 goes on with that release's runs. Not so if the caller runs the rows: it has its own options. */
+static qrt_status adopt_saved_revision(struct sweep *s, struct error *e) {
+    bool is_named = has(s->options, "revision") || axis_named(s, "revision") < s->axis_count;
+    if (s->since != ROWS_NEW || s->own || is_named || !s->save || !sweep_file_is_of_0_8(s->save)) return QRT_OK;
+    if (!s->options) json_object_set_new(s->root, "options", s->options = json_object());
+    put_text(s->options, "revision", REVISION_OF_0_8);
+    s->since = ROWS_OF_0_4;
+    return try_points(s, e);
+}
+
 struct sweep *sweep_new(struct bytes text, const struct protocol *own, const struct machine_class *machine,
                         struct error *e) {
     struct sweep *s = mem_zero(1, sizeof *s);
@@ -699,6 +723,7 @@ struct sweep *sweep_new(struct bytes text, const struct protocol *own, const str
     s->root = option_parse_json(&sweep_table, text, e);
     qrt_status status = s->root ? read_all(s, e) : QRT_EPARSE;
     if (!status) status = try_points(s, e);
+    if (!status) status = adopt_saved_revision(s, e);
     if (!status) judge_options(s);
     if (!status && *s->doubt && !json_object_get(s->root, "from"))
         warning_set("%s", s->doubt); /* once, not for parts */

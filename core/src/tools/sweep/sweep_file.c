@@ -129,6 +129,14 @@ void sweep_saved_free(struct sweep_saved *saved) {
     json_decref(saved->used);
 }
 
+bool sweep_file_is_of_0_8(const char *path) {
+    struct sweep_saved saved;
+    struct error unread = {0};
+    bool is = !sweep_saved_read(&saved, path, &unread) && !strcmp(text_at(saved.head, "quorate"), "0.8.0");
+    sweep_saved_free(&saved);
+    return is;
+}
+
 static void put_code(json_t *head, json_t *code) {
     if (!code) return;
     json_object_set(head, "code", code);
@@ -164,6 +172,11 @@ static qrt_status resume(struct sweep_saved *saved, json_t *head, enum sweep_row
     put_code(head, json_object_get(saved->head, "code"));               /* other code is no other sweep */
     if (whole_at(saved->head, "revision") > whole_at(head, "revision")) /* its release was more cautious */
         json_object_set(head, "revision", json_object_get(saved->head, "revision"));
+    if (since == ROWS_NEW && !strcmp(text_at(saved->head, "quorate"), "0.8.0"))
+        return error_set(e, QRT_EFOREIGN,
+                         "%.200s was written by another version, 0.8.0, whose runs may differ: continue it with the "
+                         "option revision=" REVISION_OF_0_8 ", or save to a new file",
+                         saved->path);
     if (!json_equal(saved->head, head))
         return error_set(e, QRT_EFOREIGN,
                          "%.200s does not belong to this sweep, or another version than this one (%s) wrote it: save "

@@ -32,6 +32,7 @@ typedef void sweep_row_fn(void *context, uint64_t point, uint64_t seed, uint64_t
  * differ. Refuses that of another version too, unless that version made the same rows. */
 qrt_status sweep_file_open(struct sweep_file *f, const char *path, json_t *spec, enum sweep_rows since, size_t columns,
                            sweep_row_fn *row, void *context, struct error *e);
+bool sweep_file_is_of_0_8(const char *path);
 void sweep_file_add(struct sweep_file *f, uint64_t point, uint64_t seed, uint64_t hash, const double *values,
                     size_t columns);
 /* Records that repeated runs gave other results, so that the next rows count as those of other code. */
