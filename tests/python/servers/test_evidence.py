@@ -45,7 +45,11 @@ def test_a_suite_without_a_pass_has_a_caveat(flags, chosen):
 
 @pytest.mark.parametrize(
     ("handler", "cause"),
-    [("logging.exception('going on')", "no lease"), ("raise OSError('two\\nlines')", "OSError")],
+    [
+        ("logging.exception('going on')", "no lease"),
+        ("raise OSError('two\\nlines')", "OSError"),
+        ("logging.exception('cannot go on'); sys.exit('Shutting down')", "IndexError"),
+    ],
 )
 def test_only_an_unhandled_exception_is_the_cause_of_an_exit(handler, cause):
     source = f"import logging, sys, time\ntime.sleep(2)\ntry: [][0]\nexcept: {handler}\nsys.exit('no lease')"
@@ -99,6 +103,13 @@ def test_a_restart_policy_covers_a_leak(policy, restarts):
     test = CALL + "quorate-fault leak web within=1; sleep 2; quorate-fault wait_ready web timeout=2"
     result = checked(q.Server(services={"web": IDLE | {"restart": policy}}, test=test), time_limit=9)
     assert result.workload["restarts"] == restarts and result.ok == bool(restarts)
+
+
+@pytest.mark.parametrize(("restarts", "idle"), [(1, False), (2, True)])
+def test_one_restart_after_a_leak_is_no_idle_fault_if_the_policy_was_faster(restarts, idle):
+    test = CALL + "quorate-fault leak web within=1" + restarts * "; sleep 3; quorate-fault restart web"
+    result = checked(q.Server(services={"web": IDLE | {"restart": "always"}}, test=test), time_limit=9)
+    assert ("never happened" in str(result)) == idle
 
 
 @pytest.mark.parametrize(("unused", "value"), [("", "a"), (0, 7)])

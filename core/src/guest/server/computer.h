@@ -39,6 +39,7 @@ struct computer {
     struct task task;                 /* of a node: init. A client's computer runs it in place of the client */
     bool in_setup;                    /* its setup has begun and not ended, perhaps before a crash */
     bool stopping, restart_waits;     /* its commands have got the stop signal; a restart has come since */
+    bool revived;                     /* its policy has answered a leak, so a test's restart need do nothing */
     struct child_ending ending;       /* of that stop */
     int64_t excused_until;            /* a time of the run: an earlier exit answers an I/O error */
     bool awaits_disk;                 /* it is down after such an exit */

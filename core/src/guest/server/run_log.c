@@ -113,6 +113,15 @@ struct cause run_log_exit_cause(struct run_log *log, uint16_t node, int64_t sinc
     return r->message_time >= since ? r->message : (struct cause){0};
 }
 
+/* A server that has logged a fatal exception may still say that it ends. */
+static bool is_farewell(const char *line) {
+    static const char *const words[] = {"shutting down", "shutdown", "exiting", "stopping", "stopped", "bye"};
+    for (; *line; line++)
+        for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+            if (text_begins_caseless(line, words[i])) return true;
+    return false;
+}
+
 static void take_exception(struct run_log *log, int64_t time, uint16_t node, const char *text) {
     struct stack_reader *r = reader_for(log, node);
     text_fit(r->exception, sizeof r->exception, "%s", text);
@@ -190,7 +199,7 @@ void run_log_scan(struct run_log *log, int64_t time, uint16_t host, struct bytes
         if (text_skip(&rest, "quorate: ")) return;
         cause_read_words(&r->message, text);
         r->message_time = time;
-        r->outlived |= r->caught || text_skip(&rest, "fatal: ");
+        r->outlived |= (r->caught && !is_farewell(text)) || text_skip(&rest, "fatal: ");
     }
 }
 

@@ -19,6 +19,8 @@ bool sim_servers_is_stopping(const struct sim *s, uint16_t node) {
 bool sim_servers_hit(struct sim *s, const struct directive *d, uint16_t node, uint8_t fate) {
     struct computer *c = servers_computer(s, node);
     if (d->verb != FAULT_CRASH && d->verb != FAULT_RESTART) return false;
+    if (d->verb == FAULT_RESTART && c->revived && s->nodes[node].host.up) faults_note(s->faults, d, MISS_NONE);
+    c->revived = false;
     c->restart_waits = d->verb == FAULT_RESTART && c->stopping;
     c->awaits_disk = false;
     if (d->verb == FAULT_RESTART ? !c->stopping : !d->grace || !c->child) return false;
@@ -85,7 +87,7 @@ void sim_servers_note_no_memory(struct sim *s, uint16_t node) {
     int64_t delay = computer_restart(c, s->nodes[node].host.mono);
     if (!delay) return;
     s->servers->restarts[node]++;
-    c->restart_waits = true;
+    c->restart_waits = c->revived = true;
     servers_alarm(s, ALARM_STOP, node, s->now + delay);
 }
 
