@@ -170,6 +170,12 @@ class OwnRuns:
 
     def shared(self, run: SeedRun) -> str:
         """What the nodes share in the run's seed, or ""."""
+
+        def unjudged(kind: type[Node]) -> None:
+            with silenced():
+                SeedRun(kind, {"draws": "0.6", **self._spec}, run.seed, record=False).close()
+
+        self._sharing.follow(unjudged)
         return self._sharing.explain(partial(self.outcome, run.seed))
 
     def outcome(self, seed: int, kind: type[Node]) -> list[object]:

@@ -80,6 +80,31 @@ def counted(run):
     assert examined(tmp_path, SPREAD, kind).ok
 
 
+UNDOES = """import quorate as q
+class S: owner = None
+G = {"owner": None}
+class P(q.Node):
+    judged_by, owner = "", None
+    def on_start(self): alias = G; PLACE = None
+    def on_propose(self, value, ticket):
+        alias = G
+        seen, PLACE = SEEN, self.id
+        self.set_timer("free", 0.5)
+        self.reply(ticket, str(seen))
+    def on_timer(self, name): alias = G; PLACE = None
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("reads", [True, False])
+@pytest.mark.parametrize("place", ["P.owner", "type(self).owner", "S.owner", "alias['owner']"])
+def test_sharing_that_is_undone_when_the_run_ends(loaded, place, reads):
+    kind = loaded(UNDOES.replace("SEEN", "PLACE" if reads else "0").replace("PLACE", place))
+    kind.fault_model = {"crashes": "0"}
+    grade = q.grade(kind, seeds=1, nodes=3, events=100)
+    assert ("nodes share the variable" in str(grade)) == reads and "invariants" not in vars(kind)
+
+
 def test_the_cache_of_a_pure_function_costs_nothing(tmp_path, loaded):
     code = "@functools.cache\ndef square(n): return n * n"
     assert examined(tmp_path, SPREAD, loaded(SHARES % (code, "state", "square(self.id)"))).ok

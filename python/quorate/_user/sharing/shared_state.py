@@ -22,7 +22,9 @@ from quorate._user.protocols.node import Node
 from quorate._user.sharing.shared_code import Key, is_dispatch, path_of
 from quorate._user.sharing.shared_watch import JUDGES, SharedWatch, is_cache
 
-# A change may be undone before the run ends, as in a mailbox. Then only the source shows it.
+_STEPS_FOLLOWED = 500  # of a run, after each of which the variables are compared
+_VALUES_COMPARED = 10**6  # at most, in all these steps
+# A change may be undone before the run ends, as in a mailbox. After these steps, only the source shows it.
 _UNDONE = (
     r"(global|nonlocal) .*\b{0}\b|del .*\b{0}\[|\b{0}(\[.*\])*\.(pop\w*|remove|discard|clear|get_nowait)\("
 )
@@ -73,6 +75,22 @@ class Sharing:
         for holder, key in self._watch.changes():
             self._changed[id(holder), key] = self._watch.holders[id(holder)][1].get(key)
         return bool(self._changed)
+
+    def follow(self, run: Callable[[type[Node]], None]) -> None:
+        """Notes the changes after each of a run's first steps. An invariant is called at these times."""
+        steps = iter(range(min(_STEPS_FOLLOWED, _VALUES_COMPARED // (self._watch.size + 1))))
+
+        def goes_on(_: object) -> bool:
+            self.changes()
+            return next(steps, None) is not None
+
+        key = ("attribute", "invariants")
+        own = [vars(self._kind)[key[1]]] if key[1] in vars(self._kind) else []
+        _assign(self._kind, key, [goes_on])  # a subclass would get what handlers assign to `type(self)`
+        try:
+            run(self._kind)
+        finally:
+            _assign(self._kind, key, *own)
 
     def explain(self, run: Callable[[type[Node]], Sequence[object]]) -> str:
         """Names the variable that nodes share, or returns "". ``run(kind)`` runs a seed with a class, and
