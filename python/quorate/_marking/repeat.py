@@ -15,7 +15,7 @@ from quorate._marking.exam import CLAIMED, DECLARED, SERVED, apart
 from quorate._user.properties.specification import regrouped
 from quorate._user.protocols.node import Node
 from quorate._user.source.code_hash import hash_of_bytes
-from quorate._user.source.locate import file_name, found_at
+from quorate._user.source.locate import file_name, found_at, warn_of_other_version
 from quorate._user.source.record import Place
 from quorate.errors import NotFoundError, ParseError
 
@@ -58,11 +58,13 @@ def recall_hand_in(
     claims = list(found(place.get("claims", [])))
     name = file_name(place["file"])
     names = (place.get("from_root"), name, place.get("called"))
-    main = _first(Path(place["file"]), *(near / str(one) for one in names if one))
-    main = main or _from_notebook(near / name)
+    copy = _first(*(near / str(one) for one in names if one))
+    main = _first(Path(place["file"])) or copy or _from_notebook(near / name)
     if main is None:
         raise NotFoundError(f"the run needs {name}: put that file beside the run's file")
     hashes = {"sources": hand_ins.hash_of(main), "hash": hash_of_bytes(main.read_bytes())}
+    if beside and copy and hand_ins.hash_of(copy) != hashes["sources"]:
+        warn_of_other_version(main, copy)
     declared = {
         name: value
         for name, value in dict(place["declared"]).items()

@@ -77,6 +77,16 @@ def test_a_student_replays_a_fix_in_a_helper(tmp_path):
 
 
 @pytest.mark.slow
+def test_a_replay_says_that_it_ignores_the_fix_beside_it(tmp_path):
+    marked(tmp_path, {"echo.py": MAIN, "util.py": UTIL + " / 0"}, feedback=tmp_path / "home")
+    command = [sys.executable, "-Bm", "quorate", "replay", *(tmp_path / "home").glob("*.run.json")]
+    for fixed in (False, True):
+        write(tmp_path / "home", {"echo.py": MAIN, "util.py": UTIL + ("" if fixed else " / 0")})
+        done = subprocess.run(command, capture_output=True, text=True)
+        assert (f"and not {tmp_path / 'home/echo.py'}, which has other code" in done.stderr) == fixed
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("data", "cause"), [("[*{*'abcdefgh'}]", "sorted()"), ("random.random()", "self.random")]
 )

@@ -69,15 +69,20 @@ def found_at(place: Place, beside: Path | None = None) -> Any:
             f"the run needs {name} in {file}, and that file is gone: put it back, or {advice}"
         )
     if _is_name(home.module) and (other := other_version(home)):
-        warnings.warn(
-            f"the replay loads {home.file}, and not {other.file}, which has other code: to judge that code, "
-            'write its path as "file" in the run\'s file',
-            stacklevel=1,
-        )
+        warn_of_other_version(home.file, other.file)
     found = member(load(home), name)
     if found is None:
         raise NotFoundError(f"the run needs {name} in {home.file}, and that file no longer has it")
     return found
+
+
+def warn_of_other_version(file: Path, other: Path) -> None:
+    """The user may expect that the replay tests a fix in `other`."""
+    warnings.warn(
+        f"the replay loads {file}, and not {other}, which has other code: to judge that code, "
+        'write its path as "file" in the run\'s file',
+        stacklevel=1,
+    )
 
 
 def _home_now(file: str, module: str, beside: Path | None) -> Home | None:
