@@ -212,6 +212,13 @@ void specified_recur(struct cluster *c, int64_t since) {
     }
 }
 
+void specified_excuse_recurrence(struct cluster *c, int64_t time, const char *why) {
+    for (uint64_t left = c->specified ? claims_of_progress(c->specified->of) : 0; left; left &= left - 1) {
+        struct property *p = property_of(c, (size_t)__builtin_ctzll(left));
+        if (p->verdict == VERDICT_VIOLATED && p->time == time) property_set(p, VERDICT_UNKNOWN, why);
+    }
+}
+
 /* ---- states ---- */
 
 /* Violates the claim for good. */

@@ -43,6 +43,8 @@ void specified_end(struct cluster *c);
 /* The same if the run repeats for ever what it has done since that time. So each `eventually` must hold now, and no wait
  * may have lasted since then. */
 void specified_recur(struct cluster *c, int64_t since);
+/* The goals that specified_recur has violated at that time become unknown. */
+void specified_excuse_recurrence(struct cluster *c, int64_t time, const char *why);
 size_t specified_violations(const struct cluster *c); /* that no later event can take back */
 struct claims_heard specified_heard(const struct cluster *c);
 

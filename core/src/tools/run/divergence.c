@@ -20,6 +20,23 @@ bool replay_fails_again(const struct runner *r) {
     return false;
 }
 
+bool replay_is_unfair(const struct runner *r) {
+    uint64_t saved = r->spec.former_hash;
+    return r->spec.decided_by && saved && saved != trace_hash(cluster_trace(r->cluster)) && !cluster_rests(r->cluster);
+}
+
+void replay_excuse_stall(struct runner *r) {
+    static const char why[] = "the changed code has left the saved steps, and the plan holds back its other messages "
+                              "and timers; run explore again";
+    if (!replay_is_unfair(r)) return;
+    specified_excuse_recurrence(r->cluster, r->spec.decided_by, why);
+    if (!r->undecided) return;
+    const char *name = r->spec.stall == RUN_DEADLOCK ? DEADLOCK : EVENTUALLY_DECIDED;
+    struct property p = property_of_run(r->cluster, BY_RUN, name, NULL);
+    property_set(&p, VERDICT_UNKNOWN, why);
+    cluster_tell(r->cluster, &p);
+}
+
 void replay_excuse_paths(struct runner *r) {
     if (!code_is_lua(r->spec.code) || runtime_has(&r->cluster->config, BEHAVIOUR_UNHASHED_ERRORS)) return;
     if (!replay_diverges(r) || !replay_fails_again(r) || !verdicts_violate(&r->result.verdicts, "no-exception")) return;

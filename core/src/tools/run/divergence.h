@@ -5,6 +5,11 @@
 
 bool replay_diverges(const struct runner *r);    /* r has ended */
 bool replay_fails_again(const struct runner *r); /* it violates a property that its file names */
+/* Whether edited code has left the steps of a liveness counterexample, and could still act. The plan holds back its
+ * other messages and timers, so the run is not fair. Call it after the run's last event. */
+bool replay_is_unfair(const struct runner *r);
+/* If so, the liveness properties that it has violated become unknown. */
+void replay_excuse_stall(struct runner *r);
 /* If an old release has hashed the paths in an error that recurs, forgets the saved hash, and leaves a warning. */
 void replay_excuse_paths(struct runner *r);
 /* Sets QRT_EFAILED, and says why. second: the hash of a second replay; 0: unknown. */

@@ -70,7 +70,10 @@ json_t *recall_decide(json_t *run, const json_t *found) {
         buffer_printf(&text, "%s has " SINCE ": the replay may differ", changed->words);
         recall_warn(decision, "warnings", &text);
     }
-    if (retraced || json_object_size(given) > has(given, "properties")) put_text(run, "hash", "0");
+    if (retraced || json_object_size(given) > has(given, "properties")) {
+        if (has(run, "decided_by")) put_text(run, "former_hash", text_at(run, "hash"));
+        put_text(run, "hash", "0");
+    }
     if (has(given, "settle")) json_object_set(run, "settle", json_object_get(given, "settle"));
     decide_settings(run, found, changed, decision);
     drop_replaced(run, "properties", given);

@@ -188,6 +188,7 @@ void runner_end(struct runner *r) {
     struct runtime_counts counts;
     size_t i;
     json_t *name;
+    replay_excuse_stall(r);
     if (!s->probed) specified_end(c);
     cluster_judge(c, (struct check_budget){CHECK_SECONDS, CHECK_MEMORY}, 0, &(struct error){0});
     if (!cluster_transacted(c, cluster_history(c)) && cluster_promises_linearizability(c)) cover_reads(r);

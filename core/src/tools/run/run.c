@@ -13,6 +13,7 @@
 #include "protocol/untimed.h"
 #include "tools/run/catch_up.h"
 #include "tools/run/culprit.h"
+#include "tools/run/divergence.h"
 #include "tools/run/liveness.h"
 #include "tools/run/locks.h"
 #include "tools/run/pace.h"
@@ -382,6 +383,7 @@ static bool settles(struct runner *r) {
  * that is over. */
 static bool awaits_debts(struct runner *r) {
     if (!checkers_owed(r->cluster->checkers)) return false;
+    if (r->spec.stall == RUN_OWING && replay_is_unfair(r)) return false; /* open debts are unknown */
     if (!r->debts_due) r->debts_due = time_add(runner_after_arrivals(r, now_of(r)), DEBTS_NS);
     if (r->debts_due < r->drained + r->spec.settle) r->debts_due = r->drained + r->spec.settle;
     bool rests = cluster_rests(r->cluster) || r->spec.stall == RUN_OWING; /* or it only repeats itself */

@@ -199,6 +199,7 @@ static const struct option_spec fields[] = {
     {"protocol", OPTION_TEXT, AT(protocol), .required = true, .help = "the name of the protocol"},
     {"seed", OPTION_ANY, .help = "for people; the run takes the option seed"},
     {"hash", OPTION_DOCUMENT, AT(hash), .read = read_hash, .help = "of the recorded run's trace"},
+    {"former_hash", OPTION_DOCUMENT, AT(former_hash), .read = read_hash, .internal = true, .help = "the same, if this replay may differ"},
     {"violated", OPTION_LIST, .help = "the properties that the recorded run has violated"},
     {"program", OPTION_OBJECT, .read = read_program, .help = "the command of the nodes, if they are programs"},
     {"time_scale", OPTION_DURATION, AT(election_timeout), 1e-6, 3600, .help = "the unit of time, if no option election_timeout gives it"},

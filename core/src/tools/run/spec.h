@@ -47,6 +47,7 @@ struct run_spec {
     int64_t aims;         /* 1: it was saved by 0.5 or earlier; see runtime_config.old_aims */
     bool read_all_keys;   /* of a class: after faults, a client reads every key. For programs, `revision` says it */
     uint64_t hash;        /* of the recorded run; 0 unknown */
+    uint64_t former_hash; /* the same, if recall.h has cleared `hash` for one replay; it is never saved */
     char version[32];     /* of the Quorate that recorded it; "": unknown */
     json_t *code;         /* the record of the user's code (code.h), shared and never changed; NULL: no such code */
     int64_t snapshots;    /* the format of that machine's snapshots; 0: the latest that it has */
