@@ -558,6 +558,17 @@ static void write_body(const struct exporter *w, const json_t *touches, struct e
     if (!w->lua) wrap_in_function(w->out);
 }
 
+/* The test of a failure must fail. The steps of a liveness counterexample prove nothing about other code. */
+static void check_that_it_fails(struct cluster *c, const struct exporter *w, enum script_start start, struct error *e) {
+    bool stalls = w->wish->replay.stalls;
+    if (start == FROM_REPLAY ? !stalls : cluster_has_failed(w->cluster)) return;
+    if (stalls)
+        error_set(e, QRT_EUNSUPPORTED, "fixed steps cannot test liveness; use q.explore(...)%cassert_ok()",
+                  w->lua ? ':' : '.');
+    else if (cluster_has_failed(c))
+        error_set(e, QRT_EUNSUPPORTED, "it would pass without a fix");
+}
+
 /* Steps that are spelled out have other ids than in their plan, so only the verdict can be compared. */
 static void write_run(struct cluster *c, const struct sim_rerun *r, struct exporter *w, enum script_start start,
                       struct error *e) {
@@ -579,6 +590,7 @@ static void write_run(struct cluster *c, const struct sim_rerun *r, struct expor
         if (!same && w->wish->regression && start != FROM_REPLAY)
             same = cluster_has_failed(w->cluster) == cluster_has_failed(c);
         if (!e->status && !same) error_set(e, QRT_EUNSUPPORTED, "%s", why_different(r));
+        if (w->wish->regression && (!e->status || replay->stalls)) check_that_it_fails(c, w, start, e);
     }
     cluster_free(w->cluster);
     json_decref(w->file);
@@ -614,6 +626,6 @@ qrt_status play_script(struct cluster *c, const struct script_wish *wish, struct
     if (!r) error_set(&why, QRT_ETOOLARGE, "its calls were too large to be recorded");
     sim_rerun_free(r);
     if (!why.status) return QRT_OK;
-    return error_set(e, why.status, "no script repeats this run: %s. To keep the run, save the cluster's trace",
-                     why.text);
+    return error_set(e, why.status, "no %s repeats this run: %s. To keep the run, save the cluster's trace",
+                     wish->regression ? "regression test" : "script", why.text);
 }

@@ -26,6 +26,7 @@ struct play_replay { /* the saved run from which a cluster comes */
     /* Sets *file to the run's file, and returns a cluster as its replay leaves it, or NULL. until: where that file is
      * cut; 0: nowhere. */
     struct cluster *(*repeat)(const void *run, int64_t until, struct json_t **file, struct error *e);
+    bool stalls; /* it is a liveness counterexample */
 };
 
 struct play_user {

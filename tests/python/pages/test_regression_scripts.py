@@ -162,3 +162,19 @@ def test_a_script_imports_its_protocol_from_another_directory(tmp_path, monkeypa
     monkeypatch.chdir(tmp_path)
     script = q.PlaySession(q.Cluster(Hasty)).script()
     subprocess.run([sys.executable, "-c", script], check=True, capture_output=True)
+
+
+class Silent(q.Node):
+    judged_by = ""
+
+    def on_propose(self, value, ticket):
+        self.state = value
+
+
+@pytest.mark.parametrize("goal", [{"deadlock": True}, {"eventually": {"it": lambda nodes: False}}])
+def test_a_liveness_counterexample_gives_no_test(goal):
+    found = q.explore(type("Stalls", (Silent,), goal), nodes=1, proposals=["a"]).violations[0]
+    session = q.PlaySession(q.replay(found.run, protocol=type("Stalls", (Silent,), goal)))
+    with pytest.raises(q.UnsupportedError, match=r"use q\.explore\(\.\.\.\)\.assert_ok\(\)"):
+        session.script(regression=True)
+    assert "assert c.hash" in session.script()
