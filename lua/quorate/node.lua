@@ -445,6 +445,8 @@ local function propose(own, ticket, value)
    end
 end
 
+local as_argument = setmetatable({}, { __mode = "k" }) -- the tables that were given as `byzantine`
+
 --- The protocol with these Byzantine nodes; without any, the protocol itself.
 function node.mixed(class, byzantine)
    if byzantine == nil then
@@ -454,7 +456,7 @@ function node.mixed(class, byzantine)
       "byzantine needs a protocol of your own; the fault `lie` falsifies messages of a built-in protocol")
    validate(class)
    local mixed = setmetatable(arguments.copy(class), getmetatable(class))
-   mixed.byzantine = byzantine
+   mixed.byzantine, as_argument[byzantine] = byzantine, true
    return mixed
 end
 
@@ -514,6 +516,7 @@ function node.driver(class, copied)
    end
    local known = shared.constants(owners)
    local claims = specification.new(class, known)
+   claims.given[#claims.given + 1] = as_argument[class.byzantine] and "byzantine" or nil -- an exported script needs it
    local driver = {
       class = class, known = known, watch = watch.new(known), claims = claims,
       specification = claims.json,

@@ -363,6 +363,12 @@ static void write_import(const struct exporter *w, const char *own) {
     buffer_printf(w->out, strcmp(name, own) ? " as %s\n" : "\n", own);
 }
 
+/* A run file names its Byzantine nodes itself, but only for its own language. */
+static const char *argument_at(const struct exporter *w, size_t i) {
+    const char *name = text_of(json_array_get(w->wish->arguments, i));
+    return has(w->file, "code") && !strcmp(name, "byzantine") ? NULL : name;
+}
+
 static void write_source(const struct exporter *w, const char *own) {
     const char *comment = w->lua ? "--" : "#";
     if (!*w->wish->source)
@@ -372,15 +378,11 @@ static void write_source(const struct exporter *w, const char *own) {
     else
         write_import(w, own);
     for (size_t i = 0; i < json_array_size(w->wish->arguments); i++)
-        buffer_printf(w->out, "%s Define %s here, as you gave it to the cluster.\n", comment,
-                      text_of(json_array_get(w->wish->arguments, i)));
-    if (protocol_byzantine(w->cluster->config.protocol).count)
-        buffer_printf(w->out, "%s If you gave the cluster the argument `byzantine`, add it below.\n", comment);
+        if (argument_at(w, i))
+            buffer_printf(w->out, "%s Define %s here, as you gave it to the cluster.\n", comment, argument_at(w, i));
 }
 
 static void write_replay(const struct exporter *w) {
-    bool of_lua = !strcmp(text_at(json_object_get(w->file, "code"), "language"), "lua");
-    if (of_lua != w->lua) json_object_del(w->file, "code");
     buffer_printf(w->out, w->lua ? "\nlocal run = " : "\nrun = ");
     write_json(w, w->file);
     buffer_printf(w->out, w->lua ? "\nlocal c <close> = assert(q.replay(run, { " : "\nwith q.replay(run");
@@ -396,6 +398,8 @@ static void write_head(const struct exporter *w, json_t *options) {
     const struct protocol *p = c->config.protocol;
     const char *own = p->user ? p->name : c->config.machine == &c->machine ? c->machine_name : NULL, *name;
     json_t *named = json_object(), *value;
+    bool of_lua = !strcmp(text_at(json_object_get(w->file, "code"), "language"), "lua");
+    if (of_lua != w->lua) json_object_del(w->file, "code");
     if (own && (!is_identifier(own) || text_lists("c q run step seen", own))) own = "Custom";
     buffer_printf(w->out, w->lua ? "local q = require \"quorate\"\n" : "import quorate as q\n");
     if (own) write_source(w, own);
@@ -412,8 +416,8 @@ static void write_head(const struct exporter *w, json_t *options) {
     if (own && (w->file || !p->user)) write_code(w, p->user ? "protocol" : "machine", own);
     write_keywords(w, named);
     for (size_t i = 0; i < json_array_size(w->wish->arguments); i++) { /* without one, the script must not pass */
-        name = text_of(json_array_get(w->wish->arguments, i));
-        write_code(w, name, name);
+        name = argument_at(w, i);
+        if (name) write_code(w, name, name);
     }
     buffer_printf(w->out, !w->lua ? ") as c:\n" : w->file ? " }))\n" : " }\n");
     json_decref(named);

@@ -46,7 +46,7 @@ struct script_wish {
     bool lua, regression;
     const char *source; /* of the user's code: the name of a Python module, or a Lua expression; "": unknown */
     const char *path;   /* the directory from which that module is imported; "": Python finds it */
-    const struct json_t *arguments; /* the names of the cluster's arguments that are claims */
+    const struct json_t *arguments; /* the names of the cluster's arguments that are claims, and `byzantine` */
     struct play_replay replay;
 };
 /* script.c: the run of a simulated cluster as a script. */

@@ -48,8 +48,8 @@ class PlaySession:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         kind = getattr(cluster._user_code, "kind", None)
-        claims = sorted(given_to(kind).keys() - {"byzantine"})
-        ask(self._answer, "open", language="python", arguments=claims, **_import_of(as_written(kind)))
+        given = sorted(given_to(kind))
+        ask(self._answer, "open", language="python", arguments=given, **_import_of(as_written(kind)))
 
     def script(self, language: str = "python", *, regression: bool = False) -> str:
         """Returns a script that repeats the cluster's run so far, and asserts its trace hash.

@@ -178,3 +178,31 @@ def test_a_liveness_counterexample_gives_no_test(goal):
     with pytest.raises(q.UnsupportedError, match=r"use q\.explore\(\.\.\.\)\.assert_ok\(\)"):
         session.script(regression=True)
     assert "assert c.hash" in session.script()
+
+
+class Trusts(q.Node):
+    def on_message(self, sender, message):
+        self.decide(1, message)
+
+
+class Lies(q.Node):
+    def on_start(self):
+        for peer in self.peers:
+            self.send(peer, peer)
+
+
+def test_byzantine_nodes_are_not_left_out():
+    c = q.Cluster(Trusts, nodes=3, byzantine={1: Lies})
+    c.run(0.1)
+    script = re.sub(r"(?m)^from .*", "", q.PlaySession(c).script(regression=True))
+    assert "# Define byzantine here" in script
+    with pytest.raises(AssertionError, match="agreement"):
+        exec(script, {"Trusts": Trusts, "byzantine": {1: Lies}, "__name__": "__main__"})
+    with pytest.raises(AssertionError, match="agreement"):  # a run file names them
+        found = q.campaign(Trusts, 3, nodes=3, events=20, jobs=1, byzantine={1: Lies}).violations[0]
+        run(q.PlaySession(q.replay(found.run)).script(regression=True), Trusts)
+    printed = run_lua("""
+        local q, liars = require "quorate", { { on_message = print } }
+        local c = q.cluster { protocol = { on_message = print }, nodes = 3, byzantine = liars }
+        print(table.unpack(debug.getuservalue(c).claims.given))""")
+    assert printed.stdout == "byzantine\n"
