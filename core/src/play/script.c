@@ -33,8 +33,9 @@ struct exporter {
     bool lua;
     struct buffer *out;
     const struct script_wish *wish;
-    json_t *file;  /* of the replay with which it begins; else NULL */
-    json_t *names; /* its keys are the kinds and the timers that the steps name */
+    json_t *file;        /* of the replay with which it begins; else NULL */
+    json_t *names;       /* its keys are the kinds and the timers that the steps name */
+    const char *excused; /* the kind of caveat that does not fail a regression test; NULL: all do */
 };
 
 /* ---- values ---- */
@@ -464,6 +465,10 @@ static const char *const NAMES_CHECK[] = {
     "for _, name in ipairs(#result.violations == 0 and named or {}) do\n"
     "   assert(seen[name], \"no node has sent or set '\" .. name .. \"': rename it in this test, or export a new test\")\n"
     "end\n"};
+static const char *const ASSERT_EXCEPT[][2] = { /* before and after the kind of a caveat that a fix may cause */
+    {"    if not result.ok or any(one.kind != \"", "\" for one in result.caveats):\n    "},
+    {"local passed = result.ok\nfor _, one in ipairs(result.caveats) do passed = passed and one.kind == \"",
+     "\" end\nif passed then return end\n"}};
 /* clang-format on */
 
 static void write_line(const struct exporter *w, const char *call) {
@@ -498,6 +503,7 @@ static void write_check(const struct exporter *w) {
         write_value(w, names);
         buffer_printf(w->out, "%s", NAMES_CHECK[w->lua]);
     }
+    if (w->excused) buffer_printf(w->out, "%s%s%s", ASSERT_EXCEPT[w->lua][0], w->excused, ASSERT_EXCEPT[w->lua][1]);
     buffer_printf(w->out, w->lua ? "result:assert_ok()\n" : "    result.assert_ok()\n");
     json_decref(names);
 }
@@ -527,6 +533,12 @@ static const char *why_different(const struct sim_rerun *r) {
 
 static bool dictates_steps(const struct plan *plan) {
     return plan->count && plan->directives->verb == FAULT_HOLD;
+}
+
+static bool proposes(const struct plan *plan) {
+    for (size_t i = 0; i < plan->count; i++)
+        if (plan->directives[i].verb == FAULT_PROPOSE) return true;
+    return false;
 }
 
 /* The touches that the script's cluster has had when it is made: those of a replay, or the plan of a nemesis. */
@@ -588,6 +600,8 @@ static void write_run(struct cluster *c, const struct sim_rerun *r, struct expor
         bool renames = w->wish->regression && dictates_steps(plan);
         if (renames && w->file) name_in_file(w, options, json_array_get(touches, 0));
         if (renames && !w->file) touches_spell_out(touches, plan);
+        if (renames && !w->file && proposes(plan)) w->excused = "fault-never-happened";       /* a skipped step */
+        if (has(json_object_get(w->file, "code"), "settings")) w->excused = "other-settings"; /* they may be the fix */
         write_head(w, options);
         write_body(w, touches, e);
         bool same = trace_hash(cluster_trace(w->cluster)) == trace_hash(cluster_trace(c));

@@ -206,3 +206,39 @@ def test_byzantine_nodes_are_not_left_out():
         local c = q.cluster { protocol = { on_message = print }, nodes = 3, byzantine = liars }
         print(table.unpack(debug.getuservalue(c).claims.given))""")
     assert printed.stdout == "byzantine\n"
+
+
+class Stale(q.Node):
+    """A register that acknowledges a write before the other node has it."""
+
+    fault_model, waits = {"links": "reliable", "crashes": "0"}, False
+
+    def on_write(self, value, ticket):
+        if self.id != 1:
+            return self.refuse(ticket, leader=1)
+        self.state = value
+        self.send(2, ticket) if self.waits else self.reply(ticket)
+
+    def on_read(self, ticket):
+        self.refuse(ticket, leader=1) if self.waits and self.id != 1 else self.reply(ticket, self.state)
+
+    def on_message(self, sender, ticket):
+        self.reply(ticket) if self.id == 1 else self.send(1, ticket)
+
+
+def test_a_proposal_that_the_fix_refuses_is_a_skipped_step():
+    found = q.explore(Stale, nodes=2, clients=[["write a", "read"]]).violations[0]
+    script = q.PlaySession(q.replay(found.run)).script(regression=True)
+    with pytest.raises(AssertionError, match="linearizability"):
+        run(script, Stale)
+    run(script, Stale, waits=True)
+
+
+@pytest.mark.filterwarnings("ignore:.*since this run was saved")
+def test_a_fix_may_change_a_setting(monkeypatch):
+    script = q.PlaySession(q.replay(failure_of(Election, seeds=500))).script(regression=True)
+    edited = re.sub(r'"sources": "\w+"', '"sources": "0"', script)
+    with pytest.raises(AssertionError, match="violated"):
+        exec(edited, {"__name__": "__main__"})
+    monkeypatch.setattr(Election, "saves", True)
+    exec(edited, {"__name__": "__main__"})
