@@ -459,3 +459,17 @@ class P(q.Node):
     page = (tmp_path / "p.html").read_text("utf-8")
     before, after, *_ = page.partition("and after its restart")[2].split("</pre>")
     assert "learnt" in before and "learnt" not in after
+
+
+@pytest.mark.slow
+def test_a_lock_without_events_is_told_what_to_call():
+    class Lock(q.Node):
+        judged_by = "mutual-exclusion"
+
+        def on_propose(self, value, ticket):
+            self.send_all("hello")
+            self.reply(ticket)
+
+        def on_message(self, sender, message): ...
+
+    assert "no node called note_enter" in q.grade(Lock, seeds=1, events=20)["mutual-exclusion"].text

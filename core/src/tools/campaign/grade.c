@@ -521,7 +521,9 @@ static bool earns_nothing(const struct grade *g, const struct row *r, const char
     else if (is_progress(r) && !r->seeds)
         text = "no seed reached the point at which progress is required";
     else if (checkers_acts(r->name) && !r->seeds && !r->acted)
-        text = "no seed had anything to judge: no node decided, led or committed";
+        text = checkers_acts(r->name) & KIND(CRITICAL)
+                   ? "no seed had anything to judge: no node called note_enter"
+                   : "no seed had anything to judge: no node decided, led or committed";
     else if (checkers_acts(r->name) && !r->seeds)
         text = "no seed had anything to judge: the nodes note no events that this property is about";
     else if (!r->seeds && g->worked && !(g->exam && g->raised))
