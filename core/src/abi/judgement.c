@@ -121,6 +121,11 @@ static void put_outcome(json_t *root, const struct judgement *j) {
     if (*j->level && p.verdict == VERDICT_OK && !j->transactions.exact)
         outcome_caveat(&o, CAVEAT_PARTLY_CHECKED,
                        "only cycles were checked\n  the history is too large to search for an order");
+    if (j->nil_line)
+        outcome_caveat(&o, CAVEAT_PARTLY_CHECKED,
+                       "the empty read in line %u was not checked\n  an empty `read` fits any value. If it means that "
+                       "the key had no value, the history is violated: write `get` for `read`",
+                       j->nil_line);
     outcome_put(&o, root);
 }
 

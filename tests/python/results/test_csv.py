@@ -416,3 +416,28 @@ def test_the_answer_of_a_delete_is_judged_or_named(tmp_path, form, calls, expect
 def test_a_no_that_is_not_judged_is_named():
     assert "1 answer to delete" in answered("put,5,True delete,,False", "whole").check("kv").evidence
     assert "1 failed lock" in answered("acquire,,True release,,False", "whole").check("lock").evidence
+
+
+@pytest.mark.parametrize(
+    ("rows", "line"),
+    [
+        ("a,write,x,1,0,1\nb,read,x,1,2,3\nb,read,x,,4,5", 4),
+        ("b,read,x,,0,1\na,write,x,1,2,3\nb,read,x,,4,5\nc,read,y,,4,5", 4),
+        ("b,read,x,,0,1\na,write,x,1,2,3\nb,read,x,1,4,5", 0),
+    ],
+)
+def test_an_empty_read_that_may_hide_a_lost_write_is_a_caveat(rows, line):
+    result = q.History.parse("client,op,key,value,start,end\n" + rows).check("kv")
+    assert result.verdict == "ok" and [c.kind for c in result.caveats] == ["partly-checked"] * bool(line)
+    assert not line or (f"read in line {line} " in str(result) and "write `get`" in str(result))
+
+
+def test_a_read_of_nil_in_edn_fits_any_value():
+    events = [
+        "invoke :f :write :value 1",
+        "ok :f :write :value 1",
+        "invoke :f :read",
+        "ok :f :read :value nil",
+    ]
+    result = q.History.parse("\n".join(f"{{:process 0 :type :{e}}}" for e in events)).check("cas-register")
+    assert result.verdict == "ok" and not result.caveats

@@ -50,7 +50,8 @@ struct judgement {
     struct history observed;        /* what it searches if the model rewrites the history; else empty */
     bool searching;                 /* it is under way */
     struct transactions_result transactions;
-    char level[48]; /* the isolation level that they were judged at; "": the model has no levels */
+    char level[48];    /* the isolation level that they were judged at; "": the model has no levels */
+    uint32_t nil_line; /* of a read of nil that may hide a violation (unread.h), or 0 */
 
     const struct history_model *model;
     const char *unit, *remark; /* of the property's evidence; about the name of the level */

@@ -28,6 +28,7 @@ void write_history(struct sheet *s, const json_t *r) {
                    empty ? "nothing to judge" : verdict, whole_at(r, "operations"),
                    *level ? "transactions" : "operations", seconds_words(real_at(r, "seconds")).text,
                    *evidence ? "; evidence: " : "", evidence);
+    write_caveats(s, outcome, "property-unknown history-unknown nothing-checked");
     json_decref(outcome);
     sheet_line(s, "%s", text_at(r, "explanation"));
     if (*text_at(r, "measured")) sheet_line(s, "%s", text_at(r, "measured"));
