@@ -17,6 +17,7 @@
 #include "guest/process/child.h"
 
 #define NAME_MAX_BYTES 48
+#define CHANGED "the program has changed since this run was saved: the replay may differ"
 #define RANDOM_ADDRESSES \
     "its addresses, which are random because this system refuses the call personality; " CHILD_DOCKER_ADVICE
 
@@ -254,6 +255,13 @@ const struct protocol *program_define_server(json_t *given, struct error *e) {
 static const struct protocol *recall_server(json_t *saved, bool *changed, struct error *e) {
     json_t *value = server_complete(saved, true, e);
     *changed = !json_equal(json_object_get(value, "hashes"), json_object_get(saved, "hashes"));
+    const char *edited = value ? server_edited(saved) : NULL;
+    if (value && *changed) warning_set(CHANGED);
+    if (edited)
+        warning_set(
+            "%s%.150s has changed%s, but a replay uses the saved definition. To test the new one under the same "
+            "faults, repeat the test with this run's seed; for a shrunk run, give its \"plan\" to --plan",
+            *changed ? CHANGED ". Also " : "", edited, *changed ? "" : " since this run was saved");
     return value ? find_or_define(value, text_at(value, "name")) : NULL;
 }
 
@@ -262,6 +270,7 @@ const struct protocol *program_recall(json_t *saved, bool *changed, struct error
     if (is_server(saved)) return recall_server(saved, changed, e);
     json_t *value = command_complete(saved, true, &file, e);
     *changed = !json_equal(json_object_get(value, "hash"), json_object_get(saved, "hash"));
+    if (value && *changed) warning_set(CHANGED);
     return value ? find_or_define(value, file) : NULL;
 }
 

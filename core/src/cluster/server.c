@@ -81,6 +81,32 @@ static qrt_status read_file(const char *path, json_t *into, struct error *e) {
     return s;
 }
 
+/* A new reference to the absolute path of a definition, and a hash of its fields. NULL: it cannot be read. */
+static json_t *origin_of(const char *path) {
+    struct error e = {0};
+    struct os_about about; /* a pipe has no size, and cannot be read again */
+    char *here = *path == '/' ? NULL : command_folder(NULL, &e);
+    char *whole = mem_format("%s%s%s", here ? here : "", here ? "/" : "", path);
+    json_t *value = json_object(), *origin = NULL;
+    if (os_about(whole, &about) && about.size && !read_file(whole, value, &e)) {
+        char *text = text_of_json(value, JSON_SORT_KEYS);
+        origin = json_pack("{s:s, s:o}", "path", whole, "hash", hash_value(hash_bytes(text, strlen(text), 0)));
+        free(text);
+    }
+    json_decref(value);
+    free(whole);
+    free(here);
+    return origin;
+}
+
+const char *server_edited(const json_t *saved) {
+    const json_t *then = json_object_get(saved, "origin");
+    json_t *now = then ? origin_of(text_at(then, "path")) : NULL;
+    bool edited = now && !json_equal(now, then);
+    json_decref(now);
+    return edited ? text_at(then, "path") : NULL;
+}
+
 /* ---- completing ---- */
 
 /* NULL: the command has no such placeholder. */
@@ -267,6 +293,7 @@ static qrt_status complete(json_t *given, bool saved, json_t *value, struct erro
     if (child_lacks_tracing())
         return error_set(e, QRT_EUNSUPPORTED, "servers run only in virtual time, but %s", child_lacks_tracing());
     if (has(given, "file") && read_file(text_at(given, "file"), value, e)) return e->status;
+    if (has(given, "file")) json_object_set_new(value, "origin", origin_of(text_at(given, "file")));
     if (!has(given, "arguments")) json_object_del(given, "arguments"); /* those of the file stay */
     warn_of_overrides(value, given);
     json_object_update_recursive(value, given);

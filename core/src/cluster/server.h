@@ -9,5 +9,7 @@
 /* given: the fields of server_table. saved: they are a result of this function. Returns them without "file" and
  * "arguments", with the whole environment, an absolute folder, and "hashes" of the files that the commands name; or NULL. */
 json_t *server_complete(json_t *given, bool saved, struct error *e);
+/* The path of the TOML file of such a result, if that file now has other fields; else NULL. */
+const char *server_edited(const json_t *saved);
 /* Reads such a result, and borrows its texts. Its environments are never freed. */
 void server_read(json_t *value, struct server *out);

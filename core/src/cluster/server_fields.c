@@ -125,6 +125,7 @@ static const struct option_spec server_fields[] = {
     {"date", OPTION_ANY, .read = read_date, .help = "the day on which each run begins, or tomorrow (default: " SERVER_DATE ")"},
     {"shared_localhost", OPTION_BOOL, AT(shared_localhost), 0, 0, "false", .help = "a port of localhost leads to the one node that listens on it"},
     {"tools", OPTION_DOCUMENT, .internal = true, .help = "a folder that comes first in the PATH"},
+    {"origin", OPTION_OBJECT, .internal = true, .help = "the path and hash of its TOML file, in a saved run"},
     {"hashes", OPTION_OBJECT, .internal = true, .help = "of its files, in a saved run"},
     {0},
 };

@@ -196,3 +196,17 @@ def test_the_quoted_reason_is_that_of_the_named_test(chosen, quoted):
     Path("test_two.py").write_text(fixture + "def test_a(): assert 1 == 2\ndef test_b(broken): pass\n")
     result = checked(f"{CALL} PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 python3 -m pytest -k {chosen}")
     assert quoted in result["test"].text
+
+
+@pytest.mark.slow
+def test_a_replay_says_that_it_ignores_an_edit_of_the_definition():
+    file = Path("e.toml")
+    file.write_text(f'command = "sleep 99"\nready = "true"\ntest = "{CALL}exit $P"\n[environment]\nP = 1')
+    run = q.campaign(q.Server(file), nodes=1, seeds=1, jobs=1).causes[0]["run"]
+    file.write_text(file.read_text() + " # a comment changes nothing")
+    q.replay(run).close()
+    file.write_text(file.read_text().replace("P = 1", "P = 0"))
+    with pytest.warns(UserWarning, match="e.toml has changed .* saved definition"), q.replay(run) as c:
+        assert c.check().hash == run["hash"] and c.check().verdict == "violated"
+    file.unlink()
+    q.replay(run).close()

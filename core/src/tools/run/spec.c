@@ -139,7 +139,7 @@ static qrt_status read_program(const struct reading *r, const char *name, json_t
     const struct protocol *p = program_recall(saved, &changed, r->e);
     if (!p) return r->e->status;
     text_format(spec->protocol, sizeof spec->protocol, "%s", p->name);
-    if (changed) warning_set("the %s has changed since this run was saved: the replay may differ", name);
+    (void)name;
     if (changed) spec->hash = 0;
     return QRT_OK;
 }
