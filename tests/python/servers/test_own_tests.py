@@ -114,6 +114,12 @@ def test_a_test_that_does_not_end_is_hung_or_long(test, check, overdue, says):
     assert result.verdict == "unknown" and result.workload["overdue"] == overdue and says in str(result)
 
 
+@pytest.mark.slow
+def test_a_test_that_waits_passes_with_a_longer_time_limit():
+    assert "or --time-limit if it is meant to wait" in str(checked(CALL + "sleep 90"))
+    assert checked(CALL + "sleep 90", time_limit=100).verdict == "ok"
+
+
 @pytest.mark.slow(but=["script"])
 @pytest.mark.parametrize("how", ["-Sc 'import waits as w; w.test()'", "-m pytest"], ids=["script", "pytest"])
 def test_a_python_test_shows_where_it_waits(how):

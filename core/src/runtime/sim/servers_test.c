@@ -13,6 +13,7 @@
 #define USAGE_FIRST 2 /* pytest's exit codes if it could not run the tests. Most programs use 2 for wrong usage */
 #define USAGE_LAST 5
 #define DUMP_NS QRT_SECOND /* for printing the stacks */
+#define HANGS ", and hangs: it made no progress in the last half of start_timeout. Give its calls timeouts, or raise "
 #define OR_ENDLESS ". It may also be in an endless loop, or hang beside a background thread"
 
 void own_test_begin(struct sim *s) {
@@ -74,9 +75,8 @@ bool own_test_expire(struct sim *s, struct computer *c) {
 }
 
 static const char *why_overdue(const struct own_test *own, const struct task *t) {
-    if (t->hung)
-        return ", and hangs: it made no progress in the last half of start_timeout. Give its calls timeouts, or raise "
-               "start_timeout if it is meant to wait";
+    if (t->hung && own->result.test.state != COMMAND_OPEN) return HANGS "start_timeout if it is meant to wait";
+    if (t->hung) return HANGS "start_timeout or --time-limit if it is meant to wait";
     if (own->result.test.state != COMMAND_OPEN)
         return ", but was still making progress: raise start_timeout" OR_ENDLESS;
     return ", but was still making progress: raise --time-limit (the option time_limit)" OR_ENDLESS;
