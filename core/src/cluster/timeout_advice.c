@@ -13,7 +13,8 @@
 #define EVENTS 20000  /* how many of the latest events are read */
 #define PLACES 4096   /* size of the table of messages in flight */
 #define MESSAGES 1000 /* at most this many delays are measured */
-#define LEAST 20      /* with fewer delays there is no advice */
+#define LEAST 20      /* with fewer delays there is no advice on a timeout */
+#define LEAST_RETRY 4 /* the same for retries: one transaction of two nodes */
 #define ENOUGH 2      /* slow round trips in a timeout that is never too short */
 #define ADVISED 3
 #define FIRST_ELECTION 8 /* slow round trips that it may take, after the longest timeout */
@@ -23,7 +24,7 @@ struct round_trips { /* between nodes: twice the lower quartile, the median and 
 };
 
 /* Zeros: too few delays are known. */
-static struct round_trips round_trips_of(const struct trace *t) {
+static struct round_trips round_trips_of(const struct trace *t, size_t least) {
     struct sent {
         uint64_t link;
         int64_t at;
@@ -40,7 +41,7 @@ static struct round_trips round_trips_of(const struct trace *t) {
         if (e->kind == QRT_KIND_SEND) *s = (struct sent){e->link, e->time};
         if (e->kind == QRT_KIND_RECEIVE && s->link == e->link && e->time >= s->at) took[count++] = e->time - s->at;
     }
-    if (count >= LEAST) {
+    if (count >= least) {
         times_sort(took, count);
         trips = (struct round_trips){2 * took[count / 4], 2 * took[count / 2], 2 * took[count * 9 / 10]};
     }
@@ -94,10 +95,24 @@ static bool lacked_leader(const struct cluster *c, const struct trace *t, int64_
     return lacked || (!leader && calm - since > patience);
 }
 
+/* Paxos and two-phase commit stay correct with such a timer, but send more messages than the textbook says. */
+static bool retry_note(const struct cluster *c, const struct trace *t, char *text, size_t size) {
+    const char *name = duration_named(c, "retry") ? "retry" : "retry_interval";
+    int64_t retry = c->config.protocol->user ? 0 : duration_named(c, name);
+    struct round_trips trips = retry ? round_trips_of(t, LEAST_RETRY) : (struct round_trips){0};
+    if (retry >= trips.usual) return false;
+    text_format(text, size,
+                "%s is %.4g ms, and a round trip takes up to %.4g ms, so nodes resend messages that were not lost; "
+                "use at least %.0f ms",
+                name, (double)retry / 1e6, (double)trips.slow / 1e6, (double)(ADVISED * trips.slow) / 1e6 + 0.5);
+    return true;
+}
+
 bool timeout_advice_note(const struct cluster *c, const struct trace *t, char *text, size_t size) {
+    if (retry_note(c, t, text, size)) return true;
     int64_t election = duration_named(c, "election_timeout"), spread = duration_named(c, "election_spread");
     int64_t timeout = election ? election : c->config.protocol->versioned ? duration_named(c, "peer_timeout") : 0;
-    struct round_trips trips = timeout ? round_trips_of(t) : (struct round_trips){0};
+    struct round_trips trips = timeout ? round_trips_of(t, LEAST) : (struct round_trips){0};
     int64_t patience = timeout + (spread ? spread : timeout) + FIRST_ELECTION * trips.slow;
     if (timeout >= (election ? ENOUGH * trips.slow : trips.usual)) return false;
     if (election && timeout > trips.fast && !lacked_leader(c, t, timeout, patience)) return false;

@@ -243,3 +243,16 @@ def test_advice_on_the_election_timeout_agrees_with_a_sweep(protocol):
     assert not result["advice"][-6:].any() and result["advice"][result["leaderless"] > 3].all()
     result = swept([time.replace(" ", "") for time in advised])
     assert not result["advice"].any() and result["leaderless"].max() < 2
+
+
+@pytest.mark.parametrize(("protocol", "option"), [("paxos", "retry"), ("2pc", "retry_interval")])
+def test_a_retry_before_the_answer_can_arrive_is_named(protocol, option):
+    def checked(**options):
+        with q.Cluster(protocol, nodes=3, **options) as c:
+            c.propose("v", node=1) if protocol == "paxos" else c.transaction([2, 3], coordinator=1)
+            c.run(1)
+            return c.check()
+
+    result = checked(delay="50ms")
+    assert f"{option} is " in str(result) and "use at least 301 ms" in str(result) and not result.caveats
+    assert not checked(delay="50ms", **{option: "301ms"}).notes and not checked().notes
