@@ -248,7 +248,9 @@ function Detector:measure(times, given)
    local meter <close>, stop = meter_of(arrivals, given, unit)
    meter:_run(self, arrivals, given.values)
    meter:_finish(self, stop)
-   return meter:_read(stop)
+   local quality = meter:_read(stop)
+   core.warn()
+   return quality
 end
 
 function parts.detector_kinds()

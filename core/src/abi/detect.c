@@ -405,6 +405,7 @@ QRT_API qrt_status qrt_meter_read(qrt_meter *m, int64_t end_ns, qrt_quality *out
     ENTER(m);
     struct meter_quality q = meter_read(&m->meter, end_ns < DETECTOR_TIME_MAX ? end_ns : DETECTOR_TIME_MAX);
     quality_give(&q, out);
+    if (*m->meter.advice) warning_set("%s", m->meter.advice);
     return handle_leave(&m->handle, QRT_OK);
 }
 

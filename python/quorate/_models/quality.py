@@ -9,7 +9,7 @@ from typing import Any
 
 from quorate._bridge.arrays import InputArray
 from quorate._bridge.convert import several
-from quorate._bridge.ffi import NEVER, Handle, Seconds, check, ffi, lib, to_seconds, warn
+from quorate._bridge.ffi import NEVER, Handle, Seconds, check, ffi, lib, text_at, to_seconds, warn
 from quorate._bridge.times import Time, same_zones, time_ns, times_ns
 from quorate._models.detectors import Detector
 from quorate._results.catalogue import Table
@@ -41,6 +41,10 @@ class Quality(Result):
     rate: float
     mistakes: int
     detected: bool
+    _advice = ""  # on an option of the detector that does not fit the arrivals
+
+    def __str__(self) -> str:
+        return f"{self!r}\n{self._advice}".rstrip()
 
 
 def _quality(place: Any) -> Quality:
@@ -91,7 +95,10 @@ def measure(
         meter.call(lib.qrt_meter_run, d, given.pointer, chosen, given.count)
         meter.call(lib.qrt_meter_finish, d, stop)
     warn()
-    return _read(meter, stop)
+    quality = _read(meter, stop)
+    if (advice := lib.qrt_last_warning()) != ffi.NULL:  # the numbers are correct, so it is only printed
+        vars(quality)["_advice"] = text_at(advice)
+    return quality
 
 
 def measure_opinions(
@@ -161,7 +168,7 @@ def compare_detectors(
     else:
         made = [_as_detector(d, unit) for d in several("detectors are a list or a mapping", detectors)]
         named = {d.kind if i == 0 else f"{d.kind} {i + 1}": d for i, d in _numbered(made)}
-    rows, moments = [], list(crashes)
+    rows, notes, moments = [], [], list(crashes)
     same_zones(arrivals, end, moments)
     for name, detector in named.items():
         of_times = unit or detector.unit
@@ -174,7 +181,10 @@ def compare_detectors(
         row = {field: getattr(quality, field) for field in _COLUMNS[1:5]}
         row.update(detection=found[len(found) // 2] if found else None, slowest=found[-1] if found else None)
         rows.append({"name": name, **{k: None if v != v else v for k, v in row.items()}})
-    return Table(rows, _COLUMNS)
+        notes += [f"{name}: {quality._advice}"] if quality._advice else []
+    table = Table(rows, _COLUMNS)
+    table._notes = tuple(notes)
+    return table
 
 
 def _as_detector(given: Detector | str, unit: str | None) -> Detector:

@@ -23,6 +23,7 @@ class Table(list[dict[str, Any]], Printed):
     """A list of dicts that prints as a table of some of their fields. A long table is shortened."""
 
     _kind = "table"
+    _notes: tuple[str, ...] = ()  # lines below the table
 
     def __init__(self, rows: list[dict[str, Any]], header: tuple[str, ...]) -> None:
         super().__init__(rows)
@@ -42,7 +43,7 @@ class Table(list[dict[str, Any]], Printed):
         return [[_cell(row.get(h)) for h in self._header] for row in self]
 
     def _data(self) -> Any:
-        return table_data(self._cells(), self._header)
+        return {**table_data(self._cells(), self._header), "notes": self._notes}
 
     def __repr__(self) -> str:
         return str(self)

@@ -344,3 +344,23 @@ def test_detectors_are_compared_in_a_unit():
     """Numbers are read in that unit, for kinds and for detectors alike."""
     seconds, millis = [i * 1.0 for i in range(100)], [i * 1000 for i in range(100)]
     assert str(q.compare_detectors(millis, ["phi"], unit="ms")) == str(q.compare_detectors(seconds, ["phi"]))
+
+
+@pytest.mark.parametrize(
+    ("kind", "times", "remedy"),
+    [
+        ("bertier", [i / 10 for i in range(100)], {"interval": 0.1}),
+        ("timeout", [i / 10 for i in range(100)], {"interval": 0.1}),
+        ("phi", [i for i in range(300) if i % 6 != 5], {"learn_late": True}),
+    ],
+)
+def test_a_result_names_the_option_that_does_not_fit_the_arrivals(kind, times, remedy):
+    advice = "set its option " + "".join(remedy)
+    table = q.compare_detectors(times, {"unfit": kind, "fit": q.Detector(kind, **remedy)})
+    assert str(table).count(advice) == 1 and "unfit: the detector" in str(table)
+    assert advice in str(q.measure(q.Detector(kind), times, end=times[-1]))
+    listed = ", ".join(map(str, times))
+    lua = run_lua(
+        f'local q = require "quorate" q.compare_detectors({{{listed}}}, {{d = q.detector "{kind}"}})'
+    )
+    assert lua.stderr.count(advice) == 1

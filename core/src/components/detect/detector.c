@@ -2,6 +2,7 @@
 #include "components/detect/detector.h"
 
 #include "base/check.h"
+#include "base/text.h"
 #include "components/detect/phi.h"
 
 /* A deadline this far ahead of a time, saturating. */
@@ -14,6 +15,7 @@ static int64_t time_after(int64_t time, double ahead) {
 
 #define WARNING_ARRIVALS 10 /* fewer arrivals are not conclusive */
 #define WARNING_IGNORED 3   /* more intervals ignored than learnt */
+#define ADVICE_SHARE 0.75   /* of the option interval: arrivals that are closer together do not fit it */
 
 static bool kind_sampled(enum detector_kind kind) {
     return kind == DETECTOR_THRESHOLD || kind == DETECTOR_MIXTURE;
@@ -324,6 +326,22 @@ void detector_warning(const struct detector *d, uint64_t arrivals, uint64_t late
     warning_set("%llu of %llu arrivals came when the peer was already suspected: they are %.3g s apart. If these times "
                 "are not seconds, give their unit (unit=\"ms\"); otherwise give the detector the expected interval",
                 (unsigned long long)late, (unsigned long long)arrivals, (double)span / (double)(arrivals - 1) / 1e9);
+}
+
+void detector_advice(const struct detector *d, uint64_t arrivals, uint64_t late, int64_t span, char *text,
+                     size_t size) {
+    if (arrivals < WARNING_ARRIVALS || late >= arrivals / 2 || d->ignored >= WARNING_IGNORED) return; /* it warns */
+    double apart = (double)span / (double)(arrivals - 1), interval = (double)d->options.interval_ns;
+    bool periodic = detector_numbered(d->kind) || (d->kind == DETECTOR_TIMEOUT && !d->options.timeout_ns);
+    if (periodic && apart < interval * ADVICE_SHARE)
+        text_format(text, size,
+                    "the detector expects a heartbeat every %.3g s, but they are %.3g s apart, so it detects a crash "
+                    "late: set its option interval",
+                    interval / 1e9, apart / 1e9);
+    if (d->kind == DETECTOR_PHI && !d->options.learn_late && late >= WARNING_ARRIVALS && late >= arrivals / 100)
+        text_format(text, size,
+                    "the detector does not learn from an interval that ends a suspicion, so its mistakes repeat: if "
+                    "heartbeats are often lost or late, set its option learn_late");
 }
 
 /* Normal phi, a chunk at a time: what each arrival finds is set down first, the suspicions are computed

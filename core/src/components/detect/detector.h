@@ -122,6 +122,8 @@ qrt_status detector_observe_many(struct detector *d, const int64_t *times, const
 /* Sets a warning (base/status.h) if most of the arrivals over `span` were late for this detector. So many mistakes
  * suggest a wrong unit or interval. */
 void detector_warning(const struct detector *d, uint64_t arrivals, uint64_t late, int64_t span);
+/* Writes advice if there is no such warning, but an option does not fit the arrivals. Otherwise it leaves the text. */
+void detector_advice(const struct detector *d, uint64_t arrivals, uint64_t late, int64_t span, char *text, size_t size);
 /* detector_observe for a user's own arrivals: warns when a phi detector begins to ignore most of its intervals. */
 qrt_status detector_observe_warning(struct detector *d, int64_t time, double value, struct error *e);
 void detector_evaluate_many(const struct detector *d, const int64_t *times, size_t count, double *suspicions,

@@ -78,7 +78,9 @@ qrt_status meter_run(struct meter *m, struct detector *d, const int64_t *times, 
 
 qrt_status meter_finish(struct meter *m, struct detector *d, int64_t end, struct error *e) {
     qrt_status status = lapse(m, d, end, e);
-    detector_warning(d, m->arrivals, m->mistakes, m->last_arrival - m->first_arrival);
+    int64_t span = m->last_arrival - m->first_arrival;
+    detector_warning(d, m->arrivals, m->mistakes, span);
+    detector_advice(d, m->arrivals, m->mistakes, span, m->advice, sizeof m->advice);
     return status ? status : meter_opinion(m, end, detector_suspected(d, end), e);
 }
 

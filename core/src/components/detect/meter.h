@@ -20,6 +20,7 @@ struct meter {
     uint64_t mistakes, ended;
     uint64_t arrivals;
     int64_t first_arrival, last_arrival;
+    char advice[200]; /* from meter_finish; see detector_advice */
 };
 
 /* Undefined means are NaN: T_D without a detection, T_MR below two mistakes, T_M without one that ended.

@@ -22,6 +22,7 @@ static void write_table(struct sheet *s, const json_t *report) {
     json_array_foreach(header, i, cell) write_cell(s, cell);
     json_array_foreach(rows, i, row) json_array_foreach(row, k, cell) write_cell(s, cell);
     sheet_table_end(s, json_array_size(header));
+    write_remarks(s, report, "notes");
 }
 
 /* For reports that carry their text in a field: diagnoses, explanations and their events, backups, ... */
