@@ -55,7 +55,7 @@
 ---@field measure_network fun(times: number[], named: { numbers: number[]?, unit: string? }?): quorate.Network from arrivals of heartbeats sent at even intervals
 ---@field nfd_configure fun(network: table, named: { detection: number?, recurrence: number?, duration: number? }?): table interval, shift and margin
 ---@field nfd_quality fun(interval: number, shift: number, loss: number, delay: number): quorate.Quality of NFD-S
----@field phi fun(elapsed: number, mean: number, deviation: number?): number for normal intervals, or exponential ones without a deviation
+---@field phi fun(elapsed: number, mean: number, deviation: number?): number for normal intervals by Akka's logistic approximation, or exponential ones without a deviation
 ---@field mixture fun(components: any, dimensions: integer?, covariance: string?): quorate.Mixture covariance: "full" or "diag". Also from the text of `to_json`
 
 ---@class quorate.plan

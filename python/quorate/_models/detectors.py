@@ -425,6 +425,9 @@ class MixtureDetector(Detector):
 def phi(elapsed: Seconds, mean: Seconds, deviation: Seconds | None = None) -> float:
     """Computes the suspicion level phi of an accrual failure detector.
 
+    It approximates the normal distribution by a logistic function, as Akka does. In the tail, that gives a
+    higher phi: 7.30 instead of 6.54 at five standard deviations.
+
     Args:
         elapsed: The time since the last heartbeat, in seconds.
         mean: The mean interval between heartbeats, in seconds.
