@@ -76,8 +76,8 @@ local function records(f, tokens)
    return false
 end
 
---- The place of the last `return` of each kind. `affirms` is that of a plain true, and `computes` that of a value
---- which is no call's result.
+--- The place of the last `return` of each kind. `affirms` is that of a plain true, `computes` that of a value
+--- which is no call's result, and `bare` that of a `return` without an expression.
 local function results_of(own)
    local gives = {}
    for at, token in ipairs(own) do
@@ -85,6 +85,7 @@ local function results_of(own)
          local kind, last = result_at(own, at)
          local is_value = kind == "truth" or kind == "unknown"
          gives[kind] = at
+         gives.bare = not last and at or gives.bare
          gives.affirms = own[at + 1] == "true" and at or gives.affirms
          gives.computes = is_value and last ~= ")" and at or gives.computes
       end
@@ -98,14 +99,16 @@ local function meaning_of(f, tokens, class, is_goal)
    local is_empty = table.concat(tokens):find "^[^)]*%)end$"
    if is_empty or gives.affirms and not asserts then
       return "none-value"
+   elseif not is_goal and last_value > 0 then -- without a guard, it may be a search that has found nothing
+      return gives.bare and "none-guarded" or "nothing"
    elseif raises(tokens.own, last_value + 1) or last_value == 0 and (gives.reason or may_raise(f, class, {})) then
-      return (is_goal or last_value > 0) and "none-holds" or "nothing" -- which an invariant's evidence mentions
+      return is_goal and "none-holds" or "nothing" -- which an invariant's evidence mentions
    elseif is_goal then -- an unknown value may be a reason, which only its calls can show
       return gives.truth and not asserts and "none-guarded" or "nothing"
-   elseif last_value == 0 and not records(f, tokens) then
+   elseif not records(f, tokens) then
       return "none-value"
    end
-   return (gives.nothing or gives.computes) and "none-guarded" or "nothing"
+   return gives.bare and "none-guarded" or "nothing"
 end
 
 --- Two names of core.returned: for no value, and for nil. They are "nothing" and "none-passed" if the syntax leaves the

@@ -46,7 +46,7 @@ local TABLE <const> = {
    forgets = { function(given) asked(given) end, "warns* unknown* warns* no says*" },
    objects = { function(given) if not given then return "return true" end end, "says ok ok no says" },
    ["objects with nil"] = { function(given) if not given then return nil, "no" end end, "says ok ok no says" },
-   ["never a value"] = { function(given) if not given then return given end end, "ok unknown* warns no says" },
+   ["never a value"] = { function(given) if not given then return given end end, "says unknown* warns no says" },
    ["words in a comment"] = { function(it) if not it then return true end --[[ assert ]] end, "warns no no no says" },
    ["no source"] = { load "assert(...)", "says unknown* warns no says" },
    conjunction = { function(given) return assert(given) and nil end, "warns* no* no* no ok" },
@@ -116,6 +116,18 @@ function TestReturns.test_a_run_that_never_affirms_replays_as_a_violation()
    lu.assertEquals({ found.verdict, found.confirmed }, { "violated", true })
    local c <close> = assert(q.replay(found.violations[1].run))
    lu.assertEquals(c:check().verdicts.it, "violated")
+end
+
+function TestReturns.test_an_invariant_whose_search_finds_nothing_is_violated()
+   for _, search in ipairs {
+      function(nodes) for _, n in pairs(nodes) do if not n.asked then return n.id > 0 end end end,
+      function(nodes) for _, n in pairs(nodes) do assert(n.id) if not n.asked then return true end end end,
+      function(nodes) for _, n in pairs(nodes) do if not n.asked then return true end assert(n.id) end end,
+   } do
+      lu.assertEquals(in_a_run("invariants", search), "wrong")
+   end
+   local function guarded(nodes) if not asked(nodes) then return end return nodes[1].id > 0 end
+   lu.assertEquals(in_a_run("invariants", guarded), "ok")
 end
 
 --- Lua's compiler says on which lines each function begins and ends.
