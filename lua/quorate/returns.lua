@@ -45,8 +45,26 @@ local function raises(tokens, from)
    return false
 end
 
---- The same for a function, with the functions and the methods of `class` that it uses.
-local function may_raise(f, class, seen)
+--- Whether a function has no source, or uses a table or a method that may hold a helper which asserts.
+local function is_opaque(f, tokens, class)
+   for i = 1, debug.getinfo(f, "u").nups do
+      local name, value = debug.getupvalue(f, i)
+      if type(value) == "table" and name ~= "_ENV" then
+         return true
+      end
+   end
+   for i, token in ipairs(tokens) do
+      local is_unknown_call = tokens[i - 1] == ":" and not class[token] or tokens[i - 1] == "." and tokens[i + 1] == "("
+      if is_unknown_call or type(rawget(_G, token)) == "table" then
+         return true
+      end
+   end
+   return not tokens[1] and debug.getinfo(f, "S").what ~= "C"
+end
+
+--- Whether a function raises, or one of the functions and the methods of `class` that it uses. `unless_clear`: an
+--- opaque function counts too.
+local function may_raise(f, class, seen, unless_clear)
    local tokens, used = syntax.candidates(f)[1] or {}, {}
    seen[f] = true
    for i = 1, debug.getinfo(f, "u").nups do
@@ -58,11 +76,11 @@ local function may_raise(f, class, seen)
       end
    end
    for _, one in ipairs(used) do
-      if type(one) == "function" and not seen[one] and may_raise(one, class, seen) then
+      if type(one) == "function" and not seen[one] and may_raise(one, class, seen, unless_clear) then
          return true
       end
    end
-   return raises(tokens)
+   return raises(tokens) or unless_clear and is_opaque(f, tokens, class)
 end
 
 --- Whether it assigns to a variable around it, as a function does that only observes.
@@ -105,7 +123,7 @@ local function meaning_of(f, tokens, class, is_goal)
       return is_goal and "none-holds" or "nothing" -- which an invariant's evidence mentions
    elseif is_goal then -- an unknown value may be a reason, which only its calls can show
       return gives.truth and not asserts and "none-guarded" or "nothing"
-   elseif not records(f, tokens) then
+   elseif not records(f, tokens) and not may_raise(f, class, {}, true) then
       return "none-value"
    end
    return gives.bare and "none-guarded" or "nothing"

@@ -130,6 +130,11 @@ function TestReturns.test_an_invariant_whose_search_finds_nothing_is_violated()
    lu.assertEquals(in_a_run("invariants", guarded), "ok")
 end
 
+function TestReturns.test_an_invariant_may_call_a_helper_in_a_table()
+   local checks = { has_nodes = function(nodes) assert(nodes[1]) end }
+   lu.assertEquals(in_a_run("invariants", function(nodes) checks.has_nodes(nodes) end), "says")
+end
+
 --- Lua's compiler says on which lines each function begins and ends.
 function TestReturns.test_the_syntax_of_each_function_of_the_library_is_found()
    local syntax, count = require "quorate.syntax", 0

@@ -14,7 +14,7 @@ from quorate._runs.twice import can_repeat, importable, packed, twice_of
 from quorate._system import BROWSER
 from quorate._user.calls.interpreter import silenced
 from quorate._user.machines.machine import MachineFactory, Machines
-from quorate._user.properties.returns import meaning_of_none, unwrapped
+from quorate._user.properties.returns import meaning_for_property, unwrapped
 from quorate._user.protocols.node import Node
 from quorate._user.protocols.reachable import reachable
 from quorate._user.protocols.scripts import Scripts
@@ -42,7 +42,7 @@ class OwnRuns:
         if kind is not None and machine is not None:
             raise ArgumentError("a protocol of your own has no state machine: leave out machine")
         self.kind, self.properties, self.machine = kind, tuple(properties), machine
-        meanings = (meaning_of_none(function, kind or Node) for function in self.properties)
+        meanings = (meaning_for_property(function, kind or Node) for function in self.properties)
         self._none_means = dict(zip(names_of(self.properties), meanings, strict=True))
         for name, what in self._none_means.items():
             violation(name, what)  # the core warns of a property that cannot be violated

@@ -213,3 +213,42 @@ def test_a_goal_needs_no_source(form):
     kinds = [type("Case", (Flips,), {"later": later}) for later in (True, False)]
     results = [result_of("run", kind, eventually=[scope["of_state"]]) for kind in kinds]
     assert [one.verdict for one in results] == ["ok", "violated"] and not results[0].warnings
+
+
+class Stores(Flips):
+    first = True
+
+    def on_start(self):
+        super().on_start()
+        self.log, self.then = ["a"], self.is_ok
+
+    def first_entry(self):
+        return self.log[0]
+
+
+def has_an_entry(nodes):
+    nodes[1].first_entry()
+
+
+def drops_a_flag(nodes):
+    nodes[1].is_ok()
+
+
+def test_an_invariant_may_call_a_method_for_its_error():
+    results = [result_of("run", Stores, invariants=[one]) for one in (has_an_entry, drops_a_flag)]
+    assert [(one.verdict, len(one.warnings)) for one in results] == [("ok", 0), ("ok", 1)]
+
+
+@pytest.mark.parametrize(
+    "body", ["Checks.agree(nodes)", "helper(nodes)", "[n.check() for n in nodes.values()]"]
+)
+def test_an_invariant_without_source_may_call_any_helper(body):
+    scope = {"Checks": type("Checks", (), {"agree": staticmethod(has_an_entry)})}
+    exec(f"def helper(nodes): Checks.agree(nodes)\ndef it(nodes): {body}", scope)
+    result = result_of("run", Stores, invariants=[scope["it"]])
+    assert not result.warnings
+
+
+def test_a_stored_method_is_a_value():
+    result = result_of("run", Stores, sometimes={"it": lambda nodes: nodes[1].then})
+    assert result.verdict != "violated" and result.sometimes["it"]

@@ -13,18 +13,20 @@ import itertools
 import os
 import sys
 import traceback
-from collections.abc import Iterator
-from types import BuiltinMethodType, FunctionType, MethodType
+from collections.abc import Callable, Iterator
+from types import CodeType, FunctionType, MethodType
 from typing import Any
 
 from quorate._bridge.ffi import lib
 from quorate._user.calls.callbacks import note_origin, place_in_code
 from quorate._user.calls.debuggers import interrupt_of
 from quorate._user.objects.state import SCALARS
+from quorate._user.protocols.node import Node
 from quorate._user.source.syntax import tree_of
 
 _TRUE = lib.QRT_RETURNED_TRUE, ""  # the usual answer
 _ITEMS_SHOWN = 9
+_ResultTest = Callable[[ast.expr], bool]
 
 
 def unwrapped(function: Any) -> Any:
@@ -69,13 +71,21 @@ def answer_of(function: Any, argument: object, none: int, *, shown: bool = True)
         return lib.QRT_RETURNED_TRUE if answer else lib.QRT_RETURNED_FALSE, ""
     if isinstance(answer, str):
         return lib.QRT_RETURNED_TEXT, answer
-    not_run = isinstance(answer, (Iterator, MethodType, BuiltinMethodType))
+    not_run = isinstance(answer, Iterator) or _is_uncalled(answer, function)
     if not_run or inspect.iscoroutine(answer) or inspect.isasyncgen(answer):
         return lib.QRT_RETURNED_GENERATOR, place_of(function)
     if type(answer) is tuple and len(answer) == 2 and _is_truth(answer[0]) and not answer[0]:
         return lib.QRT_RETURNED_PAIR, place_of(function)
     text = str(answer) if shown else _short(answer)
     return lib.QRT_RETURNED_TRUTHY if answer else lib.QRT_RETURNED_FALSY, text
+
+
+def _is_uncalled(answer: Any, function: Any) -> bool:
+    """Whether it is a method of a node's class that the function names. A stored callback is a value."""
+    if not isinstance(answer, MethodType) or not isinstance(answer.__self__, Node):
+        return False
+    names = getattr(getattr(unwrapped(function), "__code__", None), "co_names", ())
+    return any(getattr(type(answer.__self__), name, None) is answer.__func__ for name in names)
 
 
 def _short(value: Any) -> str:
@@ -93,9 +103,10 @@ def _is_truth(value: Any) -> bool:
     return type(value) is bool or (getattr(value, "shape", None) == () and str(value) in ("True", "False"))
 
 
-def meaning_of_none(function: Any, kind: type) -> Any:
+def meaning_of_none(function: Any, kind: type, is_answer: _ResultTest = lambda result: True) -> Any:
     """None is true if the function says only what is wrong: it returns no value but False or a text, or it
-    ends with an assertion. `kind` is the class of the nodes, whose methods the function may call."""
+    ends with an assertion. `kind` is the class of the nodes, whose methods the function may call.
+    `is_answer`: whether it is a bug to drop that result of a method."""
     function = unwrapped(function)
     function = function if isinstance(function, FunctionType) else type(function).__call__
     if (tree := tree_of(function)) is None:
@@ -108,9 +119,11 @@ def meaning_of_none(function: Any, kind: type) -> Any:
     asserts = [one.lineno for one in ast.walk(tree) if isinstance(one, ast.Assert | ast.Raise)]
     last = tree.body[-1] if isinstance(tree.body, list) else None
     drops = not asserts and isinstance(last, ast.Expr) and _is_condition(last.value)
-    if all(_is(one, None) for one in results) and (drops or not _may_object(function, kind, set())):
+    if all(_is(one, None) for one in results) and (
+        drops or not _may_object(function, kind, set(), is_answer)
+    ):
         return lib.QRT_RETURNED_NONE_FORGOTTEN
-    if all(_is(one, None) for one in results) and _drops_an_answer(last, function, kind):
+    if all(_is(one, None) for one in results) and _drops_an_answer(last, function, kind, is_answer):
         return lib.QRT_RETURNED_NONE_VALUE
     if not any(_is(one, None) for one in results):
         calls = all(isinstance(one, ast.Call) for one in values)
@@ -121,21 +134,51 @@ def meaning_of_none(function: Any, kind: type) -> Any:
     return lib.QRT_RETURNED_NONE_VALUE if affirms else lib.QRT_RETURNED_NONE_GUARDED
 
 
-def _drops_an_answer(last: ast.stmt | None, function: FunctionType, kind: type) -> bool:
+def _drops_an_answer(
+    last: ast.stmt | None, function: FunctionType, kind: type, is_answer: _ResultTest
+) -> bool:
     """Whether its last statement only computes a truth value, whatever it has asserted before."""
     match last:
         case ast.Expr(ast.Call(ast.Name(name))) if tree := tree_of(helper := _outer(function).get(name)):
             return all(map(_is_condition, _results(tree.body, last=True))) and not _may_object(
-                helper, kind, set()
+                helper, kind, set(), is_answer
             )
     return isinstance(last, ast.Expr) and isinstance(last.value, ast.Compare)
 
 
+def meaning_for_property(function: Any, kind: type) -> Any:
+    """As `meaning_of_none`, if an error is a violation. Then a method may be called only for its error."""
+    return meaning_of_none(function, kind, lambda result: False)
+
+
 def meaning_for_safety(function: Any, kind: type) -> Any:
-    """As `meaning_of_none`, for an invariant or a property of steps: one that cannot fail is in doubt."""
-    meaning, function = meaning_of_none(function, kind), unwrapped(function)
-    is_unread = meaning == lib.QRT_RETURNED_NOTHING and isinstance(function, FunctionType)
-    return lib.QRT_RETURNED_NONE_VALUE if is_unread and _returned_constants(function) == [] else meaning
+    """The same for an invariant or a property of steps: one that cannot fail is in doubt."""
+    meaning, plain = meaning_for_property(function, kind), unwrapped(function)
+    if meaning == lib.QRT_RETURNED_NONE_HOLDS:
+        in_doubt = meaning_of_none(function, kind, _is_flag) != meaning
+    else:
+        is_unread = meaning == lib.QRT_RETURNED_NOTHING and isinstance(plain, FunctionType)
+        in_doubt = is_unread and _returned_constants(plain) == [] and not _is_opaque(plain, set())
+    return lib.QRT_RETURNED_NONE_VALUE if in_doubt else meaning
+
+
+def _is_flag(result: ast.expr) -> bool:
+    return _is_condition(result) or isinstance(result, ast.Attribute)
+
+
+def _is_opaque(function: FunctionType, seen: set[FunctionType]) -> bool:
+    """Whether its bytecode, or that of a function that it names, may reach code that `_raises` misses."""
+    seen.add(function)
+    code, outer = function.__code__, _outer(function)
+    calls_a_method = any(
+        step.opname == "LOAD_METHOD" or "NULL|self" in step.argrepr for step in dis.get_instructions(code)
+    )
+    if calls_a_method or any(isinstance(one, CodeType) for one in code.co_consts):
+        return True
+    named = [one for one in map(outer.get, code.co_names + code.co_freevars) if type(one) not in SCALARS]
+    return any(
+        not isinstance(one, FunctionType) or (one not in seen and _is_opaque(one, seen)) for one in named
+    )
 
 
 def _returned_constants(function: FunctionType) -> list[object] | None:
@@ -227,18 +270,20 @@ def _outer(function: FunctionType) -> dict[str, Any]:
     return outer
 
 
-def _queries(name: str, kind: type) -> list[Any]:
-    """The methods of that name in the node's class and the classes beside it, if each returns a value."""
+def _queries(name: str, kind: type, is_answer: _ResultTest) -> list[Any]:
+    """The methods of that name in the node's class and the classes beside it, if each returns an answer."""
     modules = [sys.modules.get(base.__module__) for base in kind.__mro__[:-1]]
     beside = [one for module in modules if module for one in vars(module).values() if isinstance(one, type)]
     methods = [getattr(owner, name) for owner in (kind, *beside) if hasattr(owner, name)]
     for tree in map(tree_of, methods):
-        if tree is None or any(_is(one, None) for one in _results(tree.body, last=True)):
+        if tree is None or any(
+            _is(one, None) or not is_answer(one) for one in _results(tree.body, last=True)
+        ):
             return []
     return methods
 
 
-def _may_object(function: Any, kind: type, seen: set[int]) -> bool:
+def _may_object(function: Any, kind: type, seen: set[int], is_answer: _ResultTest) -> bool:
     """Whether it, or a function that it names, raises an error or may have an effect outside of itself."""
     if id(function) in seen or (tree := tree_of(function)) is None:
         return id(function) not in seen
@@ -252,7 +297,7 @@ def _may_object(function: Any, kind: type, seen: set[int]) -> bool:
             case ast.Expr(ast.Call(ast.Attribute(attr=name))):
                 if any(hasattr(owner, name) for owner in (list, set, dict)):
                     continue
-                if not (queries := _queries(name, kind)):
+                if not (queries := _queries(name, kind, is_answer)):
                     return True
                 named += queries
             case ast.Expr(ast.Call(ast.Name(name))) if name in function.__code__.co_varnames:
@@ -261,4 +306,4 @@ def _may_object(function: Any, kind: type, seen: set[int]) -> bool:
                 named.append(getattr(kind, name))
             case ast.Name(name) if not isinstance(outer.get(name), type | int | float | str | None):
                 named.append(outer[name])
-    return any(_may_object(unwrapped(one), kind, seen) for one in named)
+    return any(_may_object(unwrapped(one), kind, seen, is_answer) for one in named)
