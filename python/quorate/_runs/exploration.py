@@ -497,7 +497,7 @@ class OwnWatcher(Watcher):
             own = error.__traceback__.tb_next  # the first frame is the library's
             report["traceback"] = "".join(traceback.format_exception(type(error), error, own))
             report["text"] += "\n" + report["traceback"].rstrip()
-        warnings = [f"warning: {ignored}"] if (ignored := self._ignored_cache()) else []
+        warnings = [f"warning: {self._ignored_cache()}"] if self._nodes.shared.ignored else []
         if name := self._kept.changed():
             warnings.append(
                 f"warning: a function of the specification changes {name}. A search jumps between runs, so a "

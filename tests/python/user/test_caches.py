@@ -56,33 +56,50 @@ def test_a_fork_and_a_rollback_keep_a_stale_entry(place):
 
 @PLACES
 @pytest.mark.parametrize("cache", BOUNDED)
-def test_a_bounded_cache_keeps_a_fresh_entry_and_warns_of_a_stale_one(cache, place):
+def test_a_bounded_cache_keeps_a_fresh_entry_and_a_stale_one(cache, place):
     c = q.Cluster(caching(cache, place), nodes=1)
     c.propose("a")
     assert verdict_after(c.fork(), "grow", "b") == "violated"
     c.propose("grow")
-    with pytest.warns(match="cache of majority") as said:
+    assert verdict_after(c.fork(), "b") == "violated"
+
+
+def printing(maxsize):
+    class Prints(q.Node):
+        def on_start(self):
+            self.state = 0
+            self.count("a")
+
+        @functools.lru_cache(maxsize)  # noqa: B019
+        def count(self, word):
+            print(word)
+            self.state += 1
+            return self.state
+
+    return Prints
+
+
+def test_a_fork_does_not_call_a_cached_method(capsys, monkeypatch):
+    monkeypatch.setattr("threading.enumerate", list)  # other tests leave threads
+    kind = printing(3)
+    c = q.Cluster(kind, nodes=1)
+    for _ in range(9):  # the cache fills, and drops its oldest entries
+        c = c.fork()
+    assert (c.state(1), capsys.readouterr().out, kind.count.cache_info().currsize) == (1, "a\n", 3)
+
+
+def test_a_stale_entry_without_room_has_a_warning_that_does_not_raise(capsys):
+    c = q.Cluster(printing(1), nodes=1)
+    assert (c.fork().state(1), capsys.readouterr().out) == (1, "a\n")
+    with pytest.warns(match="cache of count") as said:
         c.fork()
     assert said[0].filename == __file__
-
-
-def test_a_cached_method_does_not_change_a_fork():
-    class Counts(q.Node):
-        def on_start(self):
-            self.state, self.once = 0, functools.lru_cache(self.count)
-            self.once()
-
-        def count(self):
-            self.state += 1
-
-    with pytest.warns(match="cache of count"):
-        assert q.Cluster(Counts, nodes=1).fork().state(1) == 1
 
 
 @PLACES
 def test_model_checking_names_a_cache_that_it_ignores(place):
     search = functools.partial(q.explore, caching(functools.cache, place), nodes=1)
     assert not search(proposals=["grow"]).warnings
-    assert "cache of majority" in search(proposals=["a"]).warnings[0]
+    assert ("cache of majority" in str(search(proposals=["a"]).warnings)) == (place == "field")
     with pytest.raises(q.ArgumentError, match="act differently: a node has a functools cache of majority"):
         search(proposals=["a", "grow", "b"])

@@ -94,12 +94,12 @@ def _fill_with_entries(
     """Copies the attributes and the entries together, since they may share objects. False: that has failed,
     or a cached function has changed the node."""
     try:
-        copies, entries = _copy((named, entries), original, node)
+        copies, new_entries = _copy((named, entries), original, node)
     except Exception:  # a result may be anything
         return False
     _fill(node, copies)
     before = glance(node)
-    caches.note_lost([one for one in entries if not caches.put(one, node._scripts.shared)])
+    caches.put(new_entries, entries, node._scripts.shared)
     return glance(node) == before
 
 

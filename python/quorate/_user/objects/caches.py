@@ -1,17 +1,21 @@
 """The entries of `functools` caches that belong to a node. A stale entry is a bug, which a fork must keep.
 
-A cache has no interface for its entries, so they are read through the garbage collector. The table of a cache
-with a `maxsize` cannot be written. There the function is called for the copy, and the results are compared.
+A cache has no interface for its entries, so they are read through the garbage collector. A cache with a
+`maxsize` also has a linked list, which cannot be written. So another cache gives it an entry: `_move`.
 """
 
 from __future__ import annotations
 
 import functools
 import gc
+import threading
+from collections import deque
+from contextlib import suppress
 from contextvars import ContextVar
 from typing import Any, NamedTuple
 
-from quorate._bridge.ffi import warn
+from quorate._bridge.ffi import advise
+from quorate._user.calls.interpreter import silenced
 from quorate._user.objects.canonical import Form
 from quorate._user.objects.state import CACHE
 from quorate._user.sharing.shared_code import Shared
@@ -68,27 +72,62 @@ def name_of(cache: Any) -> str:
     return getattr(cache, "__name__", "a function")
 
 
-def _call(cache: Any, key: Any) -> Any:
+def _call(cache: Any, key: Any, *, uncached: bool = False) -> Any:
+    function = cache.__wrapped__ if uncached else cache
     items = list(key) if type(key) is tuple else [key]
     typed = cache.cache_parameters()["typed"]
     mark = next((at for at, one in enumerate(items) if one is KEYWORDS), None)
     if mark is None:
-        return cache(*items[: len(items) // 2 if typed else None])
+        return function(*items[: len(items) // 2 if typed else None])
     named = items[mark + 1 :]
     if typed:
         del named[(len(named) - mark) // 3 * 2 :]
-    return cache(*items[:mark], **dict(zip(named[::2], named[1::2], strict=True)))
+    return function(*items[:mark], **dict(zip(named[::2], named[1::2], strict=True)))
 
 
-def put(entry: Entry, shared: Shared) -> bool:
-    """Whether the cache has this result afterwards."""
-    if entry.cache.cache_info().maxsize is None:
-        _table(entry.cache).setdefault(entry.key, entry.result)
+def _move(key: Any, source: Any, target: Any) -> None:
+    """A hit takes the entry out of whichever list has it, and appends it to the list of the called cache."""
+    _table(target)[key] = _table(source).pop(key)
+    _call(target, key)
+
+
+def _spare(entry: Entry) -> Any:
+    """An empty cache whose function returns the entry's result."""
+    return functools.lru_cache(1, entry.cache.cache_parameters()["typed"])(lambda *_, **__: entry.result)
+
+
+def _is_only_thread() -> bool:
+    others = set(threading.enumerate()) - {threading.current_thread()}
+    return all(one.name == "quorate-watchdog" for one in others)
+
+
+def _put(entry: Entry, oldest: deque[Entry], originals: set[int], shared: Shared) -> bool:
+    """Whether the copy will get this result. The cache does not drop the keys whose ids are `originals`."""
+    cache, info = entry.cache, entry.cache.cache_info()
+    if info.maxsize is None or entry.key in _table(cache):
+        _table(cache).setdefault(entry.key, entry.result)
         return True
-    try:
-        return Form(shared=shared).of(_call(entry.cache, entry.key)) == Form(shared=shared).of(entry.result)
-    except Exception:  # a user's function may raise anything
-        return False
+    if info.currsize >= info.maxsize:
+        dropped = oldest.popleft() if oldest and id(oldest[0].key) not in originals else None
+        if dropped is None or not _is_only_thread():  # another thread could free the entry while it moves
+            with silenced():
+                result = _call(cache, entry.key, uncached=dropped is None)
+            return Form(shared=shared).of(result) == Form(shared=shared).of(entry.result)
+        _move(dropped.key, cache, _spare(entry))
+    _call(spare := _spare(entry), entry.key)
+    _move(next(iter(_table(spare))), spare, cache)
+    return True
+
+
+def put(copies: list[Entry], originals: list[Entry], shared: Shared) -> None:
+    """Within `Keeping`. The user's function is called only if its cache is full."""
+    keys = {id(one.key) for one in originals}
+    oldest = {cache: deque(entries_of(cache)) for cache in {one.cache for one in copies}}
+    for entry in copies:
+        with suppress(Exception):  # a user's function may raise anything
+            if _put(entry, oldest[entry.cache], keys, shared):
+                continue
+        note_lost([entry])
 
 
 def are_kept() -> bool:
@@ -113,7 +152,7 @@ class Keeping:
     def __exit__(self, *_: object) -> None:
         _lost.reset(self._token)
         for name in sorted(self._names):
-            warn(
+            advise(
                 f"the copy of a node lacks an entry in the cache of {name}, which a new call does not "
-                "reproduce, so it may act differently; use functools.cache without a maxsize, or a dict"
+                "reproduce, so it may act differently; raise its maxsize, or use a dict"
             )
