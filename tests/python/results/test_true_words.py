@@ -78,7 +78,7 @@ def test_a_counterexample_says_that_it_exceeds_the_fault_model(allowed):
     )
 
 
-def test_an_operation_with_two_keys_is_refused_if_that_may_explain_a_violation():
+def test_an_operation_with_two_keys_is_named_beside_a_violation():
     def checked(invoked, completed):
         rows = [
             ("invoke", "put", invoked),
@@ -87,11 +87,10 @@ def test_an_operation_with_two_keys_is_refused_if_that_may_explain_a_violation()
             ("ok", "get", "a"),
         ]
         events = [{"process": 1, "type": kind, "f": f, "key": key, "value": "v"} for kind, f, key in rows]
-        return q.History.parse(json.dumps(events)).check("kv").verdict
+        return q.History.parse(json.dumps(events)).check("kv")
 
-    assert (checked("a", "/a"), checked("b", "/b")) == ("ok", "violated")
-    with pytest.raises(q.QuorateError, match="ends with the key a, but began with the key A"):
-        checked("A", "a")
+    assert [checked(*keys).verdict for keys in (("a", "/a"), ("b", "/b"), "Aa")] == ["ok", *["violated"] * 2]
+    assert "ends with the key a, but began with the key A" in str(checked("A", "a"))
 
 
 def test_a_refused_exhibit_says_how_to_run_it():

@@ -1,6 +1,8 @@
 /* See unread.h. */
 #include "check/histories/unread.h"
 
+#include <stdlib.h>
+
 #include "check/linear/model.h"
 #include "record/history/text.h"
 
@@ -93,23 +95,19 @@ static bool column_explains(const struct history *h, const struct columns *all, 
     return explains;
 }
 
-static bool key_is_used(const struct history *h, struct bytes key) {
-    for (size_t i = 0; i < h->count; i++)
-        if (bytes_equal(h->operations[i].key, key)) return true;
-    return false;
+static void two_keys_note(const struct two_keys *two, struct judgement *j) {
+    char *text = mem_format("%s\nline %u: an operation ends with the key %.*s, but began with the key %.*s, which "
+                            "counts. If that explains the violation, give both events the same key",
+                            j->result.text, two->line, (int)two->completed.size, (const char *)two->completed.data,
+                            (int)two->invoked.size, (const char *)two->invoked.data);
+    free(j->result.text);
+    j->result.text = text;
 }
 
 qrt_status unread_judge(const struct history *h, const struct columns *unread, const struct model_choice *choice,
-                        const struct judgement *j, struct error *e) {
+                        struct judgement *j, struct error *e) {
     if (j->result.verdict != VERDICT_VIOLATED) return QRT_OK;
-    const struct two_keys *two = &unread->two_keys;
-    if (two->line && key_is_used(h, two->completed))
-        return error_set(
-            e, QRT_EPARSE,
-            "line %u: an operation ends with the key %.*s, but began with the key %.*s. That could explain "
-            "a violation: give both events the same key",
-            two->line, (int)two->completed.size, (const char *)two->completed.data, (int)two->invoked.size,
-            (const char *)two->invoked.data);
+    if (unread->two_keys.line) two_keys_note(&unread->two_keys, j);
     struct model_choice brief = *choice;
     brief.seconds = j->result.seconds + RETRIAL_SECONDS;
     for (size_t i = 0; i < unread->count; i++) {

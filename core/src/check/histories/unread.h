@@ -5,9 +5,10 @@
 #include "check/histories/judge.h"
 #include "record/history/columns.h"
 
-/* QRT_EPARSE names a column that could explain the violation in j, the complete judgement of h under that choice. */
+/* QRT_EPARSE names a column that could explain the violation in j, the complete judgement of h under that choice.
+ * The violation's text gains the first operation whose two events name different keys. */
 qrt_status unread_judge(const struct history *h, const struct columns *unread, const struct model_choice *choice,
-                        const struct judgement *j, struct error *e);
+                        struct judgement *j, struct error *e);
 /* A read of nil fits any value, as in Knossos. But the author of a table or of JSON may have meant "no value". Sets
  * j->nil_line if that meaning turns the verdict ok into a violation. */
 void nil_reads_judge(const struct history *h, const struct model_choice *choice, struct judgement *j);
