@@ -51,6 +51,9 @@ class Rows(tuple[Any, ...]):
     def __getitem__(self, index: Any) -> Any:
         return self._view[index] if isinstance(index, tuple) else super().__getitem__(index)
 
+    def __reduce__(self) -> tuple[Any, ...]:
+        return tuple, (tuple(self),)  # a view cannot be pickled
+
 
 class Matrix:
     """Several dimensions: both ``m[0][1]`` and ``m[0, 1]`` give a number. It is also a ctypes array,

@@ -1,7 +1,9 @@
 """Programs of earlier releases that their own tests do not cover."""
 
+import copy
 import ipaddress
 import json
+import pickle
 import re
 import subprocess
 import sys
@@ -47,3 +49,9 @@ def test_the_parameters_of_a_mixture_act_as_memoryviews():
     with mixture.weights as weights, mixture.means as means, means[1:] as last:
         assert (weights[1:].tolist(), last.tolist(), last[0, 1]) == ([0.75], [[3, 4]], 4)
         assert last == ((3, 4),)
+
+
+def test_a_slice_of_a_matrix_can_be_copied():
+    mixture = q.GaussianMixture(2, 2, "diag")
+    mixture.set([0.25, 0.75], [[1, 2], [3, 4]], [[1, 1], [1, 1]])
+    assert pickle.loads(pickle.dumps(mixture.means[:1])) == copy.deepcopy(mixture.means[:1]) == ((1, 2),)
