@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from inspect import Parameter, Signature, signature
+from typing import Any
 
 from quorate._results.catalogue import options, protocols
 
@@ -20,6 +21,10 @@ class _Short(Signature):
 
     def __str__(self) -> str:
         return self.format()
+
+    def replace(self, **changes: Any) -> Any:
+        """A changed signature, such as that of a partial, prints all its parameters."""
+        return Signature(list(self.parameters.values())).replace(**changes)
 
 
 def with_options(constructor: Callable[..., None]) -> Signature:

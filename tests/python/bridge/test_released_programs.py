@@ -1,6 +1,8 @@
 """Programs of earlier releases that their own tests do not cover."""
 
 import copy
+import functools
+import inspect
 import ipaddress
 import json
 import pickle
@@ -55,3 +57,14 @@ def test_a_slice_of_a_matrix_can_be_copied():
     mixture = q.GaussianMixture(2, 2, "diag")
     mixture.set([0.25, 0.75], [[1, 2], [3, 4]], [[1, 1], [1, 1]])
     assert pickle.loads(pickle.dumps(mixture.means[:1])) == copy.deepcopy(mixture.means[:1]) == ((1, 2),)
+
+
+@pytest.mark.parametrize("given", [("raft",), {"protocol": q.Node}, {"nodes": 7}])
+def test_the_signature_of_a_partial_cluster_can_be_printed(given):
+    partial = (
+        functools.partial(q.Cluster, **given)
+        if isinstance(given, dict)
+        else functools.partial(q.Cluster, *given)
+    )
+    signature = inspect.signature(partial)
+    assert str(signature.parameters["nodes"]) in str(signature)
