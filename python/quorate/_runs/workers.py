@@ -7,7 +7,6 @@ here. Only results, warnings and errors travel back. Systems that cannot fork us
 
 from __future__ import annotations
 
-import io
 import os
 import pickle
 import signal
@@ -15,12 +14,12 @@ import sys
 import traceback
 import warnings
 from collections.abc import Callable, Generator, Sequence
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from quorate._runs.executors import spread
 from quorate._system import BROWSER, FORKS
-from quorate._user.calls.debuggers import breakpoints_skipped, is_debugged
+from quorate._user.calls.debuggers import breakpoints_skipped, has_own_hook, is_debugged
 from quorate.errors import ScriptError
 
 if TYPE_CHECKING:
@@ -139,7 +138,7 @@ def _serve(
     """Runs the tasks whose numbers arrive, until the parent ends this process or is gone."""
     try:
         signal.signal(signal.SIGINT, signal.SIG_IGN)  # the parent decides
-        sys.stdin = io.StringIO()  # a prompt would compete with those of other workers
+        sys.stdin = open(os.devnull)  # noqa: SIM115 (a prompt would compete with those of other workers)
         for connection in inherited:
             connection.close()
         if watchdog := sys.modules.get("quorate._user.calls.watchdog"):
@@ -159,7 +158,8 @@ def _warn_of_breakpoint(*args: Any, **named: Any) -> None:
 def attempt(function: Callable[..., Any], task: tuple[Any, ...], pickler: Any = pickle) -> Any:
     """Runs a task in a worker. Returns its result, its error and its warnings, which `pickler` can send."""
     result, error = None, None
-    with warnings.catch_warnings(record=True) as caught, breakpoints_skipped(_warn_of_breakpoint):
+    skipping = nullcontext() if has_own_hook() else breakpoints_skipped(_warn_of_breakpoint)
+    with warnings.catch_warnings(record=True) as caught, skipping:
         try:
             result = function(*task)
         except BaseException as raised:

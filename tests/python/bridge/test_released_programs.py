@@ -68,3 +68,13 @@ def test_the_signature_of_a_partial_cluster_can_be_printed(given):
     )
     signature = inspect.signature(partial)
     assert str(signature.parameters["nodes"]) in str(signature)
+
+
+@pytest.mark.slow
+def test_a_worker_has_a_standard_input_and_the_users_breakpoint_hook(monkeypatch):
+    def stops(run):
+        return breakpoint() == "mine" and sys.stdin.fileno() >= 0
+
+    monkeypatch.delenv("PYTHONBREAKPOINT", raising=False)
+    monkeypatch.setattr(sys, "breakpointhook", lambda: "mine")
+    q.campaign("raft", 2, events=50, jobs=2, properties=[stops]).assert_ok()

@@ -49,6 +49,14 @@ def _skip(*args: Any, **named: Any) -> None:
     pass
 
 
+def has_own_hook() -> bool:
+    """Whether `breakpoint()` calls a function of the user's, and not a known debugger."""
+    name = str(getattr(sys.breakpointhook, "__module__", ""))
+    if name == "sys":
+        name = os.environ.get("PYTHONBREAKPOINT") or name
+    return name.partition(".")[0] not in {"sys", "quorate", "ipdb", "pudb", "IPython", "debugpy", *_MODULES}
+
+
 @contextmanager
 def breakpoints_skipped(instead: Any = _skip) -> Iterator[None]:
     """For runs whose prompt the user would not see, or does not expect."""
