@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define CHUNK 65536
+#define LOCK_WAIT_MS 2000 /* for another writer; without a limit, a caller that holds the lock would hang */
 
 static qrt_status judge(const char *path, const struct os_about *about, uint64_t most, struct error *e) {
     static const char *const kinds[] = {
@@ -94,9 +95,15 @@ static enum replacement overwrite_or_undo(int fd, const char *text, size_t size,
 static enum replacement file_replace(const char *path, const char *text, size_t size) {
     struct buffer earlier = {0};
     struct error e = {0};
-    bool known = !file_check(path, FILE_SIZE_MAX, &e) && !file_read(path, FILE_SIZE_MAX, &earlier, &e);
+    bool known = !file_check(path, FILE_SIZE_MAX, &e);
     int fd = os_open(path, known ? OS_UPDATE : OS_CREATE, OS_PUBLIC);
     bool created = fd >= 0 && !known;
+    if (fd >= 0) os_lock_file(fd, LOCK_WAIT_MS);
+    if (fd >= 0 && known && take_all(fd, path, FILE_SIZE_MAX, &earlier, &e)) {
+        os_close(fd);
+        fd = -1;
+        known = false;
+    }
     if (fd < 0 && !known) fd = os_open(path, OS_REPLACE, OS_PUBLIC); /* a pipe, a device, or a link to no file */
     enum replacement result = REPLACEMENT_UNDONE;
     if (fd >= 0 && known) result = overwrite_or_undo(fd, text, size, &earlier);

@@ -1,12 +1,14 @@
 """Every export is saved in one way, which leaves the earlier file whole if it fails."""
 
 import errno
+import fcntl
 import os
 import resource
 import signal
 import struct
 import subprocess
 import sys
+import threading
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
@@ -360,3 +362,23 @@ def test_passwords_in_an_environment_are_named_once(flags, capsys):
     """)
     assert main(f"test --server app.toml --jobs 1 --env DB_PASSWORD=sesame {flags}".split()) == 1
     assert "".join(capsys.readouterr()).count('"environment" has your strings in DB_PASSWORD, URL\n') == 1
+
+
+def test_a_save_waits_for_another_writer():
+    file = earlier()
+    saving = threading.Thread(target=PLAN.save, args=[file])
+    with file.open() as other:
+        fcntl.flock(other, fcntl.LOCK_EX)
+        saving.start()
+        saving.join(0.05)
+        meanwhile = file.read_text()
+    saving.join()
+    assert (meanwhile, file.read_text()) == ("mine", TEXT)
+
+
+@pytest.mark.slow
+def test_a_caller_that_holds_the_lock_can_save():
+    with (file := earlier()).open() as own:
+        fcntl.flock(own, fcntl.LOCK_EX)
+        PLAN.save(file)
+    assert file.read_text() == TEXT

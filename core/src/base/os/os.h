@@ -60,6 +60,9 @@ int64_t os_read(int fd, void *data, size_t size);
 int64_t os_write(int fd, const void *data, size_t size);
 int64_t os_write_at(int fd, const void *data, size_t size, uint64_t offset);
 bool os_resize(int fd, uint64_t size);
+/* Takes an advisory lock, which os_close releases. Gives up after about that time, and at once if the file system has
+ * no locks. */
+void os_lock_file(int fd, unsigned milliseconds);
 /* Gives an empty file that size, and takes its blocks now, so that a full disk shows here. */
 bool os_allocate(int fd, uint64_t size);
 /* Returns when the file's content is on the drive. */

@@ -10,8 +10,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 #ifdef __APPLE__
 #include <xlocale.h>
@@ -93,6 +95,11 @@ int64_t os_write_at(int fd, const void *data, size_t size, uint64_t offset) {
 
 bool os_resize(int fd, uint64_t size) {
     return !ftruncate(fd, (off_t)size);
+}
+
+void os_lock_file(int fd, unsigned milliseconds) {
+    while (flock(fd, LOCK_EX | LOCK_NB) && errno == EWOULDBLOCK && milliseconds--)
+        nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
 }
 
 bool os_remove(const char *path) {

@@ -145,6 +145,15 @@ bool os_resize(int fd, uint64_t size) {
     return SetFileInformationByHandle(handle_of(fd), FileEndOfFileInfo, &end, sizeof end) || failed();
 }
 
+/* A locked byte cannot be read, so this one is beyond the end of any file. */
+void os_lock_file(int fd, unsigned milliseconds) {
+    OVERLAPPED at = {.OffsetHigh = MAXLONG};
+    ULONGLONG until = GetTickCount64() + milliseconds;
+    while (!LockFileEx(handle_of(fd), LOCKFILE_EXCLUSIVE_LOCK | LOCKFILE_FAIL_IMMEDIATELY, 0, 1, 0, &at) &&
+           GetLastError() == ERROR_LOCK_VIOLATION && GetTickCount64() < until)
+        Sleep(1);
+}
+
 /* A file that is not sparse has all its blocks. */
 bool os_allocate(int fd, uint64_t size) {
     return os_resize(fd, size);
