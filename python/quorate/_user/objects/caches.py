@@ -22,6 +22,7 @@ from quorate._user.sharing.shared_code import Shared
 
 # During a fork or a rollback: the names of the caches that have lost an entry. Other copies keep no entries.
 _lost: ContextVar[set[str] | None] = ContextVar("lost", default=None)
+_UNFINISHED: list[Any] = []  # caches that must not be freed: after Ctrl-C, a moved entry points into them
 
 
 class Entry(NamedTuple):
@@ -87,8 +88,12 @@ def _call(cache: Any, key: Any, *, uncached: bool = False) -> Any:
 
 def _move(key: Any, source: Any, target: Any) -> None:
     """A hit takes the entry out of whichever list has it, and appends it to the list of the called cache."""
+    hits = target.cache_info().hits
+    _UNFINISHED.append(source)
     _table(target)[key] = _table(source).pop(key)
     _call(target, key)
+    if target.cache_info().hits > hits:
+        _UNFINISHED.remove(source)
 
 
 def _spare(entry: Entry) -> Any:
