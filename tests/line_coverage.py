@@ -60,8 +60,10 @@ def python_lines(copy: Path) -> Lines:
     return {(name, line) for name, file in files.items() for line in file["executed_lines"]}
 
 
-def reached_after(target: str, copy: Path) -> dict[str, Lines]:
+def reached_after(target: str, copy: Path, selection: str = "") -> dict[str, Lines]:
+    """The lines that all runs so far have reached. `selection`: arguments for pytest."""
     measured = {"COVERAGE_PROCESS_START": str(copy / "build/coveragerc"), "GCOV_ERROR_FILE": os.devnull}
+    measured["PYTEST_ADDOPTS"] = selection
     subprocess.run(["make", target], cwd=copy, env=os.environ | measured, check=False)
     return {"C": c_lines(copy), "Python": python_lines(copy)}
 
@@ -76,7 +78,7 @@ def compare(language: str, some: Lines, whole: Lines) -> float:
 
 def main(copy: Path) -> int:
     build(copy)
-    some, whole = reached_after("test", copy), reached_after("test-all", copy)
+    some, whole = reached_after("test", copy), reached_after("test-all", copy, "-m slow")
     shares = [compare(language, some[language], whole[language]) for language in whole]
     return 0 if min(shares) >= WANTED else 1
 
