@@ -95,7 +95,7 @@ static bool lacked_leader(const struct cluster *c, const struct trace *t, int64_
     return lacked || (!leader && calm - since > patience);
 }
 
-/* Paxos and two-phase commit stay correct with such a timer, but send more messages than the textbook says. */
+/* A protocol stays correct with such a timer, but sends more messages than the textbook says. */
 static bool retry_note(const struct cluster *c, const struct trace *t, char *text, size_t size) {
     const char *name = duration_named(c, "retry") ? "retry" : "retry_interval";
     int64_t retry = c->config.protocol->user ? 0 : duration_named(c, name);
