@@ -63,13 +63,38 @@ def test_a_clean_stop_keeps_answers_and_a_replay_names_what_it_has_changed(tmp_p
         assert "the replay of the log has changed self.sum" in nodes.warnings()
         assert b"has changed self.sum" in said_here(nodes, "health")[1]
         assert "but the replay of a log has changed data" in nodes.tool("wait")
-        for fee in (1, 5):
-            nodes.restart(code=fees(fee, language))
-            assert (nodes.ask(), nodes.warnings()) == ("990", "")
+        nodes.restart(code=fees(1, language))
+        assert (nodes.ask(), nodes.warnings()) == ("990", "")
+        nodes.backup()
+        nodes.call(1)
+        nodes.restart(code=fees(5, language))
+        assert (nodes.ask(), nodes.warnings()) == ("990", "")
         nodes.call(100)
         assert not nodes.warnings()
         nodes.restart(code=fees(1, language), how=signal.SIGKILL)
         assert nodes.warnings() and "a replay of the log had changed" in nodes.backup().text
+
+
+@both
+def test_a_node_without_a_snapshot_replays_its_log_with_refactored_code(tmp_path, language):
+    with Coded(tmp_path, fees(1, language), language) as nodes:
+        nodes.call(100)
+        nodes.restart(code=nodes.code.replace("self.sum", "self.total"))
+        assert (nodes.ask(), nodes.warnings()) == ("99", "")
+
+
+def test_a_node_without_a_snapshot_names_a_changed_constant_and_takes_it_in_a_migration(tmp_path):
+    migrating = fees("self.fee") + "\n fee, version = 1, 2\n def migrate(self, _): self.fee = 5"
+    with Coded(tmp_path, fees(1)) as nodes:
+        nodes.call(*[100] * 10)
+        nodes.restart(code=fees(5))
+        texts = nodes.warnings(), nodes.said(1), said_here(nodes, "health")[1].decode()
+        assert all("the replay of the log has changed self.sum" in text for text in texts)
+        for code in (fees(1), migrating, migrating):
+            nodes.restart(code=code)
+            assert (nodes.warnings(), nodes.ask()) == ("", "990")
+        nodes.call(100)
+        assert nodes.ask() == "1085"
 
 
 def test_a_contradicted_node_returns_only_with_the_old_code(tmp_path):
@@ -166,6 +191,7 @@ def test_right_nodes_get_no_warning(tmp_path):
 def test_a_renamed_field_is_named(tmp_path, language):
     with Coded(tmp_path, fees(1, language), language) as nodes:
         nodes.call(100)
+        nodes.backup()
         nodes.restart(code=nodes.code.replace("self.sum", "self.total"))
         assert "may have undone writes to self.sum" in nodes.warnings()
 
@@ -230,6 +256,7 @@ def test_a_second_signal_does_not_wait_for_the_snapshot_of_a_stop(tmp_path):
     top = "import os, threading\ndef hangs(): print('hangs', file=sys.stderr); threading.Event().wait()"
     body = f"def snapshot(self): return hangs() if os.path.exists({str(tmp_path / 'now')!r}) else ''"
     with Coded(tmp_path, python("pass", "pass", "1", top, body)) as nodes:
+        nodes.backup()
         nodes.call(1)
         nodes.tool("wait")
         (tmp_path / "now").touch()

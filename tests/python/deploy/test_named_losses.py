@@ -236,6 +236,7 @@ def test_a_field_that_restore_sets_wrongly_is_named_after_the_restart(tmp_path, 
 )
 def test_a_new_default_inside_a_written_object_is_named_until_a_migration_sets_it(tmp_path, case):
     with started(tmp_path, case) as nodes:
+        nodes.backup()
         for _ in range(2):
             nodes.call(1)
             nodes.restart(code=nodes.code.replace("fee = 1", "fee = 5"))

@@ -154,8 +154,5 @@ const char *audit_objection(struct audit *a, const struct own_digests *own, uint
     text_format(a->unsure, sizeof a->unsure, "it would omit %s, which commands may have written",
                 own->inventory.unsure);
     if (*own->inventory.unsure) return a->unsure;
-    if (saved) return NULL; /* the node depends on such snapshots already */
-    if (own->inventory.has_variables) return "it would be the first with variables that release 0.8.0 does not load";
-    bool is_exact = a->live->config.machine->make_exact && own->inventory.hashes.count;
-    return is_exact ? NULL : "it would be the first that the machine's own snapshot() writes";
+    return saved ? NULL : "it has none yet, so new code can still replay the whole log";
 }
