@@ -265,7 +265,7 @@ function Standalone:add_shared(saved)
       local value = self.variables:get(slot)
       local hash = type(value) ~= "thread" and not slot.id:find "^%?" and self:hash(value)
       if not hash then
-         self.keeper.left_out[slot.name] = true
+         self.keeper.left_out[slot.name] = not (io.type(value) and writes.is_log(self.commands, slot.name)) or nil
       elseif saved then
          self.variables:save(slot, saved)
       end

@@ -137,6 +137,12 @@ function writes.kind_of_handle(commands, word, object)
    return type(object) == "userdata" and has_methods and close and Kind.OMITTED or nil
 end
 
+--- Whether the machine writes to the file of that name, and does not read from it.
+function writes.is_log(commands, word)
+   local source = commands.source .. " " .. commands.queries.source
+   return finder(source, { " NAME : write " })(word) and not finder(source, { " NAME : read ", " NAME : lines " })(word)
+end
+
 --- The calls that open a file or a database, as { path, reads, writes, is_local }.
 local function openings(source)
    local found = {}

@@ -169,6 +169,10 @@ BOOK = """class Book:
         "self.n += len(open(RATES).read() + str(self.form.pack(1))); print(1, file=self.out); print(2)",
         "self.n",
     ),
+    lazy_log=python(
+        "self.n = 0", "global out; out = out or open(PATH, 'a'); out.write('x')", "self.n", "out = None"
+    ),
+    lua_lazy_log=lua("self.n = 0", "out = out or io.open(PATH, 'a') out:write(1)", "self.n", "local out"),
     selects=python(
         "self.n = 0; self.db = sqlite3.connect(PATH, check_same_thread=False)",
         "self.n += self.db.execute('select 1').fetchone()[0]; sqlite3.connect(PATH).execute('SELECT 2')",

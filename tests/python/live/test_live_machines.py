@@ -146,3 +146,26 @@ def test_by_hand_a_machine_is_served(tmp_path: Path):
             assert hand.kill(2, signal.SIGTERM) == 0 and "stopped" in hand.said(2)
     finally:
         hand.close()
+
+
+LAZY = None
+
+
+class Lazy(q.StateMachine):
+    state = 0
+
+    def apply(self, index, command):
+        global LAZY
+        LAZY = LAZY or (n for n in range(99))
+        self.state += 1
+        return str(self.state)
+
+
+@pytest.mark.slow
+def test_a_variable_that_cannot_be_saved_is_only_logged(monkeypatch, capfd):
+    monkeypatch.setenv("PYTHONWARNINGS", "error")
+    options = {"transport": "ipc", "snapshot_threshold": 5, "snapshot_keep": 0}
+    with PatientCluster("raft", machine=Lazy, runtime="live", **options) as c:
+        client = c.client()
+        assert [client.call("") for _ in range(12)][-1] == b"12"
+        assert eventually(lambda: "quorate: warning: LAZY has changed" in capfd.readouterr().err)

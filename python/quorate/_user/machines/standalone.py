@@ -10,6 +10,8 @@ of each omitted value that a command may have written unnoticed; "known": the na
 
 from __future__ import annotations
 
+import io
+import sys
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import partial
@@ -49,9 +51,10 @@ def _is_empty(value: Any) -> bool:
 
 
 def _holds_data(variable: Variable) -> bool:
-    """A queue or a metric that commands only feed belongs to the program around the machine."""
+    """A log file, or a queue or a metric that commands only feed, belongs to the program around it."""
     value = variable.get()
-    return not (is_signal(value) or (variable.only_fed and type(value) not in CONTAINERS))
+    is_log = isinstance(value, io.IOBase) and getattr(value, "mode", "") in ("a", "ab", "w", "wb", "x", "xb")
+    return not (is_log or is_signal(value) or (variable.only_fed and type(value) not in CONTAINERS))
 
 
 class Standalone(Fields):
@@ -106,6 +109,12 @@ class Standalone(Fields):
     def _values(self) -> dict[str, Any]:
         fields = {f"self.{name}": one for name, one in self._now().items()}
         return fields | {name: one.get() for name, one in self._variables.items()}
+
+    def _log(self, text: str) -> None:
+        """Unlike a Python warning, this raises nothing under ``-W error``."""
+        if text not in self._warned:
+            self._warned.add(text)
+            print(f"quorate: warning: {text}", file=sys.stderr, flush=True)
 
     # Noticing writes
 
@@ -362,16 +371,19 @@ class Live(Standalone):
     """A node of a live cluster also has its process to itself. It adds only the written variables."""
 
     _unchanged = Fields._unchanged
-    _check_closures = Fields._check_closures
 
     def __init__(self, code: Code, machine: Any) -> None:
         super().__init__(code, machine, None, by_hand=False)
-        self._queried, self._closed = {}, []
+        self._queried = {}
 
     def _arm(self) -> None:
         self._probes, self._guarded = [], []
         for one in self._variables.values():
             one.guarded = False
+
+    def _check_closures(self, changed: dict[str, Any], same: dict[str, Form]) -> None:
+        for name in self._changed_closures(same):
+            self._log(f"self.{name} holds a closure that has changed; no answer may depend on it")
 
     def _remarks(self, notes: list[str]) -> dict[str, Any]:
         return super()._remarks(notes) or Fields._remarks(self, notes)
@@ -381,6 +393,6 @@ class Live(Standalone):
         kept = {name: one for name, one in written.items() if self._hash_of(one) is not None}
         for name in written.keys() - kept.keys():
             if _holds_data(written[name]):
-                self._warn(f"{name} has changed, and a snapshot cannot keep it; no answer may depend on it")
+                self._log(f"{name} has changed, and a snapshot cannot keep it; no answer may depend on it")
         self._more = partial(self._additions, kept) if kept else None
         return Fields.save(self)
