@@ -103,7 +103,8 @@ function standalone.new(keeper)
    end
    for _, slot in ipairs(self.variables:suspects()) do
       local function read() return self.variables:get(slot) end
-      self.suspects[slot] = { id = slot.id, name = slot.name, hash = self:hash(read()), read = read }
+      local hash = self:hash(self.variables:compared(slot))
+      self.suspects[slot] = { id = slot.id, name = slot.name, hash = hash, read = read }
    end
    for entry, object in next, keeper.first do
       if entry.kind == "userdata" then
@@ -263,7 +264,7 @@ function Standalone:add_shared(saved)
    self.variables:look(saved)
    for slot in next, self.variables.written do
       local value = self.variables:get(slot)
-      local hash = type(value) ~= "thread" and not slot.id:find "^%?" and self:hash(value)
+      local hash = type(value) ~= "thread" and not slot.id:find "^%?" and self:hash(self.variables:compared(slot))
       if not hash then
          self.keeper.left_out[slot.name] = not (io.type(value) and writes.is_log(self.commands, slot.name)) or nil
       elseif saved then

@@ -2,7 +2,8 @@
 --- Only a live node saves them, because it has its process to itself.
 ---
 --- A slot is what can be written: an upvalue; one key of a table with code, such as _G; or any other table as
---- a whole. Loading fills such a table in place, so all references to it stay valid.
+--- a whole. Loading fills such a table in place, so all references to it stay valid. Then the table gets back the keys
+--- that are no data: those that newer code has added, and the process's own settings.
 local shared = require "quorate.shared"
 local state = require "quorate.state"
 local watch = require "quorate.watch"
@@ -10,6 +11,7 @@ local watch = require "quorate.watch"
 local variables = {}
 
 local LARGE <const> = 1000 -- pairs
+local KEYS <const> = 256 -- of a table whose keys are told apart
 
 local Variables = {}
 Variables.__index = Variables
@@ -132,10 +134,62 @@ function Variables:undo()
    self.written = {}
 end
 
+--- The first keys of a table; nil if it had too many. A key is true if it is a setting of the process, such as the
+--- node's id beside a metric: it has its first, simple value, and no command assigns it.
+function Variables:keys(slot)
+   local entry, now = slot.entry, self:get(slot)
+   if not (slot.is_table and entry.kind == "table" and #entry.keys <= KEYS) then
+      return nil
+   end
+   local keys, are_named = {}, self.commands.name_keys(slot.name, entry.held)
+   for key, first in next, entry.held do
+      if type(key) == "string" then
+         keys[key] = are_named and rawequal(rawget(now, key), first) and not self.commands.assign_field(key)
+            and not (slot.loaded or {})[key]
+      end
+   end
+   return keys
+end
+
+--- Ends the loading of a table. keys: of the snapshot.
+function Variables:merge(slot, keys)
+   local now, held = self:get(slot), slot.entry.held
+   slot.loaded = {}
+   for key, is_own in next, keys do
+      if is_own then
+         rawset(now, key, nil)
+      end
+   end
+   for key, first in next, held do
+      slot.loaded[key] = rawget(now, key) ~= nil
+      if type(key) == "string" and keys[key] ~= false and not slot.loaded[key] then
+         rawset(now, key, type(first) == "table" and self.graph.object[first] or first)
+      end
+   end
+end
+
+--- A slot's value without what differs between right nodes: settings, and a new counter that is still 0.
+function Variables:compared(slot)
+   local now, kept, is_less = self:get(slot), {}, false
+   if not slot.is_table or type(now) ~= "table" or getmetatable(now) then
+      return now
+   end
+   local keys = self:keys(slot) or {}
+   for key, item in next, now do
+      if keys[key] or item == 0 and type(key) == "string" then
+         is_less = true
+      else
+         kept[key] = item
+      end
+   end
+   return is_less and kept or now
+end
+
 --- Adds a slot to a snapshot's `tables` or `slots`.
 function Variables:save(slot, saved)
    saved.slots, saved.tables = saved.slots or {}, saved.tables or {}
    saved.slots[slot.id] = { holder = self.names[slot.entry], key = slot.key, name = slot.name, value = self:get(slot) }
+   saved.slots[slot.id].keys = self:keys(slot)
    saved.tables[slot.id] = slot.is_table and self:get(slot) or nil
 end
 
@@ -150,6 +204,8 @@ function Variables:load(saved, lost)
          self.written[slot] = true
          if not slot.is_table then
             self:set(slot, one.value)
+         elseif one.keys and entry.kind == "table" then
+            self:merge(slot, one.keys)
          end
       end
    end

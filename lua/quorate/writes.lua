@@ -112,6 +112,14 @@ function writes.of_commands(keeper)
    function commands.leave_to_query(name)
       return not commands.use(name) and (query.assign(name) or query.change(name))
    end
+   --- Whether they use a variable only as in `name.key`, and so assign one of the keys in `held`.
+   function commands.name_keys(name, held)
+      local assigns, word = false, " " .. name:gsub("%p", "%%%0") .. " "
+      for key in commands.source:gmatch(word .. "%. ([%w_]+) = ") do
+         assigns = assigns or held[key] ~= nil
+      end
+      return assigns and not commands.source:find(word .. "[^.]")
+   end
    commands.fields, commands.source_hash = {}, 0
    for name in all:gmatch " self %. ([%w_]+)" do
       commands.fields[name] = true

@@ -53,6 +53,53 @@ def test_shared_variables_survive_snapshots_and_a_skipped_command(tmp_path, lang
         assert (nodes.ask(), nodes.warnings()) == ("(25, True)", "")
 
 
+STATS = {
+    "dict": python(
+        "pass",
+        "S['n'] += 1; S['old'] = 1; del S['old']",
+        "(S['pid'] == os.getpid(), S['n'], S.get('new'), 'old' in S)",
+        "import os\nS = dict(pid=os.getpid(), n=0, old=1)",
+    ),
+    "object": python(
+        "pass",
+        "S.n += 1; S.old = 1; del S.old",
+        "(S.pid == os.getpid(), S.n, getattr(S, 'new', None), hasattr(S, 'old'))",
+        "import os, types\nS = types.SimpleNamespace(pid=os.getpid(), n=0, old=1)",
+    ),
+    "lua": lua(
+        "",
+        "S.n = S.n + 1 S.old = nil",
+        "('(%s, %d, %s, %s)'):format(S.pid == pid and 'True', S.n, S.new, S.old or 'False')",
+        "local pid = math.random(1 << 40)\nlocal S = { pid=pid, n=0, old=1 }",
+    ),
+}
+
+
+@pytest.mark.parametrize("kind", STATS)
+def test_a_variable_keeps_its_new_keys_and_the_settings_of_its_process(tmp_path, kind):
+    with Coded(tmp_path, STATS[kind], "lua" if kind == "lua" else "python") as nodes:
+        nodes.call(1, 2)
+        nodes.backup()
+        nodes.restart(code=nodes.code.replace("n=0", "n=0, new=0"))
+        assert (nodes.ask(), nodes.warnings()) == ("(True, 2, 0, False)", "")
+        nodes.call(3)
+        nodes.restart()
+        assert (nodes.ask(), nodes.warnings()) == ("(True, 3, 0, False)", "")
+
+
+@both
+def test_a_computed_key_with_its_first_value_is_data(tmp_path, language):
+    code = {
+        "python": python("pass", "S['n'] += 1; S[command.decode()] = 10", "S['a']", "S = dict(n=0, a=10)"),
+        "lua": lua("", "S.n = S.n + 1 S[command] = 10", "S.a", "local S = { n=0, a=10 }"),
+    }
+    with Coded(tmp_path, code[language], language) as nodes:
+        nodes.call("a")
+        nodes.backup()
+        nodes.restart(code=nodes.code.replace("a=10", "a=20"))
+        assert nodes.ask() == "10"
+
+
 @both
 def test_a_clean_stop_keeps_answers_and_a_replay_names_what_it_has_changed(tmp_path, language):
     with Coded(tmp_path, fees(1, language), language) as nodes:

@@ -28,6 +28,8 @@ _DECLARES = r"\b(global|nonlocal) [\w, ]+"
 _FEEDS = rf"{_FED}|{_DECLARES}|file=(\w+\.)?{{0}}\b"
 # state["x"] += 1
 _ASSIGNS = r"""["']{0}["']\]\s*[-+*/|&]?=[^=]"""
+# x["total"], x.get(key)
+_BY_LITERAL = r"""\b{0}(\[["'][^"'\n]*["']\]|\.get\()"""
 # self.x = [], x.clear()
 _RESETS = (
     r"""(?m)\b{0}( *= *(\d+|None|True|False|''|""|\[\]|\{{\}}|(set|dict|list)\(\))|\.clear\(\)) *([;#]|$)"""
@@ -176,6 +178,13 @@ class Commands(Calls):
     def _only_feed(self, name: str) -> bool:
         """Whether no method of the machine reads that variable, as with a metric."""
         rest, count = re.subn(_FEEDS.format(re.escape(name)), "", self._all_source)
+        return count > 0 and not re.search(rf"\b{re.escape(name)}\b", rest)
+
+    def name_parts(self, name: str, value: Any) -> bool:
+        """Whether their source names each key or attribute of that variable which they may write."""
+        if not isinstance(value, dict):
+            return self.has_source and not (self.bypass_setattr or "setattr" in self.words)
+        rest, count = re.subn(_BY_LITERAL.format(re.escape(name)), "", re.sub(_DECLARES, "", self._source))
         return count > 0 and not re.search(rf"\b{re.escape(name)}\b", rest)
 
     def change_objects(self, name: str, objects: Iterable[Any]) -> bool:

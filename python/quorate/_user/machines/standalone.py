@@ -1,9 +1,10 @@
 """The snapshots of a standalone node: those of exact.py, with all else that commands have written.
 
 A written field is saved even if it has its first value. The key "=" is a dict, of which earlier releases read
-only the keys. Its key "+" has "written": these fields; "variables": see variables.py; "noted": the hash
-of each omitted value that a command may have written unnoticed; "known": the names that the code has;
-"memos": the values that a query has changed, in which right nodes differ; and "defaults": see defaults.py.
+only the keys. Its key "+" has "written": these fields; "variables" and "keys": see variables.py;
+"noted": the hash of each omitted value that a command may have written unnoticed; "known": the names that the
+code has; "memos": the values that a query has changed, in which right nodes differ; and "defaults": see
+defaults.py.
 
 `save` and `load` end with the inventory for the core (docs/reference/c-api.md), which words all warnings.
 """
@@ -232,7 +233,11 @@ class Standalone(Fields):
             return None
 
     def _hash_of(self, variable: Variable) -> int | None:
-        return self._hash("", variable.saved()[1:])
+        saved, compared = variable.saved()[1:], variable.compared()
+        if not saved or compared is saved[0]:
+            return self._hash("", saved)
+        is_kept = type(saved[0]) is dict or self._hash("", saved) is not None
+        return self._hash("", [compared]) if is_kept else None
 
     def _check_closures(self, changed: dict[str, Any], same: dict[str, Form]) -> None:
         """The variables of a factory are saved like others."""
@@ -254,6 +259,7 @@ class Standalone(Fields):
             "defaults": self._defaults.note(),
             "written": sorted(self._written),
             "variables": {name: one.saved() for name, one in variables.items()},
+            "keys": {name: one.keys() for name, one in variables.items()},
             "noted": {name: self._hashes.get(name) for name in noted},
         }
 
@@ -333,7 +339,13 @@ class Standalone(Fields):
             saved = super()._read(data)
         for name in names:
             self._variables[name].assign(saved["="]["+"]["variables"][name])
+        for name in saved["="]["+"].get("keys", {}).keys() & names:
+            if self._first_variables[name].is_exact:
+                self._variables[name].merge(saved["="]["+"]["keys"][name], partial(self._first_copy, name))
         return saved
+
+    def _first_copy(self, name: str) -> Any:
+        return self._code.read(self._first_variables[name].data, self._machine)[1]
 
     def _renamed(self, added: dict[str, Any], saved: dict[str, Any]) -> list[str]:
         """The saved names that this code has dropped, if it also has a new one."""

@@ -2,15 +2,16 @@
 
 Only a live node saves them, because it has its process to itself. Loading first refills a variable's
 original object, so that all references to it stay valid. A second reading then finds that object, as it finds
-any constant with the saved value (graph.py).
+any constant with the saved value (graph.py). Last, the object gets back the keys that are no data: those that
+newer code has added, and the process's own settings.
 """
 
 from __future__ import annotations
 
-from collections import OrderedDict
-from collections.abc import Iterator, Set
+from collections import Counter, OrderedDict, defaultdict
+from collections.abc import Callable, Iterator, Set
 from contextlib import suppress
-from types import FunctionType, ModuleType
+from types import FunctionType, ModuleType, SimpleNamespace
 from typing import Any
 
 from quorate._user.machines.commands import Commands
@@ -19,6 +20,7 @@ from quorate._user.objects.contents import contents, is_bookkeeping
 from quorate._user.objects.state import (
     CACHE,
     HOLDERS,
+    SCALARS,
     NotStateError,
     Parts,
     attributes,
@@ -32,6 +34,7 @@ from quorate._user.sharing.shared_code import Key, mentions
 from quorate._user.sharing.shared_watch import SharedWatch, is_cache
 
 _LARGE = 1000  # items
+_KEYS = 256  # of an object whose keys are told apart
 
 
 def word_of(name: str) -> str:
@@ -42,6 +45,21 @@ def word_of(name: str) -> str:
 def is_signal(value: Any) -> bool:
     """Whether it holds no data, as an event or a cache."""
     return type(value) is CACHE or type(value).__module__ in ("threading", "_thread")
+
+
+def _by_key(watch: SharedWatch, value: Any) -> dict[Any, Any] | None:
+    """A dict itself, or the attributes of a simple object."""
+    kind = type(value)
+    if kind in (dict, defaultdict, OrderedDict, Counter):
+        return value  # type: ignore[no-any-return]
+    is_simple = (
+        kind.__bases__ == (object,) and watch.is_own(kind.__module__) and not hasattr(kind, "__slots__")
+    )
+    return vars(value) if is_simple or kind is SimpleNamespace else None
+
+
+def _is_same(value: Any, scalar: Any) -> bool:
+    return type(value) is type(scalar) and value == scalar
 
 
 class Variable:
@@ -56,6 +74,49 @@ class Variable:
         self.is_large = sum(len(mark[0]) for mark in marks if type(mark) is tuple) > _LARGE
         self.used = self.assigned = self.suspect = self.written = False
         self.only_fed = self.guarded = False
+        parts = _by_key(watch, self.original)
+        self._parts = parts if parts is not None and len(parts) <= _KEYS else None
+        self._first = {key: one for key, one in list((self._parts or {}).items()) if type(key) is str}
+        self._settings: set[str] = set()
+
+    def find_settings(self, commands: Commands) -> None:
+        """The keys with a simple value that no command assigns, such as the node's id beside a metric."""
+        if self._first and commands.name_parts(word_of(self.place.name), self.original):
+            simple = [key for key, one in self._first.items() if type(one) in SCALARS]
+            self._settings = {key for key in simple if not commands.later.assign(key)}
+
+    def _own(self) -> list[str]:
+        now = self._parts or {}
+        return sorted(key for key in self._settings if _is_same(now.get(key, ABSENT), self._first[key]))
+
+    def keys(self) -> list[list[str]]:
+        """For a snapshot: the object's first keys, and the process's own among them. Empty if not known."""
+        return (
+            [[*self._first], self._own()] if self._parts is not None and self.get() is self.original else []
+        )
+
+    def merge(self, keys: list[list[str]], first: Callable[[], Any]) -> None:
+        """Ends a loading. `keys`: of the snapshot. `first()`: a copy of the first value."""
+        if not keys or self._parts is None or self.get() is not self.original:
+            return
+        known, own = keys
+        self._settings -= self._parts.keys() - own
+        for key in own:
+            if key not in self._first:
+                self._parts.pop(key, None)
+        for key, one in self._first.items():
+            if key in own or not (key in known or key in self._parts):
+                self._parts[key] = one if type(one) in SCALARS else (_by_key(self._watch, first()) or {})[key]
+
+    def compared(self) -> Any:
+        """The value without what differs between right nodes: settings, and a new counter that is still 0."""
+        now = self.get()
+        own = self._own() if now is self.original else []
+        if not (own or type(now) is dict):
+            return now
+        parts = list((_by_key(self._watch, now) or {}).items())
+        kept = {key: one for key, one in parts if not (type(key) is str and (key in own or _is_same(one, 0)))}
+        return kept if len(kept) < len(parts) else now
 
     def get(self) -> Any:
         with suppress(AttributeError, ValueError):
@@ -83,6 +144,9 @@ class Variable:
         if type(into) in (list, dict, set, bytearray):
             into.clear()
             type(into).__init__(into, saved[1])
+        elif type(into) is SimpleNamespace:
+            vars(into).clear()
+            vars(into).update(vars(saved[1]))
         elif not hashed_by_value(type(into)) and not isinstance(into, HOLDERS):
             with suppress(NotStateError):
                 if isinstance(parts := parts_of(saved[1]), Parts) and parts.make is blank:
@@ -149,6 +213,10 @@ def variables_of(watch: SharedWatch, commands: Commands, machine: Any, held: Set
         and one.original is not machine
         and (one.suspect or not any(part is machine for part in one.objects))
     ]
+    holders = Counter([*held, *(id(part) for one in wanted for part in one.objects)])
+    for one in wanted:
+        if holders[id(one.original)] == 1:
+            one.find_settings(commands)
     names = [one.place.name for one in wanted]
     named: dict[str, Variable] = {}
     for one, name in zip(wanted, names, strict=True):
