@@ -259,13 +259,20 @@ function Standalone:shared_line(kind, slot, hash)
 end
 
 --- Adds the shared variables to `saved`, if that is given. Returns their lines.
+--- A flag such as `opened` must not return without its file.
 function Standalone:add_shared(saved)
-   local lines = {}
+   local lines, hashes, lost = {}, {}, {}
    self.variables:look(saved)
    for slot in next, self.variables.written do
+      local value = self.variables:compared(slot)
+      hashes[slot] = type(value) ~= "thread" and not slot.id:find "^%?" and self:hash(value) or false
+      lost[slot.name] = not hashes[slot] or lost[slot.name]
+   end
+   for slot, hash in next, hashes do
       local value = self.variables:get(slot)
-      local hash = type(value) ~= "thread" and not slot.id:find "^%?" and self:hash(self.variables:compared(slot))
-      if not hash then
+      if type(value) == "boolean" and next(lost) and writes.assign_only_with(self.commands, slot.name, lost) then
+         hash, self.keeper.left_out[slot.name] = nil, self.commands.queries.use(slot.name) or nil
+      elseif not hash then
          self.keeper.left_out[slot.name] = not (io.type(value) and writes.is_log(self.commands, slot.name)) or nil
       elseif saved then
          self.variables:save(slot, saved)

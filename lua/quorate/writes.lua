@@ -61,6 +61,23 @@ function writes.of(functions)
    return calls
 end
 
+--- Whether each block of statements that assigns a variable also assigns one of the others, which are keys.
+function writes.assign_only_with(calls, name, others)
+   local found, borders = false, { ["then"] = "\0", ["else"] = "\0", ["do"] = "\0", ["end"] = "\0" }
+   local blocks = calls.source:gsub("[%w_]+", borders)
+   for block in blocks:gmatch "[^\0]+" do
+      local assign, with = finder(block, { " NAME = ", " NAME , [%w_ ,.]*= " }), false
+      for other in next, others do
+         with = with or assign(other)
+      end
+      if assign(name) and not with then
+         return false
+      end
+      found = found or assign(name)
+   end
+   return found
+end
+
 --- The same for a method, with the functions that it reaches by their names. without: another such result.
 function writes.of_method(keeper, method, without)
    local found, left, named = {}, {}, {}

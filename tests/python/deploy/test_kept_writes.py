@@ -88,6 +88,32 @@ def test_a_variable_keeps_its_new_keys_and_the_settings_of_its_process(tmp_path,
 
 
 @both
+def test_a_flag_does_not_return_without_its_file(tmp_path, language):
+    apply = "global out, opened, sold\n  if not opened: out, opened = open(sys.argv[1] + '.log', 'a'), True"
+    code = {
+        "python": python(
+            "pass",
+            f"\n  {apply}\n  out.write('x'); sold = sold or command == b'1'",
+            "sold",
+            "opened = sold = False",
+        ),
+        "lua": lua(
+            "",
+            "if not opened then out, opened = io.open(arg[1] .. '.log', 'a'), true end\n"
+            "out:write(1) sold = sold or command == '1'",
+            "sold",
+            "local opened, sold, out = false, false",
+        ),
+    }
+    with Coded(tmp_path, code[language], language) as nodes:
+        nodes.call(1)
+        nodes.backup()
+        nodes.restart()
+        nodes.call(2)
+        assert (nodes.ask().lower(), nodes.warnings()) == ("true", "")
+
+
+@both
 def test_a_computed_key_with_its_first_value_is_data(tmp_path, language):
     code = {
         "python": python("pass", "S['n'] += 1; S[command.decode()] = 10", "S['a']", "S = dict(n=0, a=10)"),

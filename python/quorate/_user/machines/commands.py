@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import ast
 import linecache
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Set
+from contextlib import suppress
 from functools import cache, cached_property
 from types import FunctionType
 from typing import Any
@@ -39,6 +41,21 @@ _ALIASES = r"(\w+)(?: ?:?= ?| in )(?:\w+\.)?{0}\b"
 # vars(self), pickle.dumps(self), super().snapshot()
 _ANY_FIELD = r"\bself\.__(dict|[gs]etstate)__|(?<!type)[(,]\s*self\s*[,)]|super\(\)\.(snapshot|restore)"
 _ASSIGNS_FIELDS = {"vars", "__dict__", "__setattr__"}
+
+
+@cache
+def _assignments_in(file: str) -> list[tuple[int, set[str]]]:
+    """For each block of statements: its first line, and the names that it assigns outside inner blocks."""
+    with suppress(SyntaxError):
+        tree = ast.parse("".join(linecache.getlines(file)))
+        blocks = [getattr(node, part, None) for node in ast.walk(tree) for part in ("body", "orelse")]
+        return [(block[0].lineno, _assigned_in(block)) for block in blocks if block and type(block) is list]
+    return []
+
+
+def _assigned_in(block: list[ast.stmt]) -> set[str]:
+    targets = [target for one in block if isinstance(one, ast.Assign) for target in one.targets]
+    return {ast.unparse(one).rpartition(".")[2] for some in targets for one in getattr(some, "elts", [some])}
 
 
 class Calls:
@@ -114,6 +131,16 @@ class Calls:
         """Whether they do no more than give it a constant value."""
         rest, count = re.subn(f"{_RESETS.format(re.escape(name))}|{_DECLARES}", "", self._source)
         return count > 0 and name in self._source and not re.search(rf"\b{re.escape(name)}\b", rest)
+
+    def assign_only_with(self, name: str, others: Set[str]) -> bool:
+        """Whether each block of statements that assigns that variable also assigns one of the others."""
+        blocks = [
+            names
+            for code in (one.__code__ for one in self.functions)
+            for first, names in _assignments_in(code.co_filename)
+            if name in names and 0 <= first - code.co_firstlineno < len(source_of(code))
+        ]
+        return bool(blocks) and all(names & others for names in blocks)
 
     def change_alias(self, name: str) -> bool:
         """Whether they change it through a local variable, or through a parameter of their own."""

@@ -239,6 +239,23 @@ class Standalone(Fields):
         is_kept = type(saved[0]) is dict or self._hash("", saved) is not None
         return self._hash("", [compared]) if is_kept else None
 
+    def _savable(self, variables: dict[str, Variable]) -> tuple[dict[str, int], list[str]]:
+        """The hashes of those that a snapshot keeps, and the names of the others that hold data. A flag such
+        as `opened` must not return without its file."""
+        hashes = {
+            name: hashed for name, one in variables.items() if (hashed := self._hash_of(one)) is not None
+        }
+        lost = [name for name in variables if name not in hashes]
+        flags = [
+            name
+            for name in (hashes if lost else ())
+            if type(variables[name].get()) is bool
+            and self._commands.later.assign_only_with(word_of(name), set(map(word_of, lost)))
+        ]
+        omitted = [name for name in lost if _holds_data(variables[name])]
+        omitted += [name for name in flags if word_of(name) in self._commands.queries.words]
+        return {name: hashes[name] for name in hashes if name not in flags}, omitted
+
     def _check_closures(self, changed: dict[str, Any], same: dict[str, Form]) -> None:
         """The variables of a factory are saved like others."""
         self._omitted = [name for name in changed if not is_signal(changed[name])]
@@ -266,13 +283,12 @@ class Standalone(Fields):
     def save(self, purpose: int = lib.QRT_SAVE_KEPT) -> bytes:
         is_kept = bool(purpose & lib.QRT_SAVE_KEPT)
         variables = self._written_variables(is_kept) if purpose else {}
-        hashes = {
-            name: hashed for name, one in variables.items() if (hashed := self._hash_of(one)) is not None
-        }
+        hashes, lost = self._savable(variables)
         self._more = partial(self._additions, {name: variables[name] for name in hashes}) if is_kept else None
         try:
             written, changed, fields = self._save()
         except RuntimeError:  # another thread has changed a variable meanwhile
+            lost += [name for name in hashes if _holds_data(variables[name])]
             self._more, hashes = partial(self._additions, {}), {}
             written, changed, fields = self._save()
 
@@ -299,8 +315,7 @@ class Standalone(Fields):
                 del found[name]
         lines = [line(kind, name, hashed) for name, (kind, hashed) in found.items()]
         if purpose:
-            omitted = [f"self.{name}" for name in self._omitted if name not in fields]
-            omitted += [name for name, one in variables.items() if name not in hashes and _holds_data(one)]
+            omitted = [f"self.{name}" for name in self._omitted if name not in fields] + lost
             lines += self._losses(name for name in omitted if name not in self._only_read)
         return b"".join((MARK, written.data, VALUES, released, inventory(lines)))
 
@@ -318,9 +333,10 @@ class Standalone(Fields):
     def undo_variables(self, kept: Iterable[str] = ()) -> None:
         """Gives the written variables their first values, as a new process has them. What no snapshot
         could give back stays."""
-        for name, one in self._written_variables(all_sizes=True).items():
-            first = self._first_variables[name]
-            if first.is_exact and name not in kept and self._hash_of(one) is not None:
+        written = self._written_variables(all_sizes=True)
+        for name in self._savable({name: written[name] for name in written if name not in kept})[0]:
+            one, first = written[name], self._first_variables[name]
+            if first.is_exact:
                 with suppress(ValueError):  # it was a bare object, which has only a name
                     one.refill(self._code.read(first.data, self._machine))
                     one.assign(self._code.read(first.data, self._machine))
@@ -402,9 +418,8 @@ class Live(Standalone):
 
     def save(self, purpose: int = lib.QRT_SAVE_KEPT) -> bytes:
         written = self._written_variables(all_sizes=True) if purpose else {}
-        kept = {name: one for name, one in written.items() if self._hash_of(one) is not None}
-        for name in written.keys() - kept.keys():
-            if _holds_data(written[name]):
-                self._log(f"{name} has changed, and a snapshot cannot keep it; no answer may depend on it")
-        self._more = partial(self._additions, kept) if kept else None
+        kept, lost = self._savable(written)
+        for name in lost:
+            self._log(f"{name} has changed, and a snapshot cannot keep it; no answer may depend on it")
+        self._more = partial(self._additions, {name: written[name] for name in kept}) if kept else None
         return Fields.save(self)
