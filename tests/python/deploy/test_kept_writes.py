@@ -266,7 +266,9 @@ def test_a_renamed_field_is_named(tmp_path, language):
         nodes.call(100)
         nodes.backup()
         nodes.restart(code=nodes.code.replace("self.sum", "self.total"))
-        assert "may have undone writes to self.sum" in nodes.warnings()
+        texts = nodes.warnings(), nodes.tool("wait"), said_here(nodes, "health")[1].decode()
+        assert all("may have undone writes to self.sum" in text for text in texts)
+        assert "loading has undone in self.sum" in nodes.backup().text
 
 
 @pytest.mark.parametrize(

@@ -20,8 +20,8 @@ static const struct {
     [NOTICE_REPLAY] = {"the replay of the log has changed ", " (later writes are not checked)",
                        "the code has changed, or is not deterministic; start the old code again, then use `version` "
                        "and migrate()"},
-    [NOTICE_RESET] = {"loading a snapshot may have undone writes to ", "",
-                      "the code has another initial value or name; keep the old one, and change it in migrate()"},
+    [NOTICE_RESET] = {"loading a snapshot may have undone writes to ", " (the code has another initial value or name)",
+                      "keep the old one, and change it in migrate()"},
     [NOTICE_RESTORE] = {INVENTORY_OMITS "data of ", " (it differs after the restart)",
                         "save all of it in snapshot(), and set it in restore()"},
     [NOTICE_OMITTED] = {INVENTORY_OMITS, " (not compared either)",

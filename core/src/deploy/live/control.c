@@ -156,17 +156,28 @@ static void ask_digests(struct question *q) {
     verify_answer(q->live, false, q->answer, &q->error);
 }
 
+static void read_inventory(const struct live *l, struct inventory *kept) {
+    const struct machine_class *machine = l->config.machine;
+    *kept = (struct inventory){0};
+    if (machine->inventory) machine->inventory(machine->context, kept);
+}
+
 static void ask_fields(struct question *q) {
+    struct inventory kept;
+    read_inventory(q->live, &kept);
+    put_text(q->answer, "reset", kept.reset);
     verify_answer(q->live, true, q->answer, &q->error);
     put_bool(q->answer, "rewritten", verify_replay_differed(q->live));
     put_bool(q->answer, "unmigrated", atomic_load(&deploy_of(q->live)->upgrade.state) == UPGRADE_WAITS);
 }
 
 static void ask_omitted(struct question *q) {
-    const struct machine_class *machine = q->live->config.machine;
-    struct inventory kept = {0};
-    if (machine->inventory) machine->inventory(machine->context, &kept);
-    put_text(q->answer, "omitted", kept.omitted);
+    struct inventory kept;
+    char omitted[3 * FIELD_LIST_MAX];
+    read_inventory(q->live, &kept);
+    text_format(omitted, sizeof omitted, "%s%s%s%s", kept.omitted, *kept.omitted && *kept.reset ? ", and " : "",
+                *kept.reset ? "any writes that loading has undone in " : "", kept.reset);
+    put_text(q->answer, "omitted", omitted);
     put_bool(q->answer, "rewritten", verify_replay_differed(q->live));
 }
 

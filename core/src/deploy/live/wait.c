@@ -20,6 +20,7 @@ struct waiting {
     uint16_t members;
     bool fields_differ;            /* in a way that stops no node */
     bool rewritten;                /* a node's replay of its log has given other data */
+    char reset[FIELD_LIST_MAX];    /* the fields in which loading a snapshot may have undone writes */
     char why[ERROR_TEXT_MAX - 64]; /* why it is still waiting */
 };
 
@@ -90,6 +91,7 @@ static bool ask_digests(struct waiting *w, uint16_t place, struct digests *out) 
     if (earlier) answer = deploy_asked(c->runtime, node, json_pack("{s:s}", "ask", "digests"), &e);
     digests_read(json_object_get(answer, earlier ? DIGESTS_1 : DIGESTS_2), out);
     w->rewritten |= has(answer, "rewritten");
+    if (!*w->reset) text_format(w->reset, sizeof w->reset, "%s", text_at(answer, "reset"));
     if (!e.status && has(answer, "unmigrated") && all_run_machine_of(c, place))
         error_set(&e, QRT_EDOWN, "n%u has not migrated its state yet", node);
     json_decref(answer);
@@ -160,13 +162,13 @@ static bool is_refused(struct cluster *c) {
 static void tell(const struct waiting *w, struct buffer *out) {
     struct cluster *c = w->cluster;
     uint16_t leader = cluster_number(c, c->class->leader(c->runtime));
-    char who[32] = "the cluster serves", text[256];
+    char who[32] = "the cluster serves", text[512];
     if (leader) snprintf(who, sizeof who, "n%u leads", leader);
     const char *caveat = w->rewritten       ? "; but the replay of a log has changed data: see `quorate status`"
                          : w->fields_differ ? "; but their machines have different values: see `quorate status`"
                                             : "";
-    snprintf(text, sizeof text, "%s, and all %u members have caught up: the next node can be restarted%s", who,
-             w->members, caveat);
+    snprintf(text, sizeof text, "%s, and all %u members have caught up: the next node can be restarted%s%s%s", who,
+             w->members, caveat, *w->reset ? "; but loading a snapshot may have undone writes to " : "", w->reset);
     print_value(json_pack("{s:i, s:i, s:I, s:s}", "leader", leader, "members", w->members, "applied",
                           (json_int_t)w->target, "text", text),
                 JSON_INDENT(1), out);
