@@ -93,7 +93,7 @@ function standalone.new(keeper)
    local commands = writes.of_commands(keeper)
    local self = setmetatable({ keeper = keeper, commands = commands }, Standalone)
    self.own, self.suspects, self.written, self.hidden, self.reset = {}, {}, {}, {}, {}
-   self.variables = variables.of(keeper, commands)
+   self.variables, self.orphans = variables.of(keeper, commands), {}
    for _, group in ipairs { "fields", "upvalues" } do
       for key, first in next, keeper.at_first[group] do
          if key ~= "state" and type(first[1]) ~= "function" then
@@ -262,6 +262,10 @@ end
 --- A flag such as `opened` must not return without its file.
 function Standalone:add_shared(saved)
    local lines, hashes, lost = {}, {}, {}
+   for id, one in next, saved and self.orphans or {} do
+      saved.slots = saved.slots or {}
+      saved.slots[id] = one
+   end
    self.variables:look(saved)
    for slot in next, self.variables.written do
       local value = self.variables:compared(slot)
@@ -364,8 +368,12 @@ function Standalone:load(bytes)
    local saved = self.keeper:load(bytes)
    self.written, self.reset = saved.written or {}, {}
    self:note(saved.written and self.keeper:changed() or saved)
-   self.variables:load(saved, self.reset)
+   self.orphans = self.variables:load(saved, self.reset)
    self:check_names(saved)
+   for id, one in next, self.orphans do -- later snapshots keep those that this code seems to have renamed
+      one.is_orphan = one.is_orphan or self.reset[one.name]
+      self.orphans[id] = one.is_orphan and one or nil
+   end
    self.stale = {}
    for path, hash in next, saved.source ~= self.commands.source_hash and saved.inside or {} do
       self.stale[path] = self.inside[path] and self.inside[path] ~= hash and hash or nil

@@ -193,15 +193,32 @@ function Variables:save(slot, saved)
    saved.tables[slot.id] = slot.is_table and self:get(slot) or nil
 end
 
---- Reading has filled the tables. Puts the names of the variables that this code lacks into `lost`.
+local function refill(object, from)
+   if not rawequal(object, from) then
+      for key in next, object do
+         rawset(object, key, nil)
+      end
+      for key, item in next, from do
+         rawset(object, key, item)
+      end
+   end
+end
+
+--- Reading has filled the tables, except those that other code has only passed on. Returns the saved slots that this
+--- code lacks, and puts their names into `lost`.
 function Variables:load(saved, lost)
-   for _, one in next, saved.slots or {} do
+   local orphans = {}
+   for id, one in next, saved.slots or {} do
       local entry = self.by_name[one.holder]
       local slot = entry and entry.held and self:slot(entry, one.key)
       if not slot then
-         lost[one.name] = true
+         lost[one.name] = not one.is_orphan or lost[one.name]
+         orphans[id] = one
       else
          self.written[slot] = true
+         if slot.is_table and one.is_orphan and entry.kind == "table" then
+            refill(self:get(slot), one.value)
+         end
          if not slot.is_table then
             self:set(slot, one.value)
          elseif one.keys and entry.kind == "table" then
@@ -209,6 +226,7 @@ function Variables:load(saved, lost)
          end
       end
    end
+   return orphans
 end
 
 return variables

@@ -271,6 +271,23 @@ def test_a_renamed_field_is_named(tmp_path, language):
         assert "loading has undone in self.sum" in nodes.backup().text
 
 
+@both
+def test_later_snapshots_keep_a_renamed_variable(tmp_path, language):
+    code = {
+        "python": python("pass", "SOLD.append(1)", "len(SOLD)", "SOLD = []"),
+        "lua": lua("", "table.insert(SOLD, 1)", "#SOLD", "local SOLD = {}"),
+    }
+    with Coded(tmp_path, code[language], language) as nodes:
+        nodes.call(1, 2, 3)
+        nodes.backup()
+        for _ in range(2):
+            nodes.restart(code=code[language].replace("SOLD", "TAKEN"))
+            nodes.call(4)
+            nodes.backup()
+        nodes.restart(code=code[language])
+        assert nodes.ask() == "3" and "undone writes to TAKEN" in nodes.warnings()
+
+
 @pytest.mark.parametrize(
     ("top", "apply", "said"),
     [

@@ -103,6 +103,7 @@ class Standalone(Fields):
         self._as_first: set[str] = set()  # those of them that had their first value at the last look
         self._doubted: set[str] = set()  # noted in the loaded snapshot
         self._reset: list[str] = []
+        self._orphans: dict[str, Any] = {}  # the saved variables that this code seems to have renamed
         self._omitted: list[str] = []  # like `_more`, of the snapshot that is being written
         self._more: Callable[[], dict[str, Any]] | None = None
         self._arm()
@@ -275,7 +276,7 @@ class Standalone(Fields):
             "memos": sorted(self._memos),
             "defaults": self._defaults.note(),
             "written": sorted(self._written),
-            "variables": {name: one.saved() for name, one in variables.items()},
+            "variables": {name: one.saved() for name, one in variables.items()} | self._orphans,
             "keys": {name: one.keys() for name, one in variables.items()},
             "noted": {name: self._hashes.get(name) for name in noted},
         }
@@ -370,7 +371,8 @@ class Standalone(Fields):
             return []
         fields = (known & saved.keys()) - self._first.keys() - self._watch.words
         return sorted(
-            {f"self.{name}" for name in fields} | (added["variables"].keys() - self._variables.keys())
+            {f"self.{name}" for name in fields}
+            | ((known & added["variables"].keys()) - self._variables.keys())
         )
 
     def _check_notes(self, notes: Any, saved: dict[str, Any]) -> None:
@@ -379,10 +381,16 @@ class Standalone(Fields):
             self._doubted = noted.keys() & self._hashes.keys()
             self._reset = [name for name in sorted(self._doubted) if noted[name] != self._hashes[name]]
             self._reset += self._renamed(notes["+"], saved)
+            self._orphans = {
+                name: one
+                for name, one in notes["+"]["variables"].items()
+                if name not in self._variables and (name in self._reset or name not in notes["+"]["known"])
+            }
             self._memos |= self._queried.keys() & notes["+"]["memos"]
             self._defaults.load(notes["+"]["defaults"])
         else:  # of an earlier release, which noticed no writes
             super()._check_notes(notes, saved)
+            self._orphans = {}
             written, by_name = saved, {note.rpartition("=")[0]: note for note in notes}
             doubted = sorted((self._assignable | self._suspect) & (by_name.keys() - saved.keys()))
             self._doubted = {f"self.{name}" for name in doubted}
@@ -421,5 +429,6 @@ class Live(Standalone):
         kept, lost = self._savable(written)
         for name in lost:
             self._log(f"{name} has changed, and a snapshot cannot keep it; no answer may depend on it")
-        self._more = partial(self._additions, {name: written[name] for name in kept}) if kept else None
+        additions = partial(self._additions, {name: written[name] for name in kept})
+        self._more = additions if kept or self._orphans else None
         return Fields.save(self)
