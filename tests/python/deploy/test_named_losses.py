@@ -178,6 +178,12 @@ BOOK = """class Book:
         "self.n += self.db.execute('select 1').fetchone()[0]; sqlite3.connect(PATH).execute('SELECT 2')",
         "self.n",
     ),
+    read_only=python(
+        "self.n = 0; self.db = sqlite3.connect(f'file:{PATH}?mode=ro', uri=True, check_same_thread=False)",
+        "sql = 'select 1'; self.n += self.db.execute(sql).fetchone()[0]",
+        "self.n",
+        "pathlib.Path(PATH).touch()",
+    ),
     odd_object=own("self.odd = Odd()", "self.odd", "self.items", top=ODD),
     no_source=f"exec({own('', '', 'self.items')!r})",
     constant_cache=python("self.n = 0", "r = rows(); self.n += len(r)", "self.n", STORE),

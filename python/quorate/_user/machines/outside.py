@@ -77,6 +77,10 @@ def _default_mode(opener: Any) -> Any:
     return None
 
 
+def _is_read_only(connect: ast.Call) -> bool:
+    return bool(re.search(r"[?&]mode=ro\b.*uri=True", ast.unparse(connect)))
+
+
 class Outside:
     def __init__(self, commands: Commands) -> None:
         self._commands, self._shared = commands, commands.shared
@@ -87,6 +91,9 @@ class Outside:
             if name.startswith("execute") and call.args
         ]
         self._only_selects = bool(statements) and all(one.startswith("select") for one in statements)
+        files = {one.__code__.co_filename for one in self._shared.functions()}
+        connects = [one for file in files for one in _calls_in(file) if "connect" in ast.unparse(one.func)]
+        self._only_selects |= bool(statements and connects) and all(map(_is_read_only, connects))
         self._openings = [one for call in _calls(self._shared.functions()) if (one := self._opening(*call))]
         self._holds_output = False
 
