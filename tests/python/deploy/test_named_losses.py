@@ -215,6 +215,14 @@ def test_a_right_machine_gets_no_warning(tmp_path, case):
         assert "Traceback" not in nodes.said(1)
 
 
+def test_snapshots_do_not_fail_where_warnings_are_errors(tmp_path, monkeypatch):
+    monkeypatch.setenv("PYTHONWARNINGS", "error")
+    init = "self.n = 0; self.db = sqlite3.connect(PATH, check_same_thread=False)"
+    with started(tmp_path, python(init, "self.n += self.db.execute('select 1').fetchone()[0]", "1")) as nodes:
+        nodes.call(1)
+        assert not nodes.warnings() and "snapshots fail" not in nodes.said(1)
+
+
 @pytest.mark.parametrize("how", [signal.SIGKILL, signal.SIGTERM])
 @each(
     python=own("self.n = 0", "self.n += 1", "self.n", restore="self.items, self.n = json.loads(data), 0"),

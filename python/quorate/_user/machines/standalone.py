@@ -118,6 +118,14 @@ class Standalone(Fields):
             self._warned.add(text)
             print(f"quorate: warning: {text}", file=sys.stderr, flush=True)
 
+    def _warn(self, text: str) -> None:
+        """A snapshot must not fail where warnings are errors."""
+        try:
+            super()._warn(text)
+        except UserWarning:
+            self._warned.discard(text)
+            self._log(text)
+
     # Noticing writes
 
     def _query_probes(self) -> dict[str, partial[Any]]:
