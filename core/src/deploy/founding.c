@@ -92,12 +92,12 @@ void founding_pardon(struct founding *f, const struct recall *log) {
 /* ---- the folders ---- */
 
 /* Ignores the lock file, which a refused start of an earlier release may have left in the folder. */
-static bool holds_something(const char *path) {
+static bool holds_something(const char *path, const char *except) {
     DIR *folder = opendir(path);
     bool something = false;
     for (struct dirent *entry; folder && (entry = readdir(folder));)
-        something =
-            something || (strcmp(entry->d_name, ".") && strcmp(entry->d_name, "..") && strcmp(entry->d_name, "lock"));
+        something = something || (strcmp(entry->d_name, ".") && strcmp(entry->d_name, "..") &&
+                                  strcmp(entry->d_name, "lock") && strcmp(entry->d_name, except));
     if (folder) closedir(folder);
     return something;
 }
@@ -108,7 +108,12 @@ static qrt_status check_free(const struct deploy_config *c, struct error *e) {
     for (uint16_t i = 1; i <= c->node_count; i++)
         for (size_t k = 0; k < 2; k++) {
             deploy_folder(c, i, ends[k], path);
-            if (!holds_something(path)) continue;
+            if (!holds_something(path, "")) continue;
+            if (!holds_something(path, "lost+found"))
+                return error_set(e, QRT_EINVAL,
+                                 "%.300s is not empty: it has lost+found, so it is probably a mount point; set `data` "
+                                 "in the cluster file to a subdirectory of it",
+                                 path);
             return error_set(e, QRT_EINVAL, "%.300s is not empty: move it away first%s", path,
                              k ? "; it is left over from an unfinished attempt" : "");
         }

@@ -147,6 +147,9 @@ def test_a_cluster_that_does_not_suit_is_refused(saved: Saved) -> None:
     (full.parent / "full/n2/something").touch()
     with pytest.raises(q.ArgumentError, match=r"full/n2 is not empty: move it away first"):
         q.restore(full, saved.file)
+    (full.parent / "full/n2/something").rename(full.parent / "full/n2/lost+found")
+    with pytest.raises(q.ArgumentError, match="a subdirectory of it"):
+        q.restore(full, saved.file)
 
 
 def test_from_the_shell(saved: Saved, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

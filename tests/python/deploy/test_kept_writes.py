@@ -400,6 +400,21 @@ def test_a_backup_that_was_labelled_kv_is_restored(tmp_path, name, more, machine
         assert nodes.backup().machine == "M"
 
 
+def test_nodes_of_separate_restores_are_told_to_restore_once(tmp_path):
+    with Coded(tmp_path, fees(1), nodes=2) as nodes:
+        nodes.backup()
+        nodes.close()
+        nodes.file.write_text(nodes.file.read_text().replace('name = "', 'name = "x'))
+        for name in ("old", "first"):
+            (tmp_path / "data").rename(tmp_path / name)
+            q.restore(nodes.file, tmp_path / "backup")
+        (tmp_path / "data/n1").rename(tmp_path / "unused")
+        (tmp_path / "first/n1").rename(tmp_path / "data/n1")
+        nodes.start(1)
+        nodes.start(2)
+        assert eventually(lambda: "restore once, and copy" in nodes.said(1) + nodes.said(2))
+
+
 def test_killing_quorate_run_ends_its_script(tmp_path):
     (tmp_path / "waits.lua").write_text("print 'runs' io.stdout:flush() io.read()")
     line = [sys.executable, "-m", "quorate", "run", tmp_path / "waits.lua"]

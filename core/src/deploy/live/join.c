@@ -204,7 +204,13 @@ static bool same_life(const struct live *l, uint16_t node, const json_t *o) {
     bool runs = hash_at(o, "incarnation") && cluster && !strcmp(cluster, deploy_of(l)->config->cluster);
     if (!own->begun || !json_is_true(json_object_get(o, "begun")) || life == own->life) return true;
     if (life > own->life && runs) j->rebuilt = who;
-    if (life > own->life)
+    if (life >> 48 == own->life >> 48) /* see founding.c */
+        snprintf(j->differs, sizeof j->differs,
+                 "its data and that of n%u come from separate restores or rebuilds: restore once, and copy the "
+                 "directories to their hosts; if the cluster already serves, move this node's folder away, and start "
+                 "it with --lost-data",
+                 who);
+    else if (life > own->life)
         snprintf(j->differs, sizeof j->differs,
                  "n%u has data from a restore or rebuild, and this node has data from before it: decide which data is "
                  "right, move the other folder away, and start that node with --lost-data",
