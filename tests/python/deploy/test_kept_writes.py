@@ -162,7 +162,7 @@ def test_a_node_without_a_snapshot_names_a_changed_constant_and_takes_it_in_a_mi
         nodes.call(*[100] * 10)
         nodes.restart(code=fees(5))
         texts = nodes.warnings(), nodes.said(1), said_here(nodes, "health")[1].decode()
-        assert all("the replay of the log has changed self.sum" in text for text in texts)
+        assert all(text.count("the replay of the log has changed self.sum") == 1 for text in texts)
         for code in (fees(1), migrating, migrating):
             nodes.restart(code=code)
             assert (nodes.warnings(), nodes.ask()) == ("", "990")

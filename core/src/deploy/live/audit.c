@@ -35,12 +35,16 @@ static const struct {
 };
 
 /* An empty subject withdraws the notice. */
-static void notify(struct audit *a, enum notice which, const char *subject) {
+static void set_notice(struct audit *a, enum notice which, const char *subject, bool logs) {
     char text[ERROR_TEXT_MAX] = "";
     if (*subject) text_fit(text, sizeof text, "%s%s%s", words[which].before, subject, words[which].after);
-    if (*text && strcmp(text, a->notices[which]))
+    if (logs && *text && strcmp(text, a->notices[which]))
         log_line(a->live->log, LOG_WARN, deploy_of(a->live)->self, "%s: %s", text, words[which].advice);
     memcpy(a->notices[which], text, sizeof text);
+}
+
+static void notify(struct audit *a, enum notice which, const char *subject) {
+    set_notice(a, which, subject, true);
 }
 
 static void append(struct node_view *v, const char *separator, const char *text) {
@@ -92,7 +96,7 @@ static bool bytes_may_differ(const struct digest *before, const struct digest *n
     return code->kind == FIELD_LOOSE && code->value == before->fields.at->value;
 }
 
-static enum replay check_replay(struct audit *a, const struct own_digests *own, uint64_t saved) {
+static enum replay check_replay(struct audit *a, const struct own_digests *own, uint64_t saved, bool logs) {
     const struct digest *before = &a->stored, *now = &own->arrived;
     char changed[FIELD_LIST_MAX], lost[FIELD_LIST_MAX];
     bool replayed = now->index != 0; /* else the node has loaded a snapshot of that index */
@@ -104,8 +108,12 @@ static enum replay check_replay(struct audit *a, const struct own_digests *own, 
     bool unnamed = replayed && bytes_decide && digests_conflict(before, now);
     if (saved && !unnamed) notify(a, NOTICE_RESTORE, lost);
     if (!named && !unnamed) return REPLAY_SETTLED;
-    notify(a, NOTICE_REPLAY, named ? changed : "its data");
+    set_notice(a, NOTICE_REPLAY, named ? changed : "its data", logs);
     return REPLAY_DIFFERS;
+}
+
+void audit_log_replay(struct audit *copy, const struct own_digests *own) {
+    check_replay(copy, own, 0, true);
 }
 
 /* ---- looking ---- */
@@ -128,7 +136,8 @@ static void look_at_inventory(struct audit *a, const struct own_digests *own) {
 void audit_look(struct audit *a, const struct own_digests *own, uint64_t applied, uint64_t saved) {
     const struct digest *latest = &own->taken.at[DIGEST_LATEST];
     look_at_inventory(a, own);
-    if (a->replay == REPLAY_AWAITED && applied >= a->stored.index) a->replay = check_replay(a, own, saved);
+    if (a->replay == REPLAY_AWAITED && applied >= a->stored.index)
+        a->replay = check_replay(a, own, saved, !own->arrived.index); /* see audit_log_replay */
     if (a->replay == REPLAY_DIFFERS && saved >= a->stored.index) a->replay = REPLAY_SETTLED;
     if (a->replay == REPLAY_SETTLED && latest->wide && latest->index > a->stored.index) audit_store(a, latest, false);
 }

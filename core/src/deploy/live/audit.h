@@ -8,7 +8,7 @@
  *  2. Until then, and while the node differs from a peer, a stop takes no snapshot. So the old code can still replay
  *     the log.
  *
- * Only the main thread uses a struct audit. */
+ * Only the main thread uses a struct audit, except in audit_log_replay. */
 #pragma once
 
 #include "deploy/live/node.h"
@@ -41,6 +41,8 @@ struct audit {
 
 void audit_begin(struct audit *a, struct live *l, const char *folder); /* folder: kept */
 void audit_store(struct audit *a, const struct digest *d, bool of_majority);
+/* The node's thread logs a changed replay at once, because clients already get its data. copy: from audit_begin. */
+void audit_log_replay(struct audit *copy, const struct own_digests *own);
 /* own: the node's digests as they were when it had applied that index. saved: the index of its snapshot. */
 void audit_look(struct audit *a, const struct own_digests *own, uint64_t applied, uint64_t saved);
 void audit_compare(struct audit *a, const struct own_digests *own, const struct digests *peers, uint16_t last);

@@ -21,6 +21,7 @@ enum { ANSWERS_COVERED = 3 };     /* by a peer's DIGESTS_2, of which one may be 
 struct verify {
     struct own_digests own; /* used only by the node's thread, like `next` */
     struct digest owed;     /* see struct skipping */
+    struct audit begun;     /* for audit_log_replay */
     struct lineage lineage;
     int64_t next, shows; /* when to publish the digests, and the lineage */
     /* Guarded by the mutex of struct deploy. */
@@ -260,6 +261,7 @@ void verify_load(struct live *l, const char *folder, uint64_t last) {
     if (!c) return;
     text_format(c->folder, sizeof c->folder, "%s", folder);
     if (l->config.machine->inventory) audit_begin(&c->audit, l, c->folder);
+    c->begun = c->audit;
     c->own.awaited = c->audit.stored.index;
     if (c->audit.of_majority) c->owed = c->audit.stored;
     lineage_file_load(folder, &c->lineage);
@@ -354,6 +356,7 @@ int64_t verify_tick(struct actor *a) {
     bool replaced = !c->own.arrived.index && host->instances->applied >= c->owed.index; /* by a peer's snapshot */
     if (c->owed.index && replaced) host->instances->skipping->owed = NULL;
     if (c->own.arrived.index && c->own.awaited) {
+        audit_log_replay(&c->begun, &c->own);
         c->own.awaited = 0;
         c->next = 0;
     }
