@@ -31,7 +31,6 @@ static bool is_compared(const struct field_hash *field) {
 }
 
 static void add_hash(struct inventory *i, struct field_hash field, const char name[FIELD_NAME_MAX]) {
-    if (field.kind == FIELD_VARIABLE) i->has_variables = true;
     if (i->hashes.count < FIELDS_MAX) {
         memcpy(i->names[i->hashes.count], name, FIELD_NAME_MAX);
         i->hashes.at[i->hashes.count++] = field;

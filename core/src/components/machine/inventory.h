@@ -48,7 +48,6 @@ struct inventory {
     /* Lists of names. uncompared: the written fields that `hashes` has no room for. */
     char omitted[FIELD_LIST_MAX], unsure[FIELD_LIST_MAX], reset[FIELD_LIST_MAX], uncompared[FIELD_LIST_MAX];
     char stale[FIELD_LIST_MAX];
-    bool has_variables;
 };
 
 /* Moves the inventory from the end of a reply to `out`, which is empty if the reply has none. */
