@@ -14,7 +14,7 @@ class Broad(FirstWins):
 
 # Release 0.5.0 gave these hashes. The last field says whether today's draw gives them too.
 RELEASED = [
-    ("raft", range(101, 113), {}, "a3e671873a0b2598", True),
+    ("raft", range(101, 113), {}, "a3e671873a0b2598", False),  # in 109, a client spares its session
     ("raft", range(101, 113), {"changes": True}, "d81d6f6287455853", True),
     ("raft", range(101, 107), {"disk": "memory"}, "2e62cabc6a07bd36", True),
     ("bully", range(101, 119), {}, "4d3d7849727554e7", True),
@@ -22,7 +22,7 @@ RELEASED = [
     ("versions", 2, {"nodes": 5, "sloppy": True}, "da995ffd08a57569", False),
     ("ring", 2, {"plan": DUPLICATES}, "1ba6fd8307dc4489", False),
     ("bully", 2, {"plan": DUPLICATES}, "3112390118b0b9c0", False),
-    ("primary-backup", range(101, 113), {"witnesses": 1}, "509235ee36feee36", True),
+    ("primary-backup", range(101, 113), {"witnesses": 1}, "509235ee36feee36", False),  # so in 104
     ("paxos", 4, {"disk": "memory", "outside": True}, "4e55ce103d77c9e4", False),
     (Broad, range(5, 9), {}, "a7ee3528eb9db847", False),
     (FirstWins, range(31, 34), {}, "d3143d3f505648e0", False),
@@ -37,6 +37,16 @@ def test_draws_repeats_the_campaigns_of_a_release(protocol, seeds, arguments, re
     old, new = (q.campaign(protocol, seeds, events=1, draws=d, **arguments).hash for d in ("0.5", "latest"))
     assert old == released
     assert (new == old) == same
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("protocol", "options"), [("raft", {}), ("primary-backup", {"witnesses": 1})])
+def test_built_in_protocols_keep_their_seeds_if_sessions_suffice(protocol, options):
+    old, new = (
+        q.campaign(protocol, range(101, 113), events=1, draws=draws, sessions=16, **options).hash
+        for draws in ("0.8", "latest")
+    )
+    assert new == old
 
 
 def crashed(protocol, **arguments):
