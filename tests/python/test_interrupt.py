@@ -113,7 +113,7 @@ def interrupt(words: list[str], folder: Path, after: float) -> tuple[int, float,
         process.wait()
 
 
-@pytest.mark.slow(but=["bench-sim", "bench-store", "soak", "python"])
+@pytest.mark.slow(but=["bench-sim", "bench-store", "python"])
 @pytest.mark.parametrize("name", COMMANDS)
 def test_ctrl_c_ends_a_command(name: str, tmp_path: Path):
     """The command ends at once with 130, and leaves no process, folder or traceback of ours."""

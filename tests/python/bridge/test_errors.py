@@ -287,6 +287,7 @@ def test_two_threads_at_once():
         assert a.hash == b.hash
 
 
+@pytest.mark.slow
 def test_a_cluster_that_is_closed_while_others_step_it():
     """Each step of four threads runs alone or raises BusyError; after the close it raises ClosedError."""
     for _ in range(10):

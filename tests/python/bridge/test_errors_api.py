@@ -198,7 +198,7 @@ def _own_methods(one: Any) -> list[str]:
     )
 
 
-@pytest.mark.slow(but=["Cluster.aio", "Client.aio", "History", "History.aio", "Ring"])
+@pytest.mark.slow(but=["Cluster.aio", "History", "History.aio", "Ring"])
 @pytest.mark.filterwarnings("ignore:.*only the low 64 bits")
 @pytest.mark.parametrize("shown", OBJECTS)
 def test_every_method_says_what_is_wrong(shown: str) -> None:

@@ -237,6 +237,7 @@ end
 """
 
 
+@pytest.mark.slow
 def test_guesses_in_lua():
     assert len(LUA) == 40
     said = run_lua(HARNESS.replace("ROWS", json.dumps(LUA))).stderr.split("=end")[:-1]

@@ -137,6 +137,7 @@ def test_a_sweep_names_the_point_and_keeps_the_rows_before_it(tmp_path):
     assert len(file.read_text().splitlines()) == 1 + 2
 
 
+@pytest.mark.slow
 def test_a_replay_at_its_budget_has_no_verdict():
     run = q.campaign("raft", 20, bug="vote-before-sync", events=1000, jobs=1).violations[0].run
     run["options"]["memory"] = "64KiB"

@@ -46,6 +46,7 @@ def test_c_and_python() -> None:
     assert printed([str(program), "--hash"]) == hash_in_python()
 
 
+@pytest.mark.slow
 def test_lua_and_python() -> None:
     """The script in Lua, with the files of lua/ and the module of the build."""
     lua = shutil.which("lua5.4")

@@ -147,6 +147,7 @@ def test_python_and_aio(name: str, shards: int) -> None:
     assert in_python(shards, case, aio=True)[:3] == case[1:]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shards", [0, 3])
 def test_lua_has_the_same_runs(shards: int) -> None:
     lines = run_lua(LUA + "\n".join(f'run({shards}, "{case.work}")' for case in CASES.values())).stdout

@@ -52,12 +52,14 @@ def kinds(grade):
     return [caveat.kind for caveat in grade.caveats]
 
 
+@pytest.mark.slow
 def test_a_submission_cannot_write_a_caveat(tmp_path):
     (tmp_path / "mine.py").write_text("raise ValueError('time_scale in the fault model')")
     grade = q.grade(tmp_path / "mine.py", seeds=1)
     assert "time_scale" in str(grade.hints) and "timer-not-outlasted" not in kinds(grade)
 
 
+@pytest.mark.slow
 def test_a_grade_of_an_earlier_release_keeps_its_caveat():
     grade = q.grade(Rounds, seeds=4, events=300)
     assert "timer-not-outlasted" in kinds(grade)

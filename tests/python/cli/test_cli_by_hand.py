@@ -146,6 +146,7 @@ def test_health_fails_as_soon_as_the_majority_is_dead(tmp_path: Path, setting: s
         assert code == 1 and "1 of 3 nodes answer" in err
 
 
+@pytest.mark.slow(but=["member list", "member remove 2", "scan a b"])
 @pytest.mark.parametrize("line", ["member remove 2", "member list", "scan a b", "put k v"])
 def test_flags_may_stand_between_the_words(line: str) -> None:
     words, flags = line.split(), ["--config", "my.toml"]

@@ -163,6 +163,7 @@ def test_tasks_share_a_connection(single: ByHand) -> None:
     asyncio.run(main())
 
 
+@pytest.mark.slow
 def test_a_reader_sees_the_holders_and_takes_no_place_in_a_queue(single: ByHand) -> None:
     status = [sys.executable, "-m", "quorate", "status", "--key", "keys/carol.key"]
     with single.connect("bob") as bob, single.connect("carol") as carol:

@@ -143,6 +143,7 @@ def test_a_cluster_that_has_grown_is_rebuilt(hand: Growing) -> None:
         assert r.members == {1: "voter", 2: "voter", 3: "voter"}
 
 
+@pytest.mark.slow
 def test_what_makes_no_sense_is_refused_with_the_reason(hand: Growing) -> None:
     with hand.connect() as r:
         r.wait_leader(PATIENCE)

@@ -183,6 +183,7 @@ def test_real_sizes_on_a_busy_processor(tmp_path, busy_processor):
         test.check_history()
 
 
+@pytest.mark.slow
 def test_waiters_leave_room_for_the_writes_that_they_await(tmp_path, small_tables):
     with deployment(tmp_path) as (_, (r, other)):
         since = r.wait("k0").index

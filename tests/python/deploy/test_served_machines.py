@@ -111,6 +111,7 @@ def test_the_operator_can_skip_a_command_from_before_the_start(tmp_path: Path, m
         assert r.client().call("6") == b"11"
 
 
+@pytest.mark.slow
 def test_keys_are_refused_where_there_are_none(tmp_path: Path):
     """They are refused before anything is sent, because the nodes say which machine they run."""
     hand = Served(tmp_path, nodes=1)

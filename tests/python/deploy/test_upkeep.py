@@ -160,6 +160,7 @@ def test_a_removed_member_is_stopped_on_its_host(hand: ByHand) -> None:
     assert code == 2 and "'add' needs the address of the new node" in err
 
 
+@pytest.mark.slow
 def test_injected_faults_are_shown(hand: ByHand) -> None:
     """The status and the log show which faults are active, since when, and how to end them."""
     with hand.connect() as r:

@@ -5,6 +5,7 @@ import re
 import runpy
 from types import SimpleNamespace
 
+import pytest
 import quorate as q
 from checkout import ROOT
 from manual import API, blocks
@@ -64,6 +65,7 @@ def test_every_name_has_a_section_that_links_to_its_source():
     ]
 
 
+@pytest.mark.slow
 def test_the_pages_are_current():
     stale = [page.name for page, text in api.pages() if text != page.read_text("utf-8")]
     assert not stale, "run .venv/bin/python docs/api.py"

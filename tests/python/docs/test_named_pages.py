@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 from checkout import ROOT
 
 # The messages, help and public docstrings of release 0.6.0 name these pages, and no headings.
@@ -12,6 +13,7 @@ RELEASED = """
 SOURCES = ["core/**/*.[ch]", "python/**/*.py", "lua/**/*.lua"]
 
 
+@pytest.mark.slow
 def test_named_pages_and_headings_exist() -> None:
     code = "".join(file.read_text("utf-8") for pattern in SOURCES for file in ROOT.glob(pattern))
     named = set(re.findall(r"\bdocs/([\w/-]+)\.md(?:#([\w-]+))?", code))

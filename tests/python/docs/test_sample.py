@@ -3,6 +3,7 @@
 import subprocess
 import sys
 
+import pytest
 from checkout import ROOT
 
 PAGE = """# Locks
@@ -24,6 +25,7 @@ A lock lasts 0.5 s. Call `a. B` to
 """
 
 
+@pytest.mark.slow
 def test_a_sample_has_prose_with_its_context(tmp_path):
     def sample(salt):
         words = [sys.executable, ROOT / "docs/sample.py", salt, "--docs", tmp_path]

@@ -75,7 +75,7 @@ def test_the_notebook_in_a_kernel(tmp_path):
     assert "\nviolated\none-choice is violated" in printed[6]
 
 
-@pytest.mark.slow(but=["3"])
+@pytest.mark.slow
 @pytest.mark.parametrize("count", [3, pytest.param(6, marks=needs_linux)])
 def test_lua(count, tmp_path):
     command = ["lua5.4", NOTEBOOK.with_suffix(".lua"), str(count)]

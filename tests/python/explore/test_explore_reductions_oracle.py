@@ -49,6 +49,7 @@ def unreduced(batch):
             return found
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("batch", BATCHES)
 def test_verdicts_lengths_and_combinations_are_equal_in_python(batch):
     for case, forbidden, expected, views in unreduced(batch):
@@ -96,6 +97,7 @@ def in_lua(value):
     return "{" + ",".join(map(in_lua, value)) + "}" if isinstance(value, list | tuple) else json.dumps(value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("batch", BATCHES)
 def test_verdicts_and_lengths_are_equal_in_lua(batch):
     lines, answers = [f"local check = dofile [[{ROOT}/tests/python/support/automaton.lua]]"], []

@@ -55,7 +55,7 @@ def test_a_script_that_once_broke_a_law(name, text):
     LAWS[name](script, World(script.cluster).run(script.calls))
 
 
-@pytest.mark.slow(but=["2pc", "3pc"])
+@pytest.mark.slow(but=["2pc"])
 @pytest.mark.parametrize("protocol", [row["name"] for row in q.protocols()])
 def test_status_agrees_with_the_checkers_after_a_crash_at_any_step(protocol):
     """Generated scripts seldom crash a node between a write and its sync."""

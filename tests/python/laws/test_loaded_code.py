@@ -104,9 +104,7 @@ def results(files, change):
 
 
 @pytest.mark.parametrize("files", [PYTHON, LUA], ids=["python", "lua"])
-@pytest.mark.parametrize(
-    "change", [pytest.param(one, marks=[pytest.mark.slow] * (one != "edit")) for one in CHANGES]
-)
+@pytest.mark.slow
 def test_loaded_code_keeps_its_verdicts(tmp_path, monkeypatch, files, change):
     monkeypatch.chdir(tmp_path)
     expected = results(files, str)

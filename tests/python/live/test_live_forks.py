@@ -155,7 +155,7 @@ with PatientCluster(Parent, nodes=2, runtime="live", transport="tcp") as c:
     assert why == ""
 
 
-@pytest.mark.slow(but=["True"])
+@pytest.mark.slow
 @pytest.mark.parametrize("ignored", (False, True))
 def test_an_owner_that_leaves_no_exit_status(ignored: bool):
     """If SIGCHLD is ignored, or the program waits for every child, nodes still die, restart and end. The

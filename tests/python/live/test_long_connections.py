@@ -123,6 +123,7 @@ def id_of_a_dropped_client(c):
     return number
 
 
+@pytest.mark.slow
 def test_dropped_clients_free_their_places():
     with PatientCluster("raft", nodes=1, runtime="live") as c:
         held = c.client()

@@ -49,6 +49,7 @@ class Counter(q.Node):
 # --- points ---
 
 
+@pytest.mark.slow
 def test_no_points_for_a_log_that_does_not_exist():
     class Raft(q.Node):
         judged_by = "raft"

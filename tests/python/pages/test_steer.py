@@ -180,6 +180,7 @@ def test_a_poll_notices_the_click_of_another_page():
     assert session.ask(page.session._answer, "poll", version=seen) == {"changed": True}
 
 
+@pytest.mark.slow
 def test_the_runs_of_closed_pages_make_room_for_new_ones():
     c = q.Cluster(Vote)
     answer = Clicker(c).session._answer

@@ -111,6 +111,7 @@ def simulated(folder: Path, calls: list[str]) -> tuple[list[tuple[str, str]], bo
     return [(call, "" if call == TURN else line) for call, line in zip(calls, lines, strict=True)], unmodelled
 
 
+@pytest.mark.slow(but=["1", "2", "3", "4", "5", "6", "7", "8"])
 @pytest.mark.parametrize("seed", range(1000 if LONG else 10))
 def test_a_full_disk_gives_what_ext4_gives(ext4: Path, tmp_path: Path, seed: int) -> None:
     """The one difference: a store that gets SIGBUS on Linux succeeds, with a caveat."""

@@ -26,6 +26,7 @@ def test_own_files_are_kept(name, tmp_path, capsys):
     assert (tmp_path / kept).read_text() == "mine"
 
 
+@pytest.mark.slow(but=["app.log", "app.root/notes"])
 @pytest.mark.parametrize("name", ["app.log", "app.files/notes", "app.root/notes"])
 def test_own_files_with_the_name_of_a_node_are_kept(name, tmp_path, capsys):
     (tmp_path / name).parent.mkdir(exist_ok=True)

@@ -258,6 +258,7 @@ def test_a_check(want, given, in_shell, monkeypatch):
         in_lua(want, given, LUA_SCRIPT)
 
 
+@pytest.mark.slow(but=["True"])
 @pytest.mark.parametrize("strict", [False, True])
 def test_the_checks_in_pytest(strict, pytester, monkeypatch):
     rows = [row for row in CHECKS.args[1] if "memory" not in row[1]]  # the fixture has its own budget
@@ -312,6 +313,7 @@ a.check(); a.close()
 """
 
 
+@pytest.mark.slow(but=["py"])
 @pytest.mark.parametrize("language", ["py", "lua"])
 def test_a_script_reports_its_last_check_or_else_its_hash(language, script):
     code, data = script(language, DISAGREES)
@@ -320,6 +322,7 @@ def test_a_script_reports_its_last_check_or_else_its_hash(language, script):
     assert (code, unchecked["verdicts"], unchecked["hash"]) == (0, {}, data["hash"])
 
 
+@pytest.mark.slow(but=["py"])
 @pytest.mark.parametrize("language", ["py", "lua"])
 def test_strict_reads_the_last_check_of_every_cluster(language, script):
     agrees = 'a = q.Cluster("paxos"); a.check(); a.propose("x"); a.check()'  # the first check has a caveat
@@ -554,10 +557,12 @@ def test_reads_that_succeed_count_as_exercised():
     assert q.campaign("raft", 1, events=100, plan=calm).sometimes["read-served"] == 1
 
 
+@pytest.mark.slow
 def test_a_grade_repeats_only_some_seeds(in_shell):
     assert q.grade(protocol_of("Agrees")[0], 3, events=100)["determinism"].seeds == 1
 
 
+@pytest.mark.slow
 def test_a_large_campaign():
     want = Want("ok", "never-exercised", 3)
     in_python(want, q.campaign("bully", 1000, nodes=2, events=1, plan=q.Plan().crash(1, at=0), jobs=1))

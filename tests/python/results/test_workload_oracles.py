@@ -428,7 +428,7 @@ def essential(names):
     return names - {"lost", "missing"} if names & {"unexpected", "failed-add"} else names
 
 
-@pytest.mark.slow(but=["counter-bounds"])
+@pytest.mark.slow
 @pytest.mark.parametrize(("model", "draw", "judge", "anomalies"), MODELS, ids=[row[0] for row in MODELS])
 def test_a_checker_agrees_with_its_definition(model, draw, judge, anomalies):
     verdicts, shown = Counter(), set()

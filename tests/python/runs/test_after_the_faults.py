@@ -137,6 +137,7 @@ def test_synchrony_bounds_every_delay():
     assert q.campaign(Detector, 5, **SMALL).ok
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore")
 def test_learned_runs_crash_no_disk_in_memory():
     assert q.campaign(Synod, 64, events=300, disk="memory", learn=True).ok

@@ -30,6 +30,7 @@ def test_a_pass_says_that_such_timeouts_were_not_tested(jobs):
     assert "timer-not-outlasted" in [caveat["kind"] for caveat in found.outcome["caveats"]]
 
 
+@pytest.mark.slow
 def test_an_exam_names_who_can_set_the_time_scale(tmp_path):
     (tmp_path / "exam.py").write_text('judged_by = ""\nseeds = 4\nevents = 300\n')
     (tmp_path / "stamps.py").write_text("import quorate as q\n" + inspect.getsource(Stamps))

@@ -20,6 +20,7 @@ class Ticker(q.Node):
         self.set_timer("tick", 0.01)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("tick", "seeds"), CASES)
 def test_in_python(tick, seeds):
     def meddles(nodes):

@@ -55,7 +55,7 @@ def crashes(protocol, seeds=range(6, 26), back="start", **arguments):
     return runs
 
 
-@pytest.mark.slow(but=["model0-3-1"])
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "model, nodes, most",
     [

@@ -59,12 +59,14 @@ def crashed(protocol, **arguments):
     return nodes
 
 
+@pytest.mark.slow(but=["paxos-0.5", "paxos-latest"])
 @pytest.mark.parametrize("draws", ["latest", "0.5"])
 @pytest.mark.parametrize("protocol", ["raft", "paxos"])
 def test_a_given_plan_keeps_its_crashes(protocol, draws):
     assert crashed(protocol, plan=POWER_CUT, draws=draws) == {1, 2, 3}
 
 
+@pytest.mark.slow
 def test_only_crashes_within_the_model_fit_the_disk():
     assert crashed("raft") == {1}
     assert crashed("raft", outside=True) == {1, 2, 3}
@@ -85,6 +87,7 @@ def test_proposals_race_in_the_first_seed_and_in_its_replay():
     assert (again.hash, again.verdicts["agreement"]) == (found.run["hash"], "violated")
 
 
+@pytest.mark.slow(but=["3"])
 @pytest.mark.parametrize("nodes", [3, 11])
 def test_reliable_links_become_slow_but_stay_reliable(nodes):
     def patient(run):

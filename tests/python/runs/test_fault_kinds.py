@@ -77,6 +77,7 @@ def test_only_faults_that_take_effect_before_the_liveness_test_count(fault, fiel
     assert counted(q.Plan().at(0.2, fault, **fields)) == kinds
 
 
+@pytest.mark.slow
 def test_the_counts_are_printed_and_do_not_depend_on_jobs():
     one, two = (q.campaign(Gossip, 6, jobs=jobs, events=1) for jobs in (1, 2))
     assert one.faults == two.faults and one.faults["restart"]

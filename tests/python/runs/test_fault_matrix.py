@@ -206,6 +206,7 @@ def judge(kind, step=1):
     return {word for cell, how in outcomes.items() if how == "acted" for word in cell}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["built in", "class"])
 def test_a_sample_of_the_matrix(kind):
     assert "crash" in judge(kind, step=41)

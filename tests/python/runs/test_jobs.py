@@ -54,6 +54,7 @@ def test_the_result_and_the_saved_runs_are_those_of_one_job(tmp_path):
     assert several == found(1) and len(several[1]) >= 3
 
 
+@pytest.mark.slow
 def test_a_sweep_of_a_class():
     kind, here = first_wins(), os.getpid()
     given = {"over": {"delay": ["1ms", "2ms"]}, "seeds": 2, "time": 0.1, "workload": {"clients": 1}}

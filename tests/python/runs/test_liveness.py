@@ -66,6 +66,7 @@ class Unanimous(q.Node):
                 self.reply(ticket)
 
 
+@pytest.mark.slow
 def test_a_long_queue_is_not_stuck():
     slow = variant(Lock, hold=0.2)
     q.campaign(slow, 2, **SMALL).assert_ok()

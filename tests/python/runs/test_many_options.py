@@ -33,6 +33,7 @@ def test_a_campaign_fixes_every_option_and_its_run_replays():
         assert int(c.check().hash, 16) == found.rows["hash"][0]
 
 
+@pytest.mark.slow
 def test_a_sweep_and_a_comparison_take_every_option():
     given = every_option()
     assert q.sweep("raft", seeds=1, time=1, **given).hash == q.sweep("raft", seeds=1, time=1).hash

@@ -54,6 +54,7 @@ class Counter(q.Node):
         self.reply(ticket)
 
 
+@pytest.mark.slow(but=["1"])
 @pytest.mark.parametrize("jobs", [1, 2])
 def test_a_campaign_names_what_an_invariant_remembers(jobs):
     seen = {}

@@ -108,6 +108,7 @@ def test_a_saved_run_of_a_class_replays_with_the_same_violations(kind, more, vio
     assert names == violated == violated_in_python(file) == violated_in_the_shell(file, capfd)
 
 
+@pytest.mark.slow
 def test_a_stuck_run_of_a_lua_protocol_fails_in_lua_and_in_the_shell(tmp_path, capfd):
     (tmp_path / "mute.lua").write_text("return { name = 'mute', on_propose = function() end }")
     mute, folder = (json.dumps(str(path)) for path in (tmp_path / "mute.lua", tmp_path))

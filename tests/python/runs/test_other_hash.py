@@ -29,6 +29,7 @@ def test_only_another_version_is_blamed(run, version):
     assert ("another version" in str(raised.value)) == (version == "0.1.0")
 
 
+@pytest.mark.slow(but=["True-4"])
 @pytest.mark.parametrize(("fixed", "code"), [(False, 1), (True, 4)])
 def test_the_command_shows_the_new_verdict(run, capsys, fixed, code):
     options = {name: value for name, value in run["options"].items() if name != "bug" or not fixed}
@@ -81,6 +82,7 @@ print(c and c:check().verdict, Vote.config.off)
 """
 
 
+@pytest.mark.slow
 def test_lua_restores_its_settings_or_names_them(capfd):
     file = Path("runs/Vote-1.run.json")
     Path("vote.lua").write_text(VOTE % (f"os.remove '{file.as_posix()}' os.remove 'runs'", "''"))
@@ -116,6 +118,7 @@ def test_the_command_keeps_the_other_runs_that_lua_removes():
     assert main(["replay", "runs/Vote-1.run.json"]) == 1 and other.read_text() == "{}"
 
 
+@pytest.mark.slow
 def test_lua_names_a_hidden_setting_that_it_cannot_restore(capfd):
     Path("vote.lua").write_text(VOTE % ("config.mode = 'safe'", "(#config.mode > 4 and '' or 'other')"))
     run_lua(VARIANT.replace("local found", "Vote.config.mode = '9f86d081884c7d65' local found"))
@@ -125,6 +128,7 @@ def test_lua_names_a_hidden_setting_that_it_cannot_restore(capfd):
     assert "present values" in printed.err and 'mode was hidden and is "safe"' in printed.err
 
 
+@pytest.mark.slow
 def test_a_replay_of_lua_that_no_longer_raises_is_no_pass(capfd):
     """Something that no run file has is the cause of the error."""
     Path("vote.lua").write_text(VOTE % ("", "(io.open 'cause' and error 'bug' or '')"))
@@ -136,6 +140,7 @@ def test_a_replay_of_lua_that_no_longer_raises_is_no_pass(capfd):
     assert main(["replay", "runs/Vote-1.run.json"]) == 4 and "That is expected" not in capfd.readouterr().err
 
 
+@pytest.mark.slow(but=["3"])
 @pytest.mark.parametrize("revision", ["3", "4"])
 def test_paths_in_errors_excuse_only_the_hash_of_an_old_lua_run(capfd, revision):
     Path("vote.lua").write_text(VOTE % ("", "error 'bug'"))
@@ -146,6 +151,7 @@ def test_paths_in_errors_excuse_only_the_hash_of_an_old_lua_run(capfd, revision)
     assert ("That is expected" in capfd.readouterr().err) == (revision == "3")
 
 
+@pytest.mark.slow
 def test_lua_workers_get_what_the_script_has_changed_in_a_module():
     Path("vote.lua").write_text(VOTE % ("", "''"))
     done = run_lua(VARIANT.replace("seeds = 1", "seeds = 2, jobs = 2"))
@@ -158,6 +164,7 @@ def test_a_lua_process_that_requires_a_module_again_names_its_other_settings():
     assert "config.off was nil and is true" in run_lua(script).stderr
 
 
+@pytest.mark.slow
 def test_a_lua_replay_in_an_edited_copy_names_the_file_that_it_loads(capfd, monkeypatch):
     Path("vote.lua").write_text(VOTE % ("", "''"))
     run_lua(VARIANT)

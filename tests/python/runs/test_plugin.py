@@ -165,6 +165,7 @@ def test_every_cluster_of_a_test_is_judged(suite: pytest.Pytester) -> None:
     assert said.count("\ndurability is violated") == 3 and "ValueError: no such message" in said
 
 
+@pytest.mark.slow
 def test_the_page(suite: pytest.Pytester) -> None:
     """Its examples of the marker pass."""
     suite.makepyfile("\n".join(blocks(ROOT / "docs/guides/testing.md", "python")[:2]))

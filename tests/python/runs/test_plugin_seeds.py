@@ -291,6 +291,7 @@ def test_a_fault_is_known_by_its_call(run):
     assert [call.nodeid.rpartition("::test_")[2] for call in calls if call.nodeid] == ["moves", "branches"]
 
 
+@pytest.mark.slow(but=["error"])
 @pytest.mark.parametrize("action", ["always", "error"])
 def test_a_caveat_warns_once_for_each_test(run, action):
     result = run(CAVEATS, f"-W{action}::UserWarning", "-Wignore::pytest.PytestWarning")
@@ -301,6 +302,7 @@ def test_a_caveat_warns_once_for_each_test(run, action):
     assert warned == ["unmarked", "idle", "idle_elsewhere", "nothing", "unknown", "unreached"]
 
 
+@pytest.mark.slow
 def test_strict_fails_on_a_caveat(run):
     result = run(CAVEATS, "--quorate-strict")
     result.assert_outcomes(passed=3, failed=7)

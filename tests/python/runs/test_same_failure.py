@@ -20,7 +20,7 @@ def raises(count):
     raise KeyError(f"wanted {count}")
 
 
-@pytest.mark.slow(but=["invariants-asserts"])
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("where", "fail"),
     [

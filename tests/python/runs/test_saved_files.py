@@ -42,6 +42,7 @@ def kept():
     return {file.name.split(".")[-3]: file.read_text() for file in Path().rglob("*.old*.run.json")}
 
 
+@pytest.mark.slow(but=["search"])
 @pytest.mark.parametrize("save", [campaign, search])
 def test_an_edited_run_is_kept_once(save):
     file = Path(save().violations[0].file)
@@ -128,6 +129,7 @@ def test_lua_keeps_an_edited_run():
     assert kept() == {"old": "mine"} and json.loads(file.read_text())["violated"]
 
 
+@pytest.mark.slow
 def test_shrink_keeps_an_edited_run_unless_it_is_named(capsys):
     shutil.copy(campaign().violations[0].file, "a.run.json")
     assert main(["shrink", "a.run.json"]) == main(["shrink", "a.run.json"]) == 0 and not kept()

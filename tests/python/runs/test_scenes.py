@@ -87,6 +87,7 @@ PLANS = [scenes(habits, 60) for habits in range(1, 25)]
 pytestmark = pytest.mark.filterwarnings("ignore:run_saw")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "model, wanted",
     [
@@ -114,6 +115,7 @@ def test_attempts_use_all_of_the_fault_model_and_no_more(model, wanted):
     assert observed(model, plans=[scenes(1_000_000 + habits, 60) for habits in range(24)]) == wanted
 
 
+@pytest.mark.slow
 def test_a_campaign_keeps_to_fifo_links_and_one_crash():
     seen = observed(
         {"links": "fifo", "duplicates": False, "crashes": "1", "crash_recovers": False, "pause": False}
@@ -163,6 +165,7 @@ def test_which_campaigns_have_scenes(protocol, arguments, wanted):
     assert any(map(scenes_of, runs_of(protocol, range(6, 9), events=1, **arguments))) == wanted
 
 
+@pytest.mark.slow
 def test_fifo_links_keep_the_storms():
     steps = [run["plan"]["directives"] for run in runs_of(with_model(links="fifo"), range(6, 31), events=1)]
     kinds = {(step["do"], "on" in step) for step in itertools.chain(*steps)}
@@ -170,6 +173,7 @@ def test_fifo_links_keep_the_storms():
     assert not {"reorder", "postpone"} & {kind for kind, _ in kinds}
 
 
+@pytest.mark.slow
 def test_no_fault_waits_for_a_leader_that_never_comes():
     steps = itertools.chain(*(run["plan"]["directives"] for run in runs_of(Greets, range(1, 31), events=1)))
     assert not [step for step in steps if "leader" in (step.get("node"), step.get("on"))]
@@ -211,6 +215,7 @@ def test_the_list_of_faults_has_the_scenes_and_their_losses():
         assert sum(map(int, re.findall(r"(\d+) messages? lost", listed))) == len(lost) > 0
 
 
+@pytest.mark.slow
 def test_jobs_do_not_change_scenes():
     one, two = (q.campaign(Raft, range(6, 9), jobs=jobs) for jobs in (1, 2))
     assert one.ok and one.hash == two.hash
@@ -230,6 +235,7 @@ def test_a_scene_needs_a_custom_protocol():
         q.Cluster("raft", nodes=3, plan=scenes(1))
 
 
+@pytest.mark.slow
 def test_draws_repeats_the_campaigns_of_release_0_7():
     """Release 0.7.0 gave this hash."""
     assert q.campaign(Synod, 70, draws="0.7").hash == "6b74ac29e548a606"

@@ -4,7 +4,7 @@ import pytest
 import quorate as q
 
 
-@pytest.mark.slow(but=["chain-replication-3"])
+@pytest.mark.slow
 @pytest.mark.parametrize("nodes", [3, 5, 7])
 @pytest.mark.parametrize(
     "protocol", ["raft", "multi-paxos", "primary-backup", "chain-replication", "versions"]

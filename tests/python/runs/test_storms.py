@@ -28,6 +28,7 @@ def has_luck(run):
     return int(run.cluster.hash, 16) % 2 != 0
 
 
+@pytest.mark.slow
 def test_a_storm_finds_a_forgotten_vote():
     (found,) = q.campaign(ForgetsItsVote, range(12, 400), nodes=3, fail_fast=True).violations
     assert "agreement" in found.properties

@@ -41,6 +41,7 @@ def test_a_changed_class_is_noticed(sweep, monkeypatch, seeds, parts):
             assert "stale rows" in str(sweep(seeds=seeds, executor=pool if parts else None))
 
 
+@pytest.mark.slow
 def test_a_measure_that_changed_only_for_the_last_point_is_noticed(sweep):
     fields = {"over": {"nodes": range(1, 11)}, "seeds": 3}
     sweep("raft", measure=[lambda c: len(c.status().nodes)], **fields)
@@ -48,6 +49,7 @@ def test_a_measure_that_changed_only_for_the_last_point_is_noticed(sweep):
         sweep("raft", measure=[lambda c: min(len(c.status().nodes), 9)], **fields)
 
 
+@pytest.mark.slow(but=["1", "2", "8", "9"])
 @pytest.mark.parametrize("saved", [1, 2, 8, 9, 100])
 def test_the_same_code_repeats_few_runs_and_saves_each_row_once(sweep, tmp_path, saved):
     calls = []

@@ -28,6 +28,7 @@ def swept():
     return q.sweep("raft", measure=["leaderless", "elections", "messages"], **FIELDS)
 
 
+@pytest.mark.slow
 def test_a_row_is_what_a_cluster_by_hand_comes_to(swept):
     """A cluster with the row's options and seed gives the same measures, and they agree with polling its
     leader.

@@ -293,6 +293,7 @@ class SlowStart(Answers):
         self.ready = True
 
 
+@pytest.mark.slow(but=["SlowStart-50-ready"])
 @pytest.mark.parametrize(
     ("protocol", "too_short", "missed"),
     [(SlowSet, 10, "g-set"), (SlowReplicas, 10, "convergence"), (SlowStart, 50, "ready")],

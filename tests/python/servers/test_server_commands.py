@@ -35,6 +35,7 @@ def log(name):
     return Path(f"logs/{name}.log").read_text().splitlines()
 
 
+@pytest.mark.slow
 def test_init_runs_once_when_all_are_ready_and_all_disks_keep_its_work():
     after(
         9,
@@ -122,7 +123,7 @@ def test_roles_work_in_calls():
     assert "n0" in cut and "n1" in cut and "n0" in crash
 
 
-@pytest.mark.slow(but=["pause"])
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["partition", "kill", "pause", "power"])
 def test_the_nemesis_hits_roles(kind):
     for role in ("leader", "follower"):

@@ -20,6 +20,7 @@ def fail(test, *flags):
     )
 
 
+@pytest.mark.slow(but=["."])
 @pytest.mark.parametrize("save", ["store/test", "."])
 def test_a_test_never_sees_the_results(tmp_path, monkeypatch, save):
     monkeypatch.chdir(tmp_path)

@@ -391,6 +391,7 @@ def test_a_leader_command_must_work_after_the_recovery(leader, code):
     assert main(["test", "--server=app.toml", *flags]) == code
 
 
+@pytest.mark.slow
 @slow(but=["test"])
 @pytest.mark.parametrize("host", ["test", "web"])
 def test_the_name_of_a_service_leads_to_each_replica(host):

@@ -117,7 +117,7 @@ def faults(seed):
         }
 
 
-@pytest.mark.slow(but=["1-raft"])
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 @pytest.mark.parametrize("seed", range(3))
 def test_a_bank_keeps_its_money(protocol, seed):

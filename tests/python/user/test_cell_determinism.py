@@ -21,7 +21,7 @@ def graded(code):
     return subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
 
 
-@pytest.mark.slow(but=["list-False"])
+@pytest.mark.slow
 @pytest.mark.parametrize(("order", "ok"), [("list", "False"), ("sorted", "True")])
 def test_the_order_of_a_set(order, ok):
     done = graded(CELL % order)

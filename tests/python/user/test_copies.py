@@ -31,6 +31,7 @@ def graph(seed):
     return [values[-1], holders]
 
 
+@pytest.mark.slow
 def test_a_copy_has_the_same_contents_and_sharing():
     for seed in range(300):
         original = graph(seed)

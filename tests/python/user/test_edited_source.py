@@ -88,6 +88,7 @@ print(q.replay(run).check()["agreement"].verdict)
 """
 
 
+@pytest.mark.slow
 def test_a_class_in_no_file_runs_twice_and_is_replayed_after_a_fix():
     done = subprocess.run([sys.executable, "-c", NOTEBOOK], capture_output=True, text=True)
     assert done.stdout.split() == ["False", "True", "ok"] and "the protocol has changed" in done.stderr

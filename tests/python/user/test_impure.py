@@ -162,6 +162,7 @@ with ThreadPoolExecutor(4) as pool:
 """
 
 
+@pytest.mark.slow
 def test_threads_may_switch_in_an_audit_hook():
     done = subprocess.run([sys.executable, "-c", THREADS], capture_output=True, text=True, check=False)
     assert done.stdout.strip() == "{('', True)}", done.stderr

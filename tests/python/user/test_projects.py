@@ -462,6 +462,7 @@ def test_a_parcel_brings_dataclasses_and_refuses_a_replaced_function(tmp_path):
         replaced()
 
 
+@pytest.mark.slow
 def test_a_machine_is_destroyed_after_its_module_was_cleared():
     kept = "os.cluster, os.module = q.Cluster(machine=q.StateMachine), "
     kept += "sys.modules['quorate._user.machines.machine']"
@@ -539,6 +540,7 @@ def test_a_live_node_names_the_settings_that_it_lacks(tmp_path, capfd, eager):
     assert ("other values of chooser:EAGER" in capfd.readouterr().err) != eager
 
 
+@pytest.mark.slow
 def test_a_replay_keeps_the_other_runs_of_a_script_that_clears_them(tmp_path):
     rest = "shutil.rmtree('runs', True)\nq.campaign(Chooser, N, events=100 * N, save='runs')"
     write(tmp_path, {"chooser.py": "import shutil, sys\nN = len(sys.argv)\n" + RULES + CHOOSER + rest})

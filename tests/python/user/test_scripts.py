@@ -538,6 +538,7 @@ def test_a_handler_that_is_misspelt_is_missed():
     }
 
 
+@pytest.mark.slow
 def test_a_script_that_grades_at_its_top_runs_once(tmp_path):
     """The fresh processes that repeat a seed load only the script's class, and do not run the script
     again.

@@ -20,6 +20,7 @@ SHARED = Shared([graphs.draw])
 key = Keys(SHARED).of
 
 
+@pytest.mark.slow
 def test_random_graphs_have_equal_keys_only_if_nothing_tells_them_apart():
     known, repeats = {}, 0
     for seed in range(500):
