@@ -7,6 +7,7 @@ export CI=true JOBS=${JOBS:-2}
 export CTEST_PARALLEL_LEVEL=$JOBS CMAKE_BUILD_PARALLEL_LEVEL=$JOBS
 export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=safe.directory GIT_CONFIG_VALUE_0="$PWD"
 export QUORATE_TEST_INVARIANTS=1 # every simulated step checks the invariants of a built-in protocol
+unset PYTHONDONTWRITEBYTECODE    # pip compiles nothing here, so each new process would compile all that it imports
 # The public test data (CONTRIBUTING.md), where continuous integration has it.
 [[ -n ${QUORATE_DATA:-} || ! -d ../shared/data ]] || export QUORATE_DATA=$PWD/../shared/data
 
