@@ -376,7 +376,7 @@ def watcher_judge(context: Any, invariant: int, nodes: Any, count: int, reply: A
 # Shared variables are compared after each of the first steps, then at intervals, and at the end. The
 # intervals are primes, because each step runs twice, and the second run may undo a change.
 _COMPARE_FIRST, _COMPARE_EVERY, _COMPARE_LARGE_EVERY = 500, 31, 499
-_SMALL, _LARGE = 50, 1000  # values in shared containers; small ones are compared after every step
+_LARGE = 1000  # values in shared data
 
 
 def _is_usual(name: str, value: object) -> bool:
@@ -397,7 +397,7 @@ class Searched(Scripts):
         self._shared = SharedWatch([kind, *self.byzantine.values()])
         self._keys = Keys(self.shared)
         self._steps, self._every = 0, _COMPARE_EVERY if self._shared.size < _LARGE else _COMPARE_LARGE_EVERY
-        if 0 < self._shared.size < _SMALL:
+        if self._shared.size < _LARGE and self._shared.seems_written():
             self._every = 1
         self.errors: dict[str, BaseException] = {}  # by the beginning of the core's text for each
 

@@ -25,6 +25,7 @@ from quorate._user.source.lines import line_of_attribute
 JUDGES = ("invariants", "eventually", "sometimes", "must_reach", "model")
 _FROZEN = (*HOLDERS, property, MemberDescriptorType, type(vars(namedtuple("Any", "field"))["field"]))
 _DEFAULTS = operator.attrgetter("__defaults__", "__kwdefaults__")
+_WRITES = r"\b({})(\[.*\] *[-+|]?=[^=]|\.(add|append|clear|discard|extend|pop\w*|remove|update)\()"
 
 
 def is_cache(value: Any) -> bool:
@@ -114,6 +115,16 @@ class SharedWatch(Shared):
         """The source of the user's functions, as far as it is known."""
         own = [one.__code__ for one in self._functions if id(one) in self._uses]
         return "".join(line for code in own for line in source_of(code))
+
+    def seems_written(self) -> bool:
+        """Whether that source seems to change a shared container in place."""
+        names = {
+            re.escape(str(key[1]))
+            for _, variables in self.holders.values()
+            for key, value in variables.items()
+            if id(value) in self._data
+        }
+        return bool(names and re.search(_WRITES.format("|".join(sorted(names))), self.source()))
 
     def look(self, may_skip: bool = False) -> None:
         """Warns once of a change. With `may_skip`, it looks only the 1st, 2nd, 4th, ... time."""
