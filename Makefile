@@ -189,7 +189,7 @@ test-lite: python browser-tools lite
 # More workers than processors: tests of live clusters spend half of their time waiting.
 WORKERS ?= $(shell echo $$(($(JOBS) * 2)))
 ctest = $(CTEST) --test-dir $(DEV) --output-on-failure --no-tests=error -j $(JOBS)
-pytest = $(BIN)/python -m pytest -q --dist worksteal -n $(WORKERS)
+pytest = $(BIN)/python -m pytest -q --dist worksteal -n $(WORKERS) $(SELECT)
 run_tests = QUORATE_BUILD="$(call absolute,$(DEV))" $(BIN)/python tests/run.py $(BUILD)
 
 test test-c test-python test-lua: export QUORATE_QUICK = 1

@@ -63,8 +63,8 @@ def python_lines(copy: Path) -> Lines:
 def reached_after(target: str, copy: Path, selection: str = "") -> dict[str, Lines]:
     """The lines that all runs so far have reached. `selection`: arguments for pytest."""
     measured = {"COVERAGE_PROCESS_START": str(copy / "build/coveragerc"), "GCOV_ERROR_FILE": os.devnull}
-    measured["PYTEST_ADDOPTS"] = selection
-    subprocess.run(["make", target], cwd=copy, env=os.environ | measured, check=False)
+    command = ["make", target, f"SELECT={selection}"]
+    subprocess.run(command, cwd=copy, env=os.environ | measured, check=False)
     return {"C": c_lines(copy), "Python": python_lines(copy)}
 
 
