@@ -23,7 +23,6 @@ def test_an_error_outlasts_the_cores_results(runtime):
             assert again.value is first.value
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("runtime", ["sim", "live"])
 def test_more_tasks_than_the_core_keeps_results(runtime):
     async def propose_all(c):
@@ -34,7 +33,7 @@ def test_more_tasks_than_the_core_keeps_results(runtime):
         assert len({committed.index for committed in asyncio.run(propose_all(c))}) == 1500
 
 
-@pytest.mark.slow
+@pytest.mark.parametrize("runtime", ["sim", pytest.param("live", marks=pytest.mark.slow)])
 def test_transactions_outlast_the_cores_results(runtime):
     async def transact(c):
         return await asyncio.gather(*(c.aio.transaction([1, 2]) for _ in range(1100)))

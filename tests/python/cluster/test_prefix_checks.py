@@ -116,7 +116,7 @@ def test_other_loads_may_share_the_cluster():
         c.load(transactions="prefixes")
 
 
-@pytest.mark.slow
+@pytest.mark.parametrize("services", [20, pytest.param(300, marks=pytest.mark.slow)])
 def test_a_registry_is_ok(services):
     async def serve(client, number):
         lock = await client.aio.lock(f"service {number}", ttl=1 + number % 7 / 10)

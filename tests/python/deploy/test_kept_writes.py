@@ -75,6 +75,7 @@ STATS = {
 }
 
 
+@pytest.mark.slow(but=["dict"])
 @pytest.mark.parametrize("kind", STATS)
 def test_a_variable_keeps_its_new_keys_and_the_settings_of_its_process(tmp_path, kind):
     with Coded(tmp_path, STATS[kind], "lua" if kind == "lua" else "python") as nodes:

@@ -52,6 +52,7 @@ function M:snapshot() return "" end
 function M:restore() end"""
 
 
+@pytest.mark.slow(but=["field", "file", "alias"])
 @each(
     field=(own("self.n = 0", "self.n += 1", "self.n"), "self.n"),
     no_base=(
@@ -136,6 +137,7 @@ BOOK = """class Book:
  def total(self): self.known = sum(self.rows); return self.known"""
 
 
+@pytest.mark.slow(but=["selects"])
 @each(
     index=own(
         "self.by = {0: set()}",

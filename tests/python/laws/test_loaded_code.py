@@ -104,7 +104,9 @@ def results(files, change):
 
 
 @pytest.mark.parametrize("files", [PYTHON, LUA], ids=["python", "lua"])
-@pytest.mark.slow
+@pytest.mark.parametrize(
+    "change", [pytest.param(one, marks=[pytest.mark.slow] * (one != "edit")) for one in CHANGES]
+)
 def test_loaded_code_keeps_its_verdicts(tmp_path, monkeypatch, files, change):
     monkeypatch.chdir(tmp_path)
     expected = results(files, str)

@@ -60,7 +60,7 @@ class Hello(q.Node):
         self.greeted = True
 
 
-@pytest.mark.slow
+@pytest.mark.parametrize("jobs", [1, pytest.param(2, marks=pytest.mark.slow)])
 def test_a_run_that_stops_early_says_so(jobs):
     grade = q.grade(Late, seeds=2, nodes=3, events=200)
     campaign = q.campaign(Late, seeds=2, nodes=3, events=200, jobs=jobs)

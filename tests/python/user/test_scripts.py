@@ -180,6 +180,8 @@ class Waits(q.Node):
 @pytest.mark.parametrize("wait", ["often", "1e6"])
 def test_a_handler_that_sleeps_for_ever_is_cut(wait):
     """A sleeping handler is stopped after ten times its limit, even inside one call."""
+    if wait == "1e6" and "COVERAGE_PROCESS_START" in os.environ:
+        pytest.skip("the sleep is not ended while coverage.py measures the watchdog")
     with q.Cluster(Waits) as c:
         c.propose_later(wait, node=1)
         c.run(0.01)
