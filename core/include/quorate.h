@@ -1649,7 +1649,7 @@ QRT_API qrt_status qrt_meter_opinion(qrt_meter *m, int64_t time_ns, bool suspect
 QRT_API qrt_status qrt_meter_run(qrt_meter *m, qrt_detector *d, const int64_t *times_ns, const double *values,
                                  size_t count);
 QRT_API qrt_status qrt_meter_finish(qrt_meter *m, qrt_detector *d, int64_t end_ns); /* no more arrivals until the end */
-QRT_API qrt_status qrt_meter_read(qrt_meter *m, int64_t end_ns, qrt_quality *out); /* may set qrt_last_warning */
+QRT_API qrt_status qrt_meter_read(qrt_meter *m, int64_t end_ns, qrt_quality *out);  /* may set qrt_last_warning */
 /* What NFD-S achieves with message loss and exponential delays (Chen, Toueg and Aguilera, theorem 5). */
 QRT_API qrt_status qrt_nfd_quality(double interval, double shift, double loss, double delay_mean, qrt_quality *out);
 
