@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/option_json.h"
 #include "base/stopwatch.h"
 #include "cluster/cluster.h"
 #include "runtime/repair.h"
