@@ -144,5 +144,5 @@ def test_a_copy_that_differs_gives_way_to_replays(raises):
             self.own.twice += 2
             self.set_timer(name, 1)
 
-    result = q.explore(Counts, nodes=1, timeouts=20)
-    assert result.ok and result.complete and result.distinct == 21
+    result = q.explore(Counts, nodes=1, timeouts=120)  # a small search makes no copies
+    assert result.ok and result.complete and result.distinct == 121

@@ -16,6 +16,7 @@
     "draws a random number with too many outcomes to try them all. One step may have 256 combinations of draws from " \
     "a list or a range, such as randrange(2); random() and getrandbits() may only set the delay of a timer"
 
+#define COPY_AFTER 20000    /* replayed inputs; a smaller search would not earn back the tests of its copies */
 #define COPY_LENGTH 4       /* a shorter log is replayed in less time than a copy takes */
 #define COPY_BYTES_MAX 2048 /* of a saved state; the memory budget would not cover larger originals */
 #define COMPARE_FIRST 200   /* trials on copies that are compared with a replay, */
@@ -194,6 +195,7 @@ static void rebuild(struct input_logs *l, struct kept_node *k, uint32_t log) {
         trials[count++] = l->logs[at].trial;
     if (k->node && k->log != at) l->protocol->destroy(k->node);
     if (!k->node || k->log != at) k->node = create(l, &l->states[l->logs[at].state]);
+    l->replayed += count;
     while (count && !l->refused.status) {
         struct trial *t = &l->trials[trials[--count]];
         if (give(l, k->node, t, 0) == t->effects)
@@ -246,7 +248,7 @@ static void test_copy(struct input_logs *l, void *copy, struct input_log *log) {
 /* Replaces the node by a copy of one at the end of that log, if that is quicker than a replay, and as good. */
 static void try_copy(struct input_logs *l, struct kept_node *k, uint32_t number) {
     struct input_log *log = &l->logs[number];
-    if (l->replays || log->length < COPY_LENGTH || log->copy == COPY_DIFFERENT) return;
+    if (l->replays || l->replayed < COPY_AFTER || log->length < COPY_LENGTH || log->copy == COPY_DIFFERENT) return;
     if (!log->shown && l->states[log->state].canonical > COPY_BYTES_MAX) return;
     void *original = shown_node(l, number);
     if (l->refused.status) return;

@@ -1,6 +1,6 @@
 /* The steps of a user's nodes, computed by the user's code. To rebuild a node, a
- * new node receives the same inputs again. Such a list of inputs is an input log. A long log is replayed only once, and
- * steps run on copies of that node. A trial is the recorded result of one input in one state.
+ * new node receives the same inputs again. Such a list of inputs is an input log. In a large search, a long log is
+ * replayed only once, and steps run on copies of that node. A trial is the recorded result of one input in one state.
  *
  *   state (as the class saves it) + input --input_logs_step--> one trial for each outcome of the draws: effects + state
  *
@@ -92,6 +92,7 @@ struct input_logs {
     struct outbox out, done;
     struct buffer bytes, scratch;
     uint32_t length_max; /* of a log */
+    uint64_t replayed;   /* inputs that were given again, to rebuild nodes */
     uint64_t copied;     /* trials that ran on a copy */
     bool replays;        /* no node is copied */
     bool unfaithful;     /* a copy does not act as its original, so the search must begin again with `replays` */
