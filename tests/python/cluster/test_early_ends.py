@@ -1,4 +1,4 @@
-"""The duration of a crash or pause no longer counts once the user has ended that fault."""
+"""The duration of a crash or pause no longer counts once that fault was ended early."""
 
 import pytest
 import quorate as q
@@ -48,6 +48,17 @@ def test_overlapping_faults_last_until_the_later_end(fault):
         c.run(3.9)
         assert not runs(c)
         c.run(0.2)
+        assert runs(c)
+
+
+def test_a_repair_ends_the_first_crash_too():
+    with q.Cluster("raft", nodes=3, seed=1, repair="restart") as c:
+        c.run(2)
+        c.crash(1, for_=120)
+        c.run(10)
+        assert runs(c)
+        c.crash(1, for_=0.01)  # too short for a repair
+        c.run(0.02)
         assert runs(c)
 
 
