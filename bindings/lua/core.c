@@ -20,6 +20,12 @@ static int core_warn(lua_State *L) {
     return 0;
 }
 
+/* core.last_warning(): its text, or nil. */
+static int core_last_warning(lua_State *L) {
+    lua_pushstring(L, qrt_last_warning());
+    return 1;
+}
+
 /* core.at_most(most, name, example, ...) */
 static int core_at_most(lua_State *L) {
     face_at_most(L, (int)luaL_checkinteger(L, 1) + 3, luaL_checkstring(L, 2), luaL_checkstring(L, 3));
@@ -80,6 +86,7 @@ __attribute__((visibility("default")))
         {"current_folder", core_current_folder},
         {"raise", core_raise},
         {"warn", core_warn},
+        {"last_warning", core_last_warning},
         {"at_most", core_at_most},
         {"node", core_node},
         {"option", face_option},

@@ -249,7 +249,7 @@ function Detector:measure(times, given)
    meter:_run(self, arrivals, given.values)
    meter:_finish(self, stop)
    local quality = meter:_read(stop)
-   core.warn()
+   quality.advice = core.last_warning() -- the numbers are correct, so nothing is printed
    return quality
 end
 

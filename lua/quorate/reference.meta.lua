@@ -556,6 +556,7 @@
 ---@field mistakes integer
 ---@field detected boolean
 ---@field slowest number
+---@field advice string?
 
 ---@class quorate.Network
 ---@field loss number

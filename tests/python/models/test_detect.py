@@ -360,7 +360,6 @@ def test_a_result_names_the_option_that_does_not_fit_the_arrivals(kind, times, r
     assert str(table).count(advice) == 1 and "unfit: the detector" in str(table)
     assert advice in str(q.measure(q.Detector(kind), times, end=times[-1]))
     listed = ", ".join(map(str, times))
-    lua = run_lua(
-        f'local q = require "quorate" q.compare_detectors({{{listed}}}, {{d = q.detector "{kind}"}})'
-    )
-    assert lua.stderr.count(advice) == 1
+    rows = f'q.compare_detectors({{{listed}}}, {{d = q.detector "{kind}"}})'
+    lua = run_lua(f'local q = require "quorate" print({rows}.d.advice)')
+    assert advice in lua.stdout and not lua.stderr
