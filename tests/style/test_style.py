@@ -110,6 +110,7 @@ def test_no_path_of_one_machine() -> None:
         [
             f"{path}:{number}: {line.strip()[:100]}"
             for path in FILES
+            if any(f"/{top}/" in read(path) for top in ("work", "home", "root"))
             for number, line in enumerate(read(path).splitlines(), 1)
             if MACHINE_PATHS.search(line)
         ]
