@@ -57,10 +57,14 @@ PACKAGES = PYTHON="$(PYTHON)" bash .ci/install-packages
   format sanitize tsan fuzz wheel wheels test-wine test-source rock clean system python libraries c browser-tools always \
   bench-build bench-peers bench-bugs lite test-lite
 
-# pip uses one processor at most, so it works beside the compiler.
+# $(call beside,STAMP,COMMAND): pip and pytest use one processor at most, so they work beside the compiler.
+beside = $(MAKE) -s $(STAMPS)/$(1) &>$(BUILD)/$(1).log & other=$$!; \
+  failed=0; $(2) || failed=1; wait $$other || failed=1; cat $(BUILD)/$(1).log; exit $$failed
+tools = $(if $(QUORATE_QUICK),quick-tools,test-tools)
+
 build: $(STAMPS)/tests-configured
-	@$(MAKE) -s $(STAMPS)/test-tools &>$(BUILD)/test-tools.log & tools=$$!; \
-	failed=0; $(MAKE) c || failed=1; wait $$tools || failed=1; cat $(BUILD)/test-tools.log; exit $$failed
+	@$(call beside,$(tools),$(MAKE) libraries)
+	@$(call beside,collected,$(compile_tests))
 
 demo: python
 	@echo && $(BIN)/quorate demo
@@ -98,8 +102,12 @@ $(STAMPS)/venv: $(STAMPS)/system $(STAMPS)/place pyproject.toml
 	@$(STAGE) "the command quorate" $(editable) .
 	@touch $@
 
-$(STAMPS)/test-tools: $(STAMPS)/venv | $(STAMPS)/test-system
+$(STAMPS)/quick-tools: $(STAMPS)/venv | $(STAMPS)/test-system
 	@$(STAGE) "the Python packages for tests" $(editable) '.[test]'
+	@touch $@
+
+$(STAMPS)/test-tools: $(STAMPS)/quick-tools
+	@$(STAGE) "the Python packages for slow tests" $(editable) '.[test,test-all]'
 	@touch $@
 
 # Tests of pages are skipped without it. It downloads no browser: they use the system's Chromium.
@@ -143,8 +151,9 @@ python: $(configured)
 libraries: $(STAMPS)/tests-configured python
 	@$(STAGE) "the C library" $(compile) quorate quorate_static
 
+compile_tests = $(STAGE) "the C tests" $(compile) all
 c: libraries
-	@$(STAGE) "the C tests" $(compile) all
+	@$(compile_tests)
 
 # --- The page of `quorate play` ---------------------------------------------------------------------------------
 
@@ -196,20 +205,20 @@ test test-c test-python test-lua: export QUORATE_QUICK = 1
 test-long: export QUORATE_LONG = 1
 quick: test
 
-test test-all test-long: build $(STAMPS)/collected
+test test-all test-long: build
 	@$(run_tests) "C and Lua" "$(ctest)" Python "$(pytest)"
 
 test-c: c
 	@$(run_tests) C "$(ctest) -LE lua"
 
-test-python: build $(STAMPS)/collected
+test-python: build
 	@$(run_tests) Python "$(pytest)"
 
 test-lua: libraries
 	@$(run_tests) Lua "$(ctest) -L lua"
 
 # The first time, each worker would compile the tests and all that they import. The real run reports any error.
-$(STAMPS)/collected: | build
+$(STAMPS)/collected:
 	@$(STAGE) "the Python tests" bash -c '$(BIN)/python -m pytest -q --collect-only || true'
 	@touch $@
 

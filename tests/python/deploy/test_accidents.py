@@ -90,6 +90,7 @@ def test_mistakes_are_a_soak_of_their_own(capfd: pytest.CaptureFixture[str]) -> 
         assert why in capfd.readouterr().err
 
 
+@pytest.mark.slow
 def test_a_round_that_fails_is_told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     """A failed round reports what was done, the seed that repeats it, and the folders, which are kept."""
     live()
