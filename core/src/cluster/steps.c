@@ -1,6 +1,7 @@
 /* See steps.h. */
 #include "cluster/steps.h"
 
+#include "base/text.h"
 #include "protocol/rpc.h"
 #include "report/steps/values.h"
 

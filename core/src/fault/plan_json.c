@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "base/order.h"
 #include "base/text.h"
 #include "fault/aim.h"
