@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import subprocess
 import sys
 from collections.abc import Callable
 from pathlib import Path
@@ -28,6 +27,8 @@ def with_page(call: Callable[[], str]) -> str:
 
 def _build() -> None:
     """Runs `make play`. Its output goes through sys.stderr, so that a notebook shows it too."""
+    import subprocess  # every result imports this module, and hardly any process builds the page
+
     print("quorate: building the page with `make play`, once; it takes a minute or two", file=sys.stderr)
     command = ["make", "-s", "-C", str(CHECKOUT), "play"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as make:
