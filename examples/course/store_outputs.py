@@ -40,6 +40,7 @@ LEFT_OUT = re.compile(
     r"|, trace hash [0-9a-f]{16}|, commit [\w-]*(?=, hash)"
 )
 SVG = re.compile(r"<svg .*</svg>\n?", re.S)
+VIEWER = re.compile(r'<div style="display:grid">.*</iframe></div>', re.S)
 
 
 def lines(text: str) -> list[str]:
@@ -139,7 +140,7 @@ class Lesson:
             yield {"name": "stdout", "output_type": "stream", "text": lines(printed.getvalue())}
         # A forge removes scripts and SVG from HTML. So a trace is stored as its diagram, and SVG as PNG.
         html = getattr(value, "_repr_svg_", lambda: "")() or getattr(value, "_repr_html_", lambda: "")() or ""
-        if rest := SVG.sub("", html).strip():
+        if rest := SVG.sub("", VIEWER.sub("", html)).strip():
             yield display({"text/html": rest})
         if svg := SVG.search(html):
             yield picture(type(value).__name__, svg[0], partial(image_of_svg, svg[0]))
