@@ -116,11 +116,19 @@ static PyObject *copy_parts(struct copying *c, PyObject *id, PyObject *parts) {
     return made;
 }
 
+/* In Python 3.13, PyObject_GenericSetDict leaves the object's inline values in force, and they hide the new dict. */
+static int set_dict(PyObject *object, PyObject *dict) {
+    PyObject *name = PyUnicode_InternFromString("__dict__");
+    int failed = name ? PyObject_GenericSetAttr(object, name, dict) : -1;
+    Py_XDECREF(name);
+    return failed;
+}
+
 static PyObject *copy_plain(struct copying *c, PyObject *id, PyObject *value) {
     PyObject *made = enter(c, id, PyType_GenericAlloc(Py_TYPE(value), 0));
     PyObject *dict = made ? PyObject_GenericGetDict(value, NULL) : NULL;
     PyObject *copy = dict ? copy_of(c, dict) : NULL;
-    if (!copy || PyObject_GenericSetDict(made, copy, NULL)) Py_CLEAR(made);
+    if (!copy || set_dict(made, copy)) Py_CLEAR(made);
     Py_XDECREF(dict);
     Py_XDECREF(copy);
     return made;
