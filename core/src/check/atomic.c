@@ -136,6 +136,7 @@ static void part_enter(struct atomic *a, struct seen_part *p, uint8_t state) {
     a->counts.undecided -= is_undecided(p->part.state);
     a->counts.undecided += is_undecided(state);
     p->part.state = state;
+    p->part.forgot = p->part.decision && is_undecided(state);
 }
 
 static void episode_end(struct atomic *a, struct seen_part *p, int64_t now) {
@@ -177,7 +178,7 @@ static void on_state(struct step *s) {
 }
 
 /* A crashed node is not blocked. After its restart it notes again the transactions for which it is prepared. A
- * state is noted before its record is durable, so the crash may have erased it. Only a decision is known to last. */
+ * state is noted before its record is durable, so the crash may have erased it. A decision still binds the node. */
 static void on_crash(struct atomic *a, const qrt_event *e) {
     for (size_t i = 0; i < a->count; i++) {
         struct seen_part *p = &a->parts[i * a->stride + e->node];
@@ -325,6 +326,7 @@ static void on_decide(struct step *s) {
     if (s->mine->part.vote == QRT_VOTE_YES && !s->mine->part.decision) s->seen->waiting--;
     s->seen->torn |= s->seen->outcome != e->detail;
     s->mine->part.decision = e->detail;
+    s->mine->part.forgot = false;
     note_split(s);
 }
 

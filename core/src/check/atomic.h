@@ -19,6 +19,7 @@ struct atomic_episode {
 
 struct atomic_part { /* one node in one transaction */
     uint8_t vote, decision, state;
+    bool forgot; /* it has decided, but a crash has put it in doubt again */
 };
 
 /* False when the checker of atomic commit is not active; then all counts are 0. */

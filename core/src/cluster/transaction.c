@@ -161,7 +161,8 @@ qrt_status cluster_transaction_await(struct cluster *c, uint64_t ticket, int64_t
 /* ---- reports ---- */
 
 static uint8_t state_reached(const struct atomic_part *part) {
-    if (part->decision) return part->decision == 1 ? QRT_TRANSACTION_COMMITTED : QRT_TRANSACTION_ABORTED;
+    if (part->decision && !part->forgot)
+        return part->decision == 1 ? QRT_TRANSACTION_COMMITTED : QRT_TRANSACTION_ABORTED;
     return part->state;
 }
 
