@@ -15,6 +15,7 @@ const char *report_question(struct cluster *c, struct error *e) {
     struct complaint q;
     if (check_asks(c, e)) return NULL;
     c->class->question(c->runtime, &q);
+    if (c->judged.under_way) q.node = 0; /* an answer between the slices of a check would depend on real time */
     json_t *root = json_pack("{s:i, s:s, s:b, s:b, s:s}", "node", q.node, "what", trouble_name(q.what), "runs", q.runs,
                              "tried", q.tried, "text", q.text);
     return dump_value(root, &c->text, 15);

@@ -1136,7 +1136,8 @@ class Cluster(Faults, Led, ClusterSlips):
         else:
             with self._user_code.called():
                 status = self._handle.call(function, *args)
-        if status == lib.QRT_MORE and self._repair is not None:
+        # To ask whether a request is done must change nothing.
+        if status == lib.QRT_MORE and self._repair is not None and function is not lib.qrt_cluster_result:
             from quorate._cluster.repairs import answer
 
             answer(self._handle, self._repair)
