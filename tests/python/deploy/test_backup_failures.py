@@ -41,3 +41,34 @@ def test_no_second_node_is_asked_after_a_snapshot_has_ended_a_process(tmp_path: 
             nodes.backup()
         nodes.call("more")
         assert sum(node.poll() is None for node in nodes.running.values()) == 2
+
+
+def slow_snapshot(result):
+    """Its snapshot() takes longer than a client waits for other answers. It is too large for digests."""
+    body = f"""def restore(self, data): self.state = data.strip()
+ def snapshot(self):
+  if self.state != b'slow': return b' ' * (5 << 20) + self.state
+  time.sleep(4.5)
+  return {result}"""
+    return python("self.state = b''", "self.state = command", "self.state.decode()", "import time", body)
+
+
+def test_a_backup_waits_for_a_slow_snapshot(tmp_path: Path):
+    with Coded(tmp_path, slow_snapshot("self.state"), nodes=3) as nodes:
+        nodes.call("begin")
+        nodes.tool("wait")
+        nodes.call("slow")
+        nodes.backup()
+        nodes.code = nodes.code.replace("time.sleep(4.5)", "")
+        nodes.restore("backup")
+        assert nodes.ask() == "slow"
+
+
+def test_a_backup_tells_why_a_slow_snapshot_has_failed(tmp_path: Path):
+    with Coded(tmp_path, slow_snapshot("1 / 0"), nodes=3) as nodes:
+        nodes.call("begin")
+        nodes.tool("wait")
+        nodes.call("slow")
+        with pytest.raises(q.ScriptError, match=r"no backup was made.*ZeroDivisionError"):
+            nodes.backup()
+        assert all(node.poll() is None for node in nodes.running.values())

@@ -22,6 +22,7 @@
 
 #define PART ".part"
 #define AGAIN_NS INT64_C(5000000)
+#define HELD_UP_NS INT64_C(120000000000) /* more than a Python method may block by default */
 enum { TRIES = 5 };
 
 enum phase { CONFIRMS, SAVES, FETCHES };
@@ -31,7 +32,8 @@ struct taking {
     enum phase phase;
     char *path, *made; /* made: the file's temporary name */
     uint64_t ticket, index;
-    int64_t until; /* deadline for the answer to the read */
+    struct open_question *question; /* whether the snapshot is saved; NULL between questions */
+    int64_t until;                  /* deadline for the answer to the read, or to that question */
     uint16_t node;
     bool custom; /* that node was asked for a snapshot of a user's machine, and has not finished it */
     int32_t pid; /* of that node */
@@ -48,6 +50,7 @@ void taking_free(struct taking **taking) {
         close(t->fd);
         unlink(t->made);
     }
+    question_drop(t->question);
     free(t->path);
     free(t->made);
     free(t);
@@ -75,6 +78,11 @@ static qrt_status check_survived(struct cluster *c, const struct taking *t, stru
     struct node_view v = cluster_view(c, live_place(c->runtime, t->node));
     if (v.up && v.pid == t->pid) return QRT_OK;
     error_clear(e);
+    if (deploy_is_held_up(c->runtime, t->node))
+        return error_set(e, QRT_EDOWN,
+                         "no backup was made, because n%u stopped answering while it saved a snapshot, though it is "
+                         "connected; the machine's snapshot() may hang, so no other node was asked: see the log of n%u",
+                         t->node, t->node);
     return error_set(e, QRT_EDOWN,
                      "no backup was made, because n%u went down while it saved a snapshot; the machine's snapshot() "
                      "has probably failed, so no other node was asked: see the log of n%u",
@@ -119,9 +127,17 @@ static qrt_status ask_omitted(struct cluster *c, struct taking *t, struct error 
     return e->status;
 }
 
+/* A node answers nothing while a user's snapshot() runs. It tells of a failure only once, so the question stays open. */
 static qrt_status ask_saved(struct cluster *c, struct taking *t, struct error *e) {
-    json_t *answer =
-        deploy_asked(c->runtime, t->node, json_pack("{s:s, s:I}", "ask", "copy", "index", (json_int_t)t->index), e);
+    if (!t->question) {
+        json_t *copy = json_pack("{s:s, s:I}", "ask", "copy", "index", (json_int_t)t->index);
+        t->question = question_send(c->runtime, t->node, copy, e);
+        t->until = cluster_now(c) + (t->custom ? HELD_UP_NS : DEPLOY_ASK_NS);
+    }
+    if (!t->question) return e->status;
+    if (!question_await(t->question, AGAIN_NS) && cluster_now(c) < t->until) return QRT_OK;
+    json_t *answer = question_end(t->question, e);
+    t->question = NULL;
     qrt_status status = answer ? QRT_OK : e->status;
     bool ready = json_is_true(json_object_get(answer, "ready"));
     t->about.node = t->node;

@@ -27,8 +27,7 @@
 #define FIRST_PAUSE_NS INT64_C(1000000)
 #define SILENT_NS INT64_C(1500000000)
 #define FIRST_NS INT64_C(1500000000) /* how long connecting waits for every node's first answer */
-#define ASK_NS INT64_C(3000000000)
-#define END_NS INT64_C(30000000000) /* a stopping node transfers leadership and flushes its disk */
+#define END_NS INT64_C(30000000000)  /* a stopping node transfers leadership and flushes its disk */
 #define END_LOOK_NS 5000000
 
 struct remote {
@@ -44,14 +43,17 @@ struct remote {
     struct buffer text; /* the last answer */
     os_mutex mutex;
     os_condition changed;
-    struct question *questions;
+    struct open_question *questions;
     uint64_t number; /* of the last question */
     bool ending;     /* no thread should wait for an answer any more */
 };
 
-struct question { /* of a thread that waits for its answer */
-    struct question *next;
+struct open_question { /* of a thread that waits for its answer */
+    struct open_question *next;
+    struct live *live;
+    uint16_t node;
     uint64_t number;
+    int64_t until; /* when the thread gives up */
     bool answered;
     struct buffer text;
 };
@@ -200,7 +202,7 @@ struct bytes deploy_brought(struct live *l) {
 
 static void hear_answer(struct remote *r, uint64_t number, struct bytes text) {
     os_lock(&r->mutex);
-    for (struct question *q = r->questions; q; q = q->next) {
+    for (struct open_question *q = r->questions; q; q = q->next) {
         if (q->number != number || q->answered) continue;
         buffer_append(&q->text, text.data, text.size);
         q->answered = true;
@@ -276,19 +278,27 @@ static qrt_status silent(struct live *l, uint16_t node, struct error *e) {
                      why);
 }
 
-/* Waits for the answer, which is then in r->text. Other threads get their turns meanwhile. False: it timed out. */
-static bool await_answer(struct live *l, struct question *q) {
+bool deploy_is_held_up(struct live *l, uint16_t node) {
+    uint16_t place = live_place(l, node);
+    return place && reach_state(&l->clients.actor.sockets, place) == REACH_OPEN &&
+           atomic_load(&remote_of(l)->shown[place]) != REACH_OPEN;
+}
+
+bool question_await(struct open_question *q, int64_t most_ns) {
+    struct live *l = q->live;
     struct remote *r = remote_of(l);
-    int64_t until = net_deadline(&l->net, live_now(l) + ASK_NS);
+    if (deploy_is_held_up(l, q->node)) q->until = live_now(l) + DEPLOY_ASK_NS;
+    int64_t until = net_deadline(&l->net, live_now(l) + most_ns);
     live_recess(l, false);
     os_lock(&r->mutex);
     while (!q->answered && !r->ending && os_wait_until(&r->changed, &r->mutex, until)) continue;
+    bool over = q->answered || r->ending;
     os_unlock(&r->mutex);
     live_recess(l, true);
-    return q->answered;
+    return over || live_now(l) >= q->until;
 }
 
-static void question_enlist(struct remote *r, struct question *q) {
+static void question_enlist(struct remote *r, struct open_question *q) {
     os_lock(&r->mutex);
     q->number = ++r->number;
     q->next = r->questions;
@@ -296,43 +306,54 @@ static void question_enlist(struct remote *r, struct question *q) {
     os_unlock(&r->mutex);
 }
 
-static void question_strike(struct remote *r, const struct question *q) {
-    struct question **at = &r->questions;
+static void question_strike(struct remote *r, const struct open_question *q) {
+    struct open_question **at = &r->questions;
     os_lock(&r->mutex);
     while (*at != q) at = &(*at)->next;
     *at = q->next;
     os_unlock(&r->mutex);
 }
 
-/* Takes ownership of the question. */
-static qrt_status ask(struct live *l, uint16_t node, json_t *question, struct error *e) {
-    struct remote *r = remote_of(l);
-    struct order o = {.kind = ORDER_CALL, .client = live_place(l, node), .call = send_question};
-    struct question q = {0};
-    question_enlist(r, &q);
-    put_int(question, "number", q.number);
-    print_value(question, JSON_COMPACT, &o.data);
-    if (o.data.size > DEPLOY_CONTROL_MAX)
-        o.status = error_set(e, QRT_ETOOLARGE, "a question to a node holds at most %d bytes", DEPLOY_CONTROL_MAX);
-    else
-        order_wait(&l->clients.actor, &o);
-    buffer_free(&o.data);
-    bool answered = !o.status && await_answer(l, &q);
-    question_strike(r, &q);
-    buffer_free(&r->text);
-    r->text = q.text;
-    return answered || o.status == QRT_ETOOLARGE ? o.status : silent(l, node, e);
+void question_drop(struct open_question *q) {
+    if (!q) return;
+    question_strike(remote_of(q->live), q);
+    buffer_free(&q->text);
+    free(q);
 }
 
-json_t *deploy_asked(struct live *l, uint16_t node, json_t *question, struct error *e) {
-    struct remote *r = remote_of(l);
+struct open_question *question_send(struct live *l, uint16_t node, json_t *question, struct error *e) {
     uint16_t place = node <= NODE_LAST ? live_place(l, node) : 0;
     if (!place || place > live_there(l) || number_of(l, place) != node) {
         error_set(e, QRT_ENOTFOUND, "there is no node %u; nodes are 1 to %u", node, live_there(l));
         json_decref(question);
         return NULL;
     }
-    if (ask(l, node, question, e)) return NULL;
+    struct order o = {.kind = ORDER_CALL, .client = place, .call = send_question};
+    struct open_question *q = mem_alloc(sizeof *q);
+    *q = (struct open_question){.live = l, .node = node, .until = live_now(l) + DEPLOY_ASK_NS};
+    question_enlist(remote_of(l), q);
+    put_int(question, "number", q->number);
+    print_value(question, JSON_COMPACT, &o.data);
+    if (o.data.size > DEPLOY_CONTROL_MAX)
+        o.status = error_set(e, QRT_ETOOLARGE, "a question to a node holds at most %d bytes", DEPLOY_CONTROL_MAX);
+    else
+        order_wait(&l->clients.actor, &o);
+    buffer_free(&o.data);
+    if (!o.status) return q;
+    if (o.status != QRT_ETOOLARGE) silent(l, node, e);
+    question_drop(q);
+    return NULL;
+}
+
+json_t *question_end(struct open_question *q, struct error *e) {
+    struct remote *r = remote_of(q->live);
+    uint16_t node = q->node;
+    question_strike(r, q);
+    qrt_status unanswered = q->answered ? QRT_OK : silent(q->live, node, e);
+    buffer_free(&r->text);
+    r->text = q->text;
+    free(q);
+    if (unanswered) return NULL;
     json_t *answer = json_of(bytes_of(r->text.data, r->text.size));
     int status = (int)json_integer_value(json_object_get(answer, "status"));
     const char *why = json_string_value(json_object_get(answer, "error"));
@@ -341,6 +362,13 @@ json_t *deploy_asked(struct live *l, uint16_t node, json_t *question, struct err
               why ? why : "its answer is invalid");
     json_decref(answer);
     return NULL;
+}
+
+json_t *deploy_asked(struct live *l, uint16_t node, json_t *question, struct error *e) {
+    struct open_question *q = question_send(l, node, question, e);
+    if (!q) return NULL;
+    question_await(q, DEPLOY_ASK_NS);
+    return question_end(q, e);
 }
 
 static void look(struct actor *a, struct order *o) {

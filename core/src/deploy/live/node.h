@@ -196,9 +196,17 @@ void injected_order(struct live *l, uint16_t node, struct order *o); /* `order` 
 void injected_tick(struct live *l, const struct node_view *v);       /* logs changes */
 void injected_show(const struct live *l, struct node_view *v);       /* call after those that set why_down */
 
+#define DEPLOY_ASK_NS INT64_C(3000000000) /* how long a client waits for the answer to a question */
 /* client.c: asks a node, taking ownership of the question. The caller releases the answer. NULL: e says why. */
 json_t *deploy_asked(struct live *l, uint16_t node, json_t *question, struct error *e);
 struct bytes deploy_brought(struct live *l); /* the bytes after the JSON; valid until the next question */
+/* The parts of deploy_asked, for a caller that waits in slices. question_end and question_drop free the question. */
+struct open_question *question_send(struct live *l, uint16_t node, json_t *question, struct error *e);
+/* Other threads get their turns meanwhile. False: the answer may still come, as it may while its node is held up. */
+bool question_await(struct open_question *q, int64_t most_ns);
+json_t *question_end(struct open_question *q, struct error *e);
+void question_drop(struct open_question *q);
+bool deploy_is_held_up(struct live *l, uint16_t node); /* it is connected, but sends no status */
 struct taking;
 struct taking **deploy_taking(struct live *l); /* points to the backup in progress, or to NULL */
 /* Sends a control message to a node. False: there is no connection, or its queue is full. */
