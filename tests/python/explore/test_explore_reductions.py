@@ -1,6 +1,7 @@
 """What the reductions of custom protocols save and say, and the copies on which their steps run."""
 
 import signal
+import sys
 
 import pytest
 import quorate as q
@@ -127,9 +128,13 @@ class Doubler:
     def __getstate__(self):
         return {"count": self.count}
 
+    def __setstate__(self, state):
+        print("copied", file=sys.__stderr__)
+        self.count = state["count"]
+
 
 @pytest.mark.parametrize("raises", [False, True])
-def test_a_copy_that_differs_gives_way_to_replays(raises):
+def test_a_copy_that_differs_gives_way_to_replays(raises, capfd):
     class Counts(q.Node):
         judged_by = ""
 
@@ -146,3 +151,4 @@ def test_a_copy_that_differs_gives_way_to_replays(raises):
 
     result = q.explore(Counts, nodes=1, timeouts=120)  # a small search makes no copies
     assert result.ok and result.complete and result.distinct == 121
+    assert "copied" in capfd.readouterr().err
