@@ -68,6 +68,23 @@ def test_blocking_is_named_and_measured(form: str):
         assert all(not b["lasts"] and b["waits_for"] == 1 for b in verdict.transactions["blocked"])
 
 
+@pytest.mark.parametrize(
+    ("protocol", "states"), [("2pc", ["prepared", "blocked", "aborted"]), ("3pc", ["aborted"] * 3)]
+)
+def test_the_status_shows_whether_a_crash_has_erased_an_abort(protocol, states):
+    with q.Cluster(protocol, seed=1) as c:
+        c.delay(0.5)  # the votes come too late
+        c.propose_later("v")
+        c.run(5)
+        assert "is aborted at n1, n2 and n3" in str(c.status())
+        c.crash("all")
+        c.restart("all")
+        for state, seconds in zip(states, (0, 0.5, 10), strict=True):
+            c.run(seconds)
+            assert f"n2    participant  yes   {state}" in str(c.status())
+            assert c.check().transactions["undecided"] == (0 if state == "aborted" else 2)
+
+
 def test_three_phase_commit_does_not_block():
     """Its participants decide without their coordinator, within a few rounds, and it learns of it."""
     with q.Cluster("3pc", nodes=3, seed=1, delay="1ms", delay_kind="constant") as c:
