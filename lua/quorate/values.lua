@@ -86,7 +86,12 @@ function values.small_hashes(root, room, closed)
             if room < 0 then
                break
             end
-            local step = state.SCALAR[type(key)] and state.step(key) or ""
+            local step = state.SCALAR[type(key)] and state.step(key)
+            if not step then -- an object as a key stands for its contents, in the strict hash alone
+               local loose_before, before = loose, strict
+               add(key, "", "")
+               loose, step = loose_before, ("<%x>"):format(strict - before)
+            end
             add(held, loose_path .. (type(key) == "string" and step or ""), path .. step)
          end
          closed[value] = nil

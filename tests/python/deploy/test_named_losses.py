@@ -89,6 +89,17 @@ function M:restore() end"""
         own_lua("self.n = { print }", "self.n[1] = function() return command end", "self.n[1]()"),
         "self.n",
     ),
+    key=(own("self.n = {(0,): 1}", "self.n = {(index,): 1}", "self.n"), "self.n"),
+    lua_key=(own_lua("self.n = { [{ 0 }] = 1 }", "self.n = { [{ 1 }] = 1 }", "next(self.n)[1]"), "self.n"),
+    lua_swap=(
+        own_lua(
+            "self.n = { [A] = 1, [B] = 0 }",
+            "self.n[A], self.n[B] = 0, 1",
+            "self.n[A]",
+            top="local A, B = { 'a' }, { 'b' }",
+        ),
+        "self.n",
+    ),
     only_saved=(own("self.n = 0", "self.n += 1", "self.n", "json.dumps(self.items[: self.n])"), "self.n"),
     large=(own("self.n = [0] * 5000", "n = self.n; n[7] += 1", "self.n[7]"), "self.n"),
     variable=(own("", "SEEN.add(index)", "len(SEEN)", top="SEEN = set()"), "SEEN"),
@@ -197,6 +208,12 @@ BOOK = """class Book:
         "self.n = self.n + 1 self.calls = self.calls + 1",
         "self.n",
         "self.n = #data",
+    ),
+    lua_restored_key=own_lua(
+        "self.a = { n = 0 } self.steps = { [self.a] = 1 }",
+        "self.a.n = self.a.n + self.steps[self.a]",
+        "self.a.n",
+        "self.a.n = #data",
     ),
     lua_logs=lua(
         "self.n = 0", "self.n = #io.lines(RATES)() io.open(PATH, 'a'):write(1):close() print(1)", "self.n"
