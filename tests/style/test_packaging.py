@@ -161,7 +161,7 @@ def test_a_free_threaded_python_is_refused(tmp_path: Path) -> None:
     )
     if "needs CMake 3.26" in done.stderr:
         pytest.skip("this CMake is too old for the extension")
-    assert done.returncode != 0 and "free-threaded Python" in done.stderr, done.stderr
+    assert done.returncode != 0 and "free-threaded Python" in " ".join(done.stderr.split()), done.stderr
 
 
 @pytest.mark.parametrize(
