@@ -254,8 +254,16 @@ class Trial:
             if one.name in text or (one.home == "class" and "Class" in text) or as_whole:
                 self.named.add(number)
 
+    def warnings(self):
+        """A status that is cut off refers to the log. Only the running process counts there."""
+        said = self.nodes.warnings()
+        for node in self.nodes.running if "...: see its log" in said else ():
+            log = self.nodes.said(node).rpartition("listening on")[2]
+            said += "".join(line for line in log.splitlines() if " warn " in line)
+        return said
+
     def check(self):
-        answers, said = self.nodes.ask().split(), self.nodes.warnings()
+        answers, said = self.nodes.ask().split(), self.warnings()
         self.hear(said)
         self.unchecked = "later writes are not checked" in said
         may_lose = (
@@ -295,7 +303,7 @@ class Trial:
         self.hear(self.nodes.backup().text)
         self.nodes.tool("member", "add", f"tcp://127.0.0.1:{ports(1)[0]}")
         self.nodes.start(self.last_node)
-        self.hear(self.nodes.warnings())
+        self.hear(self.warnings())
         self.nodes.tool("member", "remove", str(old))
         self.nodes.kill(old)
 
@@ -318,7 +326,7 @@ def run(folder, seed, steps=6):
         for operation in trial.choose.choices(OPERATIONS, k=steps):
             for _ in range(trial.choose.randrange(1, 4)):
                 trial.write(trial.choose.randrange(PLACES))
-            trial.hear(trial.nodes.warnings())
+            trial.hear(trial.warnings())
             trial.done.append(operation)
             getattr(trial, operation)()
             trial.check()

@@ -53,13 +53,19 @@ static void append(struct node_view *v, const char *separator, const char *text)
     text_fit(v->differs, sizeof v->differs, "%s%s%s", before, *before ? separator : "", text);
 }
 
-/* The status has room for the advice of one notice. */
+/* The status has room for the advice of one notice. Several may be cut off, but not the way to the log. */
 void audit_show(const struct audit *a, struct node_view *v) {
+    static const char see_log[] = "see its log";
     const char *advice = NULL;
     for (int i = 0; i < NOTICES; i++) {
         if (!*a->notices[i]) continue;
-        advice = *v->differs ? "see its log" : words[i].advice;
+        advice = *v->differs ? see_log : words[i].advice;
         append(v, "; ", a->notices[i]);
+    }
+    if (advice == see_log) {
+        char all[sizeof v->differs];
+        memcpy(all, v->differs, sizeof all);
+        text_fit(v->differs, sizeof v->differs - strlen(": ") - strlen(see_log), "%s", all);
     }
     if (advice) append(v, ": ", advice);
 }
