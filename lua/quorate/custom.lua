@@ -17,16 +17,40 @@ local function word_of(name)
    return name:match "[%w_]*$"
 end
 
+--- A shared table that restore() uses only as in `Bank.total` is like a class: each key is a variable of its own.
+--- Returns { variable, key } for each such key, by its name.
+local function parts_of(values, commands, restore)
+   local parts = {}
+   for name in next, values do
+      if restore.use(name) and not restore.source:find(" " .. name .. " [^.]") then
+         for key in commands.source:gmatch("%f[%w_]" .. name .. " %. ([%w_]+)") do
+            parts[name .. "." .. key] = { variable = name, key = key }
+         end
+      end
+   end
+   return parts
+end
+
 --- Returns a function that gives the inventory. node: of quorate.standalone, for a machine that has just been made.
 local function watch(node)
    local keeper, commands, first, losses = node.keeper, node.commands, {}, {}
    local snapshot, restore = writes.of_method(keeper, "snapshot"), writes.of_method(keeper, "restore")
    local apply = writes.of_method(keeper, "apply")
    local queries, saving = writes.of_method(keeper, "query", apply), writes.of_method(keeper, "snapshot", apply)
+   local parts = parts_of(node:values(), commands, restore)
+
+   local function all_values()
+      local values = node:values()
+      for name, part in next, parts do
+         local holder = values[part.variable][1]
+         values[name] = type(holder) == "table" and { rawget(holder, part.key) } or {}
+      end
+      return values
+   end
 
    local function is_restored(name)
       local is_saved = snapshot.use(word_of(name)) or name:find "^self" and snapshot.reach_any_field
-      local sets = commands.queries.write(word_of(name)) and restore.use or restore.rebuild
+      local sets = (parts[name] or commands.queries.write(word_of(name))) and restore.use or restore.rebuild
       return sets(word_of(name)) or is_saved and restore.reach_any_field
    end
 
@@ -47,7 +71,7 @@ local function watch(node)
       return small_hashes(values[name][1], SMALL, closed)
    end
 
-   local born = node:values()
+   local born = all_values()
    for name in next, born do
       first[name] = select(2, look(name, born)) or commands.change(word_of(name))
    end
@@ -58,13 +82,13 @@ local function watch(node)
 
    return function()
       node.variables:look()
-      local values, lines = node:values(), {}
+      local values, lines = all_values(), {}
       for name in next, values do
          if is_data(word_of(name)) then
             local loose, strict = look(name, values)
             local is_written = first[name] ~= (strict or false)
             losses[name] = losses[name] or is_written and not is_restored(name) or nil
-            if loose and not commands.queries.write(word_of(name)) then
+            if loose and not parts[name] and not commands.queries.write(word_of(name)) then
                local kind = is_written and Kind.CUSTOM or Kind.INITIAL
                lines[#lines + 1] = inventory.line(kind, name .. "\0" .. commands.source_hash, loose)
             end

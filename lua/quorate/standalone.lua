@@ -27,6 +27,11 @@ local function name_of(group, key)
    return group == "fields" and "self" .. state.step(key) or key:gsub("^&", "")
 end
 
+--- Orders the slots of one variable from the outermost. The id of a table that is a key has no path.
+local function depth_of(slot)
+   return slot.id:find "^%?" and math.huge or #slot.id
+end
+
 local Standalone = {}
 Standalone.__index = Standalone
 
@@ -69,7 +74,7 @@ function Standalone:readers()
       for slot in next, slots do
          local is_new = slot.entry and not (type(given) == "table" and given[slot.name] and found["self." .. slot.name])
          local other = is_new and self.slots[slot.name]
-         if is_new and (not other or #slot.id < #other.id) then -- the outermost has the others
+         if is_new and (not other or depth_of(slot) < depth_of(other)) then -- the outermost has the others
             self.slots[slot.name] = slot
          end
       end

@@ -123,6 +123,7 @@ function writes.of_commands(keeper)
    local commands, query, all = writes.of(functions), writes.of { machine.query }, source_of(keeper.functions)
    commands.queries = writes.of_method(keeper, "query")
    local unfed = all:gsub("([%w_]+) = self %. %1 %+", "%1 = "):gsub("([%w_]+) = %1 %+", "%1 = ")
+   unfed = unfed:gsub(" ([%w_]+ %. [%w_]+) = %1 %+", " %1 = ")
    commands.read = finder(all, { " NAME [^=]", " NAME == " })
    commands.need = finder(unfed, { " NAME [^=]", " NAME == " }) -- for more than counting
    commands.are_unknown = not syntax.candidates(machine.apply)[1]

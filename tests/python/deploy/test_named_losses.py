@@ -45,6 +45,7 @@ store = functools.cache(lambda: Store())
 rows = functools.cache(lambda: [])
 def add(to): to.append(1)"""
 TRACED = "def traced(method):\n  def call(self, *args): return method(self, *args)\n  return call"
+LUA_BANK = "local Bank = { n = 0, sum = 0, fee = 1 }"
 LUA_TABLE = """local M = { n = 0, state = {} }
 function M:apply() self.n = self.n + 1 end
 function M:query() return tostring(self.n) end
@@ -100,6 +101,11 @@ function M:restore() end"""
         ),
         "self.n",
     ),
+    lua_beside_key=(
+        own_lua("", "ledger.n = 1", "ledger.n", top="local ledger = { n = 0, owners = { [{}] = 1 } }"),
+        "ledger",
+    ),
+    lua_part=(own_lua("", "Bank.n, Bank.sum = 1, 1", "Bank.sum", "Bank.n = #data", LUA_BANK), "Bank.sum"),
     only_saved=(own("self.n = 0", "self.n += 1", "self.n", "json.dumps(self.items[: self.n])"), "self.n"),
     large=(own("self.n = [0] * 5000", "n = self.n; n[7] += 1", "self.n[7]"), "self.n"),
     variable=(own("", "SEEN.add(index)", "len(SEEN)", top="SEEN = set()"), "SEEN"),
@@ -215,6 +221,14 @@ BOOK = """class Book:
         "self.a.n",
         "self.a.n = #data",
     ),
+    lua_parts=own_lua("", "Bank.n = Bank.n + Bank.fee", "Bank.n", "Bank.n = #data", LUA_BANK),
+    lua_computed_part=own_lua(
+        "",
+        "Bank.n, Bank.sum = Bank.n + 1, Bank.sum + 1",
+        "Bank.sum",
+        "Bank.n = #data Bank['sum'] = #data",
+        LUA_BANK,
+    ),
     lua_logs=lua(
         "self.n = 0", "self.n = #io.lines(RATES)() io.open(PATH, 'a'):write(1):close() print(1)", "self.n"
     ),
@@ -232,6 +246,13 @@ def test_a_right_machine_gets_no_warning(tmp_path, case):
             assert (nodes.warnings(), nodes.ask()) == ("", answer)
             assert "omit" not in nodes.backup().text
         assert "Traceback" not in nodes.said(1)
+
+
+def test_a_metric_in_a_restored_table_is_not_named_as_omitted(tmp_path):
+    code = own_lua("", "Bank.n = Bank.n + 1 Bank.sum = Bank.sum + 1", "Bank.n", "Bank.n = #data", LUA_BANK)
+    with started(tmp_path, code) as nodes:
+        nodes.call(1)
+        assert not nodes.warnings() and "omit" not in nodes.backup().text
 
 
 def test_snapshots_do_not_fail_where_warnings_are_errors(tmp_path, monkeypatch):
