@@ -2,6 +2,7 @@
 ---
 --- A written value is omitted if the code of restore() does not reach it, or only resets it. The core also compares
 --- a loose hash of each small value across a restart of the same code.
+local aliases = require "quorate.aliases"
 local inventory = require "quorate.inventory"
 local small_hashes = require "quorate.values".small_hashes
 local standalone = require "quorate.standalone"
@@ -18,11 +19,13 @@ local function word_of(name)
 end
 
 --- A shared table that restore() uses only as in `Bank.total` is like a class: each key is a variable of its own.
---- Returns { variable, key } for each such key, by its name.
-local function parts_of(values, commands, restore)
+--- Returns { variable, key } for each such key, by its name. filled: the aliases of restore().
+local function parts_of(values, commands, restore, filled)
    local parts = {}
-   for name in next, values do
-      if restore.use(name) and not restore.source:find(" " .. name .. " [^.]") then
+   for name, one in next, values do
+      local alias = not name:find "[^%w_]" and filled[one[1]]
+      local is_used = alias and not alias.is_whole or not alias and restore.use(name)
+      if is_used and not restore.source:find(" " .. name .. " [^.]") then
          for key in commands.source:gmatch("%f[%w_]" .. name .. " %. ([%w_]+)") do
             parts[name .. "." .. key] = { variable = name, key = key }
          end
@@ -31,24 +34,40 @@ local function parts_of(values, commands, restore)
    return parts
 end
 
+--- The node's values. A table that commands know only by an alias goes by that, unless restore() replaces it there.
+--- applied: the aliases of apply().
+local function values_of(node, applied, restore)
+   local values, named = node:values(), {}
+   for name, one in next, values do
+      local alias = not (name:find "^self" or node.commands.use(name)) and (applied[one[1]] or {}).name
+      local is_free = alias and not (values[alias] or values["self." .. alias] or restore.replace(alias))
+      named[is_free and alias or name] = one
+   end
+   return named
+end
+
 --- Returns a function that gives the inventory. node: of quorate.standalone, for a machine that has just been made.
 local function watch(node)
    local keeper, commands, first, losses = node.keeper, node.commands, {}, {}
    local snapshot, restore = writes.of_method(keeper, "snapshot"), writes.of_method(keeper, "restore")
    local apply = writes.of_method(keeper, "apply")
    local queries, saving = writes.of_method(keeper, "query", apply), writes.of_method(keeper, "snapshot", apply)
-   local parts = parts_of(node:values(), commands, restore)
+   local applied, filled = aliases.of(apply, keeper.machine), aliases.of(restore, keeper.machine)
+   local parts = parts_of(values_of(node, applied, restore), commands, restore, filled)
 
    local function all_values()
-      local values = node:values()
+      local values = values_of(node, applied, restore)
       for name, part in next, parts do
-         local holder = values[part.variable][1]
+         local holder = (values[part.variable] or {})[1]
          values[name] = type(holder) == "table" and { rawget(holder, part.key) } or {}
       end
       return values
    end
 
-   local function is_restored(name)
+   local function is_restored(name, value)
+      if filled[value] and not commands.replace(word_of(name)) then
+         return true
+      end
       local is_saved = snapshot.use(word_of(name)) or name:find "^self" and snapshot.reach_any_field
       local sets = (parts[name] or commands.queries.write(word_of(name))) and restore.use or restore.rebuild
       return sets(word_of(name)) or is_saved and restore.reach_any_field
@@ -63,8 +82,8 @@ local function watch(node)
    --- Restored tables inside a value do not count.
    local function look(name, values)
       local closed = { [keeper.machine] = true }
-      for other, one in next, is_restored(name) and {} or values do
-         if type(one[1]) == "table" and is_restored(other) then
+      for other, one in next, is_restored(name, values[name][1]) and {} or values do
+         if type(one[1]) == "table" and is_restored(other, one[1]) then
             closed[one[1]] = true
          end
       end
@@ -87,7 +106,7 @@ local function watch(node)
          if is_data(word_of(name)) then
             local loose, strict = look(name, values)
             local is_written = first[name] ~= (strict or false)
-            losses[name] = losses[name] or is_written and not is_restored(name) or nil
+            losses[name] = losses[name] or is_written and not is_restored(name, values[name][1]) or nil
             if loose and not parts[name] and not commands.queries.write(word_of(name)) then
                local kind = is_written and Kind.CUSTOM or Kind.INITIAL
                lines[#lines + 1] = inventory.line(kind, name .. "\0" .. commands.source_hash, loose)

@@ -55,8 +55,11 @@ function writes.of(functions)
    }
    local unreset = source:gsub(" [%w_]+ = { }", ""):gsub(" [%w_]+ = %d+ %f[%a;]", " "):gsub(" [%w_]+ = nil ", " ")
    calls.rebuild = finder(unreset, { " NAME " }) -- they do more than give it a constant value
+   function calls.replace(name)
+      return calls.assign(name) or calls.assign_field(name)
+   end
    function calls.write(name)
-      return calls.assign(name) or calls.assign_field(name) or calls.change(name)
+      return calls.replace(name) or calls.change(name)
    end
    return calls
 end

@@ -38,6 +38,15 @@ def own_lua(init, apply, query, restore="", top=""):
     )
 
 
+def lua_bank(restore, top="", init=""):
+    """Commands write the table `Bank`, which `top` or `init` gives a second name."""
+    fill = (
+        "local KEYS = { 'n', 'sum' }\nlocal function fill(t, n) for _, k in ipairs(KEYS) do t[k] = n end end"
+    )
+    apply = "Bank.n = Bank.n + 1 Bank.sum = Bank.sum + 1"
+    return own_lua(init, apply, "Bank.n + Bank.sum", restore, f"{LUA_BANK}\n{fill}\n{top}")
+
+
 STORE = """class Store:
  def __init__(self): self.rows = []
  def put(self, row): self.rows.append(row)
@@ -106,6 +115,11 @@ function M:restore() end"""
         "ledger",
     ),
     lua_part=(own_lua("", "Bank.n, Bank.sum = 1, 1", "Bank.sum", "Bank.n = #data", LUA_BANK), "Bank.sum"),
+    lua_alias_part=(lua_bank("Bank.n = #data b.n = #data", "local b = Bank"), "Bank.sum"),
+    lua_nested_part=(lua_bank("app.bank.n = #data", "local app = { bank = Bank }"), "Bank.sum"),
+    lua_no_alias=(lua_bank("fill(b, #data)", "local b = {}"), "Bank"),
+    lua_replaced_alias=(lua_bank("Bank.n = #data b = {} fill(b, #data)", "local b = Bank"), "Bank.sum"),
+    lua_in_class=(lua_bank("setmetatable({}, Class)", "local Class = { bank = Bank, f = fill }"), "Bank"),
     only_saved=(own("self.n = 0", "self.n += 1", "self.n", "json.dumps(self.items[: self.n])"), "self.n"),
     large=(own("self.n = [0] * 5000", "n = self.n; n[7] += 1", "self.n[7]"), "self.n"),
     variable=(own("", "SEEN.add(index)", "len(SEEN)", top="SEEN = set()"), "SEEN"),
@@ -228,6 +242,21 @@ BOOK = """class Book:
         "Bank.sum",
         "Bank.n = #data Bank['sum'] = #data",
         LUA_BANK,
+    ),
+    lua_alias=lua_bank("Bank.n = #data fill(b, #data)", "local b = Bank"),
+    lua_only_alias=lua_bank("b.n = #data b.sum = #data", "local b = Bank"),
+    lua_field_alias=lua_bank("Bank.n = #data fill(self.bank, #data)", init="self.bank = Bank"),
+    lua_nested_alias=lua_bank("fill(app.bank, #data)", "local app = { bank = Bank }"),
+    lua_listed=lua_bank("for _, t in ipairs(ALL) do fill(t, #data) end", "local ALL = { Bank }"),
+    lua_first_value=own_lua(
+        "self.b = Bank",
+        "self.b.n = self.b.n + 1",
+        "self.b.n",
+        "self.b = { n = #data }",
+        "local Bank = { n = 0 }",
+    ),
+    lua_first_upvalue=own_lua(
+        "local b = Bank", "b.n = b.n + 1", "b.n", "b = { n = #data }", "local Bank = { n = 0 }"
     ),
     lua_logs=lua(
         "self.n = 0", "self.n = #io.lines(RATES)() io.open(PATH, 'a'):write(1):close() print(1)", "self.n"
