@@ -277,6 +277,22 @@ def test_a_right_machine_gets_no_warning(tmp_path, case):
         assert "Traceback" not in nodes.said(1)
 
 
+@each(
+    python=(
+        own("self.n = 0", "self.n += 1", "self.n", restore="self.items, self.n = json.loads(data), 0"),
+        "self.n",
+    ),
+    lua_alias=(lua_bank("b.n = #data", "local b = Bank"), "Bank"),
+)
+def test_a_loss_is_named_if_the_node_stops_right_after_a_snapshot(tmp_path, case):
+    code, name = case
+    with started(tmp_path, code) as nodes:
+        nodes.call(1)
+        nodes.backup()
+        nodes.restart()
+        assert f"snapshots omit data of {name}" in nodes.warnings()
+
+
 def test_a_metric_in_a_restored_table_is_not_named_as_omitted(tmp_path):
     code = own_lua("", "Bank.n = Bank.n + 1 Bank.sum = Bank.sum + 1", "Bank.n", "Bank.n = #data", LUA_BANK)
     with started(tmp_path, code) as nodes:
