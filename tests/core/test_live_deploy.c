@@ -710,9 +710,9 @@ static void send_append(const struct rig *r, struct raw_peer *p, uint16_t envelo
     buffer_free(&out);
 }
 
-static struct node_view view_of_first(struct rig *r) {
+static struct node_view view_of(struct rig *r, uint16_t node) {
     struct node_view v;
-    r->nodes[0]->class->view(r->nodes[0]->runtime, 1, &v);
+    r->nodes[node - 1]->class->view(r->nodes[node - 1]->runtime, node, &v);
     return v;
 }
 
@@ -727,20 +727,20 @@ static void test_nodes_speak_for_themselves(void **state) {
         send_append(r, &third, lies[i][0], lies[i][1], lies[i][2]);
         WAIT_UNTIL(rejected(r) != before);
         assert_true(rejected(r) > before);
-        assert_true(view_of_first(r).status.term < FAR);
+        assert_true(view_of(r, 1).status.term < FAR);
     }
     send_append(r, &third, 3, 3, 1);
-    WAIT_UNTIL(view_of_first(r).status.term >= FAR);
-    assert_true(view_of_first(r).status.term >= FAR);
+    WAIT_UNTIL(view_of(r, 1).status.term >= FAR);
+    assert_true(view_of(r, 1).status.term >= FAR);
     raw_shut(&third);
 }
 
-static void pause_first(struct cluster *by, const char *verb) {
+static void fault_node(struct cluster *by, const char *verb, int node) {
     char json[64];
     struct plan plan = {0};
     struct directive d;
     struct error e = {0};
-    snprintf(json, sizeof json, "{\"do\":\"%s\",\"node\":1}", verb);
+    snprintf(json, sizeof json, "{\"do\":\"%s\",\"node\":%d}", verb, node);
     assert_int_equal(directive_parse(&d, bytes_text(json), NODES, &e), QRT_OK);
     plan_add(&plan, &d);
     assert_int_equal(by->class->fault(by->runtime, &plan, &e), QRT_OK);
@@ -774,8 +774,8 @@ static void test_an_answer_to_nobody_is_counted(void **state) {
     struct buffer out = {0};
     struct cluster *alice = start(r, ALICE);
     assert_int_equal(operate(alice, QRT_PUT, "x", "1", answer, sizeof answer, PATIENCE, &e), QRT_OK);
-    pause_first(alice, "pause");
-    while (!view_of_first(r).paused) nap();
+    fault_node(alice, "pause", 1);
+    while (!view_of(r, 1).paused) nap();
     m.as.client_request.number = 1;
     m.as.client_request.operation = CLIENT_STALE;
     buffer_append(&out, &head, sizeof head);
@@ -790,7 +790,7 @@ static void test_an_answer_to_nobody_is_counted(void **state) {
     raw_shut(&bob);
     /* The ROUTER learns of the closed connection when the node next reads from it. */
     assert_non_null(deploy_ask(alice->runtime, 1, "{\"ask\": \"status\"}", &e));
-    pause_first(alice, "resume");
+    fault_node(alice, "resume", 1);
     WAIT_UNTIL(dropped_by_first(r, QRT_DROP_DOWN) != before);
     assert_int_equal(rejected(r), bad + 1); /* only the frame of deliver_to_first */
     assert_int_equal(dropped_by_first(r, QRT_DROP_DOWN), before + 1);
@@ -809,8 +809,10 @@ static void test_what_waits_for_a_paused_node_has_a_limit(void **state) {
     uint8_t *message = mem_zero(1, sizeof head + SIZE);
     struct cluster *alice = start(r, ALICE);
     assert_int_equal(operate(alice, QRT_PUT, "x", "1", answer, sizeof answer, PATIENCE, &e), QRT_OK);
-    pause_first(alice, "pause");
-    while (!view_of_first(r).paused) nap();
+    for (uint16_t node = NODES; node > 0; node--) { /* the others too, or their heartbeats would count as dropped */
+        fault_node(alice, "pause", node);
+        WAIT_UNTIL(view_of(r, node).paused);
+    }
     struct raw_peer peer = raw_to_first(r, 1);
     memcpy(message, &head, sizeof head);
     for (int i = 0; i < FRAMES; i++) {
@@ -819,7 +821,7 @@ static void test_what_waits_for_a_paused_node_has_a_limit(void **state) {
     }
     WAIT_UNTIL(dropped_by_first(r, QRT_DROP_FULL) >= FRAMES - LIVE_DELAYED_BYTES / SIZE);
     assert_in_range(dropped_by_first(r, QRT_DROP_FULL), FRAMES - LIVE_DELAYED_BYTES / SIZE, FRAMES);
-    pause_first(alice, "resume");
+    for (int node = 1; node <= NODES; node++) fault_node(alice, "resume", node);
     assert_int_equal(operate(alice, QRT_GET, "x", "", answer, sizeof answer, PATIENCE, &e), QRT_OK);
     raw_shut(&peer);
     free(message);
