@@ -250,7 +250,8 @@ def a_healed_cluster_serves_every_request(script, plain):
     for name, pending in world.all(q.Pending).items():
         need(pending.done or name in withdrawn, "a request never ends", name)
     # A repeated request opens a second session, which pushes the first out of a table for one.
-    has_room = not (script.mentions("sessions=1") and script.mentions("client_retry"))
+    # In a commit protocol it starts a second transaction, and each of the two aborts the other.
+    has_room = not (script.mentions("sessions=1", "max_transactions=1") and script.mentions("client_retry"))
     if has_room and script.protocol not in ("bully", "ring", "timestamp"):
         before, work = c.load_report().ok, {"commands": ["x"]} if script.mentions("Tape") else {}
         need(c.load(clients=1, operations=3, timeout=10.0, **work).ok > before, "no progress", c.status())
