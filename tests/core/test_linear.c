@@ -341,7 +341,7 @@ static void sleep_on(int number) {
 static void test_linear_counts_work_only(void **state) {
     (void)state;
     struct history h;
-    hard_make(&h, 14);
+    hard_make(&h, 12); /* a tenth of the budget under a sanitizer */
     struct linear_options options = {.model = LINEAR_COUNTER, .seconds = 0.5};
     bool held_up = false;
     signal(SIGALRM, sleep_on);
