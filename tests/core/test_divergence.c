@@ -59,11 +59,30 @@ static void test_divergence_of_logs_outweighs_a_known_start(void **state) {
     assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_CONTRADICTS);
 }
 
+static void test_divergence_of_entries_that_the_lineage_lacks(void **state) {
+    (void)state;
+    lineage_cut(&node.lineage, 1);
+    node.last_term = 2;
+    peer.term = 1;
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_LACKS_TERM);
+    peer.term = 2;
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_NONE); /* vouching would end a stored doubt */
+    node.your_start = START(2, 3);
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_CONTRADICTS);
+    node.last_term = 1; /* the copy has started, but has written nothing */
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_VOUCHES);
+    node.lineage = (struct lineage){0};
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_CONTRADICTS);
+    peer.your_start = node.start;
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_VOUCHES);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_divergence_of_a_peer_that_only_lags, set_up),
         cmocka_unit_test_setup(test_divergence_by_a_start_that_never_happened, set_up),
         cmocka_unit_test_setup(test_divergence_of_logs_outweighs_a_known_start, set_up),
+        cmocka_unit_test_setup(test_divergence_of_entries_that_the_lineage_lacks, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,10 +7,11 @@ enum testimony divergence_testimony(const struct provenance *node, const struct 
     const struct lineage *own = &node->lineage, *other = &peer->lineage;
     if (lineage_parts(own, other)) return TESTIMONY_CONTRADICTS;
     if (node->start && peer->your_start == node->start) return TESTIMONY_VOUCHES;
-    if (own->to <= other->to && own->term <= other->term)
+    uint64_t term = node->last_term > own->term ? node->last_term : own->term;
+    if (own->to <= other->to && own->term <= other->term && term == own->term)
         return other->from < own->to ? TESTIMONY_VOUCHES : TESTIMONY_NONE;
     bool unknown_start = peer->start && node->your_start && node->your_start != peer->start &&
                          join_restarts(node->your_start) >= join_restarts(peer->start);
     if (unknown_start && (peer->runs || (node->moved && !peer->moved))) return TESTIMONY_CONTRADICTS;
-    return peer->term && peer->term < own->term ? TESTIMONY_LACKS_TERM : TESTIMONY_NONE;
+    return peer->term && peer->term < term ? TESTIMONY_LACKS_TERM : TESTIMONY_NONE;
 }

@@ -9,7 +9,9 @@
  *  3. Otherwise it contradicts data that is ahead of its own, if
  *      - the node knows a start of the peer that the peer has not had. The peer's directory might be an old copy instead.
  *        So the peer must be running, which other nodes have accepted, or only the node must come from another address; or
- *      - the node has applied an entry of a term that so many running peers have not reached that it had no leader.
+ *      - the node has an entry of a term that so many running peers have not reached that it had no leader.
+ *     A kill or a power failure may leave the stored lineage behind the log. If the log ends in a later term than the
+ *     lineage, no peer can compare those entries, so the data counts as ahead.
  *  4. Contradicted data is in doubt, until the peers that vouch for it form a quorum with the node. So one foreign
  *     directory does not keep healthy nodes out. But directories that have all come from other addresses cannot
  *     overrule one that has stayed, however many they are.
@@ -23,6 +25,7 @@ struct provenance {      /* what one node says to another */
     uint64_t start;      /* the incarnation of its last start */
     uint64_t your_start; /* the last one of the other node that it has heard of */
     uint64_t term;       /* its current term, if it runs; 0: not known */
+    uint64_t last_term;  /* of its log's last entry at its start. It is not sent; 0: not known */
     bool runs;           /* it takes part, and is not recovering lost data */
     bool moved;          /* its directory last ran at another address */
     struct lineage lineage;

@@ -239,3 +239,31 @@ def test_a_majority_of_copies_does_not_overrule_the_original(tmp_path):
         (tmp_path / "n2").rename(hand.folder / "data/n2")
         hand.start(2)
         assert r.get("x") == "production"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+@pytest.mark.parametrize("lineage", ["older", "missing"])
+def test_a_copy_stays_out_if_its_lineage_lacks_its_entries(tmp_path, protocol, lineage):
+    """The copy's node was killed before it stored that file, or a power failure has destroyed it."""
+    (tmp_path / "production").mkdir()
+    settings = (f'protocol = "{protocol}"', "[options]", 'election_timeout = "1s"')
+    with closing(ByHand(tmp_path / "production", more=settings)) as hand, hand.connect() as r:
+        data = hand.folder / "data" / "n3"
+        r.put("x", "first")
+        assert eventually(lambda: (data / "lineage").exists() and (data / "lineage").stat().st_size)
+        older = (data / "lineage").read_bytes()
+        staging = run_a_copy(hand, r, tmp_path)
+        r.put("y", "acknowledged")
+        hand.kill(3)
+        shutil.rmtree(data)
+        shutil.copytree(staging.folder / "data" / "n3", data, ignore=shutil.ignore_patterns("lineage"))
+        if lineage == "older":
+            (data / "lineage").write_bytes(older)
+        hand.start(3)
+        assert eventually(lambda: "a copy of the cluster ran on its own" in r.status().nodes[2].why_down)
+        for node in (1, 2):
+            hand.kill(node)
+            hand.start(node)
+        assert (r.get("x"), r.get("y")) == ("production", "acknowledged")
+        assert not r.status().nodes[2].up

@@ -785,7 +785,7 @@ qrt_status join_new(struct live *l, struct error *e) {
     char folder[DEPLOY_FOLDER_MAX];
     deploy_folder(h->config, deploy_own(h->config), "", folder);
     verify_load(l, folder, j->recall.last);
-    j->quarantine = quarantine_new(l, &j->folder, e);
+    j->quarantine = quarantine_new(l, &j->folder, j->recall.last_term, e);
     if (!j->quarantine) return e->status;
     deploy_of(l)->upgrade.empty = !j->recall.last;
     j->joining.self = h->self;

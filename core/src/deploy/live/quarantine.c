@@ -113,11 +113,12 @@ void quarantine_save_again(struct quarantine *q) {
     if (q->unsaved) objections_save(q);
 }
 
-struct quarantine *quarantine_new(struct live *l, const struct folder *f, struct error *e) {
+struct quarantine *quarantine_new(struct live *l, const struct folder *f, uint64_t last_term, struct error *e) {
     const struct deploy_config *c = deploy_of(l)->config;
     struct quarantine *q = mem_zero(1, sizeof *q + (live_node_count(l) + 1u) * sizeof *q->peers);
     q->live = l;
     q->folder = f;
+    q->own.last_term = last_term;
     deploy_folder(c, deploy_own(c), "", q->directory);
     if (!objections_load(q, e)) return q;
     free(q);
@@ -174,7 +175,7 @@ static bool provenance_in(const json_t *message, struct provenance *p) {
     p->start = hash_at(message, "incarnation");
     p->your_start = hash_at(json_object_get(message, "you"), "incarnation");
     p->runs = p->start && !hash_at(message, "caught_up");
-    p->term = p->moved = 0;
+    p->term = p->last_term = p->moved = 0;
     return lineage_from_json(message, &p->lineage);
 }
 

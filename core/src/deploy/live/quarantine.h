@@ -10,8 +10,9 @@
 #include "deploy/live/folder.h"
 #include "deploy/live/node.h"
 
-/* The main thread. f: kept. The caller frees the result with free. NULL: `doubted` is damaged. */
-struct quarantine *quarantine_new(struct live *l, const struct folder *f, struct error *e);
+/* The main thread. f: kept. last_term: of the log's last entry. The caller frees the result with free. NULL: `doubted`
+ * is damaged. */
+struct quarantine *quarantine_new(struct live *l, const struct folder *f, uint64_t last_term, struct error *e);
 /* Answers the peer's question with this node's provenance. */
 void quarantine_say(struct quarantine *q, const struct request *question);
 void quarantine_hear_provenance(struct quarantine *q, uint16_t peer, json_t *message);
