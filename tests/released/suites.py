@@ -23,7 +23,7 @@ RELEASES = {
     "0.7.0": "7ce55131",
     "0.8.0": "c148c6ab",
 }
-KINDS = ("text", "internal", "corrected result", "race")
+KINDS = ("text", "varying text", "internal", "corrected result", "race")
 TRIES = 3  # for a test of the kind "race"
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev")).resolve()
@@ -40,10 +40,11 @@ Outcomes = dict[str, str]  # by "FILE::NAME": PASSED, SKIPPED, or the place of t
 ENTRY = re.compile(r" +([\d. ]+) \| (.+) \| ((?:\S+:)?\d[^|]*)")
 
 
-def expected(text: str, release: str) -> tuple[Outcomes, Outcomes]:
-    """From expected.txt: where tests of that release must fail, and where those with a race may fail."""
+def expected(text: str, release: str) -> tuple[Outcomes, Outcomes, Outcomes]:
+    """From expected.txt: where tests of that release must fail, and may fail by a race or a varying text."""
     listed: Outcomes = {}
     races: Outcomes = {}
+    varying: Outcomes = {}
     kind = ""
     for line in text.splitlines():
         if line.startswith(" "):
@@ -52,14 +53,14 @@ def expected(text: str, release: str) -> tuple[Outcomes, Outcomes]:
                 sys.exit(f"expected.txt: {line!r} is not RELEASES | TEST | PLACE below a reason")
             releases, test, where = entry.groups()
             if release in releases.split():
-                if test in listed or test in races:
+                if test in listed or test in races or test in varying:
                     sys.exit(f"expected.txt lists {test} of {release} twice")
-                (races if kind == "race" else listed)[test] = where
+                {"race": races, "varying text": varying}.get(kind, listed)[test] = where
         elif line and not line.startswith("#"):
             kind, _, reason = line.partition(" | ")
             if kind not in KINDS or not reason:
                 sys.exit(f"expected.txt: {line!r} is not KIND | REASON; the kinds are {KINDS}")
-    return listed, races
+    return listed, races, varying
 
 
 def surprises(outcomes: Outcomes, listed: Outcomes, selected: list[str]) -> Outcomes:
@@ -188,12 +189,12 @@ def try_again(source: Path, outcomes: Outcomes, races: Outcomes) -> None:
 
 
 def check(release: str, arguments: argparse.Namespace) -> bool:
-    listed, races = expected(Path(__file__).with_name("expected.txt").read_text("utf-8"), release)
+    listed, races, varying = expected(Path(__file__).with_name("expected.txt").read_text("utf-8"), release)
     folder = ROOT / "build/released" / release
     source, memory = folder / "source", folder / "failed.txt"
     unpack(RELEASES[release], source)
     files = public_files(source)
-    if unknown := {file_of(test) for test in listed | races}.difference(files):
+    if unknown := {file_of(test) for test in listed | races | varying}.difference(files):
         sys.exit(f"expected.txt lists files that the suite of {release} lacks: {sorted(unknown)}")
     before = memory.read_text("utf-8").splitlines() if memory.exists() else []
     tests = before if arguments.failed else sorted(listed) if arguments.listed else files
@@ -208,6 +209,7 @@ def check(release: str, arguments: argparse.Namespace) -> bool:
         for some in pool.map(lambda file: run_lua_or_c(source, file), others):
             outcomes |= some
 
+    listed |= dict(varying.items() & outcomes.items())
     unexpected = surprises(outcomes, listed, tests)
     remembered = (unexpected.keys() & outcomes.keys()) | (set(before) - outcomes.keys() - set(tests))
     memory.write_text("".join(f"{test}\n" for test in sorted(remembered)), "utf-8")

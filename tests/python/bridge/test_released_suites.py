@@ -26,8 +26,9 @@ def test_the_list_is_well_formed(release):
 
 def test_an_entry_applies_to_its_releases():
     text = f"text | why\n  {OLDER} {NEWER} | f::a[x | y] | 3\nrace | why\n  {NEWER} | f::b | 4 > g.py:5\n"
-    assert suites.expected(text, OLDER) == ({"f::a[x | y]": "3"}, {})
-    assert suites.expected(text, NEWER) == ({"f::a[x | y]": "3"}, {"f::b": "4 > g.py:5"})
+    text += f"varying text | why\n  {OLDER} | f::c | 6\n"
+    assert suites.expected(text, OLDER) == ({"f::a[x | y]": "3"}, {}, {"f::c": "6"})
+    assert suites.expected(text, NEWER) == ({"f::a[x | y]": "3"}, {"f::b": "4 > g.py:5"}, {})
 
 
 @pytest.mark.parametrize(
