@@ -10,7 +10,7 @@
  *      - the node knows a start of the peer that the peer has not had. The peer's directory might be an old copy instead.
  *        So the peer must be running, which other nodes have accepted, or only the node must come from another address; or
  *      - the node has an entry of a term that so many running peers have not reached that it had no leader.
- *     A kill or a power failure may leave the stored lineage behind the log. If the log ends in a later term than the
+ *     After a kill or a power failure, the stored lineage may lack entries. If the log ends in a later term than the
  *     lineage, no peer can compare those entries, so the data counts as ahead.
  *  4. Contradicted data is in doubt, until the peers that vouch for it form a quorum with the node. So one foreign
  *     directory does not keep healthy nodes out. But directories that have all come from other addresses cannot
