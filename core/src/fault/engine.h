@@ -66,8 +66,8 @@ struct link {     /* a link condition, in the form that is consulted for each me
     uint16_t from, to;
     uint8_t verb;
     bool both, by_chance;
-    bool hit;      /* the latest message */
-    size_t record; /* as in its condition */
+    bool hit, dropped; /* the latest message */
+    size_t record;     /* as in its condition */
 };
 
 struct strain {
