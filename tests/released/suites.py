@@ -1,20 +1,27 @@
 """Runs the public tests of earlier releases, unedited, against the build here. Needs `make build`.
 
-Exits with 1 unless the failures are exactly those that expected.txt lists. Each release is unpacked in
-build/released, where its tests leave their output.
+Their Lua and C tests run whole; selection.py chooses among their Python tests. Exits with 1 unless the
+failures are exactly those that expected.txt lists. Each release is unpacked in build/released, where its
+tests leave their output.
 """
 
 from __future__ import annotations
 
 import argparse
+import functools
+import io
 import os
 import re
 import shutil
 import subprocess
 import sys
+import tarfile
+from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from xml.etree import ElementTree
+
+from selection import PROGRAMS, Suite, tests_to_run
 
 RELEASES = {
     "0.4.0": "bdf6d4ab",
@@ -22,9 +29,9 @@ RELEASES = {
     "0.6.0": "6d83e1c7",
     "0.7.0": "7ce55131",
     "0.8.0": "c148c6ab",
+    "0.9.0": "4ee1fd24",
 }
-KINDS = ("text", "varying text", "internal", "corrected result", "race")
-TRIES = 3  # for a test of the kind "race"
+KINDS = ("text", "internal", "corrected result", "race")
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev")).resolve()
 OF_PAGES = re.compile(r"/pages/|/lite/|/test_(play|site|view)")  # these read the insides of HTML pages
@@ -37,14 +44,19 @@ LUA_PATHS = {"LUA_PATH": "lua/?.lua;lua/?/init.lua;tests/lua/?.lua;;", "LUA_CPAT
 
 PASSED, SKIPPED, ABSENT, NO_LINE = "passed", "skipped", "did not run", "no line"
 Outcomes = dict[str, str]  # by "FILE::NAME": PASSED, SKIPPED, or the place of the failure
-ENTRY = re.compile(r" +([\d. ]+) \| (.+) \| ((?:\S+:)?\d[^|]*)")
+ENTRY = re.compile(r" +([\d. ]+) \| (.+) \| ((?:\S+:)?\d[^|]*|tests/\S+::\S+)")
+# Beside the release's sources, so that its tests stay unedited.
+CONFTEST = """
+def pytest_collection_modifyitems(items):
+    chosen = {chosen!r}
+    items[:] = [item for item in items if "::".join(item.nodeid.split("[")[0].split("::")[:2]) in chosen]
+"""
 
 
-def expected(text: str, release: str) -> tuple[Outcomes, Outcomes, Outcomes]:
-    """From expected.txt: where tests of that release must fail, and may fail by a race or a varying text."""
+def expected(text: str, release: str) -> tuple[Outcomes, dict[str, str]]:
+    """From expected.txt: where tests of that release must fail; and those with a race, with today's tests."""
     listed: Outcomes = {}
-    races: Outcomes = {}
-    varying: Outcomes = {}
+    races: dict[str, str] = {}
     kind = ""
     for line in text.splitlines():
         if line.startswith(" "):
@@ -52,15 +64,17 @@ def expected(text: str, release: str) -> tuple[Outcomes, Outcomes, Outcomes]:
             if not kind or not entry or not set(entry[1].split()) <= RELEASES.keys():
                 sys.exit(f"expected.txt: {line!r} is not RELEASES | TEST | PLACE below a reason")
             releases, test, where = entry.groups()
+            if ("::" in where) != (kind == "race"):
+                sys.exit(f"expected.txt: {line!r} must end with today's test for a race, else with a place")
             if release in releases.split():
-                if test in listed or test in races or test in varying:
+                if test in listed or test in races:
                     sys.exit(f"expected.txt lists {test} of {release} twice")
-                {"race": races, "varying text": varying}.get(kind, listed)[test] = where
+                (races if kind == "race" else listed)[test] = where
         elif line and not line.startswith("#"):
             kind, _, reason = line.partition(" | ")
             if kind not in KINDS or not reason:
                 sys.exit(f"expected.txt: {line!r} is not KIND | REASON; the kinds are {KINDS}")
-    return listed, races, varying
+    return listed, races
 
 
 def surprises(outcomes: Outcomes, listed: Outcomes, selected: list[str]) -> Outcomes:
@@ -72,6 +86,11 @@ def surprises(outcomes: Outcomes, listed: Outcomes, selected: list[str]) -> Outc
 
 def file_of(test: str) -> str:
     return test.partition("::")[0]
+
+
+def unit_of(test: str) -> str:
+    """The function or class that has this case."""
+    return "::".join(test.partition("[")[0].split("::")[:2])
 
 
 def place(test: str, frames: list[tuple[str, str]]) -> str:
@@ -94,21 +113,44 @@ def lua_or_c_place(test: str, output: str) -> str:
     return place(test, stack[::-1] or re.findall(r"(tests/\S+\.c):(\d+):(?:\d+:)? error", output)[:1])
 
 
+def archive(commit: str, *paths: str) -> bytes:
+    done = subprocess.run(["git", "archive", commit, *paths], cwd=ROOT, capture_output=True)
+    if done.returncode:
+        sys.exit(f"this clone lacks the commit {commit}: git fetch --unshallow")
+    return done.stdout
+
+
+@functools.cache
+def suite_of(commit: str | None) -> Suite:
+    """Without a commit, that of the working tree."""
+    if commit:
+        with tarfile.open(fileobj=io.BytesIO(archive(commit, "tests/python", PROGRAMS))) as tar:
+            contents = {entry.name: file.read() for entry in tar if (file := tar.extractfile(entry))}
+    else:
+        paths = [*ROOT.glob("tests/python/**/*.py"), *filter(Path.is_file, (ROOT / PROGRAMS).rglob("*"))]
+        contents = {str(path.relative_to(ROOT)): path.read_bytes() for path in paths}
+    tests = [name for name in contents if re.fullmatch(r"tests/python/(.*/)?test_\w+\.py", name)]
+    return Suite(contents, [name for name in tests if not OF_PAGES.search(name)])
+
+
+def chosen_of(release: str) -> set[str]:
+    commits = [*RELEASES.values(), None]
+    suite, *later = map(suite_of, commits[commits.index(RELEASES[release]) :])
+    return tests_to_run(suite, later)
+
+
 def unpack(commit: str, source: Path) -> None:
     """The release keeps its examples, pages and header. Its packages are those of the checkout."""
-    archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True)
-    if archive.returncode:
-        sys.exit(f"this clone lacks the commit {commit}: git fetch --unshallow")
     shutil.rmtree(source, ignore_errors=True)
     source.mkdir(parents=True)
-    subprocess.run(["tar", "-x"], cwd=source, input=archive.stdout, check=True)
+    subprocess.run(["tar", "-x"], cwd=source, input=archive(commit), check=True)
     for package in ("python", "lua"):
         shutil.rmtree(source / package)
         (source / package).symlink_to(ROOT / package)
 
 
-def public_files(source: Path) -> list[str]:
-    files = [*source.glob("tests/python/**/test_*.py"), *source.glob("tests/lua/test_*.lua")]
+def lua_and_c_files(source: Path) -> list[str]:
+    files = [*source.glob("tests/lua/test_*.lua")]
     for file in source.glob("tests/core/test_*.c"):
         if re.findall(r'#include "(.*)"', file.read_text("utf-8")) == ["quorate.h"]:
             files.append(file)
@@ -125,11 +167,11 @@ def run(source: Path, log: str, *command: str, **more: str) -> tuple[int, str]:
     return code, path.read_text("utf-8", "replace")
 
 
-def run_python(source: Path, tests: list[str], jobs: int, log: str = "python") -> Outcomes:
+def run_python(source: Path, tests: list[str], jobs: int) -> Outcomes:
     report = source / "report.xml"
     flags = ["-q", "--tb=short", "--continue-on-collection-errors", f"--junitxml={report}"]
     flags += ["-o", "junit_family=xunit1", *([f"-n{jobs}", "--dist=worksteal"] if jobs > 1 else [])]
-    code, output = run(source, log, sys.executable, "-m", "pytest", *flags, *tests)
+    code, output = run(source, "python", sys.executable, "-m", "pytest", *flags, *tests)
     if code not in (0, 1, 5):  # 5: all files have skipped themselves
         sys.exit(f"pytest could not run the tests:\n{output[-2000:]}")
     return read_junit(report)
@@ -148,9 +190,11 @@ def read_junit(report: Path) -> Outcomes:
     return outcomes
 
 
-def run_lua_or_c(source: Path, file: str) -> Outcomes:
+def run_lua_or_c(source: Path, file: str, left_out: Iterable[str] = ()) -> Outcomes:
     if file.endswith(".lua"):
-        code, output = run(source, file, "lua5.4", file, "-v", "-o", "tap", **LUA_PATHS)
+        names = [test.partition("::")[2] for test in left_out if file_of(test) == file]
+        without = [word for name in names for word in ("-x", f"^{name}$")]
+        code, output = run(source, file, "lua5.4", file, "-v", "-o", "tap", *without, **LUA_PATHS)
     else:
         program = file.removesuffix(".c")
         flags = [
@@ -180,22 +224,19 @@ def read_tap(file: str, code: int, output: str) -> Outcomes:
     return outcomes or {file: PASSED}
 
 
-def try_again(source: Path, outcomes: Outcomes, races: Outcomes) -> None:
-    """Runs the Python tests again that have failed at the place of their race. Each must still pass once."""
-    for attempt in range(2, TRIES + 1):
-        for test in sorted(test for test in races if outcomes.get(test) == races[test]):
-            print(f"has a known race, and has failed; try {attempt} of {TRIES}: {test}")
-            outcomes |= run_python(source, [test], 1, f"{test.rpartition(':')[2]}-{attempt}")
-
-
 def check(release: str, arguments: argparse.Namespace) -> bool:
-    listed, races, varying = expected(Path(__file__).with_name("expected.txt").read_text("utf-8"), release)
+    listed, races = expected(Path(__file__).with_name("expected.txt").read_text("utf-8"), release)
     folder = ROOT / "build/released" / release
     source, memory = folder / "source", folder / "failed.txt"
     unpack(RELEASES[release], source)
-    files = public_files(source)
-    if unknown := {file_of(test) for test in listed | races | varying}.difference(files):
-        sys.exit(f"expected.txt lists files that the suite of {release} lacks: {sorted(unknown)}")
+    chosen, whole = chosen_of(release), lua_and_c_files(source)
+    known = {*chosen, *map(file_of, chosen), *whole}
+    unknown = [test for test in listed | races if unit_of(test) not in known and file_of(test) not in whole]
+    if unknown:
+        sys.exit("\n".join([f"Remove from expected.txt what the suite of {release} does not run:", *unknown]))
+    chosen -= races.keys()
+    (source / "conftest.py").write_text(CONFTEST.format(chosen=chosen), "utf-8")
+    files = sorted({*map(file_of, chosen), *whole})
     before = memory.read_text("utf-8").splitlines() if memory.exists() else []
     tests = before if arguments.failed else sorted(listed) if arguments.listed else files
     tests = [test for test in tests if any(part in test for part in arguments.files or [""])]
@@ -204,19 +245,20 @@ def check(release: str, arguments: argparse.Namespace) -> bool:
     python = [test for test in tests if test.startswith("tests/python")]
     others = {file_of(test) for test in tests if test not in python}
     outcomes = run_python(source, python, arguments.jobs) if python else {}
-    try_again(source, outcomes, races)
-    with ThreadPoolExecutor(arguments.jobs) as pool:
-        for some in pool.map(lambda file: run_lua_or_c(source, file), others):
-            outcomes |= some
+    for suffix in (".c", ".lua"):  # so that no compiler runs beside Lua's live tests
+        with ThreadPoolExecutor(arguments.jobs) as pool:
+            of_language = [file for file in others if file.endswith(suffix)]
+            for some in pool.map(lambda file: run_lua_or_c(source, file, races), of_language):
+                outcomes |= some
 
-    listed |= dict(varying.items() & outcomes.items())
     unexpected = surprises(outcomes, listed, tests)
     remembered = (unexpected.keys() & outcomes.keys()) | (set(before) - outcomes.keys() - set(tests))
     memory.write_text("".join(f"{test}\n" for test in sorted(remembered)), "utf-8")
     rest = [outcome for test, outcome in outcomes.items() if test not in unexpected]
     passed, skipped = rest.count(PASSED), rest.count(SKIPPED)
     print(
-        f"{release}: {len(unexpected)} unexpected results, {len(rest) - passed - skipped} expected failures, "
+        f"{release}, with {len(chosen)} of its {len(suite_of(RELEASES[release]).tests)} Python functions: "
+        f"{len(unexpected)} unexpected results, {len(rest) - passed - skipped} expected failures, "
         f"{passed} passed, {skipped} skipped; the output is in {folder}"
     )
     for test, outcome in unexpected.items():

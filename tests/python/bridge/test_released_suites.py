@@ -1,14 +1,15 @@
-"""The script that runs the tests of earlier releases excuses only the listed failures."""
+"""The runner of earlier releases' tests leaves out only repeats, and excuses only listed failures."""
 
-import runpy
+import importlib
 import shutil
-from types import SimpleNamespace
 
 import pytest
 from checkout import ROOT
 
 pytestmark = pytest.mark.linux("the suites of earlier releases run only there")
-suites = SimpleNamespace(**runpy.run_path(str(ROOT / "tests/released/suites.py")))
+with pytest.MonkeyPatch.context() as patch:
+    patch.syspath_prepend(ROOT / "tests/released")
+    suites = importlib.import_module("suites")
 OLDER, NEWER, *_ = suites.RELEASES
 
 
@@ -21,14 +22,16 @@ def release_with(tmp_path, files):
 
 @pytest.mark.parametrize("release", suites.RELEASES)
 def test_the_list_is_well_formed(release):
-    assert suites.expected((ROOT / "tests/released/expected.txt").read_text("utf-8"), release)[0]
+    listed, races = suites.expected((ROOT / "tests/released/expected.txt").read_text("utf-8"), release)
+    assert listed or races
+    for todays in races.values():
+        assert todays.replace(".", ":").rpartition(":")[2] in (ROOT / suites.file_of(todays)).read_text("utf-8")
 
 
 def test_an_entry_applies_to_its_releases():
-    text = f"text | why\n  {OLDER} {NEWER} | f::a[x | y] | 3\nrace | why\n  {NEWER} | f::b | 4 > g.py:5\n"
-    text += f"varying text | why\n  {OLDER} | f::c | 6\n"
-    assert suites.expected(text, OLDER) == ({"f::a[x | y]": "3"}, {}, {"f::c": "6"})
-    assert suites.expected(text, NEWER) == ({"f::a[x | y]": "3"}, {"f::b": "4 > g.py:5"}, {})
+    text = f"text | why\n  {OLDER} {NEWER} | f::a[x | y] | 3\nrace | why\n  {NEWER} | f::b | tests/g::b\n"
+    assert suites.expected(text, OLDER) == ({"f::a[x | y]": "3"}, {})
+    assert suites.expected(text, NEWER) == ({"f::a[x | y]": "3"}, {"f::b": "tests/g::b"})
 
 
 @pytest.mark.parametrize(
@@ -40,7 +43,9 @@ def test_an_entry_applies_to_its_releases():
         "text | why\n  0.0.1 | f::a | 3",
         f"text | why\n  {OLDER} | f::a",
         f"text | why\n  {OLDER} | f::a | {suites.NO_LINE}",
-        f"text | why\n  {OLDER} | f::a | 3\nrace | why\n  {OLDER} | f::a | 4",
+        f"text | why\n  {OLDER} | f::a | 3\nrace | why\n  {OLDER} | f::a | tests/g::a",
+        f"race | why\n  {OLDER} | f::a | 4",
+        f"text | why\n  {OLDER} | f::a | tests/g::a",
     ],
 )
 def test_a_malformed_list_is_refused(text):
@@ -94,6 +99,8 @@ def test_the_places_of_failures_in_lua(tmp_path):
     source = release_with(tmp_path, {"unit.lua": unit, "plain.lua": ["assert(true)", "assert(false)"]})
     outcomes = suites.run_lua_or_c(source, "tests/unit.lua")
     assert outcomes == {"tests/unit.lua::test_bad": "3 > 2", "tests/unit.lua::test_good": suites.PASSED}
+    outcomes = suites.run_lua_or_c(source, "tests/unit.lua", ["tests/unit.lua::test_bad", "other::test_good"])
+    assert outcomes == {"tests/unit.lua::test_good": suites.PASSED}
     assert suites.run_lua_or_c(source, "tests/plain.lua") == {"tests/plain.lua": "2"}
 
 
@@ -104,9 +111,83 @@ def test_a_listed_failure_in_c_does_not_hide_a_later_crash():
 
 
 @pytest.mark.slow
-def test_a_test_with_a_race_must_pass_one_of_its_tries(tmp_path):
-    lines = ["def test_broken(): assert 0", "def test_race(): pass", "def test_moved(): pass"]
-    broken, race, moved = tests = [f"tests/test_a.py::test_{name}" for name in ("broken", "race", "moved")]
-    outcomes = {broken: "1", race: "1", moved: "3"}
-    suites.try_again(release_with(tmp_path, {"test_a.py": lines}), outcomes, dict.fromkeys(tests, "1"))
-    assert suites.surprises(outcomes, {}, tests) == {broken: "1", moved: "3"}
+def test_only_the_chosen_functions_and_classes_run(tmp_path):
+    lines = ["import pytest", "@pytest.mark.parametrize('x', ['a::b'])", "def test_a(x): pass"]
+    lines += ["def test_a_b(): assert 0", "class TestC:", "    def test_d(self): pass"]
+    source = release_with(tmp_path, {"test_x.py": lines})
+    chosen = {"tests/test_x.py::test_a", "tests/test_x.py::TestC"}
+    (source / "conftest.py").write_text(suites.CONFTEST.format(chosen=chosen))
+    assert list(suites.run_python(source, ["tests"], 1)) == [
+        "tests/test_x.py::test_a[a::b]",
+        "tests/test_x.py::TestC::test_d",
+    ]
+
+
+SUITE = {
+    "tests/python/conftest.py": "def place(): return 'place 0'",
+    "tests/python/support/help.py": "LIMIT = 'limit 0'\ndef near(): return LIMIT\ndef far(): return 'far 0'",
+    "tests/python/support/nodes.py": "class Node: kind = 'node 0'",
+    "tests/programs/probe.c": "probe 0",
+    "tests/python/test_a.py": """
+import pytest, help
+from help import near
+from quorate.module_0 import name
+ROOT = Path(__file__).parents[2]
+TABLE = {}
+TABLE['row'] = 'row 0'
+@pytest.fixture(autouse=True)
+def always(): 'doc 0'; return 'always 0'
+def named(): return 'named 0'
+@pytest.mark.slow(but=['tier 0'])
+def test_plain(): 'doc 0'; assert 'own 0'
+def test_fixture(place): pass
+@pytest.mark.usefixtures('named')
+def test_named(): pass
+def test_helper(): near()
+def test_module(): help.far()
+def test_table(): TABLE
+def test_import(): name
+def test_process(): start('nodes:Node')
+def test_program(): ROOT / 'tests/programs'
+def test_package(): f'{ROOT}/lua/?.lua'
+""",
+}
+EVERY = "plain fixture named helper module table import process program package"
+
+
+def chosen(old, *later):
+    def suite(files):
+        public = [name for name in files if "/test_" in name]
+        return suites.Suite({name: text.encode() for name, text in files.items()}, public)
+
+    return {test.partition("::test_")[2] for test in suites.tests_to_run(suite(old), map(suite, later))}
+
+
+@pytest.mark.parametrize(
+    ("edited", "expected"),
+    {
+        "doc 0": "",
+        "tier 0": "",
+        "own 0": "plain",
+        "place 0": "fixture",
+        "named 0": "named",
+        "limit 0": "helper module",
+        "far 0": "module",
+        "row 0": "table",
+        "module_0": "import",
+        "node 0": "process",
+        "probe 0": "program",
+        "always 0": EVERY,
+    }.items(),
+)
+def test_an_old_test_runs_if_anything_that_it_reaches_differs(edited, expected):
+    later = {name: text.replace(edited, edited[:-1] + "1") for name, text in SUITE.items()}
+    assert chosen(SUITE, later) == set(expected.split())
+    assert chosen(SUITE, later, SUITE) == set()
+
+
+def test_a_test_that_has_moved_runs_once_unless_it_reads_its_release():
+    reads = ["ROOT / 'docs'", "open('examples/a.py')", "Path(__file__).with_name('hashes')", "PAGE"]
+    text = "PAGE = ROOT / 'README.md'\ndef test_moved(): pass\n"
+    text += "\n".join(f"def test_{i}(): {read}" for i, read in enumerate(reads))
+    assert chosen({"tests/python/test_a.py": text}, {"tests/python/b/test_c.py": text}) == set("0123")
