@@ -4,9 +4,10 @@
 # tells all. With MAY_SKIP=no, a skipped phase makes the script fail.
 #
 # The phases that BESIDE lists run one after another in the background, beside the phases that come after the first of
-# them. Their output is shown at the end.
+# them. Their output is shown at the end. If COMPANY is set, a phase that it does not list waits until they have ended.
 #
-# With PASSED=FOLDER, a phase that has passed is noted there, and does not run again.
+# With PASSED=FOLDER, a phase that has passed is noted there under the hash of its inputs, and does not run again until
+# they change. Its inputs are all files of the commit, except the paths that the script's function `unread NAME` prints.
 
 : "${LOGS:=build/ci}"   # NAME.log for each phase
 : "${HANGS:=3600}"      # seconds: no phase takes so long, on however slow a machine, unless something waits for ever
@@ -62,18 +63,32 @@ failures_in() { # failures_in LOG
     } | awk '!seen[$0]++' | cut -c 1-200 | sed 's/^/    /'
 }
 
+# Prints nothing if an input is not committed: some phases read the commit, and others the working tree.
+inputs_of() { # inputs_of NAME
+    local path paths=(.) changes
+    for path in $(unread "$1"); do paths+=(":(exclude,glob)$path" ":(exclude,glob)$path/**"); done
+    changes=$(git status --porcelain --untracked-files=all -- "${paths[@]}") && [[ -z $changes ]] || return 0
+    {
+        git ls-files --stage -- "${paths[@]}"
+        env | grep -E '^(QUORATE_\w*|PYTEST_ADDOPTS|SELECT|RELEASES|FUZZ_SECONDS)=' | sort # they change what runs
+    } | git hash-object --stdin
+}
+
 # Runs a phase, and leaves its exit code and its seconds in NAME.result.
 timed_phase() { # timed_phase NAME
-    local started=$SECONDS code=0
+    local started=$SECONDS code=0 inputs=
     printf '\n=== %s\n' "$1"
-    if [[ -n ${PASSED:-} && -e $PASSED/$1 ]]; then
-        echo "It has passed before. To run it again, remove $PASSED/$1"
-        cp "$PASSED/$1" "$LOGS/$1.result"
+    [[ -z ${PASSED:-} ]] || inputs=$(inputs_of "$1")
+    if [[ -n $inputs && -e $PASSED/$1/$inputs ]]; then
+        echo "It has passed with these inputs. To run it again, remove $PASSED/$1"
+        cp "$PASSED/$1/$inputs" "$LOGS/$1.result"
         return
     fi
     run_phase "$1" "$LOGS/$1.log" || code=$?
     echo "$code $((SECONDS - started))" >"$LOGS/$1.result"
-    [[ -z ${PASSED:-} || $code != 0 ]] || install -D -m 644 "$LOGS/$1.result" "$PASSED/$1"
+    if [[ -n $inputs && $code == 0 && $inputs == "$(inputs_of "$1")" ]]; then
+        install -D -m 644 "$LOGS/$1.result" "$PASSED/$1/$inputs"
+    fi
 }
 
 summary() { # summary NAME...: fails if one of these phases has failed
@@ -104,6 +119,7 @@ run_phases() { # run_phases [NAME...]
     rm -f "$LOGS"/*.result
     for name; do
         if [[ " ${beside[*]} " != *" $name "* ]]; then
+            [[ -z $lane || " ${COMPANY[*]-$name} " == *" $name "* ]] || wait "$lane"
             timed_phase "$name"
         elif [[ -z $lane ]]; then
             (for other in "${beside[@]}"; do timed_phase "$other"; done) >"$LOGS/beside.log" &

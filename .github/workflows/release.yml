@@ -1,4 +1,4 @@
-# Before a release: .ci/release, then its wheels on their own systems. A maintainer runs three phases by hand: `all` needs the
+# Before a release: .ci/release, then its wheels on their own systems. A maintainer runs three phases by hand: `long` needs the
 # public test data, and `debian_13` and `ext4` need mounts.
 name: Release
 
@@ -24,10 +24,10 @@ jobs:
       fail-fast: false
       matrix:
         phases:
-          - long verdicts upgrades
-          - laws overload
-          - released_0_4 released_0_5
-          - released_0_6 released_0_7 released_0_8
+          - stalls verdicts upgrades
+          - laws machines overload
+          - released_0_4 released_0_5 released_0_6
+          - released_0_7 released_0_8 released_0_9
           - browser lite
           - address threads
           - without_live portable warnings optimised aarch64 newest rock
@@ -46,6 +46,12 @@ jobs:
         with:
           init-shell: none
       - run: .ci/release ${{ matrix.phases }}
+      - if: contains(matrix.phases, 'stalls')
+        name: The long forms, without the public data
+        run: make test-long
+        env:
+          PYTEST_ADDOPTS: --ignore=tests/python/pages
+          QUORATE_TEST_INVARIANTS: 1
       - if: contains(matrix.phases, 'wheels')
         uses: actions/upload-artifact@v6
         with:

@@ -6,6 +6,7 @@ The workflows run the phases that these scripts have.
 from __future__ import annotations
 
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -16,6 +17,7 @@ CI = Path(__file__).resolve().parents[2] / ".ci"
 WORKFLOWS = CI.parent / ".github/workflows"
 pytestmark = pytest.mark.skipif(sys.platform != "linux" or not CI.exists(), reason="needs Linux and .ci")
 with_workflows = pytest.mark.skipif(not WORKFLOWS.exists(), reason="the sdist has no workflows")
+with_git = pytest.mark.skipif(not shutil.which("git"), reason="needs git")
 
 SCRIPT = """
 phase_good() { need bash; echo fine; }
@@ -79,12 +81,57 @@ def test_phases_run_beside_the_later_ones_and_count_alike(tmp_path):
     assert "test_x.py::test_y" in summary
 
 
-def test_only_phases_that_have_passed_are_remembered(tmp_path):
-    assert run(tmp_path, "good", "bad", "lacking", settings="PASSED=one")[0] == 1
-    broken = "phase_good() { exit 2; }; phase_bad() { exit 3; }; phase_lacking() { exit 4; }"
-    _, results, _ = run(tmp_path, "good", "bad", "lacking", settings=f"{broken}; PASSED=one")
-    assert results == {"good": "ok", "bad": "FAILED: 3", "lacking": "FAILED: 4"}
-    assert run(tmp_path, "good", settings=f"{broken}; PASSED=another")[0] == 1
+def test_only_their_company_runs_beside_them(tmp_path):
+    phases = "phase_one() { until [[ -e a ]]; do sleep 0.01; done; touch b; }; phase_two() { touch a; }"
+    phases += "; phase_live() { [[ -e logs/one.result ]]; }"
+    settings = f"{phases}; PHASES=(one two live) BESIDE=(one) COMPANY=(two) HANGS=600"
+    assert run(tmp_path, settings=settings)[:2] == (0, {"one": "ok", "two": "ok", "live": "ok"})
+
+
+def commit(folder: Path, **files: str) -> None:
+    for name, text in {".gitignore": "logs\npassed\nran\n", **files}.items():
+        (folder / name).parent.mkdir(exist_ok=True)
+        (folder / name).write_text(text, encoding="utf-8")
+    script = "git init -q && git add -A && git -c user.name=t -c user.email=t@t commit -q --allow-empty -m t"
+    subprocess.run(script, shell=True, cwd=folder, check=True, capture_output=True)
+
+
+def phases_that_run(folder: Path, more: str = "") -> str:
+    """`code` does not read docs. `all` reads everything."""
+    settings = "unread() { [[ $1 != code ]] || echo docs; }; PHASES=(code all) PASSED=passed"
+    settings += "; phase_code() { echo code >>ran; }; phase_all() { echo all >>ran; }"
+    (folder / "ran").write_text("", encoding="utf-8")
+    run(folder, settings=f"{settings}\n{more}")
+    return " ".join((folder / "ran").read_text(encoding="utf-8").split())
+
+
+@with_git
+@pytest.mark.slow
+def test_a_pass_lasts_until_its_inputs_change(tmp_path):
+    commit(tmp_path, **{"docs/page": "1", "core/file": "1"})
+    assert [phases_that_run(tmp_path), phases_that_run(tmp_path)] == ["code all", ""]
+    for files, expected in [
+        ({}, ""),
+        ({"docs/page": "2"}, "all"),
+        ({"core/file": "2"}, "code all"),
+        ({"docs/page": "1", "core/file": "1"}, ""),
+        ({"docs2/unknown": "1"}, "code all"),
+    ]:
+        commit(tmp_path, **files)
+        assert phases_that_run(tmp_path) == expected, files
+    assert phases_that_run(tmp_path, "export PYTEST_ADDOPTS='-k one'") == "code all"
+    (tmp_path / "docs/new").touch()
+    assert [phases_that_run(tmp_path), phases_that_run(tmp_path)] == ["all", "all"]
+
+
+@with_git
+@pytest.mark.slow
+@pytest.mark.parametrize("end", ["false", "skip why", "echo 2 >file"])
+def test_only_a_pass_with_steady_inputs_is_remembered(tmp_path, end):
+    commit(tmp_path, file="1")
+    phases_that_run(tmp_path, f"PHASES=(code); phase_code() {{ {end}; }}")
+    commit(tmp_path, file="1")
+    assert phases_that_run(tmp_path) == "code all"
 
 
 def test_an_unknown_name_runs_nothing(tmp_path):
