@@ -87,6 +87,10 @@ struct protocol_face {
     const char *round; /* its word for a term, if the legend has none */
     const char *index; /* its word for a position in its log; NULL: "index" */
     const struct face_name *names;
+    /* For the lanes of a plot, by qrt_role. NULL: `leader`, or else the name that the trace has for the role. */
+    const char *role_names[QRT_ROLE_RECOVERING + 1];
+    const char *dataless;                /* the role of its overseers or witnesses (struct protocol_members) */
+    const char *last_in_row;             /* the role of the follower that its overseer has put last */
     const char *timers[FACE_TIMERS_MAX]; /* by id. NULL: it is the `timeout` of a node's face */
     bool instances;                      /* it decides one value in each of many instances */
     bool in_a_row;                       /* the nodes form a row, not a circle */

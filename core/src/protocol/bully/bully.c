@@ -212,6 +212,7 @@ static const struct protocol_face face = {
     .deeds = (const struct word[]){{QRT_KIND_ROLE, QRT_ROLE_CANDIDATE, "holds an election"},
                                    {QRT_KIND_ROLE, QRT_ROLE_LEADER, "is coordinator"},
                                    {0}},
+    .role_names = {[QRT_ROLE_FOLLOWER] = "process"},
     .leader = "coordinator",
     .candidate = "holds an election",
     .story =

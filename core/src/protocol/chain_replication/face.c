@@ -57,6 +57,9 @@ const struct protocol_face chain_face = {
     .table = "updates",
     .leader = "head",
     .term = "epoch",
+    .role_names = {[QRT_ROLE_FOLLOWER] = "middle", [QRT_ROLE_RECOVERING] = "out of the chain"},
+    .dataless = "master",
+    .last_in_row = "tail",
     .timers = {[CHAIN_TIMER_BEAT] = "next heartbeat", [CHAIN_TIMER_WORK] = "end of its work"},
     .story = "Updates enter at the head and flow to the tail, which answers them and all queries. "
              "The master removes servers that fail.",

@@ -48,6 +48,7 @@ const struct protocol_face multi_face = {
     .leader = "leader",
     .candidate = "candidate",
     .term = "ballot",
+    .role_names = {[QRT_ROLE_FOLLOWER] = "acceptor", [QRT_ROLE_RECOVERING] = "learner"},
     .timers = {[MULTI_TIMER_HEARTBEAT] = "heartbeat and election check",
                [MULTI_TIMER_GATHER] = "next batch",
                [MULTI_TIMER_CHECKPOINT] = "next snapshot",

@@ -262,6 +262,7 @@ static const struct protocol_face face = {
                                    {QRT_KIND_ROLE, QRT_ROLE_LEADER, "leads epoch #"},
                                    {QRT_KIND_VOTE, 0, "promises epoch #"},
                                    {0}},
+    .role_names = {[QRT_ROLE_CANDIDATE] = "initiator"},
     .leader = "leader",
     .candidate = "initiator",
     .needs_majority = true,
