@@ -1181,7 +1181,9 @@ QRT_API const char *qrt_history_summary(qrt_history *h);
 /* --- Plots ------------------------------------------------------------------------------------ */
 
 /* Throughput and latency over time, with faults and leaders (docs/guides/plots.md): of the whole run if both times are
- * 0, else between them. QRT_ERANGE: they are no part of the run. It does not depend on the option `record`.
+ * 0, else between them. QRT_ERANGE: they are no part of the run. A cluster with fewer than 20 operations also has the
+ * field "lanes", the layout of a picture of what each node did. Only that field depends on the option `record`. If both
+ * times are -1, the result is that of the whole run without "lanes", which is quicker.
  *   {"title","from","to","missing" (what is not known of this run, and why; ""),
  *    "faults": [{"fault" ("crash"),"says" ("crash n3"),"nodes","start","end","duration","ongoing"}],
  *    "leaders": [{"node","term","shard" (only with shards),"start","end","duration","ongoing"}],

@@ -15,7 +15,7 @@ local captured = { -- the metatable of a replay of a capture
       plot = plot.plot, faults = plot.faults, leaders = plot.leaders, to_json = results.to_json,
       assert_ok = results.assert_ok,
       _plot = function(replay, from, to)
-         arguments.need(from == 0 and to == 0, "a capture is plotted whole: leave out `between`")
+         arguments.need(from == to and (to == 0 or to == -1), "a capture is plotted whole: leave out `between`")
          return replay._plotted
       end,
    },

@@ -43,9 +43,14 @@ QRT_API const char *qrt_cluster_plot(qrt_cluster *c, int64_t from_ns, int64_t to
         source.missing = "faults and leaders are missing: a client does not see the events of nodes that run elsewhere";
     else if (source.trace->passing)
         source.missing = "crashes, pauses and leaders are missing: the nodes only count their events; use record=last";
+    else
+        source.cast = (struct plot_cast){source.protocol, k->protocol_options, (uint16_t)k->config.options.nodes};
+    json_t *values = plot_has_lanes(&source, from_ns, to_ns) ? cluster_proposed(k) : NULL;
+    source.cast.values = values;
     const char *text = abi_plot(&source, from_ns, to_ns, &k->text, &c->handle.error);
     fault_log_free(&log);
     json_decref(source.directives);
+    json_decref(values);
     buffer_free(&room);
     return handle_text(&c->handle, text);
 }

@@ -97,6 +97,8 @@ QRT_API const char *qrt_replay_plot(qrt_replay *r) {
     struct plot_source source = {title, capture_replay_history(r->replay), &r->replay->replay->kept,
                                  .missing =
                                      "of the faults, only crashes are shown: a capture has no record of the others"};
+    const struct cluster *k = r->replay->cluster;
+    source.cast = (struct plot_cast){k->config.protocol, k->protocol_options, (uint16_t)k->config.options.nodes};
     return handle_text(&r->handle, abi_plot(&source, 0, 0, &r->plot, &r->handle.error));
 }
 

@@ -23,6 +23,10 @@ class PlotAxes(tuple[Any, ...]):
 
     It is a tuple of `throughput` and `latency`, and then `faults` and `leaders`. The last two are left out,
     and None by name, if the run has no faults or no leaders. `figure` is their Figure.
+
+    A run of fewer than 20 operations is drawn as `lanes`, which is None otherwise. Then `throughput` and
+    `latency` are hidden, and `leaders` is the same as `lanes`. The data coordinates are seconds, also where
+    the axis is magnified.
     """
 
     figure: Any
@@ -30,6 +34,7 @@ class PlotAxes(tuple[Any, ...]):
     latency: Any
     faults: Any
     leaders: Any
+    lanes: Any = None
 
     def __repr__(self) -> str:
         names = [name for name in ("throughput", "latency", "faults", "leaders") if getattr(self, name)]
@@ -62,6 +67,8 @@ def axes_for(ax: Any) -> Any:
 def draw(plot: Mapping[str, Any]) -> PlotAxes:
     """Makes a figure from the JSON of ``qrt_cluster_plot``."""
     need("matplotlib")
+    if "lanes" in plot:
+        return _draw_lanes(plot)
     from matplotlib import pyplot
 
     strips = {name: plot["strips"][name] for name in ("faults", "leaders") if plot["strips"][name]["lanes"]}
@@ -92,10 +99,34 @@ def draw(plot: Mapping[str, Any]) -> PlotAxes:
     if remarks := [literal(plot[name]) for name in ("warning", "missing") if plot.get(name)]:
         tone = colour("bad" if "warning" in plot else "dim")
         figure.text(LEFT / width, 0.06 / height, "\n".join(remarks), fontsize=FONT, color=tone)
+    return _result(figure, named)
+
+
+def _result(figure: Any, named: dict[str, Any]) -> PlotAxes:
     order = ("throughput", "latency", "faults", "leaders")
     axes = PlotAxes(named[name] for name in order if name in named)
     vars(axes).update(dict.fromkeys(order) | named, figure=figure)
     return axes
+
+
+def _draw_lanes(plot: Mapping[str, Any]) -> PlotAxes:
+    from quorate._results.plot_lanes import Sheet
+
+    sheet = Sheet(plot["lanes"])
+    sheet.figure.set_gid(RUN)
+    named = {name: sheet.add_axes("top", "bottom") for name in ("throughput", "latency")}
+    _throughput(named["throughput"], plot)
+    _latency(named["latency"], plot)
+    for name, ax in named.items():
+        _panel(ax, plot, name)
+        ax.set_visible(False)
+    if plot["faults"]:
+        named["faults"] = sheet.add_axes("top", "split")
+    named["lanes"] = sheet.add_axes("split" if plot["faults"] else "top", "bottom")
+    if plot["leaders"]:
+        named["leaders"] = named["lanes"]
+    sheet.draw()
+    return _result(sheet.figure, named)
 
 
 def _rectangles(ax: Any, bars: list[Any], inset: float, **style: Any) -> None:

@@ -19,7 +19,7 @@ class NoAxes(PlotAxes):
     def _refuse(self, *_: object) -> NoReturn:
         raise self._missing.with_traceback(None)
 
-    figure = throughput = latency = faults = leaders = property(_refuse)
+    figure = throughput = latency = faults = leaders = lanes = property(_refuse)
     __iter__ = __getitem__ = _refuse
 
     def __repr__(self) -> str:

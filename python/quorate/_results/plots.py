@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from quorate._results.plot_axes import PlotAxes
 
 Between = tuple[Seconds, Seconds]
+TABLES: Between = (-1e-9, -1e-9)  # the whole run without lanes, which would read every recorded event
 
 
 class Plotted:
@@ -30,14 +31,16 @@ class Plotted:
     def _intervals(self, kind: str) -> Table:
         from quorate._results.catalogue import Intervals
 
-        plot = json.loads(self._plot_json(None))
+        plot = json.loads(self._plot_json(TABLES))
         return Intervals(plot[kind], kind, plot["missing"], plot.get("idle") if kind == "faults" else None)
 
     def plot(self, path: str | os.PathLike[str] | None = None, *, between: Between | None = None) -> PlotAxes:
-        """Plots throughput and latency over time with matplotlib, split by the outcome of the operations.
+        """Plots the run with matplotlib: its faults, and what its nodes did or what its clients saw.
 
-        Each fault is drawn as a labelled band, and a strip shows which node is the leader. A notebook
-        without matplotlib shows the picture of :meth:`plot_svg`, which has no Axes and is saved only as .svg.
+        A run of fewer than 20 operations has a lane for each node, with its roles, states, votes and
+        suspicions. Other runs, and histories, have throughput and latency over time, and the leaders. A
+        notebook without matplotlib shows the picture of :meth:`plot_svg`, which has no Axes and is saved only
+        as .svg.
 
         Args:
             path: A .png, .svg or .pdf file in which to save the figure. None saves nothing.
@@ -45,7 +48,8 @@ class Plotted:
 
         Returns:
             A named tuple of the Axes `throughput` and `latency`, followed by `faults` and `leaders` if the
-            run has any. Its attribute `figure` is the whole figure.
+            run has any. Its attribute `figure` is the whole figure. If the plot has lanes, their Axes are
+            the attribute `lanes`, and `throughput` and `latency` are hidden.
         """
         from quorate._results.plot_axes import draw
 

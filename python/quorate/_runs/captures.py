@@ -14,7 +14,7 @@ from quorate._bridge.progress import Progress
 from quorate._results.display import Report
 from quorate._results.explanation import Property
 from quorate._results.outcome import Checked
-from quorate._results.plots import Between, Led
+from quorate._results.plots import TABLES, Between, Led
 from quorate._results.run_report import note_outcome
 from quorate._results.trace import Trace
 from quorate.errors import ArgumentError
@@ -92,7 +92,7 @@ class CaptureReplay(Report, Checked, Led, kind="capture"):
     _fields = _data
 
     def _plot_json(self, between: Between | None) -> str:
-        if between is not None:
+        if between is not None and between is not TABLES:
             raise ArgumentError("a capture is plotted whole: leave out `between`, and zoom with set_xlim")
         return str(vars(self)["_plot"])
 

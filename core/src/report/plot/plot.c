@@ -10,6 +10,9 @@
 #include "fault/idle.h"
 #include "protocol/face.h"
 #include "protocol/rpc.h"
+#include "report/plot/lanes.h"
+
+#define OPERATIONS_LEAST 20 /* for throughput and latency */
 
 struct interval *intervals_add(struct intervals *list, int64_t start, const char *kind, uint16_t node) {
     list->items = mem_grow(list->items, &list->capacity, list->count + 1, sizeof *list->items);
@@ -57,7 +60,7 @@ static struct axis axis_of(const struct plot_source *s, const qrt_event *landmar
 
 static qrt_status axis_narrow(struct axis *a, int64_t from, int64_t to, struct error *e) {
     double first = (double)from / 1e9, last = (double)to / 1e9;
-    if (!from && !to) return QRT_OK;
+    if (from == to && (!from || from == PLOT_TABLES)) return QRT_OK;
     if (first < 0 || first >= last || first >= a->to)
         return error_set(e, QRT_ERANGE,
                          "nothing lies between %g and %g: the run lasts from 0 to %g %s; give two times in it, the "
@@ -109,13 +112,14 @@ static json_t *rows_value(struct intervals *list, const struct axis *a, bool lea
 
 /* ---- the words ---- */
 
-static json_t *title_value(const struct plot_source *s) {
+/* zero: it also says that there were no operations. */
+static json_t *title_value(const struct plot_source *s, bool zero) {
     struct endings n = endings_of(s->history);
     struct buffer text = {0};
     n.of[ENDING_TIMED_OUT] += s->history->unsent_count;
     size_t all = endings_all(&n);
     unicode_brief(&text, bytes_text(s->title), 60, 0);
-    buffer_printf(&text, "%s%zu operation(s)", text.size ? ": " : "", all);
+    if (all || zero) buffer_printf(&text, "%s%zu operation(s)", text.size ? ": " : "", all);
     if (all) buffer_printf(&text, " (%zu ok", n.of[ENDING_OK]);
     for (int i = ENDING_OK + 1; i < ENDINGS; i++)
         if (n.of[i]) buffer_printf(&text, ", %zu %s", n.of[i], ending_names[i]);
@@ -172,6 +176,11 @@ json_t *plot_faults(const struct plot_source *s) {
     return rows;
 }
 
+bool plot_has_lanes(const struct plot_source *s, int64_t from, int64_t to) {
+    return s->cast.protocol && s->history->count + s->history->unsent_count < OPERATIONS_LEAST &&
+           (from != PLOT_TABLES || to != PLOT_TABLES);
+}
+
 json_t *plot_value(const struct plot_source *s, int64_t from, int64_t to, struct error *e) {
     size_t count = 0;
     qrt_event *landmarks = s->trace ? trace_landmarks(s->trace, &count) : NULL;
@@ -181,9 +190,9 @@ json_t *plot_value(const struct plot_source *s, int64_t from, int64_t to, struct
     if (axis_narrow(&a, from, to, e)) goto out;
     faults = faults_of(s, landmarks, count);
     leaders_of(landmarks, count, &leaders);
-    plot = json_pack("{s:o, s:o, s:o, s:f, s:f, s:o, s:o}", "title", title_value(s), "labels", labels_value(s, &a),
-                     "missing", missing_value(s, &a, landmarks, count), "from", a.from, "to", a.to, "faults",
-                     rows_value(&faults, &a, false), "leaders", rows_value(&leaders, &a, true));
+    plot = json_pack("{s:o, s:o, s:o, s:f, s:f, s:o, s:o}", "title", title_value(s, true), "labels",
+                     labels_value(s, &a), "missing", missing_value(s, &a, landmarks, count), "from", a.from, "to", a.to,
+                     "faults", rows_value(&faults, &a, false), "leaders", rows_value(&leaders, &a, true));
     json_object_set_new(plot, "strips",
                         json_pack("{s:o, s:o}", "faults", strip_of_faults(&faults, &a), "leaders",
                                   strip_of_leaders(&leaders, leader_title(s->protocol), &a)));
@@ -191,6 +200,13 @@ json_t *plot_value(const struct plot_source *s, int64_t from, int64_t to, struct
     if (idle) json_object_set_new(plot, "idle", idle);
     if (s->warning) json_object_set_new(plot, "warning", json_string(s->warning));
     series_add(plot, s->history, &a);
+    if (plot_has_lanes(s, from, to)) {
+        struct lanes lanes = lanes_read(s, &a, landmarks, count);
+        json_t *picture = lanes_value(s, &a, &lanes, &faults, &leaders, plot);
+        json_object_set_new(picture, "title", title_value(s, false));
+        json_object_set_new(plot, "lanes", picture);
+        lanes_free(&lanes);
+    }
 out:
     free(landmarks);
     free(faults.items);

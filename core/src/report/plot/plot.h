@@ -6,6 +6,8 @@
  *   log of the fault engine -+--faults.c, leaders.c--> intervals --> strip.c
  *   entries of a nemesis ---------nemesis.c----------'
  *
+ * A run with few operations is drawn as a lane for each node instead: see lanes.h.
+ *
  * Invariants
  *  1. The JSON has every number, word and colour of the picture. A front end only draws it.
  *  2. The size of the series does not grow with the number of operations, and no outlier is left out. */
@@ -20,6 +22,15 @@
 #define PLOT_PIXELS 760  /* across the time axis; smaller details are merged */
 #define PLOT_LETTERS 112 /* of labels that fit across it */
 
+#define PLOT_TABLES (-1) /* as both times: the whole run, without lanes */
+
+struct plot_cast {                   /* what the lanes need to know about the nodes */
+    const struct protocol *protocol; /* NULL: the events of the nodes are not known, so there are no lanes */
+    const void *options;             /* of the protocol */
+    uint16_t members;                /* at the start */
+    const json_t *values;            /* that were proposed, by their hashes; may be NULL */
+};
+
 struct plot_source {
     const char *title; /* "": it has no title */
     const struct history *history;
@@ -32,8 +43,11 @@ struct plot_source {
     json_t *directives;              /* cluster/json/directives.h; NULL: not known */
     const struct protocol *protocol; /* NULL: not known */
     const char *warning;             /* about the user's code; may be NULL */
+    struct plot_cast cast;
 };
 
+/* Whether the plot from this time to that one shows lanes. */
+bool plot_has_lanes(const struct plot_source *source, int64_t from, int64_t to);
 /* The JSON of qrt_cluster_plot. from and to are both 0 for the whole run. NULL: they are no part of the run. */
 json_t *plot_value(const struct plot_source *source, int64_t from, int64_t to, struct error *e);
 json_t *plot_faults(const struct plot_source *source); /* only its field "faults" */
@@ -94,6 +108,9 @@ bool series_untimed(const struct history *h);
 struct span series_span(const struct history_operation *op, bool untimed);
 /* Sets the fields "times", "throughput", "all_failed", "latency" and "percentiles", and the axis of latencies. */
 void series_add(json_t *plot, const struct history *h, const struct axis *a);
+
+/* The step of 1, 2 or 5 times a power of ten that divides a length into at most that many parts. */
+double tick_step(double length, int parts);
 
 /* Both take intervals in the order of their starts, and give {"lanes","bars"}. That of faults also has "bands". */
 json_t *strip_of_faults(const struct intervals *faults, const struct axis *a);

@@ -5,7 +5,7 @@
 #include "base/real.h"
 #include "base/text.h"
 #include "base/unicode.h"
-#include "report/plot/plot.h"
+#include "report/plot/lanes.h"
 #include "report/text/words.h"
 
 enum { LEFT = 90, RIGHT = LEFT + PLOT_PIXELS, WIDTH = RIGHT + 100, TOP = 34, BOTTOM = 62 };
@@ -59,8 +59,7 @@ static void draw_bar(struct canvas *c, const json_t *bar, double y, double heigh
     end_with(c, "fill", text_at(bar, "colour"));
 }
 
-/* The step of 1, 2 or 5 times a power of ten that divides a length into at most that many parts. */
-static double tick_step(double length, int parts) {
+double tick_step(double length, int parts) {
     double power = 1e-12;
     while (power * 5 * parts < length && power < 1e18) power *= 10;
     return power * parts >= length ? power : power * 2 * parts >= length ? power * 2 : power * 5;
@@ -214,6 +213,11 @@ qrt_status plot_svg(const char *json, struct buffer *out, struct error *e) {
     if (!(c.from < c.to) || !at(plot, "scale")) {
         json_decref(plot);
         return error_set(e, QRT_EPARSE, "this is not the JSON of a plot: take it from qrt_cluster_plot");
+    }
+    if (at(plot, "lanes")) {
+        lanes_svg(at(plot, "lanes"), out);
+        json_decref(plot);
+        return QRT_OK;
     }
     double height = TOP + strip_height(faults) + strip_height(leaders) + RATES + GAP + LATENCIES + BOTTOM;
     int below = *text_at(plot, "missing") && *text_at(plot, "warning") ? 14 : 0; /* a second line */
