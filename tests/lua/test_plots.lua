@@ -37,3 +37,14 @@ for _, result in ipairs { c:check(), c:status(), c:propose "x", c:load_report(),
 end
 assert(swept:to_json():find '"first_leader":%[null,null%]')
 assert(core.json_decode(c:check():to_json()).verdict == "ok")
+
+-- A run with few operations has a lane for each node.
+local commit <close> = q.cluster { protocol = "2pc" }
+assert(commit:crash(1, { on = "receive:vote", nth = 2 }))
+commit:transaction({ 2, 3 }, { coordinator = 1, timeout = 1 })
+local lanes = commit:plot()
+for _, label in ipairs { "n3", "collects votes", "down", "votes yes", "prepared", "blocked" } do
+   assert(lanes:find(">" .. label .. "<", 1, true), label)
+end
+assert(lanes:find "magnified" and not lanes:find "latency")
+assert(not commit:plot { between = { 0.5, 1 } }:find "prepared" and #commit:faults() == 1)
