@@ -119,6 +119,13 @@ def plot() -> str:
         return c.plot_svg()
 
 
+def lanes() -> str:
+    with q.Cluster("raft", nodes=5, seed=7) as c:
+        c.isolate("leader", at=0.5, for_=0.8)
+        c.run(1.6)
+        return c.plot_svg()
+
+
 DIAGRAMS = {
     "raft": raft,
     "raft-election": raft_election,
@@ -133,6 +140,7 @@ DIAGRAMS = {
     "three-phase-commit": three_phase_commit,
     "detector": detector,
     "plot": plot,
+    "lanes": lanes,
 }
 
 
