@@ -136,7 +136,7 @@ static void add_mark(struct lane_reader *r, struct followed *n, const char *name
 }
 
 /* Ends the lane's last state, and begins the one that the node has now. A state that ends at the instant at which the
- * node entered it becomes a mark: a leader that is crashed at once has led all the same. */
+ * node entered it becomes a mark: a leader that is crashed at once has led anyway. */
 static void show_state(struct lane_reader *r, struct followed *n, bool entered) {
     struct pieces *states = &n->lane.states;
     struct piece next = n->life == LIFE_UP       ? n->state

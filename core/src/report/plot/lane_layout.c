@@ -379,7 +379,7 @@ static void put_states(struct sheet_of_lanes *s, const struct lane *l) {
     }
 }
 
-/* A label stands above the lane, to the right of its marks or else to their left. */
+/* A label is above the lane, to the right of its marks or else to their left. */
 static void put_marks(struct sheet_of_lanes *s, const struct lane *l) {
     const struct piece *marks = l->marks.items;
     double taken = s->left;
@@ -517,7 +517,7 @@ static void fit_axis(struct sheet_of_lanes *s, const struct lane *lanes, size_t 
     if (tail > 0) s->warp = warp_of(lanes, count, s->axis, s->left, s->end);
 }
 
-/* Shades a part of the axis behind all bars, and gives it the first of the captions that fits. */
+/* Shades a part of the axis under all bars, and gives it the first of the captions that fits. */
 static void put_band(struct sheet_of_lanes *s, double left, double right, const char *fill, const char *const *texts) {
     json_t *band = put_bar(s, left, right, SHEET_TOP, s->y - SHEET_TOP, &(struct piece_kind){NULL, fill, NULL, 0.2});
     json_array_insert(s->bars, 0, band);

@@ -68,7 +68,7 @@ static inline struct piece *pieces_add(struct pieces *list, struct piece piece) 
 
 /* Equal texts have equal pointers. A text is made safe to display. */
 const char *lane_text(struct lane_words *w, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* The kind of that name. It looks like the kind `like` of lane_words.c; if there is none, it takes the next colour. */
+/* The kind of that name. It looks like the kind `like` of lane_words.c, or else takes the next colour. */
 const struct piece_kind *lane_kind(struct lane_words *w, const char *name, const char *like, bool mark);
 const struct piece_kind *lane_suspicion(struct lane_words *w, bool alive); /* of a peer that is alive, or down */
 void lane_words_free(struct lane_words *w);
