@@ -49,7 +49,7 @@ enum { RECORD_SAID = 1 };
 enum benor_note { NOTE_COIN = 1 };
 
 struct benor_options {
-    int64_t repeat, learn_interval, max_waiting;
+    int64_t repeat, learn_interval, max_waiting, instances;
 };
 
 struct voice {      /* what a member said in a step of the present instance */
@@ -427,7 +427,7 @@ static void benor_step(void *state, const struct event *e, struct outbox *out) {
 
 static void *benor_create(const struct protocol_config *c) {
     const struct benor_options *options = c->options;
-    struct benor *b = decisions_create(c, sizeof *b, options->max_waiting);
+    struct benor *b = decisions_create(c, sizeof *b, options->max_waiting, options->instances);
     b->options = *options;
     b->draws = c->draws;
     forget_instance(b);
@@ -639,6 +639,7 @@ static const struct option_spec option_specs[] = {
            "how often a node asks another for decisions: after a random time of one to two times this"),
     OPTION(max_waiting, MAY_CHANGE, OPTION_INTEGER, 1, 1048576, "65536",
            "waiting proposals at one node before it refuses more"),
+    DECISIONS_OPTION(struct benor_options),
     {0},
 };
 #undef OPTION
@@ -662,7 +663,7 @@ static const struct protocol_campaign campaign = {
 static const struct protocol_untimed untimed = {
     .save = benor_save,
     .timers = 1u << TIMER_REPEAT,
-    .options = "",
+    .options = "instances",
     .decides_once = true,
     .draws = true,
     .rounds = 2,

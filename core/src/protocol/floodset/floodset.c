@@ -13,6 +13,8 @@
  *     how far they are, and stays out of every instance that it may have missed the beginning of.
  *  3. At most two instances are under way at a node: a node that has ended the first may begin the next while others
  *     lag by up to one bound. Nodes that have come back may begin a third, which this node then stays out of.
+ *  4. With the option `instances`, a node begins an instance beyond that limit only if it has seen the one before end
+ *     void. A node that has missed the last instance keeps listening until a peer tells it the decision.
  *
  * Outside of the model (messages lost or late, clocks that drift, nodes that pause) nodes may decide differently. */
 #include <inttypes.h>
@@ -34,10 +36,13 @@ enum floodset_timer { TIMER_RUN = 0, TIMER_LISTEN = 2 };
 /* detail of QRT_KIND_NOTE: term is the round, index the instance, peer the sender */
 enum floodset_note { NOTE_LATE = 1, NOTE_VOID = 2 };
 
+/* `knows` of a flood, beside 0 and 1: the value is the last decision. Sent only with the option `instances`. */
+enum { KNOWS_DECISION = 2 };
+
 enum floodset_order { ORDER_BYTES = 0, ORDER_NUMBERS = 1 };
 
 struct floodset_options {
-    int64_t faults, bound, max_waiting;
+    int64_t faults, bound, max_waiting, instances;
     int32_t order;
 };
 
@@ -56,6 +61,7 @@ struct floodset {
     bool answered;         /* a node that is no longer listening has reported its last instance */
     uint64_t first;        /* the first instance to take part in */
     uint64_t highest;      /* the last instance that was begun */
+    bool skipped_last;     /* it had no free run for the last instance (invariant 4) */
     struct run runs[RUNS]; /* by instance, modulo their number */
     uint64_t waiting_for;  /* the instance that local proposals wait for, or 0 */
     struct buffer mine;    /* the value of the first waiting proposal */
@@ -67,6 +73,17 @@ static uint32_t rounds_wanted(const struct floodset *s) {
 
 static struct bytes bytes_in(const struct buffer *b) {
     return bytes_of(b->data, b->size);
+}
+
+/* The earliest active instance on this node, or 0. */
+static uint64_t under_way(const struct floodset *s) {
+    uint64_t a = s->runs[0].instance, b = s->runs[1].instance;
+    return a && b ? (a < b ? a : b) : a + b;
+}
+
+/* Whether a decision in this instance would be the last. */
+static bool is_last(const struct floodset *s, uint64_t instance) {
+    return s->base.limit && instance >= s->base.limit;
 }
 
 /* ---- rounds ---- */
@@ -127,7 +144,9 @@ static void end(struct floodset *s, struct run *run) {
     run->instance = 0;
     if (!run->has_value) {
         outbox_note(s->base.out, QRT_KIND_NOTE, NOTE_VOID, 0, last, instance, 0, 0);
-        if (s->waiting_for == instance) begin_own(s);
+        if (s->waiting_for != instance) return;
+        s->waiting_for = is_last(s, s->highest) ? under_way(s) : 0;
+        if (!s->waiting_for) begin_own(s);
         return;
     }
     struct bytes value = bytes_in(&run->value);
@@ -152,11 +171,13 @@ static void on_run_timer(struct floodset *s, struct run *run) {
 
 static void on_flood(struct floodset *s, const struct message *m) {
     const struct wire_flood *f = &m->as.flood;
-    bool corrupt = !instances_fits(f->instance) || f->round < 1 || f->round > rounds_wanted(s) || f->knows > 1 ||
-                   f->value.size > DECISION_VALUE_MAX || (!f->knows && f->value.size);
+    bool corrupt = !instances_fits(f->instance) || f->round < 1 || f->round > rounds_wanted(s) ||
+                   f->knows > (is_last(s, f->instance) ? KNOWS_DECISION : 1) || f->value.size > DECISION_VALUE_MAX ||
+                   (!f->knows && f->value.size);
     if (outbox_rejects(s->base.out, m, QRT_DROP_CORRUPT, corrupt)) return;
     if (s->listening) {
         if (f->instance >= s->first) s->first = f->instance + 1;
+        if (f->knows == KNOWS_DECISION) decisions_decide(&s->base, f->instance, f->round, f->value);
         return;
     }
     if (f->instance < s->first) return;
@@ -165,7 +186,9 @@ static void on_flood(struct floodset *s, const struct message *m) {
         bool late = f->instance <= s->highest || run->instance;
         if (late) {
             outbox_note(s->base.out, QRT_KIND_NOTE, NOTE_LATE, m->from, f->round, f->instance, 0, 0);
-            if (f->instance > s->highest) s->highest = f->instance; /* no free run: skip the instance (invariant 1) */
+            if (f->instance <= s->highest) return;
+            s->highest = f->instance; /* no free run: skip the instance (invariant 1) */
+            s->skipped_last = is_last(s, f->instance);
             return;
         }
         begin(s, f->instance, NULL);
@@ -188,13 +211,22 @@ static void listen(struct floodset *s) {
  * have restarted, no peer can answer, and the node asks forever. */
 static void on_listen_timer(struct floodset *s) {
     if (!s->listening) return;
-    if (!s->answered) {
+    if (!s->answered || (is_last(s, s->first - 1) && !decisions_last(&s->base))) {
         listen(s);
         return;
     }
     s->listening = false;
     s->highest = s->first - 1;
     outbox_note(s->base.out, QRT_KIND_CAUGHT_UP, 0, 0, 0, s->highest, 0, 0);
+}
+
+static void tell_last(struct floodset *s, uint16_t to) {
+    uint64_t last = decisions_last(&s->base);
+    if (!last) return;
+    struct message m = {.kind = WIRE_FLOOD,
+                        .as.flood = {.instance = last, .round = rounds_wanted(s), .knows = KNOWS_DECISION}};
+    m.as.flood.value = instances_value(&s->base.instances, last);
+    outbox_send(s->base.out, to, &m, 0, rounds_wanted(s), last);
 }
 
 static void on_state(struct floodset *s, const struct message *m) {
@@ -204,6 +236,7 @@ static void on_state(struct floodset *s, const struct message *m) {
     } else if (q->asks && !s->listening) {
         struct message a = {.kind = WIRE_FLOOD_STATE, .as.flood_state = {.begun = s->highest}};
         outbox_send(s->base.out, m->from, &a, 0, 0, s->highest);
+        tell_last(s, m->from);
     } else if (!q->asks && s->listening) {
         s->answered = true;
         if (q->begun >= s->first) s->first = q->begun + 1;
@@ -219,15 +252,9 @@ static void on_start(struct floodset *s, uint8_t how) {
 
 /* ---- proposals, dispatch ---- */
 
-/* The earliest active instance on this node, or 0. */
-static uint64_t under_way(const struct floodset *s) {
-    uint64_t a = s->runs[0].instance, b = s->runs[1].instance;
-    return a && b ? (a < b ? a : b) : a + b;
-}
-
 static void on_propose(struct floodset *s, const struct event *e) {
     uint16_t elsewhere = s->base.members.ids[s->base.slot ? 0 : s->base.members.count - 1];
-    if (!decisions_wait(&s->base, e, !s->listening, s->highest + RUNS + 1, elsewhere)) return;
+    if (!decisions_wait(&s->base, e, !s->listening && !s->skipped_last, s->highest + RUNS + 1, elsewhere)) return;
     if (s->waiting_for) return;
     buffer_append(&s->mine, e->as.propose.data.data, e->as.propose.data.size);
     s->waiting_for = under_way(s);
@@ -272,7 +299,7 @@ static void floodset_step(void *state, const struct event *e, struct outbox *out
 
 static void *floodset_create(const struct protocol_config *c) {
     const struct floodset_options *options = c->options;
-    struct floodset *s = decisions_create(c, sizeof *s, options->max_waiting);
+    struct floodset *s = decisions_create(c, sizeof *s, options->max_waiting, options->instances);
     s->options = *options;
     s->first = 1;
     return s;
@@ -296,7 +323,7 @@ static void *floodset_clone(const void *state) {
 static uint64_t floodset_fingerprint(const void *state) {
     const struct floodset *s = state;
     uint64_t f = hash_fold(s->base.node, instances_fingerprint(&s->base.instances));
-    f = hash_fold(f, (uint64_t)s->listening | (uint64_t)s->answered << 1);
+    f = hash_fold(f, (uint64_t)s->listening | (uint64_t)s->answered << 1 | (uint64_t)s->skipped_last << 2);
     f = hash_fold(hash_fold(hash_fold(f, s->first), s->highest), s->waiting_for);
     for (size_t i = 0; i < RUNS; i++) {
         const struct run *run = &s->runs[i];
@@ -338,7 +365,9 @@ static void face_node(const void *state, struct face *f) {
 
 static void face_message(const struct message *m, char *out) {
     const struct wire_flood *q = &m->as.flood;
-    if (m->kind == WIRE_FLOOD)
+    if (m->kind == WIRE_FLOOD && q->knows == KNOWS_DECISION)
+        text_format(out, FACE_TEXT_MAX, "decided %s", face_value(q->value).text);
+    else if (m->kind == WIRE_FLOOD)
         text_format(out, FACE_TEXT_MAX, "round %" PRIu32 ": %s", q->round,
                     q->knows ? face_value(q->value).text : "no value");
 }
@@ -419,6 +448,7 @@ static const struct option_spec option_specs[] = {
            "waiting proposals at one node before it refuses more"),
     {"order", OPTION_CHOICE, offsetof(struct floodset_options, order), 0, 0, "bytes", "bytes|numbers",
      "how values are compared: byte by byte, so that 10 is less than 9; or as numbers, which come before other values", .change = OPTION_FIXED},
+    DECISIONS_OPTION(struct floodset_options),
     {0},
 };
 #undef OPTION

@@ -145,7 +145,7 @@ static void assign_roles(struct paxos *p) {
 
 static void *paxos_create(const struct protocol_config *c) {
     const struct paxos_options *options = c->options;
-    struct paxos *p = decisions_create(c, sizeof *p, options->max_waiting);
+    struct paxos *p = decisions_create(c, sizeof *p, options->max_waiting, options->instances);
     p->options = *options;
     p->bugs = c->bugs;
     p->acts = c->acts;
@@ -200,6 +200,7 @@ static const struct option_spec option_specs[] = {
            "how often a node asks another for decisions: after a random time of one to two times this"),
     OPTION(max_waiting, MAY_CHANGE, OPTION_INTEGER, 1, 1048576, "65536",
            "waiting proposals at one node before it refuses more"),
+    DECISIONS_OPTION(struct paxos_options),
     {0},
 };
 #undef OPTION
@@ -255,7 +256,7 @@ static uint32_t paxos_role_untimed(const void *state) {
 static const struct protocol_untimed untimed = {
     .save = paxos_save_untimed,
     .timers = 1u << PAXOS_TIMER_BALLOT,
-    .options = "acceptors proposers",
+    .options = "acceptors proposers instances",
     .decides_once = true,
     .role = paxos_role_untimed,
     .opaque_values = true,

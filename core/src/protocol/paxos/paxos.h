@@ -40,7 +40,7 @@ struct paxos_options {
     int64_t acceptors, proposers;
     bool thrifty;
     int64_t retry, backoff, learn_interval;
-    int64_t max_waiting;
+    int64_t max_waiting, instances;
 };
 
 enum paxos_phase { PAXOS_IDLE = 0, PAXOS_PREPARING = 1, PAXOS_ACCEPTING = 2 };

@@ -26,14 +26,27 @@ struct decisions { /* the first member of each protocol's state */
     uint64_t written, stored; /* records of this incarnation */
     uint64_t *waiting;        /* tokens of the proposals that wait for the next decision */
     size_t waiting_count, waiting_capacity, waiting_most;
+    uint64_t limit; /* the option `instances` */
 };
 
-void *decisions_create(const struct protocol_config *config, size_t size, int64_t waiting_most);
+/* The row of that option, for an options struct with `int64_t instances`. It may change on existing data, because each
+ * instance is safe by itself. */
+#define DECISIONS_OPTION(options)                                                                                      \
+    {                                                                                                                  \
+        "instances", OPTION_INTEGER, offsetof(options, instances), 0, INSTANCES_MAX, "0", NULL,                        \
+            "number of values to decide; later proposals are answered with the last; 1: as in textbooks; 0: no limit", \
+            .change = OPTION_MAY_CHANGE                                                                                \
+    }
+
+void *decisions_create(const struct protocol_config *config, size_t size, int64_t waiting_most, int64_t limit);
 void decisions_destroy(void *state);
 void *decisions_clone(const void *state, size_t size);
 
-/* Queues a proposal for the next decision. Returns false if it is refused; the proposer is then told. open: this node
- * accepts proposals. next: the instance that it would be for. elsewhere: a node to redirect to, or 0. */
+/* The instance that holds the last decision within the limit; 0: there is no limit, or that decision is not known. */
+uint64_t decisions_last(const struct decisions *d);
+/* Queues a proposal for the next decision. Returns false if it is refused, or answered with the last decision; the
+ * proposer is then told. open: this node accepts proposals. next: the instance that it would be for. elsewhere: a node
+ * to redirect to, or 0. */
 bool decisions_wait(struct decisions *d, const struct event *proposal, bool open, uint64_t next, uint16_t elsewhere);
 /* Answers all waiting proposals. */
 void decisions_answer(struct decisions *d, uint64_t instance, uint64_t term, struct bytes value);

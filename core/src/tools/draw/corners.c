@@ -158,7 +158,7 @@ static bool is_timeout(const struct option_spec *s) {
 static void try_least_values(struct corners *c, const struct option_table *table, const json_t *given) {
     for (const struct option_spec *s = table->specs; s && s->name; s++) {
         bool numeric = s->type == OPTION_INTEGER || s->type == OPTION_SIZE || s->type == OPTION_REAL || is_delay(s);
-        if (!numeric || is_timeout(s) || text_lists(CAMPAIGN_FIELDS " revision", s->name)) continue;
+        if (!numeric || is_timeout(s) || text_lists(CAMPAIGN_FIELDS " revision instances", s->name)) continue;
         if (!is_drawn(c) || json_object_get(given, s->name)) continue;
         struct draw_request with = request_copy(&c->request);
         put_number(&with, s->name, s->low);
