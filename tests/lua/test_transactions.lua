@@ -78,7 +78,7 @@ function TestTransactions:test_wrong_participants()
    c:crash(2)
    local none, message, name = c:transaction { "a", "b" }
    lu.assertNil(none)
-   lu.assertEquals(message, "n2 is down and cannot take part: restart it, or leave it out")
+   lu.assertStrContains(message, "n2 is down and cannot take part: restart it, or leave it out; to see")
    lu.assertEquals(name, "down")
    lu.assertErrorMsgContains("1 to 128 participants, not 0", function()
       c:transaction {}

@@ -183,8 +183,26 @@ static void on_crash(struct atomic *a, const qrt_event *e) {
     for (size_t i = 0; i < a->count; i++) {
         struct seen_part *p = &a->parts[i * a->stride + e->node];
         part_enter(a, p, 0);
+        p->part.bound = false;
         episode_end(a, p, e->time);
     }
+}
+
+/* how: qrt_start. For reports only: the node's votes and decisions still bind it. */
+static void on_disk_lost(struct atomic *a, uint16_t node, uint8_t how) {
+    for (size_t i = 0; i < a->count; i++) {
+        struct atomic_part *p = &a->parts[i * a->stride + node].part;
+        if ((p->decision || p->vote == QRT_VOTE_YES) && p->lost != QRT_START_WIPED) p->lost = how;
+    }
+}
+
+/* A crash may already tell the fate of the disk. A disk in memory shows its loss only at the next start. */
+static uint8_t disk_loss_of(const qrt_event *e) {
+    if (e->kind == QRT_KIND_START)
+        return e->detail == QRT_START_WIPED || e->detail == QRT_START_DAMAGED ? e->detail : 0;
+    if (e->kind != QRT_KIND_CRASH) return 0;
+    if (e->detail == QRT_DISK_DAMAGED) return QRT_START_DAMAGED;
+    return e->detail == QRT_DISK_WIPED || e->detail == QRT_DISK_GONE ? QRT_START_WIPED : 0;
 }
 
 /* ---- votes and decisions ---- */
@@ -327,6 +345,8 @@ static void on_decide(struct step *s) {
     s->seen->torn |= s->seen->outcome != e->detail;
     s->mine->part.decision = e->detail;
     s->mine->part.forgot = false;
+    s->mine->part.bound = true;
+    s->mine->part.lost = 0;
     note_split(s);
 }
 
@@ -354,6 +374,7 @@ static void atomic_event(void *state, struct judge *j, const qrt_event *e) {
     if (!about_transaction(e)) {
         a->last_failure = j->number;
         if (e->kind == QRT_KIND_CRASH) on_crash(a, e);
+        if (disk_loss_of(e)) on_disk_lost(a, e->node, disk_loss_of(e));
         if (e->kind == QRT_KIND_VOTE && (e->detail || !a->shares_votes)) unknown_vote(j, e);
         return;
     }

@@ -19,7 +19,9 @@ struct atomic_episode {
 
 struct atomic_part { /* one node in one transaction */
     uint8_t vote, decision, state;
-    bool forgot; /* it has decided, but a crash has put it in doubt again */
+    bool forgot;  /* it has decided, but a crash has put it in doubt again */
+    bool bound;   /* it has noted its decision since it last started, which it does once the record is durable */
+    uint8_t lost; /* QRT_START_WIPED or QRT_START_DAMAGED: that hit its disk after it voted or decided; else 0 */
 };
 
 /* False when the checker of atomic commit is not active; then all counts are 0. */

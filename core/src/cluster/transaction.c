@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/option_json.h"
 #include "base/order.h"
 #include "base/stopwatch.h"
 #include "check/atomic.h"
@@ -17,14 +18,15 @@
 
 /* ---- beginning one ---- */
 
-static qrt_status check_node(struct cluster *c, uint16_t node, const char *what, struct error *e) {
+/* advice: appended if the node does not run. */
+static qrt_status check_node(struct cluster *c, uint16_t node, const char *what, const char *advice, struct error *e) {
     if (node < 1 || node > c->config.options.nodes)
         return error_set(e, QRT_ENOTFOUND, "there is no node %u to %s; nodes are 1 to %lld", node, what,
                          (long long)c->config.options.nodes);
     struct node_view v = cluster_view(c, node);
     if (v.up && !v.paused) return QRT_OK;
-    return error_set(e, QRT_EDOWN, "n%u is %s and cannot %s: %s it, or leave it out", node, v.up ? "paused" : "down",
-                     what, v.up ? "resume" : "restart");
+    return error_set(e, QRT_EDOWN, "n%u is %s and cannot %s: %s it, or leave it out%s", node, v.up ? "paused" : "down",
+                     what, v.up ? "resume" : "restart", advice);
 }
 
 static int compare_parts(const void *a, const void *b) {
@@ -33,8 +35,12 @@ static int compare_parts(const void *a, const void *b) {
 }
 
 static qrt_status check_parts(struct cluster *c, const struct transaction_part *parts, size_t count, struct error *e) {
+    const char *advice = c->class->step
+                             ? "; to see the transaction abort, let the node run, and isolate it or crash it with "
+                               "on=\"receive:prepare\" before you begin"
+                             : "; to see the transaction abort, let the node run, and isolate it before you begin";
     for (size_t i = 0; i < count; i++) {
-        qrt_status s = check_node(c, parts[i].node, "take part", e);
+        qrt_status s = check_node(c, parts[i].node, "take part", advice, e);
         if (s) return s;
         if (i && parts[i].node == parts[i - 1].node)
             return error_set(e, QRT_EINVAL, "n%u is listed twice: a node takes part once", parts[i].node);
@@ -73,7 +79,7 @@ qrt_status cluster_transact(struct cluster *c, uint16_t coordinator, const qrt_p
     }
     sort_stable(parts, count, sizeof *parts, compare_parts);
     qrt_status s = check_parts(c, parts, count, e);
-    if (!s && coordinator) s = check_node(c, coordinator, "coordinate", e);
+    if (!s && coordinator) s = check_node(c, coordinator, "coordinate", "", e);
     return s ? s : propose_parts(c, coordinator ? coordinator : parts[0].node, parts, count, ticket, e);
 }
 
@@ -160,10 +166,15 @@ qrt_status cluster_transaction_await(struct cluster *c, uint64_t ticket, int64_t
 
 /* ---- reports ---- */
 
+/* With the marks of protocol/shared/faces.h. A node notes a state at once, but a decision only when it is durable. */
 static uint8_t state_reached(const struct atomic_part *part) {
-    if (part->decision && !part->forgot)
-        return part->decision == 1 ? QRT_TRANSACTION_COMMITTED : QRT_TRANSACTION_ABORTED;
-    return part->state;
+    uint8_t decided = part->decision == 1 ? QRT_TRANSACTION_COMMITTED : QRT_TRANSACTION_ABORTED;
+    bool ended = part->state == QRT_TRANSACTION_COMMITTED || part->state == QRT_TRANSACTION_ABORTED;
+    if (ended && !part->bound) return part->state | STATE_UNSYNCED;
+    if (part->lost && !part->state)
+        return (part->decision ? decided : QRT_TRANSACTION_PREPARED) |
+               (part->lost == QRT_START_WIPED ? STATE_LOST : STATE_DAMAGED);
+    return part->decision && !part->forgot ? decided : part->state;
 }
 
 static int64_t episode_length(struct cluster *c, const struct atomic_episode *b) {
@@ -212,12 +223,31 @@ static uint64_t transaction_shown(struct cluster *c) {
     return atomic_latest(c->checkers);
 }
 
+/* With a published bug, a coordinator may note its commit before the record is durable. Only the trace shows that.
+ * Returns the mark of its state, or 0. */
+static uint8_t premature_mark(const struct trace *t, uint64_t id, uint16_t node) {
+    bool crashed = false, decided_again = false;
+    for (uint64_t i = t->count; i > trace_first(t); i--) {
+        const qrt_event *e = trace_at(t, i - 1);
+        if (e->node != node) continue;
+        if (e->kind == QRT_KIND_CRASH && (decided_again || e->detail == QRT_DISK_KEPT)) return 0;
+        crashed |= e->kind == QRT_KIND_CRASH;
+        if (e->index != id) continue;
+        decided_again |= e->kind == QRT_KIND_DECIDE && !crashed;
+        if (e->kind == QRT_KIND_PERSIST) return crashed ? STATE_LOST : STATE_UNSYNCED;
+        if (e->kind == QRT_KIND_STORED) return 0;
+    }
+    return 0;
+}
+
 void cluster_transaction_rows(struct cluster *c, struct face_node *nodes, size_t count) {
     const struct view v = {.id = transaction_shown(c)};
     for (struct face_node *n = nodes; v.id && n < nodes + count; n++) {
         struct atomic_part part = part_of(c, &v, n->id);
         uint64_t *numbers = n->row.numbers, state = state_reached(&part);
         bool coordinates = n->id == (numbers[ROW_MANAGER] ? numbers[ROW_MANAGER] : transaction_node(v.id));
+        if (coordinates && state == QRT_TRANSACTION_COMMITTED && c->config.bugs)
+            state |= premature_mark(cluster_trace(c), v.id, n->id);
         face_row_role(&n->row, coordinates ? "coordinator" : part.vote || state ? "participant" : "up");
         n->row.subject = v.id;
         numbers[ROW_STATE] = state;
@@ -285,7 +315,15 @@ static void say_aborted(struct cluster *c, const struct view *v, char *out, size
     for (uint16_t node = 1; node <= c->config.options.nodes; node++)
         if (set_has(&missed, node - 1))
             at += text_format(out + at, size - at, "%s n%u", at ? " or" : "no vote of", node);
-    if (at) text_format(out + at, size - at, " reached the coordinator n%u in time", manager);
+    if (!at) return;
+    const struct option_table *options = &c->config.protocol->options;
+    const struct option_spec *timeout = option_find(options, "vote_timeout");
+    if (!timeout) timeout = option_find(options, "phase_timeout");
+    at += text_format(out + at, size - at, " reached the coordinator n%u in time", manager);
+    if (!timeout) return;
+    int64_t ns;
+    memcpy(&ns, (const char *)c->protocol_options + timeout->offset, sizeof ns);
+    text_format(out + at, size - at, " (%s=%.10gms)", timeout->name, (double)ns / 1e6);
 }
 
 /* Why the transaction has aborted, or why its outcome is not known, in the user's terms. */

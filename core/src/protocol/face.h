@@ -44,7 +44,10 @@ struct face_row {
     uint64_t subject;    /* the instance or transaction that the row is about; 0: none */
     uint64_t numbers[4]; /* the face's own */
     char value[40];      /* the beginning of the subject's value */
-    uint32_t digest;     /* tells apart values that begin alike */
+    union {
+        uint32_t digest;   /* tells apart values that begin alike */
+        uint32_t unsynced; /* of transactions, which have no value: decisions that are not yet durable */
+    };
 };
 
 struct face_node {

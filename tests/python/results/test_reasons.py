@@ -116,10 +116,11 @@ def test_an_abort_has_a_reason(protocol):
     assert c.transaction([2, 3], coordinator=1, refuse=[2]).why == "n2 voted no"
     c.run(1)
     c.lose(on="send:vote", from_=3)
-    assert c.transaction([1, 2, 3], coordinator=1).why == "no vote of n3 reached the coordinator n1 in time"
+    why = c.transaction([1, 2, 3], coordinator=1).why
+    assert why.startswith("no vote of n3 reached the coordinator n1 in time (")
     c.partition([1, 2], [3, 4])
     aborted = c.transaction([2, 3, 4], coordinator=1)
-    assert aborted.why == "no vote of n3 or n4 reached the coordinator n1 in time"
+    assert aborted.why.startswith("no vote of n3 or n4 reached the coordinator n1 in time (")
 
 
 @pytest.mark.slow

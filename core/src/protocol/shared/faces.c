@@ -136,7 +136,12 @@ const char *transaction_vote_name(uint64_t vote) {
 const char *transaction_state_name(uint64_t state) {
     static const char *const names[] = {"none",    "begun",   "prepared",     "committed",
                                         "aborted", "blocked", "precommitted", "terminating"};
-    return names[state & 7];
+    static const char *const marked[][3] = {
+        {"prepared, not yet durable", "commit not yet durable", "abort not yet durable"},
+        {"vote lost from the disk", "commit lost from the disk", "abort lost from the disk"},
+        {"vote on a damaged disk", "commit on a damaged disk", "abort on a damaged disk"}};
+    uint64_t mark = state >> 3 & 3, which = (state & 7) - QRT_TRANSACTION_PREPARED;
+    return mark && which < 3 ? marked[mark - 1][which] : names[state & 7];
 }
 
 void transaction_row(const struct commit *c, const uint64_t *blocked, struct face_row *row) {
@@ -146,6 +151,7 @@ void transaction_row(const struct commit *c, const uint64_t *blocked, struct fac
     row->subject = blocked ? *blocked : 0;
     row->numbers[ROW_STATE] = blocked ? QRT_TRANSACTION_BLOCKED : 0;
     row->numbers[ROW_MANAGER] = c->manager;
+    row->unsynced = (uint32_t)c->unsynced_count;
 }
 
 void transaction_cells(const struct face_node *n, const struct face_line *line) {
@@ -156,6 +162,7 @@ void transaction_cells(const struct face_node *n, const struct face_line *line) 
              transaction_state_name(numbers[ROW_STATE]), (double)numbers[ROW_BLOCKED_NS] / 1e9);
     face_put(line, "committed", totals, "%" PRIu64, n->status.commit);
     face_put(line, "aborted", totals, "%" PRIu64, n->status.last - n->status.commit);
+    if (totals && n->row.unsynced) face_put(line, "of these not yet durable", true, "%" PRIu32, n->row.unsynced);
 }
 
 static bool same_state(const struct face_node *a, const struct face_node *b) {
@@ -191,4 +198,11 @@ void transaction_headline(const struct protocol *p, const struct face_node *node
         said = true;
     }
     if (!said) buffer_printf(out, " undecided");
+    for (size_t i = 0; i < count; i++) {
+        const struct face_node *n = &nodes[i];
+        if (n->row.subject != id || n->row.numbers[ROW_STATE] < STATE_UNSYNCED) continue;
+        if (count_alike(nodes, i, n, same_state)) continue;
+        buffer_printf(out, "; %s at ", transaction_state_name(n->row.numbers[ROW_STATE]));
+        say_alike(nodes, count, n, same_state, out);
+    }
 }

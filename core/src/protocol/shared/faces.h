@@ -27,6 +27,8 @@ void instance_outcome(const struct protocol *p, const struct face_outcome *o, st
  * node keeps no votes and no times, so its own row only names a blocked transaction. A cluster that sees the events of
  * its nodes adds the rest. */
 enum { ROW_STATE = 0, ROW_MANAGER = 1, ROW_VOTE = 2, ROW_BLOCKED_NS = 3 };
+/* At most one of these is added to a state: the disk does not have it yet, has lost it, or may have lost it. */
+enum { STATE_UNSYNCED = 8, STATE_LOST = 16, STATE_DAMAGED = 24 };
 
 struct commit;
 void transaction_row(const struct commit *c, const uint64_t *blocked, struct face_row *row); /* blocked: may be NULL */

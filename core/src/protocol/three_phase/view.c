@@ -45,9 +45,7 @@ const struct protocol_face three_phase_face = {
 
 void three_phase_inspect(const void *state, inspect_fn *field, void *context) {
     const struct three_phase *t = state;
-    view_number(field, context, "begun", t->base.begun);
-    view_number(field, context, "committed", t->base.committed);
-    view_number(field, context, "aborted", t->base.aborted);
+    commit_inspect_counts(&t->base, field, context);
     commit_inspect(&t->base, field, context, live_name);
 }
 

@@ -191,7 +191,7 @@ static void two_phase_step(void *state, const struct event *e, struct outbox *ou
     case EVENT_RECORD: on_record(t, e->as.record.data); break;
     case EVENT_START: on_start(t, e->as.start.how); break;
     case EVENT_READ: outbox_reply(out, e->as.read.token, QRT_EUNSUPPORTED, 0); break;
-    case EVENT_STORED: /* the driver holds what waits for it */
+    case EVENT_STORED: commit_stored(&t->base); break; /* the driver holds what waits for it */
     case EVENT_CHECKPOINT:
     case EVENT_OPINION:
     case EVENT_LOCAL:

@@ -62,9 +62,7 @@ void two_phase_inspect(const void *state, inspect_fn *field, void *context) {
                                         "presumed-commit"};
     struct tally n = tally_of(t);
     field(context, "form", forms[t->options.form]);
-    view_number(field, context, "begun", t->base.begun);
-    view_number(field, context, "committed", t->base.committed);
-    view_number(field, context, "aborted", t->base.aborted);
+    commit_inspect_counts(&t->base, field, context);
     view_number(field, context, "collecting", n.collecting);
     view_number(field, context, "telling", n.telling);
     view_number(field, context, "prepared", n.prepared);
