@@ -106,6 +106,13 @@ class NodeStatus(Report, kind="node"):
         """A field by its name, also one such as "n2.match"."""
         return vars(self)[name]
 
+    def _hint(self, name: str) -> str:
+        """Leads from a column of the status to `inspect`, except from that for `last` in custom protocols."""
+        usual = super()._hint(name)
+        if name == "writes" or name not in [column for column, _ in self._data().get("cells", ())]:
+            return usual
+        return f"; this column of the status is c.inspect({self.node})[{name!r}]{usual}"
+
     __iter__ = None  # `__getitem__` must not make it look like a list of nodes
 
     @property
@@ -140,6 +147,9 @@ class Status(Report, kind="status"):
             leaderless protocol.
         writable: Whether the cluster is ready and enough disks have free space for writes.
         summary: A summary that is specific to the protocol, such as the chosen value or the blocked nodes.
+        detector_interval: The time between two heartbeats of the failure detector, in seconds, or None if
+            the cluster has no detector.
+        detector_timeout: That option in seconds, or the value that the detector derives if it is not set.
     """
 
     protocol: str
@@ -155,6 +165,8 @@ class Status(Report, kind="status"):
     ready: bool = False
     writable: bool = False
     summary: str = ""
+    detector_interval: float | None = None
+    detector_timeout: float | None = None
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> Status:
