@@ -11,7 +11,7 @@
 local Cluster = {}
 
 ---@class quorate.Options
----@field protocol? "raft"|"paxos"|"multi-paxos"|"floodset"|"benor"|"primary-backup"|"chain-replication"|"versions"|"2pc"|"3pc"|"timestamp"|"bully"|"ring"|"null"|table
+---@field protocol? "raft"|"paxos"|"multi-paxos"|"floodset"|"benor"|"primary-backup"|"chain-replication"|"versions"|"2pc"|"3pc"|"timestamp"|"bully"|"ring"|"null"|"heartbeat"|table
 ---@field byzantine? table
 ---@field plan? quorate.Plan
 ---@field nodes? integer
@@ -87,6 +87,7 @@ local Cluster = {}
 ---@field backoff? quorate.Seconds
 ---@field learn_interval? quorate.Seconds
 ---@field max_waiting? integer
+---@field instances? integer
 ---@field faults? integer
 ---@field bound? quorate.Seconds
 ---@field order? "bytes"|"numbers"

@@ -38,6 +38,7 @@ ProtocolName = Literal[
     "bully",
     "ring",
     "null",
+    "heartbeat",
 ]
 Verb = Literal[
     "crash",
@@ -256,6 +257,7 @@ class _Common(TypedDict, total=False):
     backoff: Seconds
     learn_interval: Seconds
     max_waiting: int
+    instances: int
     bound: Seconds
     order: Literal["bytes", "numbers"]
     repeat: Seconds
@@ -392,6 +394,7 @@ class ExploreOptions(TypedDict, total=False):
     backoff: Seconds
     learn_interval: Seconds
     max_waiting: int
+    instances: int
     faults: int
     bound: Seconds
     order: Literal["bytes", "numbers"]
@@ -522,6 +525,7 @@ class CampaignOptions(TypedDict, total=False):
     backoff: Seconds | Iterable[Seconds]
     learn_interval: Seconds | Iterable[Seconds]
     max_waiting: int | Iterable[int]
+    instances: int | Iterable[int]
     faults: int | Iterable[int]
     bound: Seconds | Iterable[Seconds]
     order: Literal["bytes", "numbers"] | Iterable[Literal["bytes", "numbers"]]

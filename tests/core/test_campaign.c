@@ -294,7 +294,7 @@ static void test_campaign_breaks_every_protocol_outside_of_its_model(void **unus
     (void)unused;
     for (size_t i = 0; protocol_at(i); i++) {
         const struct protocol *p = protocol_at(i);
-        if (!p->model || strcmp(p->model->liars, "0")) continue;
+        if (!p->model || p->watches || strcmp(p->model->liars, "0")) continue;
         json_t *report = NULL, *violations = NULL;
         for (int first = 1; !json_array_size(violations); first += 4) {
             if (first > 120) fail_msg("%s: nothing breaks it", p->name);

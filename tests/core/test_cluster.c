@@ -84,7 +84,7 @@ static void test_cluster_a_partition_is_said(void **unused) {
 
     c = scenario_new_of("timestamp", "nodes=5 seed=1"); /* a majority is together, and was not asked */
     scenario_fault(c, "{\"do\": \"partition\", \"groups\": [[1, 4], [2, 3, 5]]}");
-    expect_no_leader(c, "5 of 5 nodes are up and 3 of them reach each other; one leads once it is asked to elect");
+    expect_no_leader(c, "5 of 5 nodes are up and 3 of them reach each other; elect() starts an election");
     struct error e = {0};
     qrt_result r;
     uint64_t ticket;

@@ -532,7 +532,7 @@ static const struct protocol *draw_protocol(struct random *r) {
     if (random_chance(r, 0.6)) return protocol_find(rich[random_below(r, COUNT(rich))]);
     while (protocol_at(count)) count++;
     const struct protocol *p = protocol_at(random_below(r, count));
-    return strcmp(p->name, "null") ? p : draw_protocol(r);
+    return strcmp(p->name, "null") && !p->watches ? p : draw_protocol(r);
 }
 
 static bool has_option(const struct protocol *p, const char *name) {

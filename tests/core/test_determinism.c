@@ -264,12 +264,12 @@ static void campaign_hash(const char *protocol, int jobs, char hash[32]) {
 
 /* The fingerprint of the nodes' states after a load and a crash. Captures of live nodes contain such fingerprints, so
  * they must stay as stable as a stored format. */
-static uint64_t state_of(const char *protocol) {
+static uint64_t state_of(const char *protocol, bool loaded) {
     qrt_option options[] = {{"nodes", "5"}, {"seed", "7"}};
     struct script s = {0};
     uint64_t fingerprint = 0;
     if (qrt_cluster_new(&s.c, protocol, options, 2, NULL)) fail_msg("%s", qrt_last_error(NULL));
-    if (qrt_cluster_load(s.c, "{\"clients\": 3, \"operations\": 60}") == QRT_EUNSUPPORTED)
+    if (loaded && qrt_cluster_load(s.c, "{\"clients\": 3, \"operations\": 60}") == QRT_EUNSUPPORTED)
         expect(&s, qrt_cluster_load(s.c, "{\"clients\": 3, \"operations\": 60, \"machine\": \"values\"}"));
     script_sleep(&s, 50 * MS);
     script_fault(&s, "{\"do\": \"crash\", \"node\": 2}");
@@ -285,9 +285,11 @@ static void describe_protocols(char *text, size_t size) {
     size_t i, used = 0;
     json_array_foreach(protocols, i, p) {
         const char *name = json_string_value(json_object_get(p, "name"));
-        char hash[32];
-        campaign_hash(name, 1, hash);
-        used += (size_t)snprintf(text + used, size - used, "%s %s %016" PRIx64 "\n", name, hash, state_of(name));
+        bool serves = strcmp(name, "heartbeat") != 0; /* that one has neither clients nor campaigns */
+        char hash[32] = "none";
+        if (serves) campaign_hash(name, 1, hash);
+        used +=
+            (size_t)snprintf(text + used, size - used, "%s %s %016" PRIx64 "\n", name, hash, state_of(name, serves));
         assert_true(used < size);
     }
     json_decref(protocols);

@@ -18,7 +18,7 @@ MEASURES = "core/src/tools/bench/"
 FRONT_ENDS = ("python/quorate/", "lua/quorate/")
 GENERATED = ("python/quorate/types.py",)  # from the table of protocols
 
-EVERYDAY = frozenset({"null", "ring", "timestamp", "versions"})  # words that mean other things as well
+EVERYDAY = frozenset({"heartbeat", "null", "ring", "timestamp", "versions"})  # they mean other things too
 RELATED = re.compile(r"(?<=^    \.store = )\"[^\"]+\"", re.MULTILINE)  # a field that names another protocol
 LUA_TEXT = re.compile(r"--[^\n]*|\"((?:[^\"\\\n]|\\.)*)\"|'((?:[^'\\\n]|\\.)*)'")
 

@@ -28,6 +28,7 @@ function transactionRefusedBy(refuser) {
 function propose() {
   const {nodes} = standingShown();
   const is = takenBy(state.run.setup);
+  if (!is) return say('These nodes take no requests. Click a node to crash it.');
   if (is === 'write') return write();
   const up = runningNodes();
   const leaders = up.filter(i => nodes[i].life === 'leads').sort((a, b) => nodes[b].fields.term - nodes[a].fields.term);
@@ -60,7 +61,7 @@ function drawControls() {
   if (!changed($('propose'), [takes, whole, changesMembers(setup), mayAdd()])) return;
   $('heal').hidden = whole;
   $('value').hidden = takes !== 'propose' && takes !== 'write';
-  $('propose').textContent = LABELS[takes];
+  Object.assign($('propose'), {hidden: !takes, textContent: LABELS[takes] ?? ''});
   Object.assign($('add'), {hidden: !changesMembers(setup), disabled: !mayAdd()});
 }
 

@@ -13,11 +13,13 @@ function drawLegend() {
   }
 }
 
+const firstMove = setup => (takenBy(setup) ? `Press “${LABELS[takenBy(setup)]}”` : 'Crash a node');
+
 /* Each step: the id of what it points at, and its words. */
 const TOUR = [
   ['stage', () => 'Each circle is a node, and each dot is a message. A ring shows a timeout that is running out.'],
   ['stage', () => 'Click a node to crash it, or a message to lose it. Draw a line between the nodes to partition them.'],
-  ['propose', () => `Press “${LABELS[takenBy(state.run.setup)]}”, and follow the messages. The verdict is at the top.`],
+  ['propose', () => `${firstMove(state.run.setup)}, and follow the messages. The verdict is at the top.`],
   ['fold', () => 'Press “more” for the timeline, to change the cluster, or to choose a mistake or a challenge.'],
 ];
 const TOURED = 'quorate-toured';

@@ -22,7 +22,7 @@ const changesMembers = setup => +setup.options.spares > 0 && !isSharded(setup);
 const hasClients = setup => faceOf(setup).clients;
 /* What the core says of the protocol (play/faces.h). */
 const faceOf = ({protocol}) => state.protocols.find(one => one.name === protocol) || {takes: 'propose', bugs: [], names: {}};
-/* What the main button does. Shards and the versioned store need a key, so a client writes. */
+/* What the main button does; '': there is none. Shards and the versioned store need a key, so a client writes. */
 const takenBy = setup => (isSharded(setup) || faceOf(setup).keyed ? 'write' : faceOf(setup).takes);
 const LABELS = {transact: 'begin a transaction', elect: 'start an election', propose: 'propose', write: 'write'};
 

@@ -339,6 +339,7 @@ static qrt_status read_links(const struct reading *r, const char *name, json_t *
 static qrt_status read_crashes(const struct reading *r, const char *name, json_t *value, void *script) {
     struct own_script *s = script;
     snprintf(s->crashes, sizeof s->crashes, "%s", json_string_value(value));
+    s->model.states_crashes = true;
     if (model_down(s->crashes, 5) >= 0) return QRT_OK;
     return refuse_value(r, QRT_ERANGE, name, "how many of n nodes may be down, as \"2\", \"n-1\" or \"(n-1)/2\"",
                         value);

@@ -12,6 +12,14 @@ static const struct {
     const char *words, *advice;
 } concepts[] = {
 #ifndef __wasi__ /* the page of `quorate play` has a size limit */
+    {GUESS_DETECTOR,
+     "interval period heartbeat heartbeats heartbeat_interval heartbeat_period heartbeat_every heartbeat_timeout "
+     "ping_interval poll_interval suspect_after suspect_timeout suspicion_timeout failure_timeout",
+     "detector_interval sets the time between the detector's heartbeats, and detector_timeout the silence after "
+     "which it suspects a node"},
+    {GUESS_PROTOCOL, "detector detectors failure_detector failure_detection fd phi accrual phi_accrual",
+     "the protocol \"heartbeat\" runs a failure detector alone, and every cluster has the option "
+     "detector=\"timeout\" or detector=\"phi\"; node(1).suspects has the result"},
     {ANYWHERE,
      "detector detectors failure_detector failure_detection fd phi accrual phi_accrual heartbeat heartbeats "
      "suspect suspects suspected suspicion",
@@ -68,6 +76,9 @@ static const struct {
     {ANYWHERE, "gossip epidemic lamport vector_clock vector_clocks logical_clock crdt broadcast",
      "in Python, quorate.textbook has Swim (gossip), CausalBroadcast (vector clocks), RicartAgrawala (Lamport "
      "clocks) and ORSet: give a cluster the class as its protocol"},
+    {GUESS_OPTION | GUESS_ARGUMENT, "instance decree single_decree single_shot one_shot decide_once",
+     "each proposal goes to the next open instance; a cluster that decides values does so only once with the "
+     "option instances=1"},
     {GUESS_OPTION, "leader initial_leader primary",
      "the nodes elect their leader; the cluster's transfer(2) then chooses another"},
     {ANYWHERE, "learner learners observer observers reconfigure reconfiguration membership joint_consensus resize",

@@ -8,8 +8,9 @@ enum guess {
     GUESS_CLUSTER = 4, /* as a method */
     GUESS_CLIENT = 8,
     GUESS_MODULE = 16,
-    GUESS_ARGUMENT = 32, /* as a keyword of a call */
-    GUESS_VALUE = 64,    /* as one of several words, such as a kind of fault */
+    GUESS_ARGUMENT = 32,  /* as a keyword of a call */
+    GUESS_VALUE = 64,     /* as one of several words, such as a kind of fault */
+    GUESS_DETECTOR = 128, /* as an option of a cluster that has a failure detector */
 };
 
 /* Advice in words that fit every language; NULL: the name is no known concept. */

@@ -97,6 +97,16 @@ enum option_use cluster_uses(const struct cluster *c, const char *option, struct
                               : "keeps versions");
         return OPTION_IDLE;
     }
+    if (p->watches && !strcmp(option, "timeout")) {
+        error_set(why, QRT_EOPTION,
+                  "option 'timeout' only limits how long a call waits: set detector_timeout, after which a silent "
+                  "node is suspected");
+        return OPTION_IDLE;
+    }
+    if (p->watches && text_lists("client_retry machine sessions", option)) {
+        error_set(why, QRT_EOPTION, "option '%s' has no effect here: %s has no clients", option, p->name);
+        return OPTION_IDLE;
+    }
     int64_t nodes = c->config.options.nodes + c->config.options.spares;
     if (!strcmp(option, "network") && c->config.network && c->config.network->nodes > nodes) {
         unsigned placed = c->config.network->nodes;

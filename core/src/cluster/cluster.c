@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/concepts.h"
+#include "base/option_json.h"
 #include "base/synonyms.h"
 #include "cluster/bind.h"
 #include "cluster/calls.h"
@@ -39,7 +40,7 @@ bool cluster_promises_linearizability(const struct cluster *c) {
     const struct protocol *p = c->config.protocol;
     if (cluster_workload(c)) return false; /* the workload has its own judge */
     if (protocol_operations(p)) return true;
-    return !p->values && !p->versioned &&
+    return !p->values && !p->versioned && !p->watches &&
            (!p->log || !p->log->judged_as || text_lists(judged_by(c), "linearizability"));
 }
 
@@ -179,8 +180,26 @@ static qrt_status name_owners(const struct protocol *own, const char *option, st
     return e->status;
 }
 
+/* Beside a detector, a guess such as "heartbeat" means the detector's option, and not the protocol's. */
+static qrt_status refuse_option(const struct protocol *p, const char *option, bool watched, struct error *e) {
+    const char *advice = watched ? concept_named(option, GUESS_DETECTOR) : NULL;
+    if (!advice) return name_owners(p, option, e);
+    error_set(e, QRT_EOPTION, "there is no option '%s'; %s%s", option, advice,
+              option_find(&p->options, "heartbeat_interval") ? "; heartbeat_interval is only for the protocol itself"
+                                                             : "");
+    return error_no_option(e, option, NULL);
+}
+
+static bool asks_for_detector(const struct protocol *p, const qrt_option *settings, size_t count) {
+    for (size_t i = 0; i < count; i++)
+        if (settings[i].name && settings[i].value && !strcmp(settings[i].name, "detector"))
+            return strcmp(settings[i].value, "none") != 0;
+    return p->watches;
+}
+
 static qrt_status set_options(struct cluster *c, const qrt_option *settings, size_t count, struct error *e) {
-    struct option_table tables[2] = {cluster_option_table, c->config.protocol->options};
+    const struct protocol *p = c->config.protocol;
+    struct option_table tables[2] = {cluster_option_table, p->options};
     void *places[2] = {&c->config.options, c->protocol_options};
     for (int i = 0; i < 2; i++)
         if (tables[i].specs) option_defaults(&tables[i], places[i]);
@@ -188,9 +207,9 @@ static qrt_status set_options(struct cluster *c, const qrt_option *settings, siz
         if (!settings[i].name || !settings[i].value)
             return error_set(e, QRT_EINVAL, "option number %zu has no name or no value", i + 1);
         qrt_status s = option_set(tables, places, tables[1].specs ? 2 : 1, settings[i].name, settings[i].value, e);
-        if (s) return s == QRT_EOPTION ? name_owners(c->config.protocol, settings[i].name, e) : s;
+        if (s == QRT_EOPTION) return refuse_option(p, settings[i].name, asks_for_detector(p, settings, count), e);
+        if (s) return s;
     }
-    const struct protocol *p = c->config.protocol;
     if (p->user && p->user->serves) rpc_options_revise(c->protocol_options, p, c->config.options.revision);
     keep_last(&c->config.options, settings, count);
     const struct server *server = protocol_server(c->config.protocol);
@@ -198,7 +217,7 @@ static qrt_status set_options(struct cluster *c, const qrt_option *settings, siz
     c->retries = is_set(settings, count, "client_retry");
     c->delay_given = is_set(settings, count, "delay");
     c->jitter_given = is_set(settings, count, "jitter");
-    if ((c->config.options.repair || (c->config.options.shards && c->config.options.replace_after)) &&
+    if ((p->watches || c->config.options.repair || (c->config.options.shards && c->config.options.replace_after)) &&
         !is_set(settings, count, "detector"))
         strcpy(c->config.options.detector, DETECTOR_DEFAULT);
     c->config.options.nodes += runtime_witnesses(&c->config);

@@ -8,13 +8,19 @@
 #include "cluster/own_machine.h"
 #include "cluster/reach.h"
 #include "cluster/versioned.h"
+#include "protocol/crashes.h"
 
 bool cluster_has_leaders(const struct cluster *c) {
     return !c->config.protocol->leaderless || c->config.protocol->elects;
 }
 
+/* Its nodes are followers in name only: they have no quorum, and never elect. */
+static bool never_elects(const struct protocol *p) {
+    return !p->leaderless && !face_of(p)->leader && !protocol_votes(p);
+}
+
 const char *cluster_missing(const struct cluster *c) {
-    return cluster_has_leaders(c) ? "no leader: " : "";
+    return cluster_has_leaders(c) && !never_elects(c->config.protocol) ? "no leader: " : "";
 }
 
 uint16_t cluster_winner(struct cluster *c) {
@@ -56,7 +62,17 @@ static void presence_add(struct cluster *c, struct presence *s, uint16_t place, 
 
 /* Whether a single node can go on. What a user's code needs is not known. */
 static bool needs_no_quorum(const struct protocol *p) {
-    return p->values && !p->members && !p->user && !face_of(p)->needs_majority;
+    return p->watches || (p->values && !p->members && !p->user && !face_of(p)->needs_majority);
+}
+
+/* How many nodes a message may call needed; 0: no quorum is known. Whether a cluster is ready does not depend on this:
+ * for that, an unknown quorum counts as a majority. */
+static uint16_t needed_as_declared(const struct cluster *c, const struct presence *s) {
+    const struct protocol *p = c->config.protocol;
+    if (p->watches || never_elects(p)) return 0;
+    if (!p->user || c->config.quorum.kind != QUORUM_MAJORITY) return s->needed;
+    int left = p->model->states_crashes ? s->members - model_down(p->model->crashes, s->members) : 0;
+    return left < 2 ? 0 : left < s->needed ? (uint16_t)left : s->needed;
 }
 
 /* group 0: a cluster without shards. */
@@ -157,13 +173,19 @@ static size_t say_together(struct cluster *c, const struct presence *s, char *ou
     return at + text_format(out + at, size - at, " and reach each other");
 }
 
-/* No number of nodes is enough for all keys, or needed for one. True if any node takes requests. */
-static bool say_store(struct cluster *c, const struct presence *s, char *out, size_t size) {
+/* say_together, and what hinders messages between any two nodes. */
+static size_t say_links(struct cluster *c, const struct presence *s, char *out, size_t size) {
     char why[ERROR_TEXT_MAX / 4];
     size_t at = say_together(c, s, out, size);
     struct reach r = {s->usable, s->count, s->usable, s->count, 2};
     if (s->count > 1 && reach_obstacle(c, &r, why, sizeof why) > OBSTACLE_PARTITION)
         at += text_format(out + at, size - at, "; %s", why);
+    return at;
+}
+
+/* No number of nodes is enough for all keys, or needed for one. True if any node takes requests. */
+static bool say_store(struct cluster *c, const struct presence *s, char *out, size_t size) {
+    size_t at = say_links(c, s, out, size);
     text_format(out + at, size - at, "; each key needs a quorum of its own%s", s->why);
     return s->count;
 }
@@ -220,8 +242,18 @@ static bool say_acceptors(struct cluster *c, const struct presence *all, char *o
     return askers && most < s.needed;
 }
 
-/* As cluster_no_leader, for one group. */
-static bool say_unled(struct cluster *c, const struct presence *s, char *out, size_t size) {
+/* Replaces a text about a quorum that the protocol has not declared. */
+static void say_as_declared(struct cluster *c, const struct presence *s, char *out, size_t size) {
+    struct presence declared = *s;
+    declared.needed = needed_as_declared(c, s);
+    if (declared.needed == s->needed) return;
+    if (declared.needed && (say_too_few(c, &declared, out, size) || say_apart(c, &declared, s->leader, out, size)))
+        return;
+    size_t at = c->config.protocol->watches ? say_up(c, s, out, size) : say_links(c, s, out, size);
+    text_format(out + at, size - at, "%s", s->why);
+}
+
+static bool say_voters(struct cluster *c, const struct presence *s, char *out, size_t size) {
     const struct protocol *p = c->config.protocol;
     if (p->versioned) return say_store(c, s, out, size);
     if (say_acceptors(c, s, out, size)) return false;
@@ -241,7 +273,7 @@ static bool say_unled(struct cluster *c, const struct presence *s, char *out, si
     else if (cluster_winner(c))
         text_format(out + at, size - at, "; n%u was elected, but does not lead yet", cluster_winner(c));
     else if (p->elects)
-        text_format(out + at, size - at, "; one leads once it is asked to elect");
+        text_format(out + at, size - at, s->electing ? "; an election is under way" : "; elect() starts an election");
     else if (protocol_overseers(p))
         text_format(out + at, size - at, "; they wait for n%u to name a %s", s->members, face_of(p)->leader);
     else if (!p->leaderless && !s->electing)
@@ -252,12 +284,20 @@ static bool say_unled(struct cluster *c, const struct presence *s, char *out, si
     return p->leaderless;
 }
 
+/* As cluster_no_leader, for one group. */
+static bool say_unled(struct cluster *c, const struct presence *s, char *out, size_t size) {
+    bool ready = say_voters(c, s, out, size);
+    say_as_declared(c, s, out, size);
+    return ready;
+}
+
 /* "1 of 3 nodes are up, 2 are needed". False: nothing is known that keeps the leader from a quorum. */
 static bool say_leader_lacks(struct cluster *c, struct presence *s, char *out, size_t size) {
     if (c->remote || !protocol_votes(c->config.protocol)) return false;
     if (c->config.quorum.kind != QUORUM_MAJORITY) s->needed = quorum_rule_report(&c->config.quorum).write;
     if (!say_too_few(c, s, out, size) && !say_apart(c, s, s->leader, out, size)) return false;
     add_witness_advice(c, s, out, size);
+    say_as_declared(c, s, out, size);
     return true;
 }
 

@@ -52,8 +52,17 @@ static bool runs_machine(const struct protocol *p) {
 #define NO "a cluster with shards has no "
 #define WITHOUT_SHARDS "this needs a cluster with shards, and {protocol} has no shards; {others} can have them"
 #define WITHOUT_CACHES "{protocol} has no caches; {others} have them"
+#define ONLY_WATCHES(lacks) "{protocol} only detects failures, and " lacks ": crash a node, run the cluster, and read status()"
 
 static const struct refusal REFUSALS[] = {
+    INVALID(WATCHING, NO_DETECTOR, "{protocol} only runs a failure detector: leave out detector=none"),
+    WITH(PROPOSALS, WATCHING, ONLY_WATCHES("takes no proposals")),
+    WITH(CLIENTS, WATCHING, ONLY_WATCHES("has no clients")),
+    WITH(ELECTIONS, WATCHING, ONLY_WATCHES("chooses no node")),
+    WITH(CAMPAIGN, WATCHING,
+         "{protocol} has no property that a campaign could check, as any detector may suspect a node that is up: "
+         "measure detection_time in a sweep, or give detector= to the campaign of another protocol"),
+
     ONLY(SHARDS, protocol_shards,
          "{protocol} cannot be sharded; {others} can, because a shard needs a log with snapshots that a quorum commits"),
     WITH(SHARDS, CAPTURE,
@@ -218,6 +227,7 @@ static bool has_feature(const struct cluster *c, enum feature feature) {
     switch ((int)feature) {
     case FEATURE_BUILT_IN: return !p->user;
     case FEATURE_VERSIONED: return p->versioned;
+    case FEATURE_WATCHING: return p->watches;
     case FEATURE_SIMULATED: return !live;
     case FEATURE_LIVE: return live;
     case FEATURE_THREADS: return live && o->transport == TRANSPORT_INPROC;

@@ -11,6 +11,7 @@
     X(PROTOCOL, "other protocols")                                            \
     X(BUILT_IN, "a built-in protocol")                                        \
     X(VERSIONED, "a versioned store")                                         \
+    X(WATCHING, "a protocol that only detects failures")                      \
     X(SIMULATED, "a simulated cluster")                                       \
     X(LIVE, "a live cluster")                                                 \
     X(THREADS, "a live cluster of threads")                                   \
@@ -91,6 +92,7 @@
     X(STEP, "`step`")                                                         \
     X(UNDER_WAY, "`under_way`")                                               \
     X(MANY_RUNS, "campaigns, sweeps and comparisons")                         \
+    X(CAMPAIGN, "campaigns")                                                  \
     X(SWEEP, "sweeps")
 
 #define X(id, name) FEATURE_##id,

@@ -51,7 +51,7 @@ json_t *play_protocol(const struct protocol *p) {
         json_pack("{s:b, s:b, s:b, s:b, s:o, s:o}", "row", f->in_a_row, "own", p->user != NULL, "clients",
                   play_has_clients(p), "keyed", p->versioned || protocol_operations(p), "names", names, "bugs", bugs);
     play_put(face, "name", p->name);
-    play_put(face, "takes", p->elects ? "elect" : f->transacts ? "transact" : "propose");
+    play_put(face, "takes", p->watches ? "" : p->elects ? "elect" : f->transacts ? "transact" : "propose");
     play_put(face, "table", f->table);
     play_put(face, "story", f->story);
     play_put(face, "leader", f->leader);

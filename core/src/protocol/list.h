@@ -12,6 +12,7 @@
 #include "protocol/bully/messages.h"
 #include "protocol/chain_replication/messages.h"
 #include "protocol/floodset/messages.h"
+#include "protocol/heartbeat/messages.h"
 #include "protocol/multi_paxos/messages.h"
 #include "protocol/null/messages.h"
 #include "protocol/paxos/messages.h"
@@ -41,7 +42,8 @@
     P(X, timestamp, TIMESTAMP) \
     P(X, bully, BULLY) \
     P(X, ring, RING) \
-    P(X, null, NULL)
+    P(X, null, NULL) \
+    P(X, heartbeat, HEARTBEAT)
 
 /* Messages that are the same for every protocol. */
 #define NODE_MESSAGES(M) \

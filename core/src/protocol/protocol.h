@@ -351,6 +351,7 @@ struct fault_model {
     struct node_list never_fail;
     bool late_timers; /* a node may take any number of steps before a timer fires that is due */
     /* Of a custom protocol. */
+    bool states_crashes;      /* the user gave `crashes`; otherwise it is only a default, and no quorum is known */
     bool all_may_crash;       /* and restart; `crashes` then bounds only the liveness test */
     bool recovers_from_peers; /* a restarted node is recovering, and counts as down, until it reports a role */
 };
@@ -547,6 +548,7 @@ struct protocol {
     bool values;     /* it decides values and runs no machine: clients propose, and are told what was decided */
     bool elects;     /* a proposal asks for an election, and is told the leader (text) and its epoch (term) */
     bool versioned;  /* it keeps versions of keys and runs no machine: clients send protocol/version_request.h */
+    bool watches;    /* it only runs a failure detector, which it has by default, and takes no requests */
     /* If it compares proposed values: whether it would put these two numbers in the wrong order. May be NULL. */
     bool (*misorders)(const void *options, struct bytes less, struct bytes greater);
     struct option_table options;

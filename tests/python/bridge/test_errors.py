@@ -157,7 +157,7 @@ def test_protocols_that_need_no_leader_do_not_miss_one():
         with pytest.raises(q.OperatingError, match=r"^0 of 3 nodes are up"):
             c.propose(b"x", timeout=1)
     with q.Cluster("bully", nodes=3) as c:
-        with pytest.raises(q.NoLeaderError, match="one leads once it is asked to elect"):
+        with pytest.raises(q.NoLeaderError, match=r"elect\(\) starts an election"):
             c.wait_leader(timeout=1)
         with pytest.raises(q.UnsupportedError, match="bully elects and runs no state machine"):
             c.load(machine="kv", operations=5)

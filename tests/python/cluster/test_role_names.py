@@ -55,7 +55,7 @@ def test_the_winner_is_the_leader_before_it_knows(protocol, role):
     for seed in range(1, 9):
         c = q.Cluster(protocol, nodes=4, seed=seed)
         said = str(c.elect(1))
-        assert "asked to elect" not in str(c.status())
+        assert "starts an election" not in str(c.status())
         c.crash(role)
         (hit,) = shown(c, "down")
         assert (f"n{hit} was elected" in said) == (role == "leader")

@@ -162,4 +162,12 @@ pages["versions"] = function()
    print(c:status())
 end
 
+pages["heartbeat"] = function()
+   local c = q.cluster { protocol = "heartbeat", nodes = 3, detector_interval = 1, detector_timeout = 3 }
+   c:crash(3, { at = 1.5 })
+   c:loss(1, { 2, 1 }, { at = 1.5 })
+   c:run(5)
+   print(c:status())
+end
+
 return pages

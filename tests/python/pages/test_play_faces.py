@@ -54,6 +54,7 @@ FACES = {
     "timestamp&touch=elect~1@1&at=50": ("leader, timestamp 0", "request, reply: timestamp 0, result"),
     "bully&touch=crash~5@10,elect~2@20&at=300": ("coordinator, follows n4", "election, answer, coordinator"),
     "ring&touch=elect~1@1&at=90": ("leader, non-participant, elected: n5", "election(5), elected(5)"),
+    "heartbeat&touch=crash~5@10&at=200": ("suspects n5, suspected, trusted", "heartbeat"),
 }
 
 

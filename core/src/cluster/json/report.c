@@ -174,6 +174,16 @@ static void add_summary(struct cluster *c, const char *headline, size_t warnings
     buffer_free(&text);
 }
 
+/* In seconds. The option detector_timeout is 0 by default, and the detector then derives its own value. */
+static void add_detector_times(const struct detectors_config *d, json_t *status) {
+    const struct detector_options *o = &d->options;
+    int64_t silence = o->timeout_ns ? o->timeout_ns : o->interval_ns * o->nodes;
+    int64_t ns = d->kind == DETECTOR_PHI ? o->pause_ns : d->kind == DETECTOR_NFD_E ? o->shift_ns : silence;
+    if (!d->on) return;
+    json_object_set_new(status, "detector_interval", seconds_value(d->interval_ns));
+    json_object_set_new(status, "detector_timeout", seconds_value(ns));
+}
+
 const char *report_status(struct cluster *c) {
     char why[ERROR_TEXT_MAX] = "", headline[2 * ERROR_TEXT_MAX], disks[ERROR_TEXT_MAX / 2];
     uint16_t leader = cluster_number(c, c->class->leader(c->runtime));
@@ -186,8 +196,7 @@ const char *report_status(struct cluster *c) {
     if (led)
         snprintf(headline, sizeof headline, "n%u leads", leader);
     else
-        snprintf(headline, sizeof headline, "%s%s", cluster_has_leaders(c) && !(sharded && ready) ? "no leader: " : "",
-                 why);
+        snprintf(headline, sizeof headline, "%s%s", sharded && ready ? "" : cluster_missing(c), why);
     size_t warnings = strlen(headline);
     if (moving && !ready) add_words(headline, sizeof headline, slots);
     if (leader && cluster_one_copy(c))
@@ -217,6 +226,7 @@ const char *report_status(struct cluster *c) {
     if (c->config.protocol->elects || worded) put_bool(root, "outcomes", true);
     if (!revision_has(c->config.options.revision, BEHAVIOUR_FAIR_TURNS)) put_bool(root, "long_turns", true);
     add_summary(c, headline, warnings, root);
+    add_detector_times(&c->config.watch, root);
     if (c->remote) add_diverged(c, root);
     if (sharded) json_object_set_new(root, "shards", cluster_shards(c));
     add_periods(c->config.protocol, json_object_get(root, "shards"));
@@ -227,6 +237,17 @@ const char *report_status(struct cluster *c) {
 
 static void inspect_field(void *context, const char *name, const char *value) {
     put_text(context, name, value);
+}
+
+/* The node's cells in the status, as further fields. The first cell is its role, which the status has as data. */
+static void add_columns(struct cluster *c, uint16_t place, json_t *fields) {
+    json_t *node = node_value(c, place, NULL), *cell;
+    size_t i;
+    json_array_foreach(json_object_get(node, "cells"), i, cell) {
+        const char *column = text_of(json_array_get(cell, 0));
+        if (i && !json_object_get(fields, column)) json_object_set(fields, column, json_array_get(cell, 1));
+    }
+    json_decref(node);
 }
 
 void report_no_state(struct cluster *c, uint16_t node, struct error *e) {
@@ -248,6 +269,7 @@ const char *report_inspect(struct cluster *c, uint16_t node, struct error *e) {
         report_no_state(c, node, e);
         return NULL;
     }
+    if (face_of(c->config.protocol)->node) add_columns(c, place, root);
     return dump_value(root, &c->text, 15);
 }
 

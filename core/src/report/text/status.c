@@ -2,6 +2,7 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "report/text/report.h"
 #include "report/text/words.h"
 
@@ -178,6 +179,21 @@ static void write_shards(struct sheet *s, const json_t *shards) {
     sheet_table_end(s, true);
 }
 
+/* Users mistake the protocol's heartbeats and the clients' timeout for the detector's, so this names the options. */
+static void write_detector(struct sheet *s, const json_t *r) {
+    const char *kind = text_at(json_object_get(r, "options"), "detector");
+    const char *meaning = !strcmp(kind, "phi")     ? " (a pause that is added to the adaptive timeout)"
+                          : !strcmp(kind, "nfd-e") ? " (the margin after a heartbeat is expected)"
+                                                   : "";
+    char timeout[128] = "detector_timeout is not used, because the timeout adapts";
+    if (!json_is_number(json_object_get(r, "detector_timeout"))) return;
+    if (!text_lists("phi-exponential bertier", kind))
+        text_format(timeout, sizeof timeout, "detector_timeout is %s%s",
+                    seconds_words(real_at(r, "detector_timeout")).text, meaning);
+    sheet_line(s, "detector=%s: detector_interval is %s, %s", *kind == '{' ? "mixture" : kind,
+               seconds_words(real_at(r, "detector_interval")).text, timeout);
+}
+
 void write_status(struct sheet *s, const json_t *r) {
     const json_t *nodes = json_object_get(r, "nodes"), *shards = json_object_get(r, "shards");
     struct shape shape = shape_of(r);
@@ -192,6 +208,7 @@ void write_status(struct sheet *s, const json_t *r) {
         json_array_foreach(nodes, i, n) if (!has(n, "removed")) write_node(s, n, &shape);
         sheet_table_end(s, true);
     }
+    write_detector(s, r);
     write_busiest(s, r);
     write_troubles(s, nodes);
     write_injected(s, nodes);

@@ -157,6 +157,7 @@ static qrt_status try_first(struct campaign_arguments *c, const struct protocol 
                          c->request.protocol->name, c->request.protocol->model->assumes);
     struct cluster *first = arguments_cluster(c, 0);
     qrt_status s = first ? cluster_refuses(first, FEATURE_MANY_RUNS, e) : QRT_OK;
+    if (first && !s) s = cluster_refuses(first, FEATURE_CAMPAIGN, e);
     cluster_free(first);
     if (s) return s;
     spec_draw(&spec, &c->request, c->first);

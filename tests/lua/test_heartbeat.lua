@@ -1,0 +1,49 @@
+-- Heartbeats by themselves, one decision, and a truthful status in Lua: the same words as in Python.
+local lu = require "luaunit"
+local q = require "quorate"
+
+TestHeartbeat = {}
+
+function TestHeartbeat:test_a_crashed_node_is_suspected()
+   local c <close> = q.cluster { protocol = "heartbeat", detector_interval = 1 }
+   c:crash(3, { at = 1.5 })
+   c:run(5)
+   lu.assertEquals(c:node(1).suspects, { 3 })
+   lu.assertEquals(c:status().detector_timeout, 3)
+   lu.assertStrContains(tostring(c:status()), "detector_interval is 1 s, detector_timeout is 3 s")
+end
+
+function TestHeartbeat:test_a_guess_leads_to_the_detector()
+   lu.assertErrorMsgContains("detector_interval", function()
+      assert(q.cluster { protocol = "raft", detector = "timeout", heartbeat = 1 })
+   end)
+end
+
+function TestHeartbeat:test_a_proposal_is_refused()
+   local c <close> = q.cluster { protocol = "heartbeat" }
+   lu.assertErrorMsgContains("only detects failures", function() assert(c:propose "x") end)
+end
+
+TestDecisions = {}
+
+function TestDecisions:test_one_instance_decides_once()
+   for _, protocol in ipairs { "paxos", "floodset", "benor" } do
+      local c <close> = q.cluster { protocol = protocol, instances = 1 }
+      assert(c:propose("b", { node = 1 }))
+      c:run(1)
+      lu.assertEquals(assert(c:propose("a", { node = 2 })).answer, "b")
+      lu.assertErrorMsgContains("instances=1", function() assert(c:propose("a", { instance = 1 })) end)
+   end
+end
+
+function TestDecisions:test_the_columns_of_a_commit()
+   local c <close> = q.cluster { protocol = "2pc" }
+   assert(c:transaction { 1, 2, 3 })
+   c:run(0.1)
+   lu.assertNil(c:node(2).vote)
+   lu.assertEquals({ c:inspect(2).vote, c:inspect(2).state }, { "yes", "committed" })
+   c:crash(2, { disk = "wiped" })
+   lu.assertStrContains(c:status().summary, "commit lost from the disk at n2")
+end
+
+os.exit(lu.LuaUnit.run(), true) -- closes the state, so that what leaks is seen

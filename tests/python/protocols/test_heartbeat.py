@@ -1,0 +1,92 @@
+"""Failure detection by itself, and what a status says about any detector."""
+
+import re
+
+import pytest
+import quorate as q
+
+DETECTORS = ["timeout", "polling", "phi", "phi-exponential", "nfd-e", "bertier", "threshold", "mixture"]
+FOREIGN = re.compile("leader|follower|quorum|election|needed")
+
+
+@pytest.mark.parametrize("detector", DETECTORS)
+def test_every_detector_suspects_the_crashed_until_they_return(detector):
+    c = q.Cluster("heartbeat", nodes=5, detector=detector)
+    c.run(0.5)
+    c.crash([3, 4, 5])
+    c.run(1)
+    assert c.node(1).suspects == (3, 4, 5) and c.status().ready
+    assert [c.inspect(1)[f"n{peer}.suspected"] for peer in (2, 3)] == ["0", "1"]
+    assert not FOREIGN.search(f"{c.status()} {c.node(1)} {c.diagnose()}")
+    c.restart([3, 4, 5])
+    c.run(0.5)
+    assert [node.suspects for node in c.status().nodes] == [()] * 5
+
+
+@pytest.mark.parametrize("nodes", [3, pytest.param(50, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("timeout", [0, 2.5])
+def test_the_status_has_the_times_that_the_detector_uses(nodes, timeout):
+    """The last heartbeat of the crashed node leaves at 2 s."""
+    c = q.Cluster("heartbeat", nodes=nodes, detector_interval=1, detector_timeout=timeout)
+    status = c.status()
+    assert (status.detector_interval, status.detector_timeout) == (1, timeout or nodes)
+    c.crash(2, at=2.5)
+    c.run(2 + status.detector_timeout - 0.01)
+    assert c.node(1).suspects == ()
+    c.run(0.02)
+    assert c.node(1).suspects == (2,)
+
+
+@pytest.mark.parametrize(
+    ("detector", "timeout"),
+    [
+        ("timeout", "is 60 ms"),
+        ("nfd-e", "is 40 ms (the margin"),
+        ("phi", "is 0 s (a pause"),
+        ("bertier", "is not used"),
+    ],
+)
+def test_the_status_names_the_options_of_the_detector(detector, timeout):
+    text = str(q.Cluster("raft", detector=detector).status())
+    assert f"detector={detector}: detector_interval is 20 ms, detector_timeout {timeout}" in text
+
+
+def test_without_a_detector_the_status_has_no_times():
+    status = q.Cluster("raft").status()
+    assert status.detector_timeout is None and "detector" not in str(status)
+
+
+@pytest.mark.parametrize("call", ["propose('x')", "elect()", "client()", "load(duration=1)"])
+def test_requests_are_refused_with_advice(call):
+    with pytest.raises(q.UnsupportedError, match=r"only detects failures.*crash a node") as refusal:
+        eval(f"c.{call}", {"c": q.Cluster("heartbeat")})
+    assert not FOREIGN.search(str(refusal.value))
+
+
+def test_what_would_do_nothing_is_refused():
+    with pytest.raises(q.QuorateError, match="leave out detector=none"):
+        q.Cluster("heartbeat", detector="none")
+    with pytest.raises(q.UnsupportedError, match="measure detection_time in a sweep"):
+        q.campaign("heartbeat", seeds=1)
+    with pytest.warns(UserWarning, match="set detector_timeout"):
+        q.Cluster("heartbeat", timeout=3)
+
+
+@pytest.mark.parametrize("guess", ["interval", "heartbeat", "heartbeat_period"])
+@pytest.mark.parametrize("setup", [{"protocol": "heartbeat"}, {"protocol": "raft", "detector": "phi"}], ids=str)
+def test_a_guess_beside_a_detector_leads_to_its_options(guess, setup):
+    with pytest.raises(q.OptionError, match=r"detector_interval.*detector_timeout"):
+        q.Cluster(**{guess: 1}, **setup)
+
+
+def test_without_a_detector_a_guess_leads_to_the_protocol():
+    with pytest.raises(q.OptionError, match="did you mean 'heartbeat_interval'"):
+        q.Cluster("raft", heartbeat=1)
+
+
+@pytest.mark.slow
+def test_a_sweep_measures_the_timeout():
+    over = {"detector_timeout": [0.1, 0.3]}
+    plan = q.Plan().crash(3, at=0.5)
+    found = q.sweep("heartbeat", over=over, plan=plan, time=1, seeds=1, jobs=1, measure=["detection_time"])
+    assert list(found["detection_time"]) == pytest.approx([0.1, 0.3], abs=0.021)
