@@ -41,7 +41,7 @@ function TestDecisions:test_the_columns_of_a_commit()
    assert(c:transaction { 1, 2, 3 })
    c:run(0.1)
    lu.assertNil(c:node(2).vote)
-   lu.assertEquals({ c:inspect(2).vote, c:inspect(2).state }, { "yes", "committed" })
+   lu.assertEquals(c:node(2).cells[2], { "vote", "yes" })
    c:crash(2, { disk = "wiped" })
    lu.assertStrContains(c:status().summary, "commit lost from the disk at n2")
 end

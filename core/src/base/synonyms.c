@@ -164,7 +164,7 @@ static const struct {
     {"unavailable", "downtime outage"},
     {"commit", "commit_index committed"},
     {"applied", "last_applied applied_index"},
-    {"last", "last_index last_log_index writes"},
+    {"last", "last_index last_log_index"},
     {"vote", "voted_for"},
     {"term", "current_term epoch view"},
     {"up", "alive running"},

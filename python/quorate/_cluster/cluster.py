@@ -1108,7 +1108,7 @@ class Cluster(Faults, Led, ClusterSlips):
             return {name: shown(own, one) for name, one in named.items()}
 
     def inspect(self, node: NodeName) -> dict[str, str]:
-        """A running node's own fields and status columns, as text. Raises NodeDownError, NotFoundError."""
+        """The protocol's own fields of one running node, as text. Raises NodeDownError, NotFoundError."""
         return dict(self._handle.json(lib.qrt_cluster_inspect, self._id(node)))
 
     def balance(self, by: str = "load") -> ShardBalance:

@@ -107,11 +107,14 @@ class NodeStatus(Report, kind="node"):
         return vars(self)[name]
 
     def _hint(self, name: str) -> str:
-        """Leads from a column of the status to `inspect`, except from that for `last` in custom protocols."""
+        """A column of the status may be no field."""
         usual = super()._hint(name)
-        if name == "writes" or name not in [column for column, _ in self._data().get("cells", ())]:
+        if name not in [column for column, _ in self._data().get("cells", ())]:
             return usual
-        return f"; this column of the status is c.inspect({self.node})[{name!r}]{usual}"
+        return (
+            f"; the text of this column is dict(c.node({self.node}).cells)[{name!r}], "
+            f"and c.inspect({self.node}) has the protocol's own fields{usual}"
+        )
 
     __iter__ = None  # `__getitem__` must not make it look like a list of nodes
 

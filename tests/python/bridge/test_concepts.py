@@ -9,7 +9,7 @@ from checkout import ROOT
 from lua_support import run_lua
 
 GUESSES = [  # in Python, in Lua, and a part of the answer
-    ('q.Cluster("heartbeat")', 'q.cluster { "heartbeat" }', 'detector="timeout"'),
+    ('q.Cluster("detector")', 'q.cluster { "detector" }', 'the protocol "heartbeat"'),
     ('q.Cluster("phi")', 'q.cluster { "phi" }', 'detector="phi"'),
     ("q.Cluster(checkpoint_interval=1)", "q.cluster { checkpoint_interval = 1 }", "snapshot_threshold"),
     ("q.Cluster(delay=[[0, 1], [1, 0]])", "q.cluster { delay = { { 0, 1 }, { 1, 0 } } }", "Topology"),

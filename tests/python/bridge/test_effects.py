@@ -21,7 +21,7 @@ from checkout import ROOT
 from lua_support import lua_environment
 from sizes import LONG_FORM, sized
 
-PROTOCOLS = [protocol["name"] for protocol in q.protocols()]
+PROTOCOLS = [p["name"] for p in q.protocols() if p["name"] != "heartbeat"]  # which takes no load
 STORES = {
     "raft",
     "multi-paxos",

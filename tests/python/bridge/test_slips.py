@@ -9,7 +9,7 @@ from checkout import ROOT
 from lua_support import run_lua
 from quorate.cli import main
 
-PROTOCOLS = [protocol["name"] for protocol in q.protocols() if protocol["name"] != "null"]
+PROTOCOLS = [p["name"] for p in q.protocols() if p["name"] not in ("null", "heartbeat")]
 FIVE = q.Topology({"a": [1, 2, 3], "b": [4, 5]}, {"a": {"b": "2ms"}})
 
 

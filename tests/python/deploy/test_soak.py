@@ -34,7 +34,7 @@ def test_a_short_soak_with_everything_mixed():
     assert "every acknowledged write is there" in str(done)
 
 
-OTHERS = [(str(p["name"]), {}) for p in q.protocols() if p["name"] not in ("raft", "null")]
+OTHERS = [(str(p["name"]), {}) for p in q.protocols() if p["name"] not in ("raft", "null", "heartbeat")]
 FORMS = [("2pc", {"form": form}) for form in ("presumed-nothing", "participant-initiated", "presumed-commit")]
 MODES = [("primary-backup", {"mode": mode}) for mode in ("semi-sync", "async")]
 

@@ -160,7 +160,7 @@ class Generator(Grammar):
 
     def __init__(self, seed):
         super().__init__(seed)
-        others = [p["name"] for p in q.protocols() if p["name"] != "null"]
+        others = [p["name"] for p in q.protocols() if p["name"] not in ("null", "heartbeat")]
         self.protocol = self.random.choice([*LOGS * 6, *STORES, *others, "Gossip", "Gossip"])
         self.cluster = self.choose_options()
         self.machine = MACHINES[self.cluster.named.get("machine", "'kv'")]

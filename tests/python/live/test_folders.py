@@ -71,6 +71,7 @@ def test_every_option_says_whether_it_may_change(protocol):
 # Other values where twice the default would not do. None: set by the test, or only for simulations.
 OTHER = {
     **dict.fromkeys(("runtime", "disk", "data", "network", "spread")),
+    "instances": 1000,
     "nodes": 4, "spares": 1, "shards": 2, "replicas": 2, "machine": "register", "quorum": "all",
     "log": "error", "metrics": 0, "memory": "1GiB", "timeout": PATIENCE + 1, "detector": "timeout",
     "detector_limits": "memory=0.95", "copies": 2, "read_quorum": 1, "write_quorum": 1, "acceptors": 2,

@@ -99,7 +99,7 @@ def test_faults_are_what_the_system_knows_them_by():
         assert c.check().verdict == "ok"
 
 
-ANSWERING = [str(p["name"]) for p in q.protocols() if p["name"] != "null"]  # null only passes messages on
+ANSWERING = [str(p["name"]) for p in q.protocols() if p["name"] not in ("null", "heartbeat")]
 
 
 @pytest.mark.slow

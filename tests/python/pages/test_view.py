@@ -19,7 +19,7 @@ from quorate._results.trace import COLUMNS
 from quorate.cli import main
 from viewing import model_of
 
-PROTOCOLS = [row["name"] for row in q.protocols() if row["name"] != "null"]
+PROTOCOLS = [row["name"] for row in q.protocols() if row["name"] not in ("null", "heartbeat")]
 
 
 @pytest.fixture(scope="module")

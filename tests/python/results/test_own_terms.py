@@ -6,7 +6,7 @@ import pytest
 import quorate as q
 from live_support import by_hand, eventually
 
-PROTOCOLS = [p["name"] for p in q.protocols() if p["name"] != "null"]
+PROTOCOLS = [p["name"] for p in q.protocols() if p["name"] not in ("null", "heartbeat")]
 CONSENSUS = ["paxos", "benor", "floodset"]
 
 

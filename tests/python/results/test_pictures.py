@@ -13,7 +13,7 @@ import quorate as q
 from browser import Browser
 from checkout import ROOT
 
-PROTOCOLS = [row["name"] for row in q.protocols() if row["name"] != "null"]
+PROTOCOLS = [row["name"] for row in q.protocols() if row["name"] not in ("null", "heartbeat")]
 LESSONS = [path for path in (ROOT / "examples/course").glob("*.ipynb") if b'.trace"' in path.read_bytes()]
 
 TEXTS = """(() => {

@@ -1,5 +1,7 @@
 """A status claims nothing that a crash can take back, and no quorum that a protocol lacks."""
 
+import re
+
 import pytest
 import quorate as q
 
@@ -40,9 +42,7 @@ def test_no_crash_takes_back_what_is_shown(protocol, options, refuse):
     for _ in steps(c, 0.01):
         for node, state in states(c).items():
             shown.add(state)
-            fields = c.inspect(node)
-            assert fields["state"] == state
-            assert (fields["committed"] == "1") == (state == "committed")
+            assert (c.inspect(node)["committed"] == "1") == (state == "committed")
             if state not in ("committed", "aborted"):
                 continue
             for victims in ([node], list(c.nodes)):
@@ -129,12 +129,9 @@ def test_each_column_can_be_read(protocol):
     for column, text in cells(c, 2).items():
         if hasattr(c.node(2), column):
             continue
-        with pytest.raises(AttributeError) as error:
+        with pytest.raises(AttributeError, match=r"c\.inspect\(2\)") as error:
             getattr(c.node(2), column)
-        if column == "writes":
-            assert "did you mean 'last'" in str(error.value)
-        else:
-            assert f"c.inspect(2)[{column!r}]" in str(error.value) and c.inspect(2)[column] == text
+        assert eval(re.search(r"dict\(.*?\]", str(error.value))[0], {"c": c}) == text
 
 
 @pytest.mark.parametrize(

@@ -128,7 +128,8 @@ def test_nothing_that_happens_is_called_impossible(protocol):
         try:
             c.load(clients=2, duration=2, think=0.05, wait=False)
         except q.UnsupportedError:
-            c.load(clients=2, duration=2, think=0.05, wait=False, machine="values")
+            if protocol != "heartbeat":
+                c.load(clients=2, duration=2, think=0.05, wait=False, machine="values")
         c.run(2)
         assert not [row for row in c.check().directives if row["impossible"] and row["happened"]]
         for kind in {e.text.split()[3] for e in c.trace if e.kind == "send"}:

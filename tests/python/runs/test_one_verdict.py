@@ -9,7 +9,7 @@ from quorate._bridge.ffi import ffi, lib
 from quorate.cli import main
 from sizes import LONG_FORM, sized
 
-PROTOCOLS = [p["name"] for p in q.protocols()]
+PROTOCOLS = [p["name"] for p in q.protocols() if p["name"] != "heartbeat"]  # which has no campaigns
 # Seeds beyond the fault model at which only a property of the run's end is violated.
 AT_THE_END = {"raft": (57, "progress"), "versions": (45, "convergence")}
 

@@ -239,17 +239,6 @@ static void inspect_field(void *context, const char *name, const char *value) {
     put_text(context, name, value);
 }
 
-/* The node's cells in the status, as further fields. The first cell is its role, which the status has as data. */
-static void add_columns(struct cluster *c, uint16_t place, json_t *fields) {
-    json_t *node = node_value(c, place, NULL), *cell;
-    size_t i;
-    json_array_foreach(json_object_get(node, "cells"), i, cell) {
-        const char *column = text_of(json_array_get(cell, 0));
-        if (i && !json_object_get(fields, column)) json_object_set(fields, column, json_array_get(cell, 1));
-    }
-    json_decref(node);
-}
-
 void report_no_state(struct cluster *c, uint16_t node, struct error *e) {
     struct node_view v = {0};
     uint16_t place = cluster_place(c, node, e);
@@ -269,7 +258,6 @@ const char *report_inspect(struct cluster *c, uint16_t node, struct error *e) {
         report_no_state(c, node, e);
         return NULL;
     }
-    if (face_of(c->config.protocol)->node) add_columns(c, place, root);
     return dump_value(root, &c->text, 15);
 }
 
