@@ -405,8 +405,8 @@
 ---@field nodes quorate.NodeStatus[]
 ---@field counts table
 ---@field options table
----@field detector_interval? number
----@field detector_timeout? number
+---@field detector_interval number?
+---@field detector_timeout number?
 
 ---@class quorate.NodeStatus
 ---@field node integer

@@ -73,7 +73,7 @@ def test_what_would_do_nothing_is_refused():
 
 
 @pytest.mark.parametrize("guess", ["interval", "heartbeat", "heartbeat_period"])
-@pytest.mark.parametrize("setup", [{"protocol": "heartbeat"}, {"protocol": "raft", "detector": "phi"}], ids=str)
+@pytest.mark.parametrize("setup", [{"protocol": "heartbeat"}, {"detector": "phi"}], ids=str)
 def test_a_guess_beside_a_detector_leads_to_its_options(guess, setup):
     with pytest.raises(q.OptionError, match=r"detector_interval.*detector_timeout"):
         q.Cluster(**{guess: 1}, **setup)

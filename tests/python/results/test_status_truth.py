@@ -82,7 +82,9 @@ def test_a_commit_that_a_bug_sends_too_early_is_not_durable_either():
 
 @pytest.mark.parametrize("protocol", ["2pc", "3pc"])
 @pytest.mark.parametrize("node", [1, 2])
-@pytest.mark.parametrize(("disk", "state"), [("wiped", "lost from the disk"), ("damaged", "on a damaged disk")])
+@pytest.mark.parametrize(
+    ("disk", "state"), [("wiped", "lost from the disk"), ("damaged", "on a damaged disk")]
+)
 def test_a_lost_decision_is_called_so(protocol, node, disk, state):
     c = q.Cluster(protocol)
     c.transaction([1, 2, 3])
