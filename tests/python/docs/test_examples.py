@@ -29,6 +29,8 @@ def test_example(script: Path, tmp_path: Path):
     assert done.returncode == 0, done.stderr
     if script.stem == "live_counter":  # a counter decides no values
         assert "nothing to judge" in done.stdout
+    elif script.stem == "heartbeat":  # it has no property to check
+        assert "suspects the paused n2" in done.stdout and "trusts the paused n2" in done.stdout
     else:
         assert "ok" in done.stdout.split()
     right, _, wrong = done.stdout.partition("if reads do not write back:")  # only the register has that part

@@ -6,10 +6,11 @@ import random
 import pytest
 import quorate as q
 
-pytestmark = pytest.mark.parametrize("protocol", ["paxos", "floodset", "benor"])
+each_protocol = pytest.mark.parametrize("protocol", ["paxos", "floodset", "benor"])
 
 
 @pytest.mark.parametrize("limit", [1, 3, 30])
+@each_protocol
 def test_later_proposals_get_the_last_decision(protocol, limit):
     c = q.Cluster(protocol, instances=limit)
     assert all(c.propose(f"v{i}", node=1).chosen for i in range(1, limit + 1))
@@ -19,6 +20,7 @@ def test_later_proposals_get_the_last_decision(protocol, limit):
     assert c.check().verdict == "ok"
 
 
+@each_protocol
 def test_a_node_that_missed_the_decision_answers_with_it(protocol):
     c = q.Cluster(protocol, instances=1)
     c.crash(3)
@@ -29,6 +31,7 @@ def test_a_node_that_missed_the_decision_answers_with_it(protocol):
     assert c.propose("a", node=3).answer == b"b"
 
 
+@each_protocol
 def test_the_decision_outlives_a_rolling_restart(protocol):
     c = q.Cluster(protocol, instances=1)
     c.propose("b", node=1)
@@ -41,6 +44,7 @@ def test_the_decision_outlives_a_rolling_restart(protocol):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("limit", [1, 2])
+@each_protocol
 def test_crashes_at_any_moment_add_no_decision(protocol, limit):
     """One node at a time crashes in the middle of a step, while all nodes get proposals."""
     for seed in range(40):
@@ -61,12 +65,31 @@ def test_crashes_at_any_moment_add_no_decision(protocol, limit):
 
 
 @pytest.mark.slow
+@each_protocol
 def test_a_campaign_passes(protocol):
     assert q.campaign(protocol, seeds=10, jobs=1, instances=1).ok
 
 
+@each_protocol
 def test_a_guess_leads_to_the_option(protocol):
     with pytest.raises(q.OptionError, match="instances=1"):
         q.Cluster(protocol, instance=1)
     with pytest.raises(TypeError, match="instances=1"):
         q.Cluster(protocol).propose("a", instance=1)
+
+
+def test_an_instance_without_a_value_does_not_count():
+    """The only two nodes that know the first value crash while they send, and return."""
+    instances = set()
+    for first in (1, 2):
+        for second in (1, 2, 3):
+            c = q.Cluster("floodset", nodes=5, faults=2, instances=1)
+            c.crash(1, effect=first, for_=0.01)
+            c.crash(2, effect=second, for_=0.01)
+            c.propose_later("a", node=1)
+            c.run(0.5)
+            result = c.propose("b", node=3)
+            c.run(0.3)
+            assert {c.propose("z", node=node).answer for node in c.nodes} == {result.answer}
+            instances.add(result.index)
+    assert instances == {1, 2}

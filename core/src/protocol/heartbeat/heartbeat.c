@@ -1,5 +1,5 @@
 /* Failure detection by itself (Chandra and Toueg 1996). The node's detectors send the heartbeats and suspect
- * (node/detectors.h). This protocol only remembers whom they suspect, so that its face can show it.
+ * (node/detectors.h). This protocol only remembers the suspected peers, so that its face can show them.
  *
  * Invariant: a node never suspects itself. */
 #include <stdlib.h>
