@@ -1037,6 +1037,8 @@ QRT_API bool qrt_reply_known(qrt_reply *r, const uint8_t *key, size_t size);
 /* Says where your code has failed, right before this thread reports that failure. Shrinking then keeps the same type
  * and place, which may be any strings. type: of the exception; NULL: an assertion has failed. */
 QRT_API void qrt_failed_at(const char *type, const char *place);
+/* Describes the same failure for qrt_cluster_raised. place: the file and the line, for people. Each may be NULL. */
+QRT_API void qrt_failed_with(const char *function, const char *type, const char *message, const char *place);
 /* What violates a campaign's property that gave this answer; "": it holds. Thread-local. May set qrt_last_warning. */
 QRT_API const char *qrt_returned_violation(const char *property, qrt_returned what, const char *text);
 
@@ -1732,6 +1734,11 @@ QRT_API void qrt_node_traceback(const char *text);
 /* Errors that your code raised on the nodes of a live cluster, in full: ["...", ..]. In a simulated cluster, your
  * callbacks have seen them already. */
 QRT_API const char *qrt_cluster_tracebacks(qrt_cluster *c);
+/* A notice for standard error: an error of your code has crashed a node. NULL: there is no further one. A cluster and
+ * its forks give one notice for each type and place of an error; runs of campaigns, sweeps and replays give none.
+ * said: NULL, or a message that the user gets anyway; an error that it quotes is skipped. c NULL: the error for which
+ * this thread's last constructor has failed. Thread-local. */
+QRT_API const char *qrt_cluster_raised(qrt_cluster *c, const char *said);
 
 /* For campaigns whose parts run in other processes. qrt_campaign_part: what has run, as text. qrt_campaign_add enters
  * it into a campaign of the same spec that has those seeds, as if it had run them. All parts together give the report

@@ -58,17 +58,18 @@ static qrt_status make(qrt_cluster **out, const char *protocol, const qrt_option
     *out = NULL;
     struct own_machine *own = machine ? own_machine_new(machine, launch, &e) : NULL;
     if (e.status) return last_error_set(&e);
-    struct cluster_extras extras = {.launch = own_machine_launch(own)};
+    struct cluster_extras extras = {.launch = own_machine_launch(own), .raised = own ? raised_new() : NULL};
 #ifdef __wasi__
     extras.of_run_file = true; /* an address of the page is a stored run, too */
 #endif
     struct cluster *c = cluster_new_with(protocol, options, count, own_machine_class(own), &extras, &e);
     if (!c) {
         own_machine_free(own);
-        return last_error_set(&e);
+        return abi_cannot_start(extras.raised, &e);
     }
     cluster_warning(c);
     *out = abi_cluster_wrap(c, own_code_of(NULL, own));
+    (*out)->own.raised = extras.raised;
     return QRT_OK;
 }
 

@@ -17,6 +17,7 @@ struct own_code {
     struct own_script *script;   /* NULL: a built-in protocol */
     struct own_machine *machine; /* NULL: a built-in one */
     int *references;             /* NULL: it has neither */
+    struct raised_log *raised;   /* NULL: no user drives its clusters */
 };
 struct own_code own_code_of(struct own_script *s, struct own_machine *m); /* takes both; each may be NULL */
 /* Each of script and machine may be NULL. On an error the result is empty, and e says why. */
@@ -94,7 +95,9 @@ qrt_returned reply_returned(const struct qrt_reply *r);
 qrt_status abi_validate(const qrt_command *m, struct error *e); /* its pointers, its operation and its sizes */
 /* Takes the cluster and the caller's share of the code. */
 qrt_cluster *abi_cluster_wrap(struct cluster *c, struct own_code own);
-/* The same for a run that the caller drives to its end. */
+/* The end of a constructor that has failed with that error. Frees the log, which may be NULL. raised.c */
+qrt_status abi_cannot_start(struct raised_log *log, const struct error *e);
+/* As abi_cluster_wrap, for a run that the caller drives to its end. */
 qrt_cluster *abi_cluster_of_run(struct runner *r, struct own_code own);
 /* Lets a fork take the place of the handle's cluster, as a rollback does. */
 void abi_cluster_replace(qrt_cluster *c, struct cluster *fork);

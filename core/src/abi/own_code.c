@@ -4,7 +4,7 @@
 #include "abi/cluster.h"
 
 struct own_code own_code_of(struct own_script *s, struct own_machine *m) {
-    return (struct own_code){s, m, s || m ? mem_copy(&(int){1}, sizeof(int)) : NULL};
+    return (struct own_code){s, m, s || m ? mem_copy(&(int){1}, sizeof(int)) : NULL, NULL};
 }
 
 struct own_code own_code_new(const qrt_script *script, const qrt_machine *machine, struct error *e) {
@@ -24,6 +24,7 @@ void own_code_release(struct own_code own) {
     if (!own.references || __atomic_sub_fetch(own.references, 1, __ATOMIC_ACQ_REL)) return;
     own_script_free(own.script);
     own_machine_free(own.machine);
+    raised_free(own.raised);
     free(own.references);
 }
 

@@ -93,7 +93,9 @@ QRT_API const char *qrt_cluster_play(qrt_cluster *c, const char *request) {
     if (!c->play) c->play = play_session_new((struct play_host){has_failed, c->own.script, play_page});
     struct play_user user = {.cluster = c->cluster, .is_replay = c->runner && c->runner->cluster == c->cluster};
     user.replay = (struct play_replay){c->runner, runner_repeat, c->runner && c->runner->spec.decided_by};
+    raised_mute(c->own.raised, true); /* handlers run ahead of the page, which shows their errors itself */
     play_answer(c->play, &user, request, &c->result);
+    raised_mute(c->own.raised, false);
     if (user.successor) abi_cluster_replace(c, user.successor);
     return handle_text(&c->handle, buffer_text(&c->result));
 }

@@ -671,17 +671,17 @@ QRT_API qrt_status qrt_cluster_new_script(qrt_cluster **out, const qrt_script *s
             QRT_EINVAL, "qrt_cluster_new_script needs a pointer for the handle, and options if their count is not 0");
     *out = NULL;
     struct own_script *s = own_script_new(script, &e);
-    struct cluster *c = NULL;
-    if (s) {
-        struct cluster_extras extras = {.protocol = &s->protocol, .launch = &s->launch.launch};
-        c = cluster_new_with(s->name, options, count, NULL, &extras, &e);
-    }
+    if (!s) return last_error_set(&e);
+    struct cluster_extras extras = {.protocol = &s->protocol, .launch = &s->launch.launch};
+    if (!protocol_is_program(&s->protocol)) extras.raised = raised_new();
+    struct cluster *c = cluster_new_with(s->name, options, count, NULL, &extras, &e);
     if (!c) {
         own_script_free(s);
-        return last_error_set(&e);
+        return abi_cannot_start(extras.raised, &e);
     }
     cluster_warning(c);
     *out = abi_cluster_wrap(c, own_code_of(s, NULL));
+    (*out)->own.raised = extras.raised;
     return QRT_OK;
 }
 

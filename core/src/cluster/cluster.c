@@ -301,6 +301,7 @@ struct cluster *cluster_new_with(const char *protocol, const qrt_option *setting
     if (extras->remote) *c->config.options.capture = 0; /* the nodes write their own captures */
     if (*c->config.options.capture && cluster_capture(c, extras->protocol || machine, extras->hosting, e)) goto fail;
     c->config.launch = extras->launch;
+    c->config.raised = extras->raised;
     c->config.acts = extras->acts;
     struct trace_sink sink = cluster_sink(c, c->config.options.runtime == RUNTIME_LIVE && !extras->remote);
     if (extras->wrap) sink = extras->wrap(extras->context, sink);

@@ -150,6 +150,7 @@ struct cluster_extras {
     bool of_run_file; /* the options are complete: nothing is chosen for it, so that the file replays */
     bool remote;      /* no node runs here: the cluster is only a client */
     const struct launch *launch;
+    struct raised_log *raised;
     struct acts *acts; /* simulated: numbers the acts of a bug */
     bool plan_given;   /* `plan` is the user's (cluster/bind.h) */
     bool old_aims;     /* as in struct runtime_config */

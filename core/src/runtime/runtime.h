@@ -4,6 +4,7 @@
 #include "base/blob.h"
 #include "base/ledger.h"
 #include "base/origin.h"
+#include "base/raised.h"
 #include "client/client.h"
 #include "fault/log.h"
 #include "node/host.h"
@@ -61,6 +62,7 @@ struct runtime_config {
     void (*watch_step)(void *watcher, const struct step_seen *seen); /* NULL: nothing watches */
     void *watcher;
     struct step_hook *step_hook; /* simulated; may be NULL */
+    struct raised_log *raised;   /* NULL: no user drives the cluster; outlives the runtime */
 };
 
 static inline bool runtime_has(const struct runtime_config *c, enum behaviour behaviour) {

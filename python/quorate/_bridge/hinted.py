@@ -38,6 +38,8 @@ class Hinted:
 
         def __getattr__(self, name: str) -> Any:
             ending = "" if name[:1] == "_" else self._hint(name)
+            if name[:1] != "_" and (down := getattr(self, "_down", "")):  # of a node: see report_node
+                ending = f", because {down}{ending}"
             what = f"a {self._owner}" if self._owner else f"'{type(self).__name__}' object"
             raise AttributeError(
                 f"{what} has no {'' if self._owner else 'attribute '}{name!r}{ending}", name=name

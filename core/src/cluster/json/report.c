@@ -233,10 +233,12 @@ void report_no_state(struct cluster *c, uint16_t node, struct error *e) {
     struct node_view v = {0};
     uint16_t place = cluster_place(c, node, e);
     if (place) v = cluster_view(c, place);
+    const char *why = *v.why_down ? v.why_down : "a fault has crashed it";
     if (c->remote && *v.why_down)
         error_set(e, v.denied ? QRT_EDENIED : QRT_EDOWN, "n%u: %s", node, v.why_down);
     else
-        error_set(e, QRT_EDOWN, "n%u is down: a crashed node has no state to show; restart it first", node);
+        error_set(e, QRT_EDOWN, "n%u is down: %.*s; a crashed node has no state to show; restart it first", node,
+                  (int)unicode_cut(bytes_of(why, strcspn(why, "\n")), ERROR_TEXT_MAX * 3 / 4), why);
 }
 
 const char *report_inspect(struct cluster *c, uint16_t node, struct error *e) {
@@ -300,6 +302,11 @@ const char *report_node(struct cluster *c, uint16_t node, struct error *e) {
     cluster_shard_roles(c, roles);
     json_t *root = node_value(c, place, c->config.shards.count ? &roles[place] : NULL);
     if (!cluster_refuses(c, FEATURE_NODE_STATE, &ignored)) add_protocol_fields(c, place, root);
+    if (json_is_false(json_object_get(root, "up"))) { /* for the error about a field that it lacks */
+        struct error down = {0};
+        report_no_state(c, node, &down);
+        json_object_set_new(root, "_down", words_value(down.text));
+    }
     return dump_value(root, &c->text, 15);
 }
 

@@ -173,6 +173,8 @@ bool live_may_forget(void *runtime, uint16_t number) {
 static void ended(void *runtime, struct host *h) {
     struct live *l = runtime;
     struct live_node *n = live_node_of(h);
+    if (n->life.death == QRT_ESCRIPT)
+        raised_add(l->config.raised, raised_take(), n->life.death_text, h->config.node, n->actor.time);
     alarms_unset(&n->actor.alarms);
     n->flush_wanted = false;
     n->room_at = 0;

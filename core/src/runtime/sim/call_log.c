@@ -137,6 +137,7 @@ struct sim_rerun *sim_rerun_new(const struct sim *s) {
     r->config.budget = NULL;
     r->config.watch_step = NULL;
     r->config.step_hook = NULL;
+    r->config.raised = NULL;
     r->calls = call_log_clone(s->calls);
     r->config.plan = &r->calls->plans[0];
     r->events = s->events;

@@ -99,6 +99,8 @@ static void ended(void *runtime, struct host *h) {
     struct sim_node *n = &s->nodes[h->config.node];
     if (n->armed_by && !n->life.death)
         faults_note(s->faults, &(struct directive){.verb = FAULT_CRASH, .outcome = n->armed_by}, MISS_NONE);
+    if (n->life.death == QRT_ESCRIPT)
+        raised_add(s->config.raised, raised_take(), n->life.death_text, h->config.node, s->now);
     n->armed_by = 0;
     alarms_unset(&n->alarms);
     tickets_orphan(&s->tickets, h->config.node, s->now);

@@ -130,12 +130,13 @@ def note_origin(error: BaseException, *, asserted: bool = False) -> None:
 
 def explain(method: str, error: BaseException) -> str:
     """Describes an error, then its place in the user's code. The error comes first, because the core
-    truncates long text. It also notes the origin.
+    truncates long text. It also gives the core the origin and the parts of its notice.
     """
     note_origin(error)
-    place = place_in_code(error)
+    kind, message, place = type(error).__name__, f"{error}{_meant(error)}", place_in_code(error)
+    lib.qrt_failed_with(*(text.encode("utf-8", "replace") for text in (method, kind, message, place)))
     where = f" ({place})" if place else ""
-    return f"{method}() raised {type(error).__name__}: {error}{_meant(error)}{where}"
+    return f"{method}() raised {kind}: {message}{where}"
 
 
 def _meant(error: BaseException) -> str:

@@ -129,6 +129,7 @@ static void start_process(struct keeper *k, uint16_t node, struct error *e) {
     s->effects = 0;
     s->death = QRT_OK;
     s->death_text[0] = s->traceback[0] = 0;
+    s->raised.key = 0;
     snprintf(number, sizeof number, "%u", node);
     char **argv = node_command(k, number);
     int failure = start_program(k, &pid, argv, (int[GIVEN]){ends[1], p->memory, p->listener, k->sweep, k->cargo}, log);
@@ -271,6 +272,8 @@ static void reap(struct keeper *k, uint16_t node) {
     tell_down(l, node, true);
     keep_traceback(k, p->share);
     if (crashed) write_crash(l, node, fate);
+    if (p->share->death == QRT_ESCRIPT)
+        raised_add(l->config.raised, p->share->raised, p->share->death_text, live_number(l, node), live_now(l));
     show_down(l, node, crashed, fate, &end);
     let_go(p);
     live_notify(l);

@@ -154,6 +154,7 @@ static void die(struct live_node *n) {
     s->effects = n->host.effects_done;
     s->death = n->life.death;
     snprintf(s->death_text, sizeof s->death_text, "%s", n->life.death_text);
+    s->raised = raised_take();
     s->in_step = true;
     for (;;) kill(getpid(), SIGKILL);
 }

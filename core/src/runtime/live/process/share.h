@@ -38,6 +38,7 @@ struct share {
     uint64_t effects;
     qrt_status death;
     char death_text[ERROR_TEXT_MAX];
+    struct raised_words raised;
     char traceback[TRACEBACK_MAX]; /* what a script raised, in full */
     struct node_clock clock;
     struct shown shown;

@@ -1,0 +1,17 @@
+"""Prints the core's notices of exceptions that have crashed nodes."""
+
+from __future__ import annotations
+
+import sys
+from contextlib import suppress
+from typing import Any
+
+from quorate._bridge.ffi import ffi, lib
+
+
+def print_raised(cluster: Any, said: BaseException | None) -> None:
+    """Prints the new notices of a cluster's pointer. Skips an exception that the error `said` quotes."""
+    text = str(said or "").encode("utf-8", "replace")
+    while notice := lib.qrt_cluster_raised(cluster, text):
+        with suppress(AttributeError, OSError, ValueError):  # standard error is missing or closed
+            sys.stderr.write(ffi.string(notice).decode("utf-8", "replace"))
