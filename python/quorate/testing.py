@@ -76,6 +76,7 @@ def _violations(result: CheckResult) -> str:
 class Watched(Cluster):
     """A cluster that is judged before it closes, and whose faults can be left out one by one."""
 
+    _prints_raised = False
     _fixture: Clusters
     _calls: tuple[str, ...] = ()  # for each directive, the lines of the test that have asked for it
 

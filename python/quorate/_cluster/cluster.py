@@ -94,6 +94,11 @@ _step = lib.qrt_cluster_step  # looked up once, because 100 events take only as 
 _STEPS_PER_CALL = 10000  # events in one call of C, which takes a few milliseconds
 _HOUR = 3600 * 10**9  # of virtual time: the limit of a wait without a timeout, as in the core
 _STEPS_WITH_USER_CODE = 100  # fewer, because a user's machine or protocol may be slow
+# A request's error may quote an exception. So these calls leave it to the Pending to print that exception.
+_OF_A_REQUEST = frozenset(
+    getattr(lib, f"qrt_cluster_{name}")
+    for name in ("propose", "propose_many", "now", "extend", "result", "await", "await_for")
+)
 
 
 class _WithOptions:
@@ -172,6 +177,7 @@ class Cluster(Faults, Led, ClusterSlips):
     _live: bool
     _repair: Repair | None = None  # the user's function that decides repairs
     _merge: Merge | None = None  # the user's function that merges siblings
+    _prints_raised = True  # False: a tool drives the cluster, and reports the exceptions itself
     _waiting_tasks = 0
     _checking_now: bool = False  # an awaited check is in progress
     _closing: asyncio.Future[None] | None = None  # another thread is closing the cluster
@@ -296,6 +302,7 @@ class Cluster(Faults, Led, ClusterSlips):
                 run_report.note(self.hash, {})
         was_open = not self._handle.closed
         self._nodes = self.nodes
+        self._print_raised()
         self._handle.close()
         if was_open:
             self._warn_of_sharing(may_skip=True)
@@ -980,6 +987,7 @@ class Cluster(Faults, Led, ClusterSlips):
 
     def status(self) -> Status:
         """Returns the state of every node and the options. If there is no leader, the result says why."""
+        self._print_raised()  # a live node may have raised between two calls
         return quorate.Status.from_report(self._handle.json(lib.qrt_cluster_status))
 
     @property
@@ -1134,14 +1142,27 @@ class Cluster(Faults, Led, ClusterSlips):
         if self._user_code is None:
             status = self._handle.call(function, *args)
         else:
-            with self._user_code.called():
-                status = self._handle.call(function, *args)
+            try:
+                with self._user_code.called():
+                    status = self._handle.call(function, *args)
+            except BaseException as error:
+                self._print_raised(None if function is lib.qrt_cluster_leader else error)  # that is caught
+                raise
+            if function not in _OF_A_REQUEST:
+                self._print_raised()
         # To ask whether a request is done must change nothing.
         if status == lib.QRT_MORE and self._repair is not None and function is not lib.qrt_cluster_result:
             from quorate._cluster.repairs import answer
 
             answer(self._handle, self._repair)
         return status
+
+    def _print_raised(self, said: BaseException | None = None) -> None:
+        """Prints the new exceptions of the user's code, except one that the error `said` quotes."""
+        if self._user_code is not None and self._prints_raised:
+            from quorate._user.calls.notices import print_raised
+
+            print_raised(self._pointer, said)
 
     def _more(self, function: Any, *args: Any) -> bool:
         return bool(self._call(function, *args) == lib.QRT_MORE)

@@ -54,6 +54,7 @@ class Pending(Finalized, Generic[T]):
         result, pointer = ffi.new("qrt_result *"), self._cluster._handle.pointer
         if (status := lib.qrt_hold(pointer)) < 0:  # `held()` is too slow for every request
             raise error_of(status, pointer)
+        error = None
         try:
             if self._cluster._call(function, self.ticket, *args, result) == lib.QRT_MORE:
                 return False
@@ -64,6 +65,8 @@ class Pending(Finalized, Generic[T]):
                 self._kept = [raised]
         finally:
             lib.qrt_release(pointer)
+            if self._cluster._user_code is not None:  # a wait raises the error; `done` does not
+                self._cluster._print_raised(error if args else None)
         return True
 
     @property
