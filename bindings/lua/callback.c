@@ -70,6 +70,7 @@ static _Thread_local struct {
 static _Thread_local qrt_ctx *now;
 static _Thread_local const struct own *caller;
 static _Thread_local qrt_reply *replying; /* of that callback, or NULL */
+static _Thread_local const char *calling; /* its name */
 
 qrt_ctx *callback_context(lua_State *L) {
     if (!now) face_raise(L, "this can be called only by a handler, while the cluster runs it");
@@ -147,6 +148,23 @@ static int push_driver(lua_State *L, const void *own) {
     return lua_rawgetp(L, -1, own);
 }
 
+/* Gives the core the parts of its notice, with the hint of slips.lua. The error's own text stays as it is, because the
+ * hashes of old runs cover it. The hook rests meanwhile: beyond the limit it raises at every instruction. */
+static void describe_error(lua_State *L, const char *text) {
+    int top = lua_gettop(L), mask = lua_gethookmask(L), count = lua_gethookcount(L);
+    lua_Hook hook = lua_gethook(L);
+    lua_sethook(L, NULL, 0, 0);
+    luaL_getsubtable(L, LUA_REGISTRYINDEX, LUA_LOADED_TABLE);
+    bool described = lua_getfield(L, -1, "quorate.slips") == LUA_TTABLE &&
+                     (lua_getfield(L, -1, "describe"), lua_pushstring(L, text), lua_pcall(L, 1, 3, 0) == LUA_OK);
+    const char *handler = described ? lua_tostring(L, -1) : NULL;
+    if (!handler) handler = strcmp(calling, "start") ? calling : "on_start";
+    qrt_failed_with(handler, "an error", described ? lua_tostring(L, -3) : text,
+                    described ? lua_tostring(L, -2) : NULL);
+    lua_sethook(L, hook, mask, count);
+    lua_settop(L, top);
+}
+
 /* Saves the traceback for `cluster.tracebacks`. The error comes first, because the core truncates the end. */
 static int explain(lua_State *L) {
     if (qrt_reply_time_left(saving) <= 0) return luaL_tolstring(L, 1, NULL), 1; /* no mistake to report */
@@ -162,6 +180,7 @@ static int explain(lua_State *L) {
     bool endless = step.main && step.instructions >= INSTRUCTIONS_MAX; /* it is stopped in any of its lines */
     qrt_failed_at("error", endless ? "" : lua_tostring(L, -1));
     lua_settop(L, 3);
+    describe_error(L, text);
     return 1;
 }
 
@@ -276,7 +295,9 @@ uint64_t callback_call(void *context, const char *name, qrt_ctx *x, qrt_reply *r
     qrt_ctx *before = now;
     const struct own *outer = caller;
     qrt_reply *outer_reply = replying;
+    const char *outer_name = calling;
     replying = reply;
+    calling = name;
     if (x) now = x;
     caller = own;
     va_start(call.values, types);
@@ -285,6 +306,7 @@ uint64_t callback_call(void *context, const char *name, qrt_ctx *x, qrt_reply *r
     now = before;
     caller = outer;
     replying = outer_reply;
+    calling = outer_name;
     if (failure) {
         char text[480];
         if (own->steps && !x) /* a query of a node's state, not a call by the user */
@@ -431,6 +453,8 @@ const qrt_watcher *watcher_of(lua_State *L, int driver) {
 int callback_random(lua_State *L) {
     face_at_most(L, 3, "random", "");
     qrt_ctx *x = callback_context(L);
+    if (lua_type(L, 1) == LUA_TNUMBER)
+        face_warn_here(L, "random is called as a method, with a colon: self:random(..); it got a number");
     if (lua_isnoneornil(L, 2)) {
         lua_pushnumber(L, (double)(qrt_ctx_random(x) >> 11) * 0x1p-53);
         return 1;

@@ -32,6 +32,30 @@ static int core_at_most(lua_State *L) {
     return 0;
 }
 
+/* core.warn_here(text) */
+static int core_warn_here(lua_State *L) {
+    face_warn_here(L, luaL_checkstring(L, 1));
+    return 0;
+}
+
+/* core.slip(most or false, is_method, ...): "dot" if a method's first argument is no object, "surplus" if there are more
+ * than `most` arguments, else nothing. Each action of a handler calls it, so it does both in one call. */
+static int core_slip(lua_State *L) {
+    int count = lua_gettop(L) - 2, type = lua_type(L, 3);
+    if (lua_toboolean(L, 2) && !((type == LUA_TTABLE || type == LUA_TUSERDATA) && lua_getmetatable(L, 3)))
+        return lua_pushliteral(L, "dot"), 1;
+    if (lua_toboolean(L, 1) && count > lua_tointeger(L, 1)) return lua_pushliteral(L, "surplus"), 1;
+    return 0;
+}
+
+/* core.print_raised(cluster): prints its new notices. nil: that of a constructor that has just failed. */
+static int core_print_raised(lua_State *L) {
+    qrt_cluster *c = lua_isnoneornil(L, 1) ? NULL : *face_place(L, 1, "quorate.cluster");
+    if (!c && !lua_isnoneornil(L, 1)) return 0; /* it is closed */
+    for (const char *notice; (notice = qrt_cluster_raised(c, NULL));) fputs(notice, stderr);
+    return 0;
+}
+
 /* core.node(cluster or nil, a node's id or name): its id, or nil for nil. */
 static int core_node(lua_State *L) {
     uint16_t node = face_node(L, 2);
@@ -87,7 +111,10 @@ __attribute__((visibility("default")))
         {"raise", core_raise},
         {"warn", core_warn},
         {"last_warning", core_last_warning},
+        {"warn_here", core_warn_here},
         {"at_most", core_at_most},
+        {"slip", core_slip},
+        {"print_raised", core_print_raised},
         {"node", core_node},
         {"option", face_option},
         {"to_ns", core_to_ns},

@@ -135,19 +135,24 @@ void face_warn(void) {
     if (text) fprintf(stderr, "quorate: warning: %s\n", text);
 }
 
-/* Each place is named once, because the call may be in a loop. */
-void face_at_most(lua_State *L, int most, const char *name, const char *example) {
-    int top = lua_gettop(L), given = top;
-    while (given > most && lua_isnil(L, given)) given--;
-    if (given <= most) return;
+void face_warn_here(lua_State *L, const char *warning) {
+    int top = lua_gettop(L);
     luaL_getsubtable(L, LUA_REGISTRYINDEX, "quorate.warned");
     push_where(L);
-    const char *text = lua_pushfstring(L, "%s%s has too many arguments, and ignores the last %d%s", lua_tostring(L, -1),
-                                       name, given - most, example);
+    const char *text = lua_pushfstring(L, "%s%s", lua_tostring(L, -1), warning);
     if (lua_getfield(L, top + 1, text) == LUA_TNIL) fprintf(stderr, "quorate: warning: %s\n", text);
     lua_pushboolean(L, true);
     lua_setfield(L, top + 1, text);
     lua_settop(L, top);
+}
+
+void face_at_most(lua_State *L, int most, const char *name, const char *example) {
+    int given = lua_gettop(L);
+    while (given > most && lua_isnil(L, given)) given--;
+    if (given <= most) return;
+    face_warn_here(
+        L, lua_pushfstring(L, "%s has too many arguments, and ignores the last %d%s", name, given - most, example));
+    lua_pop(L, 1);
 }
 
 void face_set_status(lua_State *L, qrt_status s, const void *handle) {

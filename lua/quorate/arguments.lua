@@ -1,8 +1,8 @@
 --- What users give: arguments and files. What is wrong with an argument raises misuse: one sentence, at the place of
 --- the user's call.
 local core = require "quorate.core"
-
-local arguments = {}
+local slips = require "quorate.slips"
+local arguments, slip = {}, core.slip
 
 function arguments.misuse(format, ...)
    core.raise(core.format(format, ...))
@@ -75,26 +75,36 @@ end
 
 --- Makes the public functions of a table warn of surplus arguments, which Lua would drop. Their errors about arguments
 --- then show a correct call, if the core has one for that owner. counts: of the functions that are written in C.
---- The tables that they return print their contents.
-function arguments.guard(functions, owner, counts)
+--- The tables that they return print their contents. Unless `are_plain`, they are methods, and refuse a dot.
+function arguments.guard(functions, owner, counts, are_plain)
    for name, f in pairs(functions) do
       local info = type(f) == "function" and not name:find "^_" and debug.getinfo(f, "u")
       local most = info and (counts and counts[name] or not info.isvararg and info.nparams)
       local usual = info and core.example(owner or "", name, true)
-      if most or info and usual ~= "" then
+      if most or info and (usual ~= "" or not are_plain and functions ~= core.Node) then
          local function example(self) -- errors.c finds this upvalue by its name
             return ask_cluster(self, "_example", owner or "", name, true) or usual
          end
          local give = name == "transact" and pass or core.printable -- a transaction returns the user's own tables
          functions[name] = function(...)
-            if most and select("#", ...) > most then
-               core.at_most(most, name, example(...), ...)
+            if slip(most, not are_plain, ...) then
+               arguments.slipped(functions == core.Node and "node" or owner, name, most, not are_plain, example, ...)
             end
             return give(f(...)) -- not a tail call, so this function stays on the stack
          end
       end
    end
-   return functions
+   return rawget(functions, "__index") == functions and slips.answering(functions) or functions
+end
+
+--- Answers a call in which `guard` has found a slip.
+function arguments.slipped(owner, name, most, is_method, example, ...)
+   if slip(most, is_method, ...) == "dot" then
+      slips.dot(owner, name, (...))
+   end
+   if most then
+      core.at_most(most, name, example(...), ...)
+   end
 end
 
 --- The end of a message about a name that none of these tables of the object has, or "".

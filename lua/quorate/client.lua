@@ -5,6 +5,7 @@ local core = require "quorate.core"
 local pending = require "quorate.pending"
 local results = require "quorate.results"
 local start_lock = require "quorate.lock"
+local slips = require "quorate.slips"
 local transaction = require "quorate.transaction"
 
 local Client = {}
@@ -208,7 +209,7 @@ end
 
 arguments.guard(Client, "client")
 
-local metamethods = {
+local metamethods = slips.answering {
    __name = "quorate.client",
    __close = Client.close,
    __gc = function(client) -- the collector may run inside any call of the core

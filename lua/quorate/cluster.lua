@@ -11,6 +11,7 @@ local plan = require "quorate.plan"
 local plot = require "quorate.plot"
 local results = require "quorate.results"
 local scripts = require "quorate.node"
+local slips = require "quorate.slips"
 local steer = require "quorate.steer"
 local versioned = require "quorate.versioned"
 local workload = require "quorate.workload"
@@ -43,15 +44,18 @@ local getmetatable = getmetatable
 --- By cluster: title, timeout (ns), live; each: called between two slices of a call that waits; repair: decides.
 local facts = setmetatable({}, { __mode = "k" })
 
---- By simulated cluster of the user's own code: the watch of its shared variables.
+--- By cluster of the user's own code: the watch of its shared variables; false if it is live.
 local watches = setmetatable({}, { __mode = "k" })
 
 local function looked(its, cluster, ...)
-   its:look(debug.getuservalue(cluster, 2) and "both" or "nodes") -- the script may run between two slices
+   if its then
+      its:look(debug.getuservalue(cluster, 2) and "both" or "nodes") -- the script may run between two slices
+   end
+   core.print_raised(cluster)
    return ...
 end
 
---- The primitives of such a cluster. Those that may run nodes tell the watch.
+--- The primitives of a cluster of the user's own code. Those that may run nodes tell the watch, and print new errors.
 local watched = {}
 for name, primitive in pairs(primitives) do
    local reads = (" close _closed _now _status _leader _hash _node _own _fork _fingerprint _report _result _trace "
@@ -59,10 +63,7 @@ for name, primitive in pairs(primitives) do
    local worth = name == "_step" and 0.02 or 0.5 -- in variables that may be compared
    watched[name] = reads and primitive or function(cluster, ...)
       local its = watches[cluster]
-      if its and its:begin(worth) then
-         return looked(its, cluster, primitive(cluster, ...))
-      end
-      return primitive(cluster, ...)
+      return looked(its and its:begin(worth) and its, cluster, primitive(cluster, ...))
    end
 end
 
@@ -94,6 +95,7 @@ function Cluster:close()
    if REPORT and not self:_closed() then
       note(self.hash)
    end
+   core.print_raised(self)
    primitives.close(self)
 end
 
@@ -261,7 +263,7 @@ function Cluster:members()
          parts[node.node] = node.part or "voter"
       end
    end
-   return setmetatable(parts, { __tostring = results.fields })
+   return setmetatable(parts, slips.answering { __tostring = results.fields })
 end
 
 -- Faults: the verbs of plans, as the core lists them. Each takes effect now. Positional values follow the order of the
@@ -428,7 +430,7 @@ function Cluster:transaction(work, named)
    return pending.wait(timeout, self:transaction_later(work, named))
 end
 
-local measured = { __index = { to_json = results.to_json }, __tostring = results.fields }
+local measured = slips.answering { __index = { to_json = results.to_json }, __tostring = results.fields }
 
 function Cluster:measures()
    local measures, message, name = self:_measures()
@@ -482,12 +484,15 @@ function Cluster:check(named)
 end
 
 function Cluster:status()
+   core.print_raised(self) -- a live node may have raised between two calls
    local status = self:_status()
    results.each("node", status.nodes)
    return results.as("status", status)
 end
 
-local node_metatable = { __tostring = results.kind "node".__tostring, __index = arguments.hinting "node" }
+local node_metatable = slips.answering {
+   __tostring = results.kind "node".__tostring, __index = arguments.hinting "node",
+}
 
 --- Copies of the fields of a user's node, if it is simulated and runs.
 local function own_fields(cluster, node)
@@ -511,7 +516,8 @@ function Cluster:node(node)
             found[name] = value
          end
       end
-      return setmetatable(found, { __tostring = function() return text end, __index = node_metatable.__index })
+      return setmetatable(found,
+         slips.answering { __tostring = function() return text end, __index = node_metatable.__index })
    end, self:_node(node))
 end
 
@@ -571,7 +577,7 @@ for name, verb in pairs(Cluster) do
    end
 end
 
-local not_a_method = {
+local not_a_method = slips.answering {
    __call = function() arguments.misuse "nodes is a field of a cluster: write c.nodes" end,
    __tostring = core.Printable.__tostring,
 }
@@ -605,7 +611,7 @@ local getters = {
 }
 
 function metatable.__index(cluster, key)
-   local method = Cluster[key] or (watches[cluster] and watched or primitives)[key]
+   local method = Cluster[key] or (watches[cluster] ~= nil and watched or primitives)[key]
    if method then
       return method
    elseif getters[key] then
@@ -669,8 +675,12 @@ local function without_plan(given)
    else
       made, message, name = core.cluster(protocol, options)
    end
-   local driver = made and options.runtime ~= "live" and debug.getuservalue(made)
-   if driver then
+   local driver = made and debug.getuservalue(made)
+   if name == "script" then
+      core.print_raised() -- a script without `assert` would drop the message
+   elseif driver and options.runtime == "live" then
+      watches[made] = false
+   elseif driver then
       watches[made] = driver.watch
       driver.watch:look "nodes"
    end

@@ -32,15 +32,15 @@ local quorate = {
    server = require "quorate.server",
    replay = replays.replay, shrink = replays.shrink,
    grade = grading.grade, twice = grading.twice, play = play,
-   history = arguments.guard({ parse = history.parse, load = history.load }, nil, { parse = 1 }),
+   history = arguments.guard({ parse = history.parse, load = history.load }, nil, { parse = 1 }, true),
    protocols = core.protocols, verbs = core.verbs, machines = core.machines, refusals = core.refusals,
 }
 
-local new_plan = arguments.guard { plan = plan.new }.plan
+local new_plan = arguments.guard({ plan = plan.new }, nil, nil, true).plan
 
-quorate.plan = setmetatable(arguments.guard {
+quorate.plan = setmetatable(arguments.guard({
    draw = plan.draw, random = plan.random, from_json = plan.from_json, load = plan.load,
-}, {
+}, nil, nil, true), {
    __call = function(_, ...) return new_plan(...) end,
 })
 
@@ -80,6 +80,6 @@ end
 arguments.guard(quorate, "module", {
    keygen = 2, read_backup = 1, restore = 2, protocols = 0, verbs = 0, machines = 0, ring_options = 0,
    detector_load = 1, detector_options = 1, nfd_quality = 4, refusals = 0,
-})
+}, true)
 
 return setmetatable(quorate, { __index = arguments.hinting "module" })

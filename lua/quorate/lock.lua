@@ -3,6 +3,7 @@ local arguments = require "quorate.arguments"
 local blocking = require "quorate.blocking"
 local core = require "quorate.core"
 local pending = require "quorate.pending"
+local slips = require "quorate.slips"
 
 local Lock = {}
 
@@ -43,7 +44,7 @@ end
 
 arguments.guard(Lock)
 
-local metatable = {
+local metatable = slips.answering {
    __name = "quorate.lock",
    __index = function(lock, key)
       if key ~= "left" and key ~= "held" then

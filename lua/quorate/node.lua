@@ -61,8 +61,8 @@ local function named_for(action, named)
 end
 
 function Base:send(to, message, named, surplus)
-   if surplus ~= nil then
-      core.at_most(4, "send", "", self, to, message, named, surplus)
+   if surplus ~= nil or message == nil then
+      arguments.slipped("node", "send", 4, true, function() return "" end, self, to, message, named, surplus)
    end
    arguments.need(to ~= nil, "send takes a node and a message; send_all reaches them all")
    local how = named and named_for("send", named).at_once and send_now or send

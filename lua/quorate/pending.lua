@@ -1,5 +1,6 @@
 --- Proposals and operations in flight. Each keeps its last outcome, and the core says whether that still stands.
 local arguments = require "quorate.arguments"
+local slips = require "quorate.slips"
 
 local Pending = {}
 
@@ -47,7 +48,7 @@ end
 
 arguments.guard(Pending)
 
-local metatable = {
+local metatable = slips.answering {
    __name = "quorate.pending",
    __gc = abandon,
    __close = abandon,

@@ -2,6 +2,7 @@
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local results = require "quorate.results"
+local slips = require "quorate.slips"
 
 local plan = {}
 
@@ -168,6 +169,9 @@ function metatable.__len(self)
 end
 
 function metatable.__concat(a, b)
+   if getmetatable(a) ~= getmetatable(b) then
+      slips.concatenated()
+   end
    local directives = own(a, true)
    for _, directive in b:each() do
       directive.id = nil
@@ -181,6 +185,7 @@ function metatable.__eq(a, b)
 end
 
 metatable.__tostring = Plan.to_json
+slips.answering(metatable)
 
 function plan.new(directives)
    arguments.is(directives, "table nil", "a plan is made from a list of directives, not from a")

@@ -7,6 +7,7 @@ local core = require "quorate.core"
 local machine = require "quorate.machine"
 local plan = require "quorate.plan"
 local results = require "quorate.results"
+local slips = require "quorate.slips"
 
 local Remote = {}
 
@@ -41,7 +42,7 @@ function Remote:close()
    self.cluster:close()
 end
 
-local metatable = { __name = "quorate.remote", __close = Remote.close }
+local metatable = slips.answering { __name = "quorate.remote", __close = Remote.close }
 arguments.guard(Remote)
 
 --- Everything else comes from the cluster; its methods are called with the cluster as their self.
@@ -53,7 +54,12 @@ function metatable.__index(remote, key)
    if type(found) ~= "function" then
       return found
    end
-   return function(_, ...) return found(remote.cluster, ...) end
+   return function(self, ...)
+      if self ~= nil and core.slip(false, true, self) then -- without arguments, a dot does no harm
+         slips.dot("cluster", key, self)
+      end
+      return found(remote.cluster, ...)
+   end
 end
 
 local remote = { keygen = core.keygen, read_backup = core.backup_read, restore = core.restore }

@@ -6,12 +6,13 @@ local ownruns = require "quorate.ownruns"
 local plot = require "quorate.plot"
 local results = require "quorate.results"
 local settings = require "quorate.settings"
+local slips = require "quorate.slips"
 local specification = require "quorate.specification"
 local system = require "quorate.system"
 
-local captured = { -- the metatable of a replay of a capture
+local captured = slips.answering { -- the metatable of a replay of a capture
    __tostring = function(replay) return replay.text end,
-   __index = {
+   __index = arguments.guard {
       plot = plot.plot, faults = plot.faults, leaders = plot.leaders, to_json = results.to_json,
       assert_ok = results.assert_ok,
       _plot = function(replay, from, to)

@@ -1,6 +1,7 @@
 --- Results of calls: tables that print themselves as the core words them. Times are seconds, node ids count from 1.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local slips = require "quorate.slips"
 
 local results = {}
 
@@ -50,7 +51,7 @@ end
 
 --- The method `assert_ok` of a result with a verdict. Raises unless the verdict is "ok" and has no caveat.
 function results.assert_ok(result)
-   arguments.need(type(result) == "table", "assert_ok is called with a colon, as result:assert_ok()")
+   arguments.need(not core.slip(false, true, result), "assert_ok is called with a colon, as result:assert_ok()")
    local outcome = result.outcome or core.json_decode(core.report_text("outcome", { parts = { result } }))
    if outcome.failure ~= "" then
       error(("%s\n\n%s"):format(outcome.failure, result), 0)
@@ -59,7 +60,7 @@ end
 
 --- A metatable for reports of a kind. Its function `data` returns what the core gets of a report.
 function results.printed(kind, data)
-   local metatable = { kind = kind, data = data or function(report) return report end }
+   local metatable = slips.answering { kind = kind, data = data or function(report) return report end }
    metatable.__index = { to_json = results.to_json, details = results.details }
    metatable.__tostring = function(report) return core.report_text(kind, metatable.data(report)) end
    return metatable
@@ -79,7 +80,7 @@ function results.as(kind, report, message, name)
    return setmetatable(report, results.kind(kind))
 end
 
-local list = {}
+local list = slips.answering {}
 
 function list:__tostring()
    local lines = {}

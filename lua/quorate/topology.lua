@@ -2,9 +2,12 @@
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local results = require "quorate.results"
+local slips = require "quorate.slips"
 
 local Topology = { to_json = results.to_json }
-local metatable = { __index = Topology, __name = "quorate.Topology", __tostring = results.kind "network".__tostring }
+local metatable = slips.answering {
+   __index = Topology, __name = "quorate.Topology", __tostring = results.kind "network".__tostring,
+}
 
 --- The nodes of these regions and all others, as the groups of a partition.
 function Topology:apart(...)
@@ -20,6 +23,8 @@ function Topology:apart(...)
    end
    return core.printable(groups)
 end
+
+arguments.guard(Topology)
 
 return function(fields)
    arguments.is(fields, "table", "topology takes its fields by name, { regions = { tokyo = { 1, 2 } } }, not a")

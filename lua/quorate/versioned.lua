@@ -2,9 +2,10 @@
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local pending = require "quorate.pending"
+local slips = require "quorate.slips"
 
 --- { values, context, value }; value: the only one, else nil.
-local printed = {
+local printed = slips.answering {
    __tostring = function(read) return "siblings: {" .. table.concat(read.values, ", ") .. "}" end,
 }
 

@@ -1,10 +1,11 @@
 --- The workload of many clients: seeded data, run by actors beside the nodes.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local slips = require "quorate.slips"
 
 local Workload = {}
 
-local metatable = { __index = Workload, __name = "quorate.workload" }
+local metatable = slips.answering { __index = Workload, __name = "quorate.workload" }
 
 --- As the core reads it. Unknown fields and ranges are checked there, when it is loaded.
 function Workload:to_json()

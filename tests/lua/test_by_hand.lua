@@ -86,6 +86,14 @@ function TestByHand:test_connect()
    end
 end
 
+-- The usual slips get an answer: see test_slips.lua.
+function TestByHand:test_slips()
+   local r <close> = assert(q.connect(self.file, { key = self.folder .. "/keys/alice.key" }))
+   lu.assertErrorMsgContains("with a colon", function() r.put("x", "1") end)
+   lu.assertErrorMsgContains("c:run(..)", function() r.run(1) end)
+   lu.assertErrorMsgContains("tostring", function() return "got " .. r end)
+end
+
 -- An error in a file is returned as a value, with its line.
 function TestByHand:test_bad_file()
    write(self.folder .. "/bad.toml", '[cluster]\nname = "a"\nprotcol = "raft"\n')

@@ -24,6 +24,31 @@ if TYPE_CHECKING:
 
 _DIFFERS = 3  # the exit code of a first replay whose hash, its answer, is not that of the file
 
+# Runs a script as the interpreter does, and adds a hint to its error. Its arguments: the script and its own.
+_MAIN = """
+local given = arg
+arg = table.move(given, 1, #given, 0, { [-1] = given[-1] })
+local function explain(raised)
+   local metatable, slips = debug.getmetatable(raised), package.loaded["quorate.slips"]
+   if type(raised) ~= "string" and type(raised) ~= "number" then
+      if metatable and rawget(metatable, "__tostring") then
+         return tostring(raised)
+      end
+      raised = ("(error object is a %s value)"):format(type(raised))
+   end
+   local first, rest = tostring(raised):match "([^\\n]*)(.*)"
+   local text = debug.traceback(first .. (slips and slips.hint(first) or "") .. rest, 2)
+   return text:match "^(.*)\\n[^\\n]*'xpcall'\\n[^\\n]*\\n[^\\n]*$" or text
+end
+local script, why = loadfile(arg[0])
+local done, text = false, why
+if script then
+   done, text = xpcall(script, explain, table.unpack(arg))
+end
+if not done then
+   error(setmetatable({}, { __tostring = function() return text end }))
+end"""
+
 _PROGRAM = """
 local q = require "quorate"
 local replay = require "quorate.replays".for_command
@@ -133,8 +158,10 @@ def run_lua(script: Path, arguments: list[str], to_stderr: bool) -> tuple[int, d
     lua, environment = interpreter()
     with tempfile.TemporaryDirectory() as folder:
         path, checks = Path(folder, "report.json"), Path(folder, "checks.jsonl")
+        main = Path(folder, "main.lua")
+        main.write_text(_MAIN, encoding="utf-8", newline="\n")
         code = run_child(
-            [lua, str(script), *arguments],
+            [lua, str(main), str(script), *arguments],
             {**environment, "QUORATE_REPORT": str(path), "QUORATE_CHECKS": str(checks)},
             sys.stderr if to_stderr else None,
         )

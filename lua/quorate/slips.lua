@@ -1,0 +1,113 @@
+--- Answers to Lua's usual slips: a field that is called, a method that is not, a dot for a colon, and a result in a
+--- concatenation. Quorate's own objects answer through their metatables. Numbers, strings and functions keep theirs,
+--- so a message handler adds the hint to the interpreter's error: that of `quorate run`, and that of a user's code.
+local core = require "quorate.core"
+
+local slips = {}
+
+local HOME <const> = debug.getinfo(1, "S").source:gsub("slips%.lua$", "")
+local LEVELS <const> = 40 -- of the stack that are read; it may have overflowed
+
+local function is_field(name)
+   return ("'%s' is a field, not a method: write .%s, without parentheses"):format(name, name)
+end
+
+local function called()
+   local call = debug.getinfo(1, "n")
+   local is_named = call.namewhat == "method" or call.namewhat == "field"
+   core.raise(is_named and is_field(call.name) or "this value is not a function: leave out the parentheses", true)
+end
+
+function slips.concatenated()
+   core.raise("'..' joins only strings and numbers: write tostring(x), or use a field of x", true)
+end
+
+--- Lets the objects of a metatable answer a call and a concatenation, unless they support it.
+function slips.answering(metatable)
+   metatable.__call = metatable.__call or called
+   metatable.__concat = metatable.__concat or slips.concatenated
+   return metatable
+end
+
+slips.answering(core.Printable)
+for name, metatable in pairs(debug.getregistry()) do -- the types of the binding
+   if type(name) == "string" and name:find "^quorate%." and metatable.__name then
+      slips.answering(metatable)
+   end
+end
+
+--- Answers a method that got no object. A node's action only warns: it runs without one, with shifted arguments.
+function slips.dot(owner, name, object)
+   local variable = owner == "cluster" and "c" or owner == "node" and "self" or owner or "x"
+   local text = ("%s is called as a method, with a colon: %s:%s(..); it got a %s"):format(name, variable, name,
+      type(object))
+   if owner ~= "node" then
+      core.raise(text, true)
+   elseif object ~= nil then
+      core.warn_here(text)
+   end
+end
+
+--- The user's functions on the stack from that level on, the innermost first. Levels count from the caller.
+local function frames(first)
+   local found = {}
+   for level = first + 1, LEVELS do
+      local frame = debug.getinfo(level, "Sln")
+      if frame and frame.currentline > 0 and frame.source:sub(1, #HOME) ~= HOME then
+         found[#found + 1], frame.level = frame, level - 1
+      end
+   end
+   return found
+end
+
+--- Whether the function that has failed holds a cluster, in a variable or as the object of a call.
+local function holds_cluster()
+   local frame = frames(4)[1] -- beyond this function, `hint` and the message handler
+   for i = 1, frame and 255 or 0 do
+      local metatable = debug.getmetatable((select(2, debug.getlocal(frame.level, i))))
+      if metatable == core.Cluster or metatable and rawget(metatable, "__name") == "quorate.remote" then
+         return true
+      end
+   end
+end
+
+local FUNCTION_FOR_VALUE <const> = {
+   "attempt to [%a ]+ a function value", "attempt to compare function with", "attempt to compare %S+ with function",
+   "attempt to compare two function values", "attempt to %a+ a '%a+' with a 'function'",
+   "attempt to %a+ a 'function' with", "expected, got function", ", not a function",
+}
+
+--- In a message handler: the end of the message, or "". It reads the interpreter's error and the stack.
+function slips.hint(message)
+   local kind, how, name = message:match "attempt to call a (%S+) value %((%a+) '([%w_]+)'%)"
+   if how == "method" or how == "field" then
+      local exists = kind ~= "nil" or name == "leader" and holds_cluster() -- a cluster may have no leader
+      return exists and "; " .. is_field(name) or ""
+   elseif message:find "attempt to index a %a+ value %(local 'self'%)" then
+      return "; `self` is not an object here: call a method with a colon, not with a dot"
+   end
+   for _, pattern in ipairs(FUNCTION_FOR_VALUE) do
+      if message:find(pattern) then
+         name = message:match "function value %(field '([%w_]+)'%)"
+         return ("; to get the value of a method, call it with a colon and parentheses: :%s()"):format(name or "name")
+      end
+   end
+   return ""
+end
+
+--- In the message handler of a user's code: the message with its hint, its place, and the handler's name if the stack
+--- has it. See callback.c.
+function slips.describe(message)
+   local stack, handler = frames(1), nil
+   for _, frame in ipairs(stack) do
+      handler = frame.name and frame.name:match "^on_.*"
+   end
+   local at = stack[1]
+   local prefix = at and ("%s:%d: "):format(at.short_src, at.currentline) or ""
+   local line = message:sub(message:sub(1, #prefix) == prefix and #prefix + 1 or 1):match "[^\n]*"
+   local place = at and ("%s, line %d"):format(at.short_src:match "^%[.*" or at.short_src:match "[^/\\]*$",
+      at.currentline)
+   return line .. slips.hint(line), place, handler
+end
+
+return slips
