@@ -42,9 +42,9 @@ static int core_warn_here(lua_State *L) {
  * than `most` arguments, else nothing. Each action of a handler calls it, so it does both in one call. */
 static int core_slip(lua_State *L) {
     int count = lua_gettop(L) - 2, type = lua_type(L, 3);
-    if (lua_toboolean(L, 2) && !((type == LUA_TTABLE || type == LUA_TUSERDATA) && lua_getmetatable(L, 3)))
+    if (!((type == LUA_TTABLE || type == LUA_TUSERDATA) && lua_getmetatable(L, 3)) && lua_toboolean(L, 2))
         return lua_pushliteral(L, "dot"), 1;
-    if (lua_toboolean(L, 1) && count > lua_tointeger(L, 1)) return lua_pushliteral(L, "surplus"), 1;
+    if (count > lua_tointeger(L, 1) && lua_toboolean(L, 1)) return lua_pushliteral(L, "surplus"), 1;
     return 0;
 }
 

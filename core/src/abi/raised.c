@@ -34,7 +34,7 @@ static bool word_next_raised(qrt_cluster *c, const char *said) {
         if (!raised_next(c->own.raised, &r)) return false;
     } while (said && *r.quoted && strstr(said, r.quoted));
     uint16_t place = cluster_place(c->cluster, r.node, &(struct error){0});
-    bool up = place && cluster_view(c->cluster, place).up; /* it was restarted, or a live node's view is behind */
+    bool up = place && cluster_view(c->cluster, place).up; /* it was restarted, or a live node's view is old */
     text_format(consequence, sizeof consequence, "n%u %s. This error is printed once; c.tracebacks has the details.",
                 r.node, up ? "went down" : "is down now");
     word_raised(&r, consequence);

@@ -27,7 +27,7 @@ struct raised_words raised_take(void);
 struct raised_log;
 struct raised_log *raised_new(void);
 void raised_free(struct raised_log *log);
-/* why: the text with which the node has crashed. It stands in for a missing description. */
+/* why: the text with which the node has crashed. It replaces a missing description. */
 void raised_add(struct raised_log *log, struct raised_words words, const char *why, uint16_t node, int64_t time);
 bool raised_next(struct raised_log *log, struct raised_error *out); /* returns each exception once */
 /* Meanwhile the log keeps nothing. */
