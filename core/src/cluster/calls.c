@@ -162,6 +162,10 @@ static const struct {
      "History.load(path) reads a file of any format, and History.parse(text) a text"},
     {"SweepResult", "save from_json from_csv read_csv",
      "q.sweep(.., save=path) writes a file that SweepResult.load(path) reads; to_csv(path) writes the rows"},
+    {"ring", "plot draw show plot_svg", "svg() returns its picture, which a notebook shows by itself",
+     "ring:svg() returns its picture"},
+    {"list of moves", "plot draw show plot_svg", "svg() returns its picture, which a notebook shows by itself",
+     "moves:svg() returns its picture"},
     {"table", "to_csv save", "write it with to_pandas().to_csv(path), or take to_json()"},
 #endif
     {0},
