@@ -44,7 +44,8 @@ class Diagnosis(Report, kind="text"):
 
     Attributes:
         findings: The faults that were found, with the most serious first.
-        text: One line for each finding, as `print` shows it.
+        text: What `print` shows: one line for each finding, and one for the latest false suspicion that has
+            ended, if there is one.
     """
 
     findings: tuple[Finding, ...]

@@ -1,5 +1,5 @@
 /* What is wrong with a cluster, as its nodes see it. Their reports come from the views that they publish; nothing
- * else is asked. A node that is down or paused gives no report. */
+ * else is asked. A node that is down or paused gives no report. The text also recalls a false suspicion, from the trace. */
 #include <jansson.h>
 #include <stdlib.h>
 
@@ -8,6 +8,7 @@
 #include "components/detect/diagnose.h"
 
 #define FINDINGS_MAX 256
+#define RECALLED_EVENTS 100000 /* so the cost of a diagnosis does not grow with the run */
 
 static struct node_report *ask_nodes(struct cluster *c, uint16_t nodes) {
     struct node_report *reports = mem_zero((size_t)nodes + 1, sizeof *reports);
@@ -29,6 +30,37 @@ static json_t *finding_value(const struct finding *f) {
     return json_pack("{s:s, s:o, s:o, s:o, s:b, s:s}", "what", trouble_name(f->what), "node",
                      f->node ? json_integer(f->node) : json_null(), "from", set_value(f->from), "to", set_value(f->to),
                      "both", f->both, "text", f->text);
+}
+
+/* Whether a finding blames the link between the two nodes, which explains their suspicions. */
+static bool link_is_blamed(const struct finding *found, size_t count, uint16_t a, uint16_t b) {
+    node_set pair = (node_set)1 << (a - 1) | (node_set)1 << (b - 1);
+    for (const struct finding *f = found; f < found + count; f++)
+        if (f->from & pair && f->to & pair) return true;
+    return false;
+}
+
+/* Appends the latest suspicion that ended without a restart of either node. Its peer was up all the time. */
+static void say_false_suspicion(const struct trace *t, uint16_t nodes, const struct finding *found, size_t count,
+                                struct buffer *text) {
+    size_t row = (size_t)nodes + 1;
+    int64_t *since = mem_zero(row * row, sizeof *since), begin = 0; /* by node and peer; 0: not suspected */
+    uint64_t first = t->count - trace_first(t) > RECALLED_EVENTS ? t->count - RECALLED_EVENTS : trace_first(t);
+    qrt_event end = {0};
+    for (uint64_t i = first; i < t->count; i++) {
+        const qrt_event *e = trace_at(t, i);
+        if (e->node > nodes) continue;
+        for (size_t k = 0; e->kind == QRT_KIND_START && k < row; k++)
+            since[e->node * row + k] = since[k * row + e->node] = 0;
+        if (e->kind != QRT_KIND_OPINION || e->peer > nodes) continue;
+        int64_t *suspected = &since[e->node * row + e->peer];
+        if (*suspected && !e->detail && !link_is_blamed(found, count, e->node, e->peer)) begin = *suspected, end = *e;
+        if (!*suspected || !e->detail) *suspected = e->detail ? e->time : 0;
+    }
+    if (begin)
+        buffer_printf(text, "\nan earlier suspicion was false: n%u suspected n%u from %.3f s to %.3f s, but n%u was up",
+                      end.node, end.peer, (double)begin / 1e9, (double)end.time / 1e9, end.peer);
+    free(since);
 }
 
 const char *report_diagnosis(struct cluster *c, struct error *e) {
@@ -64,6 +96,7 @@ const char *report_diagnosis(struct cluster *c, struct error *e) {
         json_array_append_new(list, finding_value(&found[i]));
     }
     if (!count) buffer_printf(&text, "the nodes see nothing wrong");
+    if (!c->remote) say_false_suspicion(cluster_trace(c), nodes, found, count, &text);
     json_t *root = json_pack("{s:b, s:s, s:o}", "healthy", !count, "text", buffer_text(&text), "findings", list);
     dump_value(root, &c->text, 15);
     buffer_free(&text);
