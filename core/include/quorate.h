@@ -1531,6 +1531,10 @@ QRT_API qrt_status qrt_ring_moves(qrt_ring *before, qrt_ring *after, const qrt_r
 /* Equal for rings that place every key alike, in whatever order their nodes were added. */
 QRT_API qrt_status qrt_ring_fingerprint(qrt_ring *r, uint64_t *fingerprint);
 QRT_API const char *qrt_ring_svg(qrt_ring *r); /* a picture; lives until the next call */
+/* A picture of both rings and of the arcs that move. It marks each of `keys` at its position (qrt_ring_lookup). The text
+ * belongs to `after` until its next call. */
+QRT_API const char *qrt_ring_moves_svg(qrt_ring *before, qrt_ring *after, const char *const *keys,
+                                       const uint64_t *positions, size_t count);
 
 /* Jump hash: buckets with numbers. */
 QRT_API qrt_status qrt_jump_many(const uint64_t *keys, size_t count, uint32_t buckets, uint32_t *out);

@@ -16,6 +16,7 @@ local plan = require "quorate.plan"
 local play = require "quorate.play"
 local remote = require "quorate.remote"
 local replays = require "quorate.replays"
+local results = require "quorate.results"
 local sweep = require "quorate.sweep"
 
 ---@class quorate
@@ -49,7 +50,7 @@ for name, part in pairs(require "quorate.parts") do
 end
 
 function quorate.options(protocol)
-   return core.options(protocol or "raft")
+   return results.as("options", core.options(protocol or "raft"))
 end
 
 --- The protocol of that name, in a list, or all of them. An unknown name raises an error.

@@ -1,6 +1,7 @@
 --- Parts that need no cluster: placement, quorum rules, failure detectors. The objects are C's.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local results = require "quorate.results"
 
 local need, is = arguments.need, arguments.is
 
@@ -129,6 +130,28 @@ function Ring:distances(key)
    return named_points(self, points), position
 end
 
+local Moves = results.printed "moves"
+local rings_of = setmetatable({}, { __mode = "k" }) -- by list of moves: copies, because the user's rings may change
+
+function Moves.__index:svg(keys)
+   need(rings_of[self], "svg is called with a colon, as moves:svg()")
+   is(keys, "table nil", "keys are a list, { \"x\", \"y\" }, not a")
+   local before, after = table.unpack(rings_of[self])
+   local names, positions = {}, {}
+   for i, key in ipairs(keys or {}) do
+      is(key, "string number", "a key is a string or a whole number, not a")
+      names[i] = core.shown((tostring(key):gsub("\0", "\\u0000")))
+      positions[i] = select(2, after:_lookup(hashed(after, key)))
+   end
+   return before:_moves_svg(after, names, positions)
+end
+
+--- Answers a guess such as `plot`. Any other unknown name is nil.
+local function advise(class, owner)
+   local hinting = arguments.hinting(owner, {})
+   setmetatable(class, { __index = function(_, name) return hinting(nil, name) end })
+end
+
 function Ring:moves(after)
    local moves = self:_moves(after)
    for _, move in ipairs(moves) do
@@ -137,7 +160,8 @@ function Ring:moves(after)
       move.source, move.target = self:_node(move.from), after:_node(move.to)
       move.from, move.to = nil, nil
    end
-   return moves
+   rings_of[moves] = { self:copy(), after:copy() }
+   return setmetatable(moves, Moves)
 end
 
 --- The names for these numbers, which count from 0.
@@ -163,7 +187,7 @@ end
 
 local Quorum = {}
 Quorum.__index = Quorum
-Quorum.to_json = require "quorate.results".to_json
+Quorum.to_json = results.to_json
 
 function Quorum:met(ids, phase)
    need(phase == nil or phase == "read" or phase == "write", "a phase is \"read\" or \"write\", not %s", phase)
@@ -346,6 +370,8 @@ function Mixture:label(component, failed)
 end
 
 arguments.guard(Ring, nil, { lookup_many = 2, remove = 2, fingerprint = 1, svg = 1, close = 1 })
+advise(Ring, "ring")
+advise(Moves.__index, "list of moves")
 arguments.guard(Quorum)
 arguments.guard(Detector, nil, {
    ping = 2, set_parameter = 2, evaluate_many = 2, poll = 2, copy = 1, save = 1, fingerprint = 2, observe_many = 3,

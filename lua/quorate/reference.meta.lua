@@ -214,7 +214,7 @@
 ---@field points fun(self): table[] node and position, on a circle of length 1
 ---@field distances fun(self, key: any): table[] node, position and distance, the owner first; then the key's position
 ---@field balance fun(self): table sigma_over_mu, least, most, shares
----@field moves fun(self, after: quorate.Ring): table[] first, last (positions of 64 bits), source, target, share
+---@field moves fun(self, after: quorate.Ring): table[] first, last (positions of 64 bits), source, target, share. It prints a summary; its `svg(keys?)` draws both rings, the arcs that move, and up to 20 keys
 ---@field copy fun(self): quorate.Ring
 ---@field fingerprint fun(self): integer
 ---@field svg fun(self): string

@@ -68,6 +68,27 @@ function TestPlacement:test_moves_are_minimal()
    lu.assertStrContains(before:svg(), "<svg")
 end
 
+function TestPlacement:test_moves_print_a_summary_and_draw_their_keys()
+   local before = q.hash_ring { "a", "b", "c" }
+   local after = before:copy():add "d"
+   local moves, keys, labels = before:moves(after), { 1, 2, 3, "x", "y", "z", "k1", "k2", "k3" }, {}
+   for i, key in ipairs(keys) do
+      local from, to = before:lookup(key), after:lookup(key)
+      labels[i] = from == to and (">%s stays on %s<"):format(key, to) or (">%s: %s → %s<"):format(key, from, to)
+   end
+   local headline = ("%.3g %% of the keys move, all to d\n"):format(100 * after:balance().shares.d)
+   lu.assertStrContains(tostring(moves), headline)
+   lu.assertEquals(tostring(before:moves(before)), "no keys move")
+   after:close()
+   for _, label in ipairs(labels) do
+      lu.assertStrContains(moves:svg(keys), label)
+   end
+   lu.assertErrorMsgContains("with a colon", moves.svg)
+   lu.assertErrorMsgContains("moves:svg()", function() moves:plot() end)
+   lu.assertErrorMsgContains("ring:svg()", function() before:plot() end)
+   lu.assertEquals({ before.other, moves.other, moves[#moves + 1] }, {})
+end
+
 function TestPlacement:test_quorum()
    local rule = q.quorum("byzantine", 7)
    lu.assertEquals({ rule.size, rule.crashes, rule.liars }, { 5, 2, 2 })

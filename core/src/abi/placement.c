@@ -205,22 +205,25 @@ _Static_assert(sizeof(qrt_ring_move) == sizeof(struct ring_move) &&
                    offsetof(qrt_ring_move, to) == offsetof(struct ring_move, to),
                "a move crosses the ABI as it is");
 
+/* `after` is entered already, and gets the error. A ring may be compared with itself. */
+static qrt_status enter_before(qrt_ring *before, qrt_ring *after) {
+    qrt_status status = before != after ? handle_enter(before ? &before->handle : NULL, HANDLE_RING) : QRT_OK;
+    if (status) return error_set(&after->handle.error, status, "the ring before: %s", qrt_last_error(before));
+    ring_settle(&before->ring);
+    return QRT_OK;
+}
+
 QRT_API qrt_status qrt_ring_moves(qrt_ring *before, qrt_ring *after, const qrt_ring_move **moves, size_t *count) {
     if (!moves || !count) return handle_null(after, "moves and count");
     ENTER_SETTLED(after);
-    bool two = before != after; /* a ring may be compared with itself */
-    qrt_status status = two ? handle_enter(before ? &before->handle : NULL, HANDLE_RING) : QRT_OK;
-    if (status) {
-        error_set(&after->handle.error, status, "the ring before: %s", qrt_last_error(before));
-        return handle_leave(&after->handle, status);
-    }
-    ring_settle(&before->ring);
+    qrt_status status = enter_before(before, after);
+    if (status) return handle_leave(&after->handle, status);
     free(after->moves);
     after->moves = NULL;
     *count = 0;
     status = ring_moves(&before->ring, &after->ring, &after->moves, count, &after->handle.error);
     *moves = (const qrt_ring_move *)after->moves;
-    if (two) handle_leave(&before->handle, status);
+    if (before != after) handle_leave(&before->handle, status);
     return handle_leave(&after->handle, status);
 }
 
@@ -237,6 +240,19 @@ QRT_API const char *qrt_ring_svg(qrt_ring *r) {
     buffer_clear(&r->picture);
     qrt_status status = ring_picture(&r->ring, &r->picture, &r->handle.error);
     return handle_text(&r->handle, status ? NULL : buffer_text(&r->picture));
+}
+
+QRT_API const char *qrt_ring_moves_svg(qrt_ring *before, qrt_ring *after, const char *const *keys,
+                                       const uint64_t *positions, size_t count) {
+    if (count && (!keys || !positions)) return handle_null(after, "keys and positions"), NULL;
+    ENTER_OR_NULL(after);
+    ring_settle(&after->ring);
+    if (enter_before(before, after)) return handle_text(&after->handle, NULL);
+    buffer_clear(&after->picture);
+    qrt_status status = ring_moves_picture(&before->ring, &after->ring, (struct marked_keys){keys, positions, count},
+                                           &after->picture, &after->handle.error);
+    if (before != after) handle_leave(&before->handle, status);
+    return handle_text(&after->handle, status ? NULL : buffer_text(&after->picture));
 }
 
 QRT_API qrt_status qrt_jump_many(const uint64_t *keys, size_t count, uint32_t buckets, uint32_t *out) {

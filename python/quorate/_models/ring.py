@@ -10,15 +10,17 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 from numbers import Integral
 from operator import index
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from quorate._bridge.arrays import InputArray, OutputArray, StringArray
 from quorate._bridge.convert import option_array, several
-from quorate._bridge.ffi import Handle, c_text, check, encode, error_of, ffi, lib, text_at, warn
+from quorate._bridge.ffi import Handle, c_text, check, encode, error_of, ffi, hint, lib, shown, text_at, warn
+from quorate._bridge.hinted import Hinted
 from quorate._results.catalogue import Table
-from quorate._results.display import Result, counted, html_table
+from quorate._results.display import Printed, Result, counted, html_table
 from quorate.errors import WrongTypeError
 
 if TYPE_CHECKING:
@@ -76,6 +78,65 @@ class Move(Result):
     def share(self) -> float:
         """The fraction of the hash ring that this arc covers."""
         return (self.last - self.first + 1) / _CIRCLE
+
+
+class Moves(tuple[Move, ...], Printed, Hinted):
+    """The result of :func:`quorate.moves`: a tuple of :class:`Move`, in ring order.
+
+    It prints which share of the keys moves between which nodes. A notebook shows it as a picture. A pickle
+    keeps only the tuple.
+    """
+
+    _kind, _owner = "moves", "list of moves"
+    _rings: tuple[Ring, Ring]  # copies, because the user's rings may change
+
+    def svg(self, keys: Iterable[str | bytes | int] = ()) -> str:
+        """Returns an SVG picture of both rings, which highlights the arcs that move.
+
+        Args:
+            keys: Keys to mark, each with its node before and after. The picture has room for 20.
+        """
+        before, after = self._rings
+        keys = [keys] if isinstance(keys, str | bytes | int) else list(keys)
+        positions = InputArray([after._position(key) for key in keys], "Q")
+        names = StringArray(map(shown, keys))
+        drawn = partial(lib.qrt_ring_moves_svg, before._pointer)
+        with before._handle.held():
+            return _Picture(after._handle.text(drawn, names.pointer, positions.pointer, names.count))
+
+    def _data(self) -> Any:
+        return [{"source": move.source, "target": move.target, "share": move.share} for move in self]
+
+    def _fields(self) -> Any:
+        return list(self)
+
+    def _repr_html_(self) -> Any:
+        """None, because a notebook would prefer the table to the picture."""
+
+    def _repr_svg_(self) -> str | None:
+        return self.svg() if all(self._rings) else None
+
+    def __repr__(self) -> str:
+        return str(self)
+
+    def __reduce__(self) -> Any:
+        return tuple, (tuple(self),)
+
+
+class _Picture(str):
+    """SVG text that a notebook shows as a picture."""
+
+    def _repr_svg_(self) -> str:
+        return str(self)
+
+
+class _NoPlot:
+    """Answers the guess ``ring.plot``. The ``__getattr__`` of `Hinted` would slow down each lookup."""
+
+    def __get__(self, ring: object, owner: type | None = None) -> _NoPlot:
+        if ring is None:
+            return self
+        raise AttributeError(f"a ring has no 'plot'{hint('plot', (), 'ring')}", name="plot")
 
 
 class Ring(Result):
@@ -248,6 +309,12 @@ class Ring(Result):
         binary = str(self._options.get("dialect", "xxh3")).startswith("xxh3")
         return _number(key).to_bytes(8, "little") if binary else b"%d" % _number(key)
 
+    def _position(self, key: str | bytes | int) -> int:
+        """The exact position of a key, in 64 bits."""
+        data, place = self._hashed(key), ffi.new("uint64_t *")
+        self._handle.call(lib.qrt_ring_lookup, data, len(data), ffi.new("uint32_t *"), place)
+        return int(place[0])
+
     def replicas(self, key: str | bytes | int, count: int) -> list[str]:
         """Returns the first distinct nodes that follow a key on the ring, from distinct zones if possible.
 
@@ -304,7 +371,7 @@ class Ring(Result):
         named = {name: shares[i] for i, name in enumerate(slots) if name is not None}
         return Balance(place.sigma_over_mu, place.least, place.most, dict(sorted(named.items())))
 
-    def moves(self, after: Ring) -> tuple[Move, ...]:
+    def moves(self, after: Ring) -> Moves:
         """Lists the arcs whose owner differs between this ring and another, like :func:`quorate.moves`.
 
         Args:
@@ -349,6 +416,12 @@ class Ring(Result):
     def svg(self) -> str:
         """Returns an SVG picture of the ring, with each node's arcs in one colour and each node's share."""
         return self._handle.text(lib.qrt_ring_svg)
+
+    if not TYPE_CHECKING:
+        plot = _NoPlot()
+
+    def __dir__(self) -> list[str]:
+        return [name for name in super().__dir__() if name != "plot" or hasattr(self, name)]
 
     def _repr_svg_(self) -> str | None:
         return self.svg() if len(self) else None
@@ -418,18 +491,27 @@ def _numbers(keys: Any) -> InputArray:
     return InputArray([_number(k) for k in keys] if isinstance(keys, list | tuple | range) else keys, "Q")
 
 
-def moves(before: Ring, after: Ring) -> tuple[Move, ...]:
+def moves(before: Ring, after: Ring) -> Moves:
     """Lists the arcs whose owner differs between two rings, in ring order.
 
     Args:
         before: The ring before the change.
         after: The ring after the change.
 
+    Returns:
+        A tuple of :class:`Move`. It prints which share of the keys moves between which nodes. Its method
+        `svg(keys=())` returns a picture of both rings and of the arcs that move, and marks up to 20 keys with
+        their nodes. A notebook shows the result, and that of `svg`, as a picture.
+
     Raises:
         ArgumentError: The two rings hash keys differently.
     """
-    if before is after:
-        return ()
+    found = Moves(() if before is after else _arcs_moved(before, after))
+    found._rings = Ring.copy(before), Ring.copy(after)
+    return found
+
+
+def _arcs_moved(before: Ring, after: Ring) -> list[Move]:
     place, count = ffi.new("const qrt_ring_move **"), ffi.new("size_t *")
     before_names, after_names = before.slots, after.slots
     with before._handle.held() as one, after._handle.held() as two:
@@ -438,7 +520,7 @@ def moves(before: Ring, after: Ring) -> tuple[Move, ...]:
             raise error_of(status, two)
         rows = [place[0][i] for i in range(count[0])]
         names = ((before_names[getattr(r, "from")], after_names[r.to]) for r in rows)  # `from` is a keyword
-        return tuple(Move(r.first, r.last, str(a), str(b)) for r, (a, b) in zip(rows, names, strict=True))
+        return [Move(r.first, r.last, str(a), str(b)) for r, (a, b) in zip(rows, names, strict=True)]
 
 
 def jump(key: int, buckets: int) -> int:

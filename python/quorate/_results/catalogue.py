@@ -59,14 +59,12 @@ class Table(list[dict[str, Any]], Printed):
 
 
 class Options(Table):
-    """Options; the help text of a choice also lists the choices."""
+    """Options. A protocol's own are printed first."""
 
-    def _cells(self) -> list[list[object]]:
-        choices = [str(row.get("choices") or "").replace("|", ", ") for row in self]
-        return [
-            [*cells[:-1], f"{cells[-1]} ({those})"] if those else cells
-            for cells, those in zip(super()._cells(), choices, strict=True)
-        ]
+    _kind = "options"
+
+    def _data(self) -> Any:
+        return list(self)
 
 
 class Intervals(Table, Hinted):

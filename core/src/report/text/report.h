@@ -25,6 +25,8 @@ report_writer write_mutants;                                                    
 report_writer write_seeds;                                                                 /* seeds.c */
 report_writer draw_feedback;                                                               /* feedback.c */
 report_writer write_balance, draw_balance;                                                 /* balance.c */
+report_writer write_ring_moves;                                                            /* moves.c */
+report_writer write_options;                                                               /* options.c */
 
 /* Appends what a writer makes of a report to a text. A newline comes before each line but the text's first. */
 void report_append(report_writer *write, const struct json_t *report, struct buffer *out);
