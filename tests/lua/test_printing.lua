@@ -51,6 +51,19 @@ local RESULTS <const> = [[
 
 TestPrinting = {}
 
+function TestPrinting.test_a_check_prints_only_what_the_run_tested()
+   local c <close> = q.cluster { "floodset" }
+   assert(c:propose "a")
+   local result = c:check()
+   lu.assertNotStrContains(tostring(result), "ballot-quorum")
+   lu.assertStrContains(result:details(), "ballot-quorum  nothing to judge")
+   lu.assertEquals(result.verdicts["ballot-quorum"], "ok")
+end
+
+function TestPrinting.test_options_begin_with_those_of_the_protocol()
+   lu.assertStrMatches(tostring(q.options "2pc"), "section [^\n]*\n2pc .*\ncluster .*")
+end
+
 function TestPrinting.test_no_result_and_no_field_of_one_prints_an_address()
    local c, times, found = q.cluster { seed = 1, detector = "phi" }, { 1, 2, 3.1, 4 }, {}
    local names = {

@@ -153,7 +153,7 @@ static void election_save(const void *state, struct buffer *out) {
 }
 
 static const struct property_entry epochs_properties[] = {
-    {"one-leader-an-epoch", "no two nodes accept different leaders for the same epoch", "claim(s) about a leader",
+    {"one-leader-an-epoch", "no two nodes accept different leaders for the same epoch", "check(s) of a node's leader",
      "epoch(s)"},
 };
 

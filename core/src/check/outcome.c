@@ -88,13 +88,14 @@ static bool is_of_every_run(const struct property *p) {
 }
 
 void outcome_properties(struct outcome *o, const struct verdicts *v) {
-    bool has_others = false, checked = false, progressed = false;
+    bool has_others = false, checked = false, progressed = false, decisions = false;
     VERDICTS_EACH(p, v) {
         bool of_history = p->judge == BY_HISTORY || p->judge == BY_WORKLOAD;
         if (p->verdict == VERDICT_VIOLATED) outcome_found(o, QRT_VERDICT_VIOLATED);
         if (p->verdict == VERDICT_UNKNOWN)
             outcome_caveat(o, of_history ? CAVEAT_HISTORY_UNKNOWN : CAVEAT_PROPERTY_UNKNOWN,
                            "%s could not be checked\n  %s", p->name, p->text);
+        if (!has_others) decisions = p->evidence.unit && !strcmp(p->evidence.unit, "decision(s)"); /* of the first */
         has_others |= !is_of_every_run(p);
         checked |= p->verdict != VERDICT_OK || (p->evidence.judged && !is_of_every_run(p));
         progressed |= p->evidence.judged && !strcmp(p->name, PROGRESS);
@@ -102,9 +103,10 @@ void outcome_properties(struct outcome *o, const struct verdicts *v) {
     if (!v->count)
         outcome_caveat(o, CAVEAT_NO_PROPERTY, "no property was checked");
     else if (has_others && !checked && o->found == QRT_VERDICT_OK)
-        outcome_caveat(o, CAVEAT_NOTHING_CHECKED,
-                       "%s was checked\n  nothing happened that could violate a safety property",
-                       progressed ? "only progress" : "nothing");
+        outcome_caveat(o, CAVEAT_NOTHING_CHECKED, "%s",
+                       progressed ? "only progress was checked\n  nothing happened that could violate a safety property"
+                       : decisions ? "there were no decisions to check"
+                                   : "nothing was checked");
 }
 
 void outcome_idle(struct outcome *o, const json_t *idle) {

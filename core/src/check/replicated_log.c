@@ -70,7 +70,7 @@ static const struct property_entry properties[PROPERTIES] = {
     {"commit-quorum", "a leader commits only entries that a quorum of the members, itself included, has acknowledged",
      "commit(s) by a leader", .fixed_members = true},
     {"monotonic", "between crashes, term, commit index and applied state never go back",
-     "term, commit or restore event(s)"},
+     "change(s) of a term, a commit index or a snapshot"},
 };
 
 enum forgotten { FORGOT_NOTHING = 0, FORGOT_VOTE = 1, FORGOT_LOG = 2 };

@@ -9,7 +9,7 @@ from typing import Any
 from quorate._results.display import Report
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, repr=False)
 class Ballot(Report, kind="ballot"):
     """A numbered proposal in one instance of consensus (Lamport 2001).
 
@@ -47,3 +47,16 @@ class Ballot(Report, kind="ballot"):
     def chosen(self) -> bool:
         """Whether a quorum has accepted the ballot."""
         return self.time is not None
+
+    def __repr__(self) -> str:
+        return f"<Ballot: {self}>"
+
+
+class Ballots(list[Ballot]):
+    """A list of ballots that prints one in each line. A pickle keeps only the list."""
+
+    def __repr__(self) -> str:
+        return "\n".join(map(str, self)) or "[]"
+
+    def __reduce__(self) -> Any:
+        return list, (list(self),)

@@ -177,6 +177,8 @@ class CheckResult(Report, Checked, kind="check"):
         return self.ok
 
     def __repr__(self) -> str:
+        if self.verdict == "ok" and self.caveats:
+            return f"<CheckResult {self._outcome()['headline']}; trace hash {self.hash}>"
         bad = "".join(f", {p.name} {p.verdict}" for p in self.properties if p.verdict != "ok")
         properties = counted(len(self.properties), "property", "properties")
         return f"<CheckResult {self.verdict}: {properties}{bad}; trace hash {self.hash}>"
@@ -244,7 +246,7 @@ class LoadReport(Report, kind="load"):
     session_wait: float | None = None
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, repr=False)
 class Transaction(Report, kind="transaction"):
     """The outcome or the current state of an atomic commit.
 
@@ -286,6 +288,9 @@ class Transaction(Report, kind="transaction"):
 
     def __bool__(self) -> bool:
         return self.committed
+
+    def __repr__(self) -> str:
+        return f"<{str(self).partition(chr(10))[0]}>"
 
 
 @dataclass(frozen=True)

@@ -12,7 +12,7 @@ from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, ffi, lib, shown, text_at, to_ns, view, warn
 from quorate._bridge.files import save_file
 from quorate._bridge.page import with_page
-from quorate._results.ballots import Ballot
+from quorate._results.ballots import Ballot, Ballots
 from quorate._results.catalogue import Table
 from quorate._results.display import Result, counted, html_table, without_math
 from quorate._results.pictures import PICTURES, converted
@@ -306,7 +306,7 @@ class Trace(Result):
         as Raft.
         """
         rows = self._handle.json(lib.qrt_trace_ballots)
-        return [Ballot.from_report(row) for row in rows]
+        return Ballots(map(Ballot.from_report, rows))
 
     def agreement(self) -> Table:
         """Lists the times at which the logs or decisions of all nodes became equal or began to differ.

@@ -99,13 +99,13 @@ def test_nothing_to_judge_is_not_printed_as_ok():
         c.run(1)
         result = c.check()
     assert result.ok and (result["agreement"].verdict, result["agreement"].judged) == ("ok", 0)
-    assert line_of(result, "agreement") == "agreement nothing to judge no decisions"
+    assert str(result).startswith("ok, but there were no decisions to check\n") and "held" not in str(result)
     assert str(result["agreement"]).startswith("agreement: nothing to judge (no decisions; no two nodes")
-    assert ">nothing to judge<" in result._repr_html_() and ">ok<" not in result._repr_html_()
+    assert "no decisions to check" in result._repr_html_() and ">ok<" not in result._repr_html_()
 
 
 def test_a_measured_property_is_not_printed_as_ok():
-    with q.Cluster("primary-backup", nodes=3) as c:
+    with q.Cluster("primary-backup", nodes=3, mode="async") as c:
         c.propose("a")
         assert line_of(c.check(), "lost-window").startswith("lost-window measured ")
 

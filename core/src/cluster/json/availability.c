@@ -6,6 +6,8 @@
 #include "cluster/json/availability.h"
 #include "cluster/json/values.h"
 
+#define PREDICTS_FROM 5 /* failures; fewer give no rate that is worth printing */
+
 /* To the millisecond. */
 static double seconds_of(int64_t ns) {
     return ns < 0 ? -1 : (double)(ns / 1000000) / 1e3;
@@ -37,7 +39,8 @@ json_t *availability_value(struct cluster *c, char *text, size_t size) {
     double time = !votes ? m.led : cluster_has_leaders(c) ? m.served : m.quorum;
     if (!votes && !cluster_has_leaders(c)) time = -1;
     double fail_over = votes ? m.quorum - time : -1, predicted = votes ? m.predicted : -1;
-    if (m.failures && time >= 0) {
+    size_t at = 0;
+    if (m.failures && (votes || time > 0)) { /* nodes that never had a leader may need none */
         char what[60];
         const char *quorum = strcmp(c->config.options.quorum, "majority") ? "quorum" : "majority";
         text_format(what, sizeof what, "%sa %s%s was up ", c->config.shards.count ? "in every shard " : "",
@@ -45,11 +48,15 @@ json_t *availability_value(struct cluster *c, char *text, size_t size) {
                     : protocol_overseers(p) ? "whole chain"
                                             : "leader",
                     votes && cluster_has_leaders(c) ? " with a leader" : "");
-        size_t at = add(text, size, 0, what, 100 * time, " % of the time");
+        at = add(text, size, 0, what, 100 * time, " % of the time");
         if (fail_over > 0) at = add(text, size, at, "; elections took ", 100 * fail_over, " %");
         at = add(text, size, at, "; ", 100 * operations, " % of operations succeeded");
-        at = add(text, size, at, "\npredicted availability, if nodes failed independently: ", 100 * predicted, " %");
-        at = add(text, size, at, "\nmean time to detect a failure: ", seconds_of(m.detect), " s");
+        double shown = m.failures < PREDICTS_FROM ? -1 : 100 * predicted;
+        at = add(text, size, at, "\npredicted availability, if nodes failed independently: ", shown, " %");
+    }
+    if (at || m.detect >= 0) {
+        if (at && m.detect >= 0) at += text_format(text + at, size - at, "\n");
+        at = add(text, size, at, "mean time to detect a failure: ", seconds_of(m.detect), " s");
         add(text, size, at, m.detect < 0 ? "\nmean time to repair: " : "; to repair it: ", seconds_of(m.mttr), " s");
     }
     return json_pack("{s:o, s:o, s:o, s:o, s:I, s:o, s:o, s:o, s:o}", "time", share_value(time), "operations",

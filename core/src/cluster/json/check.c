@@ -26,6 +26,13 @@
 #define CHECK_SECONDS 60
 #define BYZANTINE_NAMED 10 /* in a note; more are counted */
 
+/* Whether the run gave a built-in protocol's property nothing to check. That is no news, so it is not printed. For a
+ * user's protocol or property it is: a call may be missing. */
+static bool is_unused(const struct cluster *c, const struct property *p) {
+    return p->judge == BY_CHECKER && !c->config.protocol->user && p->verdict == VERDICT_OK && !p->evidence.judged &&
+           !p->evidence.cut_short && !*p->text;
+}
+
 static json_t *property_value(struct cluster *c, const struct trace *t, const struct property *p) {
     bool bad = p->verdict == VERDICT_VIOLATED;
     struct explanation x;
@@ -33,6 +40,7 @@ static json_t *property_value(struct cluster *c, const struct trace *t, const st
                               verdict_name(p->verdict), "text", words_value(p->text), "event", "time", "node", p->node);
     add_evidence(value, p->evidence);
     if (p->measured) put_bool(value, "measured", true);
+    if (is_unused(c, p)) put_bool(value, "unused", true);
     if (!bad) return value;
     if (p->event != EXPLAIN_NONE) put_int(value, "event", p->event);
     put_seconds(value, "time", p->time);

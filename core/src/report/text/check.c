@@ -55,13 +55,16 @@ void write_raised(struct sheet *s, const json_t *r) {
     buffer_free(&names);
 }
 
+enum property_rows { ROWS_ALL, ROWS_USED, ROWS_UNUSED };
+
 /* A terminal has no room for the rules beside the evidence, so it shows only those that are violated. */
-static void write_verdicts(struct sheet *s, const json_t *r) {
+static void write_verdicts(struct sheet *s, const json_t *r, enum property_rows rows) {
     const json_t *properties = json_object_get(r, "properties");
     size_t i;
     json_t *p;
     sheet_table(s, s->html ? 4 : 3);
     json_array_foreach(properties, i, p) {
+        if (rows == (has(p, "unused") ? ROWS_USED : ROWS_UNUSED)) continue;
         sheet_cell(s, "%s", text_at(p, "name"));
         sheet_cell(s, "%s", verdict_at(p));
         sheet_cell(s, "%s", text_at(p, "evidence"));
@@ -91,7 +94,7 @@ static void write_texts(struct sheet *s, const json_t *r, enum standing standing
 }
 
 void write_properties(struct sheet *s, const json_t *r) {
-    write_verdicts(s, r);
+    write_verdicts(s, r, ROWS_ALL);
     write_texts(s, r, UNSAFE);
     write_texts(s, r, STUCK_OR_UNKNOWN);
     write_texts(s, r, HELD);
@@ -192,17 +195,24 @@ static void write_workload(struct sheet *s, const json_t *w, bool with_faults) {
                    whole_at(stable, "0.5"), whole_at(stable, "0.95"), whole_at(stable, "0.99"), whole_at(stable, "1"));
 }
 
+static void write_transactions_counted(struct sheet *s, const json_t *t) {
+    struct buffer line = {0};
+    buffer_printf(&line, "%lld transaction(s): %lld committed, %lld aborted", whole_at(t, "begun"),
+                  whole_at(t, "committed"), whole_at(t, "aborted"));
+    if (has(t, "undecided"))
+        buffer_printf(&line, "; %lld vote(s) (are) waiting for a decision", whole_at(t, "undecided"));
+    if (has(t, "times_blocked"))
+        buffer_printf(&line, "; participants were blocked %lld time(s)", whole_at(t, "times_blocked"));
+    sheet_line(s, "%s", buffer_text(&line));
+    buffer_free(&line);
+}
+
 static void write_figures(struct sheet *s, const json_t *r) {
-    const json_t *t = json_object_get(r, "transactions");
+    const json_t *t = json_object_get(r, "transactions"), *w = json_object_get(r, "writes");
     const json_t *h = json_object_get(r, "history");
-    if (json_object_size(t))
-        sheet_line(s,
-                   "%lld transaction(s): %lld committed, %lld aborted; votes that wait for a decision: %lld; "
-                   "times that a participant was blocked: %lld",
-                   whole_at(t, "begun"), whole_at(t, "committed"), whole_at(t, "aborted"), whole_at(t, "undecided"),
-                   whole_at(t, "times_blocked"));
-    const json_t *w = json_object_get(r, "writes");
-    if (json_object_size(w))
+    if (has(t, "begun") || has(t, "committed") || has(t, "aborted") || has(t, "undecided"))
+        write_transactions_counted(s, t);
+    if (has(w, "acknowledged"))
         sheet_line(s, "%lld acknowledged write(s): %lld discarded by merge=last, %lld lost with all their disks",
                    whole_at(w, "acknowledged"), whole_at(w, "discarded"), whole_at(w, "lost"));
     if (whole_at(w, "returned"))
@@ -217,12 +227,12 @@ static void write_figures(struct sheet *s, const json_t *r) {
         sheet_line(s, "%lld client operation(s): %s", whole_at(h, "operations"), endings_words(h).text);
 }
 
-/* Counts the properties with that printed verdict, and appends their names if `names` is not NULL. */
+/* Counts the printed properties with that verdict, and appends their names if `names` is not NULL. */
 static size_t with_verdict(const json_t *r, const char *verdict, struct buffer *names) {
     size_t i, count = 0;
     json_t *p;
     json_array_foreach(json_object_get(r, "properties"), i, p) {
-        if (strcmp(verdict_at(p), verdict)) continue;
+        if (has(p, "unused") || strcmp(verdict_at(p), verdict)) continue;
         if (names) buffer_printf(names, "%s%s", count ? ", " : "", text_at(p, "name"));
         count++;
     }
@@ -291,10 +301,14 @@ static void write_faults_and_next(struct sheet *s, const json_t *r) {
 
 static void write_statistics(struct sheet *s, const json_t *r) {
     const json_t *available = json_object_get(r, "availability"), *same = json_object_get(r, "consistency");
+    const json_t *properties = json_object_get(r, "properties");
+    bool checked = any_has(properties, "judged"); /* otherwise a caveat has said it all */
+    if (checked && any_has(properties, "unused") && sheet_details(s, "properties that this run did not test"))
+        write_verdicts(s, r, ROWS_UNUSED);
     if (has(available, "text") && sheet_details(s, "availability: how much of the run the cluster could serve"))
         sheet_line(s, "%s", text_at(available, "text"));
-    if (json_is_number(json_object_get(same, "share")) &&
-        sheet_details(s, "lag: correct nodes also differ while an update is under way, so a low share is no violation"))
+    if (checked && json_is_number(json_object_get(same, "share")) &&
+        sheet_details(s, "lag: how much of the run no node was behind the others"))
         sheet_line(s, "the nodes' %s agreed %.4g %% of the time", text_at(same, "of"), 100 * real_at(same, "share"));
 }
 
@@ -318,7 +332,7 @@ void write_check(struct sheet *s, const json_t *r) {
     write_remarks(s, r, "notes");
     if (violated) write_faults_and_next(s, r);
     sheet_gap(s);
-    write_verdicts(s, r);
+    write_verdicts(s, r, ROWS_USED);
     write_texts(s, r, HELD);
     write_not_judged(s, r);
     write_figures(s, r);

@@ -15,7 +15,7 @@ static void write_ending(struct sheet *s, const json_t *r, const char *outcome, 
     sheet_line(s, "transaction %s %s after %s%s", id,
                !strcmp(outcome, "commit")  ? "committed"
                : !strcmp(outcome, "abort") ? "aborted"
-                                           : "has no outcome known to the caller",
+                                           : "has no answer",
                seconds_words(real_at(r, "latency")).text, more);
 }
 
