@@ -46,8 +46,6 @@ static void test_abi_ring(void **state) {
     assert_int_equal(qrt_ring_moves(r, after, &moves, &count), QRT_OK);
     for (size_t i = 0; i < count; i++) assert_string_equal(qrt_ring_node(r, moves[i].from), "node1");
     assert_true(count > 20);
-    uint64_t position;
-    assert_int_equal(qrt_ring_lookup(r, (const uint8_t *)"example", 7, &slot, &position), QRT_OK);
     assert_non_null(strstr(qrt_ring_moves_svg(r, after, (const char *[]){"example"}, &position, 1), "stays on node2"));
     assert_non_null(strstr(qrt_ring_moves_svg(r, r, NULL, NULL, 0), "no keys move"));
     assert_null(qrt_ring_moves_svg(r, after, NULL, NULL, 1));

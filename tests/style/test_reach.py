@@ -31,7 +31,6 @@ NOT_REACHED = {
         "qrt_sweep_parameter": "Python keeps the values themselves, which need not be text",
         "qrt_trace_page": "qrt_trace_page_beside, with no other run",
         "qrt_trace_svg": "qrt_trace_picture, without times",
-        "qrt_ring_lookup": "qrt_ring_slot, which is faster; positions come with qrt_ring_distances",
         "qrt_client_submit": "qrt_client_read, which submits writes as well",
         "qrt_client_submit_raw": "qrt_client_read_raw, likewise",
         "qrt_serve": "qrt_serve_signals, with no upgrade",

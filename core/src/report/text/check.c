@@ -308,7 +308,7 @@ static void write_statistics(struct sheet *s, const json_t *r) {
     if (has(available, "text") && sheet_details(s, "availability: how much of the run the cluster could serve"))
         sheet_line(s, "%s", text_at(available, "text"));
     if (checked && json_is_number(json_object_get(same, "share")) &&
-        sheet_details(s, "lag: how much of the run no node was behind the others"))
+        sheet_details(s, "lag: how much of the run all nodes were up to date"))
         sheet_line(s, "the nodes' %s agreed %.4g %% of the time", text_at(same, "of"), 100 * real_at(same, "share"));
 }
 
