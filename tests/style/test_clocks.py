@@ -42,6 +42,7 @@ ALLOWED = {
     "tests/python/user/test_impure.py": "its handlers must be reported for that",
     "tests/lua/test_impure.lua": "its handlers must be reported for that",
     "tests/run.py": "it prints how long the tests took",
+    "tests/stalls.py": "it stops processes for a given time",
     "tests/style/test_clocks.py": "these examples",
 }
 
