@@ -69,7 +69,7 @@ function Notes:on_message(_, message)
 end
 
 function Notes:on_opinion(peer, suspected)
-   self.state.suspects = suspected and peer or "nobody"
+   self.state["suspects_n" .. peer] = suspected
 end
 
 local function live(transport)
@@ -94,11 +94,11 @@ function TestLiveScript:test_lives_dies_and_comes_back()
    assert(c:run_until(shows(2, "first")))
    local old = c:status().nodes[1].pid
    c:crash(1)
-   assert(c:run_until(shows(2, "suspects = 1")))
+   assert(c:run_until(shows(2, "suspects_n1 = true")))
    c:restart(1)
    lu.assertNotEquals(c:status().nodes[1].pid, old)
    lu.assertStrContains(c:inspect(1).state, 'how = "recovered", stored = "first"')
-   assert(c:run_until(shows(2, 'suspects = "nobody"')))
+   assert(c:run_until(shows(2, "suspects_n1 = false")))
    lu.assertTrue(assert(c:check()).ok)
 end
 
