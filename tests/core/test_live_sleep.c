@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
 #include <cmocka.h>
 
@@ -13,7 +14,6 @@
 #include "runtime/live/live.h"
 #include "runtime/live/load.h"
 #include "support/patience.h"
-#include "support/sanitized.h"
 #include "support/slow.h"
 
 #define SECOND INT64_C(1000000000)
@@ -98,18 +98,29 @@ static void test_live_on_one_processor_sleep_at_once(void **state) {
     free(t);
 }
 
-/* Idle nodes do not spin: a second of idling takes little processor time. */
+static long sleeps(void) {
+    struct rusage usage;
+    assert_int_equal(getrusage(RUSAGE_SELF, &usage), 0);
+    return usage.ru_nvcsw;
+}
+
+/* Idle nodes do not spin: each blocks in its inbox, and is seldom woken. A busy machine only makes that rarer. */
 static void test_live_idle_nodes_sleep(void **state) {
     (void)state;
     uint16_t leader;
     struct cluster *c = cluster_of_threads(&leader);
-    struct timespec begun, ended;
+    struct live *l = c->runtime;
     commit_some(c, leader);
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &begun);
-    assert_int_equal(cluster_run(c, c->class->now(c->runtime) + SECOND, NULL, 0, NULL), QRT_OK);
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &ended);
-    int64_t used = (ended.tv_sec - begun.tv_sec) * SECOND + ended.tv_nsec - begun.tv_nsec;
-    assert_in_range(used, 0, SECOND / (SANITIZED ? 2 : 10));
+    for (uint16_t i = 1; i <= NODES; i++) {
+        bool slept = false;
+        WAIT_UNTIL((slept = atomic_load(&l->net.all[i]->asleep)));
+        assert_true(slept);
+    }
+    int64_t begun = c->class->now(c->runtime);
+    long before = sleeps();
+    assert_int_equal(cluster_run(c, begun + SECOND, NULL, 0, NULL), QRT_OK);
+    long count = sleeps() - before;
+    assert_in_range(count * SECOND / (c->class->now(c->runtime) - begun), 0, 1500); /* heartbeats cause 300 */
     cluster_free(c);
 }
 

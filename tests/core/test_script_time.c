@@ -2,6 +2,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -50,8 +51,8 @@ static void propose(void *context, uint64_t node, qrt_ctx *x, uint64_t ticket, c
     while (*value == 'w' && stopwatch_work_ns() < until) continue;
 }
 
-/* Counts such proposals until the time limit is reached, and checks that the reason contains `why`. */
-static int proposals_until_late(const char *value, const char *why) {
+/* Counts such proposals until the time limit is reached. The reason begins with `why`, and then gives `seconds`. */
+static int proposals_until_late(const char *value, const char *why, double *seconds) {
     const qrt_script script = {"slow", "",   NULL,  NULL,    create, destroy, tell,
                                load,   tell, start, message, timer,  propose};
     qrt_cluster *c;
@@ -64,7 +65,8 @@ static int proposals_until_late(const char *value, const char *why) {
         assert_int_equal(qrt_cluster_run_for(c, MS, NULL), QRT_OK);
     }
     assert_non_null(own_script_late(c->own.script));
-    assert_non_null(strstr(own_script_late(c->own.script), why));
+    assert_memory_equal(own_script_late(c->own.script), why, strlen(why));
+    *seconds = strtod(own_script_late(c->own.script) + strlen(why), NULL);
     qrt_cluster_free(&c);
     return count;
 }
@@ -72,13 +74,19 @@ static int proposals_until_late(const char *value, const char *why) {
 /* Only processor time counts, however long other programs run in between. */
 static void test_script_time_counts_work(void **state) {
     (void)state;
-    assert_int_equal(proposals_until_late("work", "its code took "), 2);
+    double seconds;
+    int64_t before = stopwatch_work_ns();
+    assert_in_range(proposals_until_late("work", "its code took ", &seconds), 1, 2);
+    assert_true(stopwatch_work_ns() - before >= LIMIT);
+    assert_true(seconds >= (double)LIMIT / 1e9);
 }
 
 /* Two such sleeps would be over the limit in real time; seventeen are ten times the limit. */
 static void test_script_time_ends_what_sleeps(void **state) {
     (void)state;
-    assert_true(proposals_until_late("sleep", "its code waited ") > 2);
+    double seconds;
+    proposals_until_late("sleep", "its code waited ", &seconds);
+    assert_true(seconds >= 10 * (double)LIMIT / 1e9);
 }
 
 int main(void) {

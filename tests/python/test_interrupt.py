@@ -17,20 +17,27 @@ import quorate as q
 from live_support import PATIENCE, eventually
 
 pytestmark = pytest.mark.linux("groups of processes, and /proc")
-BUSY = 10.0  # seconds of processor time in all; a command takes one, and goes on if it misses the signal
 
-# Runs the command line, and closes a pipe to signal that its interpreter has started.
+# Runs the command line, and says when the command begins. A benchmark repeats until it is interrupted.
 COMMAND = """
-import os, sys
+import argparse, sys
+import quorate as q
 from quorate.cli import main
-os.close(int(sys.argv.pop(1)))
+def begin(parser, words, parse=argparse.ArgumentParser.parse_args):
+    if words[0] != "run":  # a script says it itself
+        print("begun", flush=True)
+    return parse(parser, words)
+def repeat(name, bench=q.bench):
+    while True:
+        bench(name)
+argparse.ArgumentParser.parse_args, q.bench = begin, repeat
 sys.exit(main())
 """
 LUA_SCRIPT = """
 local q = require "quorate"
 print "begun"
 io.stdout:flush()
-for _ = 1, 1000 do assert(q.bench "raft/n3-w1-flat") end
+while true do assert(q.bench "raft/n3-w1-flat") end
 """
 LUA_SIMULATION = """
 local q = require "quorate"
@@ -77,36 +84,23 @@ def session_of(pid: int) -> list[int]:
     return found
 
 
-def work_of_children() -> float:
-    """Seconds of processor time of the processes that have ended."""
-    import resource
-
-    used = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return used.ru_utime + used.ru_stime
-
-
-def interrupt(words: list[str], folder: Path, after: float) -> tuple[int, float, str]:
-    """Runs it in a session of its own, with Ctrl-C after a while: exit code, work, what it said."""
+def interrupt(words: list[str], folder: Path, after: float) -> tuple[int, str]:
+    """Runs it in a session of its own, with Ctrl-C a while after it has begun: exit code, what it said."""
     environment = {**os.environ, "TMPDIR": str(folder / "tmp"), "QUORATE_LOG": "error"}
     (folder / "tmp").mkdir()
-    begun, begins = os.pipe()
     process = subprocess.Popen(
-        [sys.executable, "-c", COMMAND, str(begins), *words],
-        cwd=folder, env=environment, start_new_session=True, text=True, pass_fds=(begins,),
+        [sys.executable, "-c", COMMAND, *words],
+        cwd=folder, env=environment, start_new_session=True, text=True,
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
     )  # fmt: skip
     try:
-        os.close(begins)
-        os.read(begun, 1)
-        os.close(begun)
-        time.sleep(after)
-        assert process.poll() is None, process.stdout.read() if process.stdout else ""
-        before = work_of_children()
+        assert process.stdout and process.stdout.readline() == "begun\n"
+        time.sleep(after)  # any moment must do
+        assert process.poll() is None, process.stdout.read()
         os.killpg(process.pid, signal.SIGINT)
         said, _ = process.communicate(timeout=PATIENCE)
-        took = work_of_children() - before
         assert eventually(lambda: not session_of(process.pid)), session_of(process.pid)
-        return process.returncode, took, said
+        return process.returncode, said
     finally:
         for pid in session_of(process.pid):
             os.kill(pid, signal.SIGKILL)
@@ -116,7 +110,9 @@ def interrupt(words: list[str], folder: Path, after: float) -> tuple[int, float,
 @pytest.mark.slow(but=["bench-sim", "bench-store", "python"])
 @pytest.mark.parametrize("name", COMMANDS)
 def test_ctrl_c_ends_a_command(name: str, tmp_path: Path):
-    """The command ends at once with 130, and leaves no process, folder or traceback of ours."""
+    """An endless command ends with 130, and leaves no process, folder or traceback of ours.
+    bench/speed/waits.py measures how soon.
+    """
     try:
         q.Cluster(runtime="live", transport="tcp").close()
     except q.UnsupportedError as error:
@@ -127,9 +123,8 @@ def test_ctrl_c_ends_a_command(name: str, tmp_path: Path):
     texts = {"script.lua": LUA_SCRIPT, "simulation.lua": LUA_SIMULATION, "script.py": PYTHON_SCRIPT}
     for file, text in texts.items():
         (tmp_path / file).write_text(text, encoding="utf-8")
-    code, took, said = interrupt(words, tmp_path, 0.7)
+    code, said = interrupt(words, tmp_path, 0.7)
     assert code == 130, said
-    assert took < BUSY, said
     assert "interrupted" in said
     left = {path.name for path in tmp_path.iterdir()} - {*texts, "tmp"}
     assert not left and not list((tmp_path / "tmp").iterdir())

@@ -1,8 +1,6 @@
 """Every call that waits can be awaited, without holding up the event loop, and cancelled."""
 
 import asyncio
-import contextlib
-import gc
 import inspect
 import statistics
 import sys
@@ -14,6 +12,8 @@ import quorate as q
 from live_processes import children
 from live_support import PATIENCE
 from plain_nodes import Quiet
+from quorate._bridge.ffi import ffi, lib
+from quorate._cluster import event_loop
 from quorate._cluster.awaitables import AwaitableClient, AwaitableCluster
 from sizes import sized
 
@@ -43,32 +43,14 @@ def sleeps() -> int:
     return resource.getrusage(resource.RUSAGE_THREAD).ru_nvcsw
 
 
-@contextlib.asynccontextmanager
-async def watched():
-    """Yields this thread's work between the turns of the loop's other tasks. The thread must seldom sleep
-    there. Real time would measure what else the machine does.
-    """
-    work, waits, over = [], [], False
-
-    async def watch():
-        then = time.thread_time(), sleeps()
-        while not over:
-            await asyncio.sleep(0)
-            now = time.thread_time(), sleeps()
-            work.append(now[0] - then[0])
-            waits.append(now[1] - then[1])
-            then = now
-
-    task = asyncio.create_task(watch())
-    gc.freeze()  # collecting the garbage of earlier tests must not count
-    try:
-        yield work
-    finally:
-        gc.unfreeze()
-    over = True
-    await task
-    assert len(work) > 100
-    assert statistics.median(waits) == 0, statistics.median(waits)
+async def others_go_on(task):
+    """This task gets a hundred turns while that one waits, and the thread seldom sleeps between them."""
+    counts = []
+    for _ in range(100):
+        before = sleeps()
+        await asyncio.sleep(0)
+        counts.append(sleeps() - before)
+    assert not task.done() and statistics.median(counts) == 0
 
 
 @pytest.mark.parametrize(
@@ -136,28 +118,51 @@ def test_tasks_that_share_a_simulated_cluster_repeat():
 
 
 @pytest.mark.slow
-def test_the_loop_is_not_held_up():
+def test_the_loop_is_not_held_up(monkeypatch):
     """A simulated cluster under load, a check, a campaign and a live cluster do not hold up the event
-    loop.
+    loop. bench/speed/waits.py measures the longest turn.
     """
 
-    async def work():
-        async with watched() as turns:
-            async with q.aio.cluster("raft", nodes=5, record="none") as c:
-                c.load(clients=8, operations=0, wait=False)
-                await c.aio.run(10)
-                await c.aio.run_until(lambda c: c.now > 20, 100)
-                for i in range(sized(500, 2000)):
-                    await c.aio.propose(str(i))
-            assert (await q.aio.campaign("raft", seeds=10)).ok
-            async with q.aio.cluster("raft", **LIVE) as c:
-                await c.aio.wait_leader()
-                await asyncio.gather(*(c.client().aio.put(f"k{i}", "v") for i in range(20)))
-                assert (await c.aio.check()).verdict == "ok"
-        return max(turns)
+    def events(c):
+        count = ffi.new("uint64_t *")
+        c._call(lib.qrt_cluster_hash, ffi.NULL, count)
+        return count[0]
 
-    # A virtual machine may count its host's pauses as work. Our own long turn would be in every try.
-    assert any(awaited(work()) < 0.05 for _ in range(10))
+    async def simulate(c):
+        c.load(clients=8, operations=0, wait=False)
+        await c.aio.run(10)
+        await c.aio.run_until(lambda c: c.now > 20, 100)
+        for i in range(sized(500, 2000)):
+            await c.aio.propose(str(i))
+
+    async def work():
+        async with q.aio.cluster("raft", nodes=5, record="none") as c:
+            task = asyncio.create_task(simulate(c))
+            while not task.done():
+                before = events(c)
+                await asyncio.sleep(0)
+                assert events(c) - before < 2 * event_loop.MANY
+            await task
+
+        task = asyncio.create_task(q.aio.campaign("raft", seeds=10**8))
+        await others_go_on(task)
+        task.cancel()
+        await asyncio.wait([task])
+
+        async with q.aio.cluster("raft", **LIVE) as c:
+            c.pause("all")
+            puts = asyncio.gather(c.aio.wait_leader(), *(c.client().aio.put(f"k{i}", "v") for i in range(20)))
+            await others_go_on(puts)
+            c.resume("all")
+            await puts
+            await c.aio.load(clients=8, operations=2000, timeout=PATIENCE)
+            task = asyncio.create_task(c.aio.check())
+            await asyncio.sleep(0)
+            assert not task.done()
+            assert (await task).verdict == "ok"
+
+    monkeypatch.setattr(event_loop, "BRIEF_NS", 1)  # each turn of a check does one piece of its work
+    awaited(work())
 
 
 def test_errors_are_the_same():

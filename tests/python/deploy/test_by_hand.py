@@ -755,8 +755,13 @@ def test_command_line(hand: ByHand) -> None:
     refused = run("put", *carol, "x", "2")
     assert refused.returncode == 2
     assert "carol has the role read" in refused.stderr
-    status = json.loads(run("status", *carol, "--json").stdout)
-    assert status["headline"] == f"n{status['leader']} leads" and status["protocol"] == "raft"
+
+    def shows_its_leader() -> bool:
+        status = json.loads(run("status", *carol, "--json").stdout)
+        assert status["protocol"] == "raft"
+        return status["headline"] == f"n{status['leader']} leads"
+
+    assert eventually(shows_its_leader)
     for wrong, why in (("{}", "has no 'do'"), ('[{"do": "heal"}]', "plan's file"), ("", "plan's file")):
         failed = run("fault", *alice, wrong)
         assert failed.returncode == 2 and why in failed.stderr
@@ -864,23 +869,26 @@ def test_a_load_cannot_release_the_locks_of_another_connection(tmp_path: Path) -
         assert b.client().acquire("k0") is None
 
 
-def processor_time_of_a_second(pids: list[int]) -> float:
-    """An idle node takes some hundredths. A node that never sleeps takes all that it gets."""
+def sleeps_in_a_second(pid: int, r: q.Remote) -> float:
+    """Waits until all threads of a node sleep at once, which never happens if one spins. Then counts how
+    often they are woken: some hundred times if the node is idle. A busy machine only makes that rarer.
+    """
 
-    def used(pid: int) -> float:
-        fields = Path(f"/proc/{pid}/stat").read_text(encoding="ascii").split()
-        return (int(fields[13]) + int(fields[14])) / os.sysconf("SC_CLK_TCK")
+    def field(name: str) -> list[str]:
+        texts = [file.read_text(encoding="ascii") for file in Path(f"/proc/{pid}/task").glob("*/status")]
+        return re.findall(rf"^{name}:\s(\w+)", "".join(texts), re.MULTILINE)
 
-    before = sum(map(used, pids))
+    assert eventually(lambda: {*field("State")} == {"S"})
+    begun, before = r.now, sum(map(int, field("voluntary_ctxt_switches")))
     time.sleep(1)
-    return sum(map(used, pids)) - before
+    return (sum(map(int, field("voluntary_ctxt_switches"))) - before) / (r.now - begun)
 
 
 @pytest.mark.slow
 def test_nodes_that_wait_for_the_others_are_idle(tmp_path: Path) -> None:
     with some_nodes(tmp_path, 2, 5) as (file, pids), q.connect(file) as r:
         assert eventually(lambda: all(n.pid for n in r.status().nodes[:2]))
-        assert min(processor_time_of_a_second(pids) for _ in range(2)) < 0.15
+        assert max(sleeps_in_a_second(pid, r) for pid in pids) < 1500
 
 
 @pytest.mark.slow
@@ -888,4 +896,4 @@ def test_a_crashed_node_is_idle(tmp_path: Path) -> None:
     with some_nodes(tmp_path, 1, 1) as (file, pids), q.connect(file) as r:
         r.put("k", "v")
         r.crash(1)
-        assert processor_time_of_a_second(pids) < 0.1
+        assert sleeps_in_a_second(pids[0], r) < 1000

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import re
 import runpy
-import time
 from pathlib import Path
 from typing import Any
 
@@ -74,13 +73,12 @@ def test_the_page_lists_every_lesson() -> None:
 @pytest.mark.slow(but=["02-heartbeats-and-timers"])
 @pytest.mark.parametrize("name", SHOWN)
 def test_lesson(name: str, open_lesson: Any) -> None:
-    """A lesson shows what it describes, within some seconds of work, and its stored outputs are current."""
+    """A lesson shows what it describes, and its stored outputs are current."""
     lesson = open_lesson(COURSE / f"{name}.ipynb")
     first, last = ("".join(lesson.notebook["cells"][i]["source"]) for i in (0, -1))
     assert first.startswith(f"# {int(name[:2])}. ") and "## Question" in last and last.endswith("?")
-    stored, began = shown_by(lesson), time.process_time()
+    stored = shown_by(lesson)
     stale = lesson.run(draw=False)
-    assert time.process_time() - began < 10
     assert shown_by(lesson) == stored and not stale, f"the outputs of {stale} are stale: run `make lessons`"
     for text in SHOWN[name]:
         assert re.search(text, stored), text

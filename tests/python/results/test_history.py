@@ -14,20 +14,19 @@ from commands import check
 
 
 def test_published_verdicts():
-    """Every history of verdicts.tsv; the fifty logs of etcd together in well under a second of work."""
+    """Every history of verdicts.tsv; the fifty logs of etcd together in few states."""
     folder = data("histories")
     rows = [line.split("\t") for line in (folder / "verdicts.tsv").read_text().splitlines()[1:] if line]
-    spent = 0.0
+    states = 0
     for name, model, linearizable, *_ in rows:
         match = re.fullmatch(r"([\w-]+)\((.*)\)", model)
         assert match
         initial = None if match[2] == "nil" else match[2].strip("'")
         with q.History.load(folder / name) as history:
-            began = time.process_time()
             verdict = history.check(match[1], initial)
-            spent += time.process_time() - began if name.startswith("etcd") else 0
+            states += verdict.states if name.startswith("etcd") else 0
         assert verdict.ok == (linearizable == "yes"), (name, str(verdict))
-    assert spent < 1.0
+    assert 0 < states < 5000
 
 
 def test_export_and_import():
@@ -174,7 +173,9 @@ def test_a_violation_is_told_in_the_words_of_the_file():
 
 
 def test_a_stale_read_among_thousands():
-    """20,000 operations of ten clients on one key, of which one reads what was overwritten long ago."""
+    """20,000 operations of ten clients on one key, of which one reads what was overwritten long ago.
+    It is found without a search. bench/speed/histories.py measures the time.
+    """
     lines = []
     for i in range(0, 20_000, 10):
         writer = i // 10 % 10
@@ -185,10 +186,8 @@ def test_a_stale_read_among_thousands():
         ]
         lines += [f"[{writer} :ok :write {i}]"]
         lines += [f"[{p} :ok :read {value if p == 9 - writer else i}]" for p in range(10) if p != writer]
-    began = time.process_time()
     verdict = q.History.parse("\n".join(lines)).check("cas-register")
     assert verdict.verdict == "violated" and verdict.states == 0 and "returned 14500 " in verdict.explanation
-    assert time.process_time() - began < 5
 
 
 def test_errors_hold_nothing_that_a_terminal_obeys():
