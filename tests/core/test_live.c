@@ -56,8 +56,9 @@ static void run_for(struct cluster *c, int64_t ns) {
 }
 
 static uint16_t wait_leader(struct cluster *c) {
-    wait_for(c, "leader");
-    return c->class->leader(c->runtime);
+    uint16_t leader;
+    while (!(leader = c->class->leader(c->runtime))) wait_for(c, "leader"); /* a leader may step down at any time */
+    return leader;
 }
 
 /* Retries if the outcome is unknown: on a busy machine the leader may change at any time. */

@@ -91,8 +91,9 @@ static void wait_for(struct cluster *c, const char *condition) {
 }
 
 static uint16_t wait_leader(struct cluster *c) {
-    wait_for(c, "leader");
-    return c->class->leader(c->runtime);
+    uint16_t leader;
+    while (!(leader = c->class->leader(c->runtime))) wait_for(c, "leader"); /* a leader may step down at any time */
+    return leader;
 }
 
 static struct node_view view_of(struct cluster *c, uint16_t node) {

@@ -369,14 +369,14 @@ static void test_live_guard_counts_connections(void **state) {
 static void test_live_guard_paces_handshakes(void **state) {
     (void)state;
     struct door d;
+    const struct bytes host = bytes_text("127.0.0.1");
     int granted = 0;
     door_open(&d);
-    while (granted < 2 * GUARD_AHEAD && admit(&d, 2, 1)) granted++;
-    assert_in_range(granted, GUARD_AHEAD, GUARD_AHEAD + 20); /* some are due meanwhile */
-    assert_true(admit(&d, 1, 1));
-    pass(&d, 1);
-    for (granted = 0; granted < 2 * GUARD_AHEAD && admit(&d, 2, 1);) granted++;
-    assert_in_range(granted, 50, 70);
+    while (granted < 2 * GUARD_AHEAD && guard_admitted(d.guard, 2, host, SECOND)) granted++;
+    assert_int_equal(granted, GUARD_AHEAD + 1);
+    assert_true(guard_admitted(d.guard, 1, host, SECOND));
+    for (granted = 0; granted < 2 * GUARD_AHEAD && guard_admitted(d.guard, 2, host, 2 * SECOND);) granted++;
+    assert_int_equal(granted, 50);
     door_close(&d);
 }
 

@@ -105,7 +105,7 @@ static void test_live_machine_of_ones_own(void **state) {
     uint16_t client;
     int64_t expected = 0;
     (void)state;
-    assert_int_equal(qrt_cluster_new(&c, "raft", options, 4, &m), QRT_OK);
+    assert_int_equal(qrt_cluster_new(&c, "raft", options, 5, &m), QRT_OK);
     assert_int_equal(qrt_client_new(c, &client), QRT_OK);
     shared.cluster = c;
     for (int i = 1; i <= 100; i++) {

@@ -57,8 +57,10 @@ static void test_a_thread_that_crashed(void **state) {
     struct cluster *c = new_cluster("inproc");
     struct plan plan = {0};
     struct error e = {0};
-    plan_add(&plan, &(struct directive){.verb = FAULT_CRASH, .timing = FAULT_AT, .target = FAULT_LEADER, .effect = -1});
-    uint16_t old = c->class->leader(c->runtime);
+    uint16_t old;
+    while (!(old = c->class->leader(c->runtime))) expect(cluster_run(c, PATIENCE, "leader", 0, &e), &e);
+    struct directive crash = {.verb = FAULT_CRASH, .timing = FAULT_AT, .target = FAULT_NODE, .node = old, .effect = -1};
+    plan_add(&plan, &crash);
     expect(c->class->fault(c->runtime, &plan, &e), &e);
     plan_free(&plan);
     wait_for(c, old, 1);

@@ -23,6 +23,7 @@
 #include "runtime/live/net/guard.h"
 #include "runtime/live/process/share.h"
 #include "support/live_inbox.h"
+#include "support/patience.h"
 
 #define ZAP_ENFORCE_DOMAIN 93
 
@@ -233,6 +234,10 @@ static void test_a_sleeper_misses_no_message(void **state) {
     }
 }
 
+static bool has_message(struct inbox *f) {
+    return number_of(f->actor.sockets.inbox, ZMQ_EVENTS) & ZMQ_POLLIN;
+}
+
 /* After a message has ended a sleep in the inbox, the descriptor does not signal the next ones, so the actor must poll
  * for them. */
 static void test_a_crowd_is_not_left_behind(void **state) {
@@ -249,8 +254,8 @@ static void test_a_crowd_is_not_left_behind(void **state) {
         for (; arrived <= sent; actor_receive(&f.actor, count_arrival, &arrived)) actor_sleep(&f.actor, true, NEVER);
     }
     for (unsigned i = 0; i < 3; i++) zmq_send(s, &message, sizeof message, 0);
-    pause_us(100000);
     actor_sleep(&f.actor, true, NEVER);
+    WAIT_UNTIL(has_message(&f));                                           /* the second */
     assert_int_equal(actor_receive(&f.actor, count_arrival, &arrived), 1); /* they come singly, as far as it knows */
     actor_sleep(&f.actor, true, live_now(&f.live) + 1000000);              /* by descriptors */
     assert_true(f.actor.sockets.came_early);

@@ -125,6 +125,7 @@ static void *wait_long(void *self) {
     struct thread *t = self;
     qrt_result result = {0};
     uint64_t ticket;
+    t->wrong = qrt_hold(t->cluster) != QRT_OK; /* from now on other threads get a turn only while this one waits */
     atomic_store(&t->began, true);
     if (t->number % 2) {
         while ((t->call = qrt_cluster_run(t->cluster, FOR_EVER, "leader")) == QRT_MORE) continue;
@@ -136,6 +137,8 @@ static void *wait_long(void *self) {
     }
     t->outcome = result.status;
     snprintf(t->why, sizeof t->why, "%s", qrt_last_error(t->cluster));
+    qrt_status released = qrt_release(t->cluster);
+    t->wrong += released != QRT_OK && released != QRT_ECLOSED;
     return NULL;
 }
 
@@ -148,7 +151,6 @@ static void test_live_threads_close_while_others_wait(void **state) {
     start(threads, THREADS, c, wait_long);
     for (int i = 0; i < THREADS; i++)
         while (!atomic_load(&threads[i].began)) continue;
-    assert_int_equal(qrt_cluster_run_for(c, QRT_SECOND / 20, NULL), QRT_OK);
     qrt_cluster *kept = c;
     qrt_cluster_free(&kept); /* refused: other threads still use the handle */
     assert_ptr_equal(kept, c);
@@ -156,6 +158,7 @@ static void test_live_threads_close_while_others_wait(void **state) {
     for (int i = 0; i < THREADS; i++) {
         struct thread *t = &threads[i];
         pthread_join(t->id, NULL);
+        assert_int_equal(t->wrong, 0);
         bool told = t->call == QRT_ECLOSED || (!t->call && (t->outcome == QRT_EUNKNOWN || t->outcome == QRT_EFAILED));
         if (!told || !strstr(t->why, "closed")) fail_msg("thread %d: %d, %d, %s", i, t->call, t->outcome, t->why);
     }

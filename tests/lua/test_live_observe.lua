@@ -29,11 +29,14 @@ end
 
 -- What a fault did to a protocol that needs a bound on delays is said in the report, as in Python and C.
 function TestLiveObserve:test_a_broken_assumption_is_named()
-   local c, why, what = q.cluster { protocol = "bully", nodes = 3, runtime = "live", reply_timeout = "100ms" }
+   -- Only the fault can break a bound this long.
+   local c, why, what = q.cluster {
+      protocol = "bully", nodes = 3, runtime = "live", reply_timeout = "240s", timeout = 120,
+   }
    lu.skipIf(what == "unsupported", why)
-   c:delay("80ms", { link = { 1, "any" } })
+   c:delay("200s", { link = { 1, "any" } })
    c:propose_later("elect", { node = 1 })
-   c:run(0.3)
+   assert(c:run_until(function() return c:check().assumption end))
    local result = c:check()
    lu.assertEquals(result.assumption.broken_by, "a fault of the plan: delay")
    lu.assertStrMatches(result.notes[1], "assumption broken: a fault of the plan: delay at .* s; bully assumes that .*")

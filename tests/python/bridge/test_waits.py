@@ -119,14 +119,17 @@ def test_dropped_objects_run_no_code_that_could_swallow_ctrl_c() -> None:
 LUA = """
 local q = require "quorate"
 local Busy = {}
-function Busy:on_start() self:set_timer("t", 0.001) end
+function Busy:on_start()
+   self.state = 0
+   self:set_timer("t", 0.001)
+end
 function Busy:on_timer()
+   self.state = self.state + 1
+   if self.id == 1 and self.state == 100 then io.stdout:write("begun\\n"):flush() end
    for _ = 1, 1000 do end
    self:set_timer("t", 0.001)
 end
 local c <close> = q.cluster { protocol = Busy, nodes = 3 }
-print "begun"
-io.stdout:flush()
 local done, why = pcall(c.run, c, 1e5)
 local up = 0
 for _, n in ipairs(c:status().nodes) do up = up + (n.up and 1 or 0) end
@@ -142,7 +145,6 @@ def test_ctrl_c_is_no_crash_of_a_node_in_lua() -> None:
     command = ["lua5.4", "-e", LUA]
     with subprocess.Popen(command, env=lua_environment(), stdout=subprocess.PIPE, text=True) as process:
         assert process.stdout and process.stdout.readline() == "begun\n"
-        time.sleep(0.2)
         process.send_signal(signal.SIGINT)
         assert process.stdout.read() == "false\tinterrupted!\t3\t0\n"
 

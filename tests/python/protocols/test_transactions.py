@@ -2,7 +2,7 @@
 
 import pytest
 import quorate as q
-from live_support import PatientCluster
+from live_support import PATIENCE, PatientCluster
 from sizes import sized
 
 
@@ -159,7 +159,7 @@ def test_mistakes_are_caught(bug: str):
 def test_live():
     """The same over ZeroMQ threads."""
     try:
-        c = PatientCluster("2pc", nodes=3, runtime="live")
+        c = PatientCluster("2pc", nodes=3, runtime="live", vote_timeout=PATIENCE)
     except q.UnsupportedError:
         pytest.skip("built without the live runtime")
     with c:
