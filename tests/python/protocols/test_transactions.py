@@ -159,7 +159,7 @@ def test_mistakes_are_caught(bug: str):
 def test_live():
     """The same over ZeroMQ threads."""
     try:
-        c = PatientCluster("2pc", nodes=3, runtime="live", vote_timeout=PATIENCE)
+        c = PatientCluster("2pc", nodes=3, runtime="live", vote_timeout=f"{PATIENCE}s")
     except q.UnsupportedError:
         pytest.skip("built without the live runtime")
     with c:
