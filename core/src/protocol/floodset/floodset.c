@@ -36,9 +36,6 @@ enum floodset_timer { TIMER_RUN = 0, TIMER_LISTEN = 2 };
 /* detail of QRT_KIND_NOTE: term is the round, index the instance, peer the sender */
 enum floodset_note { NOTE_LATE = 1, NOTE_VOID = 2 };
 
-/* `knows` of a flood, beside 0 and 1: the value is the last decision. Sent only with the option `instances`. */
-enum { KNOWS_DECISION = 2 };
-
 enum floodset_order { ORDER_BYTES = 0, ORDER_NUMBERS = 1 };
 
 struct floodset_options {
@@ -171,13 +168,11 @@ static void on_run_timer(struct floodset *s, struct run *run) {
 
 static void on_flood(struct floodset *s, const struct message *m) {
     const struct wire_flood *f = &m->as.flood;
-    bool corrupt = !instances_fits(f->instance) || f->round < 1 || f->round > rounds_wanted(s) ||
-                   f->knows > (is_last(s, f->instance) ? KNOWS_DECISION : 1) || f->value.size > DECISION_VALUE_MAX ||
-                   (!f->knows && f->value.size);
+    bool corrupt = !instances_fits(f->instance) || f->round < 1 || f->round > rounds_wanted(s) || f->knows > 1 ||
+                   f->value.size > DECISION_VALUE_MAX || (!f->knows && f->value.size);
     if (outbox_rejects(s->base.out, m, QRT_DROP_CORRUPT, corrupt)) return;
     if (s->listening) {
         if (f->instance >= s->first) s->first = f->instance + 1;
-        if (f->knows == KNOWS_DECISION) decisions_decide(&s->base, f->instance, f->round, f->value);
         return;
     }
     if (f->instance < s->first) return;
@@ -223,10 +218,17 @@ static void on_listen_timer(struct floodset *s) {
 static void tell_last(struct floodset *s, uint16_t to) {
     uint64_t last = decisions_last(&s->base);
     if (!last) return;
-    struct message m = {.kind = WIRE_FLOOD,
-                        .as.flood = {.instance = last, .round = rounds_wanted(s), .knows = KNOWS_DECISION}};
-    m.as.flood.value = instances_value(&s->base.instances, last);
+    struct message m = {.kind = WIRE_FLOOD_DECISION,
+                        .as.flood_decision = {.instance = last, .value = instances_value(&s->base.instances, last)}};
     outbox_send(s->base.out, to, &m, 0, rounds_wanted(s), last);
+}
+
+static void on_last_decision(struct floodset *s, const struct message *m) {
+    const struct wire_flood_decision *d = &m->as.flood_decision;
+    bool corrupt = !instances_fits(d->instance) || !is_last(s, d->instance) || d->value.size > DECISION_VALUE_MAX;
+    if (outbox_rejects(s->base.out, m, QRT_DROP_CORRUPT, corrupt) || !s->listening) return;
+    if (d->instance >= s->first) s->first = d->instance + 1;
+    decisions_decide(&s->base, d->instance, rounds_wanted(s), d->value);
 }
 
 static void on_state(struct floodset *s, const struct message *m) {
@@ -267,6 +269,8 @@ static void on_message(struct floodset *s, const struct message *m) {
         on_flood(s, m);
     else if (m->kind == WIRE_FLOOD_STATE)
         on_state(s, m);
+    else if (m->kind == WIRE_FLOOD_DECISION)
+        on_last_decision(s, m);
     else
         outbox_reject(s->base.out, m, QRT_DROP_FOREIGN);
 }
@@ -365,8 +369,8 @@ static void face_node(const void *state, struct face *f) {
 
 static void face_message(const struct message *m, char *out) {
     const struct wire_flood *q = &m->as.flood;
-    if (m->kind == WIRE_FLOOD && q->knows == KNOWS_DECISION)
-        text_format(out, FACE_TEXT_MAX, "decided %s", face_value(q->value).text);
+    if (m->kind == WIRE_FLOOD_DECISION)
+        text_format(out, FACE_TEXT_MAX, "decided %s", face_value(m->as.flood_decision.value).text);
     else if (m->kind == WIRE_FLOOD)
         text_format(out, FACE_TEXT_MAX, "round %" PRIu32 ": %s", q->round,
                     q->knows ? face_value(q->value).text : "no value");
