@@ -75,8 +75,9 @@ function saysHunt({mistake, property}) {
   );
 }
 function saysOk({setup, touches, messages, opening}) {
-  const waits = takenBy(setup) in LABELS && !touches.length && !hasClients(setup) && !(steers && (messages.length || opening));
-  const next = waits && html('em', {}, ` The nodes wait for you: press “${LABELS[takenBy(setup)]}”.`);
+  const waits = !touches.length && !hasClients(setup) && !(steers && (messages.length || opening));
+  const label = LABELS[takenBy(setup)];
+  const next = waits && label !== undefined && html('em', {}, ` The nodes wait for you: press “${label}”.`);
   const verdict = html('p', {class: 'verdict'}, html('b', {}, '✓ ok '), 'no property is violated so far', next && '.', next);
   return state.word ? [verdict] : [verdict, html('p', {class: 'story'}, html('small', {}, faceOf(setup).story))];
 }
