@@ -37,7 +37,8 @@ class PlotAxes(tuple[Any, ...]):
     lanes: Any = None
 
     def __repr__(self) -> str:
-        names = [name for name in ("throughput", "latency", "faults", "leaders") if getattr(self, name)]
+        shown = ("faults", "lanes") if self.lanes else ("throughput", "latency", "faults", "leaders")
+        names = [name for name in shown if getattr(self, name)]
         return f"<PlotAxes: {', '.join(names)}>"
 
 
