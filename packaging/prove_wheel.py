@@ -151,8 +151,10 @@ def page(here: Installation) -> None:
 
 
 def tutorial(here: Installation) -> None:
-    """The wheel has the tutorial."""
+    """The wheel has the tour, the tutorial and the lessons."""
     here.quorate("tutorial")
+    here.has("first-hour.ipynb", b"course/13-paxos.ipynb")
+    here.has("course/13-paxos.ipynb", b"Paxos")
     here.has("tutorial.ipynb", b"class Register")
 
 

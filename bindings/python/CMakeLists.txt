@@ -44,8 +44,12 @@ endif()
 # Installed only where the component is named: its destination is a folder of Python packages, not a prefix.
 install(TARGETS _quorate LIBRARY DESTINATION quorate COMPONENT python EXCLUDE_FROM_ALL)
 if(for_wheel)
-  set(tutorial ${PROJECT_SOURCE_DIR}/examples/tutorial/tutorial)
-  install(FILES ${tutorial}.ipynb ${tutorial}.lua DESTINATION quorate/_tutorial COMPONENT python EXCLUDE_FROM_ALL)
+  # What `quorate tutorial` writes.
+  set(examples ${PROJECT_SOURCE_DIR}/examples)
+  install(FILES ${examples}/first-hour.ipynb ${examples}/first-hour.lua DESTINATION quorate/_examples
+          COMPONENT python EXCLUDE_FROM_ALL)
+  install(DIRECTORY ${examples}/tutorial ${examples}/course DESTINATION quorate/_examples COMPONENT python EXCLUDE_FROM_ALL
+          FILES_MATCHING PATTERN *.ipynb PATTERN *.lua PATTERN .* EXCLUDE PATTERN __pycache__ EXCLUDE)
 endif()
 # The node program lies beside the extension, which looks for it there.
 if(with_processes)

@@ -144,7 +144,7 @@ class Lesson:
             yield display({"text/html": rest})
         if svg := SVG.search(html):
             yield picture(type(value).__name__, svg[0], partial(image_of_svg, svg[0]))
-        if not html and value is not None and not isinstance(value, Axes):
+        if not html and value is not None and not isinstance(value, Axes) and not source.endswith(";"):
             yield display({"text/plain": repr(value)})
         for figure in map(plt.figure, plt.get_fignums()):
             yield picture(words_of(figure), self.code + numbers_of(figure), partial(image_of_figure, figure))

@@ -10,6 +10,7 @@ import runpy
 import sys
 import traceback
 from collections.abc import Iterator
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
@@ -31,7 +32,7 @@ from quorate.errors import (
     ArgumentError,
 )
 
-_TUTORIAL = ("tutorial.ipynb", "tutorial.lua")
+_TUTORIAL = ("first-hour.*", "tutorial/tutorial.*")
 _TRY_A_PROTOCOL = "this command runs a script; to run a protocol, use `quorate campaign {} --seeds 10`"
 
 
@@ -69,18 +70,34 @@ def demo(arguments: argparse.Namespace) -> int:
 
 
 def tutorial(arguments: argparse.Namespace) -> int:
-    """Copies the tutorial's files. A file that exists is kept, because it may have the user's work."""
+    """Copies the tour, the tutorial and the lessons. It keeps a file that exists, with the user's work."""
     package = Path(q.__file__).resolve().parent
-    source = package / "_tutorial"
+    source = package / "_examples"
     if not source.is_dir():  # the package is imported from a checkout
-        source = package.parents[1] / "examples/tutorial"
-    kept = [name for name in _TUTORIAL if os.path.lexists(name)]
-    written = [name for name in _TUTORIAL if name not in kept]
+        source = package.parents[1] / "examples"
+    files = {file.name: file for pattern in _TUTORIAL for file in sorted(source.glob(pattern))}
+    lessons = {f"course/{file.name}": file for file in sorted(source.glob("course/*.ipynb"))}
+    kept = [name for name in files | lessons if os.path.lexists(name)]
+    written = [name for name in files | lessons if name not in kept]
+    lines = [
+        f"kept {name}, which exists; for a new copy, move it away" if name in kept else f"wrote {name}"
+        for name in files
+    ]
+    if os.path.lexists("course") and not os.path.isdir("course"):
+        written = [name for name in written if name in files]
+        lines += ["wrote no lessons, because course exists and is no directory; move it away"]
+    else:
+        os.makedirs("course", exist_ok=True)
+        new = sum(name in lessons for name in written)
+        lines += [
+            f"wrote {new} of the {len(lessons)} lessons into course/"
+            + "; the others exist" * (new < len(lessons))
+        ]
     for name in written:
-        save_file(name, (source / name).read_bytes())
-    lines = [f"wrote {name}" for name in written]
-    lines += [f"kept {name}, which exists; for a new copy, move it away" for name in kept]
-    lines += ["next: `jupyter lab tutorial.ipynb` (needs the extra notebook), or `quorate run tutorial.lua`"]
+        save_file(name, (files | lessons)[name].read_bytes())
+    lines += ["begin with the tour: `jupyter lab first-hour.ipynb`, or `quorate run first-hour.lua`"]
+    if not (find_spec("jupyterlab") and find_spec("matplotlib")):
+        lines += ['the notebooks need JupyterLab and matplotlib: pip install "quorate[notebook]"']
     show(arguments, {"written": written, "kept": kept}, "\n".join(lines))
     return EXIT["ok"]
 

@@ -1,10 +1,14 @@
-"""The notebook runs from top to bottom, and shows what it promises."""
+"""The tour runs from top to bottom, and shows what it promises."""
 
+import re
 import runpy
+import subprocess
+from xml.etree import ElementTree
 
 import pytest
+import quorate as q
 from checkout import ROOT
-from sizes import sized
+from lua_support import lua_environment
 
 NOTEBOOK = ROOT / "examples" / "first-hour.ipynb"
 
@@ -32,24 +36,68 @@ def test_progress_is_one_quiet_line(nbformat, nbclient):
 
 @pytest.mark.slow
 def test_first_hour(nbformat, nbclient):
-    """No cell fails; tables, diagrams and the plots are there."""
+    """In a kernel, no cell fails or warns, and each experiment shows one picture."""
     notebook = nbformat.read(NOTEBOOK, as_version=4)
     nbclient.NotebookClient(notebook, timeout=120, kernel_name="python3").execute()
-    shown = [o["data"] for c in notebook.cells for o in c.get("outputs", []) if "data" in o]
-    assert sum("<table" in d.get("text/html", "") for d in shown) >= 5
-    assert sum("image/svg+xml" in d for d in shown) >= 2
-    assert sum("image/png" in d for d in shown) == 3
-    printed = "".join(
-        o["text"] for c in notebook.cells for o in c.get("outputs", []) if o["output_type"] == "stream"
-    )
-    assert "2 of 5 nodes are up, 3 are needed" in printed and "the same hash: True" in printed
-    assert "unsynced lost" in printed  # the story of the mistake: the vote, and the crash that forgot it
+    for cell in (cell for cell in notebook.cells if cell.id.startswith("experiment-")):
+        assert [o for o in cell.outputs if o.get("name") == "stderr"] == []
+        assert "PlotAxes" not in str(cell.outputs)
+        assert sum(bool({"image/png", "image/svg+xml"} & o.get("data", {}).keys()) for o in cell.outputs) == 1
 
 
-def test_first_hour_stores_the_outputs_of_five_short_experiments():
+@pytest.fixture
+def tour():
     pytest.importorskip("matplotlib").use("Agg")
-    notebook = runpy.run_path(str(ROOT / "examples/course/store_outputs.py"))["Lesson"](NOTEBOOK)
-    experiments = [cell for cell in notebook.cells if cell["id"].startswith("experiment-")]
-    assert [len(cell["source"]) <= 10 and bool(cell["outputs"]) for cell in experiments] == [True] * 5
-    if sized(False, True):  # the test above has run every cell already
-        assert notebook.run(draw=False) == [], "store the outputs with `make lessons`"
+    return runpy.run_path(str(ROOT / "examples/course/store_outputs.py"))["Lesson"](NOTEBOOK)
+
+
+def experiments(tour):
+    cells = [cell for cell in tour.cells if cell["id"].startswith("experiment-")]
+    return {cell["id"].removeprefix("experiment-"): "".join(cell["source"]) for cell in cells}
+
+
+@pytest.mark.slow
+def test_the_tour_stores_the_outputs_of_eight_short_experiments(tour):
+    assert [len(source.splitlines()) <= 6 for source in experiments(tour).values()] == [True] * 8
+    assert tour.run(draw=False) == [], "store the outputs with `make lessons`"
+
+
+def seen(tour, name, old="", new=""):
+    """The names that an experiment defines after a change, and the words of its picture."""
+    source, names = experiments(tour)[name], {"q": q}
+    assert old in source
+    exec(source.replace(old, new).replace("c.plot();", ""), names)
+    return names, names["c"].plot_svg() if "c" in names else ""
+
+
+@pytest.mark.slow
+def test_each_change_shows_what_its_question_asks(tour):
+    assert "falsely" in seen(tour, "heartbeat")[1]
+    picture = seen(tour, "heartbeat", "timeout=3", "timeout=8")[1]
+    assert "falsely" not in picture and "suspects n3" in picture
+    c = seen(tour, "election", "c.crash(5)", "c.isolate(5)\nc.elect(5)")[0]["c"]
+    assert [node.node for node in c.status().nodes if node.role == "leader"] == [4, 5]
+    assert seen(tour, "paxos")[0]["c"].propose("green").answer == b"red"
+    assert seen(tour, "paxos", "propose_later", "propose")[0]["c"].propose("green").answer == b"blue"
+    c = seen(tour, "raft", 'isolate("leader"', "partition([[1, 2], [3, 4], [5]]")[0]["c"]
+    assert not [row for row in c.leaders() if 0.5 < row["start"] < 1.3]
+    assert "aborted" in seen(tour, "commit", "c.plot();", "c.restart(1)\nc.run(1)")[1]
+    c = seen(tour, "failover", "nodes=3", "nodes=3, election_timeout=1")[0]["c"]
+    assert c.now - c.faults()[0]["start"] > 1
+    assert "an empty disk" in seen(tour, "checkpoint", "for_=1", 'for_=1, disk="wiped"')[1]
+    moves = seen(tour, "ring", "vnodes=1", "vnodes=100")[0]["moves"]
+    assert sum(move.share for move in moves) == pytest.approx(0.25, abs=0.05)
+
+
+@pytest.mark.slow
+def test_the_tour_in_lua_draws_the_same_pictures(tour, tmp_path):
+    script = NOTEBOOK.with_suffix(".lua")
+    done = subprocess.run(["lua5.4", script], cwd=tmp_path, env=lua_environment(), capture_output=True)
+    assert (done.returncode, done.stderr) == (0, b"")
+    for number, name in enumerate(experiments(tour), 1):
+        drawn = (tmp_path / f"{number}-{name}.svg").read_text("utf-8")
+        assert ElementTree.fromstring(drawn).tag.endswith("svg")
+        assert name == "ring" or drawn == seen(tour, name)[1]
+    for text in (script.read_text("utf-8"), NOTEBOOK.read_text("utf-8")):
+        lessons = set(re.findall(r"course/[\w-]+\.ipynb", text))
+        assert len(lessons) >= 8 and all((NOTEBOOK.parent / lesson).exists() for lesson in lessons)

@@ -93,6 +93,19 @@ def test_the_command_writes_it_and_keeps_what_exists(tmp_path, monkeypatch, caps
     assert (tmp_path / "tutorial.lua").read_text() == "mine"
 
 
+def test_the_command_names_the_tour_first_and_keeps_a_changed_lesson(tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "course").write_text("mine")
+    assert main(["tutorial"]) == 0 and (tmp_path / "course").read_text() == "mine"
+    said = capsys.readouterr().out
+    assert said.startswith("wrote first-hour.ipynb\nwrote first-hour.lua\n") and "wrote no lessons" in said
+    (tmp_path / "course").unlink()
+    (tmp_path / "course").mkdir()
+    (lesson := tmp_path / "course/13-paxos.ipynb").write_text("mine")
+    assert main(["tutorial"]) == 0 and "wrote 22 of the 23 lessons" in capsys.readouterr().out
+    assert lesson.read_text() == "mine" and len(list(lesson.parent.iterdir())) == 23
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("number", "wrong"),
