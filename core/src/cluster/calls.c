@@ -100,7 +100,7 @@ static const struct example {
     {MODULE, "compare([\"$\", \"$\"], seed=3)", "compare { \"$\", \"$\", seed = 3 }"},
     {MODULE, "explore(\"$\", timeouts=1)", "explore { protocol = \"$\", timeouts = 1 }"},
     {MODULE, "quorum(\"majority\", 5)"},
-    {MODULE, "HashRing([\"a\", \"b\"])", "hash_ring { \"a\", \"b\" }"},
+    {MODULE, "HashRing([\"a\", \"b\"], vnodes=100)", "hash_ring { \"a\", \"b\", vnodes = 100 }"},
     {MODULE, "Ring([\"a\", \"b\"])", "ring { \"a\", \"b\" }"},
     {PLAN, "at(1, \"crash\", node=1)", "at(1, \"crash\", { node = 1 })"},
     {PLAN, "after(1, \"restart\", node=1)", "after(1, \"restart\", { node = 1 })"},
