@@ -840,7 +840,7 @@ static bool hear_answers(struct actor *a, uint16_t peer) {
 }
 
 /* Whether to stop asking a silent peer, which probably runs 0.1.0. A peer that has ever answered may only be stalled,
- * and gets longer. */
+ * and gets longer. So does every peer of a node that has lost its data, and cannot know which peers have answered. */
 static bool is_mute(struct join *j, uint16_t peer, bool open, int64_t now) {
     if (!open) {
         j->open[peer] = 0;
@@ -849,6 +849,7 @@ static bool is_mute(struct join *j, uint16_t peer, bool open, int64_t now) {
         j->open[peer] = now;
     }
     bool known = j->folder.file && member_heard(j->folder.file, peer).incarnation;
+    known = known || j->folder.lost;
     if (open && now - j->open[peer] > (known ? SILENT_LONG_NS : SILENT_NS)) j->mute[peer] = true;
     return j->mute[peer];
 }
