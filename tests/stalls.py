@@ -199,7 +199,7 @@ def main(rounds: int, *filters: str) -> int:
             sys.exit("no live test matches; a filter is a part of a test file's path")
         failed, staller = run_round(tests, choices)
         if number == 1:
-            tests = {test for test in staller.tests if "test_" in test}
+            tests = {test for test in staller.tests if re.fullmatch(r"test_\w+|tests/\S+", test)}
             (LOGS / "live.txt").write_text("".join(f"{test}\n" for test in sorted(tests)), encoding="utf-8")
         stops += len(staller.stops)
         print(
