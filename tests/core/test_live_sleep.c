@@ -1,4 +1,5 @@
 /* When a node spins before it sleeps, and when not. The benchmark live/inproc-w1 measures what that gains. */
+#include <glob.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -98,24 +99,36 @@ static void test_live_on_one_processor_sleep_at_once(void **state) {
     free(t);
 }
 
+static size_t threads_awake(void) {
+    glob_t found;
+    size_t awake = 0;
+    assert_int_equal(glob("/proc/self/task/*/stat", 0, NULL, &found), 0);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        char line[128];
+        FILE *file = fopen(found.gl_pathv[i], "r");
+        if (!file) continue; /* the thread has ended */
+        awake += fgets(line, sizeof line, file) && !strstr(line, ") S ");
+        fclose(file);
+    }
+    globfree(&found);
+    return awake;
+}
+
 static long sleeps(void) {
     struct rusage usage;
     assert_int_equal(getrusage(RUSAGE_SELF, &usage), 0);
     return usage.ru_nvcsw;
 }
 
-/* Idle nodes do not spin: each blocks in its inbox, and is seldom woken. A busy machine only makes that rarer. */
+/* Idle nodes do not spin: they all sleep, and are seldom woken. A busy machine only makes that rarer. */
 static void test_live_idle_nodes_sleep(void **state) {
     (void)state;
     uint16_t leader;
     struct cluster *c = cluster_of_threads(&leader);
-    struct live *l = c->runtime;
     commit_some(c, leader);
-    for (uint16_t i = 1; i <= NODES; i++) {
-        bool slept = false;
-        WAIT_UNTIL((slept = atomic_load(&l->net.all[i]->asleep)));
-        assert_true(slept);
-    }
+    size_t awake = 0;
+    WAIT_UNTIL((awake = threads_awake()) == 1); /* this one */
+    assert_int_equal(awake, 1);
     int64_t begun = c->class->now(c->runtime);
     long before = sleeps();
     assert_int_equal(cluster_run(c, begun + SECOND, NULL, 0, NULL), QRT_OK);
