@@ -21,7 +21,7 @@ from pathlib import Path
 from quorate._deploy.remote import Remote, connect, keygen, node_command
 from quorate._results.status import NodeStatus, Status
 from quorate._system import system
-from quorate.errors import OperatingError
+from quorate.errors import OperatingError, UnknownOutcome
 
 PATIENCE = 60.0  # seconds that anything may take, on a busy machine
 LOOK = 0.02  # seconds between two polls
@@ -278,7 +278,15 @@ class Operator:
 
     def write(self, host: Host | None = None) -> int:
         """Commits a write, and returns its index. With `host`, also waits until that node has applied it."""
-        reached = self.remote.propose("operator", timeout=PATIENCE).index
+        reached = 0
+
+        def commits() -> int:
+            nonlocal reached
+            with suppress(UnknownOutcome):  # the leader has changed meanwhile
+                reached = self.remote.propose("operator", timeout=PATIENCE).index
+            return reached
+
+        until("a write is committed", commits)
         if host:
             self._wait_for_status(f"{host} follows", lambda s: s.nodes[host.node - 1].applied >= reached)
         return reached

@@ -8,10 +8,11 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 import quorate as q
-from quorate._soak.hosts import UnmendedError
+from quorate._soak.hosts import Operator, UnmendedError
 from quorate._soak.operator import Trial, accidents, compare, drawn
 from quorate._soak.operator_mistakes import MISTAKES
 from quorate.cli import main
@@ -107,3 +108,10 @@ def test_a_round_that_fails_is_told(monkeypatch: pytest.MonkeyPatch, tmp_path: P
     assert "quorate soak --faults mistakes --nodes 3 --rounds 1 --seed 7" in done.failure
     (folder,) = tmp_path.iterdir()
     assert str(folder) in done.failure and (folder / "n1" / "node.log").exists()
+
+
+def test_the_operator_writes_again_after_a_change_of_the_leader(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A proposal has no session, so a stall that deposes the leader leaves its outcome unknown."""
+    propose = Mock(side_effect=[q.UnknownOutcome("sent but not answered"), Mock(index=7)])
+    monkeypatch.setattr(Operator, "remote", Mock(propose=propose))
+    assert Operator.__new__(Operator).write() == 7
