@@ -31,6 +31,7 @@ from typing import NamedTuple
 
 STALL, PERIOD, LOOK = 0.3, 1.0, 0.02  # seconds: a stall, between two stalls, between two looks at /proc
 LIVE_THREADS = ("ZMQbg", "test_live")  # the second is a C test of a part of the live runtime
+TEST_NAME = re.compile(r"test_\w+|tests/\S+")
 PTRACE_SEIZE, PTRACE_INTERRUPT = 0x4206, 0x4207
 ROOT = Path(__file__).resolve().parent.parent
 BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev"))
@@ -69,14 +70,15 @@ def state(pid: int) -> str:
 class Live(NamedTuple):
     pid: int
     parent: int  # 0 for the test's own process
-    test: str
+    threads: list[str]  # those that make it live
 
 
-def live_below(pid: int, parent: int, test: str) -> Iterator[Live]:
-    if any(read(f"/proc/{pid}/task/{one}/comm").startswith(LIVE_THREADS) for one in threads(pid)):
-        yield Live(pid, parent, test)
+def live_below(pid: int, parent: int) -> Iterator[Live]:
+    found = [one for one in threads(pid) if read(f"/proc/{pid}/task/{one}/comm").startswith(LIVE_THREADS)]
+    if found:
+        yield Live(pid, parent, found)
     for child in children(pid):
-        yield from live_below(child, pid, test)
+        yield from live_below(child, pid)
 
 
 def test_of(pid: int) -> str:
@@ -93,6 +95,7 @@ class Staller(threading.Thread):
         self.runners, self.choices = runners, choices
         self.over = threading.Event()
         self.tests: set[str] = set()
+        self.files: dict[str, str] = {}  # for each live thread, the test file that has started it
         self.stops: list[bool] = []  # for each, whether it came after a kill
         self.nodes: dict[int, Live] = {}  # by a descriptor that is readable once the process has ended
         self.ptrace = ctypes.CDLL(None).ptrace
@@ -101,9 +104,7 @@ class Staller(threading.Thread):
     def run(self) -> None:
         due = time.monotonic() + self.choices.uniform(0, PERIOD)
         while not self.over.is_set():
-            tests = [pid for runner in self.runners for pid in children(runner)]
-            live = [one for pid in tests for one in live_below(pid, 0, test_of(pid))]
-            self.tests |= {one.test for one in live}
+            live = self.look()
             self.watch(live)
             if time.monotonic() >= due and self.stall_one(live, after_kill=False):
                 due = time.monotonic() + PERIOD * self.choices.uniform(0.5, 1.5)
@@ -113,6 +114,23 @@ class Staller(threading.Thread):
                 self.stall_one([one for one in live if one.parent == ended.parent], after_kill=True)
         for descriptor in self.nodes:
             os.close(descriptor)
+
+    def look(self) -> list[Live]:
+        """The live processes. A thread that a test of another file has left behind does not count."""
+        live, files = [], {}
+        for pid in (pid for runner in self.runners for pid in children(runner)):
+            found, test = list(live_below(pid, 0)), test_of(pid)
+            file = test.partition("::")[0]
+            for one in found if TEST_NAME.fullmatch(test) else ():
+                files |= {thread: self.files.get(thread, file) for thread in one.threads}
+                if any(files[thread] == file for thread in one.threads):
+                    live.append(one)
+                    self.tests.add(test)
+        self.files |= files
+        for thread in self.files.keys() - files.keys():
+            if not os.path.exists(f"/proc/{thread}"):  # its number will be reused
+                del self.files[thread]
+        return live
 
     def watch(self, live: list[Live]) -> None:
         watched = {one.pid for one in self.nodes.values()}
@@ -199,12 +217,12 @@ def main(rounds: int, *filters: str) -> int:
             sys.exit("no live test matches; a filter is a part of a test file's path")
         failed, staller = run_round(tests, choices)
         if number == 1:
-            tests = {test for test in staller.tests if re.fullmatch(r"test_\w+|tests/\S+", test)}
+            tests = staller.tests
             (LOGS / "live.txt").write_text("".join(f"{test}\n" for test in sorted(tests)), encoding="utf-8")
         stops += len(staller.stops)
         print(
-            f"== round {number} of {rounds} {'failed' if failed else 'passed'}: "
-            f"{len(tests or ())} live tests, {len(staller.stops)} stops, {sum(staller.stops)} of them after kills",
+            f"== round {number} of {rounds} {'failed' if failed else 'passed'}: {len(tests or ())} live "
+            f"tests, {len(staller.stops)} stops, {sum(staller.stops)} of them after kills",
             flush=True,
         )
         if failed:
