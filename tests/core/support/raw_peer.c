@@ -49,6 +49,7 @@ bool raw_flush(struct raw_peer *p) {
     size_t sent = 0;
     while (sent < p->size) {
         ssize_t n = send(p->fd, p->out + sent, p->size - sent, MSG_NOSIGNAL);
+        if (n < 0 && errno == EINTR) continue;
         if (n <= 0) break;
         sent += (size_t)n;
     }
@@ -57,8 +58,15 @@ bool raw_flush(struct raw_peer *p) {
     return all;
 }
 
+/* A call on a socket with a timeout ends early if the process is stopped and continued; see signal(7). */
 static bool read_all(struct raw_peer *p, void *data, size_t size) {
-    return recv(p->fd, data, size, MSG_WAITALL) == (ssize_t)size;
+    for (size_t got = 0; got < size;) {
+        ssize_t n = recv(p->fd, (uint8_t *)data + got, size - got, 0);
+        if (n < 0 && errno == EINTR) continue;
+        if (n <= 0) return false;
+        got += (size_t)n;
+    }
+    return true;
 }
 
 /* The body of the next command, up to `most` bytes; its size, or 0. */
