@@ -117,7 +117,8 @@ class Staller(threading.Thread):
 
     def look(self) -> list[Live]:
         """The live processes. A thread that a test of another file has left behind does not count."""
-        live, files = [], {}
+        live: list[Live] = []
+        files: dict[str, str] = {}
         for pid in (pid for runner in self.runners for pid in children(runner)):
             found, test = list(live_below(pid, 0)), test_of(pid)
             file = test.partition("::")[0]
