@@ -165,6 +165,7 @@ uint64_t host_state_fingerprint(const struct host *h) {
 
 uint64_t host_fingerprint(const struct host *h) {
     uint64_t f = host_state_fingerprint(h);
+    if (h->lacking_room) f = hash_fold(f, h->lacking_room);
     return h->store ? hash_fold(f, store_fingerprint(h->store)) : f;
 }
 
@@ -300,7 +301,7 @@ void host_stop(struct host *h) {
     if (h->capture) capture_stop(h->capture);
     h->up = false;
     h->dying = false;
-    h->saving = 0;
+    h->saving = h->lacking_room = 0;
     h->crash_after = HOST_NO_CRASH;
     detectors_stop(h);
     for (uint16_t i = 0; i < h->instance_count; i++) {
@@ -535,6 +536,16 @@ void host_room(struct host *h, bool full) {
     input_end(h);
 }
 
+void host_seek_room(struct host *h) {
+    for (uint16_t i = 0; i < h->instance_count && h->lacking_room && !h->saving && !h->dying; i++) {
+        struct instance *in = &h->instances[i];
+        if (!in->lacks_room) continue;
+        service_save_again(h, in);
+        if (h->up && !h->dying && host_wants_flush(h, in)) h->port->persist(h->runtime, h);
+    }
+    host_look(h);
+}
+
 qrt_status host_change(struct host *h, const struct wish *w, struct error *e) {
     struct instance *in = &h->instances[0];
     struct event event = {.kind = EVENT_CHANGE, .mono = h->mono, .wall = h->wall};
@@ -592,7 +603,8 @@ bool host_flush_begin(struct host *h, struct error *e) {
 }
 
 qrt_status host_flush_end(struct host *h, struct error *e) {
-    capture(h, CAPTURE_FLUSH_END, 0, 0, h->saving, (struct bytes){0});
+    /* A replay has no disk. To it, a snapshot that waits for room is still being saved. */
+    capture(h, CAPTURE_FLUSH_END, 0, 0, h->instances->lacks_room ? 1 : h->saving, (struct bytes){0});
     if (store_sync(h->store, e)) {
         if (h->capture) note_outcome(h);
         return e->status;
@@ -604,8 +616,7 @@ qrt_status host_flush_end(struct host *h, struct error *e) {
     for (uint16_t i = 0; i < h->instance_count && !h->dying; i++) {
         struct instance *in = &h->instances[i];
         if (in->durable < in->synced) driver_durable(h, in);
-        bool saved = in->checkpoint_pending && h->saving != in->group + 1u;
-        if (saved && !h->dying) service_checkpointed(h, in);
+        if (host_has_saved(h, in) && !h->dying) service_checkpointed(h, in);
         if (!h->dying && host_wants_flush(h, in)) h->port->persist(h->runtime, h);
     }
     input_end(h);
@@ -614,13 +625,12 @@ qrt_status host_flush_end(struct host *h, struct error *e) {
 
 qrt_status host_saved(struct host *h, struct error *e) {
     struct instance *in = host_instance(h, (uint16_t)(h->saving - 1));
-    struct blob *snapshot = NULL;
+    bool taken;
     CHECK(in);
+    qrt_status status = service_end_saving(h, in, &taken, e);
+    if (!status && in->lacks_room) return QRT_OK; /* no input: the protocol goes on waiting */
     capture(h, CAPTURE_SAVED, 0, in->group, 0, (struct bytes){0});
-    h->saving = 0;
-    qrt_status status = store_save_end(h->store, &snapshot, e);
-    if (snapshot) service_taken(in, snapshot);
-    if (status && !snapshot) {
+    if (status && !taken) {
         service_explain(in, e);
         if (skipping_refuses_snapshot(in, e)) status = QRT_OK;
     }

@@ -11,6 +11,8 @@
  *  2. Effects are counted (effects_done); an armed crash falls between two of them and nothing of the step is
  *     carried out after it.
  *  3. Whatever is volatile (instances, held effects, pending requests) dies with the incarnation; only the store stays.
+ *  4. A peer's snapshot that finds no room on the disk stays pending, and the node counts as full, until a later try
+ *     has saved it. To the protocol that is a slow save, so nothing of the snapshot is acknowledged before.
  */
 #pragma once
 
@@ -115,6 +117,7 @@ struct instance {
     struct skipping *skipping; /* skip.h; NULL: a command that fails ends the node */
 
     bool checkpoint_pending;
+    bool lacks_room;                    /* the pending checkpoint is a peer's snapshot, and waits for room */
     struct store_checkpoint checkpoint; /* saved; its event not yet delivered; meta in checkpoint_meta */
     struct buffer checkpoint_meta;
 
@@ -174,6 +177,7 @@ struct host {
     bool up;
     bool starting;   /* instances are starting: their first records share one commit, so a crash keeps all or none */
     bool full;       /* its disk has no room: what would only add to the log is refused (host_room) */
+    uint16_t lacking_room; /* how many instances have lacks_room */
     uint32_t saving; /* 1 + the group whose checkpoint the disk's thread saves; 0: none */
     uint32_t incarnation;
     uint64_t sends;        /* message ids are node << 40 | sends */
@@ -231,11 +235,14 @@ void host_sample(struct host *h, const struct vitals *s);
 qrt_status host_change(struct host *h, const struct wish *w, struct error *e);
 /* The same for the members of one shard. */
 qrt_status host_change_shard(struct host *h, uint16_t group, const struct wish *w, struct error *e);
-/* Calls host_room if the store has become full, or has room again. Cheap; call it between inputs, at least after
+/* Calls host_room if the disk has become full, or has room again. Cheap; call it between inputs, at least after
  * each flush. */
 static inline void host_look(struct host *h) {
-    if (h->store && h->up && !h->dying && __builtin_expect(store_full(h->store) != h->full, 0)) host_room(h, !h->full);
+    if (!h->store || !h->up || h->dying) return;
+    if (__builtin_expect((store_full(h->store) || h->lacking_room) != h->full, 0)) host_room(h, !h->full);
 }
+/* Tries again to save the snapshots that wait for room, then calls host_look. Call it when there may be room again. */
+void host_seek_room(struct host *h);
 /* A proposal from the API; its answer carries the ticket. */
 void host_propose(struct host *h, uint16_t group, struct bytes data, uint64_t ticket);
 void host_propose_repair(struct host *h, struct bytes why,
@@ -270,9 +277,13 @@ void host_opinion(struct host *h, uint16_t peer, bool suspected, double suspicio
 /* Adds an instance that has had no event yet. host_add and host_drop may move the other instances. */
 struct instance *host_add(struct host *h, uint16_t group);
 void host_drop(struct host *h, struct instance *in);
+/* Whether the instance has a checkpoint whose event follows with the next flush. */
+static inline bool host_has_saved(const struct host *h, const struct instance *in) {
+    return in->checkpoint_pending && h->saving != in->group + 1u && !in->lacks_room;
+}
 /* Whether the instance has records or a checkpoint that wait for a flush. */
 static inline bool host_wants_flush(const struct host *h, const struct instance *in) {
-    return in->issued > in->flushing || (in->checkpoint_pending && h->saving != in->group + 1u);
+    return in->issued > in->flushing || host_has_saved(h, in);
 }
 HOT void driver_step(struct host *h, struct instance *in, const struct event *event);
 HOT void driver_durable(struct host *h, struct instance *in);
@@ -317,8 +328,10 @@ void service_checkpoint(struct host *h, struct instance *in, const struct effect
 void service_restore(struct host *h, struct instance *in, const struct effect *e, struct bytes meta);
 /* Finds out why no snapshot could be written from an image. That failure ends the node. */
 void service_explain(const struct instance *in, struct error *e);
-/* Sets the snapshot of the pending checkpoint; takes the reference. */
-void service_taken(struct instance *in, struct blob *snapshot);
+/* Begins to save the pending checkpoint again, after it has found no room. */
+void service_save_again(struct host *h, struct instance *in);
+/* Waits for the disk's thread to end the instance's save. *taken: the checkpoint has got its snapshot from there. */
+qrt_status service_end_saving(struct host *h, struct instance *in, bool *taken, struct error *e);
 void service_checkpointed(struct host *h, struct instance *in);
 void service_clear(struct instance *in);
 bool service_load(struct instance *in, struct bytes snapshot, struct error *e);

@@ -46,7 +46,7 @@ static void join(struct host *h, uint16_t group) {
     driver_step(h, host_add(h, group), &event);
 }
 
-/* Deletes the replica. If the disk is busy with the group, this waits for the next announcement. */
+/* Deletes the replica. If the disk is busy with the group, or has no room, this waits for the next announcement. */
 static void leave(struct host *h, struct instance *in, const struct wire_shard_members *a) {
     struct protocol_status st;
     struct error e = {0};
@@ -54,6 +54,7 @@ static void leave(struct host *h, struct instance *in, const struct wire_shard_m
     if (a->term <= st.term && a->commit < st.last) return;
     if (h->saving || in->checkpoint_pending || in->issued != in->durable) return;
     if (h->store && store_delete(h->store, in->group, &e)) {
+        if (!store_stopped(h->store)) return;
         driver_die(h);
         h->port->died(h->runtime, h, e.status, e.text);
         return;

@@ -590,7 +590,8 @@ bool service_load(struct instance *in, struct bytes snapshot, struct error *e) {
     return follow_format(in, false, e);
 }
 
-void service_taken(struct instance *in, struct blob *snapshot) {
+/* Sets the snapshot of the pending checkpoint; takes the reference. */
+static void service_taken(struct instance *in, struct blob *snapshot) {
     blob_unref(&in->checkpoint.blob);
     in->checkpoint.blob = snapshot;
 }
@@ -600,14 +601,47 @@ static void saving_ended(void *host) {
     if (h->port->saved) h->port->saved(h->runtime, host);
 }
 
-/* Ends the saving for another group, as the disk saves one checkpoint at a time. Its event follows with the next
- * flush. */
-static void end_saving(struct host *h, struct error *e) {
+/* Notes how a save has ended. Lack of room for a peer's snapshot is no error (invariant 4 of host.h). */
+static qrt_status note_room(struct host *h, struct instance *in, qrt_status status, struct error *e) {
+    bool lacks = status == QRT_EFULL && !store_stopped(h->store);
+    if (status && !lacks) return status;
+    CHECK(!lacks || in->checkpoint.may_wait);
+    h->lacking_room = (uint16_t)(h->lacking_room + lacks - in->lacks_room);
+    CHECK(h->lacking_room <= h->instance_count);
+    in->lacks_room = lacks;
+    error_clear(e);
+    return QRT_OK;
+}
+
+qrt_status service_end_saving(struct host *h, struct instance *in, bool *taken, struct error *e) {
     struct blob *snapshot = NULL;
-    struct instance *in = host_instance(h, (uint16_t)(h->saving - 1));
     h->saving = 0;
-    store_save_end(h->store, &snapshot, e);
+    qrt_status status = store_save_end(h->store, &snapshot, e);
+    *taken = snapshot != NULL;
     if (snapshot) service_taken(in, snapshot);
+    return note_room(h, in, status, e);
+}
+
+/* The disk saves one checkpoint at a time, so the saving for another group ends first. That group's event follows with
+ * the next flush. */
+static void begin_saving(struct host *h, struct instance *in, struct image *image) {
+    struct error error = {0};
+    struct blob *taken = NULL;
+    struct store_saver saver = {image ? image_take : NULL, image, saving_ended, h};
+    qrt_status status = QRT_OK;
+    if (h->saving) status = service_end_saving(h, host_instance(h, (uint16_t)(h->saving - 1)), &(bool){false}, &error);
+    if (!status) status = store_save_begin(h->store, &in->checkpoint, &saver, &taken, &error);
+    if (taken) service_taken(in, taken);
+    h->saving = store_saving(h->store) ? in->group + 1u : 0;
+    if (h->saving || !note_room(h, in, status, &error)) return;
+    driver_die(h);
+    h->port->died(h->runtime, h, error.status, error.text);
+}
+
+void service_save_again(struct host *h, struct instance *in) {
+    CHECK(in->lacks_room);
+    CHECK(in->checkpoint_pending);
+    begin_saving(h, in, NULL);
 }
 
 /* Saves a checkpoint. Its event follows when the runtime (or, inline, the driver) reports it durable. A disk with
@@ -615,10 +649,8 @@ static void end_saving(struct host *h, struct error *e) {
  * image. */
 static void save(struct host *h, struct instance *in, const struct effect *e, struct bytes meta, struct blob *blob,
                  struct image *image) {
-    struct error error = {0};
-    struct blob *taken = NULL;
     bool own = e->kind == FX_CHECKPOINT, lags = in->group && h->store && store_laggard(h->store) == in->group;
-    struct store_saver saver = {image ? image_take : NULL, image, saving_ended, h};
+    CHECK(!in->lacks_room);
     buffer_clear(&in->checkpoint_meta);
     buffer_append(&in->checkpoint_meta, meta.data, meta.size);
     blob_unref(&in->checkpoint.blob);
@@ -630,16 +662,10 @@ static void save(struct host *h, struct instance *in, const struct effect *e, st
         .blob = blob,
         .from_log = own && !lags, /* the log still leads here from the previous checkpoint */
         .optional = own,
+        .may_wait = !own,
     };
     in->checkpoint_pending = true;
-    if (h->config.inline_store) return;
-    if (h->saving) end_saving(h, &error);
-    if (error.status || store_save_begin(h->store, &in->checkpoint, &saver, &taken, &error)) {
-        driver_die(h);
-        h->port->died(h->runtime, h, error.status, error.text);
-    }
-    if (taken) service_taken(in, taken);
-    h->saving = store_saving(h->store) ? in->group + 1u : 0;
+    if (!h->config.inline_store) begin_saving(h, in, image);
 }
 
 void service_checkpoint(struct host *h, struct instance *in, const struct effect *e, struct bytes meta) {
@@ -681,6 +707,7 @@ static void hurry_laggard(struct host *h) {
 
 void service_checkpointed(struct host *h, struct instance *in) {
     struct store_checkpoint c = in->checkpoint;
+    CHECK(!in->lacks_room);
     in->checkpoint_pending = false;
     in->checkpoint.blob = NULL;
     skipping_based(in, c.blob, c.index, false);
@@ -719,7 +746,7 @@ void service_clear(struct instance *in) {
     if (in->skipping) skipping_clear(in->skipping);
     leases_free(&in->leases);
     in->applied = 0;
-    in->checkpoint_pending = false;
+    in->checkpoint_pending = in->lacks_room = false;
     blob_unref(&in->checkpoint.blob);
     in->pending_free = NO_INDEX;
     for (uint32_t i = in->pending_count; i-- > 0;) {

@@ -138,7 +138,7 @@ void life_fill(struct life *n, bool full) {
     n->filled = full;
     if (life_disks(n)) life_disks(n)->fill(n->host->config.disk, full);
     if (n->host->store) store_fill(n->host->store, full);
-    if (!n->paused) host_look(n->host);
+    if (!n->paused) host_seek_room(n->host);
 }
 
 void life_view(const struct life *n, struct node_view *v) {

@@ -85,7 +85,10 @@ void view_host(const struct host *h, const char *death, struct node_view *v) {
     v->up = h->up;
     v->status = (struct protocol_status){0};
     if (h->up) in->protocol->status(in->state, &v->status);
-    v->status.applied = in->applied;
+    if (in->lacks_room)
+        v->status.saving = false; /* no checkpoint can begin; the machine is ahead of what the node has stored */
+    else
+        v->status.applied = in->applied;
     v->row = view_row(h);
     v->counts = h->counts;
     v->full = h->full;

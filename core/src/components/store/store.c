@@ -605,22 +605,28 @@ static qrt_status checkpoints_trim(struct store *s, uint16_t group, struct error
     return status;
 }
 
-/* Skipping is safe: the log holds the same information, and is trimmed only once two checkpoints cover it (invariant
- * 2). */
-static qrt_status checkpoint_skip(struct store *s, struct error *e) {
+/* Handles a checkpoint that has found no room. Skipping is safe: the log holds the same information, and is trimmed
+ * only once two checkpoints cover it (invariant 2). */
+static qrt_status checkpoint_leave_out(struct store *s, const struct store_checkpoint *c, struct error *e) {
+    struct error why = {0};
+    qrt_status status = s->disk->class->remove(s->disk, CHECKPOINT_TEMPORARY, &why);
+    if (status && status != QRT_ENOTFOUND) {
+        *e = why;
+        return store_fail(s, status, e);
+    }
+    if (c->may_wait) return QRT_EFULL;
     s->skipped++;
-    qrt_status status = s->disk->class->remove(s->disk, CHECKPOINT_TEMPORARY, e);
-    return status == QRT_ENOTFOUND ? QRT_OK : status;
+    return QRT_OK;
 }
 
 /* Handles the result of writing a checkpoint. Once it is durable, removes what it supersedes. */
 static qrt_status checkpoint_done(struct store *s, const struct store_checkpoint *c, uint64_t commit,
                                   qrt_status written, struct error *e) {
-    if (written == QRT_EFULL && (c->from_log || c->optional)) return checkpoint_skip(s, e);
-    if (written) return written;
-    qrt_status status = checkpoint_enter(s, c, commit, e);
+    if (written == QRT_EFULL && (c->from_log || c->optional || c->may_wait)) return checkpoint_leave_out(s, c, e);
+    qrt_status status = written ? written : checkpoint_enter(s, c, commit, e);
     if (!status) status = checkpoints_trim(s, c->group, e);
-    return status ? status : log_trim(s, e);
+    if (!status) status = log_trim(s, e);
+    return status ? store_fail(s, status, e) : QRT_OK;
 }
 
 static qrt_status checkpoint_save(struct store *s, const struct store_checkpoint *c, struct error *e) {
@@ -638,14 +644,12 @@ qrt_status store_save(struct store *s, const struct store_checkpoint *c, struct 
     struct error own;
     qrt_status status = save_prepare(s, e);
     if (status || !s->disk) return status;
-    if (!e) e = &own;
-    status = checkpoint_save(s, c, e);
-    return status ? store_fail(s, status, e) : QRT_OK;
+    return checkpoint_save(s, c, e ? e : &own);
 }
 
 qrt_status store_delete(struct store *s, uint16_t group, struct error *e) {
     CHECK(group);
-    qrt_status status = store_save(s, &(struct store_checkpoint){.group = group}, e);
+    qrt_status status = store_save(s, &(struct store_checkpoint){.group = group, .may_wait = true}, e);
     if (status || !s->disk) return status;
     for (size_t i = s->checkpoint_count; i-- > 0 && !status;)
         if (s->checkpoints[i].group == group && s->checkpoints[i].index) status = checkpoint_remove(s, i, e);
@@ -740,11 +744,13 @@ qrt_status store_save_begin(struct store *s, const struct store_checkpoint *c, c
         w->under_way = status == QRT_OK;
         if (w->under_way) return QRT_OK;
         status = checkpoint_done(s, c, w->commit, status, e);
+    } else if (!store_stopped(s)) {
+        store_fail(s, status, e);
     }
     saving_take(w); /* `take` must be called exactly once */
     if (blob && !status) *blob = blob_ref(w->checkpoint.blob);
     saving_clear(w);
-    return status && !store_stopped(s) ? store_fail(s, status, e) : status;
+    return status;
 }
 
 bool store_saving(const struct store *s) {
@@ -770,11 +776,11 @@ qrt_status store_save_end(struct store *s, struct blob **blob, struct error *e) 
     if (!e) e = &own;
     qrt_status written = s->disk->class->save_end(s->disk, true, e), status = store_usable(s, e);
     if (!written && w->goes) checkpoint_forget(s, &w->gone);
-    if (!status) status = checkpoint_done(s, &w->checkpoint, w->commit, written, e);
     bool taken = w->checkpoint.blob || !w->saver.take; /* else nothing was written, and the store is sound */
+    if (!status) status = taken ? checkpoint_done(s, &w->checkpoint, w->commit, written, e) : written;
     if (blob && w->checkpoint.blob) *blob = blob_ref(w->checkpoint.blob);
     saving_clear(w);
-    return status && taken && !store_stopped(s) ? store_fail(s, status, e) : status;
+    return status;
 }
 
 /* Abandons a save in progress. The next opening finds out whether it completed. */

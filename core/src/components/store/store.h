@@ -34,6 +34,9 @@ struct store_checkpoint {
     bool from_log;
     /* It is stand-alone only so that log files can be removed; skipped on a full disk, as with from_log. */
     bool optional;
+    /* It cannot be skipped, but the caller can try again. Without room, its save gives QRT_EFULL, leaves no file, and
+     * does not stop the store. */
+    bool may_wait;
 };
 
 /* Recovery hands out, for each group in ascending order, its newest sound checkpoint (if any) and then its
@@ -87,7 +90,8 @@ qrt_status store_save(struct store *s, const struct store_checkpoint *c, struct 
  * stand-alone checkpoint of that shard releases the files. */
 uint16_t store_laggard(const struct store *s);
 /* Deletes the records and checkpoints of a group other than 0, durably and all at once. Recovery shows a checkpoint of
- * index 0 without a blob in their place. The group may be written to again. */
+ * index 0 without a blob in their place. The group may be written to again. Without room for that checkpoint, nothing
+ * is deleted: see may_wait. */
 qrt_status store_delete(struct store *s, uint16_t group, struct error *e);
 /* Whether the disk has no space for the log's next file. The caller should then append only essential records, so that
  * votes and the like fit into the reserve (wal.h). Once the reserve is used up too, the next write fails. */

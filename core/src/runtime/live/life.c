@@ -249,9 +249,9 @@ void node_look(struct live_node *n) {
     if (now < n->room_at) return;
     n->room_at = now + ROOM_NS;
     if (!n->life.filled) store_look(n->host.store);
-    if (store_full(n->host.store) == n->host.full) return;
+    if (store_full(n->host.store) == n->host.full && !n->host.lacking_room) return;
     node_input(n, 0);
-    host_look(&n->host);
+    host_seek_room(&n->host);
     node_input_end(n);
 }
 

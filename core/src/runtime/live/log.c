@@ -280,6 +280,18 @@ static void look_at_versions(struct live_node *n, const struct node_view *v) {
     if (view_version_text(v, what, sizeof what)) look_at(n, &n->logged.other_version, v->counts.other_version, what);
 }
 
+static void look_at_room(struct live_node *n) {
+    const struct host *h = &n->host;
+    for (uint16_t i = 0; i < h->instance_count && h->lacking_room && !n->logged.lacks_room; i++) {
+        const struct instance *in = &h->instances[i];
+        if (!in->lacks_room) continue;
+        log_line(n->actor.live->log, LOG_WARN, n->actor.id,
+                 "cannot catch up, because its disk has no room for a peer's snapshot of %.1f MB: free some space",
+                 (double)blob_bytes(in->checkpoint.blob).size / 1e6);
+    }
+    n->logged.lacks_room = h->lacking_room;
+}
+
 void log_look(struct live_node *n, const struct node_view *v) {
     struct live *l = n->actor.live;
     if (!l->log || n->actor.time - n->logged.at < LOOK_NS) return;
@@ -291,6 +303,7 @@ void log_look(struct live_node *n, const struct node_view *v) {
 #undef L
     look_at(n, &n->logged.rejected, v->counts.rejected, "messages rejected");
     look_at(n, &n->logged.skipped, v->skipped, "snapshots skipped, because the disk has no room for them");
+    look_at_room(n);
     look_at_versions(n, v);
     look_at(n, &n->logged.full, n->actor.drops[QRT_DROP_FULL],
             "messages dropped, because their receiver is slow or gone");

@@ -175,6 +175,7 @@ static bool take_saved(struct live_node *n) {
     if (!n->host.up || !host_saving_ended(&n->host)) return false;
     node_input(n, 0);
     if (host_saved(&n->host, &e)) port_died(n->actor.live, &n->host, e.status, e.text);
+    host_look(&n->host);
     node_input_end(n);
     return true;
 }

@@ -18,7 +18,7 @@ struct meters {
 struct logged {
     int64_t at;
     uint64_t refused, rejected, full, skipped, other_version, limited[NET_LIMIT_COUNT];
-    bool uncaptured;
+    bool uncaptured, lacks_room;
 };
 
 /* A node's published state. */

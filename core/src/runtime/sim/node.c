@@ -280,7 +280,7 @@ void sim_node_resume(struct sim *s, uint16_t node) {
     sim_node_wake(s, n);
     if (s->servers) sim_servers_wake(s, node);
     if (n->flush_busy && n->flush_order == FLUSH_WAITS) queue_flush(s, n, s->now);
-    host_look(&n->host);
+    host_seek_room(&n->host);
     sim_node_after(n);
 }
 
