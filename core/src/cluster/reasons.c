@@ -220,6 +220,20 @@ static bool say_acceptors(struct cluster *c, const struct presence *all, char *o
     return askers && most < s.needed;
 }
 
+/* Such a node may have the newest log, and then votes for no other node. */
+static void add_contradicted(struct cluster *c, char *out, size_t size) {
+    for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
+        struct node_view v = cluster_view(c, i);
+        if (!view_contradicted(&v)) continue;
+        size_t at = strlen(out);
+        text_format(out + at, size - at,
+                    "; n%u does not lead, because " VIEW_CONTRADICTED ", and other nodes may lack its entries: start "
+                    "the nodes that are down",
+                    v.node);
+        return;
+    }
+}
+
 /* As cluster_no_leader, for one group. */
 static bool say_unled(struct cluster *c, const struct presence *s, char *out, size_t size) {
     const struct protocol *p = c->config.protocol;
@@ -249,6 +263,7 @@ static bool say_unled(struct cluster *c, const struct presence *s, char *out, si
     else if (!p->leaderless)
         text_format(out + at, size - at, "; an election is under way in %s %s", face_term_name(p),
                     face_term(p, s->term).text);
+    if (c->remote && p->log && p->log->saves) add_contradicted(c, out, size);
     return p->leaderless;
 }
 

@@ -49,10 +49,10 @@ static void say_machine(const struct replicas_verdict *v, const char *machine, c
                      "the code has changed, or %.24s is not deterministic (clock, random numbers, set order?); ",
                      machine);
     text_format(out + n, size - n,
-                peer ? "that node stops"
-                : v->step == REPLICAS_SELF
-                    ? "start the old code, or on an empty folder with --lost-data"
-                    : "correct it; start the others one by one on empty folders with --lost-data");
+                peer                       ? "that node stops"
+                : v->step != REPLICAS_SELF ? "correct it; start the others one by one on empty folders with --lost-data"
+                : v->saved                 ? "correct it, and start on an empty folder with --lost-data"
+                                           : "start the old code, or on an empty folder with --lost-data");
 }
 
 void replicas_text(const struct replicas_verdict *v, const char *machine, char *out, size_t size) {

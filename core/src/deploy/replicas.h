@@ -22,7 +22,8 @@ struct replicas_verdict {
     enum replicas_step step;
     uint16_t who;
     uint64_t index;
-    bool log; /* the logs differ, not only the states */
+    bool log;   /* the logs differ, not only the states */
+    bool saved; /* for replicas_text: this node's snapshot has reached the index, so no replay can correct it */
 };
 
 /* all[1..last]: the digests of each place, zeroed if unknown. members: how many of the places are members. */

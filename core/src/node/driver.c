@@ -281,6 +281,7 @@ void driver_init(struct host *h, struct instance *in) {
         .member_count = h->config.member_count,
         .spares = h->config.spares,
         .succession = h->config.succession,
+        .contradicted = skipping_owes_digest(h),
         .seed = h->config.seed + h->incarnation + ((uint64_t)in->group << 32),
         .options = h->config.protocol_options,
         .revision = h->config.revision,

@@ -550,7 +550,7 @@ qrt_status host_change(struct host *h, const struct wish *w, struct error *e) {
     struct instance *in = &h->instances[0];
     struct event event = {.kind = EVENT_CHANGE, .mono = h->mono, .wall = h->wall};
     if (!h->up) return error_set(e, QRT_EDOWN, "n%u is down", h->config.node);
-    bool checkpoint = w->what == CHANGE_CHECKPOINT || w->what == CHANGE_NO_CHECKPOINT;
+    bool checkpoint = w->what == CHANGE_CHECKPOINT || w->what == CHANGE_NO_CHECKPOINT || w->what == CHANGE_AGREED;
     bool saves = checkpoint && in->protocol->log && in->protocol->log->saves;
     if (!saves && (checkpoint || !protocol_changes(in->protocol)))
         return error_set(e, QRT_EUNSUPPORTED, "%s cannot do that", in->protocol->name);

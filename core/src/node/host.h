@@ -175,10 +175,10 @@ struct host {
     struct lineage *lineage;     /* likewise for the terms of its log (lineage.h) */
     int64_t time, mono, wall;    /* set by the runtime before every input: trace time and the node's own clocks */
     bool up;
-    bool starting;   /* instances are starting: their first records share one commit, so a crash keeps all or none */
-    bool full;       /* its disk has no room: what would only add to the log is refused (host_room) */
+    bool starting; /* instances are starting: their first records share one commit, so a crash keeps all or none */
+    bool full;     /* its disk has no room: what would only add to the log is refused (host_room) */
     uint16_t lacking_room; /* how many instances have lacks_room */
-    uint32_t saving; /* 1 + the group whose checkpoint the disk's thread saves; 0: none */
+    uint32_t saving;       /* 1 + the group whose checkpoint the disk's thread saves; 0: none */
     uint32_t incarnation;
     uint64_t sends;        /* message ids are node << 40 | sends */
     uint64_t effects_done; /* in the current input */

@@ -40,8 +40,8 @@ struct skipping {
     bool migrated;              /* a checkpoint is due, because later versions cannot repeat a migration */
     uint64_t requested;         /* an operator waits for a checkpoint of this index */
     struct error refusal;       /* why the machine could not write that snapshot */
-    /* Of a node that its peers have contradicted: their digest, until its replay has given that too. Meanwhile it
-     * answers no client. */
+    /* Of a node that its peers have contradicted: their digest, until its replay has given that too, or a peer's later
+     * snapshot is durable. Meanwhile it answers no client; see also protocol_config.contradicted. */
     const struct digest *owed;
     bool refuted; /* the replay has given another digest: the machine executes nothing more, and the node will stop */
 };

@@ -92,6 +92,7 @@ enum change {
     CHANGE_REMOVE = 4,
     CHANGE_CHECKPOINT = 5,    /* checkpoint the applied state; needs protocol_log.saves */
     CHANGE_NO_CHECKPOINT = 6, /* the checkpoint in flight has failed, and is no longer wanted */
+    CHANGE_AGREED = 7,        /* ends protocol_config.contradicted */
 };
 #define WISH_MAX 16
 
@@ -275,7 +276,11 @@ struct protocol_config {
     /* The members are nodes 1 to 64 in any order. A removed node may be added again, and then starts without its data.
      * The ids of the protocol's timers are 1 to 15. */
     bool returns;
-    bool second;         /* another member should be the first leader, so this node delays its first election */
+    bool second; /* another member should be the first leader, so this node delays its first election */
+    /* The majority has contradicted the state of this node's machine, so its checkpoint may be wrong; its log is sound.
+     * Until CHANGE_AGREED, a protocol with protocol_log.saves follows and votes, but does not lead, and sends no
+     * snapshot. */
+    bool contradicted;
     uint64_t seed;       /* the protocol derives its stream: random_stream(seed, node, RANDOM_PROTOCOL) */
     const void *options; /* the protocol's own options struct, validated */
     int64_t revision;    /* see base/revision.h */

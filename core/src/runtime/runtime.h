@@ -216,6 +216,9 @@ bool view_version_text(const struct node_view *v, char *out, size_t size);
  * from the peers", and others. False: it has no warning. */
 bool view_warning_text(const struct node_view *v, char *out, size_t size);
 bool view_diverged(const struct node_view *v); /* it serves, although it differs from a peer and no majority decides */
+/* A node that must first show that its data agrees again reports that only in these words, in `differs`. */
+#define VIEW_CONTRADICTED "the majority has contradicted its data"
+bool view_contradicted(const struct node_view *v);
 /* Fills in what a host shows by itself. death: why it is down. */
 void view_host(const struct host *h, const char *death, struct node_view *v);
 struct face_row view_row(const struct host *h); /* for a custom protocol, it has only a role that its author named */

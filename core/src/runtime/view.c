@@ -51,6 +51,10 @@ bool view_diverged(const struct node_view *v) {
     return v->up && strstr(v->differs, " differs from n") && !strstr(v->differs, "that node stops");
 }
 
+bool view_contradicted(const struct node_view *v) {
+    return v->up && strstr(v->differs, VIEW_CONTRADICTED);
+}
+
 static void view_capture(const struct capture *c, struct node_view *v) {
     const char *why = c ? capture_why(c) : NULL;
     v->captured = c ? capture_written(c) : 0;

@@ -77,6 +77,7 @@ static void ask_inspect(struct question *q) {
 static void ask_holds(struct question *q) {
     struct buffer question = {0}, held = {0}, digits = {0};
     const char *asked = json_string_value(json_object_get(q->asked, "question"));
+    if (verify_may_share(q->live, &q->error)) return;
     (void)!text_parse_hex(bytes_text(asked ? asked : ""), &question); /* a bad question fails below */
     qrt_status s = live_class.holds(q->live, deploy_of(q->live)->self, bytes_of(question.data, question.size), &held);
     text_print_hex(&digits, bytes_of(held.data, held.size));

@@ -12,6 +12,7 @@
 #include "base/os/linux.h"
 #include "deploy/backup.h"
 #include "deploy/live/saving.h"
+#include "deploy/live/verify.h"
 #include "deploy/member.h"
 
 #define UNWANTED_NS INT64_C(30000000000)
@@ -116,6 +117,7 @@ void copy_answer(struct live *l, const json_t *asked, json_t *answer, struct buf
     const char *file = json_string_value(json_object_get(asked, "file"));
     json_int_t at = json_integer_value(json_object_get(asked, "at"));
     json_int_t index = json_integer_value(json_object_get(asked, "index"));
+    if (verify_may_share(l, e)) return;
     if (at < 0 || index < 0)
         error_set(e, QRT_ERANGE, "a copy needs an entry of the log, or a position in a file from 0 on");
     else if (file)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/check.h"
 #include "deploy/digest_text.h"
 #include "deploy/lineage_file.h"
 #include "deploy/live/audit.h"
@@ -21,11 +22,12 @@ enum { ANSWERS_COVERED = 3 };     /* by a peer's DIGESTS_2, of which one may be 
 struct verify {
     struct own_digests own; /* used only by the node's thread, like `next` */
     struct digest owed;     /* see struct skipping */
+    bool restrained;        /* the protocol has yet to learn that probation has ended */
     struct audit begun;     /* for audit_log_replay */
     struct lineage lineage;
     int64_t next, shows; /* when to publish the digests, and the lineage */
     /* Guarded by the mutex of struct deploy. */
-    struct own_digests shown; /* `taken` is zeroed while the host is down */
+    struct own_digests shown; /* `taken` is zeroed while the host is down, or on probation */
     uint64_t shown_at;        /* the applied index then; 0: the main thread has seen it */
     struct lineage applied;
     bool stopped;
@@ -120,13 +122,15 @@ static uint64_t saved_index(struct live *l) {
 /* Other code may give the majority's data from the same log, unless a snapshot has the wrong data already. */
 static void stop_for_code(struct live *l, struct digest majority, const char *why) {
     bool may_return = saved_index(l) < majority.index;
+    CHECK(majority.index);
     verify_stop(l, why);
     audit_store(&deploy_of(l)->verify->audit, &majority, may_return);
 }
 
-static void act(struct live *l, const struct replicas_verdict *v) {
+static void act(struct live *l, struct replicas_verdict *v) {
     struct verify *c = deploy_of(l)->verify;
     char text[ERROR_TEXT_MAX / 2];
+    v->saved = saved_index(l) >= v->index;
     say(l, *v, text, sizeof text);
     if (v->step != REPLICAS_SELF)
         log_line(l->log, LOG_WARN, deploy_of(l)->self, "%s", text);
@@ -146,14 +150,22 @@ bool verify_may_return(const struct live *l) {
     return c && c->audit.of_majority;
 }
 
-/* A contradicted node has replayed its log up to the majority's digest, or has received a later snapshot. */
+qrt_status verify_may_share(const struct live *l, struct error *e) {
+    const struct verify *c = deploy_of(l)->verify;
+    if (!c || (!*c->why && !c->audit.of_majority)) return QRT_OK;
+    return error_set(e, QRT_EDOWN, "it does not serve: %s", *c->why ? c->why : VIEW_CONTRADICTED);
+}
+
+/* A contradicted node has replayed its log up to the majority's digest, or has saved a peer's later snapshot. */
 static void end_probation(struct live *l) {
     struct verify *c = deploy_of(l)->verify;
+    CHECK(c->audit.of_majority);
+    CHECK(!c->seen.arrived.index || c->seen.arrived.index == c->audit.stored.index);
     if (c->seen.arrived.index && digests_conflict(&c->seen.arrived, &c->audit.stored)) {
-        stop_for_code(
-            l, c->audit.stored,
-            "its data still differs from the majority: its code is not theirs, or is not deterministic; start "
-            "the old code, or on an empty folder with --lost-data");
+        stop_for_code(l, c->audit.stored,
+                      "its data still differs from the majority: its code is not theirs, or is not deterministic, or "
+                      "its snapshot has the wrong data; start it with their code, and if that fails, on an empty "
+                      "folder with --lost-data");
         return;
     }
     join_contradicted(l, "");
@@ -170,8 +182,9 @@ void verify_audit(struct live *l) {
     if (applied) c->seen = c->shown;
     c->shown_at = 0;
     pthread_mutex_unlock(&h->mutex);
-    if (c->audit.of_majority && applied >= c->audit.stored.index) end_probation(l);
-    if (applied && !*c->why) audit_look(&c->audit, &c->seen, applied, saved_index(l));
+    uint64_t owed = c->audit.stored.index;
+    if (c->audit.of_majority && applied >= owed && (c->seen.arrived.index || saved_index(l) >= owed)) end_probation(l);
+    if (applied && !*c->why && !c->audit.of_majority) audit_look(&c->audit, &c->seen, applied, saved_index(l));
 }
 
 static void judge(struct live *l) {
@@ -256,11 +269,28 @@ const char *verify_objection(struct live *l) {
 
 /* ---- what its folder has applied ---- */
 
+static void see_checkpoint(void *index, const struct store_checkpoint *c) {
+    *(uint64_t *)index = c->index;
+}
+
+static void skip_record(void *index, const struct store_record *r) {
+    (void)index, (void)r;
+}
+
+/* Whether the node's replay passes that index. A snapshot that was being saved when the node was contradicted may have
+ * become durable afterwards. */
+static bool replays(struct live *l, uint64_t index) {
+    uint64_t saved = 0;
+    struct store_visitor visitor = {see_checkpoint, skip_record, &saved};
+    return !store_visit(l->nodes[deploy_of(l)->self].host.store, &visitor, NULL) && saved < index;
+}
+
 void verify_load(struct live *l, const char *folder, uint64_t last) {
     struct verify *c = deploy_of(l)->verify;
     if (!c) return;
     text_format(c->folder, sizeof c->folder, "%s", folder);
     if (l->config.machine->inventory) audit_begin(&c->audit, l, c->folder);
+    c->audit.of_majority = c->audit.of_majority && replays(l, c->audit.stored.index);
     c->begun = c->audit;
     c->own.awaited = c->audit.stored.index;
     if (c->audit.of_majority) c->owed = c->audit.stored;
@@ -321,6 +351,9 @@ void verify_show(const struct live *l, struct node_view *v) {
                     "its data is not compared with that of other nodes: it has more than 4 MiB, or hashing it takes "
                     "more than a tenth of election_timeout");
     if (v->up && c->told && c->verdict.step != REPLICAS_SELF) say(l, c->verdict, v->differs, sizeof v->differs);
+    if (v->up && c->audit.of_majority)
+        text_format(v->differs, sizeof v->differs,
+                    VIEW_CONTRADICTED ", so it does not serve until the replay of its log agrees: that needs a leader");
     if (v->up) audit_show(&c->audit, v);
 }
 
@@ -332,6 +365,7 @@ void verify_begin(struct live_node *n) {
     c->own.limit_ns = runtime_election_timeout(&n->actor.live->config) / 10;
     n->host.digests = &c->own;
     n->host.lineage = &c->lineage;
+    c->restrained = c->owed.index;
     if (c->owed.index) n->host.instances->skipping->owed = &c->owed;
 }
 
@@ -346,15 +380,32 @@ static void show_lineage(struct deploy *h, int64_t now) {
     c->shows = now + SHOW_NS;
 }
 
+/* Tells the protocol when probation has ended. A peer's snapshot counts only once it is durable. */
+static void look_at_probation(struct live_node *n, struct verify *c) {
+    struct instance *in = n->host.instances;
+    struct protocol_status status;
+    struct error unsupported; /* by a protocol without snapshots */
+    in->protocol->status(in->state, &status);
+    if (!c->own.arrived.index && status.saved >= c->owed.index) in->skipping->owed = NULL;
+    if (in->skipping->owed) return;
+    CHECK(!in->skipping->refuted);
+    CHECK(c->own.arrived.index || in->applied >= c->owed.index);
+    c->restrained = false;
+    c->next = 0;
+    node_input(n, n->actor.time);
+    host_change(&n->host, &(struct wish){.what = CHANGE_AGREED}, &unsupported);
+    node_input_end(n);
+}
+
 int64_t verify_tick(struct actor *a) {
     struct deploy *h = deploy_of(a->live);
     struct verify *c = h->verify;
-    const struct host *host = &a->live->nodes[a->id].host;
+    struct live_node *n = &a->live->nodes[a->id];
+    const struct host *host = &n->host;
     int64_t now = live_now(a->live);
     if (!c) return NEVER;
     if (host->up) show_lineage(h, now);
-    bool replaced = !c->own.arrived.index && host->instances->applied >= c->owed.index; /* by a peer's snapshot */
-    if (c->owed.index && replaced) host->instances->skipping->owed = NULL;
+    if (c->restrained && host->up && !n->life.paused) look_at_probation(n, c);
     if (c->own.arrived.index && c->own.awaited) {
         audit_log_replay(&c->begun, &c->own);
         c->own.awaited = 0;
@@ -365,7 +416,7 @@ int64_t verify_tick(struct actor *a) {
     pthread_mutex_lock(&h->mutex);
     c->shown = c->own;
     c->shown_at = host->up ? host->instances->applied : 0;
-    if (!host->up) c->shown.taken = (struct digests){0};
+    if (!host->up || c->restrained) c->shown.taken = (struct digests){0};
     c->stopped = c->stopped && !host->up;
     pthread_mutex_unlock(&h->mutex);
     return c->next = now + LOOK_NS + SHARE * (live_now(a->live) - now);

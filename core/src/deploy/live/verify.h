@@ -2,6 +2,15 @@
  * indices that all of them record. A node that the majority contradicts stops taking part. Its process keeps running,
  * and reports why. If only its user's machine has differed, it may return with other code.
  *
+ * It is then on probation, until its replay gives the majority's digest, or a peer's later snapshot has replaced its
+ * state. Its own snapshot may have the wrong data, although that is older than the digest.
+ *
+ * Invariants of probation
+ *  1. The node's state reaches nobody: the node answers no client, gives no backup, sends no snapshot, and tells no
+ *     digest, which could outvote a correct node. In a protocol with snapshots, it does not lead.
+ *  2. It follows and votes as usual, because its log is sound, and may be the only copy of an entry that is up.
+ *  3. Probation ends only on evidence that a restart would give again.
+ *
  * A node with a user's machine sends ["digests-2", [...]] before each answer. Earlier releases ignore an array. */
 #pragma once
 
@@ -22,6 +31,8 @@ void verify_hear_fields(struct live *l, uint16_t node, const json_t *message);
 void verify_hear(struct live *l, uint16_t node, const json_t *answer);
 /* Answers a client with current digests. Fails with QRT_ECORRUPT if they differ from those last heard from a peer. */
 void verify_answer(struct live *l, bool fields, json_t *answer, struct error *e);
+/* Fails with QRT_EDOWN if the majority has contradicted the node's data, so that no client may get it. */
+qrt_status verify_may_share(const struct live *l, struct error *e);
 void verify_show(const struct live *l, struct node_view *v);
 
 /* Loads the folder's lineage (node/lineage.h) before the host starts. last: the log's last index; the disk may have

@@ -51,7 +51,7 @@ static bool is_back(struct waiting *w, uint16_t place, const struct node_view *v
     bool full = view_full_text(v, disk, sizeof disk);
     if (missing)
         text_format(w->why, sizeof w->why, "n%u %s%s%s", v->node, missing, *v->why_down ? ": " : "", v->why_down);
-    else if (view_diverged(v))
+    else if (view_diverged(v) || view_contradicted(v))
         text_format(w->why, sizeof w->why, "n%u: %s", v->node, v->differs);
     else if (!logless && s->applied < w->target)
         text_format(w->why, sizeof w->why, "n%u has applied %llu of %llu entr(ies)%s%s", v->node,

@@ -30,7 +30,7 @@ void multi_config_appended(struct multi *p, uint64_t index, struct bytes data) {
 }
 
 bool multi_may_lead(const struct multi *p) {
-    return configurations_let_lead(&p->configs, p->slot, p->node, p->commit);
+    return !p->contradicted && configurations_let_lead(&p->configs, p->slot, p->node, p->commit);
 }
 
 struct member_set multi_audience(const struct multi *p, const struct member_set *heard) {
@@ -78,6 +78,8 @@ void multi_on_change(struct multi *p, const struct wish *w) {
         multi_want_checkpoint(p);
     } else if (w->what == CHANGE_NO_CHECKPOINT) {
         multi_drop_checkpoint(p);
+    } else if (w->what == CHANGE_AGREED) {
+        p->contradicted = false;
     } else if (w->what == CHANGE_LEADER) {
         yield(p, w->count ? w->nodes[0] : 0);
     } else {

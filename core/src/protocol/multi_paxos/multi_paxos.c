@@ -272,6 +272,7 @@ static void *multi_create(const struct protocol_config *c) {
     p->acts = c->acts;
     p->bursts = c->bursts;
     p->second = c->second;
+    p->contradicted = c->contradicted;
     memcpy(&p->options, c->options, sizeof p->options);
     /* Several heartbeats must fit into one timeout, whatever the two options say. */
     if (p->options.heartbeat_interval > p->options.election_timeout / 2)

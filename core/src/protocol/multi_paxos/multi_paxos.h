@@ -138,6 +138,7 @@ struct multi {
     uint8_t role;      /* qrt_role */
     bool unsaved;      /* the promise or the log's end changed since the last record */
     bool gap;          /* recovery found records missing or damaged */
+    bool contradicted; /* as in struct protocol_config */
     bool learns;       /* the node lost data and only learns (invariant 4); durable */
     uint64_t life;     /* drawn whenever the disk was lost; durable */
 

@@ -172,6 +172,7 @@ static void send_part(struct multi *p, int slot, uint64_t offset, uint64_t most)
     const struct multi_peer *peer = &p->peers[slot];
     const struct multi_snapshot *s = &peer->sent;
     uint64_t head = blob_bytes(peer->head).size, size = (offset < head ? head : s->total) - offset;
+    CHECK(!p->contradicted);
     if (size > most) size = most;
     struct message m = {.kind = s->headed ? WIRE_MULTI_SNAPSHOT_MEMBERS : WIRE_MULTI_SNAPSHOT,
                         .as.multi_snapshot = {.ballot = p->promised,
@@ -191,7 +192,7 @@ static void send_part(struct multi *p, int slot, uint64_t offset, uint64_t most)
  * arrived. Requests are repeated, so only a small snapshot is offered with its first chunk. */
 void multi_send_snapshot(struct multi *p, int slot, uint64_t place) {
     struct multi_peer *peer = &p->peers[slot];
-    if (!p->snapshot.index) return;
+    if (!p->snapshot.index || p->contradicted) return; /* a candidate asks acceptors too */
     if (peer->sent.index <= place || peer->sent.index < p->log.base) {
         blob_unref(&peer->head);
         blob_unref(&peer->blob);

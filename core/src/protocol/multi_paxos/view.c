@@ -124,7 +124,7 @@ uint64_t multi_fingerprint(const void *state) {
     f = hash_fold(f, (uint64_t)p->leader | (uint64_t)p->source << 16 | (uint64_t)p->role << 32 |
                          (uint64_t)p->learns << 40 | (uint64_t)p->taking << 41 | (uint64_t)p->asked << 42 |
                          (uint64_t)p->gathering << 43 | (uint64_t)p->snapshotting << 44 | (uint64_t)p->fetching << 45 |
-                         (uint64_t)p->confirming << 46 | (uint64_t)p->timed << 47);
+                         (uint64_t)p->confirming << 46 | (uint64_t)p->timed << 47 | (uint64_t)p->contradicted << 48);
     f = hash_fold(hash_fold(hash_fold(f, p->life), p->pass), p->recover_nonce);
     f = hash_fold(hash_fold(f, p->fresh.ballot), p->fresh.index);
     f = hash_fold_all(f, p->random.s, 4);
@@ -172,6 +172,7 @@ bool multi_invariants(const void *state, struct error *e) {
     HOLDS(multi_leads(p) || (!p->yields && !p->wish.what));
     HOLDS(p->config.index <= p->log.last);
     HOLDS(p->configs.list[0].index <= p->log.base);
+    HOLDS(!p->contradicted || p->role == QRT_ROLE_FOLLOWER || p->learns);
     HOLDS(!p->unsaved);
     return !multi_leads(p) || leader_invariants(p, e);
 }

@@ -99,7 +99,7 @@ void raft_config_led(struct raft *r) {
 /* ---- permissions ---- */
 
 bool raft_may_stand(const struct raft *r) {
-    return configurations_let_lead(&r->configs, r->member_index, r->node, r->commit);
+    return !r->contradicted && configurations_let_lead(&r->configs, r->member_index, r->node, r->commit);
 }
 
 static bool has_newer_log(const struct raft *r, const struct wire_vote_request *q) {

@@ -292,6 +292,8 @@ static void on_change(struct raft *r, const struct wish *w) {
         raft_want_checkpoint(r);
     else if (w->what == CHANGE_NO_CHECKPOINT)
         raft_drop_checkpoint(r);
+    else if (w->what == CHANGE_AGREED)
+        r->contradicted = false;
     else
         raft_change_members(r, w);
 }
@@ -337,6 +339,7 @@ static void *raft_create(const struct protocol_config *c) {
         r->doublings_most = FLOW_DOUBLINGS;
     }
     r->second = c->second;
+    r->contradicted = c->contradicted;
     r->member_index = members_init(&r->members, c);
     raft_config_begin(r);
     r->random = random_stream(c->seed, c->node, RANDOM_PROTOCOL);

@@ -164,14 +164,15 @@ struct raft {
 
     uint64_t term;
     uint16_t vote, leader;
-    uint8_t role;    /* qrt_role */
-    bool unsaved;    /* term, vote or the log's end changed since the last record */
-    bool recalled;   /* recovery has seen a record or a checkpoint */
-    bool gap;        /* recovery found records missing or damaged */
-    bool recovering; /* the disk was wiped or damaged and we have not caught up: durable, in every record */
-    bool full;       /* our disk is full: room.c */
-    bool second;     /* as in struct protocol_config */
-    bool squeezed;   /* our disk or a peer's has been full at some time */
+    uint8_t role;      /* qrt_role */
+    bool unsaved;      /* term, vote or the log's end changed since the last record */
+    bool recalled;     /* recovery has seen a record or a checkpoint */
+    bool gap;          /* recovery found records missing or damaged */
+    bool recovering;   /* the disk was wiped or damaged and we have not caught up: durable, in every record */
+    bool full;         /* our disk is full: room.c */
+    bool second;       /* as in struct protocol_config */
+    bool contradicted; /* likewise */
+    bool squeezed;     /* our disk or a peer's has been full at some time */
 
     /* Elections use read quorums; commits and reads use write quorums (Howard and others 2016). */
     struct quorum_rule quorum;

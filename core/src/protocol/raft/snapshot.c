@@ -300,6 +300,7 @@ static void send_from(struct raft *r, uint16_t member_index, uint64_t offset) {
 
 void raft_send_snapshot(struct raft *r, uint16_t member_index) {
     struct raft_peer *p = &r->peers[member_index];
+    CHECK(!r->contradicted); /* only a leader sends snapshots */
     CHECK(r->snapshot && r->snapshot->index >= r->log.base);
     raft_snapshot_unref(&p->transfer);
     p->transfer = raft_snapshot_ref(r->snapshot);

@@ -215,7 +215,7 @@ uint64_t raft_fingerprint(const void *state) {
     sum_add(&s, r->term);
     sum_add(&s, (uint64_t)r->vote | (uint64_t)r->leader << 16 | (uint64_t)r->role << 32 |
                     (uint64_t)r->recovering << 40 | (uint64_t)r->snapshotting << 41 | (uint64_t)r->gathering << 42 |
-                    (uint64_t)r->full << 43 | (uint64_t)r->clocked << 44);
+                    (uint64_t)r->full << 43 | (uint64_t)r->clocked << 44 | (uint64_t)r->contradicted << 45);
     for (size_t i = 0; i < 4; i++) sum_add(&s, r->random.s[i]);
     sum_add(&s, sum_log(r));
     sum_add(&s, sum_peers(r));
@@ -272,6 +272,7 @@ bool raft_invariants(const void *state, struct error *e) {
     HOLDS((r->leader == r->node) == (r->role == QRT_ROLE_LEADER));
     HOLDS(r->role != QRT_ROLE_CANDIDATE || r->vote == r->node);
     HOLDS(r->role == QRT_ROLE_LEADER || r->asks || r->reads.count == 0);
+    HOLDS(!r->contradicted || r->role == QRT_ROLE_FOLLOWER || r->recovering);
     HOLDS(!r->unsaved);
     HOLDS(r->role == QRT_ROLE_LEADER || (!r->yields && !r->wish.what));
     HOLDS(r->config.index <= r->log.last);
