@@ -107,6 +107,25 @@ static void test_store_leaves_out_a_checkpoint_without_room(void **state) {
     d->class->free(d);
 }
 
+/* A checkpoint that may wait, and a group's deletion, fail without room and leave the store as it was. */
+static void test_store_lets_a_checkpoint_wait_for_room(void **state) {
+    (void)state;
+    const struct store_checkpoint c = {.group = 1, .index = 30, .may_wait = true};
+    struct disk *d = model_disk(3);
+    struct store *s = model_open(d, true);
+    store_fill(s, true);
+    assert_int_equal(store_save(s, &c, NULL), QRT_EFULL);
+    assert_int_equal(store_delete(s, 2, NULL), QRT_EFULL);
+    assert_int_equal(model_last_file(d, "checkpoint").count, 0);
+    assert_int_equal(store_skipped(s), 0);
+    append_flush(s, 1);
+    store_fill(s, false);
+    assert_int_equal(store_save(s, &c, NULL), QRT_OK);
+    assert_int_equal(store_delete(s, 2, NULL), QRT_OK);
+    assert_int_equal(model_last_file(d, "checkpoint").count, 2);
+    store_free(&s);
+}
+
 static uint64_t ids_size(struct disk *d) {
     return model_last_file(d, "ids-").size;
 }
@@ -182,6 +201,7 @@ int main(void) {
         cmocka_unit_test(test_store_is_full_before_it_must_stop),
         cmocka_unit_test(test_store_writes_its_reserve_and_then_stops),
         cmocka_unit_test(test_store_leaves_out_a_checkpoint_without_room),
+        cmocka_unit_test(test_store_lets_a_checkpoint_wait_for_room),
         cmocka_unit_test(test_store_leaves_out_entries_without_room),
         cmocka_unit_test(test_store_loses_nothing_by_a_full_disk),
     };

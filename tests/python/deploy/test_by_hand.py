@@ -18,7 +18,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from checkout import ROOT
-from commands import here, quorate
+from commands import here, quorate, said_here
 from live_support import PATIENCE, ByHand, by_hand, eventually, ports, transfer
 from quorate.remote import node_command
 
@@ -595,6 +595,45 @@ def test_a_full_disk_refuses_and_votes(hand: ByHand, small: Path) -> None:
         assert eventually(lambda: len({n.commit for n in r.status().nodes}) == 1)
         assert all(r.get(key, timeout=PATIENCE) == value for key in acknowledged)
         assert hand.running[leader].poll() is None
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+def test_a_follower_waits_for_room_for_a_snapshot(tmp_path: Path, small: Path, protocol: str) -> None:
+    """n3 lags, and has room for its log but not for the snapshot, also after a stop and after kill -9."""
+    captured = tmp_path / "captured"
+    more = [f'protocol = "{protocol}"', f'capture = "{captured}"', 'capture_size = "256MiB"', "[options]"]
+    hand = ByHand(tmp_path, more=(*more, "snapshot_threshold = 10", "snapshot_keep = 0"))
+    with contextlib.closing(hand), hand.connect() as r:
+        assert eventually(lambda: all(n.ready for n in r.status().nodes))
+        hand.kill(3)
+        move_data(hand, 3, small)
+        weight = ballast(small)
+        os.truncate(weight, weight.stat().st_size - 500_000)
+        for i in range(40):
+            r.put(f"k{i}", "x" * 100_000 if i < 10 else "x", timeout=PATIENCE)
+        for node in (1, 2):  # so that they keep no entries and no older snapshot for n3
+            assert eventually(lambda node=node: int(r.inspect(node)["snapshot"]) > 20)
+            hand.kill(node)
+            hand.start(node)
+        for starts, how in enumerate((signal.SIGTERM, signal.SIGKILL, None), 1):
+            hand.start(3)
+            assert eventually(lambda n=starts: hand.said(3).count("for a peer's snapshot of 1.0 MB") == n)
+            assert eventually(lambda: "the disk of n3 is full (" in r.status().headline)
+            r.put("last", str(starts), timeout=PATIENCE)
+            node = r.status().nodes[2]
+            assert node.up and node.disk["full"] and node.applied < 10
+            if how:
+                assert hand.kill(3, how) == (0 if how == signal.SIGTERM else -how)
+        code, out, err = said_here(hand, "health", "--id", "3")
+        assert code == 0 and "the disk of n3 is full" in out.decode() + err
+        weight.unlink()
+        assert eventually(lambda: len({n.applied for n in r.status().nodes}) == 1)
+        assert eventually(lambda: not r.status().nodes[2].disk["full"])
+        transfer(r, 3)
+        assert (r.get("k0"), r.get("last")) == ("x" * 100_000, "3")
+    replayed = q.replay(captured)
+    assert replayed.ok, str(replayed)
 
 
 @pytest.mark.slow
