@@ -114,6 +114,21 @@ static void test_snapshot_waits_through_elections(void **state) {
     }
 }
 
+/* A new leader has a newer snapshot, and sends it only once the first one is saved. */
+static void test_snapshot_of_a_new_leader_waits_too(void **state) {
+    (void)state;
+    struct cluster *c = begin("raft", "nodes=3 seed=1 chunk_size=64 " OFTEN);
+    act_on(c, "transfer", (uint16_t)(3 - scenario_leader(c)));
+    scenario_run(c, SECOND);
+    uint64_t dropped = scenario_node(c, 3).counts.disk_dropped;
+    scenario_run(c, SECOND);
+    assert_true(dropped > 0);
+    assert_int_equal(scenario_node(c, 3).counts.disk_dropped, dropped);
+    catch_up(c);
+    assert_true(scenario_events(c, 3, QRT_KIND_RESTORE, 0) > 1);
+    cluster_free(c);
+}
+
 static void test_snapshots_of_shards_wait_together(void **state) {
     (void)state;
     struct cluster *c = begin("raft", "nodes=3 shards=3 seed=1 " OFTEN);
@@ -130,6 +145,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_snapshot_waits_for_room_in_raft, captures_setup, captures_teardown),
         cmocka_unit_test_setup_teardown(test_snapshot_waits_for_room_in_multi_paxos, captures_setup, captures_teardown),
         cmocka_unit_test(test_snapshot_waits_through_elections),
+        cmocka_unit_test(test_snapshot_of_a_new_leader_waits_too),
         cmocka_unit_test(test_snapshots_of_shards_wait_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

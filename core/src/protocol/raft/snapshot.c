@@ -451,8 +451,10 @@ void raft_on_snapshot_chunk(struct raft *r, const struct message *m) {
         if (r->restoring != q->index) reply_chunk(r, m->from, q->index, q->total, q->round, true);
         return;
     }
+    /* While a snapshot waits for room, we want no chunk of another one either. An offset only steers the flow: the
+     * leader goes back when a later answer has a lower one. */
     if (r->restoring) {
-        reply_chunk(r, m->from, q->index, r->restoring == q->index ? q->total : 0, q->round, false);
+        reply_chunk(r, m->from, q->index, r->restoring == q->index || r->full ? q->total : 0, q->round, false);
         return;
     }
     r->lagged = true;
