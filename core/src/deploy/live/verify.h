@@ -6,7 +6,7 @@
  * state. Its own snapshot may have the wrong data, although that is older than the digest.
  *
  * Invariants of probation
- *  1. The node's state reaches nobody: the node answers no client, gives no backup, sends no snapshot, and tells no
+ *  1. The node keeps its state to itself: it answers no client, gives no backup, sends no snapshot, and tells no
  *     digest, which could outvote a correct node. In a protocol with snapshots, it does not lead.
  *  2. It follows and votes as usual, because its log is sound, and may be the only copy of an entry that is up.
  *  3. Probation ends only on evidence that a restart would give again.
