@@ -253,6 +253,20 @@ static void say_as_declared(struct cluster *c, const struct presence *s, char *o
     text_format(out + at, size - at, "%s", s->why);
 }
 
+/* Such a node may have the newest log, and then votes for no other node. */
+static void add_contradicted(struct cluster *c, char *out, size_t size) {
+    for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
+        struct node_view v = cluster_view(c, i);
+        if (!view_contradicted(&v)) continue;
+        size_t at = strlen(out);
+        text_format(out + at, size - at,
+                    "; n%u does not lead, because " VIEW_CONTRADICTED ", and other nodes may lack its entries: start "
+                    "the nodes that are down",
+                    v.node);
+        return;
+    }
+}
+
 static bool say_voters(struct cluster *c, const struct presence *s, char *out, size_t size) {
     const struct protocol *p = c->config.protocol;
     if (p->versioned) return say_store(c, s, out, size);
@@ -281,6 +295,7 @@ static bool say_voters(struct cluster *c, const struct presence *s, char *out, s
     else if (!p->leaderless)
         text_format(out + at, size - at, "; an election is under way in %s %s", face_term_name(p),
                     face_term(p, s->term).text);
+    if (c->remote && p->log && p->log->saves) add_contradicted(c, out, size);
     return p->leaderless;
 }
 

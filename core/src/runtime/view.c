@@ -51,6 +51,10 @@ bool view_diverged(const struct node_view *v) {
     return v->up && strstr(v->differs, " differs from n") && !strstr(v->differs, "that node stops");
 }
 
+bool view_contradicted(const struct node_view *v) {
+    return v->up && strstr(v->differs, VIEW_CONTRADICTED);
+}
+
 static void view_capture(const struct capture *c, struct node_view *v) {
     const char *why = c ? capture_why(c) : NULL;
     v->captured = c ? capture_written(c) : 0;
@@ -85,7 +89,10 @@ void view_host(const struct host *h, const char *death, struct node_view *v) {
     v->up = h->up;
     v->status = (struct protocol_status){0};
     if (h->up) in->protocol->status(in->state, &v->status);
-    v->status.applied = in->applied;
+    if (in->lacks_room)
+        v->status.saving = false; /* no checkpoint can begin; the machine is ahead of what the node has stored */
+    else
+        v->status.applied = in->applied;
     v->row = view_row(h);
     v->counts = h->counts;
     v->full = h->full;

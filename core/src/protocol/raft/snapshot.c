@@ -300,6 +300,7 @@ static void send_from(struct raft *r, uint16_t member_index, uint64_t offset) {
 
 void raft_send_snapshot(struct raft *r, uint16_t member_index) {
     struct raft_peer *p = &r->peers[member_index];
+    CHECK(!r->contradicted); /* only a leader sends snapshots */
     CHECK(r->snapshot && r->snapshot->index >= r->log.base);
     raft_snapshot_unref(&p->transfer);
     p->transfer = raft_snapshot_ref(r->snapshot);
@@ -450,8 +451,10 @@ void raft_on_snapshot_chunk(struct raft *r, const struct message *m) {
         if (r->restoring != q->index) reply_chunk(r, m->from, q->index, q->total, q->round, true);
         return;
     }
+    /* While a snapshot waits for room, we want no chunk of another one either. An offset only steers the flow: the
+     * leader goes back when a later answer has a lower one. */
     if (r->restoring) {
-        reply_chunk(r, m->from, q->index, r->restoring == q->index ? q->total : 0, q->round, false);
+        reply_chunk(r, m->from, q->index, r->restoring == q->index || r->full ? q->total : 0, q->round, false);
         return;
     }
     r->lagged = true;
