@@ -8,6 +8,7 @@
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <netdb.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -45,11 +46,20 @@ static bool program_in(char *path, size_t size, const char *folder) {
     return runnable(path);
 }
 
+/* The clients and tests of a simulated server get a node's name in QUORATE_NODE. It is a host name there. */
+static bool names_simulated_node(const char *name) {
+    struct addrinfo *found;
+    if (!getenv("QUORATE_ADDRESSES") || getaddrinfo(name, NULL, &(struct addrinfo){.ai_family = AF_INET}, &found))
+        return false;
+    freeaddrinfo(found);
+    return true;
+}
+
 qrt_status place_program(char *path, size_t size, struct error *e) {
     const char *named = getenv("QUORATE_NODE");
     char folder[OPTION_TEXT_MAX], place[OPTION_TEXT_MAX];
     Dl_info about;
-    if (named && *named) {
+    if (named && *named && !names_simulated_node(named)) {
         snprintf(path, size, "%s", named);
         if (runnable(path)) return QRT_OK;
         return error_set(e, QRT_ENOTFOUND, "QUORATE_NODE is %s, which is not an executable program", named);
