@@ -74,6 +74,7 @@ struct join {
     bool unreached;   /* the log has said that too few peers accept this start */
     /* Since when a second process has asked to be that node. 0: there is no second process; -1: it has been logged. */
     int64_t doubled[FAULT_NODES_MAX + 1];
+    int64_t doubled_since[FAULT_NODES_MAX + 1]; /* since when each peer has answered that we are the second one */
     uint64_t question[FAULT_NODES_MAX + 1]; /* a hash of its last question while it started, and of the connection */
     /* Guarded by the mutex of struct deploy. */
     enum phase phase;
@@ -385,6 +386,7 @@ static void hear_answer(struct live *l, uint16_t node, const json_t *o) {
     quarantine_decide(j->quarantine, &j->joining);
     hear_standing(o, &a->standing);
     a->incarnation = j->known[node];
+    if (!a->doubled) j->doubled_since[node] = j->answered[node];
     a->doubled = json_is_true(json_object_get(you, "doubled"));
     a->misses = hash_at(you, "reached_in") >= j->folder.member.caught_up && p.term && !recall_holds(&j->recall, &p);
     bool same = same_founders(l, node) && same_life(l, node, o) &&
@@ -623,6 +625,9 @@ static qrt_status ask(struct live *l, int64_t now, struct error *e) {
     if (v.why == JOIN_DOUBLED) j->doubled_until = now;
     /* The peer that knew the other process may be down, and a peer that has just started may not have heard it yet. */
     if (v.why == JOIN_OLDER && j->doubled_until && now - j->doubled_until < 2 * HOLDER_NS) return QRT_OK;
+    /* The other process may be this node's previous one, which a peer counts as up until HOLDER_NS after its end. */
+    if (v.why == JOIN_DOUBLED && j->answered[v.who] - j->doubled_since[v.who] < HOLDER_NS + TELL_NS / 2)
+        v.why = JOIN_ASKS;
     if (v.step == JOIN_CONFIRMS) return confirm(l, e);
     if (v.step != JOIN_WAITS) return decide(l, v, e);
     if (v.why == was.why && v.who == was.who && *j->why && now - j->said_why < TELL_NS) return QRT_OK;
