@@ -32,7 +32,7 @@ class Case(NamedTuple):
 
     @property
     def workload(self) -> str:
-        if self.recipe in ("counter", "jobs"):
+        if self.recipe in ("counter", "jobs", "standalone"):
             return "test"
         return "lin-kv" if self.recipe in ("consul", "etcd", "lmdb", "redis", "syncobj") else "g-set"
 
@@ -62,6 +62,7 @@ SAFE = [
     Case("postgres", ALL),
     Case("redis", "power"),
     Case("sentinel", "none"),
+    Case("standalone", "none", env={"TEST": "aim"}),
     Case("syncobj", "partition,kill"),
     Case("zookeeper", ALL),
 ]
