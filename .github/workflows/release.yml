@@ -25,7 +25,7 @@ jobs:
       matrix:
         phases:
           - long verdicts upgrades
-          - laws overload
+          - laws overload own_nodes
           - released_0_4 released_0_5
           - released_0_6 released_0_7 released_0_8
           - browser lite
