@@ -25,7 +25,7 @@ jobs:
       matrix:
         phases:
           - stalls verdicts upgrades
-          - laws machines overload
+          - laws machines overload own_nodes
           - released_0_4 released_0_5 released_0_6
           - released_0_7 released_0_8 released_0_9
           - browser lite
