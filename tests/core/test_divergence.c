@@ -13,7 +13,7 @@
 static struct provenance node, peer;
 
 static void apply(struct provenance *p, uint64_t term) {
-    lineage_note(&p->lineage, &(struct entry){.index = p->lineage.to + 1, .term = term, .hash = term});
+    lineage_note(&p->lineage, &(struct entry){.index = p->lineage.to + 1, .term = term, .hash = term, .sequence = 1});
 }
 
 /* Both ran together. Then the node started again and applied an entry of term 2, unknown to the peer. */
@@ -77,12 +77,62 @@ static void test_divergence_of_entries_that_the_lineage_lacks(void **state) {
     assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_VOUCHES);
 }
 
+static void test_divergence_needs_a_named_reign_to_vouch(void **state) {
+    (void)state;
+    apply(&peer, 2);
+    node.lineage.named[1] = false;
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_VOUCHES);
+    peer.lineage.named[1] = false;
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_NONE);
+}
+
+/* The peer's lineage covers the node's last entry, but not the beginning of that reign. */
+static void test_divergence_vouches_for_nothing_uncompared(void **state) {
+    (void)state;
+    apply(&node, 2);
+    lineage_begin(&peer.lineage, 2, 2);
+    apply(&peer, 2);
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_NONE);
+}
+
+/* n1 of three decides. */
+static uint16_t objector(struct peer_answer *peers, bool moved, uint64_t gone) {
+    static struct join_facts facts = {.self = 1, .members = 3};
+    static struct quorum_rule majority;
+    majority = quorum_rule_or_majority(NULL, 3);
+    facts.quorum = &majority;
+    facts.gone[0] = gone;
+    return divergence_decide(peers, &facts, moved).objector;
+}
+
+/* n2 objects, restarts and objects again, and then gets a new directory or is removed. */
+static void test_divergence_ends_a_firm_objection_only_by_vouching(void **state) {
+    (void)state;
+    for (unsigned i = 0; i < 16; i++) {
+        bool runs = i & 1, moved = i & 2, removed = i & 4;
+        struct peer_answer peers[4] = {
+            [2] = {.node = 2, .testimony = TESTIMONY_CONTRADICTS, .entry = 5, .directory = 7, .runs = runs}};
+        assert_int_equal(objector(peers, moved, 0), 2);
+        peers[2].runs = false;
+        assert_int_equal(objector(peers, moved, 0), 2);
+        peers[2].testimony = TESTIMONY_NONE;
+        assert_int_equal(objector(peers, moved, 0), 2);
+        peers[2].directory += !removed;
+        assert_int_equal(objector(peers, moved, removed ? 2 : 0), runs || moved ? 2 : 0);
+        peers[i & 8 ? 2 : 3].testimony = TESTIMONY_VOUCHES;
+        assert_int_equal(objector(peers, moved, 0), 0);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_divergence_of_a_peer_that_only_lags, set_up),
         cmocka_unit_test_setup(test_divergence_by_a_start_that_never_happened, set_up),
         cmocka_unit_test_setup(test_divergence_of_logs_outweighs_a_known_start, set_up),
         cmocka_unit_test_setup(test_divergence_of_entries_that_the_lineage_lacks, set_up),
+        cmocka_unit_test_setup(test_divergence_needs_a_named_reign_to_vouch, set_up),
+        cmocka_unit_test_setup(test_divergence_vouches_for_nothing_uncompared, set_up),
+        cmocka_unit_test(test_divergence_ends_a_firm_objection_only_by_vouching),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

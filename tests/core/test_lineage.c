@@ -126,6 +126,71 @@ static void test_lineage_stays_in_its_file(void **state) {
     free(h);
 }
 
+/* The sender's answer may be older or newer than its snapshot, and may come after the receiver has gone on. */
+static void test_lineage_is_adopted_with_a_snapshot(void **state) {
+    (void)state;
+    struct history *h = malloc(sizeof *h);
+    struct lineage whole, sender, l;
+    for (uint64_t seed = 0; seed < 200; seed++) {
+        struct random r = random_stream(seed, 4, RANDOM_WORKLOAD);
+        memset(h, 0, sizeof *h);
+        whole = l = (struct lineage){0};
+        go_on(h, &r, 1 + (int)random_below(&r, 8));
+        for (uint64_t i = 1; i <= h->last; i++) lineage_note(&whole, &h->at[i]);
+        uint64_t index = 1 + random_below(&r, h->last), heard = 1 + random_below(&r, h->last);
+        lineage_install(&l, index, h->at[index].term, 2);
+        for (uint64_t i = index + 1; i <= h->last; i++) lineage_note(&l, &h->at[i]);
+        sender = whole;
+        lineage_cut(&sender, heard);
+        lineage_adopt(&l, &sender);
+        assert_int_equal(l.from, h->at[heard].term < h->at[index].term ? index : 0);
+        if (l.snapshot.sender) lineage_adopt(&l, &whole);
+        assert_true(!l.from && l.to == whole.to && l.count == whole.count && !l.snapshot.sender);
+        assert_int_equal(lineage_parts(&l, &whole), 0);
+    }
+    free(h);
+}
+
+/* Either file may be older than the other, and `named` may end anywhere. No reign gets a name that it does not have. */
+static void test_lineage_keeps_its_names_apart(void **state) {
+    (void)state;
+    char folder[] = "/tmp/lineage-XXXXXX", path[64];
+    struct lineage l = {0}, other = {0}, read;
+    assert_non_null(mkdtemp(folder));
+    for (uint64_t i = 1; i <= 3; i++) {
+        lineage_note(&l, &(struct entry){.index = i, .term = i, .hash = i, .sequence = i != 2});
+        lineage_note(&other, &(struct entry){.index = i, .term = i, .hash = 10 + i});
+    }
+    assert_true(lineage_file_save(folder, &l) && lineage_file_save(folder, &other));
+    lineage_file_load(folder, &read);
+    assert_memory_equal(&read, &other, sizeof read);
+    assert_true(lineage_file_save(folder, &l));
+    snprintf(path, sizeof path, "%s/named", folder);
+    for (off_t size = 24; size >= 0; size--) {
+        assert_int_equal(truncate(path, size), 0);
+        lineage_file_load(folder, &read);
+        assert_true(read.to == 3 && read.named[0] == (size >= 16) && !read.named[1] && read.named[2] == (size == 24));
+    }
+    json_t *message = lineage_names_to_json(&l);
+    lineage_names_from_json(message, &read);
+    assert_memory_equal(&read, &l, sizeof read);
+    json_decref(message);
+    remove(path);
+    snprintf(path, sizeof path, "%s/lineage", folder);
+    remove(path);
+    assert_int_equal(rmdir(folder), 0);
+}
+
+static void test_lineage_from_a_peer_must_be_sound(void **state) {
+    (void)state;
+    struct lineage read,
+        l = {.to = 5, .term = 2, .count = 2, .reigns = {{.first = 3, .term = 1}, {.first = 2, .term = 2}}};
+    json_t *o = json_object();
+    lineage_to_json(&l, o);
+    assert_false(lineage_from_json(o, &read));
+    json_decref(o);
+}
+
 /* ---- which process ---- */
 
 #define S INT64_C(1000000000)
@@ -165,6 +230,9 @@ int main(void) {
         cmocka_unit_test(test_lineage_accuses_no_replica),
         cmocka_unit_test(test_lineage_knows_copies_that_ran_apart),
         cmocka_unit_test(test_lineage_stays_in_its_file),
+        cmocka_unit_test(test_lineage_is_adopted_with_a_snapshot),
+        cmocka_unit_test(test_lineage_keeps_its_names_apart),
+        cmocka_unit_test(test_lineage_from_a_peer_must_be_sound),
         cmocka_unit_test(test_holder_is_who_is_there),
         cmocka_unit_test(test_holder_that_moved_goes_before_its_old_host),
     };

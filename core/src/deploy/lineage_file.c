@@ -1,13 +1,12 @@
 /* See lineage_file.h. */
 #include "deploy/lineage_file.h"
 
-#include <fcntl.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "base/check.h"
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/hex.h"
@@ -16,6 +15,8 @@
 /* The number is the version of the hashes, as with digests. */
 #define NAME "lineage-1"
 #define MAGIC "QRTKIN1"
+#define NAMES_MESSAGE "named-1"
+#define NAMES_MAGIC "QRTNAM1"
 
 struct head {
     char magic[8];
@@ -28,11 +29,33 @@ static size_t size_of(const struct lineage *l) {
 
 static bool take(struct bytes text, struct lineage *l) {
     *l = (struct lineage){0};
-    if (text.size < offsetof(struct lineage, reigns) || text.size > sizeof *l) return false;
+    if (text.size < offsetof(struct lineage, reigns) || text.size > offsetof(struct lineage, named)) return false;
     memcpy(l, text.data, text.size);
-    bool sound = l->count <= LINEAGE_REIGNS && text.size == size_of(l);
+    bool sound = l->count <= LINEAGE_REIGNS && text.size == size_of(l) && lineage_is_sound(l);
     if (!sound) *l = (struct lineage){0};
     return sound;
+}
+
+static void names_write(const struct lineage *l, struct buffer *out) {
+    buffer_append(out, NAMES_MAGIC, sizeof NAMES_MAGIC);
+    for (uint64_t i = 0; i < l->count; i++)
+        if (l->named[i]) buffer_append(out, &l->reigns[i].hashes[0], sizeof(uint64_t));
+}
+
+static void names_take(const struct buffer *names, struct lineage *l) {
+    uint64_t hash;
+    if (names->size < sizeof NAMES_MAGIC || memcmp(names->data, NAMES_MAGIC, sizeof NAMES_MAGIC) != 0) return;
+    for (size_t at = sizeof NAMES_MAGIC; at + sizeof hash <= names->size; at += sizeof hash) {
+        memcpy(&hash, names->data + at, sizeof hash);
+        lineage_name(l, hash);
+    }
+}
+
+static void names_load(const char *folder, struct buffer *out) {
+    char *path = mem_format("%s/named", folder);
+    struct error ignored;
+    if (file_read(path, sizeof NAMES_MAGIC + LINEAGE_REIGNS * sizeof(uint64_t), out, &ignored)) buffer_clear(out);
+    free(path);
 }
 
 void lineage_file_load(const char *folder, struct lineage *l) {
@@ -47,21 +70,42 @@ void lineage_file_load(const char *folder, struct lineage *l) {
         if (!memcmp(head.magic, MAGIC, sizeof head.magic) && head.check == hash_bytes(rest.data, rest.size, 0))
             (void)!take(rest, l);
     }
+    buffer_clear(&text);
+    names_load(folder, &text);
+    names_take(&text, l);
     buffer_free(&text);
     free(path);
 }
 
-/* Writes a temporary file and renames it, so a kill leaves the old file intact. */
-bool lineage_file_save(const char *folder, const struct lineage *l) {
-    char *path = mem_format("%s/lineage", folder), *new = mem_format("%s/lineage.new", folder);
-    struct head head = {MAGIC, hash_bytes(l, size_of(l), 0)};
-    int fd = file_open(new, O_WRONLY | O_CREAT | O_TRUNC, 0600);
-    bool saved = fd >= 0 && file_write_at(fd, &head, sizeof head, 0) && file_write_at(fd, l, size_of(l), sizeof head);
-    if (fd >= 0) close(fd);
-    saved = saved && !rename(new, path);
+static bool replace_whole(const char *folder, const char *name, const struct buffer *content) {
+    char *path = mem_format("%s/%s", folder, name), *new = mem_format("%s.new", path);
+    bool saved = file_save(new, content->data, content->size) && !rename(new, path);
     free(new);
     free(path);
     return saved;
+}
+
+static bool names_save(const char *folder, const struct lineage *l) {
+    struct buffer old = {0}, new = {0};
+    names_load(folder, &old);
+    names_write(l, &new);
+    bool needless =
+        new.size == sizeof NAMES_MAGIC || bytes_equal(bytes_of(old.data, old.size), bytes_of(new.data, new.size));
+    bool saved = needless || replace_whole(folder, "named", &new);
+    buffer_free(&old);
+    buffer_free(&new);
+    return saved;
+}
+
+bool lineage_file_save(const char *folder, const struct lineage *l) {
+    CHECK(lineage_is_sound(l));
+    struct head head = {MAGIC, hash_bytes(l, size_of(l), 0)};
+    struct buffer text = {0};
+    buffer_append(&text, &head, sizeof head);
+    buffer_append(&text, l, size_of(l));
+    bool named = names_save(folder, l), saved = replace_whole(folder, "lineage", &text) && folder_sync(folder);
+    buffer_free(&text);
+    return named && saved;
 }
 
 void lineage_to_json(const struct lineage *l, json_t *o) {
@@ -77,4 +121,22 @@ bool lineage_from_json(const json_t *o, struct lineage *l) {
     bool heard = text && text_parse_hex(bytes_of(text, strlen(text)), &raw) && take(bytes_of(raw.data, raw.size), l);
     buffer_free(&raw);
     return heard;
+}
+
+json_t *lineage_names_to_json(const struct lineage *l) {
+    struct buffer names = {0}, text = {0};
+    names_write(l, &names);
+    text_print_hex(&text, bytes_of(names.data, names.size));
+    json_t *message = json_pack("[s, s]", NAMES_MESSAGE, buffer_text(&text));
+    buffer_free(&names);
+    buffer_free(&text);
+    return message;
+}
+
+void lineage_names_from_json(const json_t *message, struct lineage *l) {
+    const char *name = json_string_value(json_array_get(message, 0));
+    const char *text = json_string_value(json_array_get(message, 1));
+    struct buffer names = {0};
+    if (name && text && !strcmp(name, NAMES_MESSAGE) && text_parse_hex(bytes_text(text), &names)) names_take(&names, l);
+    buffer_free(&names);
 }

@@ -4,14 +4,25 @@
  * election quorum. So if the folders form an election quorum, the log that would win their election has all
  * acknowledged writes. Otherwise, writes that only the missing nodes had are lost. The log of a node that was catching
  * up qualifies too, because it is a prefix of its leader's log. (Two damaged disks of three leave one node that may
- * vote, and its log may be the shortest.) */
+ * vote, and its log may be the shortest.)
+ *
+ * That holds only for folders of one history, and a folder may be from a copy of the cluster (divergence.h).
+ *
+ * Invariants
+ *  1. Folders whose lineages conflict are never mixed.
+ *  2. A folder that its peers have refused is chosen only if they have refused all, and counts for no quorum.
+ *  3. The report claims that nothing is lost only if the chosen folder is proven to have the history of each folder
+ *     that counts. */
 #include "deploy/rebuild.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/check.h"
+#include "base/file.h"
 #include "components/store/root.h"
+#include "deploy/divergence.h"
 #include "deploy/founding.h"
 #include "deploy/lineage_file.h"
 #include "node/recall.h"
@@ -22,7 +33,7 @@ struct source {
     struct member member; /* zeroed for version 0.1.0, which wrote no member file */
     struct recall recall;
     struct lineage lineage;
-    bool damaged, wiped;
+    bool damaged, wiped, doubted;
 };
 
 struct rebuild {
@@ -59,6 +70,9 @@ static qrt_status read_source(struct source *s, const struct cluster *c, struct 
     store_free(&store);
     lineage_file_load(s->path, &s->lineage);
     lineage_cut(&s->lineage, s->recall.last);
+    char *doubted = mem_format("%s/" DOUBTED_FILE, s->path);
+    s->doubted = os_about(doubted, &(struct os_about){0});
+    free(doubted);
     return status;
 }
 
@@ -116,9 +130,17 @@ static bool is_usable(const struct source *s) {
 static bool is_better(const struct source *s, const struct source *other) {
     const struct recall *a = &s->recall, *b = &other->recall;
     bool wrong = *s->member.contradicted, other_wrong = *other->member.contradicted;
+    if (s->doubted != other->doubted) return other->doubted;
     if (is_usable(s) != is_usable(other)) return is_usable(s);
     if (wrong != other_wrong) return other_wrong;
     return a->last_term != b->last_term ? a->last_term > b->last_term : a->last > b->last;
+}
+
+/* The first folder that its peers have refused, or NULL. */
+static const struct source *first_doubted(const struct rebuild *r) {
+    for (size_t i = 0; i < r->count; i++)
+        if (r->sources[i].doubted) return &r->sources[i];
+    return NULL;
 }
 
 static qrt_status choose(struct rebuild *r, struct error *e) {
@@ -130,6 +152,13 @@ static qrt_status choose(struct rebuild *r, struct error *e) {
             return error_set(e, QRT_EFOREIGN, "%.200s and %.200s belong to different clusters", first->path, s->path);
         if (is_better(s, r->best)) r->best = s;
     }
+    for (size_t i = 0; i < r->count; i++) CHECK(!r->best->doubted || r->sources[i].doubted);
+    if (first_doubted(r) && !r->best->doubted && !(is_usable(r->best) && r->best->recall.last))
+        return error_set(
+            e, QRT_EFOREIGN,
+            "other nodes have refused the data in %.250s, which may be from a copy of the cluster, and the "
+            "other folders have no usable data: if that data is right, pass only that folder",
+            first_doubted(r)->path);
     if (!is_usable(r->best))
         return error_set(e, QRT_ECORRUPT, "the log in %.300s has a gap: add the folder of another node", r->best->path);
     if (r->best->recall.last) return QRT_OK;
@@ -144,14 +173,14 @@ static bool is_blank(const struct source *s) {
     return s->wiped || (*s->member.cluster && !s->member.standing.begun);
 }
 
-/* Whether the node's folder is among the sources, intact and allowed to vote. */
+/* Whether the folder is intact and allowed to vote. */
+static bool may_vote(const struct source *s) {
+    return !s->recall.behind && !s->damaged && !is_blank(s) && !*s->member.contradicted && !s->doubted;
+}
+
 static bool has_folder(const struct rebuild *r, uint16_t node) {
     bool has = false;
-    for (size_t i = 0; i < r->count; i++) {
-        const struct source *s = &r->sources[i];
-        has =
-            has || (s->id.node == node && !s->recall.behind && !s->damaged && !is_blank(s) && !*s->member.contradicted);
-    }
+    for (size_t i = 0; i < r->count; i++) has = has || (r->sources[i].id.node == node && may_vote(&r->sources[i]));
     return has;
 }
 
@@ -164,8 +193,9 @@ static bool is_majority(const struct rebuild *r, unsigned *nodes) {
     return 2 * there > *nodes;
 }
 
-/* Whether the folders form an election quorum. Also false if that is unknown. */
-static bool is_quorum(const struct rebuild *r, unsigned *nodes) {
+/* Whether these of the old cluster's founders form an election quorum. Also false if that is unknown. */
+static bool founders_elect(const struct rebuild *r, bool (*counts)(const struct rebuild *r, uint16_t node),
+                           unsigned *nodes) {
     const struct fixed_options *t = &r->best->member.terms;
     const char *count = fixed_options_value(t, "nodes"), *quorum = fixed_options_value(t, "quorum");
     struct quorum_rule rule;
@@ -173,9 +203,55 @@ static bool is_quorum(const struct rebuild *r, unsigned *nodes) {
     uint64_t set[QUORUM_WORDS] = {0};
     *nodes = count ? (unsigned)strtoul(count, NULL, 10) : 0;
     if (!*nodes || !quorum || quorum_rule_parse(quorum, *nodes, &rule, &ignored)) return false;
-    if (r->best->recall.voters) return is_majority(r, nodes);
-    for (uint16_t i = 0; i < *nodes; i++) set[i / 64] |= (uint64_t)has_folder(r, (uint16_t)(i + 1)) << i % 64;
+    for (uint16_t i = 0; i < *nodes; i++) set[i / 64] |= (uint64_t)counts(r, (uint16_t)(i + 1)) << i % 64;
     return quorum_rule_met(&rule, QUORUM_READ, set);
+}
+
+/* Whether the folders form an election quorum. Also false if that is unknown. */
+static bool is_quorum(const struct rebuild *r, unsigned *nodes) {
+    bool elect = founders_elect(r, has_folder, nodes);
+    return *nodes && r->best->recall.voters ? is_majority(r, nodes) : elect;
+}
+
+/* Whether the node may have voted in the last term of the chosen log. */
+static bool may_know_term(const struct rebuild *r, uint16_t node) {
+    for (const struct source *s = r->sources; s < r->sources + r->count; s++)
+        if (s->id.node == node && may_vote(s) && s->recall.term < r->best->recall.last_term) return false;
+    return true;
+}
+
+/* The prefix hash of the folder's log up to that entry; 0: the log lacks the entry. */
+static uint64_t hash_up_to(const struct source *s, uint64_t index) {
+    const struct recall *log = &s->recall;
+    return log->hashes && index >= log->first && index <= log->last ? log->hashes[index - log->first] : 0;
+}
+
+/* Whether the chosen log is proven to have the folder's history. That is the folder's whole log, or else what it has
+ * applied, if that reaches the log's last term: a later leader may have overwritten the rest. */
+static bool has_history_of(const struct source *best, const struct source *s) {
+    uint64_t last = s->recall.last, applied = s->lineage.to;
+    if (s == best || !last || (hash_up_to(s, last) && hash_up_to(s, last) == hash_up_to(best, last))) return true;
+    if (s->lineage.term != s->recall.last_term) return false;
+    if (hash_up_to(s, applied) && hash_up_to(best, applied)) return hash_up_to(s, applied) == hash_up_to(best, applied);
+    bool reaches = applied <= best->lineage.to || best->lineage.term == best->recall.last_term;
+    return reaches && lineage_compare(&s->lineage, &best->lineage) == LINEAGE_SAME;
+}
+
+/* Says why the chosen folder may be from a copy of the cluster. Returns whether there is a reason. */
+static bool report_doubts(const struct rebuild *r, struct buffer *out) {
+    size_t before = out->size;
+    unsigned nodes;
+    for (const struct source *s = r->sources; s < r->sources + r->count; s++)
+        if (may_vote(s) && !has_history_of(r->best, s))
+            buffer_printf(out, "The history in %s could not be compared with that in %s.\n", s->path, r->best->path);
+    if (!r->best->recall.voters && !founders_elect(r, may_know_term, &nodes) && nodes)
+        buffer_printf(out,
+                      "The log in %s ends in term %llu, which too few of the other folders know to elect a leader.\n",
+                      r->best->path, (unsigned long long)r->best->recall.last_term);
+    if (out->size == before) return false;
+    buffer_printf(out, "If these folders are from copies of a cluster that ran on their own, acknowledged writes are "
+                       "lost: pass only the folders of one copy.\n");
+    return true;
 }
 
 /* A cluster whose majority has lost data goes on with its best log. Its folders look whole afterwards. */
@@ -193,9 +269,13 @@ static void report_earlier_loss(const struct rebuild *r, struct buffer *out) {
 
 static void report_loss(const struct rebuild *r, struct buffer *out) {
     unsigned nodes;
+    bool compared = !report_doubts(r, out);
     if (is_quorum(r, &nodes)) {
-        buffer_printf(out, "No acknowledged write is lost by this rebuild, if each folder is the node's latest one and "
-                           "not an old copy.\n");
+        CHECK(!r->best->doubted);
+        if (compared)
+            buffer_printf(out,
+                          "No acknowledged write is lost by this rebuild, if each folder is the node's latest one and "
+                          "not an old copy.\n");
         report_earlier_loss(r, out);
         return;
     }
@@ -215,16 +295,20 @@ static void report(const struct rebuild *r, struct buffer *out) {
     const struct deploy_config *c = &r->file->config;
     for (size_t i = 0; i < r->count; i++) {
         const struct source *s = &r->sources[i];
-        buffer_printf(out, "%s: node %u%s%s, its log goes up to entry %llu of term %llu%s%s%s\n", s->path, s->id.node,
+        buffer_printf(out, "%s: node %u%s%s, its log goes up to entry %llu of term %llu%s%s%s%s\n", s->path, s->id.node,
                       *s->member.cluster ? " of " : "", s->member.cluster, (unsigned long long)s->recall.last,
                       (unsigned long long)s->recall.last_term, s->damaged ? ", and was damaged after that" : "",
                       is_blank(s)        ? ", and it has never taken part"
                       : s->recall.behind ? ", and it was still catching up"
                                          : "",
-                      *s->member.contradicted ? ", and its data differed from the majority" : "");
+                      *s->member.contradicted ? ", and its data differed from the majority" : "",
+                      s->doubted ? ", and other nodes have refused its data" : "");
     }
     buffer_printf(out, "The cluster %s, with %u node(s), starts from the data in %s%s.\n", c->cluster, c->node_count,
-                  r->best->path, r->count > 1 ? ", the longest log" : "");
+                  r->best->path,
+                  r->count == 1                           ? ""
+                  : first_doubted(r) && !r->best->doubted ? ", the longest log that was not refused"
+                                                          : ", the longest log");
     report_loss(r, out);
 }
 

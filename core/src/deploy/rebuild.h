@@ -8,7 +8,7 @@
 
 struct rebuild;
 
-/* Reads the old nodes' data folders, chooses the one with the longest log, and says so, with what may be lost, in
+/* Reads the old nodes' data folders, chooses the longest log that no peer has refused, and says so, with what may be lost, in
  * `report`. f: the new cluster's file. A damaged log is repaired as at a node's start; nothing else changes there. */
 struct rebuild *rebuild_read(const struct deploy_file *f, const char *const *folders, size_t count,
                              struct buffer *report, struct error *e);

@@ -282,6 +282,7 @@ void driver_init(struct host *h, struct instance *in) {
         .spares = h->config.spares,
         .succession = h->config.succession,
         .seed = h->config.seed + h->incarnation + ((uint64_t)in->group << 32),
+        .entropy = h->config.entropy,
         .options = h->config.protocol_options,
         .revision = h->config.revision,
         .bugs = h->config.bugs,

@@ -125,6 +125,7 @@ struct instance {
 struct host_config {
     uint16_t node;
     uint64_t cluster_id, seed;
+    uint64_t entropy; /* see protocol_config */
     const uint16_t *members;
     uint16_t member_count, spares; /* see protocol_config */
     bool succession;               /* see protocol_config; `members` then has the current node of each place */

@@ -665,7 +665,7 @@ void service_restore(struct host *h, struct instance *in, const struct effect *e
     in->applied = e->index;
     skipping_based(in, e->blob, e->index, true);
     digests_forget(h);
-    if (h->lineage && in == h->instances) lineage_begin(h->lineage, e->index, e->term);
+    if (h->lineage && in == h->instances) lineage_install(h->lineage, e->index, e->term, (uint16_t)e->a);
     host_emit(h, in->group, QRT_KIND_RESTORE, 0, 0, e->term, e->index, 0, e->d);
     save(h, in, e, meta, blob_ref(e->blob), NULL);
 }

@@ -29,7 +29,7 @@
 
 /* crosses wire and disk */
 enum entry_kind {
-    ENTRY_NOOP = 0,    /* a new leader's first entry */
+    ENTRY_NOOP = 0,    /* a new leader's first entry; its `sequence` may name the reign (entry_reign_name) */
     ENTRY_OPAQUE = 1,  /* proposed bytes; handed to the machine as they are */
     ENTRY_OPEN = 2,    /* opens a client session; its index becomes the session's id */
     ENTRY_COMMAND = 3, /* a session's command: applied once, by (session, sequence) */
@@ -66,6 +66,12 @@ struct entry {
     uint8_t kind;
     struct bytes data;
 };
+
+/* The `sequence` of a leader's first entry. It tells that leader's entries from those of the same term in a copy of the
+ * cluster (node/lineage.h). entropy: of protocol_config. 0: the reign has no name. */
+static inline uint64_t entry_reign_name(uint64_t entropy, uint64_t term) {
+    return entropy ? random_keyed(entropy, term, 0) : 0;
+}
 
 /* ---- events in --------------------------------------------------------------------------- */
 
@@ -179,7 +185,7 @@ enum effect_kind {
      * again. */
     FX_CHECKPOINT = 7,
     /* Replaces the machine by a peer's snapshot (blob), up to index, term, which is made durable first; bytes: meta.
-     * EVENT_CHECKPOINT follows. The effect owns one reference to the blob. */
+     * EVENT_CHECKPOINT follows. The effect owns one reference to the blob. a: that peer, or 0 if it is not known. */
     FX_RESTORE = 8,
     FX_NOTE = 9,   /* a trace event: the kind in a, the detail in b, peer, term, index, link (c), value (d) */
     FX_LOCAL = 10, /* bytes to instance a on this node */
@@ -277,6 +283,7 @@ struct protocol_config {
     bool returns;
     bool second;         /* another member should be the first leader, so this node delays its first election */
     uint64_t seed;       /* the protocol derives its stream: random_stream(seed, node, RANDOM_PROTOCOL) */
+    uint64_t entropy;    /* random bits that no copy of this node has, for entry_reign_name; 0: it has none */
     const void *options; /* the protocol's own options struct, validated */
     int64_t revision;    /* see base/revision.h */
     uint64_t bugs;       /* bit set of enabled bugs, by position in the protocol's list */

@@ -155,10 +155,11 @@ class Mixed(ByHand):
 
 
 @pytest.fixture
-def mixed(tmp_path: Path) -> Iterator[ByHand]:
+def mixed(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[ByHand]:
     if not Mixed.earlier:
         pytest.skip("QUORATE_EARLIER_NODE names no quorate-node of an earlier release")
-    yield from by_hand(tmp_path, kind=Mixed)
+    protocol = getattr(request, "param", "raft")
+    yield from by_hand(tmp_path, (f'protocol = "{protocol}"',), Mixed)
 
 
 EARLIER_CLIENT = """
@@ -186,6 +187,7 @@ def earlier_client(mixed):
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("earlier_client")
+@pytest.mark.parametrize("mixed", ["raft", "multi-paxos"], indirect=True)
 def test_an_upgrade_node_by_node_and_back(mixed: Mixed) -> None:
     """Under load: no write is lost, all nodes count as up again, and no node reports another version."""
     written: list[int] = []
@@ -220,6 +222,7 @@ def test_an_upgrade_node_by_node_and_back(mixed: Mixed) -> None:
             writer.join()
         time.sleep(0.3)  # what is shown is a tenth of a second old
         assert "another version" not in str(r.status())
+        assert not any("its data differs" in mixed.said(node) for node in (1, 2, 3))
         assert r.get("count") == str(len(written))
         assert len(r.get("all") or "") >= len(written)
 

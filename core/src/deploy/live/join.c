@@ -552,6 +552,7 @@ static qrt_status decide(struct live *l, struct join_verdict v, struct error *e)
     /* If the store has found damage, it has already reported that. */
     bool damaged = start_forgot(l->nodes[deploy_of(l)->self].start);
     if (v.step == JOIN_STALE && !damaged && mark_stale(l, why, e)) return e->status;
+    if (!j->claimed) quarantine_release(j->quarantine);
     if (getrandom(&random, sizeof random, 0) != sizeof random) random = (uint16_t)live_now(l);
     join_founders(&j->joining, &m->standing);
     uint64_t next = join_incarnation(&j->joining, random);

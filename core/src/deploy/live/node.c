@@ -29,6 +29,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/random.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <time.h>
@@ -53,7 +54,15 @@ static void number_frames(struct live_node *n) {
     n->host.sends = ((uint64_t)time(NULL) & 0xffffff) << 16;
 }
 
+/* It comes from the system, because a copy of the cluster has the same seed. */
+static uint64_t draw_entropy(void) {
+    uint64_t bits = 0;
+    while (getrandom(&bits, sizeof bits, 0) != sizeof bits || !bits) {}
+    return bits;
+}
+
 static void prepare(struct live_node *n) {
+    n->host.config.entropy = draw_entropy();
     n->host.config.tables = n->actor.live->net.tables;
     number_frames(n);
     skips_begin(n);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/check.h"
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/os/linux.h"
@@ -19,21 +20,11 @@
 #define PROVENANCE "provenance-1"
 #define DOUBTED_SIZE_MAX 65536
 
-struct objection {
-    uint64_t entry;     /* from which on the data differs; 0: the peer has no objection */
-    uint64_t directory; /* its number; the objection ends with that directory */
-    uint16_t node;
-    bool at_home; /* that directory last ran at its present address */
-};
-
 struct peer_data {
     atomic_uint_fast64_t conflict; /* the first entry at which the lineages differ, or 0 */
     uint64_t caught_up;            /* see struct member */
-    uint64_t directory, applied;
-    enum testimony testimony;
-    bool doubted, moved; /* its own data */
-    struct objection objection;
-    struct provenance said; /* before its next answer, if `has_said` */
+    bool doubted;                  /* its own data */
+    struct provenance said;        /* before its next answer, if `has_said` */
     bool has_said, said_doubted;
 };
 
@@ -44,22 +35,26 @@ struct quarantine {
     uint16_t objector; /* a peer's place, while the data is in doubt; else 0 */
     uint64_t saved;    /* a hash of the stored objections */
     bool unsaved;      /* storing them has failed */
+    bool unchecked;    /* peers have answered, and none vouches for the data */
     struct provenance own;
-    struct peer_data peers[]; /* by place */
+    struct peer_answer answers[FAULT_NODES_MAX + 1]; /* by place */
+    struct peer_data peers[];                        /* by place */
 };
 
 /* ---- the file ---- */
 
 static uint64_t objections_hash(const struct quarantine *q) {
     uint64_t hash = 0;
-    for (uint16_t i = 1; i <= live_node_count(q->live); i++)
-        if (q->peers[i].objection.entry) hash = hash_fold(hash_fold(hash, i), q->peers[i].objection.directory);
+    for (uint16_t i = 1; i <= live_node_count(q->live); i++) {
+        const struct objection *o = &q->answers[i].objection;
+        if (o->entry) hash = hash_fold_all(hash, (uint64_t[]){i, o->directory, o->at_home, o->firm}, 4);
+    }
     return hash;
 }
 
 /* Only a missing file means that there is no doubt. */
 static qrt_status objections_load(struct quarantine *q, struct error *e) {
-    char *path = mem_format("%s/doubted", q->directory);
+    char *path = mem_format("%s/" DOUBTED_FILE, q->directory);
     struct buffer text = {0};
     struct error ignored;
     size_t i;
@@ -75,8 +70,8 @@ static qrt_status objections_load(struct quarantine *q, struct error *e) {
         json_int_t node = json_integer_value(json_object_get(one, "node"));
         if (node < 1 || node > NODE_LAST) continue;
         q->objector = live_place(q->live, (uint16_t)node);
-        q->peers[q->objector].objection =
-            (struct objection){hash_at(one, "entry"), hash_at(one, "directory"), (uint16_t)node, has(one, "at_home")};
+        q->answers[q->objector].objection = (struct objection){hash_at(one, "entry"), hash_at(one, "directory"),
+                                                               (uint16_t)node, has(one, "at_home"), has(one, "firm")};
     }
     q->saved = objections_hash(q);
     json_decref(all);
@@ -88,14 +83,15 @@ static qrt_status objections_load(struct quarantine *q, struct error *e) {
 static void objections_save(struct quarantine *q) {
     if (objections_hash(q) == q->saved && !q->unsaved) return;
     q->saved = objections_hash(q);
-    char *path = mem_format("%s/doubted", q->directory), *new = mem_format("%s.new", path);
+    char *path = mem_format("%s/" DOUBTED_FILE, q->directory), *new = mem_format("%s.new", path);
     struct buffer text = {0};
     json_t *all = json_array();
     for (uint16_t i = 1; i <= live_node_count(q->live); i++) {
-        const struct objection *o = &q->peers[i].objection;
+        const struct objection *o = &q->answers[i].objection;
         if (!o->entry) continue;
-        json_array_append_new(all, json_pack("{s:i, s:b, s:o, s:o}", "node", o->node, "at_home", o->at_home, "entry",
-                                             hash_value(o->entry), "directory", hash_value(o->directory)));
+        json_array_append_new(all,
+                              json_pack("{s:i, s:b, s:b, s:o, s:o}", "node", o->node, "at_home", o->at_home, "firm",
+                                        o->firm, "entry", hash_value(o->entry), "directory", hash_value(o->directory)));
     }
     print_value(all, JSON_COMPACT, &text);
     bool done =
@@ -154,12 +150,16 @@ void quarantine_say(struct quarantine *q, const struct request *question) {
     lineage_to_json(&p->lineage, json_array_get(message, 1));
     deploy_reply_to(q->live, question, message);
     json_decref(message);
+    message = lineage_names_to_json(&p->lineage);
+    deploy_reply_to(q->live, question, message);
+    json_decref(message);
 }
 
 void quarantine_hear_provenance(struct quarantine *q, uint16_t peer, json_t *message) {
     struct peer_data *p = &q->peers[peer];
     const char *name;
     json_t *o;
+    if (p->has_said) lineage_names_from_json(message, &p->said.lineage);
     if (json_unpack(message, "[s, o]", &name, &o) || strcmp(name, PROVENANCE) != 0) return;
     p->said.start = hash_at(o, "start");
     p->said.your_start = hash_at(o, "your_start");
@@ -191,14 +191,12 @@ void quarantine_hear(struct quarantine *q, uint16_t peer, const json_t *message)
     if (theirs || whole || hash_at(message, "caught_up") != p->caught_up) /* the last: it may have a new directory */
         atomic_store(&p->conflict, theirs ? lineage_parts(&own->lineage, &theirs->lineage) : 0);
     p->caught_up = hash_at(message, "caught_up");
+    if (theirs)
+        verify_hear_lineage(q->live, peer, theirs->runs && !quarantine_conflicts(q, peer) ? &theirs->lineage : NULL);
     if (answer && whole) {
-        p->directory = hash_at(message, "number");
-        p->applied = theirs ? theirs->lineage.to : 0;
-        p->moved = theirs && theirs->moved;
-        p->testimony = theirs ? divergence_testimony(own, theirs) : TESTIMONY_NONE;
+        divergence_hear(&q->answers[peer], own, theirs, hash_at(message, "number"));
         p->doubted = theirs && ((p->has_said && p->said_doubted) ||
                                 (!theirs->runs && divergence_testimony(theirs, own) == TESTIMONY_CONTRADICTS));
-        if (p->testimony == TESTIMONY_VOUCHES || p->directory != p->objection.directory) p->objection.entry = 0;
     }
     if (answer) p->has_said = false;
     free(derived);
@@ -207,68 +205,53 @@ void quarantine_hear(struct quarantine *q, uint16_t peer, const json_t *message)
 void quarantine_forget(struct quarantine *q, uint16_t place) {
     struct peer_data *p = &q->peers[place];
     atomic_store(&p->conflict, 0);
-    p->testimony = TESTIMONY_NONE;
+    q->answers[place] = (struct peer_answer){.objection = q->answers[place].objection};
     p->doubted = p->has_said = false;
 }
 
 /* ---- decisions ---- */
 
-static bool may_have_term(const struct peer_data *p) {
-    return p->testimony != TESTIMONY_LACKS_TERM;
-}
-
-static bool vouches(const struct peer_data *p) {
-    return p->testimony == TESTIMONY_VOUCHES;
-}
-
-static bool vouches_at_home(const struct peer_data *p) {
-    return vouches(p) && !p->moved;
-}
-
-static bool has_quorum_with(const struct quarantine *q, const struct join_facts *facts,
-                            bool (*counts)(const struct peer_data *p)) {
-    uint64_t set[QUORUM_WORDS] = {0};
-    for (uint16_t i = 1; i <= facts->members; i++)
-        set[(i - 1) / 64] |= (uint64_t)(i == facts->self || counts(&q->peers[i])) << (i - 1) % 64;
-    return join_is_quorum(facts, set);
-}
-
 void quarantine_decide(struct quarantine *q, const struct join_facts *facts) {
     const struct deploy_config *c = deploy_of(q->live)->config;
-    bool electable = has_quorum_with(q, facts, may_have_term);
-    q->objector = 0;
-    for (uint16_t i = c->last; i >= 1; i--) {
-        struct peer_data *p = &q->peers[i];
-        struct objection *o = &p->objection;
-        uint64_t conflict = atomic_load(&p->conflict);
-        if (p->testimony == TESTIMONY_CONTRADICTS || (p->testimony == TESTIMONY_LACKS_TERM && !electable))
-            *o = (struct objection){conflict ? conflict : p->applied + 1, p->directory, c->nodes[i].node, !p->moved};
-        bool overruled = has_quorum_with(q, facts, o->at_home && q->own.moved ? vouches_at_home : vouches);
-        if (overruled || !deploy_is_member(c, i) || o->node != c->nodes[i].node) o->entry = 0;
-        if (o->entry) q->objector = i;
-    }
+    CHECK(facts->members <= live_node_count(q->live));
+    for (uint16_t i = 1; i <= facts->members; i++) q->answers[i].node = c->nodes[i].node;
+    struct admission a = divergence_decide(q->answers, facts, q->own.moved);
+    q->objector = a.objector;
+    q->unchecked = !a.vouched;
     objections_save(q);
 }
 
-static bool say_diverged(const struct quarantine *q, uint16_t peer, uint64_t entry, char why[ERROR_TEXT_MAX]) {
+void quarantine_release(struct quarantine *q) {
+    const struct standing *s = &q->folder->member.standing;
+    bool founded = s->life && !s->incarnation; /* by a rebuild or a restore, and never started */
+    CHECK(!q->objector);
+    if (q->unchecked && q->own.last_term && !founded && deploy_of(q->live)->verify)
+        log_line(q->live->log, LOG_WARN, deploy_of(q->live)->self,
+                 "it joins unchecked: no peer that has answered knows its last start, or can compare its last entries; "
+                 "if its data is from a copy of the cluster, stop it, move its directory away, and start it with "
+                 "--lost-data");
+}
+
+static bool say_diverged(uint16_t node, uint64_t entry, char why[ERROR_TEXT_MAX]) {
     text_format(
         why, ERROR_TEXT_MAX,
         "its data differs from that of n%u since entry %llu, because a copy of the cluster ran on its own, or disks "
         "lost writes: decide which data is right, move the other folder away, and start that node with --lost-data",
-        deploy_of(q->live)->config->nodes[peer].node, (unsigned long long)entry);
+        node, (unsigned long long)entry);
     return true;
 }
 
 bool quarantine_holds_self(const struct quarantine *q, char why[ERROR_TEXT_MAX]) {
-    return q->objector && say_diverged(q, q->objector, q->peers[q->objector].objection.entry, why);
+    const struct objection *o = &q->answers[q->objector].objection;
+    return q->objector && say_diverged(o->node, o->entry, why);
 }
 
 bool quarantine_holds_peer(const struct quarantine *q, uint16_t peer, char why[ERROR_TEXT_MAX]) {
-    if (quarantine_conflicts(q, peer)) return say_diverged(q, peer, atomic_load(&q->peers[peer].conflict), why);
+    uint16_t node = deploy_of(q->live)->config->nodes[peer].node;
+    if (quarantine_conflicts(q, peer)) return say_diverged(node, atomic_load(&q->peers[peer].conflict), why);
     if (!q->peers[peer].doubted) return false;
     text_format(why, ERROR_TEXT_MAX,
-                "the data of n%u has diverged, so its answer does not count: start the other nodes",
-                deploy_of(q->live)->config->nodes[peer].node);
+                "the data of n%u has diverged, so its answer does not count: start the other nodes", node);
     return true;
 }
 

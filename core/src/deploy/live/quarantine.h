@@ -1,7 +1,8 @@
 /* Keeps nodes with diverged histories apart; deploy/divergence.h has the rules.
  *
- * Before each answer of join.h, a node sends its provenance: ["provenance-1", {...}]. Earlier releases ignore an array.
- * Their own provenance is taken from their answers, as far as these have it.
+ * Before each answer of join.h, a node sends its provenance, ["provenance-1", {...}], and then the names of its reigns
+ * (deploy/lineage_file.h). Earlier releases ignore an array that they do not know. Their own provenance is taken from
+ * their answers, as far as these have it.
  *
  * The file `doubted` in the data directory lists the peers that have contradicted the data, while it is in doubt. */
 #pragma once
@@ -20,6 +21,8 @@ void quarantine_hear(struct quarantine *q, uint16_t peer, const json_t *message)
 void quarantine_forget(struct quarantine *q, uint16_t place);                     /* another node has it now */
 /* While the node starts, after each answer: decides whether its data is in doubt, and stores that. */
 void quarantine_decide(struct quarantine *q, const struct join_facts *facts);
+/* The node is about to take part. Logs it if no peer could tell whose data it has. */
+void quarantine_release(struct quarantine *q);
 void quarantine_save_again(struct quarantine *q); /* if that has failed */
 /* These write the reason for the operator, if they return true. */
 bool quarantine_holds_self(const struct quarantine *q, char why[ERROR_TEXT_MAX]);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/check.h"
 #include "deploy/digest_text.h"
 #include "deploy/lineage_file.h"
 #include "deploy/live/audit.h"
@@ -29,6 +30,7 @@ struct verify {
     uint64_t shown_at;        /* the applied index then; 0: the main thread has seen it */
     struct lineage applied;
     bool stopped;
+    struct lineage *heard[FAULT_NODES_MAX + 1]; /* each peer's latest; may be NULL */
     /* Used only by the main thread. */
     char folder[DEPLOY_FOLDER_MAX];
     uint64_t saved, saved_news; /* the applied index in the lineage file, and its lineage_news */
@@ -289,10 +291,19 @@ void verify_save(const struct live *l) {
     pthread_mutex_unlock(&h->mutex);
     if (!due) return;
     struct lineage *now = applied(l);
-    if (lineage_file_save(c->folder, now)) c->saved = now->to;
+    c->saved = lineage_file_save(c->folder, now) ? now->to : 0;
     c->saved_news = lineage_news(now);
     c->saves = time + LOOK_NS;
     free(now);
+}
+
+void verify_hear_lineage(const struct live *l, uint16_t peer, const struct lineage *theirs) {
+    struct deploy *h = deploy_of(l);
+    if (!h->verify) return;
+    pthread_mutex_lock(&h->mutex);
+    free(h->verify->heard[peer]);
+    h->verify->heard[peer] = theirs ? mem_copy(theirs, sizeof *theirs) : NULL;
+    pthread_mutex_unlock(&h->mutex);
 }
 
 void verify_say_lineage(const struct live *l, json_t *o) {
@@ -335,11 +346,27 @@ void verify_begin(struct live_node *n) {
     if (c->owed.index) n->host.instances->skipping->owed = &c->owed;
 }
 
+/* A snapshot has emptied the lineage. Each answer of its sender is tried once, until one reaches the snapshot's term. */
+static void adopt_lineage(struct live *l, struct verify *c) {
+    uint16_t place = live_place(l, c->lineage.snapshot.sender);
+    CHECK(place <= FAULT_NODES_MAX);
+    pthread_mutex_lock(&deploy_of(l)->mutex);
+    struct lineage *theirs = c->heard[place];
+    c->heard[place] = NULL;
+    pthread_mutex_unlock(&deploy_of(l)->mutex);
+    if (theirs) lineage_adopt(&c->lineage, theirs);
+    free(theirs);
+}
+
+static bool knows_more(const struct lineage *l, const struct lineage *than) {
+    return l->to != than->to ? l->to > than->to : l->count > than->count;
+}
+
 /* Publishes the lineage promptly, because it is compared with that of a joining node, whose copy may have run on its
  * own. A restarted node applies its log again; until it has caught up, the earlier lineage stays. */
 static void show_lineage(struct deploy *h, int64_t now) {
     struct verify *c = h->verify;
-    if (now < c->shows || c->lineage.to <= c->applied.to) return;
+    if (now < c->shows || !knows_more(&c->lineage, &c->applied)) return;
     pthread_mutex_lock(&h->mutex);
     c->applied = c->lineage;
     pthread_mutex_unlock(&h->mutex);
@@ -352,6 +379,7 @@ int64_t verify_tick(struct actor *a) {
     const struct host *host = &a->live->nodes[a->id].host;
     int64_t now = live_now(a->live);
     if (!c) return NEVER;
+    if (c->lineage.snapshot.sender) adopt_lineage(a->live, c);
     if (host->up) show_lineage(h, now);
     bool replaced = !c->own.arrived.index && host->instances->applied >= c->owed.index; /* by a peer's snapshot */
     if (c->owed.index && replaced) host->instances->skipping->owed = NULL;
@@ -382,7 +410,10 @@ struct verify *verify_new(const struct live *l) {
 
 void verify_free(struct deploy *h) {
     struct verify *c = h->verify;
-    if (c && *c->folder && c->lineage.to > c->saved) (void)!lineage_file_save(c->folder, &c->lineage);
+    const struct lineage *last = !c ? NULL : knows_more(&c->lineage, &c->applied) ? &c->lineage : &c->applied;
+    if (c && *c->folder && (last->to != c->saved || lineage_news(last) != c->saved_news))
+        (void)!lineage_file_save(c->folder, last);
+    for (int i = 0; c && i <= FAULT_NODES_MAX; i++) free(c->heard[i]);
     for (int i = 0; c && i <= FAULT_NODES_MAX; i++) json_decref(c->announced[i]);
     free(h->verify);
     h->verify = NULL;

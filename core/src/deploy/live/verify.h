@@ -30,6 +30,8 @@ void verify_load(struct live *l, const char *folder, uint64_t last);
 /* Saves the lineage once a second, and at once when lineage_news changes, because a copy of the cluster may run on its
  * own only briefly. */
 void verify_save(const struct live *l);
+/* Keeps a running peer's lineage, in case this node gets a snapshot from it. NULL: forgets it. */
+void verify_hear_lineage(const struct live *l, uint16_t peer, const struct lineage *theirs);
 void verify_say_lineage(const struct live *l, json_t *o);
 void verify_lineage(const struct live *l, struct lineage *out); /* zeroed if replicas are not compared */
 void verify_stop(struct live *l, const char *why); /* the node never takes part with this directory again */

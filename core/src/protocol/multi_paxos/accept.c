@@ -110,7 +110,7 @@ void multi_lead(struct multi *p) {
     p->round = p->round_confirmed = 0;
     for (uint16_t i = 0; i < p->members.count; i++) multi_meet(p, i);
     multi_set_role(p, QRT_ROLE_LEADER);
-    multi_append(p, ENTRY_NOOP, 0, 0, (struct bytes){0}, 0);
+    multi_append(p, ENTRY_NOOP, 0, entry_reign_name(p->entropy, p->promised), (struct bytes){0}, 0);
     replicate_all(p);
 }
 

@@ -287,6 +287,7 @@ static void *multi_create(const struct protocol_config *c) {
     configurations_reset(&p->configs, &p->config);
     multi_use_config(p);
     p->random = random_stream(c->seed, c->node, RANDOM_PROTOCOL);
+    p->entropy = c->entropy;
     p->peers = mem_zero(c->member_count, sizeof *p->peers);
     for (uint16_t i = 0; i < c->member_count; i++) p->peers[i].heard_mono = INT64_MIN / 2;
     return p;

@@ -46,6 +46,7 @@ static void add_checkpoint(struct multi *p, uint8_t kind, struct multi_place end
     struct effect *e = outbox_add(p->out, kind);
     e->index = end.index;
     e->term = end.ballot;
+    e->a = multi_source(p);
     e->d = hash;
     e->blob = blob;
     e->size = (uint32_t)(w.at - meta);

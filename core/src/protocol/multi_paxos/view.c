@@ -128,6 +128,7 @@ uint64_t multi_fingerprint(const void *state) {
     f = hash_fold(hash_fold(hash_fold(f, p->life), p->pass), p->recover_nonce);
     f = hash_fold(hash_fold(f, p->fresh.ballot), p->fresh.index);
     f = hash_fold_all(f, p->random.s, 4);
+    if (p->entropy) f = hash_fold(f, p->entropy);
     f = fold_snapshots(fold_log(f, p), p);
     for (int i = 0; i < p->members.count; i++) f = fold_peer(f, p, i);
     f = hash_fold(hash_fold(hash_fold(f, p->best.ballot), p->best.index), p->taken);

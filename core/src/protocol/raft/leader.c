@@ -162,7 +162,7 @@ void raft_lead(struct raft *r) {
     r->peers[r->member_index].counted = r->durable;
     raft_config_led(r);
     raft_lease_begin(r);
-    raft_append(r, ENTRY_NOOP, 0, 0, (struct bytes){0}, 0);
+    raft_append(r, ENTRY_NOOP, 0, entry_reign_name(r->entropy, r->term), (struct bytes){0}, 0);
     raft_replicate_all(r);
 }
 

@@ -340,6 +340,7 @@ static void *raft_create(const struct protocol_config *c) {
     r->member_index = members_init(&r->members, c);
     raft_config_begin(r);
     r->random = random_stream(c->seed, c->node, RANDOM_PROTOCOL);
+    r->entropy = c->entropy;
     r->peers = mem_zero(c->member_count, sizeof *r->peers);
     r->flights = mem_zero(c->member_count * (size_t)r->options.max_in_flight, sizeof *r->flights);
     return r;

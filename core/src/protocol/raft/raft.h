@@ -159,6 +159,7 @@ struct raft {
     struct raft_options options;
     struct members members;
     struct random random;
+    uint64_t entropy;   /* as in struct protocol_config */
     struct outbox *out; /* of the step under way */
     int64_t now;        /* its mono time */
 

@@ -106,6 +106,7 @@ static void add_checkpoint(struct raft *r, uint8_t kind, uint64_t index, uint64_
     struct effect *e = outbox_add(r->out, kind);
     e->index = index;
     e->term = term;
+    e->a = r->leader;
     e->d = hash;
     e->blob = blob;
     e->size = head.size + META_TAIL;

@@ -217,6 +217,7 @@ uint64_t raft_fingerprint(const void *state) {
                     (uint64_t)r->recovering << 40 | (uint64_t)r->snapshotting << 41 | (uint64_t)r->gathering << 42 |
                     (uint64_t)r->full << 43 | (uint64_t)r->clocked << 44);
     for (size_t i = 0; i < 4; i++) sum_add(&s, r->random.s[i]);
+    if (r->entropy) sum_add(&s, r->entropy);
     sum_add(&s, sum_log(r));
     sum_add(&s, sum_peers(r));
     sum_add(&s, r->round);

@@ -207,6 +207,7 @@ bool capture_read_start(const struct capture_record *r, struct capture_start *ou
     out->cluster_id = read_u64(&at);
     uint64_t bursts = read_u64(&at);
     out->bursts = bursts == 1;
+    out->entropy = reader_left(&at) ? read_u64(&at) : 0;
     return !at.failed && !reader_left(&at) && incarnation < UINT32_MAX && bursts <= 1;
 }
 

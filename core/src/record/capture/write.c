@@ -399,12 +399,13 @@ static void note_arming(struct capture *c, uint64_t armed) {
 
 void capture_start(struct capture *c, uint8_t how, const struct capture_start *s) {
     c->armed = CAPTURE_UNARMED; /* as in the replay's new host */
-    uint8_t *at = record_begin(c, 72);
+    size_t size = s->entropy ? 80 : 72;
+    uint8_t *at = record_begin(c, size);
     if (!at) {
         c->lost++;
         return;
     }
-    struct writer w = writer_of(at, 72);
+    struct writer w = writer_of(at, size);
     put_times(&w, s->time, s->mono, s->wall);
     write_u64(&w, s->incarnation);
     write_u64(&w, s->sends);
@@ -412,8 +413,9 @@ void capture_start(struct capture *c, uint8_t how, const struct capture_start *s
     write_u64(&w, s->armed);
     write_u64(&w, s->cluster_id);
     write_u64(&w, s->bursts);
+    if (s->entropy) write_u64(&w, s->entropy);
     c->armed = s->armed;
-    capture_record_done(c, CAPTURE_START, (uint8_t)(how | (c->begun ? 0 : CAPTURE_NEW_HOST)), 72);
+    capture_record_done(c, CAPTURE_START, (uint8_t)(how | (c->begun ? 0 : CAPTURE_NEW_HOST)), size);
     c->begun = true;
     c->inside = true; /* the replay also emits the events of recovery */
 }

@@ -78,6 +78,7 @@ struct capture_start {
     uint32_t incarnation;
     uint64_t sends, proposals, armed, cluster_id;
     bool bursts;
+    uint64_t entropy; /* written only if it is not 0 */
 };
 
 struct capture_head { /* at the beginning of a segment */

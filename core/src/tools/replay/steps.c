@@ -274,6 +274,7 @@ static void node_init(struct replay *r, struct replay_node *n, const struct capt
     struct host_config config = life_config(&r->config, r->members, n->reader.node);
     config.cluster_id = start->cluster_id;
     config.bursts = start->bursts;
+    config.entropy = start->entropy;
     host_init(&n->host, &config, NULL, &port, r, &r->trace);
     n->begun = true;
 }
