@@ -112,10 +112,24 @@ def put_in(hand: ByHand, node: int, directory: Path) -> None:
     shutil.copytree(directory, data(hand, node))
 
 
+def start_quietly(hand: ByHand, *nodes: int) -> None:
+    """These nodes take part, and hold no election."""
+    usual = hand.file
+    hand.file = usual.with_name("quiet.toml")
+    hand.file.write_text(usual.read_text("utf-8").replace("[options]", '[options]\nelection_timeout = "1h"'), "utf-8")
+    for node in nodes:
+        hand.start(node)
+    hand.file = usual
+    with hand.connect() as r:
+        assert eventually(lambda: all(n.up for n in r.status().nodes if n.node in nodes))
+
+
 def outdate(hand: ByHand) -> None:
-    """Gives n1 and n2 more starts than their copies have had."""
-    for _ in range(3):
-        restart(hand, 1, 2)
+    """Gives n1 and n2 more starts than their copies have had. Only they run afterwards."""
+    for _ in range(2):
+        stop(hand)
+        start_quietly(hand, 1, 2)
+    restart(hand, 1, 2)
 
 
 def catch_up_by_snapshot(hand: ByHand, node: int, value: str) -> None:
@@ -220,30 +234,26 @@ def test_a_copy_with_one_write_is_refused(make: Make, stack: ExitStack, protocol
     assert read(hand) == "after"
 
 
-def refuse(hand: ByHand, stack: ExitStack) -> ByHand:
-    """A quiet cluster refuses a copy as n3, which then stops. Their lineages do not conflict."""
-    staging = run_briefly(hand, stack)
-    stop(hand, 3)
-    put_in(hand, 3, data(staging, 3))
+def refuse(hand: ByHand, stack: ExitStack) -> None:
+    """n1 and n2 refuse a copy as n3, although their lineages do not conflict. Then all nodes stop."""
+    stop(hand)
+    put_in(hand, 3, data(run_briefly(hand, stack), 3))
+    start_quietly(hand, 1, 2)
     assert is_refused(hand, 3)
-    assert eventually(lambda: (data(hand, 3) / "doubted").read_text("utf-8").count('"firm":true') == 2)
-    stop(hand, 3)
-    return staging
+    assert eventually(lambda: (data(hand, 3) / "doubted").read_text("utf-8").count('"node"') == 2)
+    stop(hand)
 
 
 def test_a_doubt_outlasts_the_directories_of_its_objectors(make: Make, stack: ExitStack) -> None:
-    """Then n1 and n2 lose their disks. Their empty directories compare nothing, so they lift no doubt."""
+    """n1 and n2 lose their disks. Their empty directories compare nothing, so they lift no doubt."""
     hand = make()
     refuse(hand, stack)
-    stop(hand)
+    (hand.folder / "n3.err").unlink()
     for node in (1, 2):
         shutil.rmtree(data(hand, node))
         hand.start(node, "--lost-data")
     assert is_refused(hand, 3)
-    heard = "the data of n3 has diverged"
-    with hand.connect() as r:
-        assert eventually(lambda: all(heard in n.why_down or "no reachable" in n.why_down for n in r.status().nodes[:2]))
-    stop(hand)
+    assert eventually(lambda: REFUSED in hand.said(3))  # it logs that once its peers have had time to answer
     assert (data(hand, 3) / "doubted").exists()
 
 
@@ -291,13 +301,42 @@ def test_a_node_that_nobody_can_check_joins_and_says_so(make: Make) -> None:
     assert hand.said(1).count(UNCHECKED) == 1 and UNCHECKED not in hand.said(2)
 
 
+@PROTOCOLS
+def test_a_copy_that_got_in_gets_no_vote_from_a_node_that_can_tell(make: Make, stack: ExitStack, protocol: str) -> None:
+    """Only the empty n2 answers the copy, which has the best log. n1 starts while the copy is paused."""
+    hand = make(protocol)
+    stop(hand)
+    staging = copy(hand, stack)
+    restart(hand, 1, 3)
+    write(hand, "after", 1)
+    with hand.connect() as r:
+        term = r.node(1).term
+    stop(hand)
+    with staging.connect() as s:
+        while not staging.running or s.node(1).term <= term:
+            restart(staging, 1, 3)
+    write(staging, "staging", 30)
+    stop(staging)
+    put_in(hand, 3, data(staging, 3))
+    shutil.rmtree(data(hand, 2))
+    hand.start(2, "--lost-data")
+    assert not is_refused(hand, 3) and UNCHECKED in hand.said(3)
+    hand.pause(3)
+    start_quietly(hand, 1)
+    (hand.folder / "n1.err").write_text("")
+    with hand.connect() as r:
+        last = r.node(1).last
+        hand.running[3].send_signal(signal.SIGCONT)
+        assert eventually(lambda: "messages rejected" in hand.said(1))
+        assert r.node(1).last == last
+
+
 # ---- rebuild ----
 
 
 def test_rebuild_passes_over_a_refused_directory(make: Make, stack: ExitStack) -> None:
-    hand = make("raft", 'election_timeout = "1s"')
+    hand = make()
     refuse(hand, stack)
-    stop(hand)
     n1, n2, n3 = (data(hand, node) for node in (1, 2, 3))
     code, said = rebuild(hand, n3, n1, n2)
     assert not code and NO_LOSS in said and "other nodes have refused its data" in said

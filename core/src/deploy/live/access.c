@@ -189,7 +189,8 @@ static enum access admit(struct actor *a, const struct caller *c, uint32_t kind,
     if (kind == DEPLOY_CONTROL) return take_request(a, c, in->frame);
     if (kind) return ACCESS_REJECTED;
     if (!c->node) return admit_client(a, c, in);
-    return admit_node(a, c, in) ? ACCESS_GRANTED : ACCESS_REJECTED;
+    bool held = join_holds_back(a, c->node); /* first, so that admit_node knows the answer that ends the hold */
+    return !admit_node(a, c, in) ? ACCESS_REJECTED : held ? ACCESS_HANDLED : ACCESS_GRANTED;
 }
 
 /* Whether leases or locks are in use. If so, the clock is never advanced to a sender's time, which would end a lease early. It

@@ -15,7 +15,11 @@
  * start once it has seen it at the node's address, and only while no earlier process of the node is up
  * (deploy/holder.h). Until then the new process waits. Messages on the connections of any other process are rejected
  * (join_trusts). An earlier process that resumes, for example after a pause, learns of the later one from the next
- * answers, and ends once a majority confirms that. */
+ * answers, and ends once a majority confirms that.
+ *
+ * Voters protect themselves. A copy of the cluster may have got in while this node could not answer it, and would win an
+ * election with its longer log. So when a peer sends a protocol message after a silence, and has not answered lately, it
+ * is asked first: its answer has its lineage. Its messages are dropped meanwhile, as if lost (join_holds_back). */
 #include "deploy/live/join.h"
 
 #include <jansson.h>
@@ -24,6 +28,7 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "base/check.h"
 #include "base/hash.h"
 #include "base/text.h"
 #include "cluster/json/values.h"
@@ -49,7 +54,8 @@
 #define ASK_NS (20 * MS)            /* between two questions, while starting */
 #define WAIT_NS (100 * MS)          /* between two questions, while it has to wait */
 #define TELL_NS (1000 * MS)
-#define VOICES 4 /* connections tracked per node */
+#define HOLD_NS (3000 * MS) /* the longest time that a peer's messages are dropped, since 0.1.0 never answers */
+#define VOICES 4            /* connections tracked per node */
 
 enum phase { ASKS = 0, TELLS = 1, TAKES_PART = 2 };
 
@@ -89,6 +95,8 @@ struct join {
     bool hurries[FAULT_NODES_MAX + 1]; /* it is asked at once */
     /* Used only by the node's thread. */
     int64_t next, spoke[FAULT_NODES_MAX + 1];
+    int64_t arrived[FAULT_NODES_MAX + 1];    /* when its last protocol message came; 0: never */
+    int64_t held[FAULT_NODES_MAX + 1];       /* since when these are dropped; 0: they are not */
     uint8_t unanswered[FAULT_NODES_MAX + 1]; /* questions */
     uint64_t said[FAULT_NODES_MAX + 1];      /* the edition last sent; 0: ask at once */
 };
@@ -854,13 +862,40 @@ static bool is_mute(struct join *j, uint16_t peer, bool open, int64_t now) {
     return j->mute[peer];
 }
 
+/* Whether the peer's messages are still dropped. The caller holds the mutex. */
+static bool is_held(struct join *j, uint16_t peer, int64_t now) {
+    CHECK(j->held[peer] <= now);
+    if (j->holders[peer].answered >= j->held[peer] || now - j->held[peer] > HOLD_NS) j->held[peer] = 0;
+    return j->held[peer];
+}
+
+bool join_holds_back(struct actor *a, uint16_t peer) {
+    struct deploy *h = deploy_of(a->live);
+    struct join *j = h->join;
+    int64_t now = live_now(a->live);
+    bool was_silent = !j->arrived[peer] || now - j->arrived[peer] > HOLDER_NS;
+    j->arrived[peer] = now;
+    if (!h->verify || (!was_silent && !j->held[peer])) return false;
+    pthread_mutex_lock(&h->mutex);
+    const struct holder *known = &j->holders[peer];
+    if (was_silent && known->start && (!known->answered || now - known->answered > HOLDER_NS)) {
+        j->held[peer] = j->open[peer] = now;
+        j->mute[peer] = false;
+        j->hurries[peer] = true;
+        j->next = 0;
+    }
+    bool held = is_held(j, peer, now);
+    pthread_mutex_unlock(&h->mutex);
+    return held;
+}
+
 int64_t join_speak(struct actor *a) {
     struct deploy *h = deploy_of(a->live);
     struct join *j = h->join;
     int64_t now = live_now(a->live);
     if (now < j->next) return j->next;
     pthread_mutex_lock(&h->mutex);
-    bool waits = j->phase != TAKES_PART, begins = now - j->began < PATIENCE_NS;
+    bool waits = j->phase != TAKES_PART, begins = now - j->began < PATIENCE_NS, holds = false;
     struct buffer word = {0};
     buffer_append(&word, j->word.data, j->word.size);
     uint64_t edition = j->edition;
@@ -872,6 +907,7 @@ int64_t join_speak(struct actor *a) {
         pthread_mutex_lock(&h->mutex);
         if (heard) j->open[i] = now;
         bool mute = is_mute(j, i, open, now);
+        holds = is_held(j, i, now) || holds;
         if (j->hurries[i]) j->said[i] = 0;
         j->hurries[i] = false;
         pthread_mutex_unlock(&h->mutex);
@@ -887,7 +923,7 @@ int64_t join_speak(struct actor *a) {
         j->said[i] = edition;
     }
     buffer_free(&word);
-    return j->next = now + (waits ? LISTEN_NS : TELL_NS / 4);
+    return j->next = now + (waits || holds ? LISTEN_NS : TELL_NS / 4);
 }
 
 bool join_trusts(struct deploy *h, uint16_t node, struct bytes route) {

@@ -30,5 +30,8 @@ void join_show(const struct live *l, struct node_view *v);
 
 int64_t join_speak(struct actor *a); /* sends questions, receives answers; returns when to call it next */
 void join_proved(struct live *l, uint16_t peer, const struct proof *p);
+/* A protocol message has come from that peer. Returns whether to drop it, because the peer's history must be compared
+ * first. */
+bool join_holds_back(struct actor *a, uint16_t peer);
 /* Whether this connection belongs to the node's latest start, as far as is known. */
 bool join_trusts(struct deploy *h, uint16_t node, struct bytes route);
