@@ -283,6 +283,7 @@ void driver_init(struct host *h, struct instance *in) {
         .succession = h->config.succession,
         .contradicted = skipping_owes_digest(h),
         .seed = h->config.seed + h->incarnation + ((uint64_t)in->group << 32),
+        .entropy = h->config.entropy,
         .options = h->config.protocol_options,
         .revision = h->config.revision,
         .bugs = h->config.bugs,
