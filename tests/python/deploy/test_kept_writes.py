@@ -188,7 +188,7 @@ def test_a_contradicted_node_returns_only_with_the_old_code(tmp_path):
         assert nodes.ask() == "198"
 
 
-def test_a_contradicted_node_that_wins_an_election_gives_no_wrong_answer(tmp_path):
+def test_a_contradicted_node_with_the_shortest_timeout_gives_no_wrong_answer(tmp_path):
     """Its peers start again with a far longer election timeout."""
     with Coded(tmp_path, fees(1), nodes=3, options=['election_timeout = "300ms"']) as nodes:
         nodes.call(100)
