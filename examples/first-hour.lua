@@ -46,7 +46,7 @@ c:run(1.5)
 print(c:check().verdict)
 assert(c:plot(file))
 
--- The coordinator n1 crashes when it receives the second vote. Both participants have voted yes, so they must wait.
+-- The coordinator n1 crashes right after the second vote. Both participants have voted yes, so they must wait.
 -- Change one thing: add c:restart(1) and c:run(1). Commit or abort? Lesson: course/08-two-phase-commit.ipynb
 file = experiment("5. A blocked commit", "5-commit.svg")
 c = assert(q.cluster { protocol = "2pc", nodes = 3 })
@@ -61,13 +61,14 @@ c = assert(q.cluster { protocol = "primary-backup", nodes = 3 })
 local client = c:client()
 assert(client:put("balance", "100"))
 c:crash("primary")
-print(client:get("balance"))
+local crashed = c.now
+print(("%s after %.2f s"):format(assert(client:get("balance")), c.now - crashed))
 assert(c:plot(file))
 
 -- A checkpoint saves a node's state, so after a restart it replays only the later entries of its log.
 -- Change one thing: give the crash disk = "wiped". Where does n2 get its state? Lesson: course/04-checkpoints.ipynb
 file = experiment("7. A checkpoint", "7-checkpoint.svg")
-c = assert(q.cluster { protocol = "raft", nodes = 3 })
+c = assert(q.cluster { protocol = "raft", nodes = 3, snapshot_keep = 0 })
 assert(c:propose_many { 0, 1, 2, 3, 4, 5, 6, 7, 8, 9 })
 print("saved up to entry " .. assert(c:checkpoint()))
 c:crash(2, { at = 0.5, for_ = 1 })
@@ -82,4 +83,4 @@ local after = q.hash_ring { "A", "B", "C", "D", vnodes = 1 }
 local moves = before:moves(after)
 print(moves)
 local picture <close> = assert(io.open(file, "w"))
-assert(picture:write(moves:svg { "alice", "bob", "carol", "dave", "erin", "frank" }))
+assert(picture:write(moves:svg { "alice", "bob", "carol", "dave", "frank", "sam" }))

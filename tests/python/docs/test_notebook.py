@@ -84,7 +84,7 @@ def test_each_change_shows_what_its_question_asks(tour):
     assert "aborted" in seen(tour, "commit", "c.plot();", "c.restart(1)\nc.run(1)")[1]
     c = seen(tour, "failover", "nodes=3", "nodes=3, election_timeout=1")[0]["c"]
     assert c.now - c.faults()[0]["start"] > 1
-    assert "an empty disk" in seen(tour, "checkpoint", "for_=1", 'for_=1, disk="wiped"')[1]
+    assert "installs a checkpoint" in seen(tour, "checkpoint", "for_=1", 'for_=1, disk="wiped"')[1]
     moves = seen(tour, "ring", "vnodes=1", "vnodes=100")[0]["moves"]
     assert sum(move.share for move in moves) == pytest.approx(0.25, abs=0.05)
 
