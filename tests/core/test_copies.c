@@ -17,7 +17,9 @@
 #include "support/campaigns.h"
 #include "support/slow.h"
 
-enum { NODES = 3, ENTRIES = 4000, RETRIES = 3 };
+#define NODES 3
+
+enum { ENTRIES = 4000, RETRIES = 3 };
 
 struct directory {
     uint64_t number, start, heard[NODES + 1];
@@ -222,7 +224,7 @@ static void start(struct cluster *c, unsigned set) {
     serve(c, 0);
 }
 
-/* The leader fails, and so does its successor, whose first entry reaches nobody. */
+/* The leader fails, and so does its successor, whose first entry reaches no other node. */
 static void fail_election(struct cluster *c) {
     c->leader = 0;
     stop(c, elect(c));

@@ -54,7 +54,7 @@ void lineage_note(struct lineage *l, const struct entry *entry);
 /* Forgets all entries after that index. */
 void lineage_cut(struct lineage *l, uint64_t index);
 /* The replica continues from that entry, of that term. After a restart it applies the following entries again. If a
- * reign began among the entries that it skips, the lineage begins anew. */
+ * reign began among the entries that it skips, the lineage is emptied. */
 void lineage_begin(struct lineage *l, uint64_t index, uint64_t term);
 /* As lineage_begin, for a snapshot from that node. */
 void lineage_install(struct lineage *l, uint64_t index, uint64_t term, uint16_t sender);

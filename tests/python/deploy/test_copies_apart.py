@@ -116,7 +116,9 @@ def start_quietly(hand: ByHand, *nodes: int) -> None:
     """These nodes take part, and hold no election."""
     usual = hand.file
     hand.file = usual.with_name("quiet.toml")
-    hand.file.write_text(usual.read_text("utf-8").replace("[options]", '[options]\nelection_timeout = "1h"'), "utf-8")
+    hand.file.write_text(
+        usual.read_text("utf-8").replace("[options]", '[options]\nelection_timeout = "1h"'), "utf-8"
+    )
     for node in nodes:
         hand.start(node)
     hand.file = usual
@@ -270,7 +272,9 @@ def test_a_refused_copy_stays_out_of_later_terms(make: Make, stack: ExitStack) -
 
 @PROTOCOLS
 @pytest.mark.parametrize("names", ["whole", "missing", "short"])
-def test_an_old_directory_of_a_member_is_vouched_for(make: Make, stack: ExitStack, protocol: str, names: str) -> None:
+def test_an_old_directory_of_a_member_is_vouched_for(
+    make: Make, stack: ExitStack, protocol: str, names: str
+) -> None:
     """No peer knows its last start, but they know its last reign. One side's file `named` is enough."""
     hand = make(protocol, *SNAPSHOTS)
     backup = copy(hand, stack)
@@ -302,7 +306,9 @@ def test_a_node_that_nobody_can_check_joins_and_says_so(make: Make) -> None:
 
 
 @PROTOCOLS
-def test_a_copy_that_got_in_gets_no_vote_from_a_node_that_can_tell(make: Make, stack: ExitStack, protocol: str) -> None:
+def test_a_copy_that_got_in_gets_no_vote_from_a_node_that_can_tell(
+    make: Make, stack: ExitStack, protocol: str
+) -> None:
     """Only the empty n2 answers the copy, which has the best log. n1 starts while the copy is paused."""
     hand = make(protocol)
     stop(hand)

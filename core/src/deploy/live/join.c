@@ -54,8 +54,8 @@
 #define ASK_NS (20 * MS)            /* between two questions, while starting */
 #define WAIT_NS (100 * MS)          /* between two questions, while it has to wait */
 #define TELL_NS (1000 * MS)
-#define HOLD_NS (3000 * MS) /* the longest time that a peer's messages are dropped, since 0.1.0 never answers */
-#define VOICES 4            /* connections tracked per node */
+#define HOLD_NS (10000 * MS) /* the longest hold: a peer that was downgraded to 0.1.0 never answers */
+#define VOICES 4             /* connections tracked per node */
 
 enum phase { ASKS = 0, TELLS = 1, TAKES_PART = 2 };
 
