@@ -1,6 +1,7 @@
 /* What this build offers: names, versions, protocols, options, machines. */
 #include <errno.h>
 #include <jansson.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "abi/last_error.h"
@@ -117,14 +118,26 @@ QRT_API const char *qrt_verbs(void) {
     return dump_value(verbs_value(), &text, 15);
 }
 
+/* A copy of the options of every cluster, with the defaults that they have for this protocol. */
+static struct option_spec *cluster_options_of(const struct protocol *p) {
+    size_t count = 0;
+    while (cluster_option_table.specs[count].name) count++;
+    struct option_spec *specs = mem_copy(cluster_option_table.specs, (count + 1) * sizeof *specs);
+    for (size_t i = 0; p->watches && i < count; i++)
+        if (!strcmp(specs[i].name, "detector")) specs[i].standard = DETECTOR_DEFAULT;
+    return specs;
+}
+
 QRT_API const char *qrt_options(const char *protocol) {
     struct error e = {0};
     bool own = protocol && !strcmp(protocol, protocol_script.name); /* a class or a table */
     const struct protocol *p = own ? &protocol_script : protocol_named(protocol ? protocol : "", &e);
     if (!p) return last_error_set(&e), NULL;
-    struct option_table tables[2] = {cluster_option_table, p->options};
+    struct option_spec *specs = cluster_options_of(p);
+    struct option_table tables[2] = {{cluster_option_table.section, specs}, p->options};
     buffer_clear(&text);
     option_json(tables, p->options.specs ? 2 : 1, &text);
+    free(specs);
     return buffer_text(&text);
 }
 
