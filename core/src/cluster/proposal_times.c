@@ -4,15 +4,19 @@
 struct timed {
     int64_t made, answered;
     qrt_status status; /* QRT_MORE: it has not ended */
+    bool lost;         /* another value was chosen */
 };
 
 static struct timed timed_of(const struct cluster *c, const struct proposal *p, const struct ticket *t,
                              struct bytes answer) {
     bool aborted = face_of(c->config.protocol)->transacts && bytes_equal(answer, bytes_text("abort"));
+    bool lost = face_of(c->config.protocol)->instances && t->done && !t->status && p->data &&
+                !bytes_equal(answer, blob_bytes(p->data));
     return (struct timed){p->made, t->answered > p->made ? t->answered : p->made,
                           !t->done  ? QRT_MORE
                           : aborted ? QRT_ECONFLICT
-                                    : t->status};
+                                    : t->status,
+                          lost};
 }
 
 bool proposal_times_full(const struct cluster *c) {
@@ -38,6 +42,7 @@ static void append_timed(struct buffer *operations, struct timed t) {
         .return_ns = open ? INT64_MAX : t.answered,
         .return_order = open ? UINT64_MAX : 0,
         .waited_ns = t.answered - t.made,
+        .result = t.lost ? bytes_text("another value") : (struct bytes){0},
     };
     buffer_append(operations, &op, sizeof op);
 }

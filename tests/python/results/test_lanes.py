@@ -181,6 +181,53 @@ def test_a_checkpoint_a_restart_and_calls_are_marked():
         assert "propose: ok (10 times)" in texts(c)
 
 
+@pytest.mark.parametrize(
+    ("protocol", "node", "trigger", "says"),
+    [
+        ("3pc", 1, {"on": "receive:vote", "nth": 3}, "after it finished its step and sent 3 messages"),
+        ("2pc", 3, {"on": "send:vote"}, "on a step of n4, before it had sent anything itself"),
+        ("2pc", 3, {"on": "send:vote", "by": 3}, "after it finished its step and sent 1 message"),
+        ("2pc", 3, {"on": "receive:prepare", "by": 3}, "after it finished its step"),
+    ],
+)
+def test_a_triggered_crash_says_how_far_its_node_got(protocol, node, trigger, says):
+    with q.Cluster(protocol, nodes=4) as c:
+        c.crash(node, **trigger)
+        c.transaction([2, 3, 4], coordinator=1)
+        assert c.faults()[0]["says"] == f"crash n{node}, {says}" and c.faults()[0]["says"] in texts(c)
+        assert any(e["kind"] == "send" and e["node"] == node for e in c.tell()) == ("and sent" in says)
+
+
+@pytest.mark.parametrize(
+    ("groups", "marked"),
+    [([[1, 2], [3, 4], [5]], 5), ([[1, 2], [3, 4, 5]], 2), ([[1], [2], [3, 4, 5]], 2)],
+)
+def test_each_node_without_a_majority_is_cut_off(groups, marked):
+    with q.Cluster(nodes=5) as c:
+        c.partition(groups)
+        c.run(1)
+        assert sum(bar["height"] == 2 for bar in lanes(c)["bars"]) == 2 * marked + 1  # and the legend
+
+
+def test_a_proposal_that_loses_is_not_called_ok():
+    with q.Cluster("paxos", instances=1) as c:
+        c.propose("blue", node=1)
+        c.propose("red", node=3)
+        assert {"propose: ok", "propose: another value was chosen"} <= set(texts(c))
+
+
+@pytest.mark.parametrize("names", [False, True])
+def test_lanes_without_states_lead_to_become(names):
+    class Quiet(q.Node):
+        def on_start(self):
+            if names:
+                self.become("idle")
+
+    with q.Cluster(Quiet) as c:
+        c.run(1)
+        assert any("become(" in text for text in texts(c)) != names
+
+
 @pytest.mark.slow
 def test_custom_words_stay_text(pyplot):
     class Diner(q.Node):

@@ -186,6 +186,8 @@ static void say_sides(struct interval *v, const char *names, const uint8_t *grou
             begun = true;
         }
         if (begun) before = " | ";
+        for (uint16_t i = 0; i < count && 2 * ((group ? count : 1) + (bridge != 0)) <= r->nodes; i++)
+            v->apart[side[i] / 64] |= UINT64_C(1) << side[i] % 64;
         if (!count || count >= least) continue;
         v->node_count = least = count;
         memcpy(v->nodes, side, count * sizeof *side);
@@ -227,8 +229,13 @@ static void say_effect(struct interval *v, const struct fault_record *r, const c
 /* Says whose moment caused a crash or pause. The first `count` intervals are those, in order; *at moves along them. */
 static void add_moment(const struct fault_record *r, size_t *at, size_t count, struct intervals *out) {
     while (*at < count && out->items[*at].start < r->since) ++*at;
-    for (size_t i = *at; i < count && out->items[i].start == r->since; i++)
-        if (!r->node || r->node == out->items[i].nodes[0]) say_effect(&out->items[i], r, out->names);
+    for (size_t i = *at; i < count && out->items[i].start == r->since; i++) {
+        struct interval *v = &out->items[i];
+        if (r->node && r->node != v->nodes[0]) continue;
+        say_effect(v, r, out->names);
+        bool of_message = !strncmp(r->kind, "send", 4) || !strncmp(r->kind, "receive", 7);
+        if (r->verb == FAULT_CRASH && of_message && !strcmp(v->kind, "crash")) v->by = r->by;
+    }
 }
 
 /* A graceful stop lasts until its node is down, which is one of the first `count` intervals. */
@@ -282,6 +289,52 @@ void faults_of_log(const struct fault_log *log, struct intervals *out) {
             add_link_fault(log, r, out);
         if (out->count > before) say_effect(&out->items[before], r, out->names);
     }
+}
+
+/* ---- crashes that a message has triggered ---- */
+
+struct sends {
+    bool any;
+    unsigned in_step; /* the node's latest step, */
+    int64_t step;     /* which was at this time */
+};
+
+/* sent NULL: the trace does not tell. whole: it tells from the start of the run. */
+static void say_trigger(struct interval *v, const struct sends *sent, bool whole, const char *names) {
+    size_t before = strlen(v->says);
+    if (v->by != v->nodes[0])
+        SAY(v, ", on a step of %s%s", rpc_node_name(names, v->by).text,
+            sent && whole && !sent->any ? ", before it had sent anything itself" : "");
+    else if (sent && sent->step == v->start && sent->in_step)
+        SAY(v, ", after it finished its step and sent %u message%s", sent->in_step, sent->in_step > 1 ? "s" : "");
+    else
+        SAY(v, ", after it finished its step");
+    v->remark = (uint8_t)(strlen(v->says) - before);
+}
+
+static void count_sends(struct sends *s, const qrt_event *e) {
+    if (e->time != s->step || e->kind == QRT_KIND_RECEIVE || e->kind == QRT_KIND_TIMER) s->in_step = 0;
+    s->step = e->time;
+    s->in_step += e->kind == QRT_KIND_SEND;
+    s->any |= e->kind == QRT_KIND_SEND;
+}
+
+/* The crashes are in the order of the trace, so one pass serves all. */
+void faults_of_triggers(const struct trace *t, struct intervals *out) {
+    struct sends *sent = NULL;
+    uint64_t number = trace_first(t);
+    for (size_t i = 0; i < out->count; i++) {
+        struct interval *v = &out->items[i];
+        bool found = false;
+        if (!v->by) continue;
+        if (!sent) sent = mem_zero(QRT_CLIENT, sizeof *sent);
+        for (const qrt_event *e; !found && (e = trace_at(t, number)) && e->time <= v->start; number++) {
+            found = e->kind == QRT_KIND_CRASH && e->node == v->nodes[0] && e->time == v->start;
+            if (e->node < QRT_CLIENT) count_sends(&sent[e->node], e);
+        }
+        say_trigger(v, found ? &sent[v->nodes[0]] : NULL, !trace_first(t), out->names);
+    }
+    free(sent);
 }
 
 #undef SAY

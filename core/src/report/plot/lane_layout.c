@@ -17,7 +17,7 @@ enum { STATE_HEIGHT = 26, ROW_HEIGHT = 19, ROW_STEP = 22, LINE_STEP = 18, INSET 
 enum { LABEL_SIZE = 12, SMALL_SIZE = 10, MARK_SIZE = 11 };
 enum { FAULT_KINDS_MAX = 64, FEW = 6, STATES_MAX = 200, THIN_OF_MANY = 30 };
 enum { NODES_WHOLE = 20, NODES_CHOSEN = 14, ROWS_MAX = 4, ROW_PIECES_MAX = 100, LEGEND_MAX = 16, NAMED_MAX = 8 };
-#define SMALLEST_SIDE "cut off by a partition"
+#define MINOR_SIDE "cut off by a partition"
 
 struct sheet_of_lanes {
     const struct plot_source *source;
@@ -285,11 +285,18 @@ static void put_faults(struct sheet_of_lanes *s, const struct intervals *faults)
             if (strcmp(kinds[i], v->kind)) continue;
             struct piece *p = pieces_add(&list, piece_of(s->axis, v->start, v->end, k));
             p->says[0] = lane_text(s->words, "%s", v->says);
-            p->says[2] = lane_text(s->words, "%s", v->says + (strlen(v->says) > skip ? skip + 1 : 0));
+            const char *rest = v->says + (strlen(v->says) > skip ? skip + 1 : 0);
+            p->says[2] = lane_text(s->words, "%.*s", (int)strlen(rest) - v->remark, rest);
         }
         put_strip(s, kinds[i], &list, 2);
     }
     free(list.items);
+}
+
+/* Whether a proposal was answered with the value of another. */
+static bool has_lost(const struct protocol *p, const struct history_operation *op) {
+    return face_of(p)->instances && op->function == HISTORY_PROPOSE && op->outcome == HISTORY_OK &&
+           !bytes_equal(op->result, op->value);
 }
 
 static void put_operations(struct sheet_of_lanes *s) {
@@ -306,6 +313,10 @@ static void put_operations(struct sheet_of_lanes *s) {
         p.says[0] = lane_text(s->words, "%s%s%s: %s", name, op->key.size ? " " : "", face_value(op->key).text,
                               ending_names[ending_of(op)]);
         p.says[1] = p.says[2] = lane_text(s->words, "%s: %s", name, ending_names[ending_of(op)]);
+        if (has_lost(protocol, op)) {
+            p.says[0] = lane_text(s->words, "%s: another value was chosen", name);
+            p.says[1] = p.says[2] = lane_text(s->words, "%s: not chosen", name);
+        }
         pieces_add(&list, p);
     }
     put_strip(s, "calls", &list, 3);
@@ -427,17 +438,16 @@ static void put_suspicions(struct sheet_of_lanes *s, struct lane *l, size_t most
     for (int alive = 0; !used && alive < 2; alive++) put_joined(s, l->node, list, lane_suspicion(s->words, alive));
 }
 
-/* Lines above and below the lane, while the node is on the smallest side of a partition. */
+/* Lines above and below the lane, while the node is on a side of a partition that is no majority. */
 static void put_sides(struct sheet_of_lanes *s, uint16_t node, const struct intervals *faults) {
-    for (const struct interval *v = faults->items; v < faults->items + faults->count; v++)
-        for (uint16_t i = 0; i < v->node_count && faults->count <= ROW_PIECES_MAX; i++) {
-            if (v->nodes[i] != node || strcmp(v->kind, "partition")) continue;
-            struct piece p = piece_of(s->axis, v->start, v->end, lane_kind(s->words, SMALLEST_SIDE, "side", false));
-            struct room r = room_of(s, &p);
-            put_bar(s, r.left, r.right, s->y - 2, 2, p.kind);
-            put_bar(s, r.left, r.right, s->y + STATE_HEIGHT, 2, p.kind);
-            add_to_legend(s, p.kind);
-        }
+    for (const struct interval *v = faults->items; v < faults->items + faults->count; v++) {
+        if (faults->count > ROW_PIECES_MAX || !(v->apart[node / 64] >> node % 64 & 1)) continue;
+        struct piece p = piece_of(s->axis, v->start, v->end, lane_kind(s->words, MINOR_SIDE, "side", false));
+        struct room r = room_of(s, &p);
+        put_bar(s, r.left, r.right, s->y - 2, 2, p.kind);
+        put_bar(s, r.left, r.right, s->y + STATE_HEIGHT, 2, p.kind);
+        add_to_legend(s, p.kind);
+    }
 }
 
 static void put_node(struct sheet_of_lanes *s, struct lane *l, const struct intervals *faults, size_t rows) {
@@ -559,7 +569,7 @@ static void put_legend(struct sheet_of_lanes *s) {
     if (s->legend_count) s->y += LINE_STEP + 4;
     for (size_t i = 0; i < s->legend_count; i++) {
         const struct piece_kind *k = s->legend[i];
-        double width = 21 + label_width(k->name, MARK_SIZE), height = strcmp(k->name, SMALLEST_SIDE) ? 12 : 2;
+        double width = 21 + label_width(k->name, MARK_SIZE), height = strcmp(k->name, MINOR_SIDE) ? 12 : 2;
         if (x > s->left && x + width > s->right) x = s->left, s->y += LINE_STEP;
         if (k->shape == SHAPE_BAR)
             put_bar(s, x, x + 16, s->y - 4 - height / 2, height, k);
@@ -585,6 +595,20 @@ static void put_note(struct sheet_of_lanes *s, const char *text, const char *col
     }
 }
 
+/* Whether the nodes run a user's handlers, and these have reported nothing. */
+static bool shows_only_life(const struct sheet_of_lanes *s, const struct lanes *all) {
+    const struct protocol *p = s->source->cast.protocol;
+    if (!p->user || protocol_is_program(p) || all->recorded > 0 || s->axis->from > 0) return false;
+    for (const struct lane *l = all->items; l < all->items + all->count; l++) {
+        if (l->crowded || l->suspicions.count) return false;
+        for (size_t i = 0; i < l->states.count; i++)
+            if (!text_lists("up down paused", l->states.items[i].kind->name)) return false;
+        for (size_t i = 0; i < l->marks.count; i++)
+            if (strcmp(l->marks.items[i].kind->name, "restart")) return false;
+    }
+    return true;
+}
+
 static void put_notes(struct sheet_of_lanes *s, const struct lanes *all, const struct lane *lanes, size_t count,
                       size_t shards) {
     bool crowded = false;
@@ -593,6 +617,9 @@ static void put_notes(struct sheet_of_lanes *s, const struct lanes *all, const s
         put_note(s, lane_text(s->words, "%zu of %zu nodes are shown, those with rare states first", count, all->count),
                  "dim");
     if (shards) put_note(s, lane_text(s->words, "the first %d shards are shown", NODES_CHOSEN), "dim");
+    if (shows_only_life(s, all))
+        put_note(s, "a handler names its node's state with become(\"waiting\"); the cluster's trace shows the messages",
+                 "dim");
     if (crowded) put_note(s, "a lane with too many marks shows none: zoom in with between", "dim");
     if (s->merged || s->warp.hidden)
         put_note(s, "changes that follow each other too quickly are merged: zoom in with between", "dim");
@@ -634,4 +661,4 @@ json_t *lanes_value(const struct plot_source *source, const struct axis *a, stru
                      "marks", s.marks, "texts", s.texts);
 }
 
-#undef SMALLEST_SIDE
+#undef MINOR_SIDE

@@ -161,6 +161,7 @@ static struct intervals faults_of(const struct plot_source *s, const qrt_event *
     struct intervals faults = {.names = s->names, .own_disks = s->own_disks};
     faults_of_nodes(landmarks, count, &faults);
     if (s->faults) faults_of_log(s->faults, &faults);
+    if (s->trace && !s->own_disks) faults_of_triggers(s->trace, &faults);
     faults_of_nemesis(s->history, &faults);
     return faults;
 }

@@ -79,8 +79,11 @@ struct interval {
     uint64_t term; /* of a leader, as is group */
     uint16_t group;
     uint16_t nodes[INTERVAL_NODES], node_count;
-    char kind[32], says[96]; /* "crash", "crash n3" */
-    char effect[128];        /* "dropped 41 messages" */
+    char kind[32], says[96];        /* "crash", "crash n3" */
+    char effect[128];               /* "dropped 41 messages" */
+    uint16_t by;                    /* of a crash that a message has triggered: the node that sent or received it */
+    uint8_t remark;                 /* the length of the end of `says` that a short label leaves out */
+    uint64_t apart[SIM_NODE_WORDS]; /* of a partition: the nodes of each side that is no majority */
 };
 
 struct intervals {
@@ -96,6 +99,8 @@ struct interval *intervals_add(struct intervals *list, int64_t start, const char
 void faults_of_nodes(const qrt_event *landmarks, size_t count, struct intervals *out);
 /* Call it after faults_of_nodes, because a crash ends a leak. */
 void faults_of_log(const struct fault_log *log, struct intervals *out);
+/* Says how far a node had got when a message triggered its crash. Call it after faults_of_log. */
+void faults_of_triggers(const struct trace *t, struct intervals *out);
 void faults_of_nemesis(const struct history *h, struct intervals *out);
 void leaders_of(const qrt_event *landmarks, size_t count, struct intervals *out);
 
