@@ -81,7 +81,8 @@ def numbers_of(figure: Any) -> str:
 
 def words_of(figure: Any) -> str:
     """The titles and labels of a figure."""
-    words = [(a.get_title("left"), a.get_title(), a.get_xlabel(), a.get_ylabel()) for a in figure.axes]
+    shown = [axes for axes in figure.axes if axes.get_visible()]
+    words = [(a.get_title("left"), a.get_title(), a.get_xlabel(), a.get_ylabel()) for a in shown]
     return "; ".join(word for some in words for word in some if word)
 
 
