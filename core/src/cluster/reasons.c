@@ -36,6 +36,7 @@ struct presence {
     uint16_t members, needed; /* needed: for an election */
     bool acceptors;           /* the members are only the acceptors */
     uint16_t up, paused, recovering;
+    uint16_t dataless;                     /* one of the recovering nodes */
     bool electing;                         /* a running node asks for votes */
     uint16_t usable[SIM_NODES_MAX], count; /* the places that are up, run and vote */
     uint16_t leader;
@@ -53,7 +54,7 @@ static void presence_add(struct cluster *c, struct presence *s, uint16_t place, 
     if (!v.up) return;
     s->up++;
     if (v.paused) s->paused++;
-    if (!v.paused && !votes) s->recovering++;
+    if (!v.paused && !votes) s->recovering++, s->dataless = v.node;
     if (*v.damage && !*s->why) snprintf(s->why, sizeof s->why, "; n%u is damaged: %.180s", v.node, v.damage);
     if (v.paused || !votes) return;
     s->usable[s->count++] = place;
@@ -142,19 +143,39 @@ static bool say_too_few(const struct cluster *c, const struct presence *s, char 
     return s->count < s->needed;
 }
 
+/* ", but n2 lost its data and may not vote yet, and ": what precedes a count of the usable nodes that are reached. */
+static size_t say_unusable(const struct cluster *c, const struct presence *s, char *out, size_t size) {
+    size_t at = text_format(out, size, ", but ");
+    if (s->paused) at += text_format(out + at, size - at, "%u of them (are) paused, and ", s->paused);
+    if (!s->recovering) return at;
+    at += s->recovering == 1 ? text_format(out + at, size - at, "n%u lost its", s->dataless)
+                             : text_format(out + at, size - at, "%u of them lost their", s->recovering);
+    return at + text_format(out + at, size - at, " data and may not vote %s, and ",
+                            face_of(c->config.protocol)->instances ? "again" : "yet");
+}
+
+static const char *usable_words(const struct presence *s) {
+    return s->count < s->up ? "the others" : "them";
+}
+
 /* Says what keeps the usable nodes, or their leader if that is not 0, from a quorum. */
 static enum obstacle say_apart(struct cluster *c, const struct presence *s, uint16_t leader, char *out, size_t size) {
     char why[ERROR_TEXT_MAX / 4];
     struct reach r = {leader ? &leader : s->usable, leader ? 1 : s->count, s->usable, s->count, s->needed};
     enum obstacle found = reach_obstacle(c, &r, why, sizeof why);
     size_t at = say_up(c, s, out, size);
-    if (found == OBSTACLE_PARTITION || found == OBSTACLE_ALL_LOST)
-        text_format(out + at, size - at, ", but %s %u of them %s%s, %u are needed",
-                    leader ? "it reaches only" : "no node reaches more than", reach_most(c, &r),
+    if (found == OBSTACLE_PARTITION || found == OBSTACLE_ALL_LOST) {
+        at += say_unusable(c, s, out + at, size - at);
+        text_format(out + at, size - at, "%s %u of %s %s%s, %u are needed",
+                    !leader            ? "no node reaches more than"
+                    : s->count < s->up ? "the leader reaches only"
+                                       : "it reaches only",
+                    reach_most(c, &r), usable_words(s),
                     found == OBSTACLE_PARTITION ? "through the partition" : "because ",
                     found == OBSTACLE_PARTITION ? "" : why, s->needed);
-    else if (found)
+    } else if (found) {
         text_format(out + at, size - at, ", but %s", why);
+    }
     return found;
 }
 
@@ -190,12 +211,17 @@ static bool say_store(struct cluster *c, const struct presence *s, char *out, si
     return s->count;
 }
 
-/* Appends the way out for two nodes that lack one of them, if the protocol has one. Returns false. */
+/* For a protocol with backups, appends why one survivor is not enough, and the way out for two nodes. Returns false. */
 static bool add_witness_advice(const struct cluster *c, const struct presence *s, char *out, size_t size) {
     const struct protocol_members *m = c->config.protocol->members;
     size_t at = strlen(out);
-    if (m && m->witnesses && s->members == 2)
-        text_format(out + at, size - at, "; two nodes cannot tell a failure from a partition: add witnesses=1");
+    if (!m || !m->witnesses) return false;
+    if (s->members == 2)
+        text_format(out + at, size - at, "; two nodes cannot tell a failure from a partition: add %s",
+                    cluster_promises_linearizability(c) ? "witnesses=1" : "a third node, with nodes=3");
+    else if (s->up && s->up < s->needed && c->config.quorum.kind == QUORUM_MAJORITY)
+        text_format(out + at, size - at,
+                    "; a backup cannot tell a crash from a partition, so a primary needs a majority");
     return false;
 }
 
@@ -238,7 +264,9 @@ static bool say_acceptors(struct cluster *c, const struct presence *all, char *o
         return text_format(out + at, size - at, ", but they hold no quorum of quorum=%s", c->config.options.quorum);
     while (askers < all->count && all->usable[askers] <= others) askers++;
     uint16_t most = reach_most(c, &(struct reach){all->usable, askers, s.usable, s.count, s.needed});
-    text_format(out + at, size - at, ", but no proposer reaches more than %u of them, %u (are) needed", most, s.needed);
+    at += say_unusable(c, &s, out + at, size - at);
+    text_format(out + at, size - at, "no proposer reaches more than %u of %s, %u (are) needed", most, usable_words(&s),
+                s.needed);
     return askers && most < s.needed;
 }
 
