@@ -103,7 +103,9 @@ function arguments.slipped(owner, name, most, is_method, example, ...)
       slips.dot(owner, name, (...))
    end
    if most then
-      core.at_most(most, name, example(...), ...)
+      local surplus = select(most + 1, ...)
+      local hint = type(surplus) == "table" and arguments.hint(name .. "()", (next(surplus))) or ""
+      core.at_most(most, name, hint .. example(...), ...)
    end
 end
 
@@ -138,6 +140,12 @@ function arguments.hinting(owner, methods)
          arguments.misuse("%s %s has no '%s'%s", owner == "module" and "the" or "a", owner, name, hint)
       end
    end
+end
+
+--- Makes a table of methods answer a guess for which the core has advice. Any other unknown name is nil.
+function arguments.advising(owner, methods)
+   local hinting = arguments.hinting(owner, {})
+   return setmetatable(methods, { __index = function(_, name) return hinting(nil, name) end })
 end
 
 --- A copy of named arguments, in which the protocol may be the first value without its name: { "paxos", nodes = 5 }.

@@ -430,7 +430,9 @@ function Cluster:transaction(work, named)
    return pending.wait(timeout, self:transaction_later(work, named))
 end
 
-local measured = slips.answering { __index = { to_json = results.to_json }, __tostring = results.fields }
+local measured = slips.answering {
+   __index = arguments.advising("table of measures", { to_json = results.to_json }), __tostring = results.fields,
+}
 
 function Cluster:measures()
    local measures, message, name = self:_measures()
@@ -521,10 +523,13 @@ function Cluster:node(node)
    end, self:_node(node))
 end
 
+local diagnosed = results.printed "text"
+diagnosed.__index = arguments.advising("diagnosis", diagnosed.__index)
+
 function Cluster:diagnose()
    return results.through(function(diagnosis)
       results.each("text", diagnosis.findings)
-      return results.as("text", diagnosis)
+      return setmetatable(diagnosis, diagnosed)
    end, self:_diagnose())
 end
 

@@ -76,6 +76,7 @@ function parts.hash_ring(given)
 end
 
 function Ring:add(name, weight, zone)
+   arguments.need(type(weight) ~= "table", 'a weight is a number, not a table; a correct call: ring:add("c", 2)')
    self:_add({ name }, { weight or 1 }, { zone or "" })
    return self
 end
@@ -144,12 +145,6 @@ function Moves.__index:svg(keys)
       positions[i] = select(2, after:_lookup(hashed(after, key)))
    end
    return before:_moves_svg(after, names, positions)
-end
-
---- Answers a guess such as `plot`. Any other unknown name is nil.
-local function advise(class, owner)
-   local hinting = arguments.hinting(owner, {})
-   setmetatable(class, { __index = function(_, name) return hinting(nil, name) end })
 end
 
 function Ring:moves(after)
@@ -370,8 +365,8 @@ function Mixture:label(component, failed)
 end
 
 arguments.guard(Ring, nil, { lookup_many = 2, remove = 2, fingerprint = 1, svg = 1, close = 1 })
-advise(Ring, "ring")
-advise(Moves.__index, "list of moves")
+arguments.advising("ring", Ring)
+arguments.advising("list of moves", Moves.__index)
 arguments.guard(Quorum)
 arguments.guard(Detector, nil, {
    ping = 2, set_parameter = 2, evaluate_many = 2, poll = 2, copy = 1, save = 1, fingerprint = 2, observe_many = 3,

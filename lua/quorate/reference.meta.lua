@@ -92,7 +92,7 @@
 ---@field transaction_later fun(self, work: table, named: { refuse: integer[]?, read_only: integer[]?, coordinator: quorate.Node? }?): quorate.Pending?, string?, string?
 ---@field transaction fun(self, work: table, named: { refuse: integer[]?, read_only: integer[]?, coordinator: quorate.Node?, timeout: quorate.Seconds? }?): quorate.Transaction?, string?, string? atomic commit: `{ [1] = "debit 5", [3] = "credit 5" }`, or only the nodes: `{ 1, 3 }`
 ---@field transfer fun(self, to: quorate.Node?, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the new leader; default: the node that is ready first
----@field checkpoint fun(self, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the last log entry that all running nodes have saved
+---@field checkpoint fun(self, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the last log entry that all running nodes have saved. The log keeps its last `snapshot_keep` entries, and a follower gets the snapshot only if it lacks older ones
 ---@field add fun(self, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the id of a new member, one of the `spares`, without a vote
 ---@field promote fun(self, nodes: any, named: { timeout: quorate.Seconds? }?): true?, string?, string? gives members a vote
 ---@field remove fun(self, nodes: any, named: { timeout: quorate.Seconds? }?): true?, string?, string?
@@ -104,7 +104,7 @@
 ---@field check fun(self, named: { seconds: number?, memory: integer? }?): quorate.CheckResult?, string?, string? beyond these limits (60 s, 256 MiB) a property is "unknown"
 ---@field history fun(self): quorate.History of all clients
 ---@field status fun(self): quorate.Status
----@field plot fun(self, path: string?, named: { between: quorate.Seconds[]? }?): true|string?, string?, string? saves the plot as SVG; without a path, returns its text
+---@field plot fun(self, path: string?, named: { between: quorate.Seconds[]? }?): true|string?, string?, string? saves the plot as SVG; without a path, returns its text. Only a run of fewer than 20 operations has a lane for each node
 ---@field faults fun(self): table[] fault, says, nodes, start, end, duration, ongoing
 ---@field leaders fun(self): table[] node, term, shard, start, end, duration, ongoing
 ---@field measures fun(self): table<string, number> the measurements of sweeps

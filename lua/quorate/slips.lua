@@ -71,6 +71,33 @@ local function holds_cluster()
    end
 end
 
+--- Whether a table inherits the actions of a node. It runs no metamethod.
+local function is_node(value)
+   for _ = 1, LEVELS do
+      local metatable = type(value) == "table" and debug.getmetatable(value)
+      value = metatable and rawget(metatable, "__index")
+      if rawequal(value, core.Node) then
+         return true
+      end
+   end
+end
+
+--- The action that a missing method probably means, if its object is a node. On the stack, the object follows the nil.
+local function action_for(name)
+   local frame, known = frames(4)[1], {}
+   for action in pairs(core.Node) do
+      known[#known + 1] = action:match "^%l.*"
+   end
+   table.sort(known)
+   for i = 1, frame and 255 or 0 do
+      local slot, method = debug.getlocal(frame.level, i)
+      if slot == "(temporary)" and method == nil and is_node((select(2, debug.getlocal(frame.level, i + 1)))) then
+         return core.hint_for("", name, table.concat(known, " "), true)
+      end
+   end
+   return ""
+end
+
 local FUNCTION_FOR_VALUE <const> = {
    "attempt to [%a ]+ a function value", "attempt to compare function with", "attempt to compare %S+ with function",
    "attempt to compare two function values", "attempt to %a+ a '%a+' with a 'function'",
@@ -82,7 +109,7 @@ function slips.hint(message)
    local kind, how, name = message:match "attempt to call a (%S+) value %((%a+) '([%w_]+)'%)"
    if how == "method" or how == "field" then
       local exists = kind ~= "nil" or name == "leader" and holds_cluster() -- a cluster may have no leader
-      return exists and "; " .. is_field(name) or ""
+      return exists and "; " .. is_field(name) or how == "method" and action_for(name) or ""
    elseif message:find "attempt to index a %a+ value %(local 'self'%)" then
       return "; `self` is not an object here: call a method with a colon, not with a dot"
    end

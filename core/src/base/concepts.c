@@ -31,7 +31,8 @@ static const struct {
      "the option detector=\"mixture\" or detector=\"threshold\" watches the metrics of the nodes"},
     {ANYWHERE, "checkpoint checkpoints checkpointing checkpoint_interval snapshots compaction",
      "a replicated log takes snapshots by the options snapshot_interval (time), snapshot_threshold (entries) "
-     "and snapshot_bytes; the cluster's checkpoint() takes one now"},
+     "and snapshot_bytes; the cluster's checkpoint() takes one now. The log keeps the last snapshot_keep entries, "
+     "so a follower gets the snapshot only if it lacks older ones"},
     {ANYWHERE | GUESS_ARGUMENT,
      "latency_matrix delay_matrix rtt_matrix network_matrix topology_matrix regions_matrix latencies delays "
      "rtts round_trips topology region regions datacenter datacenters zones wan geo",
@@ -86,7 +87,7 @@ static const struct {
     {GUESS_OPTION | GUESS_CLUSTER | GUESS_ARGUMENT,
      "participant participants coordinator vote votes veto abort prepare",
      "in atomic commit, the cluster's transaction() takes the participants, a coordinator, and in refuse the "
-     "nodes that vote no"},
+     "nodes that vote no: refuse=[3] (in Lua: refuse = { 3 })"},
     {GUESS_OPTION | GUESS_CLUSTER, "disk_latency disk_delay fsync_latency slow_disk",
      "the options write and sync set the times of a disk; slow(1, \"20ms\") with the argument disk slows one"},
     {GUESS_OPTION | GUESS_CLUSTER, "damage damaged corrupt_disk disk_failure disk_corruption corrupt_log power_cut",

@@ -145,6 +145,7 @@ static const struct {
     {"shards", "partitions groups"},
     {"network", "topology regions"},
     {"runtime", "mode live backend real"},
+    {"mode", "replication replication_mode sync_mode"},
     {"machine", "state_machine fsm"},
     {"heartbeat_interval", "heartbeat heartbeat_timeout heartbeat_tick heartbeat_period"},
     {"election_timeout", "election_tick"},

@@ -136,6 +136,10 @@ static const struct {
     {CLIENT, "get_many", FEATURE_TRANSACTIONS},
 };
 
+#define MISTAKES "false_suspicions false_suspicion false_positives false_alarms suspicions mistakes"
+#define COUNT_MISTAKES(c) \
+    "count the rows of " c "tell() whose `says` begins with \"suspects\"; " c "plot() marks the false suspicions"
+
 /* Guesses that no single name answers. They come before synonyms. Without `lua`, Lua gets no such advice. */
 static const struct {
     const char *owner, *words, *python, *lua;
@@ -150,6 +154,12 @@ static const struct {
     {"cluster", "network links", "faults change the network: c.delay(\"50ms\"), c.loss(0.1); the option network= has regions",
      "faults change the network: c:delay(\"50ms\"), c:loss(0.1); the option network has regions"},
     {"cluster", "len length", "count its nodes: len(c.nodes)", "count its nodes: #c.nodes"},
+    {"client()", "node at via to server replica",
+     "a client finds the leader by itself: c.value(1, \"x\") reads one node, and c.partition([1, client], [2, 3]) keeps a client with it",
+     "a client finds the leader by itself: c:value(1, \"x\") reads one node, and c:partition { { 1, client }, { 2, 3 } } keeps a client with it"},
+    {"module", "protocol node", NULL,
+     "a protocol of your own is a plain table with handlers: local P = {}; function P:on_message(from, message) .. end; "
+     "q.cluster { protocol = P }"},
     {"module", "plot", "a cluster, a history and a sweep have: c.plot()", "a cluster and a history have: c:plot()"},
     {"module", "run", "a cluster has: c.run(\"500ms\"); q.campaign(..) makes many runs",
      "a cluster has: c:run(\"500ms\"); q.campaign { .. } makes many runs"},
@@ -164,6 +174,11 @@ static const struct {
      "q.sweep(.., save=path) writes a file that SweepResult.load(path) reads; to_csv(path) writes the rows"},
     {"ring", "plot draw show plot_svg", "svg() returns its picture, which a notebook shows by itself",
      "ring:svg() returns its picture"},
+    {"ring", "shares share loads distribution", "balance().shares has each node's share of the keys",
+     "ring:balance().shares has each node's share of the keys"},
+    {"plot", "savefig save show", "c.plot(\"run.png\") saves it, and its attribute figure is matplotlib's: c.plot().figure.show()"},
+    {"diagnosis", MISTAKES, COUNT_MISTAKES("c."), COUNT_MISTAKES("c:")},
+    {"table of measures", MISTAKES, COUNT_MISTAKES("c."), COUNT_MISTAKES("c:")},
     {"list of moves", "plot draw show plot_svg", "svg() returns its picture, which a notebook shows by itself",
      "moves:svg() returns its picture"},
     {"table", "to_csv save", "write it with to_pandas().to_csv(path), or take to_json()"},
@@ -171,6 +186,8 @@ static const struct {
     {0},
 };
 /* clang-format on */
+#undef MISTAKES
+#undef COUNT_MISTAKES
 #define CALLS (sizeof calls / sizeof *calls)
 
 static enum owner owner_named(const char *name) {
@@ -228,6 +245,10 @@ static qrt_status cluster_lacks(const struct cluster *on, const char *name, stru
     if (!p->log && text_lists(p->store ? "log" : "log value", name))
         return error_set(why, QRT_EUNSUPPORTED, "a node of %s has no log%s: call the cluster's node(1)", p->name,
                          p->store ? "" : ", and no values to read");
+    if (!strcmp(name, "checkpoint") && !strncmp(p->name, "ChandyLamport", strlen("ChandyLamport")))
+        return error_set(why, QRT_EUNSUPPORTED,
+                         "in quorate.textbook's ChandyLamport, a timer starts the snapshot within 3 s: call the "
+                         "cluster's run(4), and read `recorded` and `in_channels` of each node(1)");
     if (p->user) return QRT_OK;
     if (p->elects && (waits || text_lists("propose propose_later propose_many", name)))
         return error_set(why, QRT_EUNSUPPORTED, "%s only elects, and does so on request: call the cluster's elect()",

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/text.h"
 
 static bool set_has(const uint64_t *members, uint32_t node) {
     return members[node / 64] >> (node % 64) & 1;
@@ -85,7 +86,9 @@ static qrt_status parse_flexible(const char *text, struct quorum_rule *rule, str
     if (read + write <= n)
         return error_set(
             e, QRT_EINVAL,
-            "a read quorum of %u and a write quorum of %u of %u nodes need not overlap: %u + %u is not more than %u",
+            "a read quorum of %u and a write quorum of %u of %u nodes need not overlap: %u + %u is not more than %u; "
+            "no cluster runs such a rule, but raft with nodes=4 and bug=\"even-quorum\" shows what it breaks (lesson "
+            "10)",
             read, write, n, read, write, n);
     rule->size[QUORUM_READ] = (uint16_t)read;
     rule->size[QUORUM_WRITE] = (uint16_t)write;
@@ -140,10 +143,15 @@ qrt_status quorum_rule_parse(const char *text, uint32_t nodes, struct quorum_rul
         rule->kind = QUORUM_GRID;
         return parse_grid(arguments, rule, e);
     }
+    char sized[80] = "";
+    uint32_t size;
+    arguments = text;
+    if (number_read(&arguments, 1, nodes, &size) && !*arguments)
+        text_format(sized, sizeof sized, "; quorums of %u node(s) are \"flexible:%u,%u\"", size, size, size);
     return error_set(e, QRT_EINVAL,
                      "there is no quorum rule '%.60s': there are majority, two-thirds (or byzantine), all, "
-                     "weighted:W1,W2,..., flexible:READ,WRITE and grid:ROWSxCOLUMNS",
-                     text);
+                     "weighted:W1,W2,..., flexible:READ,WRITE and grid:ROWSxCOLUMNS%s",
+                     text, sized);
 }
 
 qrt_status quorum_rule_validate(const struct quorum_rule *rule, unsigned needs, struct error *e) {

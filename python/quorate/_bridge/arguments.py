@@ -79,7 +79,9 @@ def explain(
         given = signature.bind(*args, **named).arguments
     except TypeError:  # Python's own message says what is missing or too much
         said = str(error).partition(". Did you mean")[0]
-        meant = hint(unknown[0], by_name, "argument") if unknown and "unexpected keyword" in said else ""
+        meant = ""
+        if unknown and "unexpected keyword" in said:
+            meant = hint(unknown[0], (), f"{shown}()") or hint(unknown[0], by_name, "argument")
         ending = example or f"; it takes: {shown}({', '.join(by_name + _keywords(signature, args))})"
         wrong = WrongTypeError(_joined(said + meant, ending))
         wrong._example, wrong._example_is_python = example, is_python

@@ -837,6 +837,9 @@ class Cluster(Faults, Led, ClusterSlips):
     def checkpoint(self, timeout: Seconds | None = None) -> int:
         """Makes every running node save a snapshot of its state machine, and waits until it is durable.
 
+        The log keeps its last `snapshot_keep` entries, and a follower gets the snapshot only if it lacks
+        older ones. To see that in a short run, make the cluster with ``snapshot_keep=0``.
+
         Args:
             timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
 

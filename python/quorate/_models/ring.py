@@ -130,13 +130,16 @@ class _Picture(str):
         return str(self)
 
 
-class _NoPlot:
-    """Answers the guess ``ring.plot``. The ``__getattr__`` of `Hinted` would slow down each lookup."""
+class _Guess:
+    """Answers a guess such as ``ring.plot``. The ``__getattr__`` of `Hinted` would slow down each lookup."""
 
-    def __get__(self, ring: object, owner: type | None = None) -> _NoPlot:
+    def __set_name__(self, owner: type, name: str) -> None:
+        self._name = name
+
+    def __get__(self, ring: object, owner: type | None = None) -> _Guess:
         if ring is None:
             return self
-        raise AttributeError(f"a ring has no 'plot'{hint('plot', (), 'ring')}", name="plot")
+        raise AttributeError(f"a ring has no {self._name!r}{hint(self._name, (), 'ring')}", name=self._name)
 
 
 class Ring(Result):
@@ -418,10 +421,10 @@ class Ring(Result):
         return self._handle.text(lib.qrt_ring_svg)
 
     if not TYPE_CHECKING:
-        plot = _NoPlot()
+        plot, shares = _Guess(), _Guess()
 
     def __dir__(self) -> list[str]:
-        return [name for name in super().__dir__() if name != "plot" or hasattr(self, name)]
+        return [name for name in super().__dir__() if name not in ("plot", "shares") or hasattr(self, name)]
 
     def _repr_svg_(self) -> str | None:
         return self.svg() if len(self) else None

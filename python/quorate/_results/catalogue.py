@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, NoReturn
 
 from quorate._bridge.extras import need
-from quorate._bridge.ffi import c_text, lib, library_text, text_at
+from quorate._bridge.ffi import c_text, hint, lib, library_text, text_at
 from quorate._bridge.hinted import Hinted
 from quorate._results.display import Printed, Result, table_data
 
@@ -84,8 +84,19 @@ class Intervals(Table, Hinted):
         return {"faults": self, "idle": self._idle} if self._idle else self
 
 
-class Measures(dict[str, float | None], Result):
+class Measures(dict[str, float | None], Result, Hinted):
     """The measures of a run by name."""
+
+    _owner = "table of measures"
+
+    def _hint(self, name: str) -> str:
+        return f"; it is a dict: write [{name!r}]" if name in self else hint(name, (), self._owner)
+
+    def __missing__(self, name: str) -> NoReturn:
+        error = KeyError(name)
+        if isinstance(name, str) and (advice := hint(name, (), self._owner)):
+            error = KeyError(f"there is no measure {name}{advice}")
+        raise error
 
     def _fields(self) -> Any:
         return dict(self)

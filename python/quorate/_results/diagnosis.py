@@ -48,6 +48,8 @@ class Diagnosis(Report, kind="text"):
             ended, if there is one.
     """
 
+    _owner = "diagnosis"
+
     findings: tuple[Finding, ...]
     text: str
 

@@ -7,6 +7,7 @@ from math import nan
 from typing import Any
 
 from quorate._bridge.extras import need
+from quorate._bridge.hinted import Hinted
 from quorate._results.look import colour, dress
 from quorate.errors import WrongTypeError
 
@@ -18,7 +19,7 @@ RUN = "quorate-run"  # marks the figure of a run
 OUTCOMES = {"ok": 2.2, "unknown": 5, "aborted": 2.6, "refused": 2.6, "timed_out": 2.6, "failed": 2.6}
 
 
-class PlotAxes(tuple[Any, ...]):
+class PlotAxes(tuple[Any, ...], Hinted):
     """The matplotlib Axes of a plot, which share their time axis.
 
     It is a tuple of `throughput` and `latency`, and then `faults` and `leaders`. The last two are left out,
@@ -28,6 +29,8 @@ class PlotAxes(tuple[Any, ...]):
     `latency` are hidden, and `leaders` is the same as `lanes`. The data coordinates are seconds, also where
     the axis is magnified.
     """
+
+    _owner = "plot"
 
     figure: Any
     throughput: Any

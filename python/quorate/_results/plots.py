@@ -38,9 +38,10 @@ class Plotted:
         """Plots the run with matplotlib: its faults, and what its nodes did or what its clients saw.
 
         A run of fewer than 20 operations has a lane for each node, with its roles, states, votes and
-        suspicions. Other runs, and histories, have throughput and latency over time, and the leaders. A
-        notebook without matplotlib shows the picture of :meth:`plot_svg`, which has no Axes and is saved only
-        as .svg.
+        suspicions. Other runs, and histories, have throughput and latency over time, and the leaders. The
+        operations of the whole run count, also with `between`: to get lanes, make fewer; `trace` draws the
+        nodes of any run. A notebook without matplotlib shows the picture of :meth:`plot_svg`, which has no
+        Axes and is saved only as .svg.
 
         Args:
             path: A .png, .svg or .pdf file in which to save the figure. None saves nothing.
