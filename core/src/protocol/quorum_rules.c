@@ -87,8 +87,7 @@ static qrt_status parse_flexible(const char *text, struct quorum_rule *rule, str
         return error_set(
             e, QRT_EINVAL,
             "a read quorum of %u and a write quorum of %u of %u nodes need not overlap: %u + %u is not more than %u; "
-            "no cluster runs such a rule, but raft with nodes=4 and bug=\"even-quorum\" shows what it breaks (lesson "
-            "10)",
+            "no cluster runs such a rule, but lesson 10 shows what it breaks, with bug=\"even-quorum\"",
             read, write, n, read, write, n);
     rule->size[QUORUM_READ] = (uint16_t)read;
     rule->size[QUORUM_WRITE] = (uint16_t)write;
