@@ -11,7 +11,7 @@ import pytest
 import quorate as q
 from captures import live, whole
 from commands import quorate
-from live_support import PATIENCE, ByHand, eventually
+from live_support import PATIENCE, ByHand, all_catch_up, eventually
 from quorate._bridge.ffi import lib
 from quorate.remote import node_command
 from sizes import sized
@@ -151,7 +151,7 @@ def test_by_hand(tmp_path: Path) -> None:
         with hand.connect() as r:
             for i in range(30):
                 r.put(f"k{i}", str(i), timeout=PATIENCE)
-            assert eventually(lambda: len({n.applied for n in r.status().nodes}) == 1)
+            assert all_catch_up(r)
             hand.kill(1)
             hand.kill(2)
             name = damage(hand.folder / "data" / "n1")

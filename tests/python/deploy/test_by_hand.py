@@ -19,7 +19,7 @@ import pytest
 import quorate as q
 from checkout import ROOT
 from commands import here, quorate, said_here
-from live_support import PATIENCE, ByHand, by_hand, eventually, ports, transfer
+from live_support import PATIENCE, ByHand, all_catch_up, by_hand, eventually, ports, transfer
 from quorate.remote import node_command
 
 
@@ -450,7 +450,7 @@ def test_a_cluster_is_rebuilt_from_one_node(hand: ByHand) -> None:
     """
     with hand.connect() as r:
         r.put("x", "1", timeout=PATIENCE)
-        assert eventually(lambda: len({n.applied for n in r.status().nodes}) == 1)
+        assert all_catch_up(r)
     for node in (1, 2, 3):
         hand.kill(node)
     old, data = hand.folder / "old", hand.folder / "data"

@@ -11,7 +11,7 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from live_support import PATIENCE, ByHand, eventually, ports, transfer
+from live_support import PATIENCE, ByHand, all_catch_up, eventually, ports, transfer
 from quorate.remote import node_command
 
 
@@ -95,7 +95,7 @@ def test_a_copy_that_ran_apart(tmp_path: Path) -> None:
     try:
         with hand.connect() as r:
             r.put("x", "1", timeout=PATIENCE)
-            assert eventually(lambda: len({n.applied for n in r.status().nodes}) == 1)
+            assert all_catch_up(r)
             for node in (1, 2, 3):
                 hand.kill(node)
             staging = Copied(hand, tmp_path / "staging", r"127\.0\.0\.1:\d+", "127.0.0.1:{}")
@@ -105,7 +105,7 @@ def test_a_copy_that_ran_apart(tmp_path: Path) -> None:
                 with staging.connect() as s:
                     for i in range(50):
                         s.put("x", f"staging {i}", timeout=PATIENCE)
-                    assert eventually(lambda: len({n.applied for n in s.status().nodes}) == 1)
+                    assert all_catch_up(s)
             finally:
                 staging.close()
             for node in (1, 2, 3):

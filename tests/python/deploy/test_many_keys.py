@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from live_support import PATIENCE, ByHand, eventually, ports
+from live_support import PATIENCE, ByHand, all_catch_up, eventually, ports
 
 pytestmark = pytest.mark.slow
 EARLIER = os.environ.get("QUORATE_EARLIER_NODE")
@@ -58,7 +58,7 @@ def make_lead(hand: ByHand, r: q.Remote, wanted: Sequence[int]) -> None:
     """Multi-Paxos cannot transfer its leadership."""
     while True:
         r.put("filler", "")
-        assert eventually(lambda: len({n.applied for n in r.status().nodes}) == 1)
+        assert all_catch_up(r)
         if (leader := r.wait_leader(PATIENCE)) in wanted:
             return
         hand.kill(leader)
@@ -89,7 +89,7 @@ def test_bound_keys_end_with_the_locks_of_the_old_cluster(hand: Releases, how: s
         lock = r.lock("worker", ttl=3600, timeout=PATIENCE)
         r.put("a/bound", "1", lock=lock)
         r.put("a/plain", "1")
-        assert eventually(lambda: len({n.applied for n in r.status().nodes}) == 1)
+        assert all_catch_up(r)
         if how == "restore":
             r.backup(backup)
     hand.close()

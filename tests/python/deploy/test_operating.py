@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from live_support import PATIENCE, ByHand, by_hand, eventually, ports
+from live_support import PATIENCE, ByHand, all_catch_up, by_hand, eventually, ports
 from observing import lines, samples
 from quorate.remote import node_command
 
@@ -255,7 +255,7 @@ def test_files_that_are_removed_while_nodes_run(tmp_path: Path) -> None:
     try:
         with hand.connect() as r:
             r.put("x", "1", timeout=PATIENCE)
-            assert eventually(lambda: len({n.applied for n in r.status().nodes}) == 1)
+            assert all_catch_up(r)
             for log in data.glob("n*/wal-*"):
                 log.unlink()
             r.put("y", "2", timeout=PATIENCE)
@@ -347,7 +347,7 @@ def test_two_clusters_of_one_file(tmp_path: Path) -> None:
             hand.start(node)
         with hand.connect() as r:
             r.put("x", "2", timeout=PATIENCE)
-            assert eventually(lambda: len({n.applied for n in r.status().nodes}) == 1)
+            assert all_catch_up(r)
             hand.file.write_text(right, encoding="utf-8")
             hand.kill(1)
             hand.start(1)

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from live_support import PATIENCE, eventually
+from live_support import PATIENCE, all_catch_up, eventually
 from machines_by_hand import Served
 from quorate._system import system
 from sizes import sized
@@ -57,7 +57,7 @@ def test_a_command_that_fails_is_skipped_by_all(tmp_path: Path, command: str):
             client = r.client()
             assert client.call("7", timeout=PATIENCE) == b"18"
             assert client.call("", read=True, timeout=PATIENCE) == b"18 in 3"
-            assert eventually(lambda: len({n.applied for n in r.status().nodes}) == 1)
+            assert all_catch_up(r)
             assert not any("differs" in hand.said(node) for node in hand.running)
     finally:
         os.environ.pop("MENDED", None)

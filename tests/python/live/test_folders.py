@@ -9,7 +9,7 @@ import warnings
 import pytest
 import quorate as q
 from live_machines import NewSum, Sum
-from live_support import PATIENCE, ByHand, PatientCluster, eventually
+from live_support import PATIENCE, ByHand, PatientCluster, all_catch_up, eventually
 from lua_support import run_lua
 from sizes import LONG_FORM, cases
 
@@ -376,7 +376,7 @@ def test_a_rebuild_does_not_count_a_folder_that_was_formatted_again(tmp_path):
     try:
         with hand.connect() as r:
             r.put("a", "old")
-            assert eventually(lambda: len({node.applied for node in r.status().nodes}) == 1)
+            assert all_catch_up(r)
             hand.kill(3)
             r.put("a", "new")
     finally:

@@ -67,6 +67,22 @@ def eventually(holds: Callable[[], object]) -> bool:
     return True
 
 
+def all_catch_up(r: q.Remote) -> bool:
+    """Whether all nodes come to have applied every acknowledged write. Their last reports in a status may
+    agree because they are all older than that write, so this also asks each node itself.
+    """
+
+    def agree() -> bool:
+        nodes = r.status().nodes
+        try:
+            applied = {int(r.inspect(node.node)["applied"]) for node in nodes}
+        except q.OperatingError:
+            return False
+        return len(applied | {node.applied for node in nodes}) == 1
+
+    return eventually(agree)
+
+
 def ports(count: int) -> list[int]:
     """Free ports, outside the system's ephemeral range if possible. Otherwise another test might get the port
     of a killed node before that node restarts.
