@@ -45,11 +45,12 @@ LUA_PATHS = {"LUA_PATH": "lua/?.lua;lua/?/init.lua;tests/lua/?.lua;;", "LUA_CPAT
 PASSED, SKIPPED, ABSENT, NO_LINE = "passed", "skipped", "did not run", "no line"
 Outcomes = dict[str, str]  # by "FILE::NAME": PASSED, SKIPPED, or the place of the failure
 ENTRY = re.compile(r" +([\d. ]+) \| (.+) \| ((?:\S+:)?\d[^|]*|tests/\S+::\S+)")
-# Beside the release's sources, so that its tests stay unedited.
+# Beside the release's sources, so that its tests stay unedited. Its examples may run pytest too.
 CONFTEST = """
 def pytest_collection_modifyitems(items):
     chosen = {chosen!r}
-    items[:] = [item for item in items if "::".join(item.nodeid.split("[")[0].split("::")[:2]) in chosen]
+    units = ["::".join(item.nodeid.split("[")[0].split("::")[:2]) for item in items]
+    items[:] = [item for item, unit in zip(items, units) if unit in chosen or not unit.startswith("tests/")]
 """
 
 

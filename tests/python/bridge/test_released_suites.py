@@ -25,7 +25,8 @@ def test_the_list_is_well_formed(release):
     listed, races = suites.expected((ROOT / "tests/released/expected.txt").read_text("utf-8"), release)
     assert listed or races
     for todays in races.values():
-        assert todays.replace(".", ":").rpartition(":")[2] in (ROOT / suites.file_of(todays)).read_text("utf-8")
+        name = todays.replace(".", ":").rpartition(":")[2]
+        assert name in (ROOT / suites.file_of(todays)).read_text("utf-8")
 
 
 def test_an_entry_applies_to_its_releases():
@@ -117,7 +118,9 @@ def test_only_the_chosen_functions_and_classes_run(tmp_path):
     source = release_with(tmp_path, {"test_x.py": lines})
     chosen = {"tests/test_x.py::test_a", "tests/test_x.py::TestC"}
     (source / "conftest.py").write_text(suites.CONFTEST.format(chosen=chosen))
-    assert list(suites.run_python(source, ["tests"], 1)) == [
+    (source / "test_example.py").write_text("def test_e(): pass")
+    assert list(suites.run_python(source, ["test_example.py", "tests"], 1)) == [
+        "test_example.py::test_e",
         "tests/test_x.py::test_a[a::b]",
         "tests/test_x.py::TestC::test_d",
     ]
