@@ -1,5 +1,5 @@
 -- A tour of Quorate: eight experiments from a textbook's chapter on fault tolerance. Run `quorate run first-hour.lua`.
--- Each writes a picture into the current directory: open it in a browser. Then change one thing, and run the file again.
+-- Each writes a picture into the current directory: open it in a browser. Then change one thing, and run it again.
 -- The clusters are simulated, so a run repeats exactly. Nodes are numbered from 1, and times are in seconds.
 local q = require "quorate"
 
