@@ -69,7 +69,7 @@ def test_examples():
             command, capture_output=True, text=True, timeout=600, env=environment, cwd=ROOT / "examples"
         )
         assert done.returncode == 0, done.stderr
-        assert "linearizability            ok" in done.stdout
+        assert re.search(r"(?m)^linearizability +ok", done.stdout)
 
 
 @pytest.mark.slow
