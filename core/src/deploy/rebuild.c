@@ -226,12 +226,21 @@ static uint64_t hash_up_to(const struct source *s, uint64_t index) {
     return log->hashes && index >= log->first && index <= log->last ? log->hashes[index - log->first] : 0;
 }
 
-/* Whether the chosen log is proven to have the folder's history. That is the folder's whole log, or else what it has
- * applied, if that reaches the log's last term: a later leader may have overwritten the rest. */
+/* Whether the chosen log ends before the folder's last entry, or a later leader has written that position. */
+static bool lacks_end_of(const struct source *best, const struct source *s) {
+    const struct lineage *l = &best->lineage;
+    for (const struct reign *r = l->reigns; r < l->reigns + l->count; r++)
+        if (r->term > s->recall.last_term && r->first <= s->recall.last) return true;
+    return s->recall.last > best->recall.last;
+}
+
+/* Whether the chosen log is proven to have the folder's whole log. In one history, the entries that a later leader has
+ * overwritten were never acknowledged. In a copy they may have been, and the lineage of a killed node does not tell. */
 static bool has_history_of(const struct source *best, const struct source *s) {
     uint64_t last = s->recall.last, applied = s->lineage.to;
-    if (s == best || !last || (hash_up_to(s, last) && hash_up_to(s, last) == hash_up_to(best, last))) return true;
-    if (s->lineage.term != s->recall.last_term) return false;
+    if (s == best || !last) return true;
+    if (hash_up_to(s, last) && hash_up_to(best, last)) return hash_up_to(s, last) == hash_up_to(best, last);
+    if (s->lineage.term != s->recall.last_term || lacks_end_of(best, s)) return false;
     if (hash_up_to(s, applied) && hash_up_to(best, applied)) return hash_up_to(s, applied) == hash_up_to(best, applied);
     bool reaches = applied <= best->lineage.to || best->lineage.term == best->recall.last_term;
     return reaches && lineage_compare(&s->lineage, &best->lineage) == LINEAGE_SAME;
@@ -282,9 +291,10 @@ static void report_loss(const struct rebuild *r, struct buffer *out) {
     if (!nodes)
         buffer_printf(out, "Folders of version 0.1.0 do not say how many nodes there were. If these folders are from a "
                            "majority, no acknowledged write is lost. Otherwise ");
-    buffer_printf(
-        out, "THESE WRITES ARE LOST: all that were acknowledged after entry %llu of term %llu. No log here has them. ",
-        (unsigned long long)r->best->recall.last, (unsigned long long)r->best->recall.last_term);
+    buffer_printf(out, "THESE WRITES ARE LOST: all that were acknowledged after entry %llu of term %llu. %s ",
+                  (unsigned long long)r->best->recall.last, (unsigned long long)r->best->recall.last_term,
+                  first_doubted(r) && !r->best->doubted ? "A refused log may have some of them."
+                                                        : "No log here has them.");
     if (nodes) buffer_printf(out, "There were %u nodes. ", nodes);
     buffer_printf(out, nodes && r->count >= nodes
                            ? "These are the folders of all nodes, so no more can be recovered.\n"

@@ -366,6 +366,23 @@ def test_rebuild_notices_a_term_that_the_majority_never_had(make: Make, stack: E
     assert not code and NO_LOSS not in said and "too few of the other folders know" in said
 
 
+@pytest.mark.parametrize("options", [(), SNAPSHOTS], ids=["in the log", "in a snapshot"])
+def test_rebuild_claims_nothing_for_entries_that_the_chosen_log_lacks(
+    make: Make, stack: ExitStack, options: tuple[str, ...]
+) -> None:
+    """A kill has left n3's lineage as it was before the last writes, so the copy's does not conflict."""
+    hand = make("raft", *options)
+    staging, lineage = copy(hand, stack), data(hand, 3) / "lineage"
+    before = lineage.read_bytes()
+    write(hand, "after", 5)
+    stop(hand)
+    lineage.write_bytes(before)
+    restart(staging, 1, 2, 3)
+    write(staging, "staging", 70)
+    stop(staging)
+    assert NO_LOSS not in rebuild(hand, data(hand, 3), data(staging, 1))[1]
+
+
 def test_rebuild_says_what_it_could_not_compare(make: Make) -> None:
     """n3 lags behind the others' logs. Only lineages with names show that it has the same history."""
     hand = make("raft", *SNAPSHOTS)
