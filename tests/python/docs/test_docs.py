@@ -93,6 +93,10 @@ def test_the_reference_of_options_names_what_there_is() -> None:
             table = tables["Every cluster" if option["section"] == "cluster" else protocol]
             if home := re.search(rf"^As in \[(.*?)\][^.]*`{option['name']}`", table, re.M):
                 table = tables[home[1]]
+            if (protocol, option["name"]) == ("heartbeat", "detector"):  # its own page has its default
+                page = text(ROOT / "docs/protocols/heartbeat.md")
+                assert re.search(rf"(?m)^\| `detector` \|.*\b{option['default']}\b[^|]*\|$", page)
+                continue
             assert f"| {option['name']} | {option['default']} |" in table.replace("`", ""), option
 
 
