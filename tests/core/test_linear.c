@@ -336,7 +336,7 @@ static void sleep_on(int number) {
     nanosleep(&(struct timespec){0, 100000000}, NULL);
 }
 
-/* The budget counts processor time. A search that is held up for longer than its budget still does all its work. */
+/* The budget counts CPU time. A search that is held up for longer than its budget still does all its work. */
 static void test_linear_counts_work_only(void **state) {
     (void)state;
     struct history h;
