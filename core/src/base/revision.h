@@ -14,8 +14,9 @@
 #define REVISION_OF_0_6 "3"
 #define REVISION_OF_0_7 "4"
 #define REVISION_OF_0_8 "5"
-#define REVISION_LATEST "6"
-#define REVISION_MAX 6
+#define REVISION_OF_0_9 "6"
+#define REVISION_LATEST "7"
+#define REVISION_MAX 7
 
 enum behaviour {
     /* Programs and their workloads. */
