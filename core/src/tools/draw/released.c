@@ -10,6 +10,7 @@ bool release_has(const struct draw_request *request, enum draw_part part) {
         [DRAWS_0_6] = (2u << PART_SLOW_SPLITS) - 1, /* all up to that one */
         [DRAWS_0_7] = (2u << PART_MESSAGE_STORMS) - 1,
         [DRAWS_0_8] = (2u << PART_GENERAL) - 1,
+        [DRAWS_0_9] = (2u << PART_WHOLE_MODEL) - 1,
     };
     const struct protocol *p = request->protocol;
     if (part >= PART_GENERAL && (!p->user || protocol_is_program(p))) return false;
@@ -17,11 +18,9 @@ bool release_has(const struct draw_request *request, enum draw_part part) {
 }
 
 void release_restore(struct run_spec *spec, const struct draw_request *request) {
-    static const char *const revisions[] = {[DRAWS_0_4] = REVISION_OF_0_5,
-                                            [DRAWS_0_5] = REVISION_OF_0_5,
-                                            [DRAWS_0_6] = REVISION_OF_0_6,
-                                            [DRAWS_0_7] = REVISION_OF_0_7,
-                                            [DRAWS_0_8] = REVISION_OF_0_8};
+    static const char *const revisions[] = {
+        [DRAWS_0_4] = REVISION_OF_0_5, [DRAWS_0_5] = REVISION_OF_0_5, [DRAWS_0_6] = REVISION_OF_0_6,
+        [DRAWS_0_7] = REVISION_OF_0_7, [DRAWS_0_8] = REVISION_OF_0_8, [DRAWS_0_9] = REVISION_OF_0_9};
     if (request->draws == DRAWS_LATEST) return;
     if (!spec_get(spec, "revision")) spec_replace(spec, "revision", revisions[request->draws]);
     if (request->draws >= DRAWS_0_6) return;

@@ -61,7 +61,15 @@ static inline int64_t spec_recovery_unit(const struct run_spec *spec) {
 enum aim_share { AIM_SOME = 0, AIM_NEVER = 1, AIM_ALWAYS = 2 }; /* which seeds aim their faults: tools/draw/aim.h */
 
 /* See tools/draw/released.h. */
-enum draws_release { DRAWS_LATEST = 0, DRAWS_0_4 = 1, DRAWS_0_5 = 2, DRAWS_0_6 = 3, DRAWS_0_7 = 4, DRAWS_0_8 = 5 };
+enum draws_release {
+    DRAWS_LATEST = 0,
+    DRAWS_0_4 = 1,
+    DRAWS_0_5 = 2,
+    DRAWS_0_6 = 3,
+    DRAWS_0_7 = 4,
+    DRAWS_0_8 = 5,
+    DRAWS_0_9 = 6
+};
 
 struct draw_request { /* what a campaign fixes; the rest is drawn */
     const struct protocol *protocol;
