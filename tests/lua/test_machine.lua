@@ -281,4 +281,22 @@ function TestMachine:test_malformed_bytes()
    end
 end
 
+TestRestored = {}
+
+function TestRestored:test_a_campaign_shows_both_answers_after_a_restore()
+   local Tickets = { state = { issued = 0 } }
+   function Tickets:apply()
+      self.state.issued = self.state.issued + 1
+      return "ticket-" .. self.state.issued
+   end
+   function Tickets.query() return "" end
+   function Tickets.snapshot() return "" end
+   function Tickets.restore() end
+   local found = assert(q.campaign {
+      seeds = 50, machine = Tickets, workload = { commands = { "draw" } }, events = 2000, snapshot_threshold = 10,
+      fail_fast = true,
+   })
+   lu.assertStrMatches(found.violations[1].text, '.*after one was restored.*"draw".*"ticket%-%d+".*"ticket%-%d+".*')
+end
+
 os.exit(lu.LuaUnit.run(), true) -- closes the state, so that what leaks is seen

@@ -10,6 +10,7 @@
 #include "abi/apart.h"
 #include "abi/cluster.h"
 #include "base/hash.h"
+#include "base/noted.h"
 #include "base/os/os.h"
 #include "base/stopwatch.h"
 #include "base/unicode.h"
@@ -29,6 +30,7 @@ struct own_machine {
     bool bound;                /* called only on its caller's thread */
     atomic_uint_fast64_t size; /* of the latest snapshot */
     struct own_launch launch;
+    struct noted *noted;
     os_mutex mutex;        /* by hand: guards `kept` */
     struct inventory kept; /* of the latest snapshot that was kept or loaded */
 };
@@ -370,6 +372,7 @@ struct own_machine *own_machine_new(const qrt_machine *user, const qrt_launch *l
                                       .snapshot = own_snapshot,
                                       .restore = own_restore,
                                       .image = own_image,
+                                      .noted = m->noted = noted_new(),
                                       .context = m};
     if (user->create == create_marked) take_exact(m);
     m->bound = launch != NULL;
@@ -379,6 +382,7 @@ struct own_machine *own_machine_new(const qrt_machine *user, const qrt_launch *l
 
 void own_machine_by_hand(struct own_machine *m, const qrt_upgrade *upgrade) {
     m->by_hand = true;
+    m->class.noted = m->inexact.noted = NULL;
     os_mutex_init(&m->mutex);
     m->class.inventory = own_inventory;
     if (!upgrade || !upgrade->migrate) return;
@@ -390,6 +394,7 @@ void own_machine_free(struct own_machine *m) {
     if (!m) return;
     if (m->by_hand) os_mutex_free(&m->mutex);
     own_launch_free(&m->launch);
+    noted_free(m->noted);
     free(m);
 }
 
@@ -412,6 +417,7 @@ QRT_API int qrt_node_machine(const qrt_machine *machine) {
         return 2;
     }
 #ifdef QRT_HAVE_PROCESSES
+    m->class.noted = NULL;
     int code = process_main(NULL, &m->class);
 #else
     int code = 2;

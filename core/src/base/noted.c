@@ -40,7 +40,7 @@ static const struct noted_value *generation_find(const struct noted_generation *
     return NULL;
 }
 
-static void noted_word(struct bytes value, bool encoded, struct buffer *out) {
+void noted_word(struct bytes value, bool encoded, struct buffer *out) {
     if (encoded) return cbor_print_brief(value, out);
     buffer_printf(out, "\"");
     unicode_brief(out, value, NOTED_BYTES, '"');
@@ -76,7 +76,10 @@ void noted_free(struct noted *n) {
 }
 
 void noted_add(struct noted *n, struct bytes value, bool encoded) {
-    uint64_t hash = hash_bytes(value.data, value.size, 0);
+    noted_add_as(n, hash_bytes(value.data, value.size, 0), value, encoded);
+}
+
+void noted_add_as(struct noted *n, uint64_t hash, struct bytes value, bool encoded) {
     os_lock(&n->mutex);
     if (n->young.count == NOTED_KEPT) {
         generation_free(&n->old);

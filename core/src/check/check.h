@@ -71,6 +71,7 @@ struct check_config {
     size_t rule_size;
     const char *judged_by; /* names of the checkers that judge, separated by spaces; NULL: all */
     bool coordinates;      /* its clients may use what checkers `on_use` judge */
+    struct noted *noted;   /* the commands and answers of a user's machine, by the hashes of their events; or NULL */
 };
 
 static inline const uint16_t *check_members(const struct check_config *c, uint16_t group) {

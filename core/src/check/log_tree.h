@@ -30,6 +30,7 @@ struct log_record {
     uint32_t next;              /* another record of the same index; 0: none */
     uint32_t decided;           /* number of the decision that committed it; 0: not committed */
     bool present, applied, term_known;
+    bool by_restored; /* the machine that gave `reply` had been restored from a snapshot */
 };
 
 /* An entry: its index, and which of the index's records. Place {0, 0} is the empty log. */

@@ -35,9 +35,11 @@
 
 #include "base/hash.h"
 #include "base/memory.h"
+#include "base/noted.h"
 #include "check/agreement.h"
 #include "check/checker.h"
 #include "check/log_tree.h"
+#include "check/replicated_log.h"
 
 enum property_number {
     ELECTION_SAFETY,
@@ -94,7 +96,8 @@ struct member {
     /* The voters in its configuration (bit i - 1: node i), and the second set of a joint configuration. 0: the
      * initial members, and no second set. */
     uint64_t voters[2];
-    bool counts; /* it counts in the measure of agreement */
+    bool counts;   /* it counts in the measure of agreement */
+    bool restored; /* its machine came from a snapshot */
 };
 
 /* A stretch of the committed log that one node was the first to commit in one term. */
@@ -123,6 +126,7 @@ struct logs {
     const struct check_config *config;
     struct log_budget budget;
     struct agreement_clock clock;
+    bool raised[2]; /* whether a machine has raised an exception; by `restored` */
 };
 
 /* The event being judged, with its context. */
@@ -574,23 +578,49 @@ static void on_restore(struct step *s) {
     commit_judge(s, place, m->term, "restored a snapshot up to");
     m->snapshot = place;
     m->applied = e->index;
+    m->restored = true;
     member_value(s, e->value);
 }
 
 /* ---- the machine ---- */
 
+/* Says `answered "pay 3" (index 7) with "3", and another one with "9"`, as far as these values are known. */
+static void say_replies(const struct step *s, const struct log_record *first, struct buffer *out) {
+    struct noted *noted = s->logs->config->noted;
+    buffer_printf(out, "answered ");
+    bool known = noted_say(noted, s->event->value, out);
+    buffer_printf(out, " (index %" PRIu64 ") with ", s->event->index);
+    known = known && noted_say(noted, s->event->link, out);
+    buffer_printf(out, ", and %s with ", first->by_restored ? "a restored one" : "another one");
+    if (known && noted_say(noted, first->reply, out)) return;
+    buffer_clear(out);
+    buffer_printf(out, "answered index %" PRIu64 " otherwise than another node's", s->event->index);
+}
+
+__attribute__((cold)) static void replies_differ(struct step *s, const struct log_record *first) {
+    struct counterpart other = against(KIND(APPLY), 0, 0, s->event->index);
+    struct buffer how = {0};
+    say_replies(s, first, &how);
+    if (s->member->restored || first->by_restored)
+        judge_violate(s->judge, STATE_MACHINE_SAFETY, other,
+                      "replicas differ only after one was restored from a snapshot: the %smachine of n%u %s; "
+                      "snapshot() and restore() must keep the whole state",
+                      s->member->restored ? "restored " : "", s->event->node, buffer_text(&how));
+    else
+        judge_violate(s->judge, STATE_MACHINE_SAFETY, other, "the machine of n%u %s: it is not deterministic",
+                      s->event->node, buffer_text(&how));
+    buffer_free(&how);
+}
+
 static void reply_judge(struct step *s, struct log_place place) {
-    const qrt_event *e = s->event;
     const struct log_record *r = log_tree_at(&s->group->tree, place);
     if (!r->applied) {
         struct log_record *edited = log_tree_edit(&s->group->tree, place);
-        edited->reply = e->link;
+        edited->reply = s->event->link;
         edited->applied = true;
-    } else if (r->reply != e->link) {
-        judge_violate(s->judge, STATE_MACHINE_SAFETY, against(KIND(APPLY), 0, 0, e->index),
-                      "the machine of n%u answered index %" PRIu64
-                      " otherwise than another node's: it is not deterministic",
-                      e->node, e->index);
+        edited->by_restored = s->member->restored;
+    } else if (r->reply != s->event->link) {
+        replies_differ(s, r);
     }
 }
 
@@ -807,6 +837,7 @@ static void on_start(struct step *s) {
     start_log(s, tip);
     m->term = e->term;
     m->commit = m->applied = e->link;
+    m->restored = e->link > 0;
     start_value(s);
 }
 
@@ -844,6 +875,7 @@ static void logs_event(void *state, struct judge *j, const qrt_event *e) {
     case QRT_KIND_RESTORE: on_restore(&s); break;
     case QRT_KIND_CAUGHT_UP: on_caught_up(&s); break;
     case QRT_KIND_MEMBERS: on_members(&s); break;
+    case QRT_KIND_RAISE: logs->raised[s.member->restored] = true; break;
     default: break;
     }
 }
@@ -933,11 +965,21 @@ static uint64_t logs_memory(const void *state) {
     return ((const struct logs *)state)->budget.taken;
 }
 
+bool replica_is_restored(const struct checkers *c, uint16_t node) {
+    const struct logs *logs = c ? checkers_state(c, &replicated_log_checker) : NULL;
+    return logs && logs->group_count && node < logs->groups->member_count && logs->groups->members[node].restored;
+}
+
+bool only_restored_raised(const struct checkers *c) {
+    const struct logs *logs = c ? checkers_state(c, &replicated_log_checker) : NULL;
+    return logs && logs->raised[true] && !logs->raised[false];
+}
+
 const struct checker replicated_log_checker = {
     .name = "replicated-log",
     .kinds = KIND(START) | KIND(CRASH) | KIND(TERM) | KIND(ROLE) | KIND(VOTE) | KIND(APPEND) | KIND(TRUNCATE) |
              KIND(ACK) | KIND(COMMIT) | KIND(APPLY) | KIND(CHECKPOINT) | KIND(RESTORE) | KIND(CAUGHT_UP) |
-             KIND(MEMBERS),
+             KIND(MEMBERS) | KIND(RAISE),
     .properties = properties,
     .property_count = PROPERTIES,
     .create = logs_create,

@@ -71,6 +71,7 @@ struct check_config cluster_judges(const struct cluster *c, uint16_t members[JUD
 static void new_checkers(struct cluster *c) {
     uint16_t members[JUDGED_MAX];
     struct check_config judges = cluster_judges(c, members);
+    judges.noted = c->machine.noted;
     c->checkers = checkers_new(&judges);
 }
 

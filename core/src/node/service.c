@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/noted.h"
 #include "base/table_limit.h"
 #include "components/machine/command.h"
 #include "node/expiry.h"
@@ -479,6 +480,10 @@ void service_apply(struct host *h, struct instance *in, uint64_t from, uint64_t 
         if (__builtin_expect(h->lineage != NULL, 0) && in == h->instances) lineage_note(h->lineage, &entry);
         uint64_t status = (uint64_t)(int64_t)a.status;
         uint64_t told = a.data.size ? host_told_hash(h, QRT_KIND_APPLY, a.data, status) : status;
+        if (__builtin_expect(in->machine->noted != NULL, 0)) {
+            noted_add_as(in->machine->noted, entry.hash, entry.data, false);
+            noted_add_as(in->machine->noted, told, a.data, false);
+        }
         host_emit(h, in->group, QRT_KIND_APPLY, 0, 0, entry.term, i, told, entry.hash);
         if (__builtin_expect(own, 0) && (entry.token || entry.asker.number)) in->skipping->answered = i;
         if (entry.token)

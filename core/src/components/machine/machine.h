@@ -14,6 +14,7 @@
 
 struct inventory;
 struct lock_table;
+struct noted;
 struct tree;
 
 #define MACHINE_NAME_MAX 64
@@ -55,6 +56,7 @@ struct machine_class {
     qrt_status (*apply_checked)(void *state, uint64_t index, struct bytes command, struct buffer *reply,
                                 struct error *e);
     const struct machine_class *inexact; /* the same machine without exact snapshots */
+    struct noted *noted;                 /* a user's machine beside the checkers: its commands and answers; else NULL */
     void *context;
     /* Returns the machine's key-value pairs, which the caller may change, or move to a machine of another group.
      * *counter: set to the machine's token counter, if it has one. NULL: the machine has no keys. */

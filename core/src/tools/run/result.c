@@ -5,6 +5,7 @@
 
 #include "base/json.h"
 #include "base/unicode.h"
+#include "check/replicated_log.h"
 #include "check/unjudged.h"
 #include "check/versioned.h"
 #include "cluster/caveats.h"
@@ -126,6 +127,10 @@ static void tell_raised(struct runner *r, struct runtime_counts *n) {
     if (n->untested) return;                         /* the workload's verdict says so */
     n->why_raised[strcspn(n->why_raised, "\n")] = 0; /* where a traceback begins */
     bool raised = cluster_machine_raised(r->cluster, n->why_raised, sizeof n->why_raised) || n->raised;
+    size_t at = strlen(n->why_raised);
+    if (r->spec.machine && only_restored_raised(r->cluster->checkers))
+        text_format(n->why_raised + at, sizeof n->why_raised - at,
+                    "; only machines that were restored from a snapshot have raised an exception");
     if (!protocol_is_program(r->cluster->config.protocol)) /* its text names the node, as the program does */
         memcpy(r->result.raisers, n->raisers, sizeof n->raisers);
     text_format(r->result.why_raised, sizeof r->result.why_raised, "%s", n->why_raised);
