@@ -48,6 +48,7 @@ KINDS = {
     """,
     "boolean": """
         at_once changes damage detected failed healthy lost_data outside paused play reads_meet removed runs
+        regression
         signals tried up wait wide writes_meet ScriptNode.suspected renewed
     """,
     "string[]": "axes Cluster.values",

@@ -193,13 +193,8 @@ end
 --- For `quorate campaign`: returns the report as JSON; after Ctrl-C, that of the seeds so far. The file has the
 --- arguments as JSON, in which a custom protocol and each property is { file, name }.
 function campaign.for_command(path)
-   local given, properties = core.json_decode(assert(arguments.read_file(path))), {}
-   for _, place in ipairs(given.properties) do
-      arguments.need(not properties[place.name], "two properties are called %s: give each a name of its own",
-         place.name)
-      properties[place.name] = owncode.load(place, "function")
-   end
-   given.properties = next(properties) and properties
+   local given = core.json_decode(assert(arguments.read_file(path)))
+   given.properties = owncode.load_functions(given.properties, "properties")
    given.protocol = type(given.protocol) == "table" and owncode.load(given.protocol, "table") or given.protocol
    local spec, own = prepare(given)
    local made <close> = assert(start(spec, own))

@@ -167,10 +167,26 @@ local function search(given, progress, affirms, spent)
    return results.as("exploration", report and results.checked(report), message, name)
 end
 
+local explore = {}
+
 --- If `progress(distinct, depth)` returns false, the search ends early.
-return function(given, progress)
+function explore.run(given, progress)
    arguments.is(given, "table", "explore takes its arguments by name, { protocol = \"paxos\" }, not a")
    arguments.is(progress, "function nil", "explore's progress is a function, not a")
    arguments.is(given.constraint, "function nil", "explore's constraint is a function of the nodes, not a")
    return search(arguments.with_protocol(given), progress, nil, 0)
 end
+
+--- For `quorate explore`: returns the report as JSON. The file has the arguments as JSON, in which the protocol, the
+--- constraint and each invariant is { file, name }.
+function explore.for_command(path)
+   local given = core.json_decode(assert(arguments.read_file(path)))
+   given.protocol = type(given.protocol) == "table" and owncode.load(given.protocol, "table") or given.protocol
+   given.invariants = owncode.load_functions(given.invariants, "invariants")
+   given.constraint = given.constraint and owncode.load(given.constraint, "function")
+   local report = assert(explore.run(given))
+   report.caveats = nil -- the core's report has them in its outcome
+   return report:to_json()
+end
+
+return explore

@@ -28,7 +28,7 @@ local quorate = {
    serve = remote.serve,
    campaign = campaign.run, run_file = campaign.run_file, bench = campaign.bench, compare = campaign.compare,
    sweep = sweep.run, curve = sweep.curve, load_sweep = sweep.load,
-   topology = require "quorate.topology", explore = require "quorate.explore",
+   topology = require "quorate.topology", explore = require "quorate.explore".run,
    program = require "quorate.program",
    server = require "quorate.server",
    replay = replays.replay, shrink = replays.shrink,

@@ -121,6 +121,7 @@ function machine.driver(given, by_hand)
    local count, driver = 0, { name = name, plain = plain, tracebacks = {}, watch = watch.new(constants) }
 
    local keepers = {} -- by the machines' numbers
+   driver.written = given
 
    function driver.create()
       local done, made = pcall(make, given)

@@ -446,6 +446,7 @@ local function propose(own, ticket, value)
 end
 
 local as_argument = setmetatable({}, { __mode = "k" }) -- the tables that were given as `byzantine`
+local written = setmetatable({}, { __mode = "k" }) -- the user's table, for each copy that has arguments added
 
 --- The protocol with these Byzantine nodes; without any, the protocol itself.
 function node.mixed(class, byzantine)
@@ -456,7 +457,7 @@ function node.mixed(class, byzantine)
       "byzantine needs a protocol of your own; the fault `lie` falsifies messages of a built-in protocol")
    validate(class)
    local mixed = setmetatable(arguments.copy(class), getmetatable(class))
-   mixed.byzantine, as_argument[byzantine] = byzantine, true
+   mixed.byzantine, as_argument[byzantine], written[mixed] = byzantine, true, written[class] or class
    return mixed
 end
 
@@ -478,7 +479,7 @@ function node.specified(class, named)
       "%s can be given only for a protocol of your own: a built-in protocol is judged by its checkers", any)
    validate(class)
    local copy = setmetatable(arguments.copy(class), getmetatable(class))
-   specification.given[copy] = given
+   specification.given[copy], written[copy] = given, written[class] or class
    return copy
 end
 
@@ -518,7 +519,7 @@ function node.driver(class, copied)
    local claims = specification.new(class, known)
    claims.given[#claims.given + 1] = as_argument[class.byzantine] and "byzantine" or nil -- an exported script needs it
    local driver = {
-      class = class, known = known, watch = watch.new(known), claims = claims,
+      class = class, written = written[class] or class, known = known, watch = watch.new(known), claims = claims,
       specification = claims.json,
       name = type(class.name) == "string" and class.name or "script",
       judged_by = judged_by(class),

@@ -95,6 +95,16 @@ function owncode.load(place, kind)
    return thing
 end
 
+--- The functions at these places by their names, or nil if there are no places.
+function owncode.load_functions(places, what)
+   local found = {}
+   for _, place in ipairs(places) do
+      arguments.need(not found[place.name], "two %s are called %s: give each a name of its own", what, place.name)
+      found[place.name] = owncode.load(place, "function")
+   end
+   return next(found) and found
+end
+
 --- The places of the claims that a protocol carries as arguments, or nil.
 local function places_of_claims(given)
    local places = {}

@@ -143,4 +143,16 @@ function project.files_with(name, thing)
    return paths
 end
 
+--- An expression that loads this table again, or nil.
+function project.expression_of(name, thing)
+   local path = project.files_with(name, thing)[1]
+   if not path then
+      return nil
+   end
+   local module = not returned[path] and project.module_of(path)
+   local whole = module and package.loaded[module] or returned[path]
+   local load = module and ("require(%q)"):format(module) or ("dofile(%q)"):format(path)
+   return rawequal(whole, thing) and load or ("%s[%q]"):format(load, name)
+end
+
 return project

@@ -118,6 +118,7 @@
 ---@field state fun(self, node: quorate.Node): any a copy of `self.state` of a custom protocol
 ---@field fork fun(self): quorate.Cluster a copy of a simulation
 ---@field play fun(self): true serves a page that steers the cluster until Ctrl-C; run the script with `quorate play`
+---@field script fun(self, named: { regression: boolean? }?): string?, string?, string? a script that repeats the run, or a regression test
 ---@field rollback fun(self, fork: quorate.Cluster): true returns to the state of a fork
 ---@field close fun(self) traces and histories stay valid
 

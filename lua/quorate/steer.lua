@@ -1,7 +1,8 @@
---- `c:play()`. Lua has no sockets, so `quorate play FILE.lua` serves the page. It sends each request as a line of
---- standard input, and an empty line after Ctrl-C. An answer is a line of standard output that has its mark.
+--- `c:script()` and `c:play()`. Lua has no sockets, so `quorate play FILE.lua` serves the page. Each request is a line
+--- of standard input, and Ctrl-C an empty line. An answer is a line of standard output that has its mark.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local project = require "quorate.project"
 
 local steer = {}
 
@@ -13,13 +14,33 @@ local function reply(line)
    io.stdout:write(mark, line, "\n"):flush()
 end
 
+local function ask(cluster, request)
+   return core.json_decode(cluster:_play(core.json_encode(request)))
+end
+
+local function open(cluster)
+   local driver = debug.getuservalue(cluster) or {}
+   return ask(cluster, {
+      ask = "open", language = "lua", arguments = driver.claims and driver.claims.given,
+      source = source or driver.written and project.expression_of(driver.name, driver.written),
+   })
+end
+
+function steer.script(cluster, named)
+   local regression = arguments.named(named, "script", "regression").regression and true or nil
+   local answer = open(cluster)
+   answer = answer.error and answer or ask(cluster, { ask = "script", regression = regression })
+   if answer.error then
+      return nil, answer.error, "unsupported"
+   end
+   return answer.script
+end
+
 function steer.play(cluster)
    arguments.need(mark, "this interpreter cannot serve the page, because Lua has no sockets: run `quorate play %s`",
       arg and arg[0] or "FILE.lua")
    has_played = true
-   local claims = (debug.getuservalue(cluster) or {}).claims or {}
-   local open = { ask = "open", language = "lua", source = source, arguments = claims.given }
-   local opened = core.json_decode(cluster:_play(core.json_encode(open)))
+   local opened = open(cluster)
    arguments.need(not opened.error, "%s", opened.error)
    reply ""
    for request in io.stdin:lines() do
@@ -33,7 +54,7 @@ end
 
 --- The file is a script that calls `c:play()`, or it returns a protocol.
 local function play_file(given)
-   local found = assert(require "quorate.project".loadfile(given.file))()
+   local found = assert(project.loadfile(given.file))()
    if has_played then
       return
    end

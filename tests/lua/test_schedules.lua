@@ -77,4 +77,25 @@ function TestSchedules.test_a_plan_with_triggers()
    lu.assertEquals(flying(c), { "2>1 vote", "2>1 x", "3>1 vote", "3>1 x-2" })
 end
 
+TestScript = {}
+
+function TestScript:test_a_script_repeats_the_run()
+   local c <close> = q.cluster { protocol = "paxos", seed = 3 }
+   assert(c:propose "a")
+   c:crash(2)
+   c:run(1)
+   local script = assert(c:script())
+   lu.assertStrContains(script, c.hash)
+   assert(load(script, "script", "t", setmetatable({ print = function() end }, { __index = _G })))()
+   lu.assertErrorMsgContains("there are: regression", c.script, c, { regresion = true })
+end
+
+function TestScript:test_a_regression_test_asks_for_the_code_that_no_file_returns()
+   local Idle = { name = "Idle", judged_by = "", on_start = function() end }
+   local c <close> = q.cluster { protocol = Idle, invariants = { never = function() return false end } }
+   local script = assert(c:script { regression = true })
+   lu.assertStrContains(script, "-- Define or import Idle here")
+   lu.assertStrContains(script, "-- Define invariants here")
+end
+
 os.exit(lu.LuaUnit.run(), true)

@@ -29,7 +29,7 @@ from quorate.cli.flags import (
     add_picture,
     option_values,
 )
-from quorate.cli.lua_runs import is_lua, lua_campaign, repeated
+from quorate.cli.lua_runs import is_lua, lua_campaign, lua_exploration, repeated
 from quorate.cli.output import EXIT, check_data, exit_code, saving, show, tell, typed, worded
 from quorate.cli.result_files import save_results, save_run, writing_results
 from quorate.errors import (
@@ -72,6 +72,10 @@ def campaign_arguments(sub: Parser) -> None:
     add_option(sub, "set a cluster option; if you give it several times, each seed picks one of the values")
 
 
+def _names_lua(*places: str) -> bool:
+    return any(split_place(one)[0].endswith(".lua") for one in places)
+
+
 def _python_campaign(
     arguments: argparse.Namespace, fields: dict[str, Any]
 ) -> tuple[campaigns.CampaignResult, bool]:
@@ -96,7 +100,7 @@ def campaign(arguments: argparse.Namespace) -> int:
     fields = {**flags.fields(arguments, "campaign"), "plan": plan, "save": arguments.save}
     fields["options"] = option_values(arguments.option) or None
     fields["workload"] = arguments.transactions and {"transactions": arguments.transactions}
-    in_lua = any(split_place(one)[0].endswith(".lua") for one in (arguments.protocol, *arguments.property))
+    in_lua = _names_lua(arguments.protocol, *arguments.property)
     result, interrupted = (lua_campaign if in_lua else _python_campaign)(arguments, fields)
     files = [one["file"] for one in [*result.report["violations"], *result.stuck] if "file" in one]
     missed = [name for name, seeds in result.sometimes.items() if not seeds]
@@ -134,7 +138,7 @@ def explore_arguments(sub: Parser) -> None:
         "protocol",
         metavar="P",
         help="the protocol to check: a built-in one that docs/guides/explore.md lists, or your class as "
-        "FILE.py[:CLASS] or MODULE:CLASS",
+        "FILE.py[:CLASS], MODULE:CLASS or FILE.lua",
     )
     sub.add_argument("proposals", metavar="VALUE", nargs="*", help="the values to propose; optional for raft")
     flags.add_fields(sub, "exploration")
@@ -167,13 +171,7 @@ def explore_arguments(sub: Parser) -> None:
     flags.add_strict(sub)
 
 
-def explore(arguments: argparse.Namespace) -> int:
-    """Tries every order within the bounds."""
-    options = {
-        **flags.fields(arguments, "exploration"),
-        "proposals": arguments.proposals,
-        "save": arguments.save,
-    }
+def _python_exploration(arguments: argparse.Namespace, options: dict[str, Any]) -> q.Exploration:
     protocol = arguments.protocol
     if arguments.invariant or flags.names_code(protocol):
         from quorate.cli.user_code import load_invariants
@@ -184,10 +182,21 @@ def explore(arguments: argparse.Namespace) -> int:
 
         file = "" if isinstance(protocol, str) else split_place(arguments.protocol)[0]
         options["constraint"] = load_function(arguments.constraint, file, "--constraint")
+    return q.explore(protocol, **options)
+
+
+def explore(arguments: argparse.Namespace) -> int:
+    """Tries every order within the bounds."""
+    options = {
+        **flags.fields(arguments, "exploration"),
+        "proposals": arguments.proposals,
+        "save": arguments.save,
+    }
     if arguments.client:
         options["clients"] = [operations.split(",") for operations in arguments.client]
+    in_lua = _names_lua(arguments.protocol, *arguments.invariant, arguments.constraint or "")
     try:
-        result = q.explore(protocol, **options)
+        result = (lua_exploration if in_lua else _python_exploration)(arguments, options)
     except KeyboardInterrupt as stop:
         if (so_far := getattr(stop, "result", None)) is not None:
             show(arguments, vars(so_far), so_far)

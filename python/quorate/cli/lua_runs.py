@@ -1,4 +1,4 @@
-"""Runs Lua for the command line: a script, or a campaign or saved run whose code is written in Lua."""
+"""Runs Lua for the command line: a script, or a campaign, search or saved run whose code is in Lua."""
 
 from __future__ import annotations
 
@@ -21,6 +21,7 @@ from quorate.errors import ArgumentError, FailedError
 
 if TYPE_CHECKING:
     from quorate._runs.campaigns import CampaignResult
+    from quorate._runs.exploration import Exploration
 
 _DIFFERS = 3  # the exit code of a first replay whose hash, its answer, is not that of the file
 
@@ -76,6 +77,7 @@ _WORK = {
    assert(c:check())
    return c.trace:html()""",
     "campaign": 'return require "quorate.campaign".for_command(run)',
+    "explore": 'return require "quorate.explore".for_command(run)',
     "plot": "return assert(assert(replay(run)):_plot(0, 0))",
     "shrink": "return assert(q.shrink(run, nil, { keep = more }))",
 }
@@ -118,30 +120,30 @@ def _failure(code: int, text: str) -> Exception:
 def _place(file: str, name: str) -> dict[str, str | None]:
     if not file.endswith(".lua"):
         raise ArgumentError(
-            f"{file} is not a Lua file, but other code of this campaign is in Lua: write the protocol and "
+            f"{file} is not a Lua file, but other code of this command is in Lua: write the protocol and "
             "its properties in one language"
         )
     checked_path(file)
     return {"file": file, "name": name or None}
 
 
-def lua_campaign(arguments: argparse.Namespace, fields: dict[str, Any]) -> tuple[CampaignResult, bool]:
-    """Runs the campaign in Lua. Returns the result, and whether Ctrl-C has ended the campaign."""
-    from quorate._runs.campaigns import CampaignResult, campaign_spec  # `quorate run` starts without it
+def _places(protocol: str, functions: list[str]) -> tuple[Any, list[Any]]:
+    """Where Lua finds a protocol, unless that is built in, and each of these [FILE:]FUNCTION."""
+    file, name = split_place(protocol)
+    parts = (one.rpartition(":") for one in functions)
+    places = [_place(path or file, function) for path, _, function in parts]
+    return _place(file, name) if names_code(protocol) else protocol, places
 
-    spec = campaign_spec(arguments.protocol, arguments.seeds, fields)
-    file, name = split_place(arguments.protocol)
-    if names_code(arguments.protocol):
-        spec["protocol"] = _place(file, name)
-    places = (one.rpartition(":") for one in arguments.property)
-    spec["properties"] = [_place(path or file, function) for path, _, function in places]
+
+def _report(what: str, spec: dict[str, Any], to_stderr: bool) -> tuple[dict[str, Any], bool]:
+    """Runs a "campaign" or an "explore" in Lua. Returns its report, and whether Ctrl-C has ended it."""
     with tempfile.TemporaryDirectory() as folder:
-        program, answer, given = (Path(folder, one) for one in ("again.lua", "answer", "campaign.json"))
-        program.write_text(_PROGRAM % _WORK["campaign"], encoding="utf-8", newline="\n")
+        program, answer, given = (Path(folder, one) for one in ("again.lua", "answer", "given.json"))
+        program.write_text(_PROGRAM % _WORK[what], encoding="utf-8", newline="\n")
         given.write_text(json.dumps(spec), encoding="utf-8", newline="\n")
         answer.touch()
         try:
-            code, interrupted = run_lua(program, [str(answer), str(given)], arguments.json)[0], False
+            code, interrupted = run_lua(program, [str(answer), str(given)], to_stderr)[0], False
         except KeyboardInterrupt:
             if not answer.read_bytes().rstrip().endswith(b"}"):
                 raise
@@ -149,8 +151,29 @@ def lua_campaign(arguments: argparse.Namespace, fields: dict[str, Any]) -> tuple
         text = answer.read_text(encoding="utf-8", errors="replace")
     if code or not text:
         raise _failure(code, text)
-    report = json.loads(text)
+    return json.loads(text), interrupted
+
+
+def lua_campaign(arguments: argparse.Namespace, fields: dict[str, Any]) -> tuple[CampaignResult, bool]:
+    """Runs the campaign in Lua. Returns the result, and whether Ctrl-C has ended the campaign."""
+    from quorate._runs.campaigns import CampaignResult, campaign_spec  # `quorate run` starts without it
+
+    spec = campaign_spec(arguments.protocol, arguments.seeds, fields)
+    spec["protocol"], spec["properties"] = _places(arguments.protocol, arguments.property)
+    report, interrupted = _report("campaign", spec, arguments.json)
     return CampaignResult.from_report({**report, "report": report, "_rows": memoryview(b"")}), interrupted
+
+
+def lua_exploration(arguments: argparse.Namespace, options: dict[str, Any]) -> Exploration:
+    """Runs the model checker in Lua."""
+    from quorate._runs.exploration import Exploration
+
+    spec = dict(options)
+    spec["protocol"], spec["invariants"] = _places(arguments.protocol, arguments.invariant)
+    if arguments.constraint:
+        [spec["constraint"]] = _places(arguments.protocol, [arguments.constraint])[1]
+    report = _report("explore", spec, arguments.json)[0]
+    return Exploration.from_report({"repeats_after": None, **report})  # a table of Lua has no null
 
 
 def run_lua(script: Path, arguments: list[str], to_stderr: bool) -> tuple[int, dict[str, Any]]:

@@ -25,8 +25,6 @@ def load_invariants(protocol: str, invariants: list[str]) -> tuple[Any, list[Any
     """The protocol and the invariants that a search's arguments name."""
     file = split_place(protocol)[0]
     own = names_code(protocol)
-    if file.endswith(".lua"):
-        raise ArgumentError(f"{file}: a protocol in Lua is searched by a script in Lua, with q.explore")
     kind = class_of(protocol) if own else protocol
     return kind, [load_function(one, file if own else "", "--invariant") for one in invariants]
 

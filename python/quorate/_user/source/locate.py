@@ -137,8 +137,8 @@ def class_of(where: str) -> type[Node]:
     path, name = split_place(where)
     if path.endswith(".lua"):
         raise ArgumentError(
-            f"{path}: this command takes no protocol in Lua; use `quorate campaign`, or q.grade, q.twice and "
-            'q.explore { protocol = dofile "FILE.lua", proposals = { "a" } } in a script in Lua'
+            f"{path}: this command takes no protocol in Lua; use `quorate campaign` or `quorate explore`, "
+            "or q.grade and q.twice in a script in Lua"
         )
     module = loaded(path)
     if (home := home_of(module)) and home.hash(module) != home.hash():
