@@ -168,7 +168,8 @@ static double figure(const json_t *figures, const char *group, const char *name)
     return value ? json_number_value(value) : NONE;
 }
 
-/* valid: 1 if all properties of the workload hold, 0 if one is violated. */
+/* valid: 1 if all properties of the workload hold, 0 if one is violated. Unlike the other measures, which read only
+ * what is new, this checks the whole history again at each call. */
 static void measure_workload(struct cluster *c, double values[MEASURES]) {
     struct verdicts v = {0};
     json_t *figures = cluster_workload(c) ? rpc_judge(c, CHECK_SECONDS, &v, &(const char *){NULL}) : NULL;

@@ -2,6 +2,7 @@
  *
  * A node that reports roles has them as its states, and its ballots, transactions and decisions are marks. Of any other
  * node, the latest of these is the state. With shards, a node has many roles at once, so its lane shows none.
+ * After a restart, a lane does not repeat what the node had decided before.
  *
  * The events come from the recorded trace. Before its first event, they come from the landmarks. */
 #include <inttypes.h>

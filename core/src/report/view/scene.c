@@ -158,7 +158,7 @@ static bool was_proposed(const struct view_run *run, const char *text) {
 }
 
 /* The kinds of a protocol's messages are numbered in a row, and take the hues in turn. Messages of clients and of failure
- * detectors belong to no protocol, and are grey. */
+ * detectors belong to no protocol, and are grey. A custom protocol's kinds are in the order of their first sends. */
 static void find_type(const struct scene *s, const qrt_event *e, struct scene_event *out) {
     if (out->sent != EXPLAIN_NONE) e = trace_at(s->trace, out->sent);
     if (e->kind == QRT_KIND_DROP) return; /* only its send has its kind */
