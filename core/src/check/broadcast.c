@@ -14,7 +14,9 @@
  * A node that has delivered these was checked for their causes then.
  *
  * Why one message for each pair of nodes suffices. While two nodes agree, they agree on the last message that both have
- * delivered. A node's new delivery comes after that message, so it must come after it at the other node too. */
+ * delivered. A node's new delivery comes after that message, so it must come after it at the other node too.
+ *
+ * A node's delivery of its own message is no evidence for fifo-order or causal-order. */
 #include <inttypes.h>
 #include <stdlib.h>
 

@@ -3,7 +3,14 @@
  *   a step of a node --> struct step_done --> aims_hit --> the engine begins the directive, at that node
  *
  * A directive names one moment or several. It waits for them in turn, and occurs once at each. What is rare is counted
- * within the run, so a run still depends on nothing but its seed and its plan. */
+ * within the run, so a run still depends on nothing but its seed and its plan.
+ *
+ * Until a node decides or commits anything, "first-decision" acts like "reply". A directive that hits the peer keeps
+ * waiting if the step has no peer. With "on", "peer" has this meaning even if a protocol has a role of that name.
+ *
+ * A triggered proposal goes to the node that had the moment, or to `node`, and its "count" needs no "for". In a
+ * register, an extra client writes the value, or runs the operation that it names. With an empty value, a client of
+ * the workload sends its next request. A named workload takes no triggered proposals. */
 #pragma once
 
 #include "fault/plan.h"

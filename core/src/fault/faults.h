@@ -8,7 +8,9 @@
  * act independently; of the skews (and slownesses) of a node the latest active one applies. A directive that fires
  * again replaces its earlier self, and a condition without an end replaces an earlier one without an end of the same
  * verb and selectors, so that a script's loss of 0 ends its loss of 0.1. Of a cut and a reconnection of one link the
- * later holds. A node stays down (paused) until the last crash (pause) with an end that hit it has ended. */
+ * later holds. A node stays down (paused) until the last crash (pause) with an end that hit it has ended.
+ *
+ * A skew that a campaign generates for a built-in protocol changes only the timers that are set afterwards. */
 #pragma once
 
 #include "fault/aim.h"

@@ -1,6 +1,8 @@
 /* The faults that never happened, in one run or in many: the one wording of verdicts, campaigns, sweeps and grades.
  *
- * A sum is a JSON object with an entry for each directive. It does not depend on the order in which runs are added. */
+ * A sum is a JSON object with an entry for each directive. It does not depend on the order in which runs are added.
+ *
+ * A resumed sweep reports only its new runs. */
 #pragma once
 
 #include <jansson.h>

@@ -1,7 +1,10 @@
 /* What became of each directive of the user's. The code that has an effect notes it here, and so does the code that finds
  * nothing to act on. Reports read only this record (cluster/json/directives.h). No hash or fingerprint depends on it.
  *
- * Drawn directives have no record: many are drawn in the hope that some hit. */
+ * Drawn directives have no record: many are drawn in the hope that some hit.
+ *
+ * If several faults cut a link, its dropped messages count for the one that began last. A live cluster counts a
+ * crash with `effect` as having happened while it still waits for its step. */
 #pragma once
 
 #include "fault/plan.h"

@@ -1,7 +1,11 @@
 /* Traps: faults that aim at messages. A lose, postpone or duplicate with the field "on" catches the next messages of a
  * kind as nodes send them. This file says which messages are caught; runtime/sim/kept.c does the rest.
  *
- * What a trap draws is keyed by the seed, its id and the message, so no other directive changes it. */
+ * What a trap draws is keyed by the seed, its id and the message, so no other directive changes it.
+ *
+ * A trap catches only messages on the links that it names, and never the copy that another trap has made. A copy
+ * arrives right at its release only with a spread of 0. For the release "again", a message from A to B counts as the
+ * answer to the last one that A received from B, and the new request must be sent on a link that is not cut. */
 #pragma once
 
 #include "fault/aim.h"

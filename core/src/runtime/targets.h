@@ -4,7 +4,12 @@
  * 2. A role means the members whose status shows it. If no node shows it, it may be a synonym (role_meant).
  * 3. Of several such nodes, a crash or a pause takes a random one, and any other fault the first. Nodes that are already
  *    under the same fault are skipped.
- * 4. Generated plans and earlier revisions know only which node leads, and take every other node for a follower. */
+ * 4. Generated plans and earlier revisions know only which node leads, and take every other node for a follower.
+ *
+ * So that older scripts keep their runs, a cluster's first immediate crash or pause of a role such as "middle" takes
+ * the lowest id. "follower" never means a witness, a master, a primary or a coordinator. "leader" is hit even if it
+ * is under the same fault, and a random isolation prefers a node that is not isolated. In atomic commit, a call uses
+ * the transaction that the status shows, even a finished one, and takes its first participant that is up. */
 #pragma once
 
 #include "fault/faults.h"

@@ -1,6 +1,9 @@
 """Runs the statements of a notebook, in the file that notebooks.py has made of it.
 
 A statement that fails, or that starts a run or a process, is skipped: it is one of the student's trials.
+
+A skipped statement's changes inside a list or a dict are not undone. An import of a forbidden module only
+fails its statement.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""The code of a hand-in: what kind each file is, what it imports, and how it is loaded."""
+"""The code of a hand-in: what kind each file is, what it imports, and how it is loaded.
+
+Although an exam replaces `time_limit` and `settle`, a handler still reads the student's own values.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,10 @@
 
 An interpreter with lua/quorate/hosted.lua has the nodes. Each handler of the class here is passed to it, and
 the calls of the core that the handler makes come back. Frames are plain data after four bytes of length.
+
+Fields arrive without metatables, and only with keys that are strings or integers. `math.huge` becomes the
+largest float, and a function or a cycle a string such as "<function>". The file's own specification, `model`
+and `byzantine` count only in Lua's `q.grade`.
 """
 
 from __future__ import annotations

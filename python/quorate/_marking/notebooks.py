@@ -1,4 +1,9 @@
-"""Reads the cells of a notebook as IPython does, and writes them as Python files. cells.py runs them."""
+"""Reads the cells of a notebook as IPython does, and writes them as Python files. cells.py runs them.
+
+`%%writefile` takes effect before any cell runs. `%run helper.py` means `from helper import *`, so the name
+must have no spaces. A cell with a syntax error is skipped whole. Cells count from 1, with text cells, but the
+lines of a traceback are those of the Python file.
+"""
 
 from __future__ import annotations
 

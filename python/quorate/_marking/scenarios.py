@@ -1,4 +1,7 @@
-"""Plays the scripted scenarios of an exam. Each is recorded as a run, which can be shrunk and repeated."""
+"""Plays the scripted scenarios of an exam. Each is recorded as a run, which can be shrunk and repeated.
+
+If the exam lists several values for an option, a scenario's runs take them in turn.
+"""
 
 from __future__ import annotations
 

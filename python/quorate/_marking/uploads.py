@@ -8,6 +8,10 @@
    all notebooks, and zips until the file to mark is found. The grade names what stays packed.
 3. Which file. One list of preferences decides (`_best`). A tie is refused: that student gets the reason, and
    the others are marked.
+
+A folder that may be one student's or a class's counts as a class with --marks, and as one student's with only
+--gradescope. A file of Canvas gives a name such as doejane_4711, and one of Moodle Jane Doe_4711; anonymized
+downloads work too.
 """
 
 from __future__ import annotations

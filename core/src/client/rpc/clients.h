@@ -6,7 +6,10 @@
  * has one request under way, and takes the reply from any node. After the recovery, a final read goes to every node.
  * Before that, servers that had faults get single requests, until one has changed something.
  *
- * The workload test has no requests. It only keeps the times, and is done after the recovery. */
+ * The workload test has no requests. It only keeps the times, and is done after the recovery.
+ *
+ * The final polls of kafka read each log from its start, until three in a row bring nothing new. In the audit, the
+ * client asks the next node after three failed reads of a key. */
 #pragma once
 
 #include "client/rpc/requests.h"

@@ -6,7 +6,11 @@
  *
  *   p0a1b2c3dself.state
  *   o00000000self.database
- *   #fields 0000002b */
+ *   #fields 0000002b
+ *
+ * A name is printed up to its first zero byte. If a qrt_exact has only `check`, that returns the inventory. The
+ * kinds p, q and i are always needed; o, u, r and d if qrt_reply_purpose is not 0; w and v if it has
+ * QRT_SAVE_COMPARED; c and b likewise, but in `check`. */
 #pragma once
 
 #include "base/bytes.h"

@@ -1,5 +1,9 @@
 /* Answers of writes whose meaning depends on the other answers in the same text. True may mean "found" or only "done",
- * 0 may be a count or a code for success, and nil may mean "no" or come from a call that returns nothing. */
+ * 0 may be a count or a code for success, and nil may mean "no" or come from a call that returns nothing.
+ *
+ * A delete's answer is its `found`, its result, or the value at its end. True and 1 mean "found" only if some delete
+ * returns false or 0; otherwise only `found` is checked. Answers are ambiguous, and not checked, if a put returns 0
+ * or a false `found`, or if a delete returns neither a truth value nor a word of success. */
 #pragma once
 
 #include "record/history/events.h"

@@ -7,7 +7,9 @@
  * base/csv.h reads the cells. Unless the separator is a comma, a number may have a decimal comma.
  *
  * A table does not say what is text. Keys are numbers where all of them are, as a program prints numbers: 1.10 and 007
- * are text, and then so is every other key. The same holds for what is written, expected and returned, together. */
+ * are text, and then so is every other key. The same holds for what is written, expected and returned, together.
+ *
+ * NA is nil, except in the column of keys. */
 #pragma once
 
 #include "base/bytes.h"

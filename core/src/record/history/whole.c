@@ -5,7 +5,9 @@
  *
  * Each becomes the two events that Jepsen would write, and the times alone are their order (order.c). What a read
  * returned is under result or value. A column whose name could mean an answer or an outcome means outcomes when it has
- * nothing else. Otherwise it has values, and a failure in it is refused. An operation without an end, or with an unknown outcome, may take effect at any time. */
+ * nothing else. Otherwise it has values, and a failure in it is refused. An operation without an end, or with an unknown outcome, may take effect at any time.
+ *
+ * A value of "" or 0 in the Input of a read is ignored, because Go writes these for unused fields. */
 #include "base/hash.h"
 #include "base/memory.h"
 #include "record/history/answers.h"

@@ -45,6 +45,12 @@ static void print_outcome(struct sheet *s, const json_t *request) {
     print_value(outcome_join(request), 0, s->out);
 }
 
+/* Most kinds take the JSON report of their name. "comparison": a list of reports of qrt_compare. "faults",
+ * "leaders": these lists of qrt_cluster_plot. "measure": gives the label of an axis. "node", "property",
+ * "violation": an entry of a status, a check, a campaign. "moves": the arcs that move between two rings, each with
+ * "source", "target" and "share". "options": of qrt_options. "operations": of qrt_history_summary. "marks",
+ * "marks-csv", "gradescope": of qrt_marks. "feedback": a grade. "balance-picture": a balance, and gives SVG.
+ * "outcome": {"parts": [reports]}. */
 static const struct {
     const char *kind;
     report_writer *write;

@@ -1,5 +1,7 @@
 /* Schedules that a user writes by hand: which timer a step means, and the calls that take such steps.
- * order.c carries the steps out. */
+ * order.c carries the steps out.
+ *
+ * After a call of `hold`, restarts, resumptions and proposals also wait until the node's writes are durable. */
 #pragma once
 
 #include "runtime/sim/sim.h"

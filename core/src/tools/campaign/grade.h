@@ -17,7 +17,11 @@
  * decide. If one of these two has points, a seed without such an instance has done no work.
  *
  * The first seed that exceeds its time limit ends the grade with no points, because other submissions are waiting. So
- * does the seed at which all failed calls together, such as endless loops, have taken that time. */
+ * does the seed at which all failed calls together, such as endless loops, have taken that time.
+ *
+ * A seed that stops early counts for a property of the run's end, such as broadcast-validity, only if that already
+ * holds or the nodes have nothing left to do. If no seed has done work, progress and the scenarios earn nothing
+ * either. Handlers may sleep or block for ten times their limit of CPU time. */
 #pragma once
 
 #include <jansson.h>

@@ -4,6 +4,9 @@ Each node models a separate machine. In one process, however, all nodes see the 
 its module and its closures. If one of them changes, a seed runs again, and every node gets a private copy of
 the code that reaches it. If the trace, the answers, the states or the verdicts differ, the nodes shared
 something. A constant, a counter for debugging, or a cache of a pure function makes no difference.
+
+A variable goes unnoticed if it first changes after `_STEPS_FOLLOWED` steps, and has its first value again at
+the end.
 """
 
 from __future__ import annotations
