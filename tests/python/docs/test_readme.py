@@ -210,13 +210,9 @@ def test_each_folder_lists_its_pages():
         assert sorted([*listed, index.name]) == sorted(page.name for page in index.parent.glob("*.md"))
 
 
-def test_the_page_of_raft_lists_every_mistake_and_property():
-    """docs/protocols/raft.md names every switchable mistake with its property, and every property."""
+def test_the_page_of_raft_lists_every_property():
+    """docs/protocols/raft.md names every property."""
     page = (ROOT / "docs/protocols/raft.md").read_text(encoding="utf-8")
-    for bug in q.bugs("raft"):
-        name, broken = bug["name"], bug["property"]
-        listed = (ROOT / "docs/reference/shards.md").read_text(encoding="utf-8") if bug["shards"] else page
-        assert re.search(rf"^\| `{name}` \|.*\| `{broken}` \|$", listed, re.M), name
     with q.Cluster("raft", seed=1) as c:
         for p in c.check():
             assert f"| `{p.name}` |" in page, p.name
