@@ -19,7 +19,8 @@ static qrt_status advise(const struct protocol *protocol, uint16_t members, stru
     const char *who = members > 1 ? protocol->name : "a single node";
     const char *why = members > 1 ? "does not tolerate a lost disk" : "has no peers to fetch it from";
     return error_set(e, QRT_ECORRUPT,
-                     "%s; nothing was changed or repaired, because %s %s; restore an undamaged copy of this folder",
+                     "%s; nothing was changed or repaired, because %s %s; restore an undamaged copy of this folder "
+                     "only if it is up to date, because an older copy lacks acknowledged writes",
                      said.text, who, why);
 }
 

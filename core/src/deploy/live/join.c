@@ -538,8 +538,8 @@ static qrt_status mark_stale(struct live *l, const char *why, struct error *e) {
     const struct deploy_config *c = deploy_of(l)->config;
     if (!p->model->crash_wipes && !runtime_is_witness(&l->config, c->self))
         return error_set(e, QRT_EDENIED,
-                         "%.160s/n%u: %s; %s does not tolerate a lost disk, so this node cannot catch up: restore the "
-                         "newest copy of the folder",
+                         "%.160s/n%u: %s; %s does not tolerate a lost disk, so this node cannot catch up: start it on "
+                         "the folder that it used last, and never on an older copy",
                          c->data, deploy_own(c), why, p->name);
     log_line(l->log, LOG_WARN, deploy_of(l)->self, "%s: it catches up before it votes", why);
     return store_mark(n->host.store, why, &n->start, e);
