@@ -1,5 +1,7 @@
 /* The share of time in which members were up and could serve, counted from events. Every run measures it, whichever
- * checkers are active. */
+ * checkers are active.
+ *
+ * A chain counts as available while its head and all its other servers are up. */
 #pragma once
 
 #include "check/check.h"

@@ -1,4 +1,7 @@
-/* Statistics of the checker of a versioned store, as of now. */
+/* Statistics of the checker of a versioned store, as of now.
+ *
+ * A value that returns after its deletion, as a late duplicate or through lost disks, is reported and violates nothing.
+ * A duplicate that no quorum acknowledged, and that has since disappeared, is not reported. */
 #pragma once
 
 #include "check/check.h"

@@ -4,7 +4,9 @@
  * Invariants
  *  1. The first value that is read of a key stays, and the commit compares it. A write of the key hides it.
  *  2. The steps of the commit are the reads and then the writes, each in the order of their keys' first use.
- *  3. A deletion ends a key's binding to a lock. So where keys can be bound, a later put does not hide it. */
+ *  3. A deletion ends a key's binding to a lock. So where keys can be bound, a later put does not hide it.
+ *
+ * With shards, the next attempt follows without a pause. */
 #pragma once
 
 #include "components/machine/tree.h"

@@ -9,7 +9,9 @@
  * LOCK, and waits with WAIT_FREE.
  *
  * A parked request is sent again every few retry_ns. That needs a confirmed read, so the client leaves a node that is
- * down or cut off as it does with any other request. */
+ * down or cut off as it does with any other request.
+ *
+ * At its timeout, a client whose LOCK is in flight still waits for the answer, for up to ten times retry_ns. */
 #pragma once
 
 #include "client/holds.h"

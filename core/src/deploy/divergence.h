@@ -23,7 +23,11 @@
  *     replaced, or the peer is removed.
  *  6. A node whose data is in doubt takes no part, and its peers ignore its answers. The doubt is durable, because the
  *     evidence of 3 is lost when the peer restarts.
- *  7. Data that no peer contradicts takes part, even if no peer vouches for it. */
+ *  7. Data that no peer contradicts takes part, even if no peer vouches for it.
+ *
+ * A lineage proves nothing if its file was lost, if the node or a snapshot's sender failed just after an election or a
+ * catch-up, if the last 128 terms do not reach back to the copy, or if its leaders named no reigns (releases up to
+ * 0.9.0, and protocols other than Raft and Multi-Paxos). */
 #pragma once
 
 #include "deploy/join_rules.h"

@@ -1,7 +1,9 @@
 /* Builds a new cluster from the data of an old one. This is needed when a majority is lost permanently, or to change a
  * fixed option (the number of nodes, the quorum). Every new node starts with a copy of one old node's log, so that no
  * node can be elected without it. The new cluster has a different name, so it ignores any remaining nodes of the old
- * one. */
+ * one.
+ *
+ * A folder from before the rebuild is refused if a node starts on it with the new cluster file. */
 #pragma once
 
 #include "deploy/deploy.h"

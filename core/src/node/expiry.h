@@ -1,5 +1,7 @@
 /* Locks that expire, the nodes' side. See expiry.c. An instance whose lock table is closed has NULL, which expiry_free,
- * expiry_clone and expiry_fold take. */
+ * expiry_clone and expiry_fold take.
+ *
+ * Snapshots do not store the owners of locks, so the owner of a loaded lock is unknown until its next renewal. */
 #pragma once
 
 #include "components/machine/lock_table.h"

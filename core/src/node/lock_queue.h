@@ -1,4 +1,7 @@
-/* The clients that wait for locks, in order of arrival. See lock_queue.c. */
+/* The clients that wait for locks, in order of arrival. See lock_queue.c.
+ *
+ * A waiter that is silent keeps its place for ten times client_retry. The last holder and new clients join at the
+ * end. */
 #pragma once
 
 #include "components/machine/lock_table.h"

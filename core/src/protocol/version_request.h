@@ -3,7 +3,11 @@
  *
  *   u8 VERSION_REQUEST_MARK | u8 operation | key | value | context as text        each string: u32 size, bytes
  *
- * The answer to every operation is a list of such strings: the key's context, and then its values. */
+ * The answer to every operation is a list of such strings: the key's context, and then its values.
+ *
+ * In C, the context is the `expected` of qrt_client_submit. As text it lists actors and their counters, such as
+ * "n1.b522362082be:3". An actor costs 16 bytes in every copy of the key, and about 20 in that text. A plain proposal
+ * writes the key "proposal". */
 #pragma once
 
 #include "base/bytes.h"

@@ -1,4 +1,7 @@
-/* What all runtimes do for their clients: carry out effects, accept frames, and answer operations. */
+/* What all runtimes do for their clients: carry out effects, accept frames, and answer operations.
+ *
+ * After CLIENTS_CLOSED_KEPT clients have been closed, new clients reuse their ids. They get another owner, such as
+ * "c2.2", and so inherit no locks. */
 #pragma once
 
 #include "runtime/runtime.h"

@@ -14,7 +14,10 @@
  * With the policy `ask`, the user is asked first, about one node at a time. The repairer does not block while it
  * waits for the answer.
  *
- * The repairer of a sharded cluster follows the rules of runtime/replace_replicas.h instead. */
+ * The repairer of a sharded cluster follows the rules of runtime/replace_replicas.h instead.
+ *
+ * The trace's repair event names the leader and the entry. Its `link` has a bit for each node that did not hear the
+ * repaired node, from bit 0 for node 1. */
 #pragma once
 
 #include "components/detect/diagnose.h"

@@ -1,4 +1,7 @@
-"""Transactions of a client over several keys. The core keeps the state of each attempt."""
+"""Transactions of a client over several keys. The core keeps the state of each attempt.
+
+A transaction that is used again after its block begins a new attempt, which includes the reads in between.
+"""
 
 from __future__ import annotations
 

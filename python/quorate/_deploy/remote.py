@@ -1,4 +1,12 @@
-"""Connects to a deployed cluster, whose nodes an operator has started. Also makes keys, and runs a node."""
+"""Connects to a deployed cluster, whose nodes an operator has started. Also makes keys, and runs a node.
+
+Closing a shared connection ends the calls of other threads; an unanswered write raises UnknownOutcome. So may
+the first write after the cluster was restored or formatted under the same name. Threads that share one client
+wait for each other, but get BusyError while it waits for a key or a lock; tasks get BusyError at once.
+
+``history().dropped`` counts the operations beyond the latest 8 MiB. The history's verdict is then unknown,
+and a load's latencies cover only the operations that are left.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,11 @@
 /* Whether the operations of a key-value store are strictly serializable, by a search for their order (Wing and Gong
  * 1993, with Lowe's memoisation of states). It knows transactions, scans, deletions of a prefix and bound keys. Values
  * may repeat, and keys may be deleted or appended to. It can take exponential time, so it is for histories that
- * transactions_check cannot judge. Every key is absent at first. */
+ * transactions_check cannot judge. Every key is absent at first.
+ *
+ * A bound key must stay until a release begins or the holder's ttl runs out. It must be gone once a client knows that
+ * the lock has ended: a release has returned, the token was refused, or the lock was granted again. A transaction may
+ * always conflict. */
 #pragma once
 
 #include "check/transactions/candidates.h"

@@ -2,7 +2,9 @@
  *
  * Each has a share of the slots. It asks one group after another which of these are moving, and carries each such move
  * to its end. If a group is silent, the moves that can do without it are cancelled, and the others wait for the next
- * round. So a lost group does not hold up the moves between other groups. */
+ * round. So a lost group does not hold up the moves between other groups.
+ *
+ * Their ids start at c32759. A move whose first step was in no log is forgotten. */
 #include "client/roles/mover.h"
 #include "protocol/message.h"
 

@@ -5,7 +5,10 @@
  * client had met that transaction's lock. So node/shard/txn_client.h gives the transaction some time, and then ends it as
  * its coordinator decides.
  *
- * `seen` maps each group to the index that it had applied at the last visit. */
+ * `seen` maps each group to the index that it had applied at the last visit.
+ *
+ * It starts with the first transaction, or when the cluster opens a folder with data, and visits each group about every
+ * ten retry_ns. */
 #include "client/roles/role.h"
 #include "node/shard/txn_commands.h"
 #include "protocol/message.h"

@@ -1,5 +1,7 @@
 /* The roles of clients of a versioned store (protocol/version_request.h). A client with a workload keeps the context
- * of each key in `seen`, and sends it with its next request for that key. */
+ * of each key in `seen`, and sends it with its next request for that key.
+ *
+ * The history has the latest value of each read. */
 #include "client/roles/role.h"
 #include "protocol/message.h"
 #include "protocol/version_request.h"

@@ -16,7 +16,10 @@
  * a protocol sets one timer, and a meter finds every change of opinion exactly, without sampling.
  *
  * Before its first arrival a detector has no opinion (suspicion 0). To suspect a peer that is never heard, observe one
- * arrival when you begin to watch it. */
+ * arrival when you begin to watch it.
+ *
+ * Sources: phi follows Hayashibara and others 2004; nfd-s and nfd-e, Chen, Toueg and Aguilera 2002; bertier, Bertier,
+ * Marin and Sens 2002. */
 #pragma once
 
 #include <stdbool.h>

@@ -3,7 +3,10 @@
  *
  * A node that no peer hears is dead or fully partitioned. No report could tell the two apart, so they are one finding.
  * The remaining symptoms are attributed to as few causes as possible: a node that hears no peer, a node whose messages
- * all come late, groups that do not hear each other, single links, each with its direction. */
+ * all come late, groups that do not hear each other, single links, each with its direction.
+ *
+ * A cluster's printed diagnosis also names the latest false suspicion that has ended. That comes from the last 100,000
+ * events of the trace, so a connection to standalone nodes lacks it. */
 #pragma once
 
 #include <stdbool.h>

@@ -8,7 +8,9 @@
  *  2. Until then, and while the node differs from a peer, a stop takes no snapshot. So the old code can still replay
  *     the log.
  *
- * Only the main thread uses a struct audit, except in audit_log_replay. */
+ * Only the main thread uses a struct audit, except in audit_log_replay.
+ *
+ * A missing or damaged `digest` skips the check, and earlier releases ignore the file. */
 #pragma once
 
 #include "deploy/live/node.h"

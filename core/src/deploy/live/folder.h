@@ -1,4 +1,7 @@
-/* Formats and opens the data folder of a node by hand. If opening is refused, nothing changes. */
+/* Formats and opens the data folder of a node by hand. If opening is refused, nothing changes.
+ *
+ * If the folder or its files are removed while the node runs, the node creates them again within a second, and logs
+ * that. */
 #pragma once
 
 #include "deploy/member.h"

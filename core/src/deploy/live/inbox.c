@@ -2,7 +2,9 @@
  *
  * Each lane has its own limit, and a tick serves only the messages that are already waiting. So clients cannot keep the
  * node from hearing its peers. A peer's message or a poll that finds its lane full is dropped, because the next one
- * follows soon. */
+ * follows soon.
+ *
+ * The lanes hold 256 requests, 256 messages of peers, and 4,096 polls. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>

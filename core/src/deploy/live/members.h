@@ -1,6 +1,9 @@
 /* Membership changes of running nodes by hand. The log defines the members, and the addresses of added members. Each
  * node adopts a change when its host applies it, stores it in its folder, and passes it to peers with an older
- * roster. */
+ * roster.
+ *
+ * Without a leader, `quorate member list` shows the membership as the reachable nodes know it. A removed node that
+ * stays down until its slot is reused has its key refused. */
 #pragma once
 
 #include "deploy/live/node.h"

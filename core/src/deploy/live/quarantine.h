@@ -4,7 +4,9 @@
  * (deploy/lineage_file.h). Earlier releases ignore an array that they do not know. Their own provenance is taken from
  * their answers, as far as these have it.
  *
- * The file `doubted` in the data directory lists the peers that have contradicted the data, while it is in doubt. */
+ * The file `doubted` in the data directory lists the peers that have contradicted the data, while it is in doubt.
+ *
+ * A node does not start if that file is damaged. */
 #pragma once
 
 #include "deploy/join_rules.h"

@@ -2,7 +2,9 @@
  *
  * TERM and INT stop the node, HUP makes it reload, and PIPE does nothing. Each also reaches the host's handler, except
  * INT while the node runs on the main thread. There the call's return answers Ctrl-C, and an interpreter's handler
- * would turn that return into an error. */
+ * would turn that return into an error.
+ *
+ * With a user's machine, a second TERM or INT ends the process, because that code may never return. */
 #pragma once
 
 #include <stdbool.h>

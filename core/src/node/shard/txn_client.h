@@ -1,6 +1,9 @@
 /* The client's side of transactions (node/shard/txn_commands.h). It sends the steps of the client's own transaction, and
  * the steps that end another transaction whose lock is in the way. It sends one request at a time, each for one
- * slot. */
+ * slot.
+ *
+ * A client that meets a lock waits for a quarter to a half of retry_ns before it asks for an abort. Its trace events
+ * have the transaction's number as `index`, and the try as `term`. */
 #pragma once
 
 #include "components/machine/tree.h"

@@ -17,7 +17,10 @@
  *     first value that it receives as its estimate.
  *  3. A node recovers from message loss by repeating its own message: a node that has passed that phase answers with
  *     its own message of that phase, and a node that knows the decision answers with the decision. Nothing else is
- *     answered. */
+ *     answered.
+ *
+ * The inspected field `rounds`, divided by `decided`, is the mean number of rounds since the node started. The note of
+ * a coin toss has the round, the instance, and in `link` the number of values to choose from. */
 #include <inttypes.h>
 #include <stdlib.h>
 

@@ -2,7 +2,10 @@
  *
  *   chain.c   a server: its log, what it forwards, commits and answers; the interface table
  *   master.c  the master: the chain's members and their order
- *   view.c    status, inspect, fingerprint, invariants */
+ *   view.c    status, inspect, fingerprint, invariants
+ *
+ * An acknowledgement that is lost with a server is made up for by the next one, or resent after twice failure_timeout.
+ * Until then, a head with max_pending open writes refuses more. */
 #pragma once
 
 #include "protocol/shared/flow.h"

@@ -11,7 +11,11 @@
  * The last server that holds every acknowledged update stays in the chain even if it crashes. The others wait for it to
  * come back with its disk.
  *
- * A record: u8 CHAIN_RECORD_ORDER, u64 version, u64 epoch, u64 named, u16 count, (u16 slot, u8 whole)*. */
+ * A record: u8 CHAIN_RECORD_ORDER, u64 version, u64 epoch, u64 named, u16 count, (u16 slot, u8 whole)*.
+ *
+ * If the master has stopped too, as when a data directory is opened again, any server of the last chain can take the
+ * place of that server. In the trace, the events of a removed or added server have the chain's version as `index`, and
+ * as `term` the version in which its head became the head. */
 #include "protocol/chain_replication/chain.h"
 
 static uint16_t id_of(const struct chain *c, int slot) {

@@ -12,7 +12,10 @@
  *
  * Leadership transfer. The leader takes no proposals until all entries are chosen, and a voter that answers now has the
  * whole log. Then it steps down, and tells that voter to begin a ballot. After an election timeout without such a voter
- * it continues to lead. */
+ * it continues to lead.
+ *
+ * Campaigns with changes aim 30 % of their seeds at a node that misses several changes, and then reaches a majority of
+ * its outdated configuration. */
 #include "protocol/multi_paxos/multi_paxos.h"
 
 /* ---- which configuration is in force ---- */

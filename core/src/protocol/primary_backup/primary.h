@@ -7,7 +7,10 @@
  *   view.c        status, inspect, fingerprint, invariants
  *
  * All state here is volatile. What must survive a crash is in the records (primary.c). Only contact_mono,
- * silence.since, heard_mono, won_mono and now hold absolute times, and fingerprints leave them out. */
+ * silence.since, heard_mono, won_mono and now hold absolute times, and fingerprints leave them out.
+ *
+ * In the trace, the events of a granted view and of a removed or added backup have the view's version as `index`, and
+ * its epoch as `term`. */
 #pragma once
 
 #include "protocol/protocol.h"

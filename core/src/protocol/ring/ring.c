@@ -12,7 +12,9 @@
  * Safety needs that delay bound. Then there are never two leaders. A winner's id has passed every live node. The old
  * leader stepped down as it passed, and a winner with a lower id gives up when a higher id passes. The winner leads
  * only once its ELECTED message has returned. Without the bound, parts of the ring form separate rings, and two nodes
- * can lead. */
+ * can lead.
+ *
+ * In the best case, an election that all nodes begin at once takes 3n - 1 messages. */
 #include "protocol/draw.h"
 #include "protocol/shared/election.h"
 #include "protocol/shared/faces.h"

@@ -16,7 +16,10 @@
  *                           and participants do not force the decision. Option `manager` names the node that decides;
  *                           0: the node that received the transaction
  *
- * A transaction's manager follows from its number and the options, so no message needs to name it. */
+ * A transaction's manager follows from its number and the options, so no message needs to name it.
+ *
+ * Each prepare lists the coordinator's finished transactions, which the participants then forget. A coordinator that
+ * takes part itself forces nothing more, because its decision record is also its vote. */
 #pragma once
 
 #include "protocol/shared/commit.h"

@@ -8,7 +8,10 @@
  *
  * A read with a context ends as soon as its answers cover the context. They never will where a tombstone was collected
  * or disks were lost, so it also ends when all nodes have answered. Hints move to replicas and not back: asked in this
- * order, no write is missed. */
+ * order, no write is missed.
+ *
+ * A client waits only for its quorum, so a hint may appear later, after peer_timeout. A coordinator with more than 200
+ * open requests leaves the remaining copies to anti-entropy. */
 #include "protocol/versions/versions.h"
 
 #define TICKS_SILENT 2 /* of half a peer_timeout each */

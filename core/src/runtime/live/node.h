@@ -1,4 +1,6 @@
-/* A live node: a host, the thread that steps it, and its published state. */
+/* A live node: a host, the thread that steps it, and its published state.
+ *
+ * A standalone node that a fault has paused keeps up to 256 messages or 32 MiB, and drops further ones. */
 #pragma once
 
 #include "node/clock.h"

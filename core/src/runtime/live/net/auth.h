@@ -1,4 +1,7 @@
-/* Admits only the keys of this run to an inbox, checked at every handshake. guard.h limits how much they may send. */
+/* Admits only the keys of this run to an inbox, checked at every handshake. guard.h limits how much they may send.
+ *
+ * A connection that has sent nothing has no known key yet. So the removal of a key also closes the silent connections
+ * from the same address or process, and their clients reconnect. */
 #pragma once
 
 #include <zmq.h>

@@ -1,4 +1,7 @@
-/* Resolves the host name in a peer's endpoint. */
+/* Resolves the host name in a peer's endpoint.
+ *
+ * Host names are case-insensitive. An interface's name, as in tcp://eth0:7001, stands for its first ADDRESSES_MAX
+ * addresses. */
 #pragma once
 
 #include "runtime/live/net/net.h"
