@@ -1,7 +1,6 @@
 /* Finds where a plan exceeds a protocol's fault model: the broken assumption that may explain a violation.
  *
- * A run's delays are held against floodset's `bound`, half of reply_timeout, or half of phase_timeout. A simulated run
- * finds late messages only if its whole trace is recorded. */
+ * A simulated run finds late messages only if its whole trace is recorded. */
 #pragma once
 
 #include "fault/plan.h"

@@ -26,8 +26,8 @@
  *  7. Data that no peer contradicts takes part, even if no peer vouches for it.
  *
  * A lineage proves nothing if its file was lost, if the node or a snapshot's sender failed just after an election or a
- * catch-up, if the last 128 terms do not reach back to the copy, or if its leaders named no reigns (releases up to
- * 0.9.0, and protocols other than Raft and Multi-Paxos). */
+ * catch-up, if its reigns do not reach back to the copy, or if its leaders named no reigns, as in releases up to 0.9.0
+ * and in protocols that repair no lost disk. */
 #pragma once
 
 #include "deploy/join_rules.h"
