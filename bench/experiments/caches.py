@@ -1,4 +1,4 @@
-"""The load that caches put on their leader, beside the closed form that docs/reference/reads.md derives.
+"""The load that caches put on their leader, beside the closed form that docs/reference/keys.md derives.
 
 ``python bench/experiments/caches.py [OPERATIONS]`` (default: 100,000 a row). All runs are simulated.
 """

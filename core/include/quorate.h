@@ -325,7 +325,7 @@ QRT_API qrt_status qrt_client_read_raw(qrt_cluster *c, uint16_t client, const ch
 QRT_API qrt_status qrt_client_transact(qrt_cluster *c, uint16_t client, const qrt_command *steps, size_t count,
                                        bool again, uint64_t *ticket);
 
-/* One attempt of a transaction that reads keys before it decides what to write (docs/reference/transactions.md). It
+/* One attempt of a transaction that reads keys before it decides what to write (docs/reference/keys.md). It
  * collects the steps. Threads may share it. */
 typedef struct qrt_attempt qrt_attempt;
 /* Makes the first attempt, which the caller frees. Conflicts are retried until the cluster's time until_ns.

@@ -541,7 +541,7 @@ class Client(Operations, ClientSlips, Finalized):
         return self._finish(checked_wait(timeout), self._submit("add", _integer, b"", str(int(delta))))
 
     def transaction(self, timeout: Seconds | None = None) -> KeyTransaction:
-        """Begins a transaction that reads and writes keys atomically (docs/reference/transactions.md).
+        """Begins a transaction that reads and writes keys atomically (docs/reference/keys.md).
 
         Args:
             timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.

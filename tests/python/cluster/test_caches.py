@@ -1,4 +1,4 @@
-"""Caches under leases (docs/reference/reads.md): each rule, the load, the clocks, and what is refused."""
+"""Caches under leases (docs/reference/keys.md): each rule, the load, the clocks, and what is refused."""
 
 import runpy
 

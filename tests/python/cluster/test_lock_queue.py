@@ -1,4 +1,4 @@
-"""The order and the cost of waiting for a lock, and what an early end leaves (docs/reference/locks.md)."""
+"""The order and the cost of waiting for a lock, and what an early end leaves (docs/reference/keys.md)."""
 
 import asyncio
 import inspect

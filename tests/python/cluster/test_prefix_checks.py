@@ -1,4 +1,4 @@
-"""The checks of prefixes, bound keys and transactions without shards (docs/reference/locks.md#checks)."""
+"""The checks of prefixes, bound keys and transactions without shards (docs/reference/keys.md#checks)."""
 
 import asyncio
 import json

@@ -1,4 +1,4 @@
-"""Prefixes, and keys that are bound to locks (docs/reference/locks.md)."""
+"""Prefixes, and keys that are bound to locks (docs/reference/keys.md)."""
 
 import asyncio
 import itertools

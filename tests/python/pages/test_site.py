@@ -37,8 +37,8 @@ TERMS = {
     "failure detector": "guides/detectors reference/detectors",
     "consistent hashing": "guides/placement",
     "sharding": "guides/shards reference/shards",
-    "stale read": "guides/reads reference/reads",
-    "fencing token": "guides/locks reference/locks",
+    "stale read": "guides/reads reference/keys",
+    "fencing token": "guides/locks reference/keys",
     "membership change": "guides/operate protocols/raft reference/deployment",
     "rolling upgrade": "guides/operate reference/stored-formats",
 }
