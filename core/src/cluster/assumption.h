@@ -1,4 +1,6 @@
-/* Finds where a plan exceeds a protocol's fault model: the broken assumption that may explain a violation. */
+/* Finds where a plan exceeds a protocol's fault model: the broken assumption that may explain a violation.
+ *
+ * A simulated run finds late messages only if its whole trace is recorded. */
 #pragma once
 
 #include "fault/plan.h"
