@@ -293,8 +293,8 @@ function TestRestored:test_a_campaign_shows_both_answers_after_a_restore()
    function Tickets.snapshot() return "" end
    function Tickets.restore() end
    local found = assert(q.campaign {
-      seeds = 50, machine = Tickets, workload = { commands = { "draw" } }, events = 2000, snapshot_threshold = 10,
-      fail_fast = true,
+      seeds = 50, machine = Tickets, workload = { commands = { "draw" } }, events = 2000,
+      options = { snapshot_threshold = 10 }, fail_fast = true,
    })
    lu.assertStrMatches(found.violations[1].text, '.*after one was restored.*"draw".*"ticket%-%d+".*"ticket%-%d+".*')
 end
