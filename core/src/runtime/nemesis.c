@@ -128,11 +128,11 @@ struct service_fault { /* such as kill-worker */
 
 static struct service_fault read_service_fault(const struct rpc_options *o, const char *word) {
     struct service_fault f = {0};
-    for (; *o->node_names && f.kind < KINDS; f.kind++) {
+    for (; *o->node_names && f.kind < KINDS; f.kind++) { /* KILL comes first, so a service may be named all-worker */
         const char *rest = word;
         if (!skip_kind(&rest, f.kind) || !text_skip(&rest, "-") || text_lists("leader follower", rest)) continue;
         f.first = rpc_nodes_named(o->node_names, FAULT_NODES_MAX, rest, &f.count);
-        break;
+        if (f.first) break;
     }
     return f;
 }
@@ -151,7 +151,8 @@ static void redirect(struct directive *d, uint16_t node) {
         d->target = FAULT_NODE;
 }
 
-/* Generates the faults as for any node, and gives each to a random replica. */
+/* Generates the faults as for any node, and gives each to a random replica. With KILL_ALL, the other replicas get a
+ * copy, which waits for the same crash point. */
 static qrt_status add_service_faults(struct plan *plan, struct service_fault f, const struct rpc_options *o,
                                      uint16_t nodes, uint64_t seed, struct error *e) {
     uint64_t own_seed = random_keyed(seed, f.first, f.count);
@@ -166,9 +167,11 @@ static qrt_status add_service_faults(struct plan *plan, struct service_fault f, 
     buffer_printf(&text, "]");
     qrt_status s = plan_parse(&faults, bytes_of(text.data, text.size), nodes, e);
     for (size_t i = 0; i < faults.count; i++) {
-        redirect(&faults.directives[i], (uint16_t)(f.first + random_below(&r, f.count)));
-        faults.directives[i].id = 0;
-        plan_add(plan, &faults.directives[i]);
+        struct directive *d = &faults.directives[i];
+        redirect(d, (uint16_t)(f.first + random_below(&r, f.count)));
+        d->id = 0;
+        if (f.kind != KILL_ALL) plan_add(plan, d);
+        for (d->node = f.first; f.kind == KILL_ALL && d->node < f.first + f.count; d->node++) plan_add(plan, d);
     }
     plan_free(&faults);
     buffer_free(&text);

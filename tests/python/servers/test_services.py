@@ -173,6 +173,22 @@ def test_the_nemesis_keeps_to_its_services():
 
 
 @slow
+def test_kill_all_takes_a_service():
+    def crashes(services):
+        result = run("sleep 9", services, nemesis="kill-all-worker", nemesis_interval=1, time_limit=9)
+        at = {}
+        for fault in result.workload["faults"]:
+            at.setdefault(fault["start"], []).append(fault["says"])
+        return {tuple(sorted(says)) for says in at.values()}, "right after" in str(result)
+
+    both = {("crash worker-1", "crash worker-2")}
+    writer = {**IDLE, "command": "while sleep 0.1; do echo >> {folder}/log; done", "replicas": 2}
+    assert crashes({"db": IDLE, "worker": {**IDLE, "replicas": 2}}) == (both, False)
+    assert crashes({"db": IDLE, "worker": writer}) == (both, True)
+    assert crashes({"all-worker": IDLE, "worker": IDLE})[0] == {("crash all-worker",)}
+
+
+@slow
 def test_only_the_service_with_a_leader_has_followers():
     services = {"app": {**IDLE, "replicas": 3}, "db": {**IDLE, "replicas": 2, "leader": "echo db-2"}}
     result = run("for i in 1 2 3 4; do quorate-fault crash follower for=1; sleep 2; done", services)
