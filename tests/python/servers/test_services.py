@@ -313,6 +313,19 @@ def test_a_replay_injects_the_fault_once():
 
 
 @slow
+def test_lua_kills_all_replicas():
+    run_lua("""
+        local q = require "quorate"
+        local idle = { command = "sleep 99", replicas = 2 }
+        local server = q.server { services = { web = idle, db = idle }, test = "sleep 2" }
+        local c <close> = q.cluster { server, nemesis = "kill-all-db", time_limit = 2 }
+        c:load()
+        local a, b = table.unpack(c:check().workload.faults)
+        assert(a.says == "crash db-1" and b.says == "crash db-2" and a.start == b.start)
+    """)
+
+
+@slow
 def test_lua_defines_services():
     run_lua(f"""
         local q = require "quorate"
