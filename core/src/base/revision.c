@@ -75,6 +75,10 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_POLICY_AFTER_LEAK] = 6,
     [BEHAVIOUR_NO_TEST_PASSED] = 6,
     [BEHAVIOUR_EARLY_ENDS] = 6,
+
+    [BEHAVIOUR_LAST_CLOSE] = 7,
+    [BEHAVIOUR_ROUNDED_COMMITS] = 7,
+    [BEHAVIOUR_DROPS_CACHE] = 7,
 };
 /* clang-format on */
 

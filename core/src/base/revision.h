@@ -42,6 +42,9 @@ enum behaviour {
     BEHAVIOUR_CRASH_POINTS,       /* a fault can follow each call that changes a file */
     BEHAVIOUR_WRITE_BACK,         /* old changes become durable without a sync */
     BEHAVIOUR_STANDSTILL_ENDS,    /* a run ends if a program takes steps while no time passes */
+    BEHAVIOUR_LAST_CLOSE,         /* ext4 begins to write a rewritten file when an open file ends, not a descriptor */
+    BEHAVIOUR_ROUNDED_COMMITS,    /* the journal's timer is rounded up, so a commit may take 6 s */
+    BEHAVIOUR_DROPS_CACHE,        /* POSIX_FADV_DONTNEED removes the data that a failed sync has dropped */
 
     /* Servers. */
     BEHAVIOUR_FULL_NETWORK,         /* UDP, fast retransmit, and a host's own interfaces */

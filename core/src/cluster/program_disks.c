@@ -52,7 +52,8 @@ static struct node_disk *make(const struct runtime_config *c, uint16_t node) {
         protocol_server(c->protocol) ? program_folder(c->protocol) : NULL,
         revision_has(o->rpc.revision, BEHAVIOUR_MAPPED_WRITES_LOST),
         revision_has(o->rpc.revision, BEHAVIOUR_HOLES_NEED_ROOM),
-        revision_has(o->rpc.revision, BEHAVIOUR_ROOM_IN_BLOCKS)});
+        revision_has(o->rpc.revision, BEHAVIOUR_ROOM_IN_BLOCKS),
+        revision_has(o->rpc.revision, BEHAVIOUR_ROUNDED_COMMITS)});
     const struct server *server = protocol_server(c->protocol);
     bool tests = node == QRT_CLIENT + 1 && o->rpc.workload == RPC_TEST;
     const char *home = server && tests ? server->common.folder : program_folder(c->protocol);

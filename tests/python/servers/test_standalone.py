@@ -48,6 +48,24 @@ with q.connect("standalone/raft.toml") as cluster:
         time.sleep(0.05)
 """
 
+FAILED_SYNC = """
+import time
+import quorate as q
+
+services = q.Services()
+with q.connect("standalone/raft.toml") as cluster:
+    cluster.put("x", "1")
+    node = next(one.node for one in cluster.status().nodes if one.node != cluster.status().leader)
+    services.wear(node, eio="sync", for_=0.5)
+    cluster.put("y", "2" * 9000)  # the node's sync fails, so it exits and is restarted
+    time.sleep(4)
+    cluster.put("z", "3" * 9000)  # it writes to other blocks
+    time.sleep(1)
+    services.crash(node, disk="lost")
+    services.restart(node)
+    time.sleep(3)
+"""
+
 
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 @pytest.mark.parametrize(("faults", "seed"), RUNS[: int(os.environ.get("QUORATE_STANDALONE_SEEDS", "1"))])
@@ -67,6 +85,20 @@ def test_a_repair_fails_the_run():
         result = c.check()
     assert result.verdicts["no-exception"] == "violated"
     assert "formatted again" in result["no-exception"].text
+
+
+def test_a_node_trusts_no_cached_data_after_a_failed_sync(tmp_path):
+    """It drops the cache before it reads its log. Revision 6 ignores that, so the log gets a hole."""
+    (tmp_path / "fail.py").write_text(FAILED_SYNC, "utf-8")
+
+    def check(**options):
+        server = q.Server(RECIPE, test=f"python3 {tmp_path}/fail.py", check="true")
+        with q.Cluster(server, nodes=3, seed=1, files="private", recovery=0.1, **options) as c:
+            c.load()
+            return c.check()
+
+    check().assert_ok()
+    assert "damaged" in check(revision=6)["no-exception"].text
 
 
 def output(test, tmp_path):

@@ -205,9 +205,13 @@ void backing_unalias(struct backing *b) {
     b->alias = NULL;
 }
 
+bool backing_has(const struct node_disk *d, const char *real) {
+    return d->backing.path && text_skip(&real, d->backing.path);
+}
+
 struct opening backing_opening(struct node_disk *d, const char *real) {
     struct inode *inode = inode_at(d, real);
-    const char *dot = inode && d->backing.path && text_skip(&real, d->backing.path) ? strchr(real, '.') : NULL;
+    const char *dot = inode && backing_has(d, real) ? strchr(real + strlen(d->backing.path), '.') : NULL;
     return (struct opening){inode, dot ? strtoull(dot + 1, NULL, 10) : 0};
 }
 

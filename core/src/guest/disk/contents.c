@@ -5,7 +5,7 @@
  * is old or new. A size may arrive without its data, so appended sectors may be zeros; but not with ext4 in revision 2.
  *
  * A sync that fails drops its data, as Linux marks such pages clean: the program still reads them, but no later sync saves
- * them unless their block is written again. */
+ * them unless their block is written again. If the program evicts such a page, it reads what the disk has. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -70,7 +70,7 @@ static int64_t cost_of(const struct undo *u) {
 static void stamp_undo(struct node_disk *d, const struct inode *file, struct undo *u) {
     u->tick = ++d->ticks;
     u->time = file->shadow && u->kind == UNDO_SECTOR ? file->compared : file->written;
-    u->durable = u->time + DIRTY_MAX_NS;
+    u->durable = u->time + DIRTY_MAX_NS + commit_max_ns(d);
 }
 
 /* Without a tick, it is a new change. */
@@ -208,7 +208,7 @@ void contents_flush(struct node_disk *d, struct inode *file) {
     contents_notice(d, file);
     if (!file->delayed || !file->undo_count) return;
     struct undo *last = &file->undos[file->undo_count - 1]; /* it takes the earlier ones along */
-    last->durable = least(last->durable, disk_time(d) + COMMIT_NS);
+    last->durable = least(last->durable, disk_time(d) + commit_max_ns(d));
     lookup_free(&file->saved);
 }
 
@@ -265,6 +265,22 @@ static void begin_change(struct node_disk *d, struct inode *file) {
 static void put(struct node_disk *d, const struct inode *file, const uint8_t *bytes, int64_t from, int64_t to) {
     backing_check(d,
                   file_write_at(backing_file(d, file), bytes ? bytes : ZEROS, (uint64_t)(to - from), (uint64_t)from));
+}
+
+/* As in mm/fadvise.c, only whole pages go, or the last one if the range ends with the file. The undos stay, because a
+ * power cut may undo a later truncation. */
+void contents_evict(struct node_disk *d, struct inode *file, int64_t from, int64_t to) {
+    int64_t limit = INT64_MAX; /* later truncations have removed the bytes from here on */
+    contents_notice(d, file);
+    mapped_compare(d, file, 0, INT64_MAX);
+    mapped_end(file);
+    for (size_t i = file->undo_count; i-- > 0;) {
+        const struct undo *u = &file->undos[i];
+        int64_t page = u->from - u->from % BLOCK_BYTES, end = least(u->to, limit);
+        bool covered = from <= page && (page + BLOCK_BYTES <= to || to == file->size);
+        if (u->kind == UNDO_RESIZE) limit = least(limit, u->to);
+        if (u->kind == UNDO_SECTOR && u->dropped && covered && u->from < end) put(d, file, u->bytes, u->from, end);
+    }
 }
 
 int contents_own(struct node_disk *d, struct inode *file) {
@@ -517,5 +533,5 @@ void contents_cut(struct node_disk *d, struct inode *file, struct cut *cut) {
     if (r.truncation && file->links) cut_note(d, cut, file, 0, "truncation", r.truncation->time);
     set_space(d, file, file->space);
     contents_forget(d, file);
-    file->mapped = file->emptied = false;
+    file->mapped = file->emptied = file->rewritten = false;
 }

@@ -49,7 +49,8 @@ struct node_disk_config {
     const char *home; /* of a server: its directory, which no mark hides. NULL: marks hide nothing */
     bool shadows;     /* mapped files have a shadow copy. Else a power cut takes nothing from them */
     bool holes_need_room;
-    bool counts_blocks; /* see room.c. Else a full disk refuses whole writes, and all new names */
+    bool counts_blocks;  /* see room.c. Else a full disk refuses whole writes, and all new names */
+    bool rounds_commits; /* see write_back.c */
 };
 
 struct disk_loss { /* what one power cut took from one file */

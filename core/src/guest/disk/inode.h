@@ -14,9 +14,8 @@
 #define BLOCK_BYTES 4096
 #define DISK_CAPACITY (INT64_C(4) << 30)
 #define UNDO_MAX (INT64_C(128) << 20) /* bytes that the undo logs may hold; then the disk syncs by itself */
-#define COMMIT_NS (5 * QRT_SECOND)    /* see write_back.c */
-#define FLUSHER_NS (5 * QRT_SECOND)
-#define DIRTY_MAX_NS (30 * QRT_SECOND + FLUSHER_NS + COMMIT_NS)
+#define FLUSHER_NS (5 * QRT_SECOND)   /* see write_back.c */
+#define DIRTY_MAX_NS (30 * QRT_SECOND + FLUSHER_NS)
 #define SHARED_MEMORY "/dev/shm"
 #define BACKING_PREFIX "quorate-disk-"
 
@@ -83,7 +82,9 @@ struct inode {
     bool has_dropped; /* its undo log may have sectors that a failed sync has dropped */
     bool delayed;     /* some of them have no place on the disk yet */
     bool appended;    /* since the write-back has last looked at its size */
-    bool emptied;     /* by a truncation, and not closed since */
+    bool emptied;     /* by a truncation, and not closed since. It counts only before BEHAVIOUR_LAST_CLOSE */
+    bool rewritten;   /* it was truncated to size 0, and no opening of it has ended since */
+    bool open;        /* false: it certainly has no opening */
     int64_t written;  /* the disk_time of its last change */
 
     struct block_set taken, freed; /* room.c: its allocated blocks; those that a power cut may give back to it */
@@ -183,6 +184,9 @@ static inline int64_t least(int64_t a, int64_t b) {
 static inline int64_t disk_time(const struct node_disk *d) {
     return d->clock ? *d->clock : 0;
 }
+static inline int64_t commit_max_ns(const struct node_disk *d) {
+    return (d->config.rounds_commits ? 6 : 5) * QRT_SECOND;
+}
 static inline bool disk_writes_back(const struct node_disk *d) {
     return d->clock && d->config.journaled;
 }
@@ -260,6 +264,8 @@ uint64_t contents_entry_at(const struct inode *file, int64_t time); /* as names_
 void contents_write_back(struct node_disk *d, struct inode *file);
 void contents_flush(struct node_disk *d, struct inode *file); /* its write-back begins now */
 void contents_drop(struct node_disk *d, struct inode *file, struct sync failed);
+/* The dropped data in the pages [from, to) becomes what the disk has. No process maps the file. */
+void contents_evict(struct node_disk *d, struct inode *file, int64_t from, int64_t to);
 void contents_forget(struct node_disk *d, struct inode *file); /* its undo log and its shadow, so all is durable */
 void contents_cut(struct node_disk *d, struct inode *file, struct cut *cut);
 static inline bool inode_has_contents(const struct inode *inode) {
@@ -297,6 +303,7 @@ void backing_remove(struct node_disk *d, const struct inode *inode);
 /* Gives the file a second real path with the number of an opening, until backing_unalias. NULL: that is impossible. */
 const char *backing_alias(struct node_disk *d, const struct inode *file, size_t opening);
 void backing_unalias(struct backing *b);
+bool backing_has(const struct node_disk *d, const char *real);         /* the path is in the folder */
 struct opening backing_opening(struct node_disk *d, const char *real); /* real: its path, as /proc shows it */
 /* A file with this text and without a name on the disk. It replaces the previous one. */
 int backing_scratch(struct node_disk *d, struct bytes text, char real[DISK_PATH_MAX]);

@@ -1,7 +1,8 @@
 /* What Linux makes durable without a sync, at the latest time that its defaults allow. Each change has a time stamp, and
  * no timer runs: we catch up before anything could be lost.
  *
- *   names, truncations   the journal commits within 5 s                       admin-guide/ext4.rst, commit
+ *   names, truncations   the journal commits after 5 s                        admin-guide/ext4.rst, commit
+ *                        Its timer is rounded up to a second, so within 6 s   fs/jbd2/transaction.c, kernel/time/timer.c
  *   data                 expires after 30 s, and the flusher wakes every 5 s  admin-guide/sysctl/vm.rst, mm/page-writeback.c
  *                        A commit then saves its size and its blocks          ext4.rst, delalloc
  *   a replaced file      is written at once, so it needs only that commit     ext4.rst, auto_da_alloc
@@ -15,7 +16,7 @@ void write_back_data(struct node_disk *d) {
 
 void write_back_journal(struct node_disk *d) {
     if (!disk_writes_back(d)) return;
-    int64_t old = disk_time(d) - COMMIT_NS;
+    int64_t old = disk_time(d) - commit_max_ns(d);
     ext4_commit(d, names_entry_at(d, old));
     for (size_t i = 0; i < d->inode_count; i++) ext4_commit(d, contents_entry_at(d->inodes[i], old));
 }

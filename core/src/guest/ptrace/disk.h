@@ -5,6 +5,7 @@
  *   disk_names.c    calls that open files, or change names and attributes
  *   disk_status.c   calls that ask about files and folders
  *   disk_writes.c   writes and syncs
+ *   openings.c      when an open file ends
  *   crash_points.c  the calls after which a fault may come
  *   procfs.c        what /proc and sysinfo say of the machine
  *
@@ -16,6 +17,8 @@
 #include "guest/ptrace/tracer.h"
 
 #ifdef PROGRAM_TRACING
+#include <stdio.h>
+
 #define AHEAD INT64_MIN /* in place of a result: the call goes ahead */
 
 /* A stopped call. One with a path has the form of its newest variant: `open` is `openat`. */
@@ -76,6 +79,13 @@ file_handler on_open, on_execute, on_other_path, on_mkdir, on_mknod, on_symlink,
 file_handler on_stat, on_statx, on_statfs, on_access, on_readlink, on_getcwd, on_list;
 /* disk_writes.c */
 file_handler on_file_write, on_truncate, on_allocate, on_map, on_sync, on_map_sync;
+FILE *mappings_open(pid_t id); /* its /proc/ID/maps; may be NULL */
+/* openings.c */
+void opening_begin(const struct file_call *c, struct inode *file);     /* the call will open it */
+int file_truncate(struct tracer *p, struct inode *file, int64_t size); /* as contents_resize */
+bool file_is_mapped(const struct tracer *p, struct inode *file);
+/* Of its process. /proc shows no descriptors or memory under the id of a thread that has ended. */
+bool thread_is_first_alive(const struct tracer *p, size_t i);
 /* crash_points.c */
 void crash_point_of_change(const struct file_call *c, file_handler *handler); /* which has succeeded */
 void crash_point_of_sync(const struct tracer *p, const struct inode *synced); /* NULL: the whole disk */

@@ -33,13 +33,15 @@ static void note_inherited(struct node_disk *d, struct inode *file) {
     if (!inode_stat(d, file, &s) && s.st_size && !strstr(path, ".pyc")) d->account.inherited = mem_string(path);
 }
 
-static int prepare_writing(struct node_disk *d, struct inode *inode, int flags) {
+static int prepare_writing(struct tracer *p, struct inode *inode, int flags, bool created) {
+    struct node_disk *d = p->disk;
     if (S_ISDIR(inode->mode)) return -EISDIR;
     if (flags & O_DIRECTORY) return -ENOTDIR;
     if (!S_ISREG(inode->mode) || inode->gone) return 0;
     note_inherited(d, inode);
     int error = contents_own(d, inode);
-    return error || !(flags & O_TRUNC) ? error : contents_resize(d, inode, 0);
+    if (error || !(flags & O_TRUNC)) return error;
+    return created ? contents_resize(d, inode, 0) : file_truncate(p, inode, 0);
 }
 
 static int64_t open_stand_in(struct file_call *c, struct inode *folder) {
@@ -72,9 +74,10 @@ int64_t on_open(struct file_call *c) {
     if (error == AHEAD && !writes) return figures_open(c, at.outside);
     if (!error && !(flags & O_TRUNC)) at.inode->seen = true;
     bool created = c->disk->journal.last != last_entry;
-    if (!error && writes) error = prepare_writing(c->disk, at.inode, flags);
+    if (!error && writes) error = prepare_writing(c->tracer, at.inode, flags, created);
     if (error) return error;
     if (created) at.inode->emptied = false; /* Linux does not truncate a new file */
+    if (!(flags & O_PATH)) opening_begin(c, at.inode);
     if (S_ISDIR(at.inode->mode) && !at.inode->own) return open_stand_in(c, at.inode);
     if (at.inode->own && !creat) ahead_argument(c->thread, c->rest, (uint64_t)(flags & ~(O_EXCL | O_DIRECT)));
     if (inode_has_contents(at.inode) && revision_has(c->tracer->revision, BEHAVIOUR_ERRSEQ))

@@ -86,7 +86,7 @@ struct shared_mapping {
     struct opening opening;
 };
 
-static FILE *mappings_open(pid_t id) {
+FILE *mappings_open(pid_t id) {
     char path[64];
     text_format(path, sizeof path, "/proc/%d/maps", id);
     return fopen(path, "re");
@@ -146,6 +146,18 @@ int64_t on_map_sync(struct file_call *c) {
     return AHEAD;
 }
 
+/* POSIX_FADV_DONTNEED. Linux keeps the pages that a process has mapped; we then keep the whole file. */
+void on_drop_cache(struct tracer *p, struct thread *t) {
+    int fd = (int)argument(t, 0);
+    int64_t from = (int64_t)argument(t, 1), size = (int64_t)argument(t, 2);
+    struct inode *file = thread_opening(p->disk, t, fd).inode;
+    if (!file || !file->has_dropped || !inode_has_contents(file) || inode_is_in_memory(file)) return;
+    if (from < 0 || size < 0 || call_opened(&(struct file_call){p, t}, fd).flags & O_PATH) return;
+    if (file_is_mapped(p, file)) return;
+    contents_evict(p->disk, file, from, size && size <= INT64_MAX - from ? from + size : INT64_MAX);
+    if (p->disk->failed.status) p->ended = p->disk->failed;
+}
+
 /* ---- writes ---- */
 
 /* The node's file that the call's descriptor may write. NULL: the call is the kernel's alone. */
@@ -155,6 +167,7 @@ static struct inode *written_file(const struct file_call *c, struct opened *how)
         call_of(c->thread) != SYS_ftruncate && !room_left(c->disk, inode))
         gap_note(c->disk, GAP_REMOVED, inode);
     if (!inode || !inode_has_contents(inode)) return NULL;
+    openings_check(c->tracer, inode);
     *how = call_opened(c, c->folder);
     return how->flags & O_ACCMODE ? inode : NULL;
 }
@@ -233,7 +246,7 @@ int64_t on_file_write(struct file_call *c) {
     if (fits < wanted) shorten_write(c->tracer, t, (uint64_t)fits);
     t->sync = (struct sync){file, .data_only = (how.flags & O_SYNC) != O_SYNC};
     t->sync_fd = c->folder;
-    if (known) known->written = file;
+    if (known && !revision_has(c->tracer->revision, BEHAVIOUR_LAST_CLOSE)) known->written = file;
     c->tracer->worked = true;
     if (how.flags & O_DSYNC) ahead_then(t, sync_written);
     c->tracer->next = t; /* no sync may come between the undo and its write */
@@ -245,13 +258,13 @@ int64_t on_truncate(struct file_call *c) {
     struct place at;
     if (c->path < 0) {
         struct inode *file = written_file(c, &(struct opened){0});
-        return file ? contents_resize(c->disk, file, size) : AHEAD;
+        return file ? file_truncate(c->tracer, file, size) : AHEAD;
     }
     int64_t error = call_file(c, &at);
     if (error) return error;
     if (!S_ISREG(at.inode->mode)) return S_ISDIR(at.inode->mode) ? -EISDIR : -EINVAL;
     error = at.inode->gone ? AHEAD : contents_own(c->disk, at.inode);
-    return error ? error : contents_resize(c->disk, at.inode, size);
+    return error ? error : file_truncate(c->tracer, at.inode, size);
 }
 
 int64_t on_allocate(struct file_call *c) {

@@ -232,6 +232,8 @@ static const struct {
     {SYS_sendmmsg, on_socket_data, FEATURE_SOCKETS}, {SYS_sendfile, on_socket_data, FEATURE_SOCKETS},
     {SYS_recvmmsg, on_socket_data, FEATURE_NETWORK}, {SYS_ioctl, on_unread_size, FEATURE_NETWORK, {1, FIONREAD}},
     {SYS_ioctl, on_interface_request, FEATURE_NETWORK, {1, INTERFACE_REQUESTS, 0xff}},
+    /* the disk, besides disk_calls.c */
+    {SYS_fadvise64, on_drop_cache, FEATURE_CACHE, {3, POSIX_FADV_DONTNEED}},
     /* System V objects */
     {SYS_shmget, on_ipc_get, FEATURE_REVISED}, {SYS_semget, on_ipc_get, FEATURE_REVISED},
     {SYS_msgget, on_ipc_get, FEATURE_REVISED}, {SYS_shmctl, on_ipc_control, FEATURE_REVISED},

@@ -89,6 +89,8 @@ static void stop(void *tracer) {
     mappings_note_unfollowed(p);
     if (p->first.pid) spawned_kill(&p->first);
     threads_end(p);
+    openings_check(p, NULL);
+    buffer_free(&p->held);
     ipc_end(p);
     bridges_free(p);
     clock_close(p);
@@ -103,6 +105,7 @@ static unsigned features_of(const struct child_config *config) {
     unsigned features = 0;
     if (revision_has(config->revision, BEHAVIOUR_EXACT_SYSTEM_CALLS)) features |= FEATURE_REVISED;
     if (config->disk) features |= FEATURE_DISK;
+    if (config->disk && revision_has(config->revision, BEHAVIOUR_DROPS_CACHE)) features |= FEATURE_CACHE;
     if (config->tcp) features |= FEATURE_SOCKETS;
     if (config->tcp && revision_has(config->revision, BEHAVIOUR_FULL_NETWORK)) features |= FEATURE_NETWORK;
     return features;
@@ -254,6 +257,7 @@ static bool step(void *tracer, int64_t mono, int64_t wall, int64_t *due, struct 
         more |= pipes_feed(p->pipes);
         more |= bridges_move(p);
     } while (waits && more && !p->ended.status);
+    openings_check(p, NULL);
     if (p->disk) syncs_list_awaited(p);
     *due = next_step(p, waits);
     if (p->ending) terminate_find_missed(p);

@@ -73,6 +73,7 @@ enum feature {
     FEATURE_REVISED = 1, /* a later revision than the first */
     FEATURE_DISK = 2,    /* its own disk */
     FEATURE_SOCKETS = 4,
+    FEATURE_CACHE = 128,   /* with a disk: it can drop the cached pages of a file */
     FEATURE_NETWORK = 256, /* with sockets, from the third revision on: UDP, and its own interfaces and /proc/net */
     /* A process gains these while it runs, and its children inherit them. */
     FEATURE_KNOWS_IDS = 8,   /* so a path in /proc may have one */
@@ -115,7 +116,7 @@ struct file { /* a descriptor of the program */
     bool can_block; /* the kernel has once let a read of it wait */
     bool spare;     /* see spare_fds.c */
     uint64_t inode;
-    struct inode *written; /* the node's file that it has written; may be NULL */
+    struct inode *written; /* before BEHAVIOUR_LAST_CLOSE: the node's file that it has written; may be NULL */
     bool missed_error;     /* a sync of that file has failed, and this descriptor has not yet reported that */
 };
 
@@ -252,6 +253,7 @@ struct tracer {
     struct thread *next;    /* its call must be made before any other thread runs; may be NULL */
     struct buffer lent;     /* what its memory had where that call's path is */
     uint64_t lent_at;
+    struct buffer held; /* see openings.c */
 
     struct thread **threads; /* in the order of their creation */
     size_t thread_count, thread_capacity;
@@ -495,6 +497,10 @@ void syncs_expire(struct tracer *p);             /* ends those whose time has co
 void syncs_list_awaited(const struct tracer *p); /* in its disk, for a crash before the next step */
 bool syncs_are_awaited(const struct tracer *p);
 void mappings_note_unfollowed(const struct tracer *p); /* those that mprotect, which does not stop, has made writable */
+void on_drop_cache(struct tracer *p, struct thread *t);
+
+/* openings.c */
+void openings_check(struct tracer *p, const struct inode *file); /* finds those that have ended. NULL: after a step */
 
 /* watchdog.c */
 int64_t watchdog_look(void *tracer);
