@@ -267,12 +267,50 @@ static void test_a_cut_leaves_exactly_the_allowed_names(void **state) {
     }
 }
 
+/* ---- idle mappings ---- */
+
+static uint64_t given_faults(void *faults) {
+    return *(uint64_t *)faults;
+}
+
+static bool never_resident(void *context, const struct inode *file) {
+    (void)context, (void)file;
+    return false;
+}
+
+/* A comparison is skipped only if the kernel counts page faults, and has counted none. */
+static void test_a_mapping_is_compared_unless_the_kernel_shows_it_idle(void **state) {
+    static const struct {
+        uint64_t before, after;
+        size_t found;
+    } cases[] = {{0, 0, 1}, {7, 0, 1}, {7, 8, 1}, {7, 7, 0}};
+    const struct page_reports pages = {given_faults, never_resident};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct node_disk *d = disk_of(1, false);
+        struct inode *file = find(d, PATHS[0]).inode;
+        int64_t now = 0;
+        uint64_t faults = cases[i].before;
+        node_disk_clock(d, &now);
+        for (int64_t block = 0; block < 300; block++) write_run(d, file, block * BLOCK_BYTES, 1, 1);
+        node_disk_sync(d);
+        mapped_begin(d, file);
+        for (; now < 4 * FLUSHER_NS; now += FLUSHER_NS) write_back_advance(d, &pages, &faults);
+        store_run(d, file, 0, 1, 2);
+        faults = cases[i].after;
+        write_back_advance(d, &pages, &faults);
+        assert_int_equal(file->undo_count, cases[i].found);
+        node_disk_free(d);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         slow(cmocka_unit_test(test_a_cut_mixes_the_versions_since_the_sync)),
         cmocka_unit_test(test_every_allowed_mix_happens),
         cmocka_unit_test(test_the_undo_log_is_bounded),
         slow(cmocka_unit_test(test_a_cut_leaves_exactly_the_allowed_names)),
+        cmocka_unit_test(test_a_mapping_is_compared_unless_the_kernel_shows_it_idle),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,8 @@
 """A power cut keeps what Linux has written back by then. The times are those of the kernel's source."""
 
+import re
+from pathlib import Path
+
 import pytest
 import quorate as q
 from program_support import virtual
@@ -172,3 +175,43 @@ def test_dropping_the_cache_shows_what_a_failed_sync_has_lost(code, pages, optio
     failing = {"at": 11, "for": 2, "do": "wear", "node": 1, "eio": "sync"}
     after_a_cut(tmp_path, python(tmp_path, FAILED_SYNC.format(code)), 5, failing, **options)
     assert f"pages: {pages}\n" in (tmp_path / "n0.log").read_text("utf-8")
+
+
+IDLE = """
+f = open('f', O_RDWR); write(f, b'o' * (2**21 + 9)); fsync(f)
+m = mmap.mmap(f, 0)
+r, w = pipe(); write(w, b'n')
+{}
+for _ in range(60): time.sleep(1)
+{}
+while True: time.sleep(1)
+"""
+STORES = {
+    "store": "m[0] = 110",
+    "read": "readv(r, [memoryview(m)[:1]])",
+    "write": "pwrite(f, b'n', 0)",
+    "madvise": "m[0] -= 1; m.madvise(mmap.MADV_DONTNEED)",
+    "munmap": "m[0] -= 1; m.close()",
+    "child": "if not fork(): m[0] -= 1; _exit(0)",
+    "our answer": "u = open('/dev/urandom', O_RDONLY); readv(u, [memoryview(m)[:9]]); m[:9] = b'noooooooo'",
+    "last page": "m[-1] = 110",
+}
+
+
+@pytest.mark.parametrize("touch", ["pass", "m[:] = m[:]"])
+@pytest.mark.parametrize("store", STORES)
+def test_a_store_to_an_idle_mapping_is_written_back(store, touch, tmp_path):
+    """A store that only the power cut finds would count as recent, and be lost."""
+    files, losses = after_a_cut(tmp_path, python(tmp_path, IDLE.format(touch, STORES[store])), 102)
+    assert (files["f"].count("n"), files["f"].count("o"), losses) == (1, 2**21 + 8, [])
+
+
+@pytest.mark.parametrize("touch", ["pass", "m[:] = m[:]"])
+def test_an_idle_mapping_is_not_read_in_each_period(touch, tmp_path):
+    def bytes_read():
+        return int(re.findall(r"rchar: (\d+)", Path("/proc/self/io").read_text("ascii"))[0])
+
+    change = python(tmp_path, IDLE.format(touch, "pass"))
+    before = bytes_read()
+    after_a_cut(tmp_path, change, 900)
+    assert bytes_read() - before < 30 * 2**21  # in 180 periods

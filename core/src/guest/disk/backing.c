@@ -25,6 +25,7 @@
 #define MEMORY_FOLDER "/dev/shm"
 #define MEMORY_MIN (UINT64_C(1) << 30) /* free bytes; a container has only 64 MB there */
 #define FUSE_MAGIC 0x65735546          /* old headers lack it */
+#define PIECE_BYTES (INT64_C(1) << 20)
 #define PATTERN BACKING_PREFIX "XXXXXX"
 
 /* ---- files of the host ---- */
@@ -177,6 +178,22 @@ int64_t backing_size(struct node_disk *d, const struct inode *file) {
     if (fd >= 0) return lseek(fd, 0, SEEK_END);
     inode_real(d, file, real);
     return stat(real, &s) ? -1 : s.st_size;
+}
+
+/* A punched hole leaves all mappings, so each piece is punched and written again. */
+bool backing_unmap(struct node_disk *d, const struct inode *file, int64_t end) {
+    uint8_t *piece = mem_zero(1, PIECE_BYTES);
+    int fd = backing_file(d, file);
+    bool done = fd >= 0;
+    for (int64_t from, to = 0; done && backing_next_data(fd, &from, &to, end);)
+        for (int64_t size; done && from < to; from += size) {
+            size = least(to - from, PIECE_BYTES);
+            done = (from | size) % BLOCK_BYTES == 0 && pread(fd, piece, (size_t)size, from) == size &&
+                   !fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, from, size) &&
+                   !backing_check(d, file_write_at(fd, piece, (uint64_t)size, (uint64_t)from));
+        }
+    free(piece);
+    return done;
 }
 
 void backing_remove(struct node_disk *d, const struct inode *inode) {

@@ -167,6 +167,11 @@ struct cut { /* a power cut */
     uint64_t entry; /* the journal survives up to here */
 };
 
+struct page_reports {                  /* what the kernel says of the node's processes */
+    uint64_t (*faults)(void *context); /* a hash that changes with each page fault; 0: it is unknown */
+    bool (*resident)(void *context, const struct inode *file); /* false: no page table has a page of the file */
+};
+
 struct sync {
     struct inode *inode; /* NULL: the whole disk */
     uint64_t tick;       /* it saves what was changed before */
@@ -213,7 +218,7 @@ void ext4_commit(struct node_disk *d, uint64_t entry);
 void ext4_cut(struct node_disk *d, struct cut *cut); /* sets cut->entry */
 
 /* write_back.c */
-void write_back_advance(struct node_disk *d); /* before each step */
+void write_back_advance(struct node_disk *d, const struct page_reports *pages, void *context); /* before each step */
 void write_back_data(struct node_disk *d);
 void write_back_journal(struct node_disk *d);
 
@@ -275,6 +280,8 @@ static inline bool inode_has_contents(const struct inode *inode) {
 /* mapped.c. All but the first do nothing for a file without a shadow. */
 void mapped_begin(struct node_disk *d, struct inode *file);
 void mapped_compare(struct node_disk *d, struct inode *file, int64_t from, int64_t to); /* after contents_notice */
+/* As mapped_compare of the whole file, but an untouched mapping costs little. */
+void mapped_compare_all(struct node_disk *d, struct inode *file, const struct page_reports *pages, void *context);
 void mapped_resize(struct node_disk *d, struct inode *file, int64_t size); /* before file->size follows the real file */
 void mapped_end(struct inode *file);
 
@@ -315,6 +322,8 @@ int backing_check_room(struct node_disk *d);       /* we do not see the program'
 void backing_free(struct node_disk *d);
 /* Finds the next bytes [*from, *to) before `end` that are no hole. The search starts at *to. */
 bool backing_next_data(int fd, int64_t *from, int64_t *to, int64_t end);
+/* Takes the pages before `end` out of all page tables. Their data and the holes stay. False: that is impossible. */
+bool backing_unmap(struct node_disk *d, const struct inode *file, int64_t end);
 bool copy_sparse(int from, int to); /* into an empty file; false with errno */
 void remove_tree(const char *path);
 

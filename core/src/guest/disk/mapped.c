@@ -2,9 +2,14 @@
  * shadow copy, and each sector that differs from it goes to the undo log. That happens before a sync, a change of size
  * and a crash. Nothing else can tell when the store was made, so munmap, mremap and fork need no stop.
  *
+ * The write-back also compares in each period. It skips an idle file: no page table had any of its pages, and no page
+ * fault has happened since, so nothing can have stored. The bits "referenced" would be no proof: reclaim clears them,
+ * madvise and exit lose them, and a processor does not set them again while its TLB has the page.
+ *
  * Invariants
  *  1. The shadow has the contents as the undo log knows them, and zeros from the file's size on.
- *  2. A block that was always zeros takes no memory, and holes are not read. */
+ *  2. A block that was always zeros takes no memory, and holes are not read.
+ *  3. Whether a comparison is skipped depends on the host, so a skipped one has the same effect as any other. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,6 +17,7 @@
 #include "guest/disk/inode.h"
 
 #define READ_BYTES (INT64_C(8) * BLOCK_BYTES)
+#define IDLE_BLOCKS_MIN 256 /* a smaller file is compared sooner than /proc is read */
 
 struct shadow {
     struct shadow_block {
@@ -20,6 +26,10 @@ struct shadow {
     } * blocks;
     size_t count, capacity;
     struct lookup by_start;
+    bool changed;       /* since the last period */
+    uint64_t unchanged; /* periods in which it was compared in vain */
+    uint64_t faults;    /* see page_reports: at `idle_since`. 0: it is not idle */
+    int64_t idle_since;
 };
 
 /* NULL: it has only zeros. */
@@ -43,6 +53,7 @@ static void update_block(struct node_disk *d, struct inode *file, const uint8_t 
     int64_t start = from - from % BLOCK_BYTES;
     uint8_t *old = shadow_block_at(file->shadow, start);
     if (memcmp(old ? old + (from - start) : zeros, now, (size_t)(to - from)) == 0) return;
+    file->shadow->changed = true;
     if (!old) old = shadow_add_block(file->shadow, start);
     for (int64_t at = from; logged && at < to; at += SECTOR_BYTES) {
         int64_t end = least(at + SECTOR_BYTES, to);
@@ -83,6 +94,29 @@ void mapped_compare(struct node_disk *d, struct inode *file, int64_t from, int64
     room_notice_stores(d, file, from, to);
     if (file->shadow) update_shadow(d, file, from - from % SECTOR_BYTES, least(to, file->size), true);
     if (!from && to >= file->size) file->compared = disk_time(d);
+}
+
+/* To unmap a file costs several comparisons. So it happens ever more rarely, unless it pays. */
+static bool become_idle(struct node_disk *d, struct inode *file, const struct page_reports *pages, void *context) {
+    struct shadow *s = file->shadow;
+    if (s->changed || s->count < IDLE_BLOCKS_MIN || !pages->faults(context)) return false;
+    if (!pages->resident(context, file)) return true;
+    s->unchanged++;
+    bool is_due = s->unchanged > 1 && !(s->unchanged & (s->unchanged - 1));
+    return is_due && backing_unmap(d, file, file->size - file->size % BLOCK_BYTES);
+}
+
+/* A partial last page cannot be unmapped, so it is always compared. */
+void mapped_compare_all(struct node_disk *d, struct inode *file, const struct page_reports *pages, void *context) {
+    struct shadow *s = file->shadow;
+    bool idle = s->faults && file->written < s->idle_since && s->faults == pages->faults(context);
+    mapped_compare(d, file, idle ? file->size - file->size % BLOCK_BYTES : 0, INT64_MAX);
+    file->compared = s->idle_since = disk_time(d);
+    if (idle)
+        s->unchanged /= 2;
+    else
+        s->faults = become_idle(d, file, pages, context) ? pages->faults(context) : 0;
+    s->changed = false;
 }
 
 void mapped_resize(struct node_disk *d, struct inode *file, int64_t size) {

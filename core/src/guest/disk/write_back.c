@@ -21,12 +21,12 @@ void write_back_journal(struct node_disk *d) {
     for (size_t i = 0; i < d->inode_count; i++) ext4_commit(d, contents_entry_at(d->inodes[i], old));
 }
 
-void write_back_advance(struct node_disk *d) {
+void write_back_advance(struct node_disk *d, const struct page_reports *pages, void *context) {
     if (disk_time(d) - d->period < FLUSHER_NS) return;
     for (size_t i = 0; i < d->inode_count; i++) {
         struct inode *file = d->inodes[i];
         if (file->shadow) contents_notice(d, file);
-        if (file->shadow) mapped_compare(d, file, 0, INT64_MAX);
+        if (file->shadow) mapped_compare_all(d, file, pages, context);
         if (disk_writes_back(d)) lookup_free(&file->saved);
     }
     d->period = disk_time(d);

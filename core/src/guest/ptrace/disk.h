@@ -6,6 +6,7 @@
  *   disk_status.c   calls that ask about files and folders
  *   disk_writes.c   writes and syncs
  *   openings.c      when an open file ends
+ *   page_faults.c   whether a mapping may have been touched
  *   crash_points.c  the calls after which a fault may come
  *   procfs.c        what /proc and sysinfo say of the machine
  *

@@ -247,7 +247,7 @@ static bool step(void *tracer, int64_t mono, int64_t wall, int64_t *due, struct 
     p->watchdog.steps++;
     end_standstill(p, mono);
     p->worked = p->halted = false;
-    if (p->disk) write_back_advance(p->disk);
+    if (p->disk) write_back_advance(p->disk, &tracer_page_reports, p);
     syncs_expire(p);
     pipes_feed(p->pipes);
     bridges_move(p);

@@ -502,6 +502,9 @@ void on_drop_cache(struct tracer *p, struct thread *t);
 /* openings.c */
 void openings_check(struct tracer *p, const struct inode *file); /* finds those that have ended. NULL: after a step */
 
+/* page_faults.c */
+extern const struct page_reports tracer_page_reports; /* their context is the tracer */
+
 /* watchdog.c */
 int64_t watchdog_look(void *tracer);
 #endif
