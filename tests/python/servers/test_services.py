@@ -173,6 +173,22 @@ def test_the_nemesis_keeps_to_its_services():
 
 
 @slow
+def test_kill_all_takes_a_service():
+    def crashes(services):
+        result = run("sleep 9", services, nemesis="kill-all-worker", nemesis_interval=1, time_limit=9)
+        at = {}
+        for fault in result.workload["faults"]:
+            at.setdefault(fault["start"], []).append(fault["says"])
+        return {tuple(sorted(says)) for says in at.values()}, "right after" in str(result)
+
+    both = {("crash worker-1", "crash worker-2")}
+    writer = {**IDLE, "command": "while sleep 0.1; do echo >> {folder}/log; done", "replicas": 2}
+    assert crashes({"db": IDLE, "worker": {**IDLE, "replicas": 2}}) == (both, False)
+    assert crashes({"db": IDLE, "worker": writer}) == (both, True)
+    assert crashes({"all-worker": IDLE, "worker": IDLE})[0] == {("crash all-worker",)}
+
+
+@slow
 def test_only_the_service_with_a_leader_has_followers():
     services = {"app": {**IDLE, "replicas": 3}, "db": {**IDLE, "replicas": 2, "leader": "echo db-2"}}
     result = run("for i in 1 2 3 4; do quorate-fault crash follower for=1; sleep 2; done", services)
@@ -294,6 +310,19 @@ def test_a_replay_injects_the_fault_once():
         assert steps(c.check()).count("crash db") == 1 and c.check().hash == found["hash"]
     with q.replay(q.shrink(found)) as c:
         assert steps(c.check()) == ["crash db"] and "raise time_limit" not in str(c.check())
+
+
+@slow
+def test_lua_kills_all_replicas():
+    run_lua("""
+        local q = require "quorate"
+        local idle = { command = "sleep 99", replicas = 2 }
+        local server = q.server { services = { web = idle, db = idle }, test = "sleep 2" }
+        local c <close> = q.cluster { server, nemesis = "kill-all-db", time_limit = 2 }
+        c:load()
+        local a, b = table.unpack(c:check().workload.faults)
+        assert(a.says == "crash db-1" and b.says == "crash db-2" and a.start == b.start)
+    """)
 
 
 @slow
