@@ -208,6 +208,22 @@ def test_a_program_s_sweep_of_0_8_resumes_with_its_revision(tmp_path):
     assert len(q.sweep(echo, seeds=3, revision=5, **asked)) == 3
 
 
+@pytest.mark.slow
+@pytest.mark.linux("it runs a program")
+def test_a_program_s_sweep_of_0_9_resumes_with_its_revision(tmp_path):
+    file, echo = tmp_path / "rows", q.Program(f"{ROOT}/examples/programs/python/echo.py")
+    asked = {"workload": "echo", "nodes": 1, "time": 0.2, "measure": ["events"], "jobs": 1}
+    q.sweep(echo, seeds=1, revision=6, save=file, **asked)
+    head, row = file.read_text().splitlines()
+    head = json.loads(head) | {"quorate": "0.9.0", "revision": 6}
+    del head["sweep"]["options"]["revision"]
+    file.write_text(f"{json.dumps(head)}\n{row}\n")
+    with pytest.raises(q.ForeignError, match="revision=6"):
+        q.sweep(echo, seeds=2, revision=7, save=file, **asked)
+    assert q.sweep(echo, seeds=2, save=file, **asked).hash == q.sweep(echo, seeds=2, revision=6, **asked).hash
+    assert len(q.sweep(echo, seeds=3, revision=6, save=file, **asked)) == 3
+
+
 def test_a_sweep_of_0_8_goes_on_with_that_release_s_runs(tmp_path):
     plan = q.Plan().crash(1, at=0.1, for_=0.5).restart(1, at=0.2).crash(1, at=0.3)
     file, asked = tmp_path / "rows", {"time": 1, "measure": ["events"], "plan": plan, "jobs": 1}

@@ -532,7 +532,7 @@ static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
     bool has_orders = false, has_triggers = false;
     if (c->config.protocol->user) rows_since(s, protocol_is_program(c->config.protocol) ? ROWS_OF_0_8 : ROWS_OF_0_7);
     if (protocol_is_program(c->config.protocol) && runtime_has(&c->config, BEHAVIOUR_WRITE_BACK))
-        rows_since(s, ROWS_NEW);
+        rows_since(s, runtime_has(&c->config, BEHAVIOUR_LAST_CLOSE) ? ROWS_NEW : ROWS_OF_0_9);
     for (size_t i = 0; i <= s->axis_count; i++) {
         const json_t *given = plan_at(s, point, i);
         struct plan plan = {0};
@@ -553,14 +553,15 @@ static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
             if (differs_from_0_6(c, d)) rows_since(s, ROWS_OF_0_7);
             has_orders |= verb_scope(d->verb) == SCOPE_ORDER;
             has_triggers |= d->moment_count > 0;
-            if (d->verb == FAULT_SCENE && runtime_has(&c->config, BEHAVIOUR_MESSAGE_SCENES)) rows_since(s, ROWS_NEW);
+            if (d->verb == FAULT_SCENE && runtime_has(&c->config, BEHAVIOUR_MESSAGE_SCENES)) rows_since(s, ROWS_OF_0_9);
             if (d->verb == FAULT_HEAL && d->at < s->length_ns && d->at > heals) heals = d->at;
             bool healable = verb_scope(d->verb) == SCOPE_LINK || verb_scope(d->verb) == SCOPE_REACH;
             if (!i || !strcmp(s->axes[i - 1].name, "plan") || !healable || d->hold) continue;
             link_axis = s->axes[i - 1].name;
             begins = d->at;
         }
-        if (plan.count && runtime_has(&c->config, BEHAVIOUR_EARLY_ENDS) && ends_early(&plan)) rows_since(s, ROWS_NEW);
+        if (plan.count && runtime_has(&c->config, BEHAVIOUR_EARLY_ENDS) && ends_early(&plan))
+            rows_since(s, ROWS_OF_0_9);
         plan_free(&plan);
     }
     if (has_orders && has_triggers && runtime_has(&c->config, BEHAVIOUR_WATCHED_ORDERS)) rows_since(s, ROWS_OF_0_8);
@@ -703,12 +704,13 @@ static qrt_status read_all(struct sweep *s, struct error *e) {
                      s->rows);
 }
 
-/* A file of 0.8.0 goes on with that release's runs. Not so if the caller runs the rows: it has its own options. */
+/* A file of 0.8.0 or later goes on with that release's runs. Not so if the caller runs the rows: it has its own options. */
 static qrt_status adopt_saved_revision(struct sweep *s, struct error *e) {
     bool is_named = has(s->options, "revision") || axis_named(s, "revision") < s->axis_count;
-    if (s->since != ROWS_NEW || s->own || is_named || !s->save || !sweep_file_is_of_0_8(s->save)) return QRT_OK;
+    const char *revision = s->own || is_named || !s->save ? NULL : sweep_file_revision(s->save, s->since);
+    if (!revision) return QRT_OK;
     if (!s->options) json_object_set_new(s->root, "options", s->options = json_object());
-    put_text(s->options, "revision", REVISION_OF_0_8);
+    put_text(s->options, "revision", revision);
     s->since = ROWS_OF_0_4;
     return try_points(s, e);
 }

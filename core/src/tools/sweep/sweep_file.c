@@ -18,11 +18,12 @@
 #define FORMAT 1
 #define FORMAT_WITH_CODE 2
 static const char *const SAME_ROWS[] = {
-    [ROWS_OF_0_4] = "0.4.0 0.5.0 0.6.0 0.7.0 0.8.0",
-    [ROWS_OF_0_5] = "0.5.0 0.6.0 0.7.0 0.8.0",
-    [ROWS_OF_0_6] = "0.6.0 0.7.0 0.8.0",
-    [ROWS_OF_0_7] = "0.7.0 0.8.0",
-    [ROWS_OF_0_8] = "0.8.0",
+    [ROWS_OF_0_4] = "0.4.0 0.5.0 0.6.0 0.7.0 0.8.0 0.9.0",
+    [ROWS_OF_0_5] = "0.5.0 0.6.0 0.7.0 0.8.0 0.9.0",
+    [ROWS_OF_0_6] = "0.6.0 0.7.0 0.8.0 0.9.0",
+    [ROWS_OF_0_7] = "0.7.0 0.8.0 0.9.0",
+    [ROWS_OF_0_8] = "0.8.0 0.9.0",
+    [ROWS_OF_0_9] = "0.9.0",
     [ROWS_NEW] = "",
 };
 
@@ -129,12 +130,28 @@ void sweep_saved_free(struct sweep_saved *saved) {
     json_decref(saved->used);
 }
 
-bool sweep_file_is_of_0_8(const char *path) {
+/* The default revision of the release that has saved a file, from 0.7.0 on; else NULL. */
+static const char *default_revision(const json_t *head) {
+    static const char *const defaults[][2] = {
+        {"0.7.0", REVISION_OF_0_7}, {"0.8.0", REVISION_OF_0_8}, {"0.9.0", REVISION_OF_0_9}};
+    for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++)
+        if (!strcmp(text_at(head, "quorate"), defaults[i][0]) && whole_at(head, "revision") <= atoi(defaults[i][1]))
+            return defaults[i][1];
+    return NULL;
+}
+
+static const char *needed_revision(const json_t *head, enum sweep_rows since) {
+    const char *version = text_at(head, "quorate");
+    bool differs = text_lists(SAME_ROWS[ROWS_OF_0_8], version) && !text_lists(SAME_ROWS[since], version);
+    return differs ? default_revision(head) : NULL;
+}
+
+const char *sweep_file_revision(const char *path, enum sweep_rows since) {
     struct sweep_saved saved;
     struct error unread = {0};
-    bool is = !sweep_saved_read(&saved, path, &unread) && !strcmp(text_at(saved.head, "quorate"), "0.8.0");
+    const char *revision = sweep_saved_read(&saved, path, &unread) ? NULL : needed_revision(saved.head, since);
     sweep_saved_free(&saved);
-    return is;
+    return revision;
 }
 
 static void put_code(json_t *head, json_t *code) {
@@ -152,13 +169,10 @@ static bool write_json_line(int fd, const json_t *value) {
 
 /* A sweep that names the default revision of the release that saved the file is the same sweep. */
 static void name_default_revision(json_t *saved, const json_t *head) {
-    static const char *const defaults[][2] = {{"0.7.0", REVISION_OF_0_7}, {"0.8.0", REVISION_OF_0_8}};
     json_t *options = json_object_get(json_object_get(saved, "sweep"), "options");
     const json_t *asked = json_object_get(json_object_get(head, "sweep"), "options");
-    if (!options || has(options, "revision") || !has(asked, "revision")) return;
-    for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++)
-        if (!strcmp(text_at(saved, "quorate"), defaults[i][0]) && whole_at(saved, "revision") <= atoi(defaults[i][1]))
-            put_text(options, "revision", defaults[i][1]);
+    if (options && !has(options, "revision") && has(asked, "revision") && default_revision(saved))
+        put_text(options, "revision", default_revision(saved));
 }
 
 /* Passes the rows of this sweep's file to `row`, and removes a last line that was cut short. The headings' values
@@ -166,17 +180,18 @@ static void name_default_revision(json_t *saved, const json_t *head) {
 static qrt_status resume(struct sweep_saved *saved, json_t *head, enum sweep_rows since, size_t columns,
                          sweep_row_fn *row, void *context, struct error *e) {
     if (read_head(saved, e)) return e->status;
+    const char *needed = needed_revision(saved->head, since);
+    if (needed)
+        return error_set(e, QRT_EFOREIGN,
+                         "%.200s was written by another version, %s, whose runs may differ: continue it with the "
+                         "option revision=%s, or save to a new file",
+                         saved->path, text_at(saved->head, "quorate"), needed);
     name_default_revision(saved->head, head);
     if (has(saved->head, "quorate") && text_lists(SAME_ROWS[since], text_at(saved->head, "quorate")))
         put_text(saved->head, "quorate", version_text());
     put_code(head, json_object_get(saved->head, "code"));               /* other code is no other sweep */
     if (whole_at(saved->head, "revision") > whole_at(head, "revision")) /* its release was more cautious */
         json_object_set(head, "revision", json_object_get(saved->head, "revision"));
-    if (since == ROWS_NEW && !strcmp(text_at(saved->head, "quorate"), "0.8.0"))
-        return error_set(e, QRT_EFOREIGN,
-                         "%.200s was written by another version, 0.8.0, whose runs may differ: continue it with the "
-                         "option revision=" REVISION_OF_0_8 ", or save to a new file",
-                         saved->path);
     if (!json_equal(saved->head, head))
         return error_set(e, QRT_EFOREIGN,
                          "%.200s does not belong to this sweep, or another version than this one (%s) wrote it: save "
@@ -197,6 +212,7 @@ qrt_status sweep_file_open(struct sweep_file *f, const char *path, json_t *spec,
     json_t *head = heading(spec), *code = json_object_get(spec, "code");
     if (since == ROWS_OF_0_7) put_int(head, "revision", (uint64_t)atoi(REVISION_OF_0_7));
     if (since == ROWS_OF_0_8) put_int(head, "revision", (uint64_t)atoi(REVISION_OF_0_8));
+    if (since == ROWS_OF_0_9) put_int(head, "revision", (uint64_t)atoi(REVISION_OF_0_9));
     if (since == ROWS_NEW) put_int(head, "revision", REVISION_MAX); /* it may change before the version does */
     qrt_status s = !os_may(path, 0) ? QRT_OK : file_read(path, READ_MOST, &saved.text, e);
     if (!s && saved.text.size) s = resume(&saved, head, since, columns, row, context, e);

@@ -24,7 +24,7 @@ struct sweep_file { /* zeroed: there is no file, and added rows are dropped */
 };
 
 /* The earliest release that gave the same rows as this one. */
-enum sweep_rows { ROWS_OF_0_4, ROWS_OF_0_5, ROWS_OF_0_6, ROWS_OF_0_7, ROWS_OF_0_8, ROWS_NEW };
+enum sweep_rows { ROWS_OF_0_4, ROWS_OF_0_5, ROWS_OF_0_6, ROWS_OF_0_7, ROWS_OF_0_8, ROWS_OF_0_9, ROWS_NEW };
 
 typedef void sweep_row_fn(void *context, uint64_t point, uint64_t seed, uint64_t hash, const double *values);
 
@@ -32,7 +32,9 @@ typedef void sweep_row_fn(void *context, uint64_t point, uint64_t seed, uint64_t
  * differ. Refuses that of another version too, unless that version made the same rows. */
 qrt_status sweep_file_open(struct sweep_file *f, const char *path, json_t *spec, enum sweep_rows since, size_t columns,
                            sweep_row_fn *row, void *context, struct error *e);
-bool sweep_file_is_of_0_8(const char *path);
+/* The revision with which that file continues, if an earlier release has saved it whose rows are not those of `since`;
+ * else NULL. */
+const char *sweep_file_revision(const char *path, enum sweep_rows since);
 void sweep_file_add(struct sweep_file *f, uint64_t point, uint64_t seed, uint64_t hash, const double *values,
                     size_t columns);
 /* Records that repeated runs gave other results, so that the next rows count as those of other code. */
