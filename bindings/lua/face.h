@@ -4,9 +4,9 @@
  * core. Misuse (a wrong type, an unknown option, a closed handle) raises, with the position in the user's script.
  * Failed cluster operations and invalid data return nil, message, name.
  *
- * A handle lives in a full userdata that holds its pointer; NULL means that it was closed. The userdata has two user
- * values: the driver of the user's code that it may call (for a detector: its unit of time), and a function that is
- * called between the slices of long calls. */
+ * A handle lives in a full userdata that holds its pointer; NULL means that it was closed. The userdata has three user
+ * values: the driver of the user's code that it may call (for a detector: its unit of time), a function that is called
+ * between the slices of long calls, and a clause that says why it was closed. */
 #pragma once
 
 #include <lauxlib.h>

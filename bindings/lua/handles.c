@@ -2,7 +2,7 @@
 #include "face.h"
 
 void **face_new(lua_State *L, const char *type) {
-    void **place = lua_newuserdatauv(L, sizeof *place, 2);
+    void **place = lua_newuserdatauv(L, sizeof *place, 3);
     *place = NULL;
     luaL_setmetatable(L, type);
     return place;
@@ -17,8 +17,9 @@ void **face_place(lua_State *L, int index, const char *type) {
 
 void *face_handle(lua_State *L, int index, const char *type) {
     void **place = face_place(L, index, type);
-    if (!*place) face_raise(L, "the %s is closed", type + sizeof "quorate." - 1);
-    return *place;
+    if (*place) return *place;
+    const char *cause = lua_getiuservalue(L, index, 3) == LUA_TSTRING ? lua_tostring(L, -1) : "";
+    face_raise(L, "the %s is closed%s", type + sizeof "quorate." - 1, cause);
 }
 
 int face_closed(lua_State *L, void **place, void *left) {

@@ -634,6 +634,10 @@ function metatable.__len(cluster)
 end
 
 function metatable.__close(cluster) -- Lua also passes the error that ends the block
+   if not cluster:_closed() then
+      debug.setuservalue(cluster, ", because the block of its <close> variable has ended; "
+         .. "to use it after the block, declare it without <close>", 3)
+   end
    Cluster.close(cluster)
 end
 

@@ -39,7 +39,7 @@ from quorate._bridge.convert import several
 from quorate._bridge.ffi import Handle, Seconds, c_text, lib
 from quorate._bridge.keywords import OwnCode, spelled_out
 from quorate._cluster.cluster import Cluster
-from quorate._cluster.event_loop import BRIEF_NS, close, in_thread
+from quorate._cluster.event_loop import BRIEF_NS, in_thread
 from quorate._results.catalogue import Table
 from quorate._runs import campaigns, grading, replays, shrinking
 from quorate._runs.campaigns import CampaignResult, Run
@@ -80,7 +80,7 @@ class Opening:
 
     async def __aexit__(self, *_: object) -> None:
         if self._cluster is not None:
-            await close(self._cluster)
+            await self._cluster.__aexit__()
 
 
 def cluster(*args: Any, **named: Any) -> Opening:

@@ -176,6 +176,22 @@ function TestErrors:test_closed()
    raises("the history is closed", function() history:json() end)
 end
 
+-- The error names <close> only if the end of a block has closed the cluster.
+function TestErrors:test_closed_by_a_block()
+   local ended, closed = started(), started()
+   local kv = ended:client()
+   do
+      local _ <close> = ended
+      local _ <close> = closed
+      closed:close()
+   end
+   local cause = "the cluster is closed, because the block of its <close> variable has ended"
+   raises(cause, function() ended:run(1) end)
+   raises(cause, function() return ended.now end)
+   raises(cause, function() kv:get "k" end)
+   lu.assertNotStrContains(select(2, pcall(closed.status, closed)), "<close>")
+end
+
 -- A live cluster cannot be stepped or forked, and says so (where this build has the live runtime).
 function TestErrors:test_live_refuses_what_it_cannot()
    local made, c = pcall(q.cluster, { runtime = "live", nodes = 3, timeout = 120 })

@@ -7,6 +7,7 @@ from __future__ import annotations
 import json
 import os
 import sys
+import weakref
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
@@ -62,6 +63,9 @@ Seconds = float | str  # a number of seconds, or text with a unit: "150ms"
 
 made: Counter[str] = Counter()  # how many clusters, campaigns and so on this process has made
 RUNS = ("cluster", "campaign", "search", "sweep", "bench", "replay")
+
+_ended_by_with: dict[Any, weakref.ref[Handle]] = {}  # by C pointer, for as long as the handle lives
+_WITH_ENDED = ", because its `with` block has ended; to use it after the block, create it without `with`"
 
 
 def note_made(noun: str) -> None:
@@ -174,6 +178,8 @@ def error_of(status: int, pointer: Any = ffi.NULL) -> QuorateError:
     handle.
     """
     message = text_at(lib.qrt_last_error(pointer)) or text_at(lib.qrt_strerror(status))
+    if status == lib.QRT_ECLOSED and pointer in _ended_by_with and message.endswith(" is closed"):
+        message += _WITH_ENDED
     error = error_from(status, message)
     if isinstance(error, UsageError):
         names = b"subject", b"option", b"advice", b"meant"
@@ -345,6 +351,11 @@ class Handle(Finalized):
     def json(self, function: Any, *args: Any) -> Any:
         """Like `text`, and parses the text as JSON."""
         return json.loads(self.text(function, *args))
+
+    def note_end_of_with(self) -> None:
+        """Makes later errors name the `with` block that is about to close the handle, if it is still open."""
+        if not self.closed:  # the callback is written in C: see Finalized
+            _ended_by_with[self.pointer] = weakref.ref(self, partial(_ended_by_with.pop, self.pointer))
 
     def close(self) -> None:
         """Frees the C object. You can call it again. In a forked child it does nothing, because the handle

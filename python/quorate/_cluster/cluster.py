@@ -290,6 +290,7 @@ class Cluster(Faults, Led, ClusterSlips):
         return self
 
     def __exit__(self, *_: object) -> None:
+        self._handle.note_end_of_with()
         self.close()
 
     def close(self) -> None:
@@ -323,6 +324,7 @@ class Cluster(Faults, Led, ClusterSlips):
         return self
 
     async def __aexit__(self, *_: object) -> None:
+        self._handle.note_end_of_with()
         await self.aio.close()
 
     def fork(self) -> Cluster:

@@ -1,5 +1,6 @@
 """Bad input: each kind has its own exception, with a message that says what to do."""
 
+import asyncio
 import contextlib
 import gc
 import os
@@ -227,6 +228,33 @@ def test_closed_handles():
             call()
     assert "closed" in repr(c) and "closed" in c._repr_html_()
     assert len(trace) >= 0 and trace.svg()
+
+
+@pytest.mark.slow
+def test_closed_error_names_a_with_block_only_if_it_was_the_cause():
+    def said(call):
+        with pytest.raises(q.ClosedError) as raised:
+            call()
+        return str(raised.value)
+
+    async def closed_by(opening):
+        async with opening as c:
+            return c
+
+    with q.Cluster("raft") as c:
+        kv, fork = c.client(), c.fork()
+    awaited = [asyncio.run(closed_by(opening)) for opening in (q.Cluster("raft"), q.aio.cluster("raft"))]
+    for call in (c.status, c.step, lambda: c.now, lambda: kv.get("k"), *(one.check for one in awaited)):
+        assert said(call).startswith("the cluster is closed, because its `with` block has ended; ")
+    with fork:
+        fork.close()
+    assert said(fork.status) == "the cluster is closed"
+    for _ in range(20):  # a new cluster often gets the address of one that was freed
+        with q.Cluster("raft"):
+            pass
+        later = q.Cluster("raft")
+        later.close()
+        assert said(later.status) == "the cluster is closed"
 
 
 @pytest.mark.parametrize("reported", [False, True])
