@@ -1,4 +1,4 @@
-/* The keyboard. */
+/* The keyboard. A key also works while its button is hidden. */
 'use strict';
 
 /* The keys that select a node. With more than nine nodes, a number has two digits. */

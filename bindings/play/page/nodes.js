@@ -1,4 +1,4 @@
-/* Nodes and clients on the stage: role, state and running timeout. */
+/* Nodes and clients on the stage: role, state and running timeout. Each term has its own colour. */
 'use strict';
 
 const shadeOf = term => (term ? `term${parseInt(term, 10) % 6}` : '');

@@ -1,4 +1,5 @@
-/* Partitions: the sides that cut links leave, and the stroke that divides the nodes. */
+/* Partitions: the sides that cut links leave, and the stroke that divides the nodes. A stroke is a line or a
+ * loop; a bent line, or a second one, makes more sides. */
 'use strict';
 
 const linkName = (a, b) => `${Math.min(a, b)} ${Math.max(a, b)}`;
