@@ -1,7 +1,7 @@
 -- Build a Raft cluster, crash its leader and then a majority, and check it. It prints what failover.py prints.
 local q = require "quorate"
 
-local c <close> = q.cluster { protocol = "raft", nodes = 5, seed = 7 }
+local c = q.cluster { protocol = "raft", nodes = 5, seed = 7 }
 local old = c:wait_leader()
 print(c:propose "x = 1")
 
