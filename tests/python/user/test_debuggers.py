@@ -108,6 +108,32 @@ def test_the_watchdog_does_not_count_under_a_debugger():
     assert q.Cluster(Looks, nodes=1).state(1) == [True, False]
 
 
+AFTERWARDS = """
+import quorate as q
+from quorate._runs.workers import workers_for
+class Stops(q.Node):
+    def on_start(self):
+        breakpoint()
+def never_called():
+    pass
+try:
+    q.Cluster(Stops, nodes=1)
+except KeyboardInterrupt:
+    pass
+print("workers:", workers_for(2))
+"""
+
+
+@pytest.mark.parametrize(
+    ("typed", "workers"), [("continue\n", 2), ("quit\ny\n", 2), ("break never_called\ncontinue\n", 0)]
+)
+def test_a_debugger_that_cannot_stop_again_does_not_count(typed, workers, tmp_path, monkeypatch):
+    monkeypatch.delenv("PYTHONBREAKPOINT", raising=False)
+    (script := tmp_path / "afterwards.py").write_text(AFTERWARDS)
+    done = subprocess.run([sys.executable, script], input=typed, capture_output=True, text=True)
+    assert "(Pdb)" in done.stdout and f"workers: {workers}" in done.stdout, done
+
+
 def test_the_guide_reaches_the_step_that_the_explanation_names(tmp_path):
     def python(*arguments, typed=""):
         command = [sys.executable, "-m", *arguments]

@@ -26,9 +26,17 @@ def _is_debuggers(frame: FrameType) -> bool:
     return str(frame.f_globals.get("__name__")).partition(".")[0] in _MODULES
 
 
+def _is_traced(frame: FrameType) -> bool:
+    """`continue` without a breakpoint and `quit` end the tracing, but leave bdb's function in some frames."""
+    if getattr(frame.f_trace, "__module__", "") != "bdb":
+        return False
+    state = getattr(getattr(frame.f_trace, "__self__", None), "__dict__", {})
+    return not state.get("quitting") and bool(state.get("breaks") or state.get("stoplineno") != -1)
+
+
 def is_debugged(frame: FrameType | None) -> bool:
     """Whether a debugger has started, has stopped, or traces the thread of that frame."""
-    return any(_is_debuggers(one) or getattr(one.f_trace, "__module__", "") == "bdb" for one in _stack(frame))
+    return any(_is_debuggers(one) or _is_traced(one) for one in _stack(frame))
 
 
 def is_at_prompt() -> bool:
