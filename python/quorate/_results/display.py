@@ -120,6 +120,13 @@ class Report(Printed, Hinted):
         vars(made).update((name, value) for name, value in report.items() if name not in names)
         return made
 
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        """The pickle of an earlier release lacks the newer fields, and the class has only plain defaults."""
+        vars(self).update(state)
+        for name, one in getattr(self, "__dataclass_fields__", {}).items():
+            if name not in state and callable(one.default_factory):
+                vars(self)[name] = one.default_factory()
+
 
 def text_table(rows: Iterable[Sequence[object]], header: Sequence[str] = ()) -> str:
     """Formats a table: columns are padded and two spaces apart, numbers are aligned to the right."""

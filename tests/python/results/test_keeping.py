@@ -100,6 +100,18 @@ def test_a_result_can_be_pickled_and_written_as_json(name):
     assert " at 0x" in repr(result) or (repr(again), str(again)) == (repr(result), str(result))
 
 
+@pytest.mark.parametrize("name", RESULTS)
+def test_a_pickle_of_an_earlier_release_gets_the_newer_fields(name):
+    """Such a pickle lacks some of the fields that have a default."""
+    result = pickle.loads(pickle.dumps(RESULTS[name]()))
+    fields = dataclasses.fields(result) if dataclasses.is_dataclass(result) else ()
+    defaults = {one.name: one.default_factory() for one in fields if callable(one.default_factory)}
+    for field in defaults:
+        del vars(result)[field]
+    old = pickle.loads(pickle.dumps(result))
+    assert {field: getattr(old, field) for field in defaults} == defaults
+
+
 def test_every_public_dataclass_has_to_json():
     classes = [one for name in q.__all__ if dataclasses.is_dataclass(one := getattr(q, name))]
     assert len(classes) > 30 and [one for one in classes if not hasattr(one, "to_json")] in ([], [q.Play])
