@@ -95,7 +95,7 @@ static bool is_control(uint32_t c) {
            (c >= 0x2066 && c <= 0x2069) || c == 0x061c || c == 0xfeff || (c & 0xfffe) == 0xfffe;
 }
 
-static uint32_t character_at(const uint8_t *p, size_t length) {
+uint32_t unicode_at(const uint8_t *p, size_t length) {
     if (length == 1) return p[0];
     uint32_t c = p[0] & (0xffu >> (length + 1));
     for (size_t i = 1; i < length; i++) c = c << 6 | (p[i] & 0x3f);
@@ -104,7 +104,7 @@ static uint32_t character_at(const uint8_t *p, size_t length) {
 
 static void character_show(struct buffer *out, const uint8_t *p, size_t length, char quote) {
     static const char named[] = "\n\t\r", names[] = "ntr";
-    uint32_t c = character_at(p, length);
+    uint32_t c = unicode_at(p, length);
     const char *name = c && c < 0x20 ? strchr(named, (int)c) : NULL;
     if (name)
         buffer_printf(out, "\\%c", names[name - named]);

@@ -10,6 +10,7 @@
 /* The length in bytes of the character at p, or 0 if it is malformed. Overlong forms, surrogates and code points beyond
  * U+10FFFF are malformed (RFC 3629). left: at least 1. */
 size_t unicode_length(const uint8_t *p, size_t left);
+uint32_t unicode_at(const uint8_t *p, size_t length); /* the character of that length, which is not 0 */
 bool unicode_is_utf8(struct bytes text);
 void unicode_append(struct buffer *out, uint32_t character);
 /* A string literal that JSON and EDN both read: quotes, and escapes of what must be escaped. Needs UTF-8. */

@@ -24,6 +24,9 @@
 #define REST_SCALES 7      /* time scales for a healed cluster to recover */
 #define KIND_SHOWN_MAX 39  /* bytes that `tell` gives of a kind */
 #define FIRST_INSTANT_NS 1
+#define TAKEN_NAMES /* by the script, or by Lua */                                                                 \
+    "c q run step seen assert and break do else elseif end false for function goto if in local nil not or repeat " \
+    "return then true until while"
 
 /* A cut replay has only the first instant of its run. The rest follows as calls, so it may differ from the saved run. */
 enum script_start { FROM_NEW_CLUSTER, FROM_REPLAY, FROM_CUT_REPLAY, STARTS };
@@ -46,19 +49,20 @@ static bool is_identifier(const char *name) {
     return *name;
 }
 
-/* Text that needs no escape for display stays readable. All else is written as bytes. */
+/* Text that needs no escape for display stays readable. Lua's escapes stand for bytes, and so do Python's unless the
+ * text is UTF-8. */
 static void write_string(const struct exporter *w, struct bytes text) {
     struct buffer shown = {0};
-    bool ascii = true;
     unicode_show(&shown, text, SIZE_MAX, 0);
-    bool plain = shown.size == text.size;
+    bool plain = shown.size == text.size, by_bytes = w->lua || !unicode_is_utf8(text);
     buffer_free(&shown);
-    for (uint32_t i = 0; i < text.size; i++) ascii &= text.data[i] < 0x80;
     uint8_t quote = memchr(text.data, '"', text.size) ? '\'' : '"';
-    buffer_printf(w->out, plain || ascii || w->lua ? "%c" : "b%c", quote);
-    for (uint32_t i = 0; i < text.size; i++) {
-        uint8_t c = text.data[i];
-        buffer_printf(w->out, c == quote || c == '\\' ? "\\%c" : c < ' ' || (c > '~' && !plain) ? "\\x%02x" : "%c", c);
+    buffer_printf(w->out, by_bytes && !w->lua ? "b%c" : "%c", quote);
+    for (size_t i = 0, length; i < text.size; i += length) {
+        length = plain || by_bytes ? 1 : unicode_length(text.data + i, text.size - i);
+        uint32_t c = unicode_at(text.data + i, length);
+        const char *coded = c > UINT8_MAX ? "\\U%08x" : "\\x%02x";
+        buffer_printf(w->out, c == quote || c == '\\' ? "\\%c" : c < ' ' || (c > '~' && !plain) ? coded : "%c", c);
     }
     buffer_printf(w->out, "%c", quote);
 }
@@ -401,7 +405,7 @@ static void write_head(const struct exporter *w, json_t *options) {
     json_t *named = json_object(), *value;
     bool of_lua = !strcmp(text_at(json_object_get(w->file, "code"), "language"), "lua");
     if (of_lua != w->lua) json_object_del(w->file, "code");
-    if (own && (!is_identifier(own) || text_lists("c q run step seen", own))) own = "Custom";
+    if (own && (!is_identifier(own) || text_lists(TAKEN_NAMES, own))) own = "Custom";
     buffer_printf(w->out, w->lua ? "local q = require \"quorate\"\n" : "import quorate as q\n");
     if (own) write_source(w, own);
     if (w->file) {

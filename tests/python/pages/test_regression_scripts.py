@@ -242,3 +242,56 @@ def test_a_fix_may_change_a_setting(monkeypatch):
         exec(edited, {"__name__": "__main__"})
     monkeypatch.setattr(Election, "saves", True)
     exec(edited, {"__name__": "__main__"})
+
+
+TEXTS = [
+    "café\nau lait",
+    "é\r\t\0\x1a\x7f\x85\u2028\u202e\ufeff\U0001fffe😀",
+    "é \\N \\u12 \\",
+    "é\n'''\"\"\" ]=] ]] --[[ # %s {}",
+    "é\nwith q.",
+    "é" * 200 + "\n",
+]
+
+
+def echo_of(text):
+    class Echo(q.Node):
+        judged_by = ""
+
+        def on_propose(self, value, ticket):
+            self.send(2, text)
+            self.send(2, [text[:12], {text: value}])
+            self.set_timer(text[:12].replace("\0", ""), 1)
+
+        def on_message(self, sender, message):
+            self.state = message
+
+        def on_timer(self, name):
+            pass
+
+    return Echo
+
+
+@pytest.mark.parametrize("text", TEXTS, ids=range(len(TEXTS)))
+def test_a_script_keeps_any_text(text):
+    """Each script asserts its trace hash."""
+    with q.Cluster(kind := echo_of(text), nodes=2) as c:
+        c.hold()
+        for value in (text, text.encode() + b"\xff"):
+            c.propose_later(value, node=1)
+        while c.under_way():
+            c.deliver(c.under_way()[-1])
+        c.expire(1, c.timers()[0]["name"])
+        exec(q.PlaySession(c).script().encode(), {"Echo": kind})
+        compile(q.PlaySession(c).script(regression=True).encode(), "test", "exec")
+    with q.Cluster(Hasty, nodes=2) as c:
+        c.hold()
+        c.propose_later(text, node=1)
+        c.run(0.01)
+        c.deliver(c.under_way()[0])
+        assert c.hash in run_lua(HASTY_IN_LUA + q.PlaySession(c).script("lua")).stdout
+
+
+def test_a_keyword_of_lua_names_no_variable():
+    script = q.PlaySession(q.Cluster(type("repeat", (Hasty,), {}))).script("lua")
+    run_lua(f"{HASTY_IN_LUA} local Custom = Hasty; Custom.name = 'repeat'\n{script}")
