@@ -58,6 +58,9 @@ function Notes:on_propose(value, ticket)
    if value == "raise" then
       error "it was told to"
    end
+   if value == "ticket" then
+      return self:reply(ticket, tostring(ticket))
+   end
    while value == "loop" do end -- luacheck: ignore 542
    self:persist(value)
    self:send_all(value)
@@ -101,6 +104,14 @@ function TestLiveScript:test_lives_dies_and_comes_back()
    assert(c:run_until(shows(2, "suspects_n1 = false")))
    lu.assertTrue(assert(c:check()).ok)
 end
+
+TestLiveScript.test_no_ticket_comes_twice = require "slow"(function()
+   local c <close> = live "ipc"
+   local before = assert(c:propose("ticket", { node = 1 })).answer
+   c:crash(1)
+   c:restart(1)
+   lu.assertNotEquals(assert(c:propose("ticket", { node = 1 })).answer, before)
+end)
 
 -- An error and an endless loop are crashes: the reason in the status, the traceback in the cluster.
 function TestLiveScript:test_errors_and_limits()

@@ -123,6 +123,7 @@ struct instance {
 
     struct pending *pending;
     uint32_t pending_count, pending_free; /* free list, UINT32_MAX ends it */
+    uint64_t token_mask;                  /* see service.c */
 };
 
 struct host_config {

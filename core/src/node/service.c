@@ -4,6 +4,9 @@
  * through the protocol and comes back with the entry, the read or the refusal. The table is volatile: a request
  * whose node dies is simply never answered, and the client finds out by its own timer.
  *
+ * A custom protocol sees its tokens as tickets, and may send or persist them. So they must not repeat after a restart.
+ * Within a process the generations go on. A later process has a new table, and XORs its tokens with random bits.
+ *
  * A snapshot of an instance is the session table and the machine: u32 size, sessions, machine. */
 #include "node/skip.h"
 
@@ -24,6 +27,7 @@
 
 #define PENDING_MAX 65536u /* requests that wait in one instance; beyond: QRT_EFULL */
 #define NO_INDEX UINT32_MAX
+#define MASKED_BITS UINT64_C(0x1ffffffffe0000) /* of a token: above its index, and within what a double holds */
 #define ANSWER_MAX (WIRE_FRAME_MAX - WIRE_HEADER - WIRE_CLIENT_REPLY_FIXED_SIZE - 4u) /* bytes that a reply holds */
 
 static uint32_t pending_take(const struct host *h, struct instance *in) {
@@ -63,7 +67,7 @@ uint64_t service_pend(const struct host *h, struct instance *in, uint8_t operati
     p->arrived = h->time;
     buffer_clear(&p->command);
     buffer_append(&p->command, command.data, command.size);
-    return (uint64_t)p->generation << 32 | (index + 1);
+    return ((uint64_t)p->generation << 32 | (index + 1)) ^ in->token_mask;
 }
 
 size_t service_waiting(const struct instance *in, int64_t before) {
@@ -73,6 +77,7 @@ size_t service_waiting(const struct instance *in, int64_t before) {
 }
 
 static struct pending *pending_find(struct instance *in, uint64_t token) {
+    token ^= in->token_mask;
     uint32_t index = (uint32_t)token - 1;
     if (index >= in->pending_count) return NULL;
     struct pending *p = &in->pending[index];
@@ -722,6 +727,7 @@ void service_checkpointed(struct host *h, struct instance *in) {
 }
 
 void service_begin(const struct host *h, struct instance *in) {
+    in->token_mask = h->config.protocol->user ? h->config.entropy & MASKED_BITS : 0;
     in->machine = h->config.machine;
     in->machine_state = in->machine->create(in->machine->context);
     in->sessions = sessions_new(h->config.sessions_limit);

@@ -223,3 +223,17 @@ def test_code_that_travels_by_value_keeps_its_place():
 def test_packing_by_name_where_that_works():
     """A class of an importable module is packed by name, and needs no cloudpickle."""
     assert len(livenode.pack(Notebook)) < 80
+
+
+@pytest.mark.slow
+def test_no_ticket_comes_twice(tmp_path: Path):
+    """Neither after a kill, nor after a wipe, nor in a second cluster on the same directory."""
+    tickets = []
+    for _ in range(2):
+        with live(Notebook, nodes=1, disk="folder", data=str(tmp_path)) as c:
+            for disk in ("kept", "wiped", "kept"):
+                c.propose("a note", node=1)
+                tickets += [int(c.propose("ticket", node=1).answer) for _ in range(3)]
+                c.crash(1, disk=disk)
+                c.restart(1)
+    assert len(set(tickets)) == 18 and max(tickets) < 2**53

@@ -28,6 +28,8 @@ class Notebook(q.Node):
         if value == "late":  # in a C function, which only closing the cluster can end
             signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGURG])  # the time limit's signal
             time.sleep(3600)
+        if value == "ticket":
+            return self.reply(ticket, str(ticket))
         if value == "much":
             self.send_all("x" * 1_000_000)
         if value == "print":

@@ -130,6 +130,9 @@ void node_prepare(struct live_node *n) {
         capture_tap(n->host.capture, &n->actor.trace);
     }
     if (l->hosting->begin) l->hosting->begin(n);
+    bool has_lived = n->host.incarnation || n->start != QRT_START_FORMAT;
+    if (config.protocol->user && has_lived) /* for its tickets: see node/service.c */
+        while (!os_random(&n->host.config.entropy, sizeof config.entropy)) {}
 }
 
 static void first_life(struct live_node *n) {
