@@ -13,7 +13,8 @@ struct pointer {
 };
 
 static struct {
-    PyObject *nodes, *cast, *on_error, *watch, *judge, *on_judge_error, *start, *message, *timer, *propose, *opinion;
+    PyObject *nodes, *watched, *cast, *on_error, *watch, *judge, *on_judge_error, *start, *message, *timer, *propose,
+        *opinion;
 } python;
 static struct pointer kept[POINTERS_KEPT], latest;
 
@@ -52,7 +53,7 @@ static void step(PyObject *function, void *context, uint64_t node, qrt_ctx *x, P
     PyObject *cdata = number ? cdata_of(x) : NULL, *result = NULL;
     if (cdata) {
         pointer_set(&latest, x, cdata);
-        if (qrt_ctx_watched(x))
+        if (qrt_ctx_watched(x) || (Py_SIZE(python.watched) && PySequence_Contains(python.watched, handle) > 0))
             result = PyObject_CallFunctionObjArgs(python.watch, function, handle, number, cdata, first, second, NULL);
         else
             result = PyObject_CallFunctionObjArgs(function, handle, number, cdata, first, second, NULL);
@@ -154,9 +155,9 @@ void steps_fill(qrt_script *script, qrt_extension *extension) {
 
 PyObject *steps_connect(PyObject *module, PyObject *args) {
     (void)module;
-    if (!PyArg_ParseTuple(args, "OOOOOOOOOOO", &python.nodes, &python.cast, &python.on_error, &python.watch,
-                          &python.judge, &python.on_judge_error, &python.start, &python.message, &python.timer,
-                          &python.propose, &python.opinion))
+    if (!PyArg_ParseTuple(args, "OOOOOOOOOOOO", &python.nodes, &python.watched, &python.cast, &python.on_error,
+                          &python.watch, &python.judge, &python.on_judge_error, &python.start, &python.message,
+                          &python.timer, &python.propose, &python.opinion))
         return NULL;
     Py_INCREF(args); /* the functions stay until the process ends */
     return Py_NewRef(Py_None);

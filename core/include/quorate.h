@@ -931,6 +931,7 @@ typedef enum qrt_impurity {
     QRT_IMPURE_CLOCK = 0,
     QRT_IMPURE_RANDOM = 1,
     QRT_IMPURE_SLEEP = 2,
+    QRT_IMPURE_POP = 3, /* in any step of model checking: the node's state does not decide what the call returns */
 } qrt_impurity;
 QRT_API bool qrt_ctx_watched(qrt_ctx *x);
 QRT_API void qrt_ctx_impure(qrt_ctx *x, qrt_impurity what, const char *call, const char *place, const char *source,
@@ -1337,7 +1338,7 @@ QRT_API qrt_status qrt_cluster_shrink_next(qrt_cluster *c, qrt_cluster **out);
 QRT_API qrt_status qrt_cluster_shrink_enter(qrt_cluster *c, qrt_cluster *run);
 /* The smallest run so far, as the text of a run file. Thread-local. NULL before qrt_cluster_shrink.
  *   It also has "shrunk":{"from","to","tries","kept","events":[from,to]}: faults before and after, runs, the property,
- *   events up to its violation. */
+ *   events up to its violation. If nodes were removed, its "note" says so. */
 QRT_API const char *qrt_cluster_shrunk(qrt_cluster *c);
 
 /* --- Sweeps ----------------------------------------------------------------------------------- */

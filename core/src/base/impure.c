@@ -23,7 +23,7 @@ struct impure {
     struct impure_finding {
         int state;
         char warning[480], caption[IMPURE_CAPTION_MAX];
-    } findings[IMPURE_KINDS];
+    } findings[IMPURE_KINDS], pop;
 };
 
 static const struct {
@@ -71,6 +71,11 @@ static void impure_keep(struct impure_finding *f, const char *warning, const cha
 void impure_report(struct impure *p, qrt_impurity what, const char *call, const char *place, const char *source,
                    bool lua) {
     struct impure_finding f;
+    if (what == QRT_IMPURE_POP) {
+        text_format(f.caption, sizeof f.caption, "choose the element with min(), not with %.40s() (%.60s)", call,
+                    place);
+        impure_keep(&p->pop, "", f.caption);
+    }
     if ((unsigned)what >= IMPURE_KINDS) return;
     const char *cure = lua ? impurities[what].lua : impurities[what].python;
     text_format(f.warning, sizeof f.warning, "warning: a handler %s with %.40s(); %s: use %s\n  %.100s%s%.160s",
@@ -99,6 +104,10 @@ void impure_caption(const struct impure *p, char out[IMPURE_CAPTION_MAX]) {
     *out = 0;
     for (size_t i = 0; i < IMPURE_KINDS && !*out; i++)
         if (impure_has(p, i)) memcpy(out, p->findings[i].caption, IMPURE_CAPTION_MAX);
+}
+
+const char *impure_pop(const struct impure *p) {
+    return p && __atomic_load_n(&p->pop.state, __ATOMIC_ACQUIRE) == FINDING_READY ? p->pop.caption : NULL;
 }
 
 json_t *impure_part(const struct impure *p) {

@@ -24,6 +24,7 @@ void impure_report(struct impure *p, qrt_impurity what, const char *call, const 
 bool impure_may_differ(const struct impure *p);                            /* a call may change the run */
 void impure_warn(const struct impure *p, json_t *report);                  /* adds to its "warnings" */
 void impure_caption(const struct impure *p, char out[IMPURE_CAPTION_MAX]); /* for a picture; "": there was no call */
+const char *impure_pop(const struct impure *p);                            /* its cure; NULL: there was no such call */
 /* Pass the calls from one process of a campaign to another. */
 json_t *impure_part(const struct impure *p);
 void impure_add(struct impure *p, const json_t *part);

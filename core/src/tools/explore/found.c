@@ -114,8 +114,10 @@ static bool fired_timers_late(const struct system *s) {
 }
 
 static struct extent extent_of(const struct wanted *w, const struct search *s) {
+    const char *pop = s->end == SEARCH_VIOLATED ? NULL : impure_pop(protocol_impure(s->system.nodes.protocol));
     return (struct extent){.end = s->end,
-                           .cut = cuts_of(w, s),
+                           .cut = cuts_of(w, s) | (pop ? CUT_POPS : 0u),
+                           .pop = pop,
                            .grown = w->bounds.grows,
                            .floats = w->own && own_sampled_draws(w->own),
                            .no_loss = w->own && left_out_loss(w, &s->system),

@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "check/outcome.h"
 
-#define CUTS 11
+#define CUTS 12
 
 struct left_out {
     char what[64];
@@ -26,6 +26,7 @@ static size_t list_left_out(const struct extent *e, struct left_out list[CUTS]) 
         {CUT_TIMEOUTS, "timeouts %u", e->timeouts, "raise `timeouts`"},
         {CUT_REPEATS, "repeats %u", e->repeats, "raise `repeats`"},
         {CUT_ORDERS, "some orders of dicts", 0, "set `ordered`"},
+        {CUT_POPS, "some results of set.pop()", 0, e->pop},
         {CUT_DRAWS, "some outcomes of a draw", 0, "let a step draw from at most 256 outcomes"},
         {CUT_HELD, "timers that wait for endless messages", 0, "set `early_timeouts`"},
         {CUT_GROWTH_TIME, "the completed bounds", 0, "raise `seconds`"},
@@ -44,6 +45,7 @@ static size_t list_left_out(const struct extent *e, struct left_out list[CUTS]) 
 void extent_add(struct extent *e, const struct extent *later) {
     if (later->cut & CUT_TIMEOUTS) e->timeouts = later->timeouts;
     if (later->cut & CUT_REPEATS) e->repeats = later->repeats;
+    if (later->pop) e->pop = later->pop;
     e->cut |= later->cut;
     e->floats = e->floats || later->floats;
     e->no_loss = e->no_loss || later->no_loss;

@@ -12,6 +12,7 @@ struct extent {
     uint32_t depth, capacity, timeouts, repeats; /* the bounds that may be in `cut` */
     uint32_t tried;                              /* no run of up to that many steps violates a property */
     const char *shown, *open;                    /* of a search of progress: eventually_goal; else NULL */
+    const char *pop;                             /* the remedy for CUT_POPS */
     bool grown;                                  /* the bounds have grown, so `tried` holds only for some of them */
     bool floats;                                 /* a step has drawn a float, which no search can try whole */
     bool no_loss;                                /* liveness was checked without the loss that the links allow */

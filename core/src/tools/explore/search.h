@@ -35,6 +35,7 @@ enum search_cut { /* what a search has left out; headline.c has the words */
                   CUT_GROWTH_TIME = 256,
                   CUT_GROWTH_MEMORY = 512,
                   CUT_LIVENESS = 1024,
+                  CUT_POPS = 2048,
 };
 
 enum space_step { SPACE_IDLE, SPACE_MOVED, SPACE_VIOLATED };

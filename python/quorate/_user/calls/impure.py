@@ -70,27 +70,37 @@ def _is_generated(frame: FrameType) -> bool:
     return frame.f_code.co_filename == "<string>" and frame.f_code.co_name == "__init__"
 
 
+def _place(frame: FrameType) -> str:
+    return f"{os.path.basename(frame.f_code.co_filename)}, line {frame.f_lineno}"
+
+
 def _report(kind: type, x: Any, call: str, frame: FrameType) -> None:
     what = _KINDS[call]
     while frame.f_back and (_package(frame) in _WRAPPERS or _is_generated(frame)):
         call = call if _is_generated(frame) else f"{_package(frame)}.{frame.f_code.co_name}"
         frame = frame.f_back
     if _is_users(frame, kind) and not _is_logging(frame):
-        file, line = frame.f_code.co_filename, frame.f_lineno
-        texts = call, f"{os.path.basename(file)}, line {line}", linecache.getline(file, line).strip()
+        texts = call, _place(frame), linecache.getline(frame.f_code.co_filename, frame.f_lineno).strip()
         lib.qrt_ctx_impure(x, what, *(text.encode("utf-8", "replace") for text in texts), False)
 
 
-def watch(kind: type, x: Any, step: Callable[..., None], *args: Any) -> None:
-    """Runs a step of a node of that class. If a profiler runs, it stays, and nothing is noticed."""
-    left = _EVENTS_MAX
+def watch(kind: type, x: Any, pops: list[Any] | None, step: Callable[..., None], *args: Any) -> None:
+    """Runs a step of a node of that class. If a profiler runs, it stays, and nothing is noticed.
+
+    `pops` gets each set of several elements from which the step pops, with the place of the call.
+    """
+    left = _EVENTS_MAX if pops is None else sys.maxsize
 
     def observe(frame: FrameType, event: str, function: Any) -> None:
         nonlocal left
         if (left := left - 1) < 0:
             set_profile(None)
-        elif event == "c_call" and function.__name__ in _NAMES and (call := _name_of(function)) in _KINDS:
-            _report(kind, x, call, frame)
+        elif event == "c_call" and function.__name__ in _NAMES:
+            if (call := _name_of(function)) in _KINDS:
+                _report(kind, x, call, frame)
+        elif event == "c_call" and function.__name__ == "pop" and pops is not None:
+            if isinstance(owner := function.__self__, set) and set.__len__(owner) > 1:
+                pops.append((owner, _place(frame)))
 
     try:
         if sys.getprofile() is None:

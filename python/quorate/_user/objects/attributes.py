@@ -29,9 +29,9 @@ def new_class(node: Node) -> dict[str, Any]:
     return {} if type(node) is node.__made_as__ else {"__class__": type(node)}
 
 
-def form_of(node: Node) -> bytes:
+def form_of(node: Node, form: Form | None = None) -> bytes:
     """The node's whole state, canonical. Raises TypeError, naming the attribute, if that hides its state."""
-    form, parts = Form([node], node._scripts.shared), []
+    form, parts = form or Form([node], node._scripts.shared), []
     for name, value in sorted((attributes(node) | new_class(node)).items()):
         try:
             parts += [] if name in _LIBRARY else [name, form.of(value)]

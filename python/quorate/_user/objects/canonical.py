@@ -84,6 +84,7 @@ class Form:
         # Keeps them alive, so ids are not reused.
         self._seen = {id(one): (number, one) for number, one in enumerate(known)}
         self._digests: dict[int, tuple[str, Any]] = {}  # of frozen objects
+        self.has_sets = False
 
     def of(self, value: Any) -> str:
         """The form of a value."""
@@ -114,6 +115,7 @@ class Form:
                 pairs.append(f"{self.of(key)}: {self.of(value[key])}")
             text = "{" + ", ".join(pairs) + "}"
         else:
+            self.has_sets = True
             text = "{" + self._joined(self._sorted(value)) + "}" if value else "set()"
         # For people, a shared part is written twice; only a cycle is cut. NumPy shares dtypes as it likes.
         if self._for_people or (
@@ -122,6 +124,10 @@ class Form:
             while self._seen.popitem()[0] != id(value):
                 pass
         return text
+
+    def has_met(self, value: Any) -> bool:
+        """Whether that very object is a part of a value that was written."""
+        return id(value) in self._seen
 
     def _frozen(self, value: Any, contents: tuple[Any, ...]) -> str:
         """A digest stands wherever the object is held, so blocks that share their ancestors stay short."""

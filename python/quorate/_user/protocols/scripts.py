@@ -6,6 +6,7 @@ import inspect
 import itertools
 import json
 import re
+from contextlib import suppress
 from functools import partial
 from typing import Any
 
@@ -24,7 +25,8 @@ from quorate._bridge.ffi import (
 from quorate._user.calls import impure, watchdog
 from quorate._user.calls.callbacks import Callbacks, explain
 from quorate._user.calls.live_node import Launch
-from quorate._user.objects.attributes import copy_node, described, plain_state, save
+from quorate._user.objects.attributes import copy_node, described, form_of, plain_state, save
+from quorate._user.objects.canonical import Form
 from quorate._user.objects.class_data import copy_class_data
 from quorate._user.objects.state import attributes
 from quorate._user.objects.value_text import text_of
@@ -41,6 +43,7 @@ _CALLBACKS = ("create", "destroy", "save", "load", "describe")
 
 _nodes: dict[int, Node] = {}  # the nodes of all clusters in this process, by their number in C
 _numbers = itertools.count(1)
+with_sets: list[Any] = []  # the contexts of the searches whose nodes hold sets; all their steps are watched
 
 
 def node_of(number: int) -> Node:
@@ -420,12 +423,19 @@ def script_opinion(context: Any, node: int, x: Any, opinion: tuple[int, bool, fl
 
 
 def _watched_step(step: Any, context: Any, node: int, x: Any, *args: Any) -> None:
-    impure.watch(type(_nodes[node]), x, step, context, node, x, *args)
+    """A set remembers where its last pop has ended. A copy does not, so model checking must know of pops."""
+    own, pops = _nodes[node], list[Any]()
+    impure.watch(type(own), x, pops if context in with_sets else None, step, context, node, x, *args)
+    if pops:
+        with suppress(TypeError):  # the search reports what cannot be state
+            form_of(own, form := Form([own], own._scripts.shared))
+        for place in (place for popped, place in pops if form.has_met(popped)):
+            lib.qrt_ctx_impure(x, lib.QRT_IMPURE_POP, b"set.pop", place.encode("utf-8", "replace"), b"", False)
 
 
 _STEPS = (script_start, script_message, script_timer, script_propose, script_opinion)
 HANDLERS = frozenset(f.__code__ for f in _STEPS)
 watchdog.HANDLERS |= HANDLERS | {_judge.__code__}
 steps_connect(
-    _nodes, partial(ffi.cast, "void *"), _on_step_error, _watched_step, _judge, _on_judge_error, *_STEPS
+    _nodes, with_sets, partial(ffi.cast, "void *"), _on_step_error, _watched_step, _judge, _on_judge_error, *_STEPS
 )
