@@ -64,15 +64,15 @@ void in_model_own_message(struct sim *s, uint32_t event_id) {
     sim_deliver(s, at, event_id, false);
 }
 
-static bool admit_message(struct sim *s, const struct queued_event *at) {
+static void admit_message(struct sim *s, const struct queued_event *at) {
     const struct fault_model *m = s->config.protocol->model;
-    if (!at || at->to > QRT_CLIENT) return true;
+    if (!at || at->to > QRT_CLIENT) return;
     wake_for_step(s, at->to);
     bool own = at->from == at->to;
-    if (m->tolerates_reorder && !own) return true;
+    if (m->tolerates_reorder && !own) return;
     for (;;) {
         struct directive oldest = {.verb = FAULT_LOSE, .from = at->from, .to = at->to};
-        if (!sim_resolve(s, &oldest) || oldest.message == wire_id(queued_event_frame(at))) return true;
+        if (!sim_resolve(s, &oldest) || oldest.message == wire_id(queued_event_frame(at))) return;
         if (m->tolerates_loss && !own) {
             sim_move(s, &oldest);
         } else {
@@ -84,18 +84,18 @@ static bool admit_message(struct sim *s, const struct queued_event *at) {
 }
 
 /* After a pause, timers fire in the order of their first use. The order of their deadlines is allowed too. */
-static bool admit_timer(struct sim *s, const struct directive *d) {
+static enum admission admit_timer(struct sim *s, const struct directive *d) {
     const struct alarm *wanted = sim_timer_meant(s, d);
-    if (!wanted || wanted->due > s->now) return false;
+    if (!wanted || wanted->due > s->now) return STEP_REFUSED;
     wake_for_step(s, d->node);
     for (const struct alarm *a = s->nodes[d->node].alarms.alarms; a < wanted; a++)
-        if (a->due < wanted->due) return s->config.protocol->model->late_timers; /* else rule 3 fires both */
-    return true;
+        if (a->due < wanted->due && !s->config.protocol->model->late_timers) return STEP_FOLLOWS;
+    return STEP_ADMITTED;
 }
 
-bool in_model_admit(struct sim *s, const struct directive *d) {
-    if (d->verb == FAULT_DELIVER) return admit_message(s, sim_match(s, d));
+enum admission in_model_admit(struct sim *s, const struct directive *d) {
+    if (d->verb == FAULT_DELIVER) admit_message(s, sim_match(s, d));
     if (d->verb == FAULT_EXPIRE) return admit_timer(s, d);
     if (d->verb == FAULT_PROPOSE) wake_for_step(s, d->node);
-    return true;
+    return STEP_ADMITTED;
 }

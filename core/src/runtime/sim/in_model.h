@@ -16,5 +16,11 @@
 bool in_model_lets_ring(struct sim *s, const struct sim_node *n); /* one of its timers is due */
 void in_model_overdue(struct sim *s, uint16_t node);              /* of a QUEUED_OVERDUE */
 void in_model_own_message(struct sim *s, uint32_t event_id);      /* has arrived */
-/* Prepares a dictated step, whose message is named by its id. False: the step cannot happen. */
-bool in_model_admit(struct sim *s, const struct directive *d);
+enum admission {
+    STEP_REFUSED,
+    STEP_ADMITTED,
+    STEP_FOLLOWS /* rule 3 fires its timer, after one that was due earlier */
+};
+
+/* Prepares a dictated step, whose message is named by its id. */
+enum admission in_model_admit(struct sim *s, const struct directive *d);

@@ -109,8 +109,8 @@ static void take_step(struct sim *s, const struct directive *d, void (*step)(str
 
 static void obey_order(struct sim *s, const struct directive *d) {
     struct sim_node *n = &s->nodes[d->node];
-    bool admitted = !s->in_model || in_model_admit(s, d);
-    bool runs = admitted && n->host.up && !n->life.paused;
+    enum admission admission = s->in_model ? in_model_admit(s, d) : STEP_ADMITTED;
+    bool runs = admission == STEP_ADMITTED && n->host.up && !n->life.paused;
     if (d->verb == FAULT_SCENE) return scenes_begin(s, d);
     if (d->end) {
         if (s->held) sim_release(s);
@@ -126,7 +126,8 @@ static void obey_order(struct sim *s, const struct directive *d) {
         take_step(s, d, d->moment_count ? propose_triggered : d->from ? ask : propose);
     bool holds = d->verb == FAULT_HOLD && !s->servers; /* their segments and timers do not wait */
     enum fault_miss miss = d->verb == FAULT_EXPIRE && runs ? MISS_NO_TIMER : MISS_REFUSED;
-    if (d->verb != FAULT_DELIVER) faults_note(s->faults, d, holds || s->trace.count != events ? MISS_NONE : miss);
+    bool acts = holds || admission == STEP_FOLLOWS || s->trace.count != events;
+    if (d->verb != FAULT_DELIVER) faults_note(s->faults, d, acts ? MISS_NONE : miss);
     if (!s->held) steer_draws(s, -1);
 }
 
