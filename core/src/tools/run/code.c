@@ -49,14 +49,23 @@ static bool place_has_changed(const json_t *saved, const json_t *now, bool alone
     return named || alone;
 }
 
+static bool entry_has_changed(const struct code_entry *entry, const json_t *saved, const json_t *now) {
+    const json_t *places = json_object_get(now, entry->name);
+    for (size_t i = 0; code_place(places, i); i++)
+        if (place_has_changed(json_object_get(saved, entry->name), code_place(places, i), entry->alone)) return true;
+    return false;
+}
+
 const struct code_entry *code_changed(const json_t *saved, const json_t *now) {
-    for (const struct code_entry *entry = CODE_ENTRIES; entry->name; entry++) {
-        const json_t *places = json_object_get(now, entry->name);
-        for (size_t i = 0; code_place(places, i); i++)
-            if (place_has_changed(json_object_get(saved, entry->name), code_place(places, i), entry->alone))
-                return entry;
-    }
+    for (const struct code_entry *entry = CODE_ENTRIES; entry->name; entry++)
+        if (entry_has_changed(entry, saved, now)) return entry;
     return NULL;
+}
+
+void code_update(json_t *saved, const json_t *now) {
+    for (const struct code_entry *entry = CODE_ENTRIES; entry->name; entry++)
+        if (has(saved, entry->name) && entry_has_changed(entry, saved, now))
+            json_object_set(saved, entry->name, json_object_get(now, entry->name));
 }
 
 bool code_differs(const json_t *saved, const json_t *now, struct buffer *why) {

@@ -37,6 +37,10 @@ static void decide_settings(json_t *run, const json_t *found, const struct code_
         recall_warn(decision, "warnings", &text);
         put_bool(run, "other_settings", true);
     }
+    json_array_foreach(left, i, path) { /* rule 5 */
+        json_object_set(json_object_get(saved, "settings"), text_of(path),
+                        json_object_get(json_object_get(now, "settings"), text_of(path)));
+    }
     json_decref(paths);
     json_decref(left);
 }
@@ -78,6 +82,7 @@ json_t *recall_decide(json_t *run, const json_t *found) {
     decide_settings(run, found, changed, decision);
     drop_replaced(run, "properties", given);
     drop_replaced(run, "specification", given);
+    code_update(json_object_get(run, "code"), json_object_get(found, "code"));
     char *text = text_of_json(run, JSON_COMPACT);
     put_text(decision, "run", text);
     free(text);

@@ -4,7 +4,8 @@
  *  1. The traces are compared, unless traced code has changed, or an argument replaces such code or a claim.
  *  2. Unchanged code gets its saved settings. Changed code keeps its present ones, because they may be the fix.
  *  3. If a setting still differs then, the result has the caveat `other-settings`.
- *  4. A saved violation is not missed in the replay if an argument has replaced its function. */
+ *  4. A saved violation is not missed in the replay if an argument has replaced its function.
+ *  5. The run then records the code and the settings that it uses, so that a run which is made from it belongs to them. */
 #pragma once
 
 #include "base/json.h"
