@@ -24,6 +24,7 @@
 #include "tools/draw/corners.h"
 #include "tools/draw/fit.h"
 #include "tools/draw/focus.h"
+#include "tools/draw/like_steps.h"
 #include "tools/draw/narrow.h"
 #include "tools/draw/obey.h"
 #include "tools/draw/pilot.h"
@@ -812,7 +813,7 @@ static void draw_served(struct run_spec *spec, const struct draw_request *reques
 static void draw_once(struct run_spec *spec, const struct draw_request *request, uint64_t seed, uint64_t source) {
     *spec = (struct run_spec){.seed = source,
                               .events_min = request->events_min,
-                              .whole_plan = request->plan != NULL,
+                              .whole_plan = request->plan && !like_steps_given(request),
                               .patience = RUN_PATIENCE,
                               .grace = RUN_GRACE,
                               .election_timeout = RUN_TIME_SCALE_NS,
@@ -853,7 +854,7 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
         draw_quorum(spec); /* not with spares, shards or witnesses */
     const char *delay = option_wanted(request, "delay", seed);
     draw_network(spec, &r, temper, request->protocol->model->synchrony, delay && strstr(delay, ".."));
-    if (scenes) scenes_hardware(spec);
+    if (scenes || like_steps_given(request)) scenes_hardware(spec); /* on which the steps were taken */
     if (*request->bug) spec_set(spec, "bug", "%s", request->bug);
     json_object_foreach(request->options, name, given) spec_replace(spec, name, option_wanted(request, name, seed));
     struct rpc_options served;
@@ -907,6 +908,7 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     spec->catch_up = catch_up_applies(request->protocol);
     if (allows_slow_link(spec, request, temper)) draw_slow_link(spec, request->protocol, duration);
     if (!request->plan && !request->outside) spec_fit_crashes(spec, request->protocol);
+    if (like_steps_given(request)) like_steps_unload(spec);
     spec->seed = seed;
 }
 
@@ -947,6 +949,7 @@ static void draw_accepted(struct run_spec *spec, const struct draw_request *requ
 }
 
 void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64_t seed) {
+    if (like_steps_chosen(request, seed)) return like_steps_draw(spec, request, seed);
     if (request->scales && request->scales->count) return time_scale_draw(spec, request, seed);
     draw_accepted(spec, request, seed);
     if (corners_chosen(request, seed)) corners_draw(spec, request, seed);

@@ -8,6 +8,7 @@
 #include "cluster/assumption.h"
 #include "fault/aim.h"
 #include "protocol/shared/models.h"
+#include "tools/draw/like_steps.h"
 #include "tools/draw/obey.h"
 #include "tools/draw/released.h"
 #include "tools/run/run.h"
@@ -228,7 +229,7 @@ struct time_scales pilot_scales(const struct draw_request *request, struct pilot
         return (struct time_scales){0};
     struct run_spec first;
     spec_draw(&first, request, 1);
-    bool fixed = time_scale_is_fixed(&first, request);
+    bool fixed = time_scale_is_fixed(&first, request) && !like_steps_given(request);
     spec_free(&first);
     if (!stated && (!fixed || needs_settle(request))) return observe(request, log);
     uint64_t did = fixed ? 0 : run_pilot(request, stated, log).did; /* and its broadcasts */
