@@ -2,6 +2,7 @@
 #include "cluster/steps.h"
 
 #include "base/text.h"
+#include "base/unicode.h"
 #include "protocol/rpc.h"
 #include "report/steps/values.h"
 
@@ -46,6 +47,8 @@ void cluster_steps_note_replay(struct cluster *c, const struct plan *plan, const
     json_t *run = text_to_json(run_json, strlen(run_json), 0, NULL);
     c->steps->replayed = true;
     c->steps->shrunk = has(run, "shrunk");
+    text_format(c->steps->note, sizeof c->steps->note, "%s", text_at(json_object_get(run, "shrunk"), "note"));
+    unicode_clean(c->steps->note, sizeof c->steps->note);
     json_decref(run);
     if (c->steps->shrunk && plan->count && plan->directives->in_model) c->steps->dictated = plan->count;
     cluster_steps_note_plan(c, plan);

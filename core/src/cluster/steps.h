@@ -12,6 +12,7 @@ struct cluster_steps {
     size_t second_runs;
     bool replayed, shrunk, held;
     size_t dictated;          /* the directives of a replay that is shrunk to steps */
+    char note[80];            /* of a shrunk run's file */
     struct buffer standstill; /* the nodes of a replay when it was found stuck */
 };
 

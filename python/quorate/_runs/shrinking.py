@@ -66,8 +66,8 @@ def shrink(
         The smaller run, as a dict for :func:`~quorate.replay`. Its entry "shrunk" holds statistics. There,
         `from` and `to` are the plan's length before and after shrinking, and `events` has the number of
         events up to the violation before and after shrinking. `tries` counts the runs that were tried, and
-        `kept` names the property. `spent` is present if the time limit was reached. For a custom
-        protocol, `steps` counts the steps, and `advice` says why a run stays long.
+        `kept` names the property. `spent` is present if the time limit was reached, and `note` if nodes were
+        removed. For a custom protocol, `steps` counts the steps, and `advice` says why a run stays long.
 
     Raises:
         ArgumentError: The run does not violate the property `keep`.

@@ -444,8 +444,7 @@ def shrink(arguments: argparse.Namespace) -> int:
     if "program" in run and run["options"].get("workload") != "test":
         nodes, limit, rate = (run["options"].get(name) for name in ("nodes", "time_limit", "rate"))
         lines.append(f"{nodes} nodes, requests for {flags.seconds(limit or '0'):g} s, {rate} a second")
-    if "advice" in counts:
-        lines.append(counts["advice"])
+    lines += [counts[name] for name in ("note", "advice") if name in counts]
     if counts.get("spent"):
         lines.append("the time budget is spent: shrink the smaller run again, or raise --seconds")
     if file:

@@ -87,6 +87,7 @@ def test_a_shrunk_run_violates_the_same_property_inside_the_fault_model(name, fi
         result, kinds = c.check(), [event["kind"] for event in c.tell()]
         assert c.hash == small["hash"] and [one.name for one in result.violations] == ["holds"]
         assert not any(c.state(node) for node in c.nodes if c.node(node).up)
+        assert "no longer" not in str(result)
     down = itertools.accumulate(((kind == "crash") - (kind == "start") for kind in kinds), initial=3)
     assert max(list(down)[kinds.index("fault") :]) <= int(model.get("crashes", 3))
     assert "pause" not in kinds or model.get("pause", True)
@@ -95,3 +96,56 @@ def test_a_shrunk_run_violates_the_same_property_inside_the_fault_model(name, fi
         small["shrunk"]["steps"]
         == sum(map(kinds.count, ("receive", "timer", "propose", "crash", "start"))) - 3
     )
+
+
+class Majority(q.Node):
+    """Each node votes once. Half of the nodes, rounded up, are a majority only at odd sizes."""
+
+    def on_start(self):
+        self.vote, self.votes, self.decided = self.stored, {}, False
+
+    def save(self):
+        self.persist(self.vote)
+
+    def on_propose(self, value, ticket):
+        for node in (self.id, *self.peers):
+            self.send(node, ["ask", value])
+        self.reply(ticket)
+
+    def on_message(self, sender, message):
+        kind, value = message
+        if kind == "ask":
+            if self.vote is None:
+                self.vote = value
+                self.save()
+            self.send(sender, ["vote", self.vote])
+            return
+        self.votes[sender] = value
+        if not self.decided and list(self.votes.values()).count(value) > len(self.peers) // 2:
+            self.decided = True
+            self.decide(1, value)
+
+
+class Forgets(Majority):
+    def save(self):
+        pass
+
+
+class CountsCopies(Majority):
+    def on_message(self, sender, message):
+        super().on_message(len(self.votes) if message[0] == "vote" else sender, message)
+
+
+@pytest.mark.slow
+@pytest.mark.filterwarnings("ignore:the protocol has changed")
+@pytest.mark.parametrize("nodes", [5, 7, 9][: sized(1, 3)])
+@pytest.mark.parametrize("buggy", [Forgets, CountsCopies])
+def test_a_shrunk_run_does_not_accuse_a_fix_that_is_correct_only_at_odd_sizes(buggy, nodes):
+    assert q.campaign(Majority, 50, nodes=nodes - 1, events=300, fail_fast=True).violations
+    failures = q.campaign(buggy, sized(30, 100), nodes=nodes, events=300).violations
+    failures = [found.run for found in failures if "agreement" in found.run["violated"]]
+    assert failures
+    for run in failures[: sized(3, 10)]:
+        small = q.shrink(run, "agreement")
+        assert int(small["options"]["nodes"]) % 2 and q.replay(small).check()["agreement"].verdict == "violated"
+        assert not q.replay(small, protocol=Majority).check().violations

@@ -1,5 +1,8 @@
 """A custom protocol's failure shrinks to a few steps, or says why it does not."""
 
+import subprocess
+import sys
+
 import pytest
 import quorate as q
 from hasty import HASTY_IN_LUA, Hasty, failure_of
@@ -136,3 +139,124 @@ def test_the_steps_of_a_buggy_lease_do_not_accuse_the_correct_one():
     assert not q.replay(small, protocol=Lease).check().violations
     del small["plan"]["directives"][0]["in_model"]
     assert q.replay(small, protocol=Lease).check().violations
+
+
+class Impatient(q.Node):
+    """Gives up if it hears no heartbeat for a while. After a pause, both of its timers are overdue."""
+
+    judged_by = ""
+    invariants = {"patient": lambda nodes: not any(node.gave_up for node in nodes.values())}  # noqa: RUF012
+
+    def on_start(self):
+        self.gave_up = False
+        self.set_timer("beat", 0.05)
+        self.set_timer("give up", 0.2)
+
+    def on_timer(self, name):
+        self.gave_up |= name == "give up"
+        self.send_all(["beat"])
+        self.set_timer("beat", 0.05)
+
+    def on_message(self, sender, message):
+        self.set_timer("give up", 0.2)
+
+
+def test_unchanged_code_takes_every_step():
+    for found in q.campaign(Impatient, 8, nodes=3, events=100).violations:
+        text = str(q.replay(q.shrink(found.run)).check())
+        assert "violated: patient" in text and "no longer" not in text
+
+
+@pytest.mark.parametrize(("nodes", "left"), [(3, 3), (4, 4), (5, 3), (6, 4)])
+def test_nodes_go_in_pairs_and_the_result_says_so(nodes, left):
+    small = q.shrink(failure_of(Hasty, nodes=nodes), "agreement")
+    note = f"shrinking has removed nodes: the run has {left} nodes, not {nodes}" if left < nodes else None
+    assert (small["options"]["nodes"], small["shrunk"].get("note")) == (str(left), note)
+    assert [one for one in q.replay(small).check().notes if "removed" in one] == [note] * bool(note)
+
+
+def test_the_parity_stays_without_steps():
+    assert q.shrink(failure_of(Synchronous, nodes=4, events=50), "agreement")["options"]["nodes"] == "4"
+
+
+def test_only_a_custom_protocol_keeps_its_parity():
+    run = q.campaign("raft", 50, nodes=4, bug="even-quorum", fail_fast=True).violations[0].run
+    assert "note" not in q.shrink(run)["shrunk"]  # this bug needs four nodes
+    run = q.campaign("raft", 50, nodes=4, bug="vote-before-sync", fail_fast=True).violations[0].run
+    assert "3 nodes, not 4" in q.shrink(run)["shrunk"]["note"]
+
+
+LIMITED = {
+    "py": """
+import quorate as q
+LIMIT = 1
+class Few(q.Node):
+    judged_by, count = "", 0
+    def on_propose(self, value, ticket):
+        self.count += 1
+        assert self.count <= LIMIT
+        self.reply(ticket)
+""",
+    "lua": """
+local Few = { name = "Few", judged_by = "" }
+local LIMIT = 1
+function Few:on_propose(_, ticket)
+   self.count = (self.count or 0) + 1
+   assert(self.count <= LIMIT)
+   self:reply(ticket)
+end
+return Few
+""",
+}
+
+
+@pytest.mark.parametrize("language", LIMITED)
+def test_a_run_that_is_shrunk_after_an_edit_belongs_to_the_edited_code(tmp_path, language):
+    def quorate(*arguments):
+        command = [sys.executable, "-B", "-m", "quorate", *map(str, arguments)]
+        done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+        return " ".join((done.stdout + done.stderr).split())
+
+    (file := tmp_path / f"few.{language}").write_text(LIMITED[language])
+    quorate("campaign", file.name, "--seeds", 1, "--nodes", 5, "--save", "runs")
+    file.write_text(LIMITED[language].replace("LIMIT = 1", "LIMIT = 2"))
+    said = quorate("shrink", *tmp_path.glob("runs/*.json"), "--keep=no-exception", "--out=small.run.json")
+    assert "has changed" in said and "the run has 3 nodes, not 5" in said
+    said = quorate("replay", "small.run.json")
+    assert "on_propose() raised" in said and "changed" not in said, said
+    file.write_text(LIMITED[language].replace("LIMIT = 1", "LIMIT = 3"))
+    assert "has changed" in quorate("replay", "small.run.json")
+
+
+class Dodges(Patient):
+    """A fix that passes the steps: only a node's later writes are announced early."""
+
+    def send(self, to, message, **how):
+        Eager.send(self, to, message, **(how if self.now > 0.02 else {}))
+
+
+@pytest.mark.filterwarnings("ignore:the protocol has changed")
+def test_a_campaign_tests_the_faults_of_the_steps_over_whole_runs():
+    small = q.shrink(failure_of(Eager, seeds=500, nodes=2), "linearizability")
+    plan = {"nodes": 2, "plan": small["plan"], "events": 1000}
+    assert q.campaign(Eager, 1, **plan).violations
+    fixed = q.campaign(Patient, 20, **plan)
+    assert fixed.ok and not fixed.caveats and fixed.faults["crash"] > 5
+    assert not q.replay(small, protocol=Dodges).check().violations
+    assert q.campaign(Dodges, 500, fail_fast=True, **plan).violations
+
+
+def test_a_campaign_adds_no_crash_to_steps_without_one():
+    plan = q.shrink(failure_of(Hasty), "agreement")["plan"]
+    faults = q.campaign(Patient, 40, nodes=3, plan=plan, events=300).faults
+    assert faults["partition"] and not faults["crash"] and not faults["skew"]
+
+
+def test_a_campaign_in_lua_takes_the_plan_of_steps():
+    program = """
+        local found = q.campaign { protocol = Hasty, nodes = 3, seeds = 50, fail_fast = true }
+        local small = assert(q.shrink(found.violations[1].run, nil, { protocol = Hasty, keep = "agreement" }))
+        local plan = require "quorate.core".json_decode(small).plan
+        print(q.campaign { protocol = Hasty, nodes = 3, seeds = 8, plan = plan }.hash)"""
+    plan = q.shrink(failure_of(Hasty), "agreement")["plan"]
+    assert run_lua(HASTY_IN_LUA + program).stdout.strip() == q.campaign(Hasty, 8, nodes=3, plan=plan).hash

@@ -175,6 +175,7 @@ static void add_notes(struct cluster *c, const struct runtime_counts *counts, js
         json_array_append_new(notes, json_string(note));
     if (own_query_raised(c, note, sizeof note)) json_array_append_new(notes, words_value(note));
     if (c->judged.workload && rpc_say_thin(c, note, sizeof note)) json_array_append_new(notes, json_string(note));
+    if (c->steps && *c->steps->note) json_array_append_new(notes, json_string(c->steps->note));
     if (c->judged.note) json_array_append_new(notes, json_string(c->judged.note));
     if (counts->log && counts->log->warning) json_array_append_new(notes, words_value(counts->log->warning));
     if (c->differs) json_array_append_new(notes, json_pack("s+", "warning: ", c->differs));

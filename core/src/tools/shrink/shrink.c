@@ -61,6 +61,7 @@ struct shrinker {
     bool cuts, has_late;        /* they are to be tried */
     bool shortens;              /* SHORT */
     size_t before;              /* directives of the plan as it was */
+    uint16_t nodes_before;
     uint64_t events_before, events;
     uint32_t tries;
     uint64_t *tried; /* the hashes of costly candidates */
@@ -218,6 +219,7 @@ struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct 
     s->shortens = of->own || of->spec.machine || kept->at_end;
     take_result(s, of);
     s->before = of->spec.plan.count;
+    s->nodes_before = of->spec.nodes;
     s->events_before = s->events;
     s->costly = protocol_is_program(of->cluster->config.protocol);
     spec_clone(&s->cut, &s->early);
@@ -274,10 +276,15 @@ static bool next_plan(struct shrinker *s) {
 
 /* A protocol that tolerates a fixed number of faulty nodes may fail on fewer nodes without any mistake. */
 static bool scales(const struct protocol *own) {
-    if (!own) return true;
     const char *crashes = own->model->crashes;
     if (protocol_byzantine(own).count || own->model->never_fail.count) return false;
     return (strchr(crashes, 'n') || !strcmp(crashes, "0"));
+}
+
+/* A custom protocol may be correct only at odd sizes. */
+static bool may_resize(const struct shrinker *s) {
+    int removed = s->spec.nodes - s->candidate.nodes;
+    return !removed || !s->own || (scales(s->own) && removed % 2 == 0);
 }
 
 static bool next_move(struct shrinker *s) {
@@ -289,7 +296,7 @@ static bool next_move(struct shrinker *s) {
         spec_clone(&s->candidate, &s->spec);
         s->stride.taken = 0;
         while (s->stride.taken < most && simplify(&s->candidate, s->move)) s->stride.taken++;
-        if (s->stride.taken && (s->candidate.nodes == s->spec.nodes || scales(s->own))) return true;
+        if (s->stride.taken && may_resize(s)) return true;
         spec_free(&s->candidate);
     }
     if (s->moved || (s->costly && s->rounds == 1))
@@ -536,10 +543,18 @@ static void put_steps(const struct shrinker *s, json_t *shrunk) {
     buffer_free(&advice);
 }
 
+static void put_nodes(const struct shrinker *s, const struct run_spec *small, json_t *shrunk) {
+    char note[80];
+    text_format(note, sizeof note, "shrinking has removed nodes: the run has %u nodes, not %u", small->nodes,
+                s->nodes_before);
+    if (small->nodes < s->nodes_before) put_text(shrunk, "note", note);
+}
+
 void shrinker_print(const struct shrinker *s, struct buffer *out) {
     struct buffer file = {0};
     const struct run_result *result = s->stepped.count < 0 ? &s->result : &s->stepped.result;
-    spec_print(s->stepped.count < 0 ? &s->spec : &s->stepped.spec, result->hash, result_violated(result), &file);
+    const struct run_spec *small = s->stepped.count < 0 ? &s->spec : &s->stepped.spec;
+    spec_print(small, result->hash, result_violated(result), &file);
     json_t *root = text_to_json(file.data, file.size, 0, NULL);
     json_object_set_new(root, "shrunk",
                         json_pack("{s:I, s:I, s:I, s:s, s:[I, I]}", "from", (json_int_t)s->before, "to",
@@ -547,6 +562,7 @@ void shrinker_print(const struct shrinker *s, struct buffer *out) {
                                   s->keep.name, "events", (json_int_t)s->events_before,
                                   (json_int_t)shrinker_events(s)));
     put_steps(s, json_object_get(root, "shrunk"));
+    put_nodes(s, small, json_object_get(root, "shrunk"));
     if (s->keep.hung) put_bool(json_object_get(root, "shrunk"), "hung", true);
     if (s->spent) put_bool(json_object_get(root, "shrunk"), "spent", true);
     print_value(root, JSON_INDENT(1), out);

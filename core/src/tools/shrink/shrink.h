@@ -28,5 +28,5 @@ uint64_t shrinker_events(const struct shrinker *s);  /* up to the violation */
 const char *shrinker_kept(const struct shrinker *s); /* the property; "progress" of a run that is stuck */
 /* The file of the smallest run so far, as spec_print writes it, with "shrunk": {"from", "to", "tries"}: directives, and
  * runs; "kept": the property; "events": [from, to], up to its violation; "spent", if the budget ended it; "steps", if
- * its plan dictates them (steps.h); "advice", if a custom protocol's run stays long. */
+ * its plan dictates them (steps.h); "advice", if a custom protocol's run stays long; "note", if nodes were removed. */
 void shrinker_print(const struct shrinker *s, struct buffer *out);

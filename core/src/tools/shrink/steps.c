@@ -118,14 +118,14 @@ static void remove_node(struct schedule *s, uint16_t node) {
     simplify_set_number(&s->spec, "nodes", --s->spec.nodes);
 }
 
-/* Each node and each pair of nodes, because a majority shrinks only with every second node. */
+/* Each pair of nodes. A protocol may be correct only at odd sizes, so the parity stays. */
 static bool remove_nodes(struct schedule *s, size_t number) {
-    if (s->spec.plan.count > 1 || s->spec.nodes <= NODES_LEAST) return false;
+    if (s->spec.plan.count > 1 || s->spec.nodes < NODES_LEAST + 2) return false;
     for (uint16_t high = s->spec.nodes; high; high--)
-        for (uint16_t low = s->spec.nodes > NODES_LEAST + 1 ? high : 1; low-- > 0;) {
+        for (uint16_t low = high; --low;) {
             if (number--) continue;
             remove_node(s, high);
-            if (low) remove_node(s, low);
+            remove_node(s, low);
             return true;
         }
     return false;
