@@ -147,5 +147,6 @@ def test_a_shrunk_run_does_not_accuse_a_fix_that_is_correct_only_at_odd_sizes(bu
     assert failures
     for run in failures[: sized(3, 10)]:
         small = q.shrink(run, "agreement")
-        assert int(small["options"]["nodes"]) % 2 and q.replay(small).check()["agreement"].verdict == "violated"
+        assert int(small["options"]["nodes"]) % 2 == 1
+        assert q.replay(small).check()["agreement"].verdict == "violated"
         assert not q.replay(small, protocol=Majority).check().violations

@@ -70,6 +70,10 @@ def _is_generated(frame: FrameType) -> bool:
     return frame.f_code.co_filename == "<string>" and frame.f_code.co_name == "__init__"
 
 
+def _may_choose(pop: Any) -> bool:
+    return isinstance(pop.__self__, set) and set.__len__(pop.__self__) > 1
+
+
 def _place(frame: FrameType) -> str:
     return f"{os.path.basename(frame.f_code.co_filename)}, line {frame.f_lineno}"
 
@@ -95,12 +99,10 @@ def watch(kind: type, x: Any, pops: list[Any] | None, step: Callable[..., None],
         nonlocal left
         if (left := left - 1) < 0:
             set_profile(None)
-        elif event == "c_call" and function.__name__ in _NAMES:
-            if (call := _name_of(function)) in _KINDS:
-                _report(kind, x, call, frame)
-        elif event == "c_call" and function.__name__ == "pop" and pops is not None:
-            if isinstance(owner := function.__self__, set) and set.__len__(owner) > 1:
-                pops.append((owner, _place(frame)))
+        elif event == "c_call" and function.__name__ in _NAMES and (call := _name_of(function)) in _KINDS:
+            _report(kind, x, call, frame)
+        elif event == "c_call" and pops is not None and function.__name__ == "pop" and _may_choose(function):
+            pops.append((function.__self__, _place(frame)))
 
     try:
         if sys.getprofile() is None:

@@ -429,13 +429,12 @@ def _watched_step(step: Any, context: Any, node: int, x: Any, *args: Any) -> Non
     if pops:
         with suppress(TypeError):  # the search reports what cannot be state
             form_of(own, form := Form([own], own._scripts.shared))
-        for place in (place for popped, place in pops if form.has_met(popped)):
-            lib.qrt_ctx_impure(x, lib.QRT_IMPURE_POP, b"set.pop", place.encode("utf-8", "replace"), b"", False)
+        for place in (place.encode("utf-8", "replace") for popped, place in pops if form.has_met(popped)):
+            lib.qrt_ctx_impure(x, lib.QRT_IMPURE_POP, b"set.pop", place, b"", False)
 
 
 _STEPS = (script_start, script_message, script_timer, script_propose, script_opinion)
 HANDLERS = frozenset(f.__code__ for f in _STEPS)
 watchdog.HANDLERS |= HANDLERS | {_judge.__code__}
-steps_connect(
-    _nodes, with_sets, partial(ffi.cast, "void *"), _on_step_error, _watched_step, _judge, _on_judge_error, *_STEPS
-)
+_cast = partial(ffi.cast, "void *")
+steps_connect(_nodes, with_sets, _cast, _on_step_error, _watched_step, _judge, _on_judge_error, *_STEPS)
