@@ -32,6 +32,7 @@ enum tag {
     TAG_OBJECT,
     TAG_EMPTY_SLOT,
     TAG_SUBSTITUTE,
+    TAG_POPPED = 15, /* begins a key instead of TAG_NEW if the object has a set that was popped from */
 };
 
 enum { LAYOUT_NUMBER, LAYOUT_CONTAINER, LAYOUT_SLOTS, LAYOUT_HAS_DICT }; /* the fields of a Layout */
@@ -50,6 +51,7 @@ struct walk {
     struct lookup objects_by;
     size_t top;           /* of the stack of unwritten objects: a number + 1; 0: the stack is empty */
     unsigned substitutes; /* on the way to the object that is being written */
+    bool popped;
 };
 
 static struct walk spare; /* the memory of an earlier walk; the GIL guards it */
@@ -125,6 +127,15 @@ static bool put_result(struct walk *w, PyObject *result) {
     return true;
 }
 
+/* No function tells this, and the stable ABI hides the field. state_bytes.py tests that it is still there. */
+static bool was_popped_from(const PyObject *set) {
+    const struct {
+        PyObject head;
+        Py_ssize_t counts_and_table[5], finger;
+    } *fields = (const void *)set;
+    return fields->finger;
+}
+
 /* container: the built-in type. The methods of a subclass are not called. */
 static bool put_items(struct walk *w, PyObject *value, PyTypeObject *container) {
     if (container == &PyDict_Type) {
@@ -138,6 +149,7 @@ static bool put_items(struct walk *w, PyObject *value, PyTypeObject *container) 
     } else if (container == &PyTuple_Type) {
         for (Py_ssize_t i = 0; i < Py_SIZE(value); i++) put_item(w, PyTuple_GetItem(value, i));
     } else {
+        w->popped |= container == &PySet_Type && was_popped_from(value);
         PyObject *items = ((getiterfunc)PyType_GetSlot(container, Py_tp_iter))(value);
         while (items && put_result(w, PyIter_Next(items))) continue;
         Py_XDECREF(items);
@@ -234,6 +246,7 @@ PyObject *state_bytes(PyObject *module, PyObject *const *args, Py_ssize_t count)
         w.substitutes = next.substitutes;
         done = put_object(&w, next.object);
     }
+    if (w.popped && w.constants != Py_None) *w.out.data = TAG_POPPED << 4;
     if (!done && PyErr_ExceptionMatches(PyExc_RecursionError)) { /* the result is empty */
         PyErr_Clear();
         buffer_clear(&w.out);

@@ -35,7 +35,7 @@ from quorate._user.objects.state_bytes import Keys
 from quorate._user.properties.returns import answer_of, place_of, unwrapped
 from quorate._user.properties.specification import changed
 from quorate._user.protocols.node import Node
-from quorate._user.protocols.scripts import Scripts, node_of, tell, with_sets
+from quorate._user.protocols.scripts import Scripts, node_of, tell, popping
 from quorate._user.sharing.shared_watch import SharedWatch
 from quorate._user.source.lines import lines_of
 from quorate._user.source.record import code_of
@@ -420,17 +420,14 @@ class Searched(Scripts):
         if due and (why := self.changed()):
             raise TypeError(why)
         key = self._keys.of(node)
-        if key and lib.qrt_reply_known(reply, key, len(key)):
-            return b""
-        text = form_of(node, form := Form([node], self.shared))
-        if form.has_sets and self._handle not in with_sets:
-            with_sets.append(self._handle)
-        return text
+        if not self._keys.rules_out_pops(key) and self._handle not in popping:
+            popping.append(self._handle)  # the step is repeated, and then watched
+        return b"" if key and lib.qrt_reply_known(reply, key, len(key)) else form_of(node)
 
     def end_watch(self) -> None:
         """After the search."""
-        if self._handle in with_sets:
-            with_sets.remove(self._handle)
+        if self._handle in popping:
+            popping.remove(self._handle)
 
     def describe(self, node: Node) -> bytes:
         form = Form([node], for_people=True)

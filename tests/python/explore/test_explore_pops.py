@@ -2,7 +2,7 @@
 
 import pytest
 import quorate as q
-from quorate._user.protocols.scripts import with_sets
+from quorate._user.protocols.scripts import popping
 
 
 class Slots(set):
@@ -63,7 +63,7 @@ def test_a_search_does_not_approve_what_every_simulation_violates(free, turn):
         assert c.check().violations
     result = q.explore(kind, nodes=1, timeouts="any")
     assert not result.complete and [one.kind for one in result.caveats] == ["partly-checked"]
-    assert "set.pop() (test_explore_pops.py, line" in " ".join(str(result).split()) and not with_sets
+    assert "set.pop() (test_explore_pops.py, line" in " ".join(str(result).split()) and not popping
 
 
 @pytest.mark.parametrize(
@@ -83,3 +83,10 @@ def test_other_pops_give_no_caveat(free, turn):
 def test_a_violation_needs_no_caveat():
     result = q.explore(pool(lambda: {3, 4}, borrow), nodes=1, timeouts="any")
     assert (result.verdict, result.confirmed, result.caveats, result.cut) == ("violated", True, (), [])
+
+
+def test_a_search_without_a_pop_is_not_watched():
+    watched = []
+    kind = pool(lambda: {1, 2}, min)
+    q.explore(kind, nodes=1, timeouts="any", constraint=lambda nodes: not watched.extend(popping))
+    assert not watched

@@ -84,7 +84,6 @@ class Form:
         # Keeps them alive, so ids are not reused.
         self._seen = {id(one): (number, one) for number, one in enumerate(known)}
         self._digests: dict[int, tuple[str, Any]] = {}  # of frozen objects
-        self.has_sets = False
 
     def of(self, value: Any) -> str:
         """The form of a value."""
@@ -115,7 +114,6 @@ class Form:
                 pairs.append(f"{self.of(key)}: {self.of(value[key])}")
             text = "{" + ", ".join(pairs) + "}"
         else:
-            self.has_sets = True
             text = "{" + self._joined(self._sorted(value)) + "}" if value else "set()"
         # For people, a shared part is written twice; only a cycle is cut. NumPy shares dtypes as it likes.
         if self._for_people or (

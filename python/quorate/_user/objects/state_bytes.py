@@ -23,6 +23,7 @@ from quorate._user.protocols.randomness import NodeRandom
 from quorate._user.sharing.shared_code import Shared
 
 _LAYOUTS_KEPT = 256
+_POPPED = b"\xf0"  # TAG_POPPED of state.c
 # For each built-in base: the type that iterates over the items, and the descriptors of its other contents.
 _BASES: dict[type | None, tuple[Any, ...]] = {
     **{kind: (kind,) for kind in CONTAINERS},
@@ -113,6 +114,12 @@ class Keys:
         self._constants = frozenset(map(id, shared.constants.values()))
         self._layout = lru_cache(_LAYOUTS_KEPT)(partial(_key_layout, shared))
         self._substitute = partial(_key_substitute, shared)
+        (popped := {1, 2}).pop()
+        self._shows_pops = [(self.of(one) or b"")[:1] == _POPPED for one in ({1, 2}, popped)] == [False, True]
+
+    def rules_out_pops(self, key: bytes | None) -> bool:
+        """Whether no set in the value with that key was popped from."""
+        return self._shows_pops and key is not None and key[:1] != _POPPED
 
     def of(self, value: Any) -> bytes | None:
         """None if the value has no key."""

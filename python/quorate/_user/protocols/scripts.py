@@ -43,7 +43,7 @@ _CALLBACKS = ("create", "destroy", "save", "load", "describe")
 
 _nodes: dict[int, Node] = {}  # the nodes of all clusters in this process, by their number in C
 _numbers = itertools.count(1)
-with_sets: list[Any] = []  # the contexts of the searches whose nodes hold sets; all their steps are watched
+popping: list[Any] = []  # the contexts of the searches that may pop from sets; all their steps are watched
 
 
 def node_of(number: int) -> Node:
@@ -425,7 +425,7 @@ def script_opinion(context: Any, node: int, x: Any, opinion: tuple[int, bool, fl
 def _watched_step(step: Any, context: Any, node: int, x: Any, *args: Any) -> None:
     """A set remembers where its last pop has ended. A copy does not, so model checking must know of pops."""
     own, pops = _nodes[node], list[Any]()
-    impure.watch(type(own), x, pops if context in with_sets else None, step, context, node, x, *args)
+    impure.watch(type(own), x, pops if context in popping else None, step, context, node, x, *args)
     if pops:
         with suppress(TypeError):  # the search reports what cannot be state
             form_of(own, form := Form([own], own._scripts.shared))
@@ -437,4 +437,4 @@ _STEPS = (script_start, script_message, script_timer, script_propose, script_opi
 HANDLERS = frozenset(f.__code__ for f in _STEPS)
 watchdog.HANDLERS |= HANDLERS | {_judge.__code__}
 _cast = partial(ffi.cast, "void *")
-steps_connect(_nodes, with_sets, _cast, _on_step_error, _watched_step, _judge, _on_judge_error, *_STEPS)
+steps_connect(_nodes, popping, _cast, _on_step_error, _watched_step, _judge, _on_judge_error, *_STEPS)
