@@ -35,7 +35,7 @@ from quorate._user.objects.state_bytes import Keys
 from quorate._user.properties.returns import answer_of, place_of, unwrapped
 from quorate._user.properties.specification import changed
 from quorate._user.protocols.node import Node
-from quorate._user.protocols.scripts import Scripts, node_of, tell, popping
+from quorate._user.protocols.scripts import Scripts, node_of, popping, tell
 from quorate._user.sharing.shared_watch import SharedWatch
 from quorate._user.source.lines import lines_of
 from quorate._user.source.record import code_of
