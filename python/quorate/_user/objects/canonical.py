@@ -123,6 +123,10 @@ class Form:
                 pass
         return text
 
+    def has_met(self, value: Any) -> bool:
+        """Whether that very object is a part of a value that was written."""
+        return id(value) in self._seen
+
     def _frozen(self, value: Any, contents: tuple[Any, ...]) -> str:
         """A digest stands wherever the object is held, so blocks that share their ancestors stay short."""
         if id(value) in self._digests:
