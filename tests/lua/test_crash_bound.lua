@@ -17,3 +17,11 @@ end
 
 assert(#campaign(true).stuck == 0)
 assert(campaign(false).stuck[1].text:find "was still recovering")
+
+-- With crashes "0" and `all_may_crash`, nodes crash, and all of them run in the liveness test.
+local Any = { name = "Any", judged_by = "", fault_model = { crashes = "0", all_may_crash = true } }
+function Any:on_propose(_, ticket)
+   self:reply(ticket)
+end
+local result = assert(q.campaign { protocol = Any, nodes = 3, seeds = 3, events = 1 })
+assert(result.ok and result.faults.crash > 0)

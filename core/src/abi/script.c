@@ -466,7 +466,6 @@ static qrt_status settle_crashes(struct fault_model *m, bool stated, struct erro
     const char *obstacle = NULL;
     if (m->recovers_from_peers) obstacle = "with recovers_from_peers some nodes must survive";
     if (!m->crash_recovers) obstacle = "without crash_recovers they would stay down";
-    if (!strcmp(m->crashes, "0")) obstacle = "with crashes \"0\" no node crashes";
     if (!stated) m->all_may_crash = !obstacle && !strcmp(m->crashes, MODEL_MINORITY);
     if (!m->all_may_crash || !obstacle) return QRT_OK;
     return error_set(e, QRT_EOPTION,

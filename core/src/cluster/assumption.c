@@ -47,7 +47,7 @@ const char *directive_breaks(const struct directive *d, const struct fault_model
 
 /* A built-in protocol with "0" only needs all nodes for its progress. */
 static bool rules_out_crashes(const struct protocol *p) {
-    return p->user && !strcmp(p->model->crashes, "0");
+    return p->user && model_rules_out_crashes(p->model);
 }
 
 /* among: enum verb_assumes; only verbs that can break one of these count, and crashes that are ruled out. */

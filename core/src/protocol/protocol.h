@@ -21,6 +21,7 @@
 #include "base/random.h"
 #include "base/revision.h"
 #include "protocol/acts.h"
+#include "protocol/crashes.h"
 #include "protocol/message.h"
 #include "protocol/places.h"
 #include "protocol/quorum_rules.h"
@@ -367,6 +368,16 @@ struct fault_model {
     bool all_may_crash;       /* and restart; `crashes` then bounds only the liveness test */
     bool recovers_from_peers; /* a restarted node is recovering, and counts as down, until it reports a role */
 };
+
+/* Of a custom protocol. With all_may_crash, "0" only says that progress needs all nodes. */
+static inline bool model_rules_out_crashes(const struct fault_model *m) {
+    return !m->all_may_crash && !strcmp(m->crashes, "0");
+}
+
+/* Of a custom protocol: how many of n nodes the faults that are generated for it may crash. */
+static inline int model_crashing(const struct fault_model *m, int n) {
+    return m->all_may_crash && !strcmp(m->crashes, "0") ? n : model_down(m->crashes, n);
+}
 
 /* Whether a fault may stop that node only if the user names it by its number. */
 static inline bool model_spares(const struct fault_model *m, uint16_t node) {

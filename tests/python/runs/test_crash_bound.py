@@ -64,6 +64,7 @@ def crashes(protocol, seeds=range(6, 26), back="start", **arguments):
         ({}, 3, 3),
         ({"all_may_crash": False}, 3, 1),
         ({"crashes": "1", "all_may_crash": True}, 3, 3),
+        ({"crashes": "0", "all_may_crash": True}, 3, 3),
     ],
 )
 def test_the_bound_counts_the_nodes_that_are_down_at_a_time(model, nodes, most):
@@ -114,12 +115,48 @@ def test_only_a_guarded_crash_by_hand_keeps_to_the_bound():
         assert "recovering" not in str(c.status())
 
 
-@pytest.mark.parametrize(
-    "other", [{"crashes": "0"}, {"crash_recovers": False}, {"recovers_from_peers": True}]
-)
+@pytest.mark.parametrize("other", [{"crash_recovers": False}, {"recovers_from_peers": True}])
 def test_a_contradiction_is_refused(other):
     with pytest.raises(q.QuorateError, match=f"all_may_crash .* but .*{next(iter(other))}"):
         q.Cluster(with_model(all_may_crash=True, **other))
+
+
+class Unanimous(q.Node):
+    """Answers a proposal when all other nodes have acknowledged it."""
+
+    judged_by, fault_model = "", {"crashes": "0", "all_may_crash": True}
+
+    def on_start(self):
+        self.missing = {}
+
+    def on_propose(self, value, ticket):
+        self.missing[ticket] = set(self.peers)
+        self.send_all(["ask", ticket])
+
+    def on_message(self, sender, message):
+        kind, ticket = message
+        if kind == "ask":
+            self.send(sender, ["ack", ticket])
+        elif sender in self.missing.get(ticket, ()):
+            self.missing[ticket].remove(sender)
+            if not self.missing[ticket]:
+                self.reply(ticket)
+
+
+@pytest.mark.slow
+def test_any_node_may_crash_although_progress_needs_all():
+    result = q.campaign(Unanimous, 20, nodes=3, events=300, jobs=1)
+    assert result.ok and result.faults["crash"] and not result.caveats, str(result)
+    assert q.campaign(with_model(Unanimous, crashes="1", all_may_crash=True), 3, nodes=3, events=300).stuck
+    never_restarted = [lambda nodes: all(node.how == "format" for node in nodes.values())]
+    assert q.explore(Unanimous, nodes=2, grow=True, invariants=never_restarted).verdict == "violated"
+
+
+@pytest.mark.parametrize("all_may_crash", [True, False])
+def test_a_crash_breaks_the_assumption_of_no_crashes(all_may_crash):
+    with q.Cluster(with_model(crashes="0", all_may_crash=all_may_crash), nodes=3) as c:
+        c.crash(1)
+        assert ("no node crashes" in str(c.check())) != all_may_crash
 
 
 def test_a_generated_cluster_has_a_node_that_may_fail():

@@ -74,7 +74,7 @@ json_t *marks_excluded(const struct protocol *own) {
     char text[80];
     if (!own) return list;
     const struct fault_model *m = own->model;
-    bool crashes = strcmp(m->crashes, "0");
+    bool crashes = !model_rules_out_crashes(m);
     const struct {
         bool excluded;
         const char *text;

@@ -188,7 +188,7 @@ static void draw_chains(struct aiming *a, bool rivals, int64_t end) {
 void aim_draw(struct run_spec *spec, const struct draw_request *request, int64_t end) {
     const struct protocol *p = request->protocol;
     struct aiming a = {spec, p, random_stream(spec->seed, 41, RANDOM_CONFIG), spec->election_timeout, 1};
-    if (p->user) a.crashes = model_down(p->model->crashes, spec->nodes);
+    if (p->user) a.crashes = model_crashing(p->model, spec->nodes);
     uint64_t style = random_below(&a.random, 10), load = random_below(&a.random, 10);
     bool drawn = !request->workload && !spec_get(spec, "shards") && !spec_get(spec, "cache_lease");
     if (drawn && load < 6 && p->user) draw_few_clients(&a);

@@ -88,7 +88,7 @@ static void add_faults(struct run_spec *spec, const struct fault_model *model) {
     };
     for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
         struct directive d = faults[i];
-        bool possible = d.verb == FAULT_CRASH ? model_down(model->crashes, spec->nodes) > 0 : spec->nodes > 1;
+        bool possible = d.verb == FAULT_CRASH ? model_crashing(model, spec->nodes) > 0 : spec->nodes > 1;
         d.timing = FAULT_AT;
         d.effect = -1;
         if (possible && !directive_breaks(&d, model)) plan_add(&spec->plan, &d);

@@ -13,7 +13,7 @@ static uint32_t kind_if(enum effective kind, bool so) {
 
 uint32_t fault_kinds_permitted(const struct protocol *p) {
     const struct fault_model *m = p->model;
-    bool crashes = !p->user || strcmp(m->crashes, "0") != 0;
+    bool crashes = !p->user || !model_rules_out_crashes(m);
     return kind_if(EFFECTIVE_CRASH, crashes) | kind_if(EFFECTIVE_RESTART, crashes && m->crash_recovers) |
            kind_if(EFFECTIVE_PAUSE, m->tolerates_pause) | kind_if(EFFECTIVE_PARTITION, m->tolerates_partition) |
            kind_if(EFFECTIVE_LOSS, m->tolerates_loss) | kind_if(EFFECTIVE_DELAY, !m->synchrony) |
@@ -35,8 +35,7 @@ static bool generates_crashes(const struct runner *r) {
     const struct fault_model *m = c->protocol->model;
     const char *option = spec_get(&r->spec, m->crashes); /* a synchronous protocol's bound is an option */
     if (c->options.disk == DISK_MEMORY || protocol_is_program(c->protocol)) return false;
-    return c->protocol->user ? model_down(m->crashes, (uint16_t)c->options.nodes) > 0
-                             : !option || strcmp(option, "0") != 0;
+    return c->protocol->user ? model_crashing(m, (uint16_t)c->options.nodes) > 0 : !option || strcmp(option, "0") != 0;
 }
 
 static uint32_t occasions_of(struct runner *r, uint64_t messages) {
