@@ -17,6 +17,7 @@ from typing import Any, NamedTuple
 from quorate._bridge.ffi import advise
 from quorate._user.calls.interpreter import silenced
 from quorate._user.objects.canonical import Form
+from quorate._user.objects.contents import can_change, contents
 from quorate._user.objects.state import CACHE
 from quorate._user.sharing.shared_code import Shared
 
@@ -84,6 +85,36 @@ def _call(cache: Any, key: Any, *, uncached: bool = False) -> Any:
     if typed:
         del named[(len(named) - mark) // 3 * 2 :]
     return function(*items[:mark], **dict(zip(named[::2], named[1::2], strict=True)))
+
+
+def _changeable(caches: list[Any]) -> list[Entry]:
+    return [one for cache in caches for one in entries_of(cache) if can_change(one.result)]
+
+
+def _is_as_new(entry: Entry) -> bool:
+    """Whether a new call returns an equal result. It is not made with arguments that it could change."""
+    arguments = entry.key if type(entry.key) is tuple else ()
+    with suppress(Exception), silenced():  # a user's function may raise anything
+        if not any(map(can_change, arguments)):
+            return contents(_call(entry.cache, entry.key, uncached=True))[0] == contents(entry.result)[0]
+    return False
+
+
+class Results:
+    """The results in caches that a node could change, such as dicts. To add an entry changes nothing."""
+
+    def __init__(self, caches: list[Any]) -> None:
+        self._known = {id(one.result): (one, contents(one.result)[0]) for one in _changeable(caches)}
+
+    def are_unchanged(self, cache: Any) -> bool:
+        """A node may have changed a new result at once, so the function is called again for each of those."""
+        for entry in _changeable([cache]):
+            marks = contents(entry.result)[0]
+            if id(entry.result) not in self._known and _is_as_new(entry):
+                self._known[id(entry.result)] = entry, marks
+            if self._known.get(id(entry.result), (entry, None))[1] != marks:
+                return False
+        return True
 
 
 def _move(key: Any, source: Any, target: Any) -> None:

@@ -38,7 +38,7 @@ def is_installed(file: str) -> bool:
     return folder.name.endswith("-packages") or any(folder.glob("*.dist-info"))
 
 
-def _can_change(result: Any) -> bool:
+def can_change(result: Any) -> bool:
     """Whether a result in a cache can carry news from one node to another."""
     try:
         return hash(result) == object.__hash__(result) and bool(attributes(result)) and not callable(result)
@@ -61,7 +61,7 @@ def _cached_properties(kind: type) -> dict[str, bool]:
 def _drop_cached(kind: Any, named: dict[str, Any]) -> None:
     """Removes the results of cached properties that carry no news. A library's objects there are views."""
     for name, of_library in _cached_properties(kind).items():
-        if (of_library and type(named.get(name)) not in CONTAINERS) or not _can_change(named.get(name)):
+        if (of_library and type(named.get(name)) not in CONTAINERS) or not can_change(named.get(name)):
             named.pop(name, None)
 
 
@@ -79,7 +79,7 @@ def _inside(value: Any) -> Iterable[Any]:
         table = [{}, *(one for one in held if type(one) is dict)][-1]
         return [
             value.__wrapped__,
-            *(v for v in (*held, *table.values()) if v is not table and _can_change(v)),
+            *(v for v in (*held, *table.values()) if v is not table and can_change(v)),
         ]
     if public_name(value) is not None:
         return []

@@ -16,6 +16,7 @@ from typing import Any
 
 from quorate._bridge.ffi import state_bytes, warn
 from quorate._user.calls.impure import is_global_random
+from quorate._user.objects.caches import Results
 from quorate._user.objects.contents import contents
 from quorate._user.objects.state import CACHE, HOLDERS, SCALARS
 from quorate._user.sharing.shared_code import Key, Shared, path_of, source_of
@@ -71,7 +72,7 @@ class SharedWatch(Shared):
         self._cells = [cell for one in self._functions for cell in one.__closure__ or ()]
         spaces = {id(one.__globals__): one.__globals__ for one in self._functions if id(one) in self._uses}
         self._spaces = [space.values() for space in (*map(vars, holders), *spaces.values())]
-        self._same = self._values()
+        self._same, self._results = self._values(), Results(self.caches)
         marks = [mark for marks, _ in self._data.values() for mark in marks]
         self.size = sum(len(mark[0]) if type(mark) is tuple else 1 for mark in marks)
         self.warning, self.silent, self._looks = "", False, 0
@@ -109,7 +110,16 @@ class SharedWatch(Shared):
 
     def changed(self) -> str:
         """The name of a variable that has changed, or ""."""
-        return next((path_of(*variable) for variable in self.changes()), "")
+        return next((path_of(*one) for one in self.changes() if not self._has_only_filled(*one)), "")
+
+    def _has_only_filled(self, holder: Any, key: Key) -> bool:
+        """Whether the variable is a cache whose results are as its function has returned them."""
+        value = self.read(holder).get(key)
+        is_same = is_cache(value) and value is self.holders[id(holder)][1].get(key)
+        if not is_same or not self._results.are_unchanged(getattr(value, "__func__", value)):
+            return False
+        self._data[id(value)] = contents(value)
+        return True
 
     def source(self) -> str:
         """The source of the user's functions, as far as it is known."""
