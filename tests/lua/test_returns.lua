@@ -118,6 +118,14 @@ function TestReturns.test_a_run_that_never_affirms_replays_as_a_violation()
    lu.assertEquals(c:check().verdicts.it, "violated")
 end
 
+function TestReturns.test_the_row_of_a_function_that_held_by_its_source_says_so()
+   local function guarded(nodes) if not asked(nodes) then return end return nodes[1].id > 0 end
+   local c <close> = q.cluster { protocol("invariants", guarded), nodes = 1 }
+   lu.assertStrContains(tostring(c:check()), "1 state without a return value")
+   assert(c:propose "a")
+   lu.assertNotStrContains(tostring(c:check()), "return value")
+end
+
 function TestReturns.test_an_invariant_whose_search_finds_nothing_is_violated()
    for _, search in ipairs {
       function(nodes) for _, n in pairs(nodes) do if not n.asked then return n.id > 0 end end end,

@@ -71,6 +71,7 @@ static enum claim_answer read_nothing(const struct specification *s, size_t i, q
     buffer_clear(why);
     bool holds = what == QRT_RETURNED_NONE_HOLDS || (what == QRT_RETURNED_NONE_GUARDED && !goal);
     if (holds || unread) h->clear |= bit;
+    if (holds) h->inferred |= bit;
     if (holds) return CLAIM_TRUE;
     if (what == QRT_RETURNED_NONE_FORGOTTEN && !(s->lenient & bit)) return is_mistake(c->name, FORGETS, c->place, why);
     if (goal && (!unread || h->valued & bit)) return is_false(why, RETURNED_NOTHING);
@@ -166,6 +167,11 @@ uint64_t returned_wavering(const struct specification *s, const struct claims_he
 
 uint64_t returned_only_nothing(const struct claims_heard *h) {
     return h->silent & ~h->valued & ~h->worded;
+}
+
+enum silence returned_silence(const struct claims_heard *h, size_t i) {
+    if (returned_only_nothing(h) & claim_bit(i)) return SILENCE_UNEXPLAINED;
+    return h->inferred & ~h->valued & ~h->worded & claim_bit(i) ? SILENCE_INFERRED : SILENCE_NONE;
 }
 
 uint64_t returned_unsure(const struct specification *s, const struct claims_heard *h) {

@@ -9,7 +9,8 @@
  *     its first function while a node is missing.
  *  4. Nothing means what the function's source says. Without a source it counts as true, until the function returns a
  *     truth value. The evidence then says so, `sometimes` warns, and `eventually` and `leads_to` are unknown. But
- *     it never begins a wait: for the first function of `leads_to` it counts as false.
+ *     it never begins a wait: for the first function of `leads_to` it counts as false. The source can be misread, so the
+ *     evidence also mentions a claim that has held only by its source.
  *  5. A constraint only counts by its truth, also if it is a text.
  *  6. An answer that can be read in two ways is shown in the report's warnings: a count of offenders and a leader's id
  *     are the same number. */
@@ -17,6 +18,7 @@
 
 #include <jansson.h>
 
+#include "check/evidence.h"
 #include "protocol/specification.h"
 
 #define RETURNED_NOTHING "it returns nothing, not true"
@@ -34,6 +36,7 @@ enum claim_answer returned_constraint(qrt_returned what, struct buffer *why);
 /* The claims for which nothing has counted as true, although they return truth values too. */
 uint64_t returned_wavering(const struct specification *s, const struct claims_heard *h);
 uint64_t returned_only_nothing(const struct claims_heard *h);
+enum silence returned_silence(const struct claims_heard *h, size_t claim);
 /* The goals for which nothing may have counted as true by mistake. */
 uint64_t returned_unsure(const struct specification *s, const struct claims_heard *h);
 const char *returned_why_unsure(const struct claim *c);

@@ -53,6 +53,8 @@ struct claims_heard {
     uint64_t silent;         /* returned nothing, and it counted as true without a sign that it is */
     uint64_t doubted;        /* those of them that get a warning if they return nothing else */
     uint64_t clear;          /* returned true or false, or held by returning nothing */
+    uint64_t inferred;       /* returned nothing, and their source says that this is true */
+    uint64_t timed;          /* read a clock */
     struct odd_answer odd[CLAIMS_MAX];
 };
 

@@ -254,6 +254,49 @@ def test_a_late_truth_value_shows_that_nothing_was_false():
         assert c.check().verdict == "violated"
 
 
+@pytest.mark.parametrize("tool", [q.Cluster, q.explore, q.campaign])
+def test_the_row_of_a_function_that_held_by_its_source_says_so(tool):
+    given = {"nodes": 1, "invariants": [asserts, skips]}
+    if tool is q.Cluster:
+        with q.Cluster(Asked, **given) as c:
+            result = c.check()
+    else:
+        more = {"seeds": 2, "events": 20, "jobs": 2} if tool is q.campaign else {"proposals": ["a"]}
+        result = tool(Asked, **given, **more)
+    rows = [line.split()[0] for line in str(result).splitlines() if "without a return value" in line]
+    assert rows == ["asserts"] and result.ok and not result.warnings
+
+
+class Register:
+    def __init__(self):
+        self.seen = []
+
+    def add(self, value):
+        assert value not in self.seen
+        self.seen.append(value)
+
+    update = all = add
+
+
+def calls_add(nodes):
+    register = Register()
+    for node in nodes.values():
+        register.add(node.asked)
+
+
+def calls_update(nodes):
+    Register().update(nodes[1].asked)
+
+
+def calls_all(nodes):
+    Register().all(nodes[1].asked)
+
+
+@pytest.mark.parametrize("function", [calls_add, calls_update, calls_all])
+def test_the_name_of_a_method_makes_no_violation(function):
+    assert in_a_run("invariants", function) == in_a_run("eventually", function) == "ok"
+
+
 def test_an_error_keeps_its_beginning():
     with q.Cluster(Asked, invariants=[raises]) as c:
         assert c.check()["raises"].text.startswith("raises() raised AttributeError: ")

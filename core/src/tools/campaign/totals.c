@@ -9,7 +9,7 @@
 static void add_judged(struct total *t, struct evidence e, uint64_t seeds) {
     t->judged += e.judged;
     t->seeds += seeds;
-    if (!e.unit || !*e.unit || (*t->unit && !t->silent)) return;
+    if (!e.unit || !*e.unit || (*t->unit && t->silent <= e.silent)) return;
     text_format(t->unit, sizeof t->unit, "%s", e.unit);
     t->of_runs = e.of_runs;
     t->silent = e.silent;
@@ -36,7 +36,7 @@ void total_enter(struct total *t, const struct property *p, uint64_t seed) {
 }
 
 json_t *total_part(const struct total *t) {
-    return json_pack("[I, I, s, I, I, o, b, b, b]", (json_int_t)t->judged, (json_int_t)t->seeds, t->unit,
+    return json_pack("[I, I, s, I, I, o, b, b, i]", (json_int_t)t->judged, (json_int_t)t->seeds, t->unit,
                      (json_int_t)t->unknown, (json_int_t)t->first_unknown, words_value(t->why), t->cut_short,
                      t->of_runs, t->silent);
 }
@@ -45,11 +45,12 @@ bool total_add(struct total *t, json_t *part) {
     json_int_t judged, seeds, unknown, first;
     const char *unit, *why;
     int cut_short, of_runs, silent;
-    if (json_unpack(part, "[I, I, s, I, I, s, b, b, b]", &judged, &seeds, &unit, &unknown, &first, &why, &cut_short,
+    if (json_unpack(part, "[I, I, s, I, I, s, b, b, i]", &judged, &seeds, &unit, &unknown, &first, &why, &cut_short,
                     &of_runs, &silent))
         return false;
     t->cut_short = t->cut_short || cut_short;
-    add_judged(t, (struct evidence){(uint64_t)judged, unit, .of_runs = of_runs, .silent = silent}, (uint64_t)seeds);
+    add_judged(t, (struct evidence){(uint64_t)judged, unit, .of_runs = of_runs, .silent = (uint8_t)silent},
+               (uint64_t)seeds);
     if (unknown) add_unknown(t, (uint64_t)unknown, (uint64_t)first, why);
     return true;
 }

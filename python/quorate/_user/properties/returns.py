@@ -237,7 +237,7 @@ def _is_condition(code: ast.expr) -> bool:
     match code:
         case ast.BoolOp(values=[*_, last]):
             return _is_condition(last)
-        case ast.Call(ast.Name(name) | ast.Attribute(attr=name)):
+        case ast.Call(ast.Name(name)):
             return name in ("all", "any")
     return isinstance(code, ast.Compare | ast.UnaryOp)
 
@@ -295,8 +295,6 @@ def _may_object(function: Any, kind: type, seen: set[int], is_answer: _ResultTes
             case ast.Assert() | ast.Raise() | ast.Global() | ast.Nonlocal():
                 return True
             case ast.Expr(ast.Call(ast.Attribute(attr=name))):
-                if any(hasattr(owner, name) for owner in (list, set, dict)):
-                    continue
                 if not (queries := _queries(name, kind, is_answer)):
                     return True
                 named += queries
