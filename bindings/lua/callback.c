@@ -15,6 +15,7 @@
  * between steps. So instructions are counted in parts, and a coroutine's first part in a step, which may have begun in
  * an earlier step, is not charged to the step. A coroutine inherits the hook of its creator. A coroutine that is older
  * than the step gets the step's hook when it is resumed. */
+#include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -75,6 +76,18 @@ static _Thread_local const char *calling; /* its name */
 qrt_ctx *callback_context(lua_State *L) {
     if (!now) face_raise(L, "this can be called only by a handler, while the cluster runs it");
     return now;
+}
+
+int callback_clock(lua_State *L) {
+    bool wall = lua_toboolean(L, 2);
+    double seconds = !now   ? qrt_judged_clock((uint16_t)lua_tointeger(L, 1), wall)
+                     : wall ? (double)qrt_ctx_wall(now) / 1e9
+                            : qrt_ctx_now(now);
+    if (isnan(seconds))
+        face_raise(L, "a node's clock can be read only by a handler, or by a specification in a simulation "
+                      "(from revision 7 on)");
+    lua_pushnumber(L, seconds);
+    return 1;
 }
 
 int callback_is_known(lua_State *L) {

@@ -119,6 +119,7 @@ __attribute__((visibility("default")))
         {"option", face_option},
         {"to_ns", core_to_ns},
         {"limit", callback_limit},
+        {"clock", callback_clock},
         {"is_known", callback_is_known},
         {"state_key", state_key},
         {"state_digest", state_digest},

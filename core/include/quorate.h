@@ -1030,6 +1030,9 @@ QRT_API void qrt_reply_returned(qrt_reply *r, qrt_returned what);
 /* Within an extension's `judge`: whether to compare the nodes before and after the user's function, to see that it only
  * reads them. That takes longer than a step, so most runs of a campaign do it only in their first calls. */
 QRT_API bool qrt_reply_compares(const qrt_reply *r);
+/* Within an extension's `judge`: what qrt_ctx_now would give a handler of that node now, or qrt_ctx_wall in seconds. NaN
+ * elsewhere, for a node that is down, and in model checking, which then ends with QRT_EUNSUPPORTED. */
+QRT_API double qrt_judged_clock(uint16_t node, bool wall);
 /* Within a script's `save`, in model checking: whether the checker has this state already. Then `save` need not reply,
  * and `describe` is not called. Nodes with equal keys must get equal bytes from both; equal nodes may have different
  * keys. */

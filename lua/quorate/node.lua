@@ -233,11 +233,11 @@ end
 Base.session, Base.sequence = Base._session, Base._sequence
 
 function Base:now()
-   return Base._now(self)
+   return core.clock(self and self.id, false)
 end
 
 function Base:wall()
-   return Base._wall(self) / 1e9
+   return core.clock(self and self.id, true)
 end
 
 local bare_send = Base.send -- most steps call it, so it looks for a surplus argument itself

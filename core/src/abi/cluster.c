@@ -584,6 +584,7 @@ static uint16_t place_named(void *cluster, uint16_t node) {
 static qrt_status apply_plan(qrt_cluster *c, struct plan *plan, bool call) {
     struct cluster *k = c->cluster;
     cluster_judge_reset(k);
+    specified_judge_timed(k);
     qrt_status status = (call ? cluster_apply_call : cluster_apply)(k, plan, &c->handle.error);
     if (!status) cluster_warn_of_plan(k, plan);
     if (!status) cluster_note_assumptions(k, plan);

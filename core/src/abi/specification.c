@@ -5,6 +5,7 @@
 #include "abi/cluster.h"
 #include "base/json.h"
 #include "base/option_json.h"
+#include "cluster/returned.h"
 
 static const char *const KINDS[CLAIM_KINDS] = {"invariants", "eventually", "sometimes",
                                                "steps",      "leads_to",   "leads_to"};
@@ -91,6 +92,10 @@ qrt_status specification_read(struct specification *s, const char *text, struct 
 QRT_API void qrt_reply_returned(qrt_reply *r, qrt_returned what) {
     if (r && (unsigned)what > QRT_RETURNED_NONE_FORGOTTEN) qrt_reply_raise(r, "the answer is no qrt_returned");
     if (r) r->told = true, r->returned = what;
+}
+
+QRT_API double qrt_judged_clock(uint16_t node, bool wall) {
+    return returned_clock(node, wall);
 }
 
 QRT_API void qrt_failed_at(const char *type, const char *place) {

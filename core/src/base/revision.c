@@ -75,6 +75,8 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_POLICY_AFTER_LEAK] = 6,
     [BEHAVIOUR_NO_TEST_PASSED] = 6,
     [BEHAVIOUR_EARLY_ENDS] = 6,
+
+    [BEHAVIOUR_CLAIM_CLOCKS] = 7,
 };
 /* clang-format on */
 

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "base/unicode.h"
 #include "check/check.h"
+#include "cluster/cluster.h"
 #include "cluster/json/values.h"
 
 #define WAVERS "returns nothing, and true for other states; let it return true or false"
@@ -17,6 +18,12 @@
 
 /* Rule 6. A claim keeps its first answer of the highest kind. Up to ODD_FALSY, a clear answer ends the doubt. */
 enum oddity { ODD_NONE, ODD_NOTHING, ODD_TEXT, ODD_FALSY, ODD_TRUE, ODD_VIOLATES, ODD_ERROR };
+
+/* The claim that this thread is calling. */
+static _Thread_local struct claim_call {
+    const struct cluster *cluster;
+    bool timed;
+} claim_call;
 
 static enum claim_answer is_false(struct buffer *why, const char *unless_said) {
     if (!why->size) buffer_printf(why, "%s", unless_said);
@@ -126,12 +133,22 @@ static bool lacks_a_node(const uint64_t *nodes, size_t count) {
     return false;
 }
 
+double returned_clock(uint16_t node, bool wall) {
+    const struct cluster *c = claim_call.cluster;
+    claim_call.timed = !c || runtime_has(&c->config, BEHAVIOUR_CLAIM_CLOCKS);
+    return c && claim_call.timed ? c->class->clock(c->runtime, node, wall) : __builtin_nan("");
+}
+
 enum claim_answer returned_claim(const struct specification *s, size_t i, const uint64_t *nodes, size_t count,
-                                 struct claims_heard *h, struct buffer *why) {
+                                 const struct cluster *cluster, struct claims_heard *h, struct buffer *why) {
+    const struct claim_call outer = claim_call; /* a claim may run a cluster of its own */
     const struct claim *c = &s->claims[i];
     uint64_t bit = claim_bit(i);
     origin_take(); /* of an earlier call */
+    claim_call = (struct claim_call){cluster};
     qrt_returned what = s->judge(s->context, (uint32_t)i, nodes, count, why);
+    if (claim_call.timed) h->timed |= bit;
+    claim_call = outer;
     hear_answer(s, i, what, why, h);
     enum claim_answer answer = what >= QRT_RETURNED_NOTHING
                                    ? read_nothing(s, i, what, h, why)

@@ -26,9 +26,13 @@
     "it tells a node from its copy, and `before` is a copy. An object without __eq__, or a Lua table, equals only " \
     "itself; compare the contents"
 
-/* Calls a claim, and adds to what was heard of it. Appends the reason, unless the claim is true. */
+struct cluster;
+
+/* Calls a claim, and adds to what was heard of it. Appends the reason, unless the claim is true. c: the run whose clocks
+ * the claim may read; NULL in a search. */
 enum claim_answer returned_claim(const struct specification *s, size_t claim, const uint64_t *nodes, size_t count,
-                                 struct claims_heard *h, struct buffer *why);
+                                 const struct cluster *c, struct claims_heard *h, struct buffer *why);
+double returned_clock(uint16_t node, bool wall); /* see qrt_judged_clock */
 /* The same for what a campaign's property and a constraint have returned. why: the binding's text; then the reason. */
 enum claim_answer returned_property(const char *name, qrt_returned what, struct buffer *why);
 enum claim_answer returned_constraint(qrt_returned what, struct buffer *why);

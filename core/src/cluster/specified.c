@@ -22,9 +22,11 @@ struct specified {
     uint64_t *before, *shown;   /* the numbers of the honest nodes that run. `shown` follows `before` in one array */
     uint16_t count, running, paused;
     bool begun, troubled;
+    bool between_steps; /* claims are judged, but give no evidence: that would count how often somebody has looked */
     uint64_t faults, events;
     int64_t settle, disturbed; /* the time of the last fault or request */
     int64_t faulted;           /* that of the last fault */
+    int64_t judged_at;         /* when the timed claims were last judged */
     int64_t last_arrival;      /* as in struct runtime_counts */
     uint64_t unmet;            /* the `eventually` that are false now */
     uint64_t waiting;          /* the `leads_to` that wait now */
@@ -92,10 +94,15 @@ static bool is_in_doubt(const struct specified *s, size_t i, int64_t now) {
     return s->waiting & ~s->ended & claim_bit(i) && !routine;
 }
 
+/* The claims whose last answers count at that time. */
+static uint64_t current_claims(const struct specified *s, int64_t now) {
+    return ~s->ended & (now == s->judged_at ? UINT64_MAX : ~s->heard.timed);
+}
+
 static void end_late_waits(struct cluster *c, int64_t now) {
     struct specified *s = c->specified;
     char text[PROPERTY_TEXT_MAX];
-    for (uint64_t left = s->running ? s->waiting & ~s->ended : 0; left; left &= left - 1) {
+    for (uint64_t left = s->running ? s->waiting & current_claims(s, now) : 0; left; left &= left - 1) {
         size_t i = (size_t)__builtin_ctzll(left);
         if (now <= wait_ends(s, i) || property_of(c, i)->verdict == VERDICT_VIOLATED) continue;
         text_format(text, sizeof text,
@@ -117,7 +124,7 @@ static void pass_time(struct cluster *c, int64_t now) {
     if (is_disturbed(s)) s->disturbed = s->faulted = now;
     end_late_waits(c, now);
     if (!is_calm(s, now)) return;
-    for (uint64_t left = s->unmet & ~s->ended; left; left &= left - 1) {
+    for (uint64_t left = s->unmet & current_claims(s, now); left; left &= left - 1) {
         size_t i = (size_t)__builtin_ctzll(left);
         if (property_of(c, i)->verdict == VERDICT_VIOLATED) continue;
         int64_t changed = property_of(c, i)->time, due = settled_at(s, s->disturbed);
@@ -179,16 +186,6 @@ int64_t specified_until(const struct cluster *c, bool as_saved) {
     return until;
 }
 
-void specified_keep_missed(struct cluster *c) {
-    struct specified *s = c->specified;
-    if (!open_goals(s)) return;
-    pass_time(c, cluster_now(c));
-    for (uint64_t left = open_goals(s); left; left &= left - 1) {
-        size_t i = (size_t)__builtin_ctzll(left);
-        if (property_of(c, i)->verdict == VERDICT_VIOLATED) s->ended |= claim_bit(i);
-    }
-}
-
 void specified_end(struct cluster *c) {
     struct specified *s = c->specified;
     excuse(c, open_goals(s));
@@ -247,11 +244,11 @@ static void judge_wait(struct cluster *c, size_t i, int64_t now, uint16_t node) 
     struct buffer why = {0};
     bool waited = s->waiting & claim_bit(i);
     enum claim_answer answer =
-        s->running ? returned_claim(s->of, i - 1, s->shown, s->count, &s->heard, &why) : CLAIM_FALSE;
-    property_of(c, i)->evidence.judged += answer == CLAIM_TRUE;
+        s->running ? returned_claim(s->of, i - 1, s->shown, s->count, c, &s->heard, &why) : CLAIM_FALSE;
+    property_of(c, i)->evidence.judged += answer == CLAIM_TRUE && !s->between_steps;
     if (answer == CLAIM_TRUE || (answer == CLAIM_FALSE && waited)) {
         buffer_clear(&why);
-        answer = returned_claim(s->of, i, s->shown, s->count, &s->heard, &why);
+        answer = returned_claim(s->of, i, s->shown, s->count, c, &s->heard, &why);
         if (answer == CLAIM_TRUE && waited) end_wait(s, i, now);
         if (answer == CLAIM_FALSE && !waited) s->claims[i].since = now;
         if (answer == CLAIM_FALSE) keep_reason(&s->claims[i], &why);
@@ -265,14 +262,14 @@ static void judge_claim(struct cluster *c, size_t i, int64_t now, uint16_t node)
     struct specified *s = c->specified;
     struct buffer why = {0};
     uint64_t assumed = s->heard.silent & ~s->heard.valued & s->of->of[CLAIM_EVENTUALLY] & claim_bit(i);
-    enum claim_answer answer = returned_claim(s->of, i, s->shown, s->count, &s->heard, &why);
+    enum claim_answer answer = returned_claim(s->of, i, s->shown, s->count, c, &s->heard, &why);
     uint8_t kind = s->of->claims[i].kind;
     if (assumed & s->heard.valued) { /* its first truth value shows that it was false so far */
         s->unmet |= claim_bit(i);
         text_format(s->claims[i].why, sizeof s->claims[i].why, RETURNED_NOTHING);
         pass_time(c, now);
     }
-    if (kind != CLAIM_SOMETIMES) property_of(c, i)->evidence.judged++;
+    if (kind != CLAIM_SOMETIMES && !s->between_steps) property_of(c, i)->evidence.judged++;
     if (answer == CLAIM_FAILED || (answer == CLAIM_FALSE && kind == CLAIM_INVARIANT)) {
         refute(c, i, now, node, answer, &why, origin_take());
     } else if (answer == CLAIM_TRUE) {
@@ -285,14 +282,35 @@ static void judge_claim(struct cluster *c, size_t i, int64_t now, uint16_t node)
     buffer_free(&why);
 }
 
-static void judge_state(struct cluster *c, int64_t now, uint16_t node) {
+static void judge_state(struct cluster *c, uint64_t claims, int64_t now, uint16_t node) {
     struct specified *s = c->specified;
     uint64_t reached = s->heard.reached & s->of->of[CLAIM_SOMETIMES];
-    uint64_t skipped = s->ended | reached | s->of->of[CLAIM_STEP] | s->of->of[CLAIM_WHEN];
+    uint64_t skipped = ~claims | s->ended | reached | s->of->of[CLAIM_STEP] | s->of->of[CLAIM_WHEN];
     if (!s->running) s->unmet = 0, skipped |= ~s->waiting;
     for (size_t i = 0; i < s->of->count; i++)
         if (!(skipped & claim_bit(i)))
             (s->of->claims[i].kind == CLAIM_THEN ? judge_wait : judge_claim)(c, i, now, node);
+    s->judged_at = now;
+}
+
+void specified_judge_timed(struct cluster *c) {
+    struct specified *s = c->specified;
+    if (!s || !s->heard.timed) return;
+    s->between_steps = true;
+    judge_state(c, s->heard.timed | (s->heard.timed & s->of->of[CLAIM_WHEN]) << 1, cluster_now(c), 0);
+    s->between_steps = false;
+    pass_time(c, cluster_now(c));
+}
+
+void specified_keep_missed(struct cluster *c) {
+    struct specified *s = c->specified;
+    if (!open_goals(s)) return;
+    specified_judge_timed(c);
+    pass_time(c, cluster_now(c));
+    for (uint64_t left = open_goals(s); left; left &= left - 1) {
+        size_t i = (size_t)__builtin_ctzll(left);
+        if (property_of(c, i)->verdict == VERDICT_VIOLATED) s->ended |= claim_bit(i);
+    }
 }
 
 /* ---- steps ---- */
@@ -307,12 +325,12 @@ static bool is_same(const struct protocol *p, const void *one, const void *other
 }
 
 /* Asks about a step of that node from `before` to its present state. why may be NULL. */
-static enum claim_answer ask_step(struct specified *s, size_t i, uint16_t node, const void *before,
-                                  struct buffer *why) {
+static enum claim_answer ask_step(struct cluster *c, size_t i, uint16_t node, const void *before, struct buffer *why) {
+    struct specified *s = c->specified;
     struct buffer ignored = {0};
     memcpy(s->before, s->shown, s->count * sizeof *s->before);
     s->before[node - 1] = s->protocol->user->node(before).number;
-    enum claim_answer answer = returned_claim(s->of, i, s->before, 2u * s->count, &s->heard, why ? why : &ignored);
+    enum claim_answer answer = returned_claim(s->of, i, s->before, 2u * s->count, c, &s->heard, why ? why : &ignored);
     buffer_free(&ignored);
     return answer;
 }
@@ -326,16 +344,16 @@ static void judge_step(struct cluster *c, const struct step_seen *seen, const vo
         size_t i = (size_t)__builtin_ctzll(left);
         buffer_clear(&why);
         const struct claims_heard heard = s->heard;
-        enum claim_answer answer = ask_step(s, i, seen->node, before, &why);
+        enum claim_answer answer = ask_step(c, i, seen->node, before, &why);
         struct failure_origin origin = origin_take();
         bool novel = answer == CLAIM_TRUE && memcmp(&heard, &s->heard, sizeof heard) != 0;
         bool needs_change =
-            answer != CLAIM_TRUE && ask_step(s, i, seen->node, s->nodes[seen->node - 1].copy, NULL) != CLAIM_TRUE;
+            answer != CLAIM_TRUE && ask_step(c, i, seen->node, s->nodes[seen->node - 1].copy, NULL) != CLAIM_TRUE;
         if ((novel || needs_change) && is_same(s->protocol, before, seen->state)) {
             s->heard = heard;
             continue;
         }
-        if (needs_change && answer == CLAIM_FALSE && ask_step(s, i, seen->node, seen->state, NULL) == CLAIM_TRUE) {
+        if (needs_change && answer == CLAIM_FALSE && ask_step(c, i, seen->node, seen->state, NULL) == CLAIM_TRUE) {
             property_set(property_of(c, i), VERDICT_UNKNOWN, RETURNED_BY_IDENTITY);
             s->ended |= claim_bit(i);
             continue;
@@ -390,8 +408,11 @@ static void on_step(void *cluster, const struct step_seen *seen) {
     s->faults = seen->faults;
     s->events = seen->events;
     s->troubled = seen->troubled;
-    if (is->number == was.number && is->steps == was.steps) return;
-    judge_state(c, seen->now, seen->node);
+    if (is->number == was.number && is->steps == was.steps) {
+        specified_judge_timed(c);
+        return;
+    }
+    judge_state(c, UINT64_MAX, seen->now, seen->node);
     void *before = s->nodes[seen->node - 1].copy;
     copy_node(c, seen->node, seen->state);
     if (is->number == was.number && before && s->nodes[seen->node - 1].copy) judge_step(c, seen, before);
@@ -434,7 +455,7 @@ void specified_begin(struct cluster *c) {
     if (s->begun) return;
     s->begun = true;
     s->events = cluster_trace(c)->count;
-    judge_state(c, 0, 0);
+    judge_state(c, UINT64_MAX, 0, 0);
 }
 
 void specified_free(struct specified *s) {
@@ -454,6 +475,7 @@ void specified_set_settle(struct cluster *c, int64_t settle) {
 
 void specified_put(struct cluster *c, struct verdicts *v) {
     const struct specified *s = c->specified;
+    specified_judge_timed(c);
     look(c);
     for (size_t i = 0; s && i < s->of->count; i++) {
         struct property *p = property_of(c, i);

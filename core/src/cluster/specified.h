@@ -13,7 +13,10 @@
  *  6. While no honest node runs, only the second function of a `leads_to` that waits is called, and no time is up.
  *  7. A step is a call of a handler that changes a node which runs before and after it. A new order of a dict is a
  *     change for the claims that hold if nothing changes.
- *  8. A claim of steps is unknown if a node cannot be copied, or if the claim tells a node from its copy. */
+ *  8. A claim of steps is unknown if a node cannot be copied, or if the claim tells a node from its copy.
+ *  9. A claim of states that has read a clock is timed: its answer may change without a step. So it is also judged after
+ *     the inputs and faults that call no handler, before a user's fault, and whenever the verdicts are asked for. It
+ *     misses a deadline only if it is seen to be false after it. */
 #pragma once
 
 #include <jansson.h>
@@ -31,6 +34,7 @@ void specified_begin(struct cluster *c); /* after that */
 void specified_free(struct specified *s);
 void specified_set_settle(struct cluster *c, int64_t settle);
 
+void specified_judge_timed(struct cluster *c); /* now: see 9 */
 /* Puts the verdicts as of now into a list. A `sometimes` has one only if its function is wrong. */
 void specified_put(struct cluster *c, struct verdicts *v);
 /* Until when the run must go on to see that every `eventually` stays true and every wait ends; 0: it need not.

@@ -18,11 +18,15 @@ static inline int64_t clock_mono(const struct node_clock *c, int64_t now) {
     return c->mono_base + elapsed + (c->drift_ppm == 0 ? 0 : (int64_t)((double)elapsed * c->drift_ppm / 1e6));
 }
 
+static inline int64_t clock_wall(const struct node_clock *c, int64_t mono) {
+    return CLOCK_WALL_EPOCH + mono + c->offset;
+}
+
 /* Sets the host's clocks for an input at that time of the run. */
 static inline void clock_read(const struct node_clock *c, int64_t now, struct host *h) {
     h->time = now;
     h->mono = clock_mono(c, now);
-    h->wall = CLOCK_WALL_EPOCH + h->mono + c->offset;
+    h->wall = clock_wall(c, h->mono);
 }
 
 /* The monotonic clock changes its rate, never its reading. */

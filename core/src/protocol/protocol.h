@@ -532,6 +532,7 @@ struct protocol_user {
     bool (*model)(const void *class, struct bytes state, const char *call, struct buffer *out, struct error *e);
     const struct specification *specification; /* NULL: nothing is claimed */
     struct user_node (*node)(const void *state);
+    double (*now)(const void *state, int64_t mono); /* of a class: that reading of its clock, as its handlers get it */
     /* As `inspect`, but only the user's own fields, and a large one in its parts. May be NULL. */
     void (*parts)(const void *state, inspect_fn *field, void *context);
     const struct disk_means *disks; /* of a program: its nodes may have their own files (runtime/life.h) */

@@ -295,6 +295,7 @@ struct runtime_class {
     void (*look)(void *runtime, uint16_t group, struct cluster_seen *out);
     uint16_t (*size)(void *runtime); /* the current number of nodes; NULL: it never changes */
     void (*view)(void *runtime, uint16_t node, struct node_view *view);
+    double (*clock)(void *runtime, uint16_t node, bool wall); /* simulated, of a class: see qrt_judged_clock */
     struct link_state (*link)(void *runtime, uint16_t from, uint16_t to);            /* what faults do to it now */
     bool (*inspect)(void *runtime, uint16_t node, inspect_fn *field, void *context); /* false: the node is down */
     /* What a node holds: node/holdings.h. */

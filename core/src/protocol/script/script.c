@@ -554,6 +554,10 @@ static struct user_node script_node(const void *state) {
         s->own, s->steps, s->requests, s->named_role, s->has_read_wall, name_of_timer, {s->voters, s->voter_count}};
 }
 
+static double script_now_at(const void *state, int64_t mono) {
+    return deadlines_now(&((const struct script *)state)->deadlines, mono);
+}
+
 enum listing { WITHOUT_STATE, WITH_STATE_PARTS, FOR_COMPARISON };
 
 /* Returns whether the field "state" has parts. */
@@ -631,7 +635,9 @@ const struct protocol protocol_script = {
     .status = script_status_of,
     .inspect = script_inspect,
     .pictures = &(const struct protocol_pictures){.words = transaction_words, .ballots = true},
-    .user =
-        &(const struct protocol_user){
-            .save = script_state, .node = script_node, .parts = script_parts, .serves = RPC_CLASS},
+    .user = &(const struct protocol_user){.save = script_state,
+                                          .node = script_node,
+                                          .now = script_now_at,
+                                          .parts = script_parts,
+                                          .serves = RPC_CLASS},
 };

@@ -54,6 +54,15 @@ static void view(void *runtime, uint16_t node, struct node_view *v) {
     v->busy = sim_busy(runtime, node);
 }
 
+static double clock_shown(void *runtime, uint16_t node, bool wall) {
+    const struct sim *s = runtime;
+    if (!node || node > s->config.options.nodes || !s->nodes[node].host.up) return __builtin_nan("");
+    const struct sim_node *n = &s->nodes[node];
+    int64_t mono = clock_mono(&n->clock, s->now);
+    if (wall) return (double)clock_wall(&n->clock, mono) / 1e9;
+    return s->config.protocol->user->now(n->host.instances->state, mono);
+}
+
 static struct link_state link_now(void *runtime, uint16_t from, uint16_t to) {
     const struct sim *s = runtime;
     return faults_link(s->faults, from, to, s->now);
@@ -262,6 +271,7 @@ const struct runtime_class sim_class = {
     .look = sim_look,
     .size = size,
     .view = view,
+    .clock = clock_shown,
     .link = link_now,
     .inspect = inspect,
     .holds = holds,

@@ -45,7 +45,12 @@ static uint64_t ask(struct invariants *v, const struct question *q, uint64_t cla
         size_t i = (size_t)__builtin_ctzll(claims);
         uint8_t kind = v->of->claims[i].kind;
         buffer_clear(&why);
-        enum claim_answer answer = returned_claim(v->of, i, q->nodes, q->count, &v->heard, &why);
+        enum claim_answer answer = returned_claim(v->of, i, q->nodes, q->count, NULL, &v->heard, &why);
+        if (v->heard.timed & claim_bit(i))
+            error_set(&v->logs->refused, QRT_EUNSUPPORTED,
+                      "%s cannot be explored: the property %s reads a node's clock, and model checking has no clocks; "
+                      "test that property with a campaign",
+                      v->logs->protocol->name, v->of->claims[i].name);
         v->evidence[i] += !lenient && (kind != CLAIM_WHEN || answer == CLAIM_TRUE);
         if (answer == CLAIM_FALSE || (answer == CLAIM_FAILED && kind != CLAIM_WHEN)) unmet |= claim_bit(i);
         if (answer == CLAIM_FAILED && !lenient) violate(v, i, "", &why);

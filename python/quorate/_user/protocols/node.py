@@ -35,6 +35,7 @@ which stops endless loops. A node that exceeds a limit or raises an error crashe
 from __future__ import annotations
 
 import json
+import math
 import warnings
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property, lru_cache
@@ -57,6 +58,7 @@ from quorate._bridge.ffi import (
 from quorate._user.protocols.randomness import NodeRandom, context_of
 from quorate._user.protocols.requests import address_of, written
 from quorate._user.source.project import note_import
+from quorate.errors import UsageError
 
 Ticket = int | dict[str, Any]  # of a proposal; or a request of a workload
 _send, _send_now = lib.qrt_ctx_send, lib.qrt_ctx_send_now
@@ -544,12 +546,12 @@ class Node:
     @_Provided
     def now(self) -> float:
         """The node's monotonic clock, in seconds. It may drift but never jumps, so use it for durations."""
-        return float(lib.qrt_ctx_now(context_of(self, "now")))
+        return _judged_clock(self, wall=False) if self._x is None else float(lib.qrt_ctx_now(self._x))
 
     @_Provided
     def wall(self) -> float:
         """Seconds since 1970 by the node's wall clock, which may be wrong, and may jump."""
-        return float(lib.qrt_ctx_wall(context_of(self, "wall")) / 1e9)
+        return _judged_clock(self, wall=True) if self._x is None else float(lib.qrt_ctx_wall(self._x) / 1e9)
 
     def __repr__(self) -> str:
         return f"<{type(self).__name__} n{self.id}: {self.__dict__.get('state')!r}>"
@@ -573,6 +575,16 @@ def _numbers(kind: str, detail: str | None) -> tuple[int, int, int]:
 def note_numbers(name: str) -> tuple[int, int, int]:
     """The kind, detail and link of a note with a name of the user's."""
     return _numbers("note", name)
+
+
+def _judged_clock(node: Node, wall: bool) -> float:
+    seconds: float = lib.qrt_judged_clock(node.id, wall)
+    if math.isnan(seconds):
+        raise UsageError(
+            "a node's clock can be read only by a handler, or by a specification in a simulation "
+            "(from revision 7 on)"
+        )
+    return seconds
 
 
 def _warn_missing_handler(node: Node, handler: str, what: str) -> None:
