@@ -9,6 +9,7 @@ import pytest
 import quorate as q
 from checkout import ROOT
 from lua_support import lua_environment
+from sizes import sized
 from stage import PROTOCOLS, Stage, example
 
 PAGE = (PROTOCOLS / "README.md").read_text(encoding="utf-8")
@@ -41,6 +42,22 @@ for case in cases.all_cases():
     done = python("-c", program, cwd=ROOT / "bench/bugs")
     assert done.stdout and done.returncode == 0, done.stderr
     assert [name for name in done.stdout.split() if f"`{name}`" not in PAGE] == []
+
+
+@pytest.mark.parametrize("bug, seed", [("VotesDuringLease", 85), ("LeaseFromAck", 328)])
+def test_the_invariant_of_leases_finds_the_bug(bug, seed):
+    """The short form begins at the first seed that is known to find it."""
+    with example(f"leased_raft:{bug}") as protocol:
+        found = q.campaign(protocol, range(sized(seed, 1), 1001), jobs=1, fail_fast=True).violations[0]
+        assert "hold valid leases" in found.text
+        with q.replay(found.run) as cluster:
+            assert cluster.check()["one-lease"].verdict == "violated"
+
+
+def test_correct_leases_never_overlap():
+    with example("leased_raft:LeasedRaft") as protocol:
+        result = q.campaign(protocol, sized(10, 1000), jobs=1)
+    assert result.ok and result.judged["one-lease"], str(result)
 
 
 def test_epaxos_recovers_a_long_backlog_in_one_step():
