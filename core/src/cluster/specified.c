@@ -22,7 +22,7 @@ struct specified {
     uint64_t *before, *shown;   /* the numbers of the honest nodes that run. `shown` follows `before` in one array */
     uint16_t count, running, paused;
     bool begun, troubled;
-    bool between_steps; /* claims are judged, but give no evidence: that would count how often somebody has looked */
+    bool between_steps; /* claims are judged, but give no evidence: that would depend on the number of checks */
     uint64_t faults, events;
     int64_t settle, disturbed; /* the time of the last fault or request */
     int64_t faulted;           /* that of the last fault */

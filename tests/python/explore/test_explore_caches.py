@@ -31,6 +31,7 @@ def ring(cache, use=lambda node, table: None):
     return Ring
 
 
+@pytest.mark.slow(but=["cache"])
 @pytest.mark.parametrize("cache", CACHES)
 def test_a_table_that_is_only_read_is_accepted(cache):
     kind, plain = ring(cache), ring(lambda function: function)
