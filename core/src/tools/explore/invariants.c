@@ -45,7 +45,12 @@ static uint64_t ask(struct invariants *v, const struct question *q, uint64_t cla
         size_t i = (size_t)__builtin_ctzll(claims);
         uint8_t kind = v->of->claims[i].kind;
         buffer_clear(&why);
-        enum claim_answer answer = returned_claim(v->of, i, q->nodes, q->count, &v->heard, &why);
+        enum claim_answer answer = returned_claim(v->of, i, q->nodes, q->count, NULL, &v->heard, &why);
+        if (v->heard.timed & claim_bit(i))
+            error_set(&v->logs->refused, QRT_EUNSUPPORTED,
+                      "%s cannot be explored: the property %s reads a node's clock, and model checking has no clocks; "
+                      "test that property with a campaign",
+                      v->logs->protocol->name, v->of->claims[i].name);
         v->evidence[i] += !lenient && (kind != CLAIM_WHEN || answer == CLAIM_TRUE);
         if (answer == CLAIM_FALSE || (answer == CLAIM_FAILED && kind != CLAIM_WHEN)) unmet |= claim_bit(i);
         if (answer == CLAIM_FAILED && !lenient) violate(v, i, "", &why);
@@ -231,7 +236,7 @@ bool invariants_need_order(struct invariants *v, bool (*goes_on)(void *context),
 static struct evidence evidence_of(const struct invariants *v, size_t i) {
     uint8_t kind = v->of->claims[i].kind;
     uint64_t count = v->evidence[i - (kind == CLAIM_THEN)];
-    bool silent = returned_only_nothing(&v->heard) & claim_bit(i);
+    enum silence silent = returned_silence(&v->heard, i);
     return (struct evidence){count, kind == CLAIM_STEP ? "different step(s)" : "different state(s)", .silent = silent};
 }
 
