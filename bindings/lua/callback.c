@@ -384,7 +384,9 @@ static void save(void *context, uint64_t machine, qrt_reply *reply) {
 }
 
 static uint64_t inventory(void *context, uint64_t machine, qrt_reply *reply) {
-    return callback_call(context, "inventory", NULL, reply, "i", (lua_Integer)machine);
+    (void)machine;
+    lua_Integer left_us = qrt_reply_time_left(reply) / 1000;
+    return callback_call(context, "inventory", NULL, reply, "i", left_us);
 }
 
 int machine_heed_limit(lua_State *L) {

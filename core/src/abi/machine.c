@@ -37,14 +37,16 @@ struct own_state {
     struct own_machine *machine;
     uint64_t id; /* 0: this is an image: a snapshot, or the child process that writes it */
     struct buffer data;
+    struct buffer ready; /* the snapshot that a digest has written for a stop, while the state is unchanged */
     struct apart apart;
     bool loads, saves;  /* it calls these callbacks of qrt_exact */
     bool lost;          /* a clone that could not be made; `data` has the error's text */
     uint64_t unchecked; /* commands that may pass before the next check */
 };
 
-#define LARGE (1u << 20) /* snapshots from this size on are worth a child process */
-#define SLOW_NS 10000000 /* and so are those that take this long */
+#define LARGE (1u << 20)      /* snapshots from this size on are worth a child process */
+#define SLOW_NS 10000000      /* and so are those that take this long */
+#define LASTING_NS 1000000000 /* for the hashes of large values, when a node stops or starts */
 /* Up to this size in bytes, the simulator checks a state after every command. Then it waits a command for each
  * CHECKED_EACH bytes beyond, so the cost of a command does not grow with the state. */
 #define CHECKED_ALWAYS 1024u
@@ -114,6 +116,7 @@ static void own_destroy(void *state) {
     if (s->id) s->machine->user.destroy(s->machine->user.context, s->id);
     apart_end(&s->apart);
     buffer_free(&s->data);
+    buffer_free(&s->ready);
     free(s);
 }
 
@@ -136,6 +139,8 @@ static qrt_status snapshot_until(const void *state, uint32_t purpose, int64_t un
         status = apart_take(&s->apart, out, e);
     } else if (!s->id) {
         buffer_append(out, s->data.data, s->data.size);
+    } else if (s->ready.size && purpose == QRT_SAVE_KEPT) {
+        buffer_append(out, s->ready.data, s->ready.size);
     } else {
         struct qrt_reply r = begin(s, out);
         r.until = until;
@@ -154,12 +159,14 @@ static void keep_inventory(struct own_machine *m, struct buffer *reply) {
     os_unlock(&m->mutex);
 }
 
-/* The user's own snapshot may end with any bytes, so its inventory comes from another callback. */
-static void ask_inventory(const struct own_state *s, uint32_t purpose, struct buffer *out) {
+/* The user's own snapshot may end with any bytes, so its inventory comes from another callback. That hashes large
+ * values only while it has time left; with `until` 1, it has none. */
+static void ask_inventory(const struct own_state *s, uint32_t purpose, int64_t until, struct buffer *out) {
     const struct own_machine *m = s->machine;
     if (!m->by_hand || !m->exact.check) return;
     struct qrt_reply r = begin(s, out);
     r.purpose = purpose;
+    r.until = until;
     m->exact.check(m->user.context, s->id, &r);
     if (finish(&r, NULL)) buffer_clear(out);
 }
@@ -167,7 +174,7 @@ static void ask_inventory(const struct own_state *s, uint32_t purpose, struct bu
 static void keep_asked_inventory(const struct own_state *s) {
     struct buffer reply = {0};
     if (s->loads || !s->id) return;
-    ask_inventory(s, QRT_SAVE_KEPT, &reply);
+    ask_inventory(s, QRT_SAVE_KEPT, 1, &reply);
     keep_inventory(s->machine, &reply);
     buffer_free(&reply);
 }
@@ -196,7 +203,7 @@ static void *own_image(const void *state, struct error *e) {
     image->saves = s->saves;
     image->apart = (struct apart){-1, -1, -1};
     keep_asked_inventory(s);
-    if (size && size < LARGE) {
+    if (s->ready.size || (size && size < LARGE)) {
         int64_t until = stopwatch_work_ns() + SLOW_NS;
         if (!snapshot_until(s, QRT_SAVE_KEPT, until, &image->data, e)) return image;
         if (stopwatch_work_ns() < until) return own_destroy(image), NULL; /* it has failed, and not given up */
@@ -218,6 +225,7 @@ static qrt_status own_restore(void *state, struct bytes snapshot, struct error *
     struct buffer reply = {0};
     struct qrt_reply r = begin(s, &reply);
     struct own_machine *m = s->machine;
+    buffer_free(&s->ready);
     atomic_store(&m->size, snapshot.size);
     (s->loads ? m->exact.load : m->user.restore)(m->user.context, s->id, snapshot.data, snapshot.size, &r);
     if (s->loads && !r.raised) keep_inventory(m, &reply);
@@ -230,6 +238,7 @@ static qrt_status own_migrate(void *state, const char *from, struct error *e) {
     struct own_state *s = state;
     struct buffer ignored = {0};
     struct qrt_reply r = begin(s, &ignored);
+    buffer_free(&s->ready);
     s->machine->upgrade.migrate(s->machine->user.context, s->id, from, &r);
     buffer_free(&ignored);
     return finish(&r, e);
@@ -247,6 +256,7 @@ static qrt_status own_make_exact(void *state, bool level, struct error *e) {
         status = own_restore(s, bytes_of(snapshot.data, snapshot.size), e);
     }
     buffer_free(&snapshot);
+    buffer_free(&s->ready);
     s->saves = true;
     return status;
 }
@@ -266,15 +276,21 @@ static void *own_clone(const void *state) {
 }
 
 static uint64_t own_digest(const void *state, uint32_t purpose, int64_t until, struct inventory *out, struct error *e) {
-    const struct own_state *s = state;
+    struct own_state *s = (void *)(uintptr_t)state;
     struct buffer snapshot = {0};
-    snapshot_until(state, purpose, until, &snapshot, e);
+    bool for_stop = purpose & SAVE_FOR_STOP, lasting = purpose & SAVE_LASTING;
+    purpose &= ~(SAVE_FOR_STOP | SAVE_LASTING);
+    if (for_stop) buffer_free(&s->ready);
+    if (!snapshot_until(state, purpose, until, &snapshot, e) && for_stop)
+        buffer_append(&s->ready, snapshot.data, snapshot.size);
     if (s->saves && s->machine->by_hand) inventory_take(&snapshot, out);
     uint64_t f =
         s->saves ? snapshot_hash(bytes_of(snapshot.data, snapshot.size)) : hash_bytes(snapshot.data, snapshot.size, 0);
     if (!s->loads && purpose) {
+        if (!until) until = stopwatch_work_ns() + LASTING_NS;
+        if (!lasting || snapshot.size > MACHINE_LARGE) until = 1;
         buffer_clear(&snapshot);
-        ask_inventory(s, purpose, &snapshot);
+        ask_inventory(s, purpose, until, &snapshot);
         inventory_take(&snapshot, out);
         out->hashes.complete = false; /* only the bytes say whether two nodes agree */
     }
@@ -295,6 +311,7 @@ static qrt_status own_apply(void *state, uint64_t index, struct bytes command, s
     struct own_state *s = state;
     if (s->lost) return refuse_lost(s, e);
     struct qrt_reply r = begin(s, reply);
+    if (s->ready.size) buffer_free(&s->ready);
     s->machine->user.apply(s->machine->user.context, s->id, index, command.data, command.size, &r);
     return finish(&r, e);
 }

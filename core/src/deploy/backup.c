@@ -53,6 +53,7 @@ static bool about_read(json_t *o, struct backup *b) {
     text_format(b->made_by, sizeof b->made_by, "%s", made_by);
     text_format(b->omitted, sizeof b->omitted, "%s", text_at(o, "omitted"));
     b->rewritten = has(o, "rewritten");
+    b->own_restore = has(o, "own_restore");
     b->time = when;
     b->node = (uint16_t)node;
     return backup_hear(o, b);
@@ -62,6 +63,7 @@ void backup_front(const struct backup *b, struct buffer *out) {
     json_t *about = json_pack("{s:s, s:I, s:i}", "made_by", b->made_by, "time", (json_int_t)b->time, "node", b->node);
     backup_say(b, about);
     if (b->rewritten) put_bool(about, "rewritten", true);
+    if (b->own_restore) put_bool(about, "own_restore", true);
     if (*b->omitted) put_text(about, "omitted", b->omitted);
     char *text = text_of_json(about, JSON_COMPACT);
     uint32_t size = (uint32_t)strlen(text);
@@ -171,9 +173,10 @@ static void tell(const char *path, const struct backup *b, const struct checkpoi
                *machine = fixed_options_value(&b->terms, "machine");
     char *text = mem_format(
         "%s: the cluster %s up to entry %" PRIu64 " of term %" PRIu64
-        ", with every write acknowledged before %s UTC%s%s; %" PRIu64 " bytes, and its checksums are correct%s",
+        ", with every write acknowledged before %s UTC%s%s; %" PRIu64 " bytes, and its checksums are correct%s%s",
         path, b->cluster, loaded->index, loaded->term, when, *b->omitted ? ", except that snapshots omit " : "",
-        b->omitted, b->size, b->rewritten ? "; but a replay of the log had changed the results of some writes" : "");
+        b->omitted, b->size, b->rewritten ? "; but a replay of the log had changed the results of some writes" : "",
+        b->own_restore ? "; only the machine's own restore() can load it, so test that with a campaign" : "");
     json_t *o = json_pack("{s:s, s:s, s:s, s:I, s:I, s:I, s:i, s:I, s:s, s:s}", "cluster", b->cluster, "protocol",
                           protocol, "machine", machine ? machine : "", "index", (json_int_t)loaded->index, "term",
                           (json_int_t)loaded->term, "time", (json_int_t)b->time, "node", b->node, "size",

@@ -20,6 +20,7 @@ struct backup { /* the metadata; about 10 KiB, so allocate it on the heap */
     struct checkpoint_file checkpoint;
     uint64_t size;                /* of its file */
     bool rewritten;               /* that node had warned that the replay of its log gave other data */
+    bool own_restore;             /* the user's machine has its own restore() */
     char omitted[FIELD_LIST_MAX]; /* the fields of a user's machine that the checkpoint lacks */
 };
 

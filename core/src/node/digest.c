@@ -51,7 +51,7 @@ static uint64_t hash_custom(const struct host *h, uint32_t purpose, int64_t unti
     bool gave_up = failure.status && until && stopwatch_work_ns() >= until;
     digest->fields = inventory.hashes;
     digest->wide = purpose & QRT_SAVE_COMPARED && !failure.status;
-    if (digest->wide) h->digests->inventory = inventory;
+    if (purpose && !failure.status) h->digests->inventory = inventory;
     bool awaits_exact = in->machine->make_exact && !addresses_machine(in->addresses).exact;
     if (!gave_up && !awaits_exact) h->digests->failure = failure;
     return hash;
@@ -68,8 +68,7 @@ static struct digest take_digest(const struct host *h, const struct entry *entry
     return d;
 }
 
-#define FULLY (QRT_SAVE_KEPT | QRT_SAVE_COMPARED)
-#define LARGE (UINT64_C(4) << 20)
+#define FULLY (QRT_SAVE_KEPT | QRT_SAVE_COMPARED | SAVE_LASTING)
 
 static uint64_t weight_of(const struct instance *in) {
     return in->machine->weight ? in->machine->weight(in->machine_state) : 0;
@@ -86,12 +85,12 @@ static int64_t rest_after(int64_t cost_ns, int64_t limit_ns) {
  * afterwards may take about as long again. */
 static void record_digest(const struct host *h, const struct entry *entry, uint32_t purpose, struct digest *place) {
     struct own_digests *d = h->digests;
-    d->skips = weight_of(h->instances) > LARGE || stopwatch_ns() < d->resumes;
+    d->skips = weight_of(h->instances) > MACHINE_LARGE || stopwatch_ns() < d->resumes;
     if (d->skips) return;
     int64_t began = stopwatch_work_ns();
     struct digest digest = take_digest(h, entry, purpose, began + d->limit_ns);
     int64_t cost_ns = stopwatch_work_ns() - began;
-    if (digest.wide && digest.fields.count) cost_ns /= 2;
+    if (digest.wide && (digest.fields.count || d->inventory.lasting.count)) cost_ns /= 2;
     d->skips = cost_ns >= d->limit_ns;
     if (d->skips)
         d->resumes = stopwatch_ns() + rest_after(cost_ns, d->limit_ns);
@@ -99,15 +98,33 @@ static void record_digest(const struct host *h, const struct entry *entry, uint3
         *place = digest;
 }
 
+/* The machine is as its snapshot has made it, so only the user's own restore() can have changed a field. */
+static void take_loaded(const struct host *h) {
+    if (h->instances->machine->make_exact) return;
+    hash_custom(h, FULLY, 0, &h->digests->arrived);
+    h->digests->at_arrival = h->digests->inventory;
+}
+
 static void take_awaited(const struct host *h, const struct entry *entry) {
     struct skipping *s = h->instances->skipping;
+    if (!h->digests->commanded && !s->owed) {
+        take_loaded(h);
+        return;
+    }
     h->digests->arrived = take_digest(h, entry, FULLY, 0);
+    h->digests->at_arrival = h->digests->inventory;
     s->refuted = s->owed && digests_conflict(&h->digests->arrived, s->owed);
     if (!s->refuted) s->owed = NULL;
 }
 
+static bool may_change_machine(const struct entry *entry) {
+    return entry->kind == ENTRY_COMMAND || entry->kind == ENTRY_OPAQUE || entry->kind == ENTRY_SKIP ||
+           entry->kind == ENTRY_MACHINE;
+}
+
 void digests_note(const struct host *h, const struct instance *in, const struct entry *entry) {
     if (!h->digests || in != h->instances) return;
+    if (may_change_machine(entry)) h->digests->commanded = entry->index;
     if (entry->index == h->digests->awaited) take_awaited(h, entry);
     if (entry->index % DIGEST_OFTEN) return;
     uint64_t apart = DIGEST_OFTEN, reads = 8 * (uint64_t)sessions_count(in->sessions) + weight_of(in) / 1024;
@@ -118,8 +135,7 @@ void digests_note(const struct host *h, const struct instance *in, const struct 
 
 void digests_loaded(const struct host *h) {
     struct own_digests *d = h->digests;
-    bool is_awaited = d && d->awaited && d->awaited == h->instances->applied;
-    if (is_awaited && !h->instances->machine->make_exact) hash_custom(h, FULLY, 0, &d->arrived);
+    if (d && d->awaited && d->awaited == h->instances->applied) take_loaded(h);
 }
 
 void digests_look(const struct host *h) {
@@ -127,15 +143,18 @@ void digests_look(const struct host *h) {
     struct entry entry;
     if (!h->digests || !h->up) return;
     struct digest *latest = &h->digests->taken.at[DIGEST_LATEST];
-    if (latest->index != in->applied && in->protocol->log->entry(in->state, in->applied, &entry))
-        record_digest(h, &entry, QRT_SAVE_COMPARED, latest);
+    if (latest->index == in->applied || !in->protocol->log->entry(in->state, in->applied, &entry)) return;
+    record_digest(h, &entry, QRT_SAVE_COMPARED | SAVE_LASTING, latest);
+    if (!h->digests->skips) h->digests->lasting = h->digests->inventory.lasting;
 }
 
-void digests_look_fully(const struct host *h) {
+void digests_look_fully(const struct host *h, bool wide) {
     const struct instance *in = h->instances;
     struct digest *latest = &h->digests->taken.at[DIGEST_LATEST];
     struct entry entry;
-    if (in->protocol->log->entry(in->state, in->applied, &entry)) *latest = take_digest(h, &entry, FULLY, 0);
+    if (!in->protocol->log->entry(in->state, in->applied, &entry)) return;
+    *latest = take_digest(h, &entry, SAVE_FOR_STOP | (wide ? FULLY : QRT_SAVE_KEPT), 0);
+    h->digests->lasting = h->digests->inventory.lasting;
 }
 
 void digests_forget(const struct host *h) {

@@ -56,13 +56,16 @@ struct digests {
 /* A node's own digests, and the time that it may spend on them. */
 struct own_digests {
     struct digests taken;
-    int64_t limit_ns;           /* for one digest */
-    int64_t resumes;            /* of stopwatch_ns: digests are skipped until then */
-    bool skips;                 /* the latest digest was skipped */
-    struct inventory inventory; /* of the latest wide digest */
-    struct error failure;       /* why the machine could not write its snapshot for the latest digest */
-    uint64_t awaited;           /* an index whose digest is taken at any cost; 0: none */
-    struct digest arrived;      /* that digest, once the entry has been applied */
+    int64_t limit_ns;            /* for one digest */
+    int64_t resumes;             /* of stopwatch_ns: digests are skipped until then */
+    bool skips;                  /* the latest digest was skipped */
+    struct inventory inventory;  /* of the latest wide digest, or of digests_look_fully */
+    struct field_hashes lasting; /* of taken.at[DIGEST_LATEST] */
+    struct error failure;        /* why the machine could not write its snapshot for the latest digest */
+    uint64_t awaited;            /* an index whose digest is taken at any cost; 0: none */
+    struct digest arrived;       /* that digest, once the entry has been applied */
+    struct inventory at_arrival;
+    uint64_t commanded; /* the last applied entry that may have changed the machine; 0: none since the start */
 };
 
 /* The slot for an index, which must be a multiple of DIGEST_OFTEN. */
@@ -84,7 +87,7 @@ void digests_note(const struct host *h, const struct instance *in, const struct 
 void digests_loaded(const struct host *h);
 /* Records the digest of the host's current index. Call between inputs. */
 void digests_look(const struct host *h);
-/* The same without any limit, and with all that a kept snapshot would find. */
-void digests_look_fully(const struct host *h);
+/* The same before a stop: without any limit, and with all that a kept snapshot would find. */
+void digests_look_fully(const struct host *h, bool wide);
 /* Drops all digests. Call when the applied state is replaced. */
 void digests_forget(const struct host *h);

@@ -204,6 +204,7 @@ struct node_view { /* one node, as users see it */
     char damage[STORE_DAMAGE_MAX]; /* what its disk lost, while it recovers that from its peers */
     char unserved[128];            /* live: why its metrics are not served although they were requested */
     char differs[256];             /* by hand: how another replica differs from this one, or why it is not compared */
+    char restored[256];            /* by hand, at a client: the fields that have another value after restore() */
     char injected[INJECTED_MAX];   /* by hand: the injected faults, since when, and what ends each */
     char machine[64];              /* by hand: its state machine; "": it has not said */
 };

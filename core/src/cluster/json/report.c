@@ -132,13 +132,20 @@ static void add_words(char *headline, size_t size, const char *words) {
 static void add_notice(struct cluster *c, const char *beginning, char *headline, size_t size) {
     for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
         struct node_view v = cluster_view(c, i);
-        char *words = strstr(v.differs, beginning);
+        char *words = strstr(v.differs, beginning), *restored = strstr(v.differs, INVENTORY_OMITS "data of ");
+        if (words && words == restored && *v.restored) words = strstr(words + 1, beginning); /* see add_restored */
         if (!v.up || !words) continue;
         char *end = strstr(words, " (");
         if (end) *end = 0;
         add_words(headline, size, words);
         return;
     }
+}
+
+static void add_restored(struct cluster *c, char *headline, size_t size) {
+    struct node_view v = {0};
+    for (uint16_t i = 1; i <= c->config.options.nodes && !*v.restored; i++) v = cluster_view(c, i);
+    if (*v.restored) add_words(headline, size, v.restored);
 }
 
 /* In the order of their numbers. */
@@ -207,6 +214,7 @@ const char *report_status(struct cluster *c) {
     if (c->remote) add_notice(c, INVENTORY_OMITS, headline, sizeof headline);
     if (c->remote) add_notice(c, "the replay of ", headline, sizeof headline);
     if (c->remote) add_notice(c, "loading a snapshot ", headline, sizeof headline);
+    if (c->remote) add_restored(c, headline, sizeof headline);
     if (cluster_slow(c, disks, sizeof disks)) add_words(headline, sizeof headline, disks);
     struct runtime_counts counts;
     c->class->counts(c->runtime, &counts);

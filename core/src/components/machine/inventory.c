@@ -16,10 +16,14 @@ static uint32_t number_at(const uint8_t *digits) {
     return (uint32_t)strtoull(text, NULL, 16);
 }
 
+static void names_add(char *list, size_t size, const char *name) {
+    char before[FIELD_LINE_MAX];
+    text_format(before, sizeof before, "%s", list);
+    text_fit(list, size, "%s%s%s", before, *before ? ", " : "", name);
+}
+
 static void list_add(char list[FIELD_LIST_MAX], const char *name) {
-    char before[FIELD_LIST_MAX];
-    memcpy(before, list, sizeof before);
-    text_fit(list, FIELD_LIST_MAX, "%s%s%s", before, *before ? ", " : "", name);
+    names_add(list, FIELD_LIST_MAX, name);
 }
 
 static bool is_plain(const struct field_hash *field) {
@@ -31,12 +35,14 @@ static bool is_compared(const struct field_hash *field) {
 }
 
 static void add_hash(struct inventory *i, struct field_hash field, const char name[FIELD_NAME_MAX]) {
-    if (i->hashes.count < FIELDS_MAX) {
-        memcpy(i->names[i->hashes.count], name, FIELD_NAME_MAX);
-        i->hashes.at[i->hashes.count++] = field;
+    bool lasts = field.kind == FIELD_LASTING || field.kind == FIELD_LASTING_INITIAL;
+    struct field_hashes *all = lasts ? &i->lasting : &i->hashes;
+    if (all->count < FIELDS_MAX) {
+        memcpy((lasts ? i->lasting_names : i->names)[all->count], name, FIELD_NAME_MAX);
+        all->at[all->count++] = field;
     } else if (is_plain(&field)) {
         i->hashes.complete = false;
-    } else if (field.kind != FIELD_INITIAL && is_compared(&field)) {
+    } else if (!lasts && field.kind != FIELD_INITIAL && is_compared(&field)) {
         list_add(i->uncompared, name);
     }
 }
@@ -53,6 +59,8 @@ static void add_line(struct inventory *i, const uint8_t *line, size_t size) {
     case FIELD_UNSURE: list_add(i->unsure, name); break;
     case FIELD_RESET: list_add(i->reset, name); break;
     case FIELD_STALE: list_add(i->stale, name); break;
+    case FIELD_LOADED: names_add(i->loaded, sizeof i->loaded, name); break;
+    case FIELD_OPENED: names_add(i->flags, sizeof i->flags, name); break;
     default: add_hash(i, field, name); break;
     }
 }
@@ -77,8 +85,11 @@ static const struct field_hash *find(const struct field_hashes *all, uint32_t na
 }
 
 static const char *name_of(const struct inventory *names, const struct field_hash *field) {
-    const struct field_hash *named = names ? find(&names->hashes, field->name) : NULL;
-    return named ? names->names[named - names->hashes.at] : "a field";
+    if (!names) return "a field";
+    bool lasts = field->kind == FIELD_LASTING;
+    const struct field_hashes *all = lasts ? &names->lasting : &names->hashes;
+    const struct field_hash *named = find(all, field->name);
+    return named ? (lasts ? names->lasting_names : names->names)[named - all->at] : "a field";
 }
 
 bool inventory_differences(const struct inventory *names, const struct field_hashes *a, const struct field_hashes *b,
@@ -102,6 +113,14 @@ bool inventory_differences_of(enum field_kind kind, const struct inventory *name
         if (one->kind == (char)kind && differs) list_add(list, name_of(names, one));
     }
     return *list != 0;
+}
+
+bool fields_are_loose(const struct field_hashes *a, const struct field_hashes *b) {
+    for (int i = 0; i < a->count; i++) {
+        const struct field_hash *other = a->at[i].kind == FIELD_LOOSE ? find(b, a->at[i].name) : NULL;
+        if (other && other->value == a->at[i].value) return true;
+    }
+    return false;
 }
 
 static bool has_plain_fields_of(const struct field_hashes *a, const struct field_hashes *b) {

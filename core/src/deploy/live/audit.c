@@ -22,8 +22,7 @@ static const struct {
                        "and migrate()"},
     [NOTICE_RESET] = {"loading a snapshot may have undone writes to ", " (the code has another initial value or name)",
                       "keep the old one, and change it in migrate()"},
-    [NOTICE_RESTORE] = {INVENTORY_OMITS "data of ", " (it differs after the restart)",
-                        "save all of it in snapshot(), and set it in restore()"},
+    [NOTICE_RESTORE] = {"", " (unless it is a cache)", "save it in snapshot(), and set it in restore()"},
     [NOTICE_OMITTED] = {INVENTORY_OMITS, " (not compared either)",
                         "a restart or a restore loses that data; save it in snapshot(), and set it in restore()"},
     [NOTICE_PEER] = {"it has other values in ", "",
@@ -79,6 +78,8 @@ void audit_begin(struct audit *a, struct live *l, const char *folder) {
     struct error ignored;
     json_t *o = file_read(path, FILE_MAX, &text, &ignored) ? NULL : text_to_json(text.data, text.size, 0, NULL);
     *a = (struct audit){.live = l, .folder = folder, .stored = digest_read(json_object_get(o, DIGESTS_2))};
+    if (!strcmp(text_at(o, "machine"), l->config.machine->name))
+        a->lasting = digest_read(json_object_get(o, "lasting")).fields;
     a->of_majority = a->stored.index && has(o, "of_majority");
     a->replay = a->stored.index ? REPLAY_AWAITED : REPLAY_SETTLED;
     json_decref(o);
@@ -89,7 +90,11 @@ void audit_begin(struct audit *a, struct live *l, const char *folder) {
 void audit_store(struct audit *a, const struct digest *d, bool of_majority) {
     char *path = mem_format("%s/digest", a->folder);
     struct buffer text = {0};
-    print_value(json_pack("{s:o, s:b}", DIGESTS_2, digest_write(d, true), "of_majority", of_majority), 0, &text);
+    if (of_majority) a->lasting.count = 0;
+    print_value(json_pack("{s:o, s:b, s:o, s:o}", DIGESTS_2, digest_write(d, true), "of_majority", of_majority,
+                          "machine", words_value(a->live->config.machine->name), "lasting",
+                          digest_write(&(struct digest){.fields = a->lasting}, true)),
+                0, &text);
     (void)!file_export(path, text.data, text.size);
     a->stored = *d;
     a->of_majority = of_majority;
@@ -97,9 +102,18 @@ void audit_store(struct audit *a, const struct digest *d, bool of_majority) {
     free(path);
 }
 
-static bool bytes_may_differ(const struct digest *before, const struct digest *now) {
-    const struct field_hash *code = now->fields.at;
-    return code->kind == FIELD_LOOSE && code->value == before->fields.at->value;
+/* warned: the differences in FIELD_CUSTOM. */
+static void name_restored(struct audit *a, const struct inventory *now, const char *warned) {
+    char fields[FIELD_LIST_MAX], fact[FIELD_LIST_MAX + 40], subject[ERROR_TEXT_MAX];
+    if (!inventory_differences_of(FIELD_LASTING, now, &a->lasting, &now->lasting, fields))
+        text_format(fields, sizeof fields, "%s", warned);
+    if (!*fields) return;
+    text_format(fact, sizeof fact, "%s %s another value after restore()", fields, strchr(fields, ',') ? "have" : "has");
+    text_format(a->restored, sizeof a->restored, "%s, which is harmless for a cache", fact);
+    log_line(a->live->log, LOG_WARN, deploy_of(a->live)->self, "%s: if it is data, %s", a->restored,
+             words[NOTICE_RESTORE].advice);
+    text_format(subject, sizeof subject, "%s, so " INVENTORY_OMITS "data of %s", fact, warned);
+    if (*warned) set_notice(a, NOTICE_RESTORE, subject, false);
 }
 
 static enum replay check_replay(struct audit *a, const struct own_digests *own, uint64_t saved, bool logs) {
@@ -107,12 +121,12 @@ static enum replay check_replay(struct audit *a, const struct own_digests *own, 
     char changed[FIELD_LIST_MAX], lost[FIELD_LIST_MAX];
     bool replayed = now->index != 0; /* else the node has loaded a snapshot of that index */
     if (!now->wide || (replayed && now->log != before->log)) return REPLAY_SETTLED; /* such as after a later snapshot */
-    bool named = inventory_differences(&own->inventory, &before->fields, &now->fields, changed);
-    bool has_lost = inventory_differences_of(FIELD_CUSTOM, &own->inventory, &before->fields, &now->fields, lost);
+    bool named = inventory_differences(&own->at_arrival, &before->fields, &now->fields, changed);
+    bool has_lost = inventory_differences_of(FIELD_CUSTOM, &own->at_arrival, &before->fields, &now->fields, lost);
     bool is_exact = a->live->config.machine->make_exact && now->fields.count;
-    bool bytes_decide = !is_exact && (has_lost || !bytes_may_differ(before, now));
+    bool bytes_decide = !is_exact && (has_lost || !fields_are_loose(&before->fields, &now->fields));
     bool unnamed = replayed && bytes_decide && digests_conflict(before, now);
-    if (saved && !unnamed) notify(a, NOTICE_RESTORE, lost);
+    if (saved && !unnamed) name_restored(a, &own->at_arrival, lost);
     if (!named && !unnamed) return REPLAY_SETTLED;
     set_notice(a, NOTICE_REPLAY, named ? changed : "its data", logs);
     return REPLAY_DIFFERS;
@@ -124,6 +138,14 @@ void audit_log_replay(struct audit *copy, const struct own_digests *own) {
 
 /* ---- looking ---- */
 
+/* Logs a guess that changes data. It is no warning, because it is correct for most machines. */
+static void note(struct audit *a, char logged[FIELD_LINE_MAX], const char *names, const char *before,
+                 const char *after) {
+    if (!*names || !strcmp(logged, names)) return;
+    memcpy(logged, names, FIELD_LINE_MAX);
+    log_line(a->live->log, LOG_NOTE, deploy_of(a->live)->self, "%s%s%s", before, names, after);
+}
+
 /* Large machines have no digests, and only a kept snapshot looks at large variables. */
 static void look_at_inventory(struct audit *a, const struct own_digests *own) {
     const struct machine_class *machine = a->live->config.machine;
@@ -132,11 +154,22 @@ static void look_at_inventory(struct audit *a, const struct own_digests *own) {
     machine->inventory(machine->context, &kept);
     bool digest_knows_more = strlen(own->inventory.omitted) > strlen(kept.omitted);
     notify(a, NOTICE_OMITTED, digest_knows_more ? own->inventory.omitted : kept.omitted);
+    note(a, a->loaded, kept.loaded, "has taken these variables from its snapshot: ",
+         "; if one holds settings or a memo, fill it when the program starts, and not in a command");
+    note(a, a->flags, kept.flags, "these flags are omitted from its snapshot, so loading it resets them: ",
+         "; commands set them together with a value that cannot be saved, such as a file; if one is data, keep it in "
+         "a field");
     notify(a, NOTICE_RESET, kept.reset);
     notify(a, NOTICE_STALE, kept.stale);
     notify(a, NOTICE_UNCOMPARED, own->inventory.uncompared);
     text_fit(failure, sizeof failure, "%.*s", (int)strcspn(own->failure.text, "\n"), own->failure.text);
     notify(a, NOTICE_FAILURE, failure);
+}
+
+static int count_written(const struct field_hashes *lasting) {
+    int count = 0;
+    for (int i = 0; i < lasting->count; i++) count += lasting->at[i].kind == FIELD_LASTING;
+    return count;
 }
 
 void audit_look(struct audit *a, const struct own_digests *own, uint64_t applied, uint64_t saved) {
@@ -145,7 +178,10 @@ void audit_look(struct audit *a, const struct own_digests *own, uint64_t applied
     if (a->replay == REPLAY_AWAITED && applied >= a->stored.index)
         a->replay = check_replay(a, own, saved, !own->arrived.index); /* see audit_log_replay */
     if (a->replay == REPLAY_DIFFERS && saved >= a->stored.index) a->replay = REPLAY_SETTLED;
-    if (a->replay == REPLAY_SETTLED && latest->wide && latest->index > a->stored.index) audit_store(a, latest, false);
+    bool knows_more = latest->index == a->stored.index && count_written(&own->lasting) > count_written(&a->lasting);
+    if (a->replay != REPLAY_SETTLED || !latest->wide || (latest->index <= a->stored.index && !knows_more)) return;
+    a->lasting = own->lasting;
+    audit_store(a, latest, false);
 }
 
 void audit_compare(struct audit *a, const struct own_digests *own, const struct digests *peers, uint16_t last) {

@@ -1,7 +1,8 @@
 /* Tells the operator what a user's machine may lose, in the log and in the status. None of this stops a node.
  *
  * A node stores its latest digest in the file `digest`, once a second and when it stops. After a restart, the replay of
- * the log must give that digest again.
+ * the log must give that digest again. A field to which the user's restore() has given another value is a warning only
+ * if it is small and the code is unchanged (FIELD_CUSTOM). Otherwise it is only named, while the version is the same.
  *
  * Invariants
  *  1. The stored digest stays until a replay has given it, or a snapshot has replaced its entry.
@@ -32,11 +33,14 @@ struct audit {
     struct live *live;
     const char *folder;
     struct digest stored;
-    bool of_majority; /* the stored digest is that of the peers which have contradicted this node */
+    struct field_hashes lasting; /* of the stored digest */
+    bool of_majority;            /* the stored digest is that of the peers which have contradicted this node */
     enum replay replay;
     uint16_t differs_from;       /* the place of the peer of NOTICE_PEER */
     char unsure[ERROR_TEXT_MAX]; /* for audit_objection */
     char notices[NOTICES][ERROR_TEXT_MAX];
+    char restored[FIELD_LIST_MAX + 80]; /* the fields that have another value after restore(), as text */
+    char loaded[FIELD_LINE_MAX], flags[FIELD_LINE_MAX]; /* of the inventory, as they were logged */
 };
 
 void audit_begin(struct audit *a, struct live *l, const char *folder); /* folder: kept */

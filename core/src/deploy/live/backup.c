@@ -117,12 +117,19 @@ static qrt_status begin_file(struct taking *t, struct error *e) {
     return written ? QRT_OK : failed(t, "writing", e);
 }
 
-/* A node of release 0.8.0 or earlier does not know. */
+/* NULL without an error: the node is of an earlier release, and does not know. */
+static json_t *ask_newer(struct cluster *c, const struct taking *t, const char *request, struct error *e) {
+    json_t *answer = deploy_asked(c->runtime, t->node, json_pack("{s:s}", "ask", request), e);
+    if (answer || e->status == QRT_EUNSUPPORTED) error_clear(e);
+    return answer;
+}
+
 static qrt_status ask_omitted(struct cluster *c, struct taking *t, struct error *e) {
-    json_t *answer = deploy_asked(c->runtime, t->node, json_pack("{s:s}", "ask", "omitted"), e);
+    json_t *answer = ask_newer(c, t, "omitted", e), *restored = answer ? ask_newer(c, t, "restored", e) : NULL;
     text_format(t->about.omitted, sizeof t->about.omitted, "%s", text_at(answer, "omitted"));
     t->about.rewritten = has(answer, "rewritten");
-    if (answer || e->status == QRT_EUNSUPPORTED) error_clear(e);
+    t->about.own_restore = has(restored, "own_restore");
+    json_decref(restored);
     json_decref(answer);
     return e->status;
 }

@@ -8,6 +8,7 @@
  *   digests  read   its current digests (verify.h); from release 0.8.0 on
  *   fields   read   the same with the hashes of the machine's fields; rewritten; unmigrated: see upgrade.h; after 0.8.0
  *   omitted  read   omitted: the fields that its latest snapshot lacks; rewritten: see backup.h; after 0.8.0
+ *   restored read   own_restore; text: the fields that it has changed (audit.h); pending: not known yet; after 0.9.0
  *   members  read   leader: the leader that the node follows; roster: the members and their addresses (roster.h)
  *   member   admin  adds or removes a member (members.h); only at the leader
  *   trace    read   events: the latest events; last: how many (default 50, at most 2,000)
@@ -182,6 +183,10 @@ static void ask_omitted(struct question *q) {
     put_bool(q->answer, "rewritten", verify_replay_differed(q->live));
 }
 
+static void ask_restored(struct question *q) {
+    verify_say_restored(q->live, q->answer);
+}
+
 static void ask_stop(struct question *q) {
     deploy_of(q->live)->stops = live_now(q->live) + LAST_WORD_NS;
 }
@@ -191,10 +196,13 @@ static const struct {
     uint8_t role;
     void (*answer)(struct question *q);
 } questions[] = {
-    {"status", DEPLOY_READ, ask_status},   {"inspect", DEPLOY_READ, ask_inspect}, {"trace", DEPLOY_READ, ask_trace},
-    {"fault", DEPLOY_ADMIN, ask_fault},    {"stop", DEPLOY_ADMIN, ask_stop},      {"members", DEPLOY_READ, ask_members},
-    {"member", DEPLOY_ADMIN, ask_member},  {"holds", DEPLOY_READ, ask_holds},     {"copy", DEPLOY_ADMIN, ask_copy},
-    {"digests", DEPLOY_READ, ask_digests}, {"fields", DEPLOY_READ, ask_fields},   {"omitted", DEPLOY_READ, ask_omitted},
+    {"status", DEPLOY_READ, ask_status},     {"inspect", DEPLOY_READ, ask_inspect},
+    {"trace", DEPLOY_READ, ask_trace},       {"fault", DEPLOY_ADMIN, ask_fault},
+    {"stop", DEPLOY_ADMIN, ask_stop},        {"members", DEPLOY_READ, ask_members},
+    {"member", DEPLOY_ADMIN, ask_member},    {"holds", DEPLOY_READ, ask_holds},
+    {"copy", DEPLOY_ADMIN, ask_copy},        {"digests", DEPLOY_READ, ask_digests},
+    {"fields", DEPLOY_READ, ask_fields},     {"omitted", DEPLOY_READ, ask_omitted},
+    {"restored", DEPLOY_READ, ask_restored},
 };
 
 /* ---- */

@@ -58,10 +58,7 @@ void saving_at_stop(struct live *l) {
     uint64_t last = v.status.last; /* a follower may not know yet that it is committed */
     for (int i = 0; i < COMMIT_POLLS && v.status.applied < last; i++)
         if (!runs_on(l, &v)) return;
-    if (v.status.saved >= v.status.applied) {
-        verify_refresh(l); /* stores the digest, against which the next start checks that snapshot */
-        return;
-    }
+    if (verify_is_idle(l)) return;
     const char *objection = verify_objection(l);
     if (!objection && saving_request(l, &e)) objection = e.text;
     if (objection) log_line(l->log, LOG_INFO, deploy_of(l)->self, "stops without a snapshot: %s", objection);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "cluster/json/values.h"
 #include "deploy/digest_text.h"
 #include "deploy/lineage_file.h"
 #include "deploy/live/audit.h"
@@ -43,6 +44,7 @@ struct verify {
     struct audit audit;                     /* zeroed for a built-in machine */
     struct replicas_verdict verdict;
     int64_t since;                /* since when the verdict has held */
+    bool looks_wide;              /* for look_fully, for which the main thread waits */
     bool told;                    /* the verdict has been logged */
     char why[ERROR_TEXT_MAX / 2]; /* why the node was stopped */
 };
@@ -256,16 +258,48 @@ void verify_refresh(struct live *l) {
 
 static void look_fully(struct actor *a, struct order *o) {
     const struct host *h = &a->live->nodes[a->id].host;
-    (void)o;
-    if (h->up) digests_look_fully(h);
+    if (h->up) digests_look_fully(h, deploy_of(a->live)->verify->looks_wide);
+    publish_now(a, o);
 }
 
-const char *verify_objection(struct live *l) {
-    struct verify *c = deploy_of(l)->verify;
-    deploy_call(l, look_fully);
+static void refresh_fully(struct live *l, bool wide) {
+    deploy_of(l)->verify->looks_wide = wide;
+    if (!deploy_order(l, &(struct order){.kind = ORDER_CALL, .call = look_fully}, NULL)) verify_audit(l);
+}
+
+bool verify_is_idle(struct live *l) {
+    const struct verify *c = deploy_of(l)->verify;
     verify_refresh(l);
+    if (c->seen.commanded > saved_index(l)) return false;
+    if (!l->config.machine->make_exact && !c->seen.skips) refresh_fully(l, true);
+    return true;
+}
+
+static const char *objection(struct live *l) {
+    struct verify *c = deploy_of(l)->verify;
     if (*c->why || c->verdict.step == REPLICAS_SPLIT) return "its data differs from that of other nodes";
     return audit_objection(&c->audit, &c->seen, saved_index(l));
+}
+
+/* A wide digest is slow. The next start needs it only after a replay, or after the user's own restore(). */
+const char *verify_objection(struct live *l) {
+    const struct verify *c = deploy_of(l)->verify;
+    struct inventory kept;
+    if (!saved_index(l) && c->audit.stored.index >= c->seen.commanded) return objection(l);
+    l->config.machine->inventory(l->config.machine->context, &kept);
+    bool wide = !l->config.machine->make_exact || *kept.unsure || objection(l);
+    refresh_fully(l, wide);
+    if (!wide && objection(l)) refresh_fully(l, true);
+    return objection(l);
+}
+
+void verify_say_restored(const struct live *l, json_t *answer) {
+    const struct verify *c = deploy_of(l)->verify;
+    const struct machine_class *machine = l->config.machine;
+    if (!machine->inventory || machine->make_exact) return;
+    put_bool(answer, "own_restore", true);
+    put_bool(answer, "pending", c && c->audit.replay == REPLAY_AWAITED);
+    put_text(answer, "text", c ? c->audit.restored : "");
 }
 
 /* ---- what its folder has applied ---- */

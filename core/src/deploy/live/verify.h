@@ -48,9 +48,13 @@ void verify_lineage(const struct live *l, struct lineage *out); /* zeroed if rep
 void verify_stop(struct live *l, const char *why); /* the node never takes part with this directory again */
 
 /* For a user's machine: see audit.h. */
-void verify_audit(struct live *l);            /* at each tick */
-void verify_refresh(struct live *l);          /* the same with a new digest */
-const char *verify_objection(struct live *l); /* why a stop must take no snapshot, or NULL; it reads the whole state */
+void verify_audit(struct live *l);   /* at each tick */
+void verify_refresh(struct live *l); /* the same with a new digest */
+/* Begins a stop: stores the digest, and says whether no command was applied since the node's snapshot. */
+bool verify_is_idle(struct live *l);
+/* If one was: why the stop must take no snapshot, or NULL. It reads the whole state, and the snapshot reuses that. */
+const char *verify_objection(struct live *l);
+void verify_say_restored(const struct live *l, json_t *answer);
 bool verify_replay_differed(const struct live *l);
 bool verify_may_return(const struct live *l); /* it was contradicted, and the replay of its log decides again */
 

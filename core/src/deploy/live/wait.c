@@ -21,6 +21,7 @@ struct waiting {
     bool fields_differ;            /* in a way that stops no node */
     bool rewritten;                /* a node's replay of its log has given other data */
     char reset[FIELD_LIST_MAX];    /* the fields in which loading a snapshot may have undone writes */
+    char restored[256];            /* a node's text about the fields that restore() has changed */
     char why[ERROR_TEXT_MAX - 64]; /* why it is still waiting */
 };
 
@@ -159,16 +160,30 @@ static bool is_refused(struct cluster *c) {
     return refused;
 }
 
+/* A node of release 0.9.0 or earlier refuses the request. */
+static void ask_restored(struct waiting *w) {
+    struct cluster *c = w->cluster;
+    for (uint16_t i = 1; i <= c->config.options.nodes && !*w->restored; i++) {
+        struct error ignored = {0};
+        if (!*cluster_part(c, i)) continue;
+        json_t *answer =
+            deploy_asked(c->runtime, cluster_number(c, i), json_pack("{s:s}", "ask", "restored"), &ignored);
+        text_format(w->restored, sizeof w->restored, "%s", text_at(answer, "text"));
+        json_decref(answer);
+    }
+}
+
 static void tell(const struct waiting *w, struct buffer *out) {
     struct cluster *c = w->cluster;
     uint16_t leader = cluster_number(c, c->class->leader(c->runtime));
-    char who[32] = "the cluster serves", text[512];
+    char who[32] = "the cluster serves", text[1024];
     if (leader) snprintf(who, sizeof who, "n%u leads", leader);
     const char *caveat = w->rewritten       ? "; but the replay of a log has changed data: see `quorate status`"
                          : w->fields_differ ? "; but their machines have different values: see `quorate status`"
                                             : "";
-    snprintf(text, sizeof text, "%s, and all %u members have caught up: the next node can be restarted%s%s%s", who,
-             w->members, caveat, *w->reset ? "; but loading a snapshot may have undone writes to " : "", w->reset);
+    snprintf(text, sizeof text, "%s, and all %u members have caught up: the next node can be restarted%s%s%s%s%s", who,
+             w->members, caveat, *w->reset ? "; but loading a snapshot may have undone writes to " : "", w->reset,
+             *w->restored ? "; " : "", w->restored);
     print_value(json_pack("{s:i, s:i, s:I, s:s}", "leader", leader, "members", w->members, "applied",
                           (json_int_t)w->target, "text", text),
                 JSON_INDENT(1), out);
@@ -186,6 +201,7 @@ qrt_status deploy_wait(const char *path, const char *key, int64_t patience, stru
         cluster_run(w.cluster, cluster_now(w.cluster) + LOOK_NS, NULL, 0, e);
     if (back && w.fields_differ) /* until the nodes have compared themselves, and their status says so */
         cluster_run(w.cluster, cluster_now(w.cluster) + 2 * COMPARE_NS, NULL, 0, e);
+    if (back) ask_restored(&w);
     if (back)
         tell(&w, out);
     else if (is_refused(w.cluster))

@@ -188,8 +188,9 @@ static size_t begin_line(char *out, size_t size, enum log_level level, uint16_t 
 
 void log_line(struct log *g, enum log_level level, uint16_t node, const char *format, ...) {
     char line[LINE_MAX_BYTES];
-    if (!g || level > g->level) return;
-    size_t at = begin_line(line, sizeof line, level, node && node == g->place ? g->node : node);
+    if (!g || (level == LOG_NOTE ? LOG_WARN : level) > g->level) return;
+    size_t at =
+        begin_line(line, sizeof line, level == LOG_NOTE ? LOG_INFO : level, node && node == g->place ? g->node : node);
     va_list arguments;
     va_start(arguments, format);
     int more = text_print(line + at, sizeof line - at - 1, format, arguments);

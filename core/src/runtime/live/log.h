@@ -3,7 +3,8 @@
 
 #include "runtime/live/live.h"
 
-enum log_level { LOG_OFF = 0, LOG_ERROR = 1, LOG_WARN = 2, LOG_INFO = 3, LOG_DEBUG = 4 };
+/* LOG_NOTE is only for lines: they are written as info, and shown from the level warn on. */
+enum log_level { LOG_OFF = 0, LOG_ERROR = 1, LOG_WARN = 2, LOG_INFO = 3, LOG_DEBUG = 4, LOG_NOTE = 5 };
 
 /* The parsed option `log`. */
 struct log_place {
