@@ -1,7 +1,7 @@
 --- What the user's own snapshot() and restore() forget, on a standalone node. Neither is called for that.
 ---
 --- A written value is omitted if the code of restore() does not reach it, or only resets it. The core also compares
---- a loose hash of each small value across a restart of the same code.
+--- a loose hash of each value across a restart.
 local aliases = require "quorate.aliases"
 local inventory = require "quorate.inventory"
 local small_hashes = require "quorate.values".small_hashes
@@ -80,14 +80,14 @@ local function watch(node)
    end
 
    --- Restored tables inside a value do not count.
-   local function look(name, values)
+   local function look(name, values, deadline)
       local closed = { [keeper.machine] = true }
       for other, one in next, is_restored(name, values[name][1]) and {} or values do
          if type(one[1]) == "table" and is_restored(other, one[1]) then
             closed[one[1]] = true
          end
       end
-      return small_hashes(values[name][1], SMALL, closed)
+      return small_hashes(values[name][1], SMALL, closed, deadline)
    end
 
    local born = all_values()
@@ -99,7 +99,8 @@ local function watch(node)
       losses[name] = kind == Kind.OMITTED and not (is_rewritten or is_restored(name)) or nil
    end
 
-   return function()
+   return function(time_left_us)
+      local deadline = time_left_us > 0 and os.clock() + time_left_us / 1e6
       node.variables:look()
       local values, lines = all_values(), {}
       for name in next, values do
@@ -107,9 +108,15 @@ local function watch(node)
             local loose, strict = look(name, values)
             local is_written = first[name] ~= (strict or false)
             losses[name] = losses[name] or is_written and not is_restored(name, values[name][1]) or nil
-            if loose and not parts[name] and not commands.queries.write(word_of(name)) then
+            if not parts[name] and not commands.queries.write(word_of(name)) then
                local kind = is_written and Kind.CUSTOM or Kind.INITIAL
-               lines[#lines + 1] = inventory.line(kind, name .. "\0" .. commands.source_hash, loose)
+               lines[#lines + 1] = loose and inventory.line(kind, name .. "\0" .. commands.source_hash, loose)
+               if not loose and deadline and (is_written or is_restored(name, values[name][1])) then
+                  loose = math.tointeger((select(2, pcall(look, name, values, deadline)))) -- it may be too deep
+               end
+               -- Without a hash, nothing is compared with the name, but the core allows for the time.
+               kind = is_written and loose and Kind.LASTING or Kind.LASTING_INITIAL
+               lines[#lines + 1] = inventory.line(kind, loose and name or name .. "\0", loose)
             end
          end
       end
@@ -124,8 +131,8 @@ end
 --- The same for a keeper of quorate.snapshot. The user's metamethods may raise anything.
 function custom.watch(keeper)
    local is_watched, look = pcall(function() return watch(standalone.new(keeper)) end)
-   return function()
-      local done, text = pcall(is_watched and look)
+   return function(time_left_us)
+      local done, text = pcall(is_watched and look, time_left_us)
       return done and text or inventory.of { inventory.line(Kind.UNSURE, "any data") }
    end
 end

@@ -5,6 +5,7 @@ local inventory = {}
 inventory.Kind = {
    PLAIN = "p", WRITTEN = "w", VARIABLE = "v", INITIAL = "i", MEMO = "q", CUSTOM = "c",
    OMITTED = "o", UNSURE = "u", RESET = "r", STALE = "d",
+   LASTING = "k", LASTING_INITIAL = "n", LOADED = "l", OPENED = "f",
 }
 
 function inventory.line(kind, name, hash)

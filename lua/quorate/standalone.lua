@@ -3,7 +3,8 @@
 --- A written variable is saved even if it has its first value again. Earlier releases ignore the added keys: `written`,
 --- these variables; `slots` and `tables`, of quorate.variables; `noted`, the hash of each omitted value that a
 --- command may have written unnoticed; `used` and `known`, the fields that the code reads and all its names, by which
---- a renamed one shows; `memos`, the values that a query has changed; and `inside` with `source`, of quorate.defaults.
+--- a renamed one shows; `memos`, the values that a query has changed; `flags`, the booleans that are omitted with
+--- a file; and `inside` with `source` and `code`, of quorate.defaults.
 ---
 --- `save` and `load` end with the inventory for the core (docs/reference/c-api.md), which words all warnings.
 local core = require "quorate.core"
@@ -98,7 +99,7 @@ function standalone.new(keeper)
    local commands = writes.of_commands(keeper)
    local self = setmetatable({ keeper = keeper, commands = commands }, Standalone)
    self.own, self.suspects, self.written, self.hidden, self.reset = {}, {}, {}, {}, {}
-   self.variables, self.orphans = variables.of(keeper, commands), {}
+   self.variables, self.orphans, self.guesses = variables.of(keeper, commands), {}, {}
    for _, group in ipairs { "fields", "upvalues" } do
       for key, first in next, keeper.at_first[group] do
          if key ~= "state" and type(first[1]) ~= "function" then
@@ -237,6 +238,9 @@ function Standalone:losses(omitted)
    for name, kind in next, kinds do
       lines[#lines + 1] = line(kind, name)
    end
+   for guess in next, self.guesses do
+      lines[#lines + 1] = guess
+   end
    table.sort(lines)
    return table.concat(lines)
 end
@@ -281,6 +285,10 @@ function Standalone:add_shared(saved)
       local value = self.variables:get(slot)
       if type(value) == "boolean" and next(lost) and writes.assign_only_with(self.commands, slot.name, lost) then
          hash, self.keeper.left_out[slot.name] = nil, self.commands.queries.use(slot.name) or nil
+         if saved then
+            saved.flags = saved.flags or {}
+            saved.flags[slot.name], self.guesses[line(Kind.OPENED, slot.name)] = true, true
+         end
       elseif not hash then
          self.keeper.left_out[slot.name] = not (io.type(value) and writes.is_log(self.commands, slot.name)) or nil
       elseif saved then
@@ -301,6 +309,7 @@ function Standalone:save(is_kept, is_compared)
          saved.written, saved.noted, saved.used = self.written, {}, {}
          saved.known, saved.memos, saved.inside = self.known, self.memos, {}
          saved.source = not next(self.stale) and self.commands.source_hash
+         saved.code = saved.source and self.commands.code_hash
          for path, hash in next, self.inside do
             saved.inside[path] = self.stale[path] or hash or nil
          end
@@ -379,8 +388,18 @@ function Standalone:load(bytes)
       one.is_orphan = one.is_orphan or self.reset[one.name]
       self.orphans[id] = one.is_orphan and one or nil
    end
-   self.stale = {}
-   for path, hash in next, saved.source ~= self.commands.source_hash and saved.inside or {} do
+   self.stale, self.guesses = {}, {}
+   for slot in next, self.variables.written do
+      self.guesses[line(Kind.LOADED, slot.name)] = true
+   end
+   for name in next, saved.upvalues or {} do
+      self.guesses[line(Kind.LOADED, name_of("upvalues", name))] = true
+   end
+   for name in next, saved.flags or {} do
+      self.guesses[line(Kind.OPENED, name)] = true
+   end
+   local is_same = saved.source == self.commands.source_hash or saved.code == self.commands.code_hash
+   for path, hash in next, not is_same and saved.inside or {} do
       self.stale[path] = self.inside[path] and self.inside[path] ~= hash and hash or nil
    end
    for word in next, saved.memos or {} do

@@ -51,6 +51,18 @@ local function functions_in(source)
    return found
 end
 
+--- A source without its comments, and without the space between its tokens.
+function syntax.without_comments(source)
+   local parts, at = {}, 1
+   while at and at <= #source do
+      local from = source:find("[-\"'[]", at) or #source + 1
+      parts[#parts + 1] = source:sub(at, from - 1):gsub("%s+", "")
+      at = token_end(source, from)
+      parts[#parts + 1] = source:sub(from, from + 1) ~= "--" and source:sub(from, (at or 0) - 1) or nil
+   end
+   return table.concat(parts)
+end
+
 --- Bytecode has the name of each function that it calls, and of each field that it reads.
 local function fits(tokens, bytecode)
    local in_body

@@ -72,7 +72,8 @@ end
 
 --- Returns a hash without what a right restore() may change, order and empty entries, and then a strict hash.
 --- Nothing if the value has more than `room` pairs. closed: the tables that do not count, as keys.
-function values.small_hashes(root, room, closed)
+--- deadline: of os.clock; until then, it makes more room.
+function values.small_hashes(root, room, closed, deadline)
    local loose, strict = 0, 0
    local function add(value, loose_path, path)
       local is_leaf = state.SCALAR[type(value)] or type(value) == "function"
@@ -82,7 +83,7 @@ function values.small_hashes(root, room, closed)
       elseif type(value) == "table" and not closed[value] then
          closed[value] = true
          for key, held in next, value do
-            room = room - 1
+            room = room == 0 and deadline and os.clock() < deadline and 64 or room - 1
             if room < 0 then
                break
             end

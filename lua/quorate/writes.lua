@@ -141,12 +141,14 @@ function writes.of_commands(keeper)
       end
       return assigns and not commands.source:find(word .. "[^.]")
    end
-   commands.fields, commands.source_hash = {}, 0
+   commands.fields, commands.source_hash, commands.code_hash = {}, 0, 0 -- no comment changes the second hash
    for name in all:gmatch " self %. ([%w_]+)" do
       commands.fields[name] = true
    end
    for file in next, files do
-      commands.source_hash = commands.source_hash + core.hash(table.concat(arguments.source_lines(file), "\n"))
+      local source = table.concat(arguments.source_lines(file), "\n")
+      commands.source_hash = commands.source_hash + core.hash(source)
+      commands.code_hash = commands.code_hash + core.hash(syntax.without_comments(source))
    end
    return commands
 end

@@ -34,13 +34,27 @@ _ASSIGNS = r"""["']{0}["']\]\s*[-+*/|&]?=[^=]"""
 _BY_LITERAL = r"""\b{0}(\[["'][^"'\n]*["']\]|\.get\()"""
 # self.x = [], x.clear()
 _RESETS = (
-    r"""(?m)\b{0}( *= *(\d+|None|True|False|''|""|\[\]|\{{\}}|(set|dict|list)\(\))|\.clear\(\)) *([;#]|$)"""
+    r"""(?m)\b{0}( *= *(\d+|None|True|False|''|""|\[\]|\{{\}}|(set|dict|list)\(\))|\.clear\(\)) *(;|$)"""
 )
 # alias = x(), for alias in self.x.values()
 _ALIASES = r"(\w+)(?: ?:?= ?| in )(?:\w+\.)?{0}\b"
 # vars(self), pickle.dumps(self), super().snapshot()
 _ANY_FIELD = r"\bself\.__(dict|[gs]etstate)__|(?<!type)[(,]\s*self\s*[,)]|super\(\)\.(snapshot|restore)"
 _ASSIGNS_FIELDS = {"vars", "__dict__", "__setattr__"}
+_STRING = "|".join(rf"{end}(?:[^\\]|\\[\s\S])*?{end}" for end in ('"""', "'''", '"', "'"))
+_COMMENT = re.compile(rf"({_STRING})|#.*")
+_DOCSTRING = re.compile(rf"(?m)(?:\A|(?<=:\n)) *r?(?=(?P<text>{_STRING}))(?P=text)$\n?")
+
+
+def _without_comments(lines: Iterable[str]) -> str:
+    """Also without docstrings and empty lines."""
+    text = "".join(lines)
+    text = _COMMENT.sub(r"\1", text) if "#" in text else text
+    return _DOCSTRING.sub("", "".join(f"{one.rstrip()}\n" for one in text.splitlines() if one.strip()))
+
+
+def _source_of(functions: Iterable[FunctionType]) -> str:
+    return "".join(_without_comments(source_of(one.__code__)) for one in functions)
 
 
 @cache
@@ -71,7 +85,7 @@ class Calls:
         self.globals |= self.words if "globals" in self.words else set()
         self.assigned = {key for one in seen for key in one.assigned}
         self.imported = {name for one in seen for name, _ in one.imports if not shared.is_own(name)}
-        self._source = "".join(line for one in functions for line in source_of(one.__code__))
+        self._source = _source_of(functions)
         followed = "|".join([r"def \w+", *cells])  # a decorator calls the method in its cell
         bodies = re.sub(rf"\b({followed})\(\s*self", "", self._source)
         self.reach_any_field = not bodies or bool(re.search(_ANY_FIELD, bodies))
@@ -180,13 +194,14 @@ class Commands(Calls):
             self.functions |= new
             self.words.update(word for one in new for word in mentions(one.__code__).words)
         super().__init__(shared, self.functions)
-        self._all_source = "".join(line for one in shared.functions() for line in source_of(one.__code__))
+        self._all_source = _source_of(shared.functions())
         self.bypass_setattr = any(word in self._source for word in _ASSIGNS_FIELDS)
         self.has_source = bool(self._source)
         self.queries = Calls.of(shared, "query")
         self.later = Calls(shared, {one for one in self.functions if not one.__name__.endswith("init__")})
         files = sorted({one.__code__.co_filename for one in shared.functions()})
-        self.source_hash = crc32(ascii([linecache.getlines(file) for file in files]).encode())
+        self._files = [linecache.getlines(file) for file in files]
+        self.source_hash = crc32(ascii(self._files).encode())
 
         members = [item for _, variables in shared.holders.values() for item in variables.items()]
         self.cached = {name for (_, name), one in members if isinstance(one, cached_property)}
@@ -195,6 +210,11 @@ class Commands(Calls):
         self._first_fields = {name: id(one) for name, one in attributes(machine).items()}
         self._alias_changed = cache(self.later.change_alias)
         self.only_feed = cache(self._only_feed)
+
+    @cached_property
+    def code_hash(self) -> int:
+        """Unlike `source_hash`, which earlier releases compare, no comment changes it."""
+        return crc32(ascii([*map(_without_comments, self._files)]).encode())
 
     def assign_in(self, holder: Any, name: str) -> bool:
         """Whether they assign an attribute of this class, module or function, and not of some object."""

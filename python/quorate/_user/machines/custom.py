@@ -1,17 +1,18 @@
 """What the user's own snapshot() and restore() forget, on a standalone node. Neither is called for that.
 
 A written value is omitted if the code of restore() does not reach it, or only resets it. The core also
-compares a loose hash of each small value across a restart of the same code.
+compares a loose hash of each value across a restart.
 """
 
 from __future__ import annotations
 
-from collections.abc import Set
+from collections.abc import Callable, Set
 from contextlib import suppress
 from typing import Any
 from zlib import crc32
 
 from quorate._user.machines.commands import Calls, Commands
+from quorate._user.machines.graph import without_collector
 from quorate._user.machines.inventory import UNKNOWN, Kind, inventory, line
 from quorate._user.machines.outside import Outside
 from quorate._user.machines.variables import is_signal, variables_of, word_of
@@ -29,13 +30,17 @@ from quorate._user.objects.state import (
 from quorate._user.sharing.shared_watch import SharedWatch
 
 _SMALL = 1000  # items
+_ITEM_NS = 1000  # less than hashing one takes
 
 
-def _loose_hash(value: Any, closed: Set[int], ignored: Set[str]) -> int | None:
+def _loose_hash(value: Any, closed: Set[int], ignored: Set[str], time_left: Callable[[], int]) -> int | None:
     """Ignores what a right restore() may change: order, the types of containers, and empty entries.
-    None if the value is large. `closed`, `ignored`: the ids and the keys that do not count."""
+    None if the value is large, and the time is too short. `closed`, `ignored`: the ids and the keys that do
+    not count."""
     total, met = 0, [(value, "", closed)]
-    for one, path, above in met:
+    for at, (one, path, above) in enumerate(met):
+        if at >= _SMALL and not at % 64 and time_left() <= 0:
+            return None
         if type(one) in SCALARS:
             total += crc32(f"{path}={one!a}".encode()) if one else 0
             continue
@@ -45,7 +50,7 @@ def _loose_hash(value: Any, closed: Set[int], ignored: Set[str]) -> int | None:
         with suppress(NotStateError):
             if inside is not one and isinstance(parts := parts_of(one), Parts):
                 inside = parts.args, parts.state
-        if len(met) + len(inside) > _SMALL:
+        if len(met) + len(inside) > _SMALL and time_left() <= len(inside) * _ITEM_NS:
             return None
         within = above | {id(one)}
         pairs = inside.items() if type(inside) is dict else [(None, part) for part in inside]
@@ -58,6 +63,7 @@ def _loose_hash(value: Any, closed: Set[int], ignored: Set[str]) -> int | None:
 class Custom:
     """Watches a machine that has just been made."""
 
+    @without_collector()
     def __init__(self, factory: Any, machine: Any) -> None:
         self._machine = machine
         held = contents(attributes(machine), lambda one: one is machine)[1]
@@ -111,13 +117,16 @@ class Custom:
         is_saved = word in self._snapshot.words or (is_field and self._saves_all)
         return word in self._rebuilt or (is_saved and self._restore.reach_any_field)
 
-    def _look(self, name: str, values: dict[str, Any]) -> tuple[int | None, Any]:
-        """A value's loose hash, and what shows a change of it. Restored objects inside it do not count."""
-        value = values[name]
+    def _closed(self, name: str, values: dict[str, Any]) -> set[int]:
+        """Restored objects inside a value do not count."""
         restored = [] if self._is_restored(name) else filter(self._is_restored, values)
-        closed = {id(self._machine), *(id(values[other]) for other in restored)}
+        return {id(self._machine), *(id(values[other]) for other in restored)}
+
+    def _look(self, name: str, values: dict[str, Any]) -> tuple[int | None, Any]:
+        """A small value's loose hash, and what shows a change of it."""
+        value, closed = values[name], self._closed(name, values)
         with suppress(RuntimeError, ValueError):  # another thread changes it, or a number is too long
-            if (hashed := _loose_hash(value, closed, self._memos)) is not None:
+            if (hashed := _loose_hash(value, closed, self._memos, lambda: 0)) is not None:
                 return hashed, contents(value, lambda one: id(one) in closed)[0]
         return None, len(value) if type(value) in CONTAINERS else None
 
@@ -130,7 +139,8 @@ class Custom:
         has_listeners = type(value) in (list, set) and callable(next(iter(value), None))
         return word in queries.words or not (is_queue or has_listeners)
 
-    def inventory(self, machine: Any) -> bytes:
+    @without_collector()
+    def inventory(self, machine: Any, time_left: Callable[[], int]) -> bytes:
         self._machine = machine  # loading an exact snapshot may have replaced it
         commands, values, lines = self._commands, self._values(), []
         for name in values:
@@ -141,13 +151,21 @@ class Custom:
             is_written = now != self._first.get(name) or (hashed is None and name in self._suspects)
             if is_written and not self._is_restored(name):
                 self._losses[name] = Kind.OMITTED
-            if hashed is not None and word not in self._memos:
-                lines.append(
-                    line(
-                        Kind.CUSTOM if is_written else Kind.INITIAL, f"{name}\0{commands.source_hash}", hashed
-                    )
-                )
+            if word in self._memos:
+                continue
+            if hashed is not None:
+                kind = Kind.CUSTOM if is_written else Kind.INITIAL
+                lines.append(line(kind, f"{name}\0{commands.source_hash}", hashed))
+            elif is_written or self._is_restored(name):
+                with suppress(RuntimeError, ValueError):
+                    hashed = _loose_hash(values[name], self._closed(name, values), self._memos, time_left)
+            if hashed is None:  # nothing is compared with this name, but the core allows for the time
+                lines.append(line(Kind.LASTING_INITIAL, f"{name}\0"))
+            else:
+                lines.append(line(Kind.LASTING if is_written else Kind.LASTING_INITIAL, name, hashed))
+        lines.sort()
         if "pickle" in self._snapshot.words:  # its bytes depend on which objects are identical
-            lines.append(line(Kind.LOOSE, "pickle", commands.source_hash))
+            source, code = commands.source_hash, commands.code_hash
+            lines[:0] = line(Kind.LOOSE, "pickle", source), line(Kind.LOOSE, "code", code)
         losses = self._losses | commands.cache_losses(self._caches)
-        return inventory(sorted(lines) + [line(kind, name) for name, kind in losses.items()])
+        return inventory(lines + [line(kind, name) for name, kind in losses.items()])

@@ -60,10 +60,11 @@ class Defaults:
                 ]
         return found
 
-    def load(self, note: list[Any]) -> None:
+    def load(self, note: list[Any], code_hash: int | None) -> None:
         """The same code may have another value at each start, such as the time."""
         source, hashes = note
-        changed = self._first.keys() & hashes if source != self._commands.source_hash else ()
+        is_same = source == self._commands.source_hash or (source and code_hash == self._commands.code_hash)
+        changed = () if is_same else self._first.keys() & hashes
         self._old = {path: hashes[path] for path in sorted(changed) if hashes[path] != self._first[path]}
 
     def stale(self, values: dict[str, Any]) -> list[str]:

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import copyreg
 import enum
+import gc
 import importlib
 import io
 import json
@@ -22,7 +23,7 @@ import struct
 import sys
 from collections import Counter, OrderedDict, defaultdict, deque
 from collections.abc import Callable, Iterator, Mapping, Set
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from itertools import chain
 from types import BuiltinMethodType, CellType, FunctionType, MethodType
 from typing import Any, NamedTuple, get_origin
@@ -82,6 +83,18 @@ def hashed_by_value(kind: Any) -> bool:
     return kind.__hash__ not in (None, object.__hash__)
 
 
+@contextmanager
+def without_collector() -> Iterator[None]:
+    """A walk keeps all that it allocates, so collections would find nothing, and take up to half of its time."""
+    was_enabled = gc.isenabled()
+    gc.disable()
+    try:
+        yield
+    finally:
+        if was_enabled:
+            gc.enable()
+
+
 def _tree(root: Any, heed_limit: Callable[[], None]) -> Set[int] | None:
     """The ids of the lists and dicts, if JSON keeps the value. Its loops are in C, one level at a time."""
     ids: dict[int, None] = {}
@@ -115,10 +128,10 @@ class LateError(Exception):
 
 
 class Code:
-    """What a machine's code reaches, before the machine runs."""
+    """What a machine's code reaches, before the machine runs. `shared`: of these roots, if it is at hand."""
 
-    def __init__(self, roots: list[Any]) -> None:
-        self.shared = Shared(roots)
+    def __init__(self, roots: list[Any], shared: Shared | None = None) -> None:
+        self.shared = shared or Shared(roots)
         self.names = Names(self.shared, roots)
         self.time_left: Callable[[], int] | None = None  # while a snapshot has a limit
 
@@ -138,11 +151,16 @@ class Code:
             return any(getattr(kind, hook, None) is not getattr(object, hook, None) for hook in hooks)
         return _is_listed(kind, MAKERS) or (make is not _NEW and make in _OURS.values())
 
+    def tree(self, root: Any) -> Set[int] | None:
+        """The ids of its lists and dicts, if JSON keeps the value and it holds no constant."""
+        ids = _tree(root, self.heed_limit)
+        return ids if ids is not None and ids.isdisjoint(self.names.of.keys()) else None
+
     def write(self, root: Any, machine: Any, fields: Mapping[int, str] = {}, named: bool = False) -> Written:
         """`fields`: the objects of which only these names are written, by id. `named`: see by_name.py.
         Raises NotStateError."""
-        ids = _tree(root, self.heed_limit)
-        if ids is not None and ids.isdisjoint(self.names.of.keys()) and ids.isdisjoint(fields):
+        ids = self.tree(root)
+        if ids is not None and ids.isdisjoint(fields):
             with suppress(ValueError):  # NaN, or a very long number
                 return Written(dumps([root]).encode("utf-8", "surrogatepass"), ids, True)
         writer = _Writer(self, machine, {}, fields)

@@ -10,6 +10,7 @@ class Kind:
 
     PLAIN, WRITTEN, VARIABLE, INITIAL, MEMO, CUSTOM, LOOSE = "p", "w", "v", "i", "q", "c", "b"
     OMITTED, UNSURE, RESET, STALE = "o", "u", "r", "d"
+    LASTING, LASTING_INITIAL, LOADED, OPENED = "k", "n", "l", "f"
 
 
 def line(kind: str, name: str, hashed: int = 0) -> str:

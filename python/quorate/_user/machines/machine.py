@@ -39,7 +39,7 @@ from quorate._user.calls.callbacks import Callbacks, explain
 from quorate._user.calls.live_node import Launch
 from quorate._user.machines.custom import Custom
 from quorate._user.machines.exact import MARK, Fields, pickled
-from quorate._user.machines.graph import Code, LateError
+from quorate._user.machines.graph import Code, LateError, without_collector
 from quorate._user.machines.inventory import UNKNOWN, Kind, inventory, line
 from quorate._user.machines.standalone import Live, Standalone
 from quorate._user.machines.values import check_plain
@@ -174,7 +174,10 @@ class Machines(Callbacks):
             raise WrongTypeError(
                 f"{name} is not a state machine: it has no {', '.join(missing)}; derive it from StateMachine"
             )
-        self._factory, self.watch = factory, SharedWatch([factory, type(first)])
+        is_exact = _inherits(first, "snapshot") and _inherits(first, "restore")
+        with without_collector():
+            self._factory, self.watch = factory, SharedWatch([factory, type(first)])
+            self._code = Code([factory, type(first)], self.watch) if is_exact else None
         self.time_limit = float(getattr(first, "time_limit", 10.0))
         self._machines: dict[int, Any] = {}
         self._made = 0
@@ -186,12 +189,10 @@ class Machines(Callbacks):
         for method in ("create", "destroy", *_METHODS):
             setattr(self.struct, method, getattr(lib, f"machine_{method}"))
         self._fields: dict[int, Fields] = {}
-        self._code = None
         self._standalone: Standalone | None = None  # of the latest machine of a live node
         self._custom: Custom | None = None  # the same, if it is standalone and has its own snapshots
         self._live = self._by_hand = False
-        if _inherits(first, "snapshot") and _inherits(first, "restore"):
-            self._code = Code([factory, type(first)])
+        if is_exact:
             self._exact = ffi.new("qrt_exact *", [lib.machine_save, lib.machine_load, lib.machine_check])
             lib.qrt_machine_exact(self.struct, self._exact)
         self.upgrade = ffi.new("qrt_upgrade *")
@@ -279,9 +280,9 @@ class Machines(Callbacks):
     def check(self, machine: int, reply: Any) -> int:
         if self._code:
             return self.run(machine, reply, "snapshot", exact="check")
-        data = inventory([line(Kind.UNSURE, UNKNOWN)])
+        data, time_left = inventory([line(Kind.UNSURE, UNKNOWN)]), partial(lib.qrt_reply_time_left, reply)
         with suppress(Exception):
-            data = self._custom.inventory(self._machines[machine]) if self._custom else data
+            data = self._custom.inventory(self._machines[machine], time_left) if self._custom else data
         lib.qrt_reply_put(reply, data, len(data))
         return 0
 

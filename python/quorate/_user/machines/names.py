@@ -77,8 +77,9 @@ class Names:
         self.of: dict[int, list[str]] = {}
         settled: set[int] = set()  # their definitions name them, whatever variables hold them
         for module, path, one in self._given:
-            name = module + (":" if len(self._anywhere(path)) == 1 else "::") + path
-            if len(self._objects[path][module]) == 1 and id(one) not in settled:
+            modules = self._objects[path]
+            if len(modules[module]) == 1 and id(one) not in settled:
+                name = module + (":" if len(modules) == 1 or len(self._anywhere(path)) == 1 else "::") + path
                 self.of[id(one)] = [*dict.fromkeys([*self.of.get(id(one), ()), name])][:_MOST]
                 settled |= {id(one)} if (module, path) == _definition(one) else set()
 
@@ -128,8 +129,10 @@ class Names:
                 yield from self._inner(value)
         elif type(value) is dict and not state.public_name(value):
             for key, one in value.items():
-                yield f"[{self._key(key)}]", one
-                yield f"{{{self._key(key)}}}", key
+                if type(one) not in state.SCALARS:
+                    yield f"[{self._key(key)}]", one
+                if type(key) not in state.SCALARS:
+                    yield f"{{{self._key(key)}}}", key
         elif type(value) in (set, frozenset):
             yield from sorted(((f"{{{self._key(one)}}}", one) for one in value), key=lambda step: step[0])
         elif type(value) in (list, tuple):

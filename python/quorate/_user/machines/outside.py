@@ -50,11 +50,12 @@ def _calls_in(file: str) -> list[ast.Call]:
 
 
 def _calls(functions: Iterable[FunctionType]) -> Iterator[tuple[FunctionType, str, ast.Call]]:
-    """Each call in these functions, with the last name of what it calls."""
+    """Each call in those of these functions that may use a file or a database, with its last name."""
     for function in functions:
-        code = function.__code__
-        lines = range(code.co_firstlineno, code.co_firstlineno + len(source_of(code)))
-        for call in _calls_in(code.co_filename):
+        code, source = function.__code__, source_of(function.__code__)
+        lines = range(code.co_firstlineno, code.co_firstlineno + len(source))
+        may_have = any(word in line for line in source for word in ("connect", "execute", *_PATH_METHODS))
+        for call in _calls_in(code.co_filename) if may_have else ():  # a file with a table is slow to parse
             if call.lineno in lines:
                 yield function, ast.unparse(call.func).rpartition(".")[2], call
 
@@ -91,7 +92,7 @@ class Outside:
             if name.startswith("execute") and call.args
         ]
         self._only_selects = bool(statements) and all(one.startswith("select") for one in statements)
-        files = {one.__code__.co_filename for one in self._shared.functions()}
+        files = {one.__code__.co_filename for one in self._shared.functions() if statements}
         connects = [one for file in files for one in _calls_in(file) if "connect" in ast.unparse(one.func)]
         self._only_selects |= bool(statements and connects) and all(map(_is_read_only, connects))
         self._openings = [one for call in _calls(self._shared.functions()) if (one := self._opening(*call))]

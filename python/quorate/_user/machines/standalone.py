@@ -3,8 +3,8 @@
 A written field is saved even if it has its first value. The key "=" is a dict, of which earlier releases read
 only the keys. Its key "+" has "written": these fields; "variables" and "keys": see variables.py;
 "noted": the hash of each omitted value that a command may have written unnoticed; "known": the names that the
-code has; "memos": the values that a query has changed, in which right nodes differ; and "defaults": see
-defaults.py.
+code has; "memos": the values that a query has changed, in which right nodes differ; "flags": the booleans
+that are omitted with a file; and "defaults" with "code": see defaults.py.
 
 `save` and `load` end with the inventory for the core (docs/reference/c-api.md), which words all warnings.
 """
@@ -13,9 +13,9 @@ from __future__ import annotations
 
 import io
 import sys
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from contextlib import suppress
-from functools import partial
+from functools import cache, partial
 from typing import Any
 from zlib import crc32
 
@@ -24,7 +24,7 @@ from quorate._user.machines import values
 from quorate._user.machines.commands import Commands
 from quorate._user.machines.defaults import Defaults
 from quorate._user.machines.exact import MARK, VALUES, Fields, Form
-from quorate._user.machines.graph import Code, LateError
+from quorate._user.machines.graph import Code, LateError, Written, without_collector
 from quorate._user.machines.inventory import UNKNOWN, Kind, inventory, line
 from quorate._user.machines.outside import Outside
 from quorate._user.machines.variables import Variable, is_signal, variables_of, word_of
@@ -61,6 +61,7 @@ def _holds_data(variable: Variable) -> bool:
 class Standalone(Fields):
     """`base`: the class whose ``__setattr__`` it sets while a command may assign an unwritten field."""
 
+    @without_collector()
     def __init__(self, code: Code, machine: Any, base: Any, by_hand: bool = True) -> None:
         super().__init__(code, machine, live=True, by_hand=by_hand)
         self._base, now = base, self._now()
@@ -106,6 +107,9 @@ class Standalone(Fields):
         self._orphans: dict[str, Any] = {}  # the saved variables that this code seems to have renamed
         self._omitted: list[str] = []  # like `_more`, of the snapshot that is being written
         self._more: Callable[[], dict[str, Any]] | None = None
+        self._unchecked: Collection[str] = ()  # its variables that were not written alone first
+        self._flags: list[str] = []  # the flags that it omits
+        self._guesses: list[str] = []  # lines of the inventory about the loaded snapshot
         self._arm()
 
     def _values(self) -> dict[str, Any]:
@@ -248,14 +252,34 @@ class Standalone(Fields):
         is_kept = type(saved[0]) is dict or self._hash("", saved) is not None
         return self._hash("", [compared]) if is_kept else None
 
+    def _hash_in(self, wide: Callable[[], values.WideHashes], name: str) -> int | None:
+        """The same for an unchecked variable, from the snapshot that has it."""
+        saved = self._variables[name].saved()[1:]
+        if self._variables[name].compared() is not saved[0]:
+            return self._hash_of(self._variables[name])
+        return crc32(values.plain_texts({"": saved}, False).get("") or wide().of_variable(name))
+
+    def _is_slow(self, value: Any) -> bool:
+        """Whether it is worth the bet that a snapshot can keep the value, in order to write it only once."""
+        module = type(value).__module__
+        is_data = type(value) in CONTAINERS or module == "collections" or self._watch.is_own(module)
+        return is_data and self._code.tree([value]) is None
+
+    def _write(self, fields: dict[str, Any], changed: dict[str, Any]) -> Written:
+        if self._unchecked:
+            return self._code.write(fields, self._machine, named=True)
+        return super()._write(fields, changed)
+
     def _savable(self, variables: dict[str, Variable]) -> tuple[dict[str, int], list[str]]:
         """The hashes of those that a snapshot keeps, and the names of the others that hold data. A flag such
         as `opened` must not return without its file."""
         hashes = {
-            name: hashed for name, one in variables.items() if (hashed := self._hash_of(one)) is not None
+            name: hashed
+            for name, one in variables.items()
+            if (hashed := 0 if name in self._unchecked else self._hash_of(one)) is not None
         }
         lost = [name for name in variables if name not in hashes]
-        flags = [
+        flags = self._flags = [
             name
             for name in (hashes if lost else ())
             if type(variables[name].get()) is bool
@@ -283,20 +307,39 @@ class Standalone(Fields):
             "known": sorted({*self._first, *self._variables}),
             "memos": sorted(self._memos),
             "defaults": self._defaults.note(),
+            "code": self._commands.code_hash,
+            "flags": self._flags,
             "written": sorted(self._written),
             "variables": {name: one.saved() for name, one in variables.items()} | self._orphans,
             "keys": {name: one.keys() for name, one in variables.items()},
             "noted": {name: self._hashes.get(name) for name in noted},
         }
 
+    @without_collector()
     def save(self, purpose: int = lib.QRT_SAVE_KEPT) -> bytes:
         is_kept = bool(purpose & lib.QRT_SAVE_KEPT)
         variables = self._written_variables(is_kept) if purpose else {}
+        try:
+            self._unchecked = [name for name, one in variables.items() if is_kept and self._is_slow(one.get())]
+            if self._unchecked:
+                return self._snapshot(purpose, variables)
+        except LateError:
+            raise
+        except Exception:  # the second attempt finds out which value is at fault
+            pass
+        finally:
+            self._unchecked = ()
+        return self._snapshot(purpose, variables)
+
+    def _snapshot(self, purpose: int, variables: dict[str, Variable]) -> bytes:
+        is_kept = purpose & lib.QRT_SAVE_KEPT
         hashes, lost = self._savable(variables)
         self._more = partial(self._additions, {name: variables[name] for name in hashes}) if is_kept else None
         try:
             written, changed, fields = self._save()
         except RuntimeError:  # another thread has changed a variable meanwhile
+            if self._unchecked:
+                raise
             lost += [name for name in hashes if _holds_data(variables[name])]
             self._more, hashes = partial(self._additions, {}), {}
             written, changed, fields = self._save()
@@ -304,15 +347,16 @@ class Standalone(Fields):
         plain = values.plain_texts(fields, changed.is_tree)
         released = values.digest(b"".join([plain[name] for name in plain if name not in self._as_first]))
         found = {f"self.{name}": (Kind.PLAIN, crc32(text)) for name, text in plain.items()}
-        if purpose & lib.QRT_SAVE_COMPARED and len(plain) < len(fields):
-            wide = values.WideHashes(changed.data, self._cached)
+        if purpose & lib.QRT_SAVE_COMPARED:
+            wide = cache(partial(values.WideHashes, changed.data, self._cached))
+            hashes |= {name: self._hash_in(wide, name) or 0 for name in self._unchecked}
             found |= {
-                f"self.{name}": (Kind.WRITTEN, crc32(wide.of(name))) for name in fields if name not in plain
+                f"self.{name}": (Kind.WRITTEN, crc32(wide().of(name))) for name in fields if name not in plain
             }
-        found |= {
-            name: (Kind.WRITTEN, 0) if variables[name].only_fed else (Kind.VARIABLE, one)
-            for name, one in hashes.items()
-        }
+            found |= {
+                name: (Kind.WRITTEN, 0) if variables[name].only_fed else (Kind.VARIABLE, one)
+                for name, one in hashes.items()
+            }
         unwritten = [f"self.{name}" for name in self._initial if name not in fields]
         unwritten += [name for name in self._suspects() if name in self._variables] if purpose else []
         found |= {name: (Kind.INITIAL, self._hashes[name] or 0) for name in unwritten}
@@ -326,6 +370,7 @@ class Standalone(Fields):
         if purpose:
             omitted = [f"self.{name}" for name in self._omitted if name not in fields] + lost
             lines += self._losses(name for name in omitted if name not in self._only_read)
+            lines += [one for name in self._flags if (one := line(Kind.OPENED, name)) not in self._guesses]
         return b"".join((MARK, written.data, VALUES, released, inventory(lines)))
 
     def _losses(self, omitted: Iterable[str]) -> list[str]:
@@ -335,7 +380,7 @@ class Standalone(Fields):
         kinds |= self._commands.cache_losses(self._commands.caches)
         kinds |= dict.fromkeys(self._defaults.stale(self._values()), Kind.STALE)
         kinds |= dict.fromkeys(omitted, Kind.OMITTED) | dict.fromkeys(self._reset, Kind.RESET)
-        return [line(kind, name) for name, kind in kinds.items()]
+        return [line(kind, name) for name, kind in kinds.items()] + self._guesses
 
     # Loading
 
@@ -356,6 +401,8 @@ class Standalone(Fields):
         if type(saved.get("=")) is not dict:
             return saved
         names = [name for name in saved["="]["+"]["variables"] if name in self._variables]
+        self._guesses = [line(Kind.LOADED, name) for name in names]
+        self._guesses += [line(Kind.OPENED, name) for name in saved["="]["+"].get("flags", ())]
         for name in names:
             self._variables[name].refill(saved["="]["+"]["variables"][name])
             self._variables[name].written = True
@@ -395,7 +442,7 @@ class Standalone(Fields):
                 if name not in self._variables and (name in self._reset or name not in notes["+"]["known"])
             }
             self._memos |= self._queried.keys() & notes["+"]["memos"]
-            self._defaults.load(notes["+"]["defaults"])
+            self._defaults.load(notes["+"]["defaults"], notes["+"].get("code"))
         else:  # of an earlier release, which noticed no writes
             super()._check_notes(notes, saved)
             self._orphans = {}
@@ -405,7 +452,9 @@ class Standalone(Fields):
             self._reset = [f"self.{name}" for name in doubted if by_name[name] != self._note(name)]
         self._written = self._initial.keys() & written
 
+    @without_collector()
     def load(self, data: bytes) -> Any:
+        self._guesses = []
         super().load(data)
         self._arm()
         return inventory(self._losses([]))

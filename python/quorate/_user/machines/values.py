@@ -124,10 +124,28 @@ class WideHashes:
         self._rows = json.loads(data.decode("utf-8", "surrogatepass"))[1:]
         self._cached = cached
         self._marks: dict[int, str] = {}
+        self._open: set[int] | None = None  # the rows that were begun, while `_text` marks them itself
 
     def of(self, name: str) -> bytes:
-        top = self._rows[0]
-        value = top[2::2][top[1::2].index(name)]
+        return self._of(self._at(name))
+
+    def of_variable(self, name: str) -> bytes:
+        """The same for a variable in the snapshot of a standalone node, as the only item of a list."""
+        _, _, *value = self._rows[self._at("=", "+", "variables", name)[1]]
+        self._rows.append(["list", *value])
+        return self._of(["row", len(self._rows) - 1])
+
+    def _at(self, *keys: str) -> Any:
+        value: Any = ["row", 0]
+        for key in keys:
+            value = dict(_pairs_of(self._rows[value[1]]))[key]
+        return value
+
+    def _of(self, value: Any) -> bytes:
+        self._marks, self._open = {}, set()
+        with suppress(RecursionError):  # a cycle, or a long chain
+            return self._text(value).encode()
+        self._open = None
         met = [*rows_in(value)]
         inside: dict[int, list[int]] = {}
         for number in met:
@@ -155,6 +173,11 @@ class WideHashes:
             return ascii(item)
         match item:
             case ["row", number]:
+                if self._open is not None and number not in self._marks:
+                    if number in self._open:
+                        raise RecursionError
+                    self._open.add(number)
+                    self._marks[number] = self._mark(number)
                 return self._marks.get(number, "")
             case ["like", _, inner]:
                 return self._text(inner)
@@ -169,7 +192,7 @@ class WideHashes:
                 return attributes + self._text(["", *args, *items])
             case ["object", "new", _, [_, ["row", number], _, _, str(names)]]:
                 return self._pairs(zip(names.split(), self._rows[number][1:], strict=True))
-        parts = map(self._text, item[1:])
+        parts = [self._text(one) if type(one) is list else ascii(one) for one in item[1:]]
         return f"{item[0]}[{','.join(sorted(parts) if item[0].endswith('set') else parts)}]"
 
     def _pairs(self, pairs: Iterable[tuple[Any, Any]]) -> str:

@@ -200,7 +200,7 @@ def variables_of(watch: SharedWatch, commands: Commands, machine: Any, held: Set
             used = name in commands.globals if where == "global" else holder in commands.functions
             assigned = used and (where, name) in commands.assigned
             one.assigned |= assigned or "globals" in commands.words
-        in_place = bool(_mutable(one.objects)) and not callable(one.original)
+        in_place = any(_mutable([part]) for part in one.objects) and not callable(one.original)
         one.suspect |= assigned or (used and in_place and not shadowed and commands.change(name))
         one.used |= used
         one.only_fed = used and commands.only_feed(name)
