@@ -36,10 +36,10 @@ end
 local Standalone = {}
 Standalone.__index = Standalone
 
---- nil if a snapshot cannot keep the value.
-function Standalone:hash(value)
+--- nil if a snapshot cannot keep the value. unneeded: 0 will do as its hash.
+function Standalone:hash(value, unneeded)
    local graph = self.keeper:walk { value }
-   return not snapshot.unfit(graph) and values.hash(graph) or nil
+   return not snapshot.unfit(graph) and (unneeded and 0 or values.hash(graph)) or nil
 end
 
 --- Adds a variable of the machine itself. A suspect has `id`, `name`, `hash` of its first value, and `read()`.
@@ -135,6 +135,9 @@ function standalone.new(keeper)
    end
    for _, slot in next, self.variables.slots do
       self.known[slot.name] = true
+   end
+   for _, entry in ipairs(self.variables.entries) do
+      self.known[self.variables.name_of[entry]] = true
    end
    self.inside = defaults.inside(self:values(), commands)
    self:arm()
@@ -267,9 +270,9 @@ function Standalone:shared_line(kind, slot, hash)
    return line(kind, slot.id:gsub("/", ""), only_assigned and 0 or hash)
 end
 
---- Adds the shared variables to `saved`, if that is given. Returns their lines.
+--- Adds the shared variables to `saved`, if that is given. Returns their lines, which count if `is_compared`.
 --- A flag such as `opened` must not return without its file.
-function Standalone:add_shared(saved)
+function Standalone:add_shared(saved, is_compared)
    local lines, hashes, lost = {}, {}, {}
    for id, one in next, saved and self.orphans or {} do
       saved.slots = saved.slots or {}
@@ -278,7 +281,7 @@ function Standalone:add_shared(saved)
    self.variables:look(saved)
    for slot in next, self.variables.written do
       local value = self.variables:compared(slot)
-      hashes[slot] = type(value) ~= "thread" and not slot.id:find "^%?" and self:hash(value) or false
+      hashes[slot] = type(value) ~= "thread" and not slot.id:find "^%?" and self:hash(value, not is_compared) or false
       lost[slot.name] = not hashes[slot] or lost[slot.name]
    end
    for slot, hash in next, hashes do
@@ -304,7 +307,7 @@ function Standalone:save(is_kept, is_compared)
    local lines, written, shared = {}, {}, ""
    local bytes, plain = self.keeper:save(function(saved, others)
       local added = self:add_written(saved, others)
-      shared = (is_kept or is_compared) and self:add_shared(is_kept and saved) or ""
+      shared = (is_kept or is_compared) and self:add_shared(is_kept and saved, is_compared) or ""
       if is_kept then
          saved.written, saved.noted, saved.used = self.written, {}, {}
          saved.known, saved.memos, saved.inside = self.known, self.memos, {}
@@ -336,7 +339,7 @@ function Standalone:save(is_kept, is_compared)
       lines[#lines + 1] = hash and line(Kind.WRITTEN, name, hash) or nil
    end
    table.sort(lines)
-   lines[#lines + 1] = shared
+   lines[#lines + 1] = is_compared and shared or nil
    for _, own in ipairs(self.own) do
       own.line = own.line or line(Kind.INITIAL, own.name, own.hash)
       lines[#lines + 1] = not self.written[own.id] and own.line or nil

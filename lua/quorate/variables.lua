@@ -24,12 +24,16 @@ function variables.of(keeper, commands)
    local self = setmetatable({ graph = graph, commands = commands, uses = uses }, Variables)
    self.names, self.by_name = constants.first:named()
    self.entries, self.by_key, self.slots, self.written, self.unseen, self.sizes = {}, {}, {}, {}, {}, {}
+   self.name_of, self.whole = {}, {} -- by entry: what the user calls its variable, and its slot without a key
    constants.alive = constants.alive or {} -- the graph holds its objects weakly, and `undo` needs them
    for _, entry in ipairs(graph) do
       local object = reached[entry] and not entry.name and graph.object[entry]
       if object then
-         local name = select(2, shared.variable(graph, entry))
-         constants.alive[entry] = object
+         local above = entry.above
+         local is_part = entry.kind == "table" and not entry.prefix and above and above.kind == "table"
+         local name = is_part and above.above and not above.prefix and self.name_of[above]
+            or select(2, shared.variable(graph, entry))
+         constants.alive[entry], self.name_of[entry] = object, name
          self.by_key[entry] = entry.kind == "table" and (entry.prefix or keeper:name_of(object)) or nil
          self.sizes[name] = (self.sizes[name] or 0) + #(entry.keys or {})
          if not entry.held and (entry.kind == "table" or entry.kind == "userdata") then
@@ -53,6 +57,7 @@ function Variables:slot(entry, key)
       id = id, entry = entry, key = key, is_table = key == nil and not entry.index,
       name = type(key) == "string" and key or select(2, shared.variable(self.graph, entry, key)),
    }
+   self.whole[entry] = key == nil and self.slots[id] or self.whole[entry]
    return self.slots[id]
 end
 
@@ -76,12 +81,12 @@ end
 function Variables:suspects()
    local found = {}
    for _, entry in ipairs(self.entries) do
-      local slot = self:slot(entry)
+      local name = self.name_of[entry]
       for key in next, self.by_key[entry] and entry.held or {} do
          found[#found + 1] = type(key) == "string" and self.commands.assign(key) and self:slot(entry, key) or nil
       end
       local writes = entry.index and self.commands.assign or self.commands.change
-      found[#found + 1] = not self.by_key[entry] and slot.name ~= "state" and writes(slot.name) and slot or nil
+      found[#found + 1] = not self.by_key[entry] and name ~= "state" and writes(name) and self:slot(entry) or nil
    end
    return found
 end
@@ -97,9 +102,9 @@ end
 --- Adds the slots that have changed to `written`.
 function Variables:look(all_sizes)
    for _, entry in ipairs(self.entries) do
-      local slot = self:slot(entry)
-      local wanted = all_sizes or entry.prefix or self.sizes[slot.name] <= LARGE or self.commands.change(slot.name)
-      local keys = wanted and not self.written[slot] and shared.difference(self.graph, entry)
+      local name = self.name_of[entry]
+      local wanted = all_sizes or entry.prefix or self.sizes[name] <= LARGE or self.commands.change(name)
+      local keys = wanted and not self.written[self.whole[entry]] and shared.difference(self.graph, entry)
       for _, key in ipairs(self.by_key[entry] and keys or {}) do
          local of_others = entry.prefix == "the global " and not self.uses(key)
          if state.SCALAR[type(key)] and not of_others then
@@ -107,7 +112,7 @@ function Variables:look(all_sizes)
          end
       end
       if keys and not self.by_key[entry] then
-         self:note(slot)
+         self:note(self:slot(entry))
       end
    end
 end

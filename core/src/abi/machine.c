@@ -40,6 +40,7 @@ struct own_state {
     struct buffer ready; /* the snapshot that a digest has written for a stop, while the state is unchanged */
     struct apart apart;
     bool loads, saves;  /* it calls these callbacks of qrt_exact */
+    bool used;          /* the user's code has had a command, a query or a snapshot to load */
     bool lost;          /* a clone that could not be made; `data` has the error's text */
     uint64_t unchecked; /* commands that may pass before the next check */
 };
@@ -220,12 +221,17 @@ static void *own_image(const void *state, struct error *e) {
     return NULL;
 }
 
+static void change(struct own_state *s) {
+    s->used = true;
+    if (s->ready.size) buffer_free(&s->ready);
+}
+
 static qrt_status own_restore(void *state, struct bytes snapshot, struct error *e) {
     struct own_state *s = state;
     struct buffer reply = {0};
     struct qrt_reply r = begin(s, &reply);
     struct own_machine *m = s->machine;
-    buffer_free(&s->ready);
+    change(s);
     atomic_store(&m->size, snapshot.size);
     (s->loads ? m->exact.load : m->user.restore)(m->user.context, s->id, snapshot.data, snapshot.size, &r);
     if (s->loads && !r.raised) keep_inventory(m, &reply);
@@ -238,7 +244,7 @@ static qrt_status own_migrate(void *state, const char *from, struct error *e) {
     struct own_state *s = state;
     struct buffer ignored = {0};
     struct qrt_reply r = begin(s, &ignored);
-    buffer_free(&s->ready);
+    change(s);
     s->machine->upgrade.migrate(s->machine->user.context, s->id, from, &r);
     buffer_free(&ignored);
     return finish(&r, e);
@@ -251,8 +257,10 @@ static qrt_status own_make_exact(void *state, bool level, struct error *e) {
     struct buffer snapshot = {0};
     qrt_status status = QRT_OK;
     if (level && !s->saves && !own_snapshot(s, &snapshot, NULL)) {
-        user->destroy(user->context, s->id);
-        s->id = user->create(user->context);
+        if (s->used) { /* a new machine is slow to make */
+            user->destroy(user->context, s->id);
+            s->id = user->create(user->context);
+        }
         status = own_restore(s, bytes_of(snapshot.data, snapshot.size), e);
     }
     buffer_free(&snapshot);
@@ -311,7 +319,7 @@ static qrt_status own_apply(void *state, uint64_t index, struct bytes command, s
     struct own_state *s = state;
     if (s->lost) return refuse_lost(s, e);
     struct qrt_reply r = begin(s, reply);
-    if (s->ready.size) buffer_free(&s->ready);
+    change(s);
     s->machine->user.apply(s->machine->user.context, s->id, index, command.data, command.size, &r);
     return finish(&r, e);
 }
@@ -331,9 +339,10 @@ static qrt_status own_apply_checked(void *state, uint64_t index, struct bytes co
 }
 
 static qrt_status own_query(const void *state, struct bytes command, struct buffer *reply, struct error *e) {
-    const struct own_state *s = state;
+    struct own_state *s = (void *)(uintptr_t)state;
     if (s->lost) return refuse_lost(s, e);
     struct qrt_reply r = begin(s, reply);
+    s->used = true;
     s->machine->user.query(s->machine->user.context, s->id, command.data, command.size, &r);
     return finish(&r, e);
 }

@@ -85,7 +85,7 @@ def hashed_by_value(kind: Any) -> bool:
 
 @contextmanager
 def without_collector() -> Iterator[None]:
-    """A walk keeps all that it allocates, so collections would find nothing, and take up to half of its time."""
+    """A walk keeps what it allocates. Collections would find nothing, and take up to half of its time."""
     was_enabled = gc.isenabled()
     gc.disable()
     try:
@@ -300,7 +300,7 @@ class _Writer:
         items = chain.from_iterable(value.items()) if type(value) is dict else value
         if type(value) in (set, frozenset):
             items = sorted(value) if set(map(type, value)) in ({str}, {int}, {bytes}) else self.sorted(value)
-        return [type(value).__name__, *map(self.value, items)]
+        return [type(value).__name__, *[one if type(one) is str else self.value(one) for one in items]]
 
     def state(self, parts: Parts) -> Any:
         """The containers at the top of it were made for this purpose, so they need no row."""

@@ -58,9 +58,8 @@ class Names:
         self._given: list[tuple[str, str, Any]] = []
         self.outer: dict[int, FunctionType] = {}
         variables = list(self._globals())
-        defined = [
-            (*_definition(one), one) for one in (*shared.constants.values(), *(v[2] for v in variables))
-        ]
+        named = (*shared.constants.values(), *(v[2] for v in variables))
+        defined = [(*_definition(one), one) for one in named if type(one) not in state.CONTAINERS]
         # A decorator may have put another object under the name of a definition.
         held = {(module, name): one for module, name, one in variables}
         for module, path, kind in defined:
@@ -80,8 +79,11 @@ class Names:
             modules = self._objects[path]
             if len(modules[module]) == 1 and id(one) not in settled:
                 name = module + (":" if len(modules) == 1 or len(self._anywhere(path)) == 1 else "::") + path
-                self.of[id(one)] = [*dict.fromkeys([*self.of.get(id(one), ()), name])][:_MOST]
-                settled |= {id(one)} if (module, path) == _definition(one) else set()
+                names = self.of.setdefault(id(one), [])
+                if len(names) < _MOST and name not in names:
+                    names.append(name)
+                if type(one) not in state.CONTAINERS and (module, path) == _definition(one):
+                    settled.add(id(one))
 
     def find(self, names: list[str]) -> list[Any]:
         """The objects that have these names today."""

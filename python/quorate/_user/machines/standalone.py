@@ -320,7 +320,7 @@ class Standalone(Fields):
         is_kept = bool(purpose & lib.QRT_SAVE_KEPT)
         variables = self._written_variables(is_kept) if purpose else {}
         try:
-            self._unchecked = [name for name, one in variables.items() if is_kept and self._is_slow(one.get())]
+            self._unchecked = [name for name in variables if is_kept and self._is_slow(variables[name].get())]
             if self._unchecked:
                 return self._snapshot(purpose, variables)
         except LateError:

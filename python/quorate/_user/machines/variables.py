@@ -161,12 +161,8 @@ class Variable:
             self.place.set(value)
 
 
-def _mutable(objects: list[Any]) -> set[int]:
-    return {
-        id(one)
-        for one in objects
-        if not (hashed_by_value(type(one)) or isinstance(one, HOLDERS) or public_name(one))
-    }
+def _is_mutable(value: Any) -> bool:
+    return not (hashed_by_value(type(value)) or isinstance(value, HOLDERS) or public_name(value))
 
 
 def _keys(watch: SharedWatch, commands: Commands) -> Iterator[tuple[Any, Key]]:
@@ -200,15 +196,18 @@ def variables_of(watch: SharedWatch, commands: Commands, machine: Any, held: Set
             used = name in commands.globals if where == "global" else holder in commands.functions
             assigned = used and (where, name) in commands.assigned
             one.assigned |= assigned or "globals" in commands.words
-        in_place = any(_mutable([part]) for part in one.objects) and not callable(one.original)
+        in_place = any(map(_is_mutable, one.objects)) and not callable(one.original)
         one.suspect |= assigned or (used and in_place and not shadowed and commands.change(name))
         one.used |= used
         one.only_fed = used and commands.only_feed(name)
-    reached = set(held).union(*(_mutable(one.objects) for one in found.values() if one.used))
+    reached = set(held).union(*(map(id, one.objects) for one in found.values() if one.used))
     wanted = [
         one
         for one in found.values()
-        if ((one.used and one.assigned) or _mutable(one.objects) & reached)
+        if (
+            (one.used and one.assigned)
+            or any(_is_mutable(part) for part in one.objects if id(part) in reached)
+        )
         and not is_cache(one.original)
         and one.original is not machine
         and (one.suspect or not any(part is machine for part in one.objects))
