@@ -3,7 +3,8 @@
 --- A written variable is saved even if it has its first value again. Earlier releases ignore the added keys: `written`,
 --- these variables; `slots` and `tables`, of quorate.variables; `noted`, the hash of each omitted value that a
 --- command may have written unnoticed; `used` and `known`, the fields that the code reads and all its names, by which
---- a renamed one shows; `memos`, the values that a query has changed; and `inside` with `source`, of quorate.defaults.
+--- a renamed one shows; `memos`, the values that a query has changed; `flags`, the booleans that are omitted with
+--- a file; and `inside` with `source` and `code`, of quorate.defaults.
 ---
 --- `save` and `load` end with the inventory for the core (docs/reference/c-api.md), which words all warnings.
 local core = require "quorate.core"
@@ -35,10 +36,10 @@ end
 local Standalone = {}
 Standalone.__index = Standalone
 
---- nil if a snapshot cannot keep the value.
-function Standalone:hash(value)
+--- nil if a snapshot cannot keep the value. unneeded: 0 will do as its hash.
+function Standalone:hash(value, unneeded)
    local graph = self.keeper:walk { value }
-   return not snapshot.unfit(graph) and values.hash(graph) or nil
+   return not snapshot.unfit(graph) and (unneeded and 0 or values.hash(graph)) or nil
 end
 
 --- Adds a variable of the machine itself. A suspect has `id`, `name`, `hash` of its first value, and `read()`.
@@ -98,7 +99,7 @@ function standalone.new(keeper)
    local commands = writes.of_commands(keeper)
    local self = setmetatable({ keeper = keeper, commands = commands }, Standalone)
    self.own, self.suspects, self.written, self.hidden, self.reset = {}, {}, {}, {}, {}
-   self.variables, self.orphans = variables.of(keeper, commands), {}
+   self.variables, self.orphans, self.guesses = variables.of(keeper, commands), {}, {}
    for _, group in ipairs { "fields", "upvalues" } do
       for key, first in next, keeper.at_first[group] do
          if key ~= "state" and type(first[1]) ~= "function" then
@@ -134,6 +135,9 @@ function standalone.new(keeper)
    end
    for _, slot in next, self.variables.slots do
       self.known[slot.name] = true
+   end
+   for _, entry in ipairs(self.variables.entries) do
+      self.known[self.variables.name_of[entry]] = true
    end
    self.inside = defaults.inside(self:values(), commands)
    self:arm()
@@ -237,6 +241,9 @@ function Standalone:losses(omitted)
    for name, kind in next, kinds do
       lines[#lines + 1] = line(kind, name)
    end
+   for guess in next, self.guesses do
+      lines[#lines + 1] = guess
+   end
    table.sort(lines)
    return table.concat(lines)
 end
@@ -263,9 +270,9 @@ function Standalone:shared_line(kind, slot, hash)
    return line(kind, slot.id:gsub("/", ""), only_assigned and 0 or hash)
 end
 
---- Adds the shared variables to `saved`, if that is given. Returns their lines.
+--- Adds the shared variables to `saved`, if that is given. Returns their lines, which count if `is_compared`.
 --- A flag such as `opened` must not return without its file.
-function Standalone:add_shared(saved)
+function Standalone:add_shared(saved, is_compared)
    local lines, hashes, lost = {}, {}, {}
    for id, one in next, saved and self.orphans or {} do
       saved.slots = saved.slots or {}
@@ -274,13 +281,17 @@ function Standalone:add_shared(saved)
    self.variables:look(saved)
    for slot in next, self.variables.written do
       local value = self.variables:compared(slot)
-      hashes[slot] = type(value) ~= "thread" and not slot.id:find "^%?" and self:hash(value) or false
+      hashes[slot] = type(value) ~= "thread" and not slot.id:find "^%?" and self:hash(value, not is_compared) or false
       lost[slot.name] = not hashes[slot] or lost[slot.name]
    end
    for slot, hash in next, hashes do
       local value = self.variables:get(slot)
       if type(value) == "boolean" and next(lost) and writes.assign_only_with(self.commands, slot.name, lost) then
          hash, self.keeper.left_out[slot.name] = nil, self.commands.queries.use(slot.name) or nil
+         if saved then
+            saved.flags = saved.flags or {}
+            saved.flags[slot.name], self.guesses[line(Kind.OPENED, slot.name)] = true, true
+         end
       elseif not hash then
          self.keeper.left_out[slot.name] = not (io.type(value) and writes.is_log(self.commands, slot.name)) or nil
       elseif saved then
@@ -296,11 +307,12 @@ function Standalone:save(is_kept, is_compared)
    local lines, written, shared = {}, {}, ""
    local bytes, plain = self.keeper:save(function(saved, others)
       local added = self:add_written(saved, others)
-      shared = (is_kept or is_compared) and self:add_shared(is_kept and saved) or ""
+      shared = (is_kept or is_compared) and self:add_shared(is_kept and saved, is_compared) or ""
       if is_kept then
          saved.written, saved.noted, saved.used = self.written, {}, {}
          saved.known, saved.memos, saved.inside = self.known, self.memos, {}
          saved.source = not next(self.stale) and self.commands.source_hash
+         saved.code = saved.source and self.commands.code_hash
          for path, hash in next, self.inside do
             saved.inside[path] = self.stale[path] or hash or nil
          end
@@ -327,7 +339,7 @@ function Standalone:save(is_kept, is_compared)
       lines[#lines + 1] = hash and line(Kind.WRITTEN, name, hash) or nil
    end
    table.sort(lines)
-   lines[#lines + 1] = shared
+   lines[#lines + 1] = is_compared and shared or nil
    for _, own in ipairs(self.own) do
       own.line = own.line or line(Kind.INITIAL, own.name, own.hash)
       lines[#lines + 1] = not self.written[own.id] and own.line or nil
@@ -379,8 +391,18 @@ function Standalone:load(bytes)
       one.is_orphan = one.is_orphan or self.reset[one.name]
       self.orphans[id] = one.is_orphan and one or nil
    end
-   self.stale = {}
-   for path, hash in next, saved.source ~= self.commands.source_hash and saved.inside or {} do
+   self.stale, self.guesses = {}, {}
+   for slot in next, self.variables.written do
+      self.guesses[line(Kind.LOADED, slot.name)] = true
+   end
+   for name in next, saved.upvalues or {} do
+      self.guesses[line(Kind.LOADED, name_of("upvalues", name))] = true
+   end
+   for name in next, saved.flags or {} do
+      self.guesses[line(Kind.OPENED, name)] = true
+   end
+   local is_same = saved.source == self.commands.source_hash or saved.code == self.commands.code_hash
+   for path, hash in next, not is_same and saved.inside or {} do
       self.stale[path] = self.inside[path] and self.inside[path] ~= hash and hash or nil
    end
    for word in next, saved.memos or {} do

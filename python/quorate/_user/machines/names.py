@@ -58,9 +58,8 @@ class Names:
         self._given: list[tuple[str, str, Any]] = []
         self.outer: dict[int, FunctionType] = {}
         variables = list(self._globals())
-        defined = [
-            (*_definition(one), one) for one in (*shared.constants.values(), *(v[2] for v in variables))
-        ]
+        named = (*shared.constants.values(), *(v[2] for v in variables))
+        defined = [(*_definition(one), one) for one in named if type(one) not in state.CONTAINERS]
         # A decorator may have put another object under the name of a definition.
         held = {(module, name): one for module, name, one in variables}
         for module, path, kind in defined:
@@ -77,10 +76,14 @@ class Names:
         self.of: dict[int, list[str]] = {}
         settled: set[int] = set()  # their definitions name them, whatever variables hold them
         for module, path, one in self._given:
-            name = module + (":" if len(self._anywhere(path)) == 1 else "::") + path
-            if len(self._objects[path][module]) == 1 and id(one) not in settled:
-                self.of[id(one)] = [*dict.fromkeys([*self.of.get(id(one), ()), name])][:_MOST]
-                settled |= {id(one)} if (module, path) == _definition(one) else set()
+            modules = self._objects[path]
+            if len(modules[module]) == 1 and id(one) not in settled:
+                name = module + (":" if len(modules) == 1 or len(self._anywhere(path)) == 1 else "::") + path
+                names = self.of.setdefault(id(one), [])
+                if len(names) < _MOST and name not in names:
+                    names.append(name)
+                if type(one) not in state.CONTAINERS and (module, path) == _definition(one):
+                    settled.add(id(one))
 
     def find(self, names: list[str]) -> list[Any]:
         """The objects that have these names today."""
@@ -128,8 +131,10 @@ class Names:
                 yield from self._inner(value)
         elif type(value) is dict and not state.public_name(value):
             for key, one in value.items():
-                yield f"[{self._key(key)}]", one
-                yield f"{{{self._key(key)}}}", key
+                if type(one) not in state.SCALARS:
+                    yield f"[{self._key(key)}]", one
+                if type(key) not in state.SCALARS:
+                    yield f"{{{self._key(key)}}}", key
         elif type(value) in (set, frozenset):
             yield from sorted(((f"{{{self._key(one)}}}", one) for one in value), key=lambda step: step[0])
         elif type(value) in (list, tuple):
