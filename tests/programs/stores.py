@@ -1,4 +1,4 @@
-"""Six small stores of a set, for the workload g-set. Each is correct, or has one classic bug.
+"""Seven small stores of a set, for the workload g-set. Each is correct, or has one classic bug.
 
 stores.py STORE right|wrong    the server
 stores.py                      its client
@@ -125,6 +125,14 @@ class Length:
         write("log", self.header(record), record, mode="ab")
 
 
+class Reply(Length):
+    """Replies, and then appends the record in one call."""
+
+    def save(self, elements):
+        record = b"%d" % elements[-1]
+        write("log", self.header(record) + record, mode="ab")
+
+
 def serve(store):
     os.chdir("/var/lib/quorate")
     sync_directory()  # a kill may have left a rename unsynced, which reads would show
@@ -136,8 +144,13 @@ def serve(store):
             reply = {"type": "read_ok", "value": elements}
             if request["type"] == "add":
                 elements.append(request["element"])
-                store.save(elements)
                 reply = {"type": "add_ok"}
+                if WRONG and isinstance(store, Reply):
+                    peer.sendall(json.dumps(reply).encode())
+                    peer.shutdown(socket.SHUT_WR)
+                    store.save(elements)
+                    continue
+                store.save(elements)
             peer.sendall(json.dumps(reply).encode())
 
 
