@@ -283,6 +283,8 @@ void sim_servers_note_jump(struct sim *s, uint16_t node) {
 
 void sim_servers_ended(struct sim *s, uint16_t node) {
     struct computer *c = *place_of(s, node);
+    /* A power cut may harm any file, so its point would name the wrong one. */
+    if (*c->crash_point && is_powerless(s, node)) sim_servers_note_point(s, node, "in a power cut");
     tcp_advance(c->tcp, s->now);
     computer_stop(c);
     transmit(s, c);
