@@ -40,6 +40,8 @@ enum behaviour {
     BEHAVIOUR_ERRSEQ,             /* each open file reports a failed sync of its file once */
     BEHAVIOUR_WAITS_FOLLOW_JUMPS, /* a wait until a time of the wall clock follows a jump of that clock */
     BEHAVIOUR_CRASH_POINTS,       /* a fault can follow each call that changes a file */
+    BEHAVIOUR_POINTS_BEFORE,      /* it can also precede such a call, after a send or a receive */
+    BEHAVIOUR_FAIR_POINTS,        /* generated names are one kind of crash point, and no kind is hit again early */
     BEHAVIOUR_WRITE_BACK,         /* old changes become durable without a sync */
     BEHAVIOUR_STANDSTILL_ENDS,    /* a run ends if a program takes steps while no time passes */
 

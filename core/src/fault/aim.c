@@ -8,11 +8,13 @@
 #include "base/text.h"
 #include "fault/fields.h"
 
-#define COUNTERS 1024   /* kinds and orders of steps share them; two that collide only seem less rare */
-#define POINT_KINDS 256 /* likewise, for crash points */
+#define COUNTERS 1024    /* kinds and orders of steps share them; two that collide only seem less rare */
+#define POINT_KINDS 1024 /* likewise, for crash points */
+#define POINT_KINDS_OF_0_9 256
+#define UNHIT_ODDS 8 /* long enough that the first points of a request are not preferred much */
 
 enum { RARE_KIND = 64, RARE_ORDER = 65 };
-enum step_needs { NEEDS_PEER = 1, NEEDS_UNREQUESTED = 2 }; /* bits */
+enum step_needs { NEEDS_PEER = 1, NEEDS_UNREQUESTED = 2, NEEDS_CHANGE = 4 }; /* bits */
 
 static const struct moment_word {
     const char *word;
@@ -137,6 +139,7 @@ void aims_add(struct aims **place, const struct directive *d, uint32_t item, uin
     struct waiting *w = memset(&a->waiting[a->count++], 0, sizeof *w);
     w->by = d->by;
     w->needs = (uint8_t)((d->peer ? NEEDS_PEER : 0) | (d->verb == FAULT_PROPOSE ? NEEDS_UNREQUESTED : 0));
+    if (d->verb == FAULT_CRASH && d->disk == QRT_DISK_KEPT) w->needs |= NEEDS_CHANGE;
     w->item = item;
     w->passes = d->passes;
     w->at = d->at;
@@ -209,29 +212,35 @@ size_t aims_hit(struct aims *a, const struct step_done *step, int64_t now, struc
     return found;
 }
 
-/* Files that differ only in their numbers, such as the segments of a log, are of one kind. */
-static struct point_kind *kind_of_point(struct aims *a, const char *point) {
+static struct point_kind *kind_of_point(struct aims *a, const struct aim_point *point) {
     uint64_t hash = 0;
-    for (; *point; point++)
-        if (!text_is_digit(*point)) hash = hash_fold(hash, (uint8_t)*point);
-    return &a->points[hash % POINT_KINDS];
+    if (point->fair) return &a->points[point->kind % POINT_KINDS];
+    for (const char *at = point->words; *at; at++)
+        if (!text_is_digit(*at)) hash = hash_fold(hash, (uint8_t)*at);
+    return &a->points[hash % POINT_KINDS_OF_0_9];
 }
 
-/* In the first half of its time, a directive waits for a rare kind that no fault has hit. Then any kind will do. */
-static bool takes_point(const struct waiting *w, struct point_kind kind, uint64_t bits, int64_t now) {
+/* In the first half of its time, a directive waits for a rare kind that no fault has hit; in the third quarter, for any
+ * such kind. Then any kind will do. A kill during a sync leaves the same files as one before it, so it comes last. */
+static bool takes_point(const struct waiting *w, const struct aim_point *point, struct point_kind kind, uint64_t bits,
+                        int64_t now) {
+    uint64_t odds = odds_after(kind.seen);
     bool patient = w->until != INT64_MAX && now - w->at < w->until - now;
-    if (patient) return !kind.hit && random_scale(bits, odds_after(kind.seen)) == 0;
+    bool choosy = point->fair && w->until != INT64_MAX && (now - w->at) / 3 < w->until - now;
+    if (choosy && point->sync && w->needs & NEEDS_CHANGE) return false;
+    if (!patient && odds > UNHIT_ODDS) odds = UNHIT_ODDS;
+    if (patient || choosy) return !kind.hit && random_scale(bits, odds) == 0;
     return random_scale(bits, odds_after(0) * (kind.hit ? 3 : 1)) == 0;
 }
 
-bool aims_take_point(struct aims *a, uint16_t node, const char *point, int64_t now) {
+bool aims_take_point(struct aims *a, uint16_t node, const struct aim_point *point, int64_t now) {
     struct point_kind *kind = kind_of_point(a, point);
     bool taken = false;
     a->point_count++;
     for (const struct waiting *w = a->waiting; w < a->waiting + a->count && !taken; w++) {
         if (now < w->at || now > w->until || (w->by && w->by != node)) continue;
         if (w->moments[w->next % w->count].bit != STEP_UNSYNCED) continue;
-        taken = takes_point(w, *kind, random_keyed(w->key, a->point_count, 2), now);
+        taken = takes_point(w, point, *kind, random_keyed(w->key, a->point_count, 2), now);
     }
     if (kind->seen < UINT8_MAX) kind->seen++;
     kind->hit |= taken;

@@ -77,8 +77,14 @@ bool aims_wait(const struct aims *a);
 /* Counts the step, and writes the directives that it sets off into `hits`. Returns their number. A directive whose time
  * is over stops waiting: its hit has the number AIM_OVER. */
 size_t aims_hit(struct aims *a, const struct step_done *step, int64_t now, struct aim_hit *hits, size_t room);
-/* Counts a crash point of a program, which is given in words. True: it is to be the moment "unsynced". */
-bool aims_take_point(struct aims *a, uint16_t node, const char *point, int64_t now);
+struct aim_point {
+    const char *words;
+    uint64_t kind;
+    bool sync;
+    bool fair; /* BEHAVIOUR_FAIR_POINTS. Without it, the words give the kind */
+};
+/* Counts a crash point of a program. True: it is to be the moment "unsynced". */
+bool aims_take_point(struct aims *a, uint16_t node, const struct aim_point *point, int64_t now);
 /* Ends the wait of one directive, and returns its item. False: none waits. */
 bool aims_drop(struct aims *a, uint32_t *item);
 

@@ -324,7 +324,7 @@ bool faults_see(struct faults *f, const struct step_done *step, int64_t now) {
     return due;
 }
 
-bool faults_take_point(struct faults *f, uint16_t node, const char *point, int64_t now) {
+bool faults_take_point(struct faults *f, uint16_t node, const struct aim_point *point, int64_t now) {
     return aims_wait(f->aims) && aims_take_point(f->aims, node, point, now);
 }
 

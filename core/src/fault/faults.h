@@ -66,7 +66,8 @@ bool faults_take(struct faults *f, int64_t now, struct fault_action *action);
 bool faults_aim(const struct faults *f); /* aimed directives wait: the runtime must report each step and message */
 /* Reports a step of a node. True: it has made an action due. */
 bool faults_see(struct faults *f, const struct step_done *step, int64_t now);
-bool faults_take_point(struct faults *f, uint16_t node, const char *point, int64_t now); /* as aims_take_point */
+struct aim_point; /* see aims_take_point */
+bool faults_take_point(struct faults *f, uint16_t node, const struct aim_point *point, int64_t now);
 bool faults_have_traps(const struct faults *f);
 /* As traps_catch, for the traps of the engine's plans. */
 bool faults_catch(struct faults *f, const struct sent_message *m, int64_t now, size_t *at, struct trap_catch *out);

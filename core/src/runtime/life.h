@@ -13,6 +13,7 @@ struct life_means {
     bool (*may_forget)(void *runtime, uint16_t node);
 };
 
+struct crash_point;
 struct disk_means { /* the own disks of programs; guest/disk/disk.h describes the functions */
     struct node_disk *(*make)(const struct runtime_config *c, uint16_t node); /* NULL: its files are shared */
     void (*crash)(struct node_disk *d, qrt_disk_fate fate, int64_t time);
@@ -22,7 +23,7 @@ struct disk_means { /* the own disks of programs; guest/disk/disk.h describes th
     void (*sync)(struct node_disk *d);
     void (*inject)(struct node_disk *d, bool (*fails)(void *context, uint16_t node, bool sync), void *context);
     void (*slow)(struct node_disk *d, int64_t (*slowness)(void *context, uint16_t node), void *context);
-    void (*watch)(struct node_disk *d, bool (*halts)(void *context, uint16_t node, const char *point, bool sync),
+    void (*watch)(struct node_disk *d, bool (*halts)(void *context, uint16_t node, const struct crash_point *point),
                   void *context);
     void (*clock)(struct node_disk *d, const int64_t *now);
 };

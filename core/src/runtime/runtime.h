@@ -149,6 +149,7 @@ struct runtime_counts {
     bool host_failed;                 /* and the cause was the real host, not a limit of ours */
     const struct run_log *log;        /* of servers; else NULL */
     struct limits_met *limits;        /* of programs; else NULL. The runtime owns them */
+    struct points_met *points;        /* likewise, if they can have crash points */
     /* Live: directives that were carried out more than 0.1 s late, and crashes and pauses that were left out. */
     uint64_t late, left_out;
     int64_t late_most; /* the longest delay in ns, with its verb and node (0: more than one) */

@@ -62,7 +62,7 @@ void node_disk_inject(struct node_disk *d, bool (*fails)(void *context, uint16_t
     d->fails_context = context;
 }
 
-void node_disk_watch(struct node_disk *d, bool (*halts)(void *context, uint16_t node, const char *point, bool sync),
+void node_disk_watch(struct node_disk *d, bool (*halts)(void *context, uint16_t node, const struct crash_point *point),
                      void *context) {
     d->halts = halts;
     d->halts_context = context;

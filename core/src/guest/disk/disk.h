@@ -100,9 +100,9 @@ void node_disk_clock(struct node_disk *d, const int64_t *now);
 void node_disk_fill(struct node_disk *d, bool full);
 /* From now on, `fails` says for each write or sync of the program whether it gets EIO. */
 void node_disk_inject(struct node_disk *d, bool (*fails)(void *context, uint16_t node, bool sync), void *context);
-/* From now on, `halts` gets each crash point in words: a call has changed a file, or has begun a sync. If it returns true
- * for a change, the program's step ends after that call. */
-void node_disk_watch(struct node_disk *d, bool (*halts)(void *context, uint16_t node, const char *point, bool sync),
+/* From now on, `halts` gets each crash point. If it returns true before or after a change, the program's step ends there. */
+struct crash_point;
+void node_disk_watch(struct node_disk *d, bool (*halts)(void *context, uint16_t node, const struct crash_point *point),
                      void *context);
 /* 0: no sync is under way. Else random bits, which are the same until the next sync begins. */
 uint64_t node_disk_syncing(const struct node_disk *d);

@@ -120,7 +120,7 @@ struct node_disk {
     bool full;
     bool (*fails)(void *context, uint16_t node, bool sync); /* may be NULL */
     void *fails_context;
-    bool (*halts)(void *context, uint16_t node, const char *point, bool sync); /* may be NULL */
+    bool (*halts)(void *context, uint16_t node, const struct crash_point *point); /* may be NULL */
     void *halts_context;
     struct changed_name {
         struct inode *folder; /* NULL: nothing has changed since the caller cleared it */

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -78,6 +79,7 @@ void pipes_free(struct pipes *p) {
 bool pipes_feed(struct pipes *p) {
     ssize_t taken = p->input.size ? write(p->ours[0], p->input.data, p->input.size) : 0;
     if (taken > 0) buffer_drop(&p->input, (size_t)taken);
+    if (taken > 0) p->fed += (uint64_t)taken;
     return taken > 0;
 }
 
@@ -128,6 +130,7 @@ bool pipes_drain(struct pipes *p) {
         for (ssize_t size = CHUNK; size == CHUNK && !is_flooded(p);) {
             if ((size = read(p->ours[fd], chunk, CHUNK)) <= 0) break;
             any = true;
+            if (fd == 1) p->drained += (uint64_t)size;
             if (fd == 1)
                 buffer_append(&p->output, chunk, (size_t)size);
             else
@@ -135,6 +138,16 @@ bool pipes_drain(struct pipes *p) {
         }
     pthread_mutex_unlock(&p->lock);
     return any;
+}
+
+uint64_t pipes_exchanged(struct pipes *p) {
+    int unread = 0, undrained = 0;
+    pthread_mutex_lock(&p->lock);
+    ioctl(p->ours[0], FIONREAD, &unread);
+    ioctl(p->ours[1], FIONREAD, &undrained);
+    uint64_t bytes = p->fed - (uint64_t)unread + p->drained + (uint64_t)undrained;
+    pthread_mutex_unlock(&p->lock);
+    return bytes;
 }
 
 void pipes_note(struct pipes *p, const char *line) {

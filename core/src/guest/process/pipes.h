@@ -11,9 +11,11 @@ struct pipes {
     bool saves_sent, saves_received;
     int64_t now;         /* of the step */
     struct buffer input; /* what the pipe has not taken yet */
+    uint64_t fed;        /* bytes that it has taken */
 
     pthread_mutex_t lock; /* guards the rest, because the watchdog drains too */
     struct buffer output;
+    uint64_t drained;    /* bytes of standard output so far */
     struct buffer tail;  /* the end of the log */
     struct buffer *copy; /* see child_log */
     uint64_t saved;      /* bytes in the file */
@@ -29,6 +31,7 @@ void pipes_begin_step(struct pipes *p, int64_t mono, struct bytes input);
 /* Each returns whether it moved any bytes. */
 bool pipes_feed(struct pipes *p);
 bool pipes_drain(struct pipes *p);
+uint64_t pipes_exchanged(struct pipes *p); /* bytes of standard input and output that the program has read or written */
 void pipes_note(struct pipes *p, const char *line);    /* adds a line of ours to the log */
 bool pipes_log_has(struct pipes *p, const char *text); /* near its end */
 void pipes_take_output(struct pipes *p, struct buffer *out);

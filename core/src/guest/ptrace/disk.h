@@ -5,7 +5,7 @@
  *   disk_names.c    calls that open files, or change names and attributes
  *   disk_status.c   calls that ask about files and folders
  *   disk_writes.c   writes and syncs
- *   crash_points.c  the calls after which a fault may come
+ *   crash_points.c  the calls at which a fault may come
  *   procfs.c        what /proc and sysinfo say of the machine
  *
  * We answer most calls ourselves, in one stop. The kernel opens, reads, writes and maps the files. It also keeps descriptors
@@ -70,6 +70,7 @@ int64_t call_go_to(const struct file_call *c, const struct place *at);
 int disk_socket_path(struct tracer *p, struct thread *t, const char *path, bool binds, char real[DISK_PATH_MAX]);
 
 /* disk_names.c */
+int64_t second_place(struct file_call *c, struct place *out);
 file_handler on_open, on_execute, on_other_path, on_mkdir, on_mknod, on_symlink, on_link, on_unlink, on_rename,
     on_chmod, on_chown, on_utime, on_set_attribute;
 /* disk_status.c */
@@ -77,6 +78,9 @@ file_handler on_stat, on_statx, on_statfs, on_access, on_readlink, on_getcwd, on
 /* disk_writes.c */
 file_handler on_file_write, on_truncate, on_allocate, on_map, on_sync, on_map_sync;
 /* crash_points.c */
+void crash_point_note_exchange(struct tracer *p, struct thread *t); /* at each stopped call */
+bool crash_point_before(const struct file_call *c,
+                        file_handler *handler); /* true: the call is put off to the next step */
 void crash_point_of_change(const struct file_call *c, file_handler *handler); /* which has succeeded */
 void crash_point_of_sync(const struct tracer *p, const struct inode *synced); /* NULL: the whole disk */
 /* procfs.c */

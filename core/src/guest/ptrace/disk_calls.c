@@ -89,12 +89,14 @@ static struct file_call call_by(const struct row *row, struct tracer *p, struct 
 
 void on_disk_call(struct tracer *p, struct thread *t) {
     const struct row *row = CALLS, *end = CALLS + sizeof CALLS / sizeof *CALLS;
+    crash_point_note_exchange(p, t);
     while (row < end && row->number != call_of(t)) row++;
     if (row == end) return;
     struct file_call c = call_by(row, p, t);
     int64_t wall = p->clock->now + p->clock->ahead;
     p->disk->now = (struct timespec){wall / QRT_SECOND, wall % QRT_SECOND};
     uint64_t before = p->disk->ticks + p->disk->inode_count;
+    if (crash_point_before(&c, row->handle)) return;
     p->disk->changed.folder = NULL;
     int64_t result = row->handle(&c);
     if (result >= 0 || result == AHEAD) crash_point_of_change(&c, row->handle);

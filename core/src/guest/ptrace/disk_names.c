@@ -169,7 +169,7 @@ int64_t on_symlink(struct file_call *c) {
 }
 
 /* Goes on to the new name of a link or a rename, which has the form of the old one. */
-static int64_t second_place(struct file_call *c, struct place *out) {
+int64_t second_place(struct file_call *c, struct place *out) {
     if (c->path) c->folder = (int)call_rest(c, 0);
     c->path += c->rest;
     return call_place(c, false, out);

@@ -279,7 +279,8 @@ void thread_run(struct tracer *p, struct thread *t) {
     t->wanted_count = 0;
     t->signal = 0;
     p->signalled |= t->signals;
-    t->signals = false;
+    p->exchanged |= t->exchanges;
+    t->signals = t->exchanges = false;
     p->clock->pid = t->process->shown;
     p->watchdog.stops++;
     p->watchdog.running_process = t->process->pid;

@@ -243,7 +243,10 @@ static bool step(void *tracer, int64_t mono, int64_t wall, int64_t *due, struct 
     clock->limit = clock->now + SLICE_NS;
     p->watchdog.steps++;
     end_standstill(p, mono);
-    p->worked = p->halted = false;
+    p->worked = false;
+    /* New input may cause another step before the fault is carried out. */
+    p->halted &= mono == p->stepped_at && revision_has(p->revision, BEHAVIOUR_POINTS_BEFORE);
+    p->stepped_at = mono;
     if (p->disk) write_back_advance(p->disk);
     syncs_expire(p);
     pipes_feed(p->pipes);

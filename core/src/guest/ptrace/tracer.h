@@ -158,6 +158,7 @@ struct thread {
     int signal;                        /* to deliver when it continues */
     bool signals;                      /* its call sends a signal */
     bool exits;                        /* its call ends this thread alone */
+    bool exchanges;                    /* its call sends or receives on a socket */
 
     struct {
         uint64_t at;
@@ -277,7 +278,10 @@ struct tracer {
     int64_t spins, spins_since;
     int64_t instant, instant_steps; /* the millisecond of the last step, and how many steps it has had */
     char busy_thread[32];           /* the last one that was interrupted; "": it is alone in its process */
-    bool halted;                    /* this step ends with the current call, which is a crash point */
+    bool halted;                    /* this step ends at the current call, which is a crash point */
+    int64_t stepped_at;             /* the node's time at the last step */
+    bool exchanged;                 /* it has sent or received since its last POINT_BEFORE */
+    uint64_t piped;                 /* pipes_exchanged at the last look */
     bool yielded;                   /* the last call asked that other threads run */
     bool worked;  /* this step has read, changed or discovered a file; or polled, and not yet for long */
     int64_t rest; /* the pause after a step that used its whole slice */

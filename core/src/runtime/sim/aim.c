@@ -10,6 +10,7 @@
 #include "base/names.h"
 #include "base/text.h"
 #include "base/unicode.h"
+#include "guest/process/points_met.h"
 #include "protocol/rpc.h"
 #include "record/trace/message_names.h"
 #include "runtime/sim/scenes/scenes.h"
@@ -198,10 +199,14 @@ void sim_watch_sync(struct sim *s, uint16_t node) {
     if (life_disks(&n->life)->syncing(n->host.config.disk)) s->watch->step.node = node;
 }
 
-bool sim_watch_point(struct sim *s, uint16_t node, const char *point, bool sync) {
+/* Two writes in a row to one file are often the parts of one record, so each gets a fault. */
+bool sim_watch_point(struct sim *s, uint16_t node, const struct crash_point *point, uint64_t kind) {
+    bool again = kind == s->nodes[node].last_point;
     struct step_done *step = &s->watch->step;
-    if (sync) text_fit(s->watch->sync, sizeof s->watch->sync, "%s", point);
-    if (step->did >> STEP_UNSYNCED & 1 || !faults_take_point(s->faults, node, point, s->now)) return false;
+    struct aim_point aimed = {point->words, hash_fold(kind, again), point->place == POINT_IN_SYNC,
+                              runtime_has(&s->config, BEHAVIOUR_FAIR_POINTS)};
+    if (aimed.sync) text_fit(s->watch->sync, sizeof s->watch->sync, "%s", point->words);
+    if (step->did >> STEP_UNSYNCED & 1 || !faults_take_point(s->faults, node, &aimed, s->now)) return false;
     step->node = node;
     mark(step, STEP_UNSYNCED, true);
     return true;

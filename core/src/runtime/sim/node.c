@@ -2,6 +2,8 @@
 #include "base/check.h"
 #include "base/revision.h"
 #include "guest/process/limits_met.h"
+#include "guest/process/points_met.h"
+#include "protocol/program/program.h"
 #include "runtime/sim/call_log.h"
 #include "runtime/sim/rpc.h"
 #include "runtime/sim/servers.h"
@@ -94,9 +96,16 @@ const struct host_port sim_port = PORT(sim_port_send), sim_heard_port = PORT(por
 
 /* ---- incarnations ---- */
 
+/* In real time, a kill can fall anywhere. */
+static void note_crash_of_program(struct sim *s, struct sim_node *n) {
+    const struct program_options *o = s->config.protocol_options;
+    points_note_crash(s->counts.points, n->point_at == s->now ? n->point : 0, !n->host.config.disk && !o->real_time);
+}
+
 static void ended(void *runtime, struct host *h) {
     struct sim *s = runtime;
     struct sim_node *n = &s->nodes[h->config.node];
+    if (s->counts.points && !n->life.death) note_crash_of_program(s, n);
     if (n->armed_by && !n->life.death)
         faults_note(s->faults, &(struct directive){.verb = FAULT_CRASH, .outcome = n->armed_by}, MISS_NONE);
     if (n->life.death == QRT_ESCRIPT)
@@ -184,14 +193,19 @@ static int64_t sync_slowness(void *sim, uint16_t node) {
 }
 
 /* The effects of a server are its changes of files. An armed crash counts them down, over any number of steps. */
-static bool halts_at(void *sim, uint16_t node, const char *point, bool sync) {
+static bool halts_at(void *sim, uint16_t node, const struct crash_point *point) {
     struct sim *s = sim;
-    uint64_t *left = &s->nodes[node].host.crash_after;
-    bool counts = s->servers && !sync && *left && *left != HOST_NO_CRASH;
+    struct sim_node *n = &s->nodes[node];
+    if (point->place == POINT_MAPPING) return points_note_mapping(s->counts.points, point->path), false;
+    uint64_t *left = &n->host.crash_after, kind = points_classify(s->counts.points, point);
+    bool counts = s->servers && point->place == POINT_AFTER && *left && *left != HOST_NO_CRASH;
     bool halts = counts && --*left == 0;
-    if (!halts && s->watch) halts = sim_watch_point(s, node, point, sync);
-    if (halts) faults_log_point(s->faults, node, point, s->now);
-    if (halts && s->servers) sim_servers_note_point(s, node, point);
+    if (!halts && s->watch) halts = sim_watch_point(s, node, point, kind);
+    if (halts || !s->servers || sim_servers_have_begun(s)) points_meet(s->counts.points, point, kind);
+    n->last_point = kind;
+    if (halts || (point->place == POINT_IN_SYNC && n->point_at != s->now)) n->point = kind, n->point_at = s->now;
+    if (halts) faults_log_point(s->faults, node, point->words, s->now);
+    if (halts && s->servers) sim_servers_note_point(s, node, point->words);
     return halts;
 }
 
@@ -215,6 +229,8 @@ qrt_status sim_node_boot(struct sim *s, uint16_t node, struct error *e) {
         user->disks->watch(config.disk, halts_at, s);
     if (user && config.disk && runtime_has(&s->config, BEHAVIOUR_WRITE_BACK)) user->disks->clock(config.disk, &s->now);
     if (user && user->disks && !s->counts.limits) s->counts.limits = mem_zero(1, sizeof *s->counts.limits);
+    if (user && user->disks && !s->counts.points && runtime_has(&s->config, BEHAVIOUR_CRASH_POINTS))
+        s->counts.points = points_new();
     config.limits = s->counts.limits;
     host_init(&n->host, &config, store, port, s, &s->trace);
     n->host.step_hook = s->config.step_hook;

@@ -211,6 +211,10 @@ static void on_reply(void *sim, uint16_t id, struct bytes line) {
     if (*complaint) servers_fail(s, c, strchr(complaint, ' ') + 1, false); /* without the node's name */
 }
 
+bool sim_servers_have_begun(const struct sim *s) {
+    return s->servers->begun;
+}
+
 void sim_servers_note_point(struct sim *s, uint16_t node, const char *point) {
     text_fit(servers_computer(s, node)->crash_point, COMPUTER_LINE_MAX, "%s", point);
 }

@@ -35,7 +35,8 @@ bool sim_servers_deliver(struct sim *s, const struct queued_event *at);
 void sim_servers_request(struct sim *s, const struct message *m);
 void sim_servers_await(struct sim *s);
 bool sim_servers_awaited(const struct sim *s);
-void sim_servers_find_leader(struct sim *s); /* if a fault waits for it */
+bool sim_servers_have_begun(const struct sim *s); /* the test has */
+void sim_servers_find_leader(struct sim *s);      /* if a fault waits for it */
 /* The recovery of the workload test has passed. False: one of its commands is still to end. */
 bool sim_servers_finish_test(struct sim *s);
 /* Before a healing. True: all faults are those of the running test, so they stay until it ends. Otherwise it notes

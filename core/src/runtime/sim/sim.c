@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/stopwatch.h"
+#include "guest/process/points_met.h"
 #include "guest/server/server.h"
 #include "node/replicas.h"
 #include "runtime/sim/in_model.h"
@@ -315,6 +316,7 @@ void sim_free(struct sim *s) {
     plan_free(&s->waiting_plan);
     queued_events_free(s);
     free(s->counts.limits);
+    points_free(s->counts.points);
     free(s->nodes);
     free(s->clients);
     free(s->links);

@@ -86,10 +86,13 @@ struct sim_node {
     uint32_t *waiting;
     size_t waiting_first, waiting_count, waiting_capacity;
     struct random disk_random;
-    int64_t sync_ns;  /* duration of the last sync; 0: no sync yet */
-    int64_t sampled;  /* time of the last sample */
-    uint64_t worked;  /* ns that its processor had been busy by then */
-    int64_t rings_at; /* at that time, a hold within the model lets its timers fire */
+    uint64_t last_point; /* the kind of its latest crash point; 0: none */
+    uint64_t point;      /* likewise, of the latest at which a step has left it */
+    int64_t point_at;    /* the time of that step */
+    int64_t sync_ns;     /* duration of the last sync; 0: no sync yet */
+    int64_t sampled;     /* time of the last sample */
+    uint64_t worked;     /* ns that its processor had been busy by then */
+    int64_t rings_at;    /* at that time, a hold within the model lets its timers fire */
     struct work work;
 };
 
@@ -250,7 +253,8 @@ bool sim_message_is(const struct sim *s, const struct queued_event *at, const ch
 /* A server has answered. m: what its client makes of that; NULL: it counts as a success. */
 void sim_watch_reply(struct sim *s, uint16_t node, const struct message *m);
 void sim_watch_sync(struct sim *s, uint16_t node); /* a server has made a step, which may have begun a sync */
-bool sim_watch_point(struct sim *s, uint16_t node, const char *point, bool sync); /* true: it triggers a fault */
+/* True: the point triggers a fault. */
+bool sim_watch_point(struct sim *s, uint16_t node, const struct crash_point *point, uint64_t kind);
 /* A proposal from outside sets off no aimed fault, but it may release kept messages. */
 void sim_propose_watched(struct sim *s, struct host *h, struct bytes data, uint64_t ticket);
 /* sim_propose for a call. The step is a moment for the user's aimed faults. */
