@@ -478,6 +478,7 @@
 ---@field violations table[]
 ---@field stuck table[]
 ---@field causes table[]?
+---@field crash_points table?
 ---@field properties table
 ---@field judged table<string, integer>
 ---@field evidence table<string, string>

@@ -13,6 +13,7 @@
 #include "cluster/json/workloads.h"
 #include "cluster/program_disks.h"
 #include "cluster/server_logs.h"
+#include "guest/process/points_met.h"
 #include "guest/server/server.h"
 #include "record/history/record.h"
 #include "report/explain/explain.h"
@@ -449,6 +450,14 @@ json_t *rpc_faults_value(struct cluster *c, bool failed) {
     return rows;
 }
 
+static json_t *crash_points_value(struct cluster *c) {
+    struct runtime_counts counts;
+    c->class->counts(c->runtime, &counts);
+    json_t *tally = points_tally(counts.points), *summary = points_summary(tally);
+    json_decref(tally);
+    return summary;
+}
+
 static json_t *restarts_value(const struct cluster *c, const unsigned *restarts) {
     json_t *by_host = json_object();
     for (uint16_t node = 1; node <= c->config.options.nodes; node++)
@@ -466,6 +475,7 @@ json_t *rpc_judge(struct cluster *c, double seconds, struct verdicts *out, const
     v.of_program = program;
     if (program) json_object_set_new(v.figures, "faults", rpc_faults_value(c, failed));
     if (program) json_object_set_new(v.figures, "disks", program_disks_value(c));
+    if (program) json_object_set_new(v.figures, "crash_points", crash_points_value(c));
     if (protocol_server(c->config.protocol)) json_object_set_new(v.figures, "tracebacks", server_tracebacks_value(c));
     add_errors(&s, v.figures);
     if (s.restarts) json_object_set_new(v.figures, "restarts", restarts_value(c, s.restarts));

@@ -148,6 +148,8 @@ class CampaignResult(Report, Checked, kind="campaign"):
         faults: For each permitted kind of fault, the number of seeds in which it took effect.
         causes: For a program or a server, the failures and stack traces of all seeds, grouped by cause
             (docs/reference/servers.md).
+        crash_points: For a program or a server, how many kinds of crash point all seeds `met` and `hit`
+            (docs/reference/disks.md).
     """
 
     seeds: int
@@ -177,6 +179,7 @@ class CampaignResult(Report, Checked, kind="campaign"):
     limits: Sequence[str] = ()
     faults: Mapping[str, int] = field(default_factory=dict)
     causes: Sequence[Mapping[str, Any]] = ()
+    crash_points: Mapping[str, Any] | None = None
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CampaignResult:

@@ -210,6 +210,9 @@ def test(arguments: argparse.Namespace) -> int:
         data["campaign_hash"], data["unknown"] = many.hash, many.unknown
         data["directives"], data["idle"] = many.directives, many.idle
         data["limits"] = data["limits"] or many.limits
+        if many.crash_points:
+            data["crash_points"] = many.crash_points
+            report = {**report, "workload": {**report["workload"], "crash_points": many.crash_points}}
         data["causes"] = [{k: v for k, v in cause.items() if k != "run"} for cause in many.causes]
         lines += _campaign_lines(many, len(failures), data["seed"], worded("causes", data))
     outcome = data["outcome"] = joined("test", parts)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "check/outcome.h"
 #include "check/verdicts.h"
 #include "fault/loss.h"
@@ -150,6 +151,19 @@ static void write_disks(struct sheet *s, const json_t *d) {
     if (has(d, "mapped"))
         sheet_line(s, "  writes to files with a shared mapping (mmap) were never lost, such as those to %s",
                    text_at(d, "mapped"));
+}
+
+void write_crash_points(struct sheet *s, const json_t *points) {
+    char seeds[40] = "";
+    if (whole_at(points, "seeds") > 1) text_format(seeds, sizeof seeds, " in %lld seeds", whole_at(points, "seeds"));
+    if (has(points, "met"))
+        sheet_line(s, "crash points%s: %lld kind(s) met, %lld hit by a crash", seeds, whole_at(points, "met"),
+                   whole_at(points, "hit"));
+    if (has(points, "mapping"))
+        sheet_line(s, "no kill could fall between two writes to a mapped file (mmap), such as %s",
+                   text_at(points, "mapping"));
+    if (has(points, "shared"))
+        sheet_line(s, "no kill could fall between two calls on files, because of files=shared; use files=private");
 }
 
 static void write_tracebacks(struct sheet *s, const json_t *tracebacks) {
@@ -331,6 +345,7 @@ void write_check(struct sheet *s, const json_t *r) {
     write_remarks(s, r, "warnings");
     write_remarks(s, r, "notes");
     if (violated) write_faults_and_next(s, r);
+    if (!violated) write_crash_points(s, json_object_get(json_object_get(r, "workload"), "crash_points"));
     sheet_gap(s);
     write_verdicts(s, r, ROWS_USED);
     write_texts(s, r, HELD);

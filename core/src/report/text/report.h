@@ -31,7 +31,8 @@ report_writer write_options;                                                    
 /* Appends what a writer makes of a report to a text. A newline comes before each line but the text's first. */
 void report_append(report_writer *write, const struct json_t *report, struct buffer *out);
 
-report_writer write_idle; /* each fault that never happened, with its reason */
+report_writer write_crash_points; /* of points_summary, or of nothing */
+report_writer write_idle;         /* each fault that never happened, with its reason */
 /* The reasons of the caveats, except for these kinds, which the report shows in another place. */
 void write_caveats(struct sheet *s, const struct json_t *outcome, const char *elsewhere);
 void write_remarks(struct sheet *s, const struct json_t *r,

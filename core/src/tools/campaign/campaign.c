@@ -19,6 +19,7 @@
 #include "cluster/program.h"
 #include "cluster/server_logs.h"
 #include "fault/idle.h"
+#include "guest/process/points_met.h"
 #include "guest/server/server.h"
 #include "tools/campaign/arguments.h"
 #include "tools/campaign/causes.h"
@@ -80,6 +81,7 @@ struct campaign {
     json_t *directives; /* their sum: fault/idle.h */
     json_t *limits;     /* of the first seed that has met any and is not ok */
     uint64_t limits_seed;
+    json_t *points;  /* the tally of crash points; may be NULL */
     json_t *caveats; /* by kind: that of the first seed that has one, with its "seed" and the number of "seeds" */
     json_t *groups, *causes; /* of causes.h; their list, once the campaign has ended */
     json_t *running;         /* of programs, by seed: {"seed", "now", "slow"} */
@@ -362,6 +364,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
     c->differed += r->differed;
     idle_add_run(c->directives, r->directives, row->seed, "");
     if (r->verdict != RUN_OK) enter_limits(c, row->seed, r->limits);
+    points_add(&c->points, r->points);
     enter_caveats(c, row->seed, r->caveats);
     enter_causes(c, row->seed, r);
     reached_wire(&c->asked.reach, r->received);
@@ -595,6 +598,7 @@ void campaign_free(struct campaign *c) {
     json_decref(c->running);
     json_decref(c->causes);
     json_decref(c->limits);
+    json_decref(c->points);
     result_free(&c->first_run);
     free(c->failures);
     os_release(c->rows, c->row_count * sizeof *c->rows);
@@ -643,6 +647,7 @@ const char *campaign_part(struct campaign *c) {
     put_int(root, "differed", c->differed);
     json_object_set(root, "directives", c->directives);
     json_object_set(root, "limits", c->limits);
+    json_object_set(root, "points", c->points);
     json_object_set(root, "caveats", c->caveats);
     json_object_set(root, "groups", c->groups);
     put_int(root, "limits_seed", c->limits_seed);
@@ -709,6 +714,7 @@ static bool add_part(struct campaign *c, json_t *root) {
     enter_limits(c, (uint64_t)whole_at(root, "limits_seed"), json_object_get(root, "limits"));
     json_object_foreach(json_object_get(root, "caveats"), kind, one)
         enter_caveat(c, (uint64_t)whole_at(one, "seed"), whole_at(one, "seeds"), one);
+    points_add(&c->points, json_object_get(root, "points"));
     causes_add(c->groups, json_object_get(root, "groups"));
     impure_add(protocol_impure(c->own), json_object_get(root, "impure"));
     reached_add(&c->asked.reach, json_object_get(root, "unreached"));
@@ -797,6 +803,7 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     json_object_set_new(root, "time_scales", timing_scales(&c->asked.timing));
     warn_of_timeouts(c, has(root, "stuck"), root);
     json_object_set(root, "limits", c->limits);
+    json_object_set_new(root, "crash_points", points_summary(c->points));
     directives_report(idle_rows(c->directives), root, "warnings");
     put_int(root, "events", events);
     put_int(root, "events_least", events_least);

@@ -14,6 +14,7 @@
 #include "cluster/rpc.h"
 #include "cluster/server_logs.h"
 #include "guest/process/limits_met.h"
+#include "guest/process/points_met.h"
 #include "protocol/shard_bugs.h"
 #include "tools/run/divergence.h"
 #include "tools/run/run.h"
@@ -28,9 +29,10 @@ void result_free(struct run_result *r) {
     verdicts_free(&r->verdicts);
     json_decref(r->directives);
     json_decref(r->limits);
+    json_decref(r->points);
     json_decref(r->caveats);
     json_decref(r->incidents);
-    r->directives = r->limits = r->incidents = r->caveats = NULL;
+    r->directives = r->limits = r->points = r->incidents = r->caveats = NULL;
 }
 
 void result_copy(struct run_result *to, const struct run_result *from) {
@@ -38,6 +40,7 @@ void result_copy(struct run_result *to, const struct run_result *from) {
     *to = *from;
     json_incref(to->directives);
     json_incref(to->limits);
+    json_incref(to->points);
     json_incref(to->caveats);
     json_incref(to->incidents);
     verdicts_copy(&to->verdicts, &from->verdicts);
@@ -197,6 +200,7 @@ void runner_end(struct runner *r) {
     s->faults = counts.faults;
     fault_kinds_look(r);
     if (counts.limits) s->limits = limits_lines(counts.limits);
+    s->points = points_tally(counts.points);
     if (r->spec.whole_plan || protocol_server(c->config.protocol)) s->directives = directives_value(c);
     if (protocol_server(c->config.protocol)) s->incidents = server_incidents_value(c);
     s->caveats = cluster_seed_caveats(c);

@@ -31,6 +31,7 @@ struct run_result {
     bool differed;                   /* its second run differed, and that is only a warning */
     json_t *directives;              /* of a user's plan (cluster/json/directives.h); else NULL */
     json_t *limits;                  /* the lines of guest/process/limits_met.h, or NULL */
+    json_t *points;                  /* the tally of guest/process/points_met.h, or NULL */
     json_t *caveats;                 /* of cluster_seed_caveats */
     json_t *incidents;               /* of servers (cluster/server_logs.h); else NULL */
     bool late;                       /* the caller's code took more time than it had */
