@@ -7,6 +7,7 @@ from itertools import pairwise
 
 import pytest
 import quorate as q
+from lua_support import run_lua
 from program_support import LONG, PROGRAMS, program, run, virtual
 from quorate._runs.campaigns import campaign_spec, run_file
 from quorate.cli import main
@@ -238,7 +239,7 @@ NAMES = {
     "letters": "''.join(random.choices('abcdefghijklmnopqrstuvwxyz', k=8))",
     "uuid": "'-'.join(os.urandom(size).hex() for size in (4, 2, 2, 2, 6))",
     "digest": "os.urandom(32).hex()",
-    "timestamp": "'%x.tmp' % time.time_ns()",
+    "timestamp": "'%x.tmp' % (17 * 10**17 + turn * 20_001_237)",
 }
 
 
@@ -349,3 +350,15 @@ while True:
         server, [{"at": 1, "for": 0.1, "do": "crash", "on": "unsynced", "disk": disk}], time_limit=3
     )
     assert f"It had crashed {says}" in str(result)
+
+
+def test_lua_has_the_counts():
+    done = run_lua("""
+        local q = require "quorate"
+        local server = assert(q.server { command = "while sleep 0.1; do echo > {folder}/f; done",
+            ready = "true", test = "sleep 3" })
+        local options = { nemesis = "kill", nemesis_interval = 0.5, time_limit = 3, recovery = 0 }
+        local result = assert(q.campaign { server, seeds = 2, nodes = 1, jobs = 1, options = options })
+        print(result.crash_points.met, result)
+    """)
+    assert done.stdout[0] == "2" and "crash points in 2 seeds: 2 kinds met, 2 hit" in done.stdout, done
