@@ -9,8 +9,8 @@
  *   #fields 0000002b
  *
  * A name is printed up to its first zero byte. If a qrt_exact has only `check`, that returns the inventory. The
- * kinds p, q and i are always needed; o, u, r and d if qrt_reply_purpose is not 0; w and v if it has
- * QRT_SAVE_COMPARED; c and b likewise, but in `check`. */
+ * kinds p, q and i are always needed; o, u, r, d, l and f if qrt_reply_purpose is not 0; w and v if it has
+ * QRT_SAVE_COMPARED; c and b likewise, but in `check`; k and n likewise, while qrt_reply_time_left lasts. */
 #pragma once
 
 #include "base/bytes.h"

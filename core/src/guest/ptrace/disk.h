@@ -7,7 +7,7 @@
  *   disk_writes.c   writes and syncs
  *   openings.c      when an open file ends
  *   page_faults.c   whether a mapping may have been touched
- *   crash_points.c  the calls after which a fault may come
+ *   crash_points.c  the calls at which a fault may come
  *   procfs.c        what /proc and sysinfo say of the machine
  *
  * We answer most calls ourselves, in one stop. The kernel opens, reads, writes and maps the files. It also keeps descriptors
@@ -74,6 +74,7 @@ int64_t call_go_to(const struct file_call *c, const struct place *at);
 int disk_socket_path(struct tracer *p, struct thread *t, const char *path, bool binds, char real[DISK_PATH_MAX]);
 
 /* disk_names.c */
+int64_t second_place(struct file_call *c, struct place *out);
 file_handler on_open, on_execute, on_other_path, on_mkdir, on_mknod, on_symlink, on_link, on_unlink, on_rename,
     on_chmod, on_chown, on_utime, on_set_attribute;
 /* disk_status.c */
@@ -88,6 +89,9 @@ bool file_is_mapped(const struct tracer *p, struct inode *file);
 /* Of its process. /proc shows no descriptors or memory under the id of a thread that has ended. */
 bool thread_is_first_alive(const struct tracer *p, size_t i);
 /* crash_points.c */
+void crash_point_note_exchange(struct tracer *p, struct thread *t); /* at each stopped call */
+bool crash_point_before(const struct file_call *c,
+                        file_handler *handler); /* true: the call is put off to the next step */
 void crash_point_of_change(const struct file_call *c, file_handler *handler); /* which has succeeded */
 void crash_point_of_sync(const struct tracer *p, const struct inode *synced); /* NULL: the whole disk */
 /* procfs.c */

@@ -211,6 +211,10 @@ static void on_reply(void *sim, uint16_t id, struct bytes line) {
     if (*complaint) servers_fail(s, c, strchr(complaint, ' ') + 1, false); /* without the node's name */
 }
 
+bool sim_servers_have_begun(const struct sim *s) {
+    return s->servers->begun;
+}
+
 void sim_servers_note_point(struct sim *s, uint16_t node, const char *point) {
     text_fit(servers_computer(s, node)->crash_point, COMPUTER_LINE_MAX, "%s", point);
 }
@@ -283,6 +287,8 @@ void sim_servers_note_jump(struct sim *s, uint16_t node) {
 
 void sim_servers_ended(struct sim *s, uint16_t node) {
     struct computer *c = *place_of(s, node);
+    /* A power cut may harm any file, so its point would name the wrong one. */
+    if (*c->crash_point && is_powerless(s, node)) sim_servers_note_point(s, node, "in a power cut");
     tcp_advance(c->tcp, s->now);
     computer_stop(c);
     transmit(s, c);
