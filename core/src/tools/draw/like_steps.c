@@ -2,11 +2,13 @@
 #include "tools/draw/like_steps.h"
 
 #include "fault/verbs.h"
+#include "tools/draw/released.h"
 
 #define STEPS_EVERY 4 /* seeds, from the first */
 
 bool like_steps_given(const struct draw_request *request) {
-    return request->plan && request->plan->count && request->plan->directives->in_model && request->protocol->user;
+    return request->plan && request->plan->count && request->plan->directives->in_model &&
+           release_has(request, PART_LIKE_STEPS);
 }
 
 bool like_steps_chosen(const struct draw_request *request, uint64_t seed) {

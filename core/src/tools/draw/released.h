@@ -17,6 +17,7 @@ enum draw_part {
     PART_MESSAGE_STORMS,
     PART_GENERAL,     /* of a class: scenes, and faults that are adapted to it */
     PART_WHOLE_MODEL, /* of a class: any node may crash, and scenes have more sizes and groups */
+    PART_LIKE_STEPS,  /* of a class: see like_steps.h */
 };
 
 bool release_has(const struct draw_request *request, enum draw_part part);
