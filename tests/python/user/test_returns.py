@@ -292,7 +292,12 @@ def calls_all(nodes):
     Register().all(nodes[1].asked)
 
 
-@pytest.mark.parametrize("function", [calls_add, calls_update, calls_all])
+def calls_in_a_comprehension(nodes):
+    register = Register()
+    [register.add(node.asked) for node in nodes.values()]
+
+
+@pytest.mark.parametrize("function", [calls_add, calls_update, calls_all, calls_in_a_comprehension])
 def test_the_name_of_a_method_makes_no_violation(function):
     assert in_a_run("invariants", function) == in_a_run("eventually", function) == "ok"
 

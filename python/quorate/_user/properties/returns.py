@@ -302,6 +302,9 @@ def _may_object(function: Any, kind: type, seen: set[int], is_answer: _ResultTes
                 return True
             case ast.Attribute(attr=name) if inspect.isfunction(getattr(kind, name, None)):
                 named.append(getattr(kind, name))
-            case ast.Name(name) if not isinstance(outer.get(name), type | int | float | str | None):
+            case ast.Name(name) if isinstance(helper := outer.get(name), type):
+                owners = () if issubclass(helper, Node) else helper.__mro__
+                named += [one for owner in owners for one in vars(owner).values() if inspect.isfunction(one)]
+            case ast.Name(name) if not isinstance(outer.get(name), int | float | str | None):
                 named.append(outer[name])
     return any(_may_object(unwrapped(one), kind, seen, is_answer) for one in named)
