@@ -1,5 +1,7 @@
 --- Protocols of your own: a Lua table, of which every node of a cluster runs an instance.
 --- docs/reference/own-protocols.md has the handlers, the actions, the limits, and what a handler may not do.
+--- Calls of the real clock and of math.random are noticed only in the first 100,000 instructions of a step, and not
+--- while a debugger has set its hook.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local fields = require "quorate.fields"

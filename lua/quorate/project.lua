@@ -1,4 +1,6 @@
 --- Where a file of your own finds its modules, how it is loaded, and the hash of its code.
+--- The root of a file is the directory from which it was required, or else its own. A file that a replay loads must run
+--- to its `return`, and what it prints goes to standard output.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local system = require "quorate.system"

@@ -1,4 +1,6 @@
 --- Reads from the syntax of a user's function what it means if it returns nothing (docs/reference/specification.md).
+--- The core infers the meaning from other answers in two cases: a goal that returns neither `true` nor a comparison,
+--- and an invariant that can return true and has no bare `return`, because its loop may have found nothing.
 local syntax = require "quorate.syntax"
 
 local returns = {}

@@ -1,5 +1,7 @@
 --- The settings of your code in a run file: the booleans, numbers and strings that it reaches through fields and
 --- upvalues, as in { ["protocol.eager"] = "true", ["protocol.on_propose&LIMITS.n"] = "3" }.
+--- A replay sets the saved values, and restores the previous ones afterwards. In the script that ran the campaign, it
+--- does so only if a first replay differs.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local state = require "quorate.state"

@@ -1,6 +1,9 @@
 /* Handlers of a user's protocol that call the real clock or a global random generator. A binding observes such calls,
  * which makes a handler several times slower. So this file samples the steps that it watches, keeps the first call of
- * each kind, and words it. All clusters of one class share the struct, so threads may use it at once. */
+ * each kind, and words it. All clusters of one class share the struct, so threads may use it at once.
+ *
+ * Results name such a call, but Python gets no warning: the call may be harmless, as when a handler measures its own
+ * speed. */
 #pragma once
 
 #include <jansson.h>

@@ -1,4 +1,7 @@
-/* See specified.h. */
+/* See specified.h.
+ *
+ * A `steps` is unknown if a node cannot be copied, or if it fails even for an unchanged node. A step that only
+ * reorders a dict skips the functions that are false for two equal states. */
 #include "cluster/specified.h"
 
 #include <stdlib.h>

@@ -2,7 +2,10 @@
  * requests reach it, and what its answers mean.
  *
  * No table of sessions keeps such a protocol from executing a write twice. So its clients send a write again only
- * after a refusal (client_config.once), and their links duplicate nothing (faults_single_requests). */
+ * after a refusal (client_config.once), and their links duplicate nothing (faults_single_requests).
+ *
+ * A write or cas that times out has an unknown outcome, even if one attempt was answered with a failure. With the
+ * checker `consensus`, its value counts as a proposal. */
 #pragma once
 
 #include "components/machine/command.h"

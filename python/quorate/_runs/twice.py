@@ -2,6 +2,9 @@
 
 The runs differ if the script depends on the order of a set, on ``id()``, ``hash()``, the time of day, or on
 ``random`` itself. The first event that differs is reported.
+
+Both processes take the caller's settings, except those that they compute differently on import. Both get the
+values that a notebook's cells have computed, so randomness in these is not found.
 """
 
 from __future__ import annotations

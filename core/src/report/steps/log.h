@@ -1,5 +1,9 @@
 /* Records the steps of a user's simulated nodes, in the words of list.h.
  *
+ * A replay records from its start, and another cluster from its `hold`, if it has record="all". Recording calls no
+ * __repr__ or metamethod of the user's. The replay of a stuck seed also shows each node's fields, waiting requests and
+ * timers.
+ *
  * Invariants
  *  1. A log has every call of a handler whose input is an event in [from, until), except the first start of a node.
  *  2. It only reads, so the run has the same trace without it.

@@ -1,5 +1,8 @@
 /* A campaign: many seeds on all cores, each a run of its own (run.h). What it reports does not depend on the number of
- * jobs: rows are in seed order, and the campaign's hash is over all trace hashes in that order. */
+ * jobs: rows are in seed order, and the campaign's hash is over all trace hashes in that order.
+ *
+ * A campaign that `seconds` ends after n seeds has the hash of one with n seeds. fail_fast ends it at the first
+ * failing seed, whatever the number of jobs. */
 #pragma once
 
 #include "tools/run/run.h"

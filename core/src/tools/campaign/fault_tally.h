@@ -1,5 +1,7 @@
 /* In how many runs of a campaign each kind of fault took effect. The tally does not depend on the order in which runs
- * and parts are added. */
+ * and parts are added.
+ *
+ * Only faults before the liveness test count. A postponed message counts as delayed and as reordered. */
 #pragma once
 
 #include <jansson.h>

@@ -6,7 +6,12 @@
  *
  * What is drawn must fit the options that the campaign was given. The unit of time grows or shrinks with given times
  * (unit_wanted), clients use the given machine, crashes respect the given disk, and a configuration that the cluster
- * would refuse is drawn again (spec_draw). None of this changes a seed that fits anyway. */
+ * would refuse is drawn again (spec_draw). None of this changes a seed that fits anyway.
+ *
+ * Half of the seeds have a plain configuration. The others have a slow disk, so that more is unsynced in a crash, or
+ * small batches, so that logs differ for longer. Plans combine motifs that have broken protocols before, such as a
+ * leader that dies right after its election. In some runs of a log, a member must catch up over links with only
+ * twice the bandwidth of the load. */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,5 +1,8 @@
 /* Fits a generated plan to the fields `never_fail` and `drift` of the fault model, so that no generator needs to know
- * them. Targets that are chosen when a fault fires are left to the runtime, which also asks model_spares. */
+ * them. Targets that are chosen when a fault fires are left to the runtime, which also asks model_spares.
+ *
+ * A stated drift applies even with "skew": false, but not to a user's plan. Under `synchrony`, a reordered message
+ * or a copy is less than 1 ms late. */
 #pragma once
 
 #include "fault/plan.h"

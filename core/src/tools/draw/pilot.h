@@ -3,6 +3,8 @@
  * The first pilot has the usual scale. A longer timer adds a pilot at its own scale, which may show more timers, and
  * measures how many events that scale costs. A pilot has requests, a partition and restarts, and checks nothing.
  *
+ * If pilots get answers only at a longer scale, no seed uses the usual one, which would leave nothing to check.
+ *
  * 1. The scales depend only on the protocol and the request, so all parts of a campaign find the same ones.
  * 2. A timer keeps the duration that it had in the first pilot that set it. Otherwise a timer with exponential backoff
  *    would grow with each pilot.

@@ -1,4 +1,7 @@
-/* Seeds whose plan is a row of scenes (runtime/sim/scenes/scenes.h). */
+/* Seeds whose plan is a row of scenes (runtime/sim/scenes/scenes.h).
+ *
+ * Some bugs need storms, so some seeds have no scenes. Violations occur both early and late in a run, so shorter
+ * runs would not find bugs sooner. A register gets several reads in a row, because a write would hide a wrong value. */
 #pragma once
 
 #include "tools/run/spec.h"

@@ -1,5 +1,7 @@
 /* The situations that a run has been in, for a campaign that learns (learn.h). A situation is a hash, and means the same
- * in every run: it has no ids of nodes, no terms and no times. */
+ * in every run: it has no ids of nodes, no terms and no times.
+ *
+ * It is a kind of step, such as a vote that makes a leader, or a combination of roles. */
 #pragma once
 
 #include "cluster/cluster.h"

@@ -1,4 +1,7 @@
-/* Storms: seeds with a light load, in which a few aimed faults repeat all the time, at messages and at nodes. */
+/* Storms: seeds with a light load, in which a few aimed faults repeat all the time, at messages and at nodes.
+ *
+ * A storm of a custom protocol lasts 3 or 6 s. Its message storms find bugs such as a lease that counts from the
+ * reply, a ballot that is reused after a restart, and an acceptor that does not raise its promise when it accepts. */
 #pragma once
 
 #include "tools/run/spec.h"

@@ -1,6 +1,11 @@
 /* Fits generated runs to the timers of a custom protocol. A run is generated for timeouts of RUN_TIME_SCALE_NS. Its
  * seed then samples one of the protocol's time scales (pilot.h), and all generated times are multiplied to fit it.
  *
+ * Faults, think times, timeouts, a generated detector's intervals, and a named workload's time_limit, rate and
+ * request_timeout follow the seed's scale. A given time_limit allows only scales up to a tenth of it. Faults go on for
+ * about 30 times the scale. With a user's plan, timers are measured only for an `eventually` or `leads_to` without
+ * `settle`. A given `settle` keeps `recovery` from growing.
+ *
  * 1. A time that the user gave never changes. Nor does a delay of a protocol that needs synchrony.
  * 2. Links become slower only by a fault of the plan, so they are fast again when liveness is checked.
  * 3. The recovery has one scale in all seeds, because a slow protocol recovers slowly from short faults too.

@@ -1,6 +1,10 @@
 /* Bounds that grow. A stage is one combination of requests, timeouts and crashes, up to the limits of the spec. Stages
  * take turns by a fixed schedule, which counts work and not time. All share one search, with its table of reactions.
- * A turn walks from the first state again, with a larger allowance, so only one stage has states in memory. */
+ * A turn walks from the first state again, with a larger allowance, so only one stage has states in memory.
+ *
+ * A timer that leaves a custom node unchanged does not count as a timeout, if links are "any" and there is no
+ * synchrony or bound on duplicates. `inputs` applies only if it is given. The result counts the states of the
+ * largest completed stage, and a counterexample is shortest only within its stage. */
 #pragma once
 
 #include "tools/explore/findings.h"

@@ -1,4 +1,6 @@
-/* One result for the passes of a search of a user's protocol (wanted.h). */
+/* One result for the passes of a search of a user's protocol (wanted.h).
+ *
+ * `within` is that of the largest pass, and `cut` has the bounds that any pass has reached. */
 #pragma once
 
 #include "protocol/specification.h"

@@ -6,7 +6,10 @@
  *
  * The same graph (fair.h) serves the other goals. No fair run passes a state again and again in which an `eventually` is
  * false. None waits for ever for the second function of a `leads_to`, or for what the checkers say is owed. No state is
- * a deadlock. */
+ * a deadlock.
+ *
+ * One timeout beyond the bound is tried, because it may close a cycle. If its handler does something unsupported,
+ * the run counts as cut off there. In a built-in protocol, the number of copies of a message is ignored. */
 #pragma once
 
 #include "tools/explore/search.h"

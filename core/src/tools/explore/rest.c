@@ -20,7 +20,8 @@ bool rest_violates(struct system *s, const uint32_t *state, size_t count) {
 }
 
 /* Whether messages may cause each other for ever. A delivery can happen again and again only if other such deliveries
- * send its message, and bring its node back to its place. This removes all others, round by round. */
+ * send its message, and bring its node back to its place. This removes all others, round by round.
+ * It sees only the reactions of single nodes, so it may take a finite exchange for an endless one. */
 static bool messages_may_go_on(const struct nodes *n) {
     struct words left = {0};
     for (uint32_t i = 0; i < n->reaction_count; i++)

@@ -2,7 +2,10 @@
  *
  * A state is at rest if a run may end there although it is fair: no timer is set, no write is under way, and no message
  * has to arrive. A message need not arrive if links may lose it, or if its sender or its receiver is down. Clients need
- * not propose, and nodes need not restart. */
+ * not propose, and nodes need not restart.
+ *
+ * Such a property is unknown if a bound cuts off a run that still owes it, or if replicas agree and differ in turn
+ * for ever. */
 #pragma once
 
 #include "tools/explore/search.h"

@@ -14,7 +14,10 @@
  * So a protocol's code runs on the calling thread only. Every change happens in the order of the frontier, and the
  * result is the same for any number of threads.
  *
- * For this, system_actions and reduce_take must write to no memory that a frozen copy shares with its original. */
+ * For this, system_actions and reduce_take must write to no memory that a frozen copy shares with its original.
+ *
+ * The memory that is counted is that of the tables and the frontier, with an estimate for a node's state. The
+ * result's `memory` is its peak, and `kept` is without the frontier. */
 #pragma once
 
 #include "tools/explore/reduce/reduce.h"

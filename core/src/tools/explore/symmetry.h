@@ -9,7 +9,10 @@
  * fails that test, `broken` is set, and the search begins again without symmetry.
  *
  * A user's protocol is trusted even less. What it tells the checkers is tested in every step, its own properties judge
- * all images of a state, and a failed test is an error (symmetric.h). */
+ * all images of a state, and a failed test is an error (symmetric.h).
+ *
+ * If a protocol never inspects a proposed value, the values are alike too, and a node receives its proposals in only
+ * one order. */
 #pragma once
 
 #include "tools/explore/nodes.h"

@@ -17,6 +17,10 @@
  *   - With nodes_retry, a client makes its proposal again after a refusal or a failure. It asks every running honest
  *     node before it asks one of them again. `retries` has a byte for each proposal to track this.
  *
+ * With links "any", a built-in node crashes and restarts in one step, because no property could observe the time
+ * between. With recovers_from_peers, the fault model bounds the nodes that are down or recovering at a time, though not
+ * below one.
+ *
  * Invariants, which system_actions asserts of each state
  *  1. The i-th place is a place of node i. The account exists.
  *  2. No bound is exceeded.

@@ -1,4 +1,7 @@
-/* Repeats the simulation of a user's protocol, to learn what is too costly to record at every step. */
+/* Repeats the simulation of a user's protocol, to learn what is too costly to record at every step.
+ *
+ * What handlers print is discarded. There is no second run if nodes have changed a shared variable, a handler has
+ * raised an error, or the cluster lacks record="all". */
 #pragma once
 
 #include "cluster/cluster.h"

@@ -2,6 +2,10 @@
  *
  *   heal --> stop the load --> drain --> take the tolerated nodes down --> probe
  *
+ * After the healing, a user's `eventually` and `leads_to` get twice `settle`, and a pending `leads_to` runs on to its
+ * deadline. An `eventually` that missed its deadline before the test stays violated. A longer `settle` also extends the
+ * deadlines of convergence, broadcasts and a named workload's recovery.
+ *
  * 1. The backlog is what the load has left unanswered at the nodes. While it shrinks, the run is not stuck. If it
  *    still shrinks after DRAIN_PATIENCES, the test ends with a caveat.
  * 2. Some node must serve a probe.

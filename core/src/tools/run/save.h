@@ -1,4 +1,6 @@
-/* Saves failing runs as files. Each is written when it is found, so an interrupted campaign keeps them. */
+/* Saves failing runs as files. Each is written when it is found, so an interrupted campaign keeps them.
+ *
+ * No .old copy is made of a file that differs only in the version, "shrunk" or its hashes, unless its "hash" is "0". */
 #pragma once
 
 #include "base/memory.h"

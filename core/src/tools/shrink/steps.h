@@ -1,7 +1,11 @@
 /* Shrinks a failing run of a custom protocol to a few steps (schedule.h), by delta debugging.
  *
  *   RECORD --> REPEAT: the same steps, held --> EDIT, in rounds --> CONFIRM: the run file --> OVER
- *                 '--> OVER, if they do not fail */
+ *                 '--> OVER, if they do not fail
+ *
+ * Values become a, b, c. If more than 40 steps remain, the faults are shrunk, and steps are tried again. A failure
+ * that needs a detector, a client's retry or a long value has no steps. A replay follows a renamed timer or kind of
+ * message. */
 #pragma once
 
 #include "tools/run/run.h"

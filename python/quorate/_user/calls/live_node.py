@@ -2,6 +2,9 @@
 
 The cluster's process packs the class once (parcel.py). Each interpreter that it starts, at first and after
 every crash, opens that parcel and becomes the node (`main`).
+
+Handlers have the same limits as in the simulator, and print to the output of the cluster's process. If a node
+cannot load the code, the cluster's constructor fails with the reason.
 """
 
 from __future__ import annotations

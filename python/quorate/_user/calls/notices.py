@@ -1,4 +1,8 @@
-"""Prints the core's notices of exceptions that have crashed nodes."""
+"""Prints the core's notices of exceptions that have crashed nodes.
+
+An exception that a live node raises between two calls is printed by a later call. A cluster and its forks
+print at most 100. Lua also prints one that the call returns, because a script may ignore that result.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,10 @@
 """Tells the core what a user's function has returned, and what its source says about None.
 
 The core decides what that means (docs/reference/specification.md).
+
+Without a source, a function that reports only failures still holds by None, and a lambda's None is a result
+like any other. An invariant without the literal True holds by None, with a warning: that may be an early
+`return`. An invariant may call a method only for its error; a stored callback counts as an object.
 """
 
 from __future__ import annotations

@@ -2,6 +2,10 @@
 
 A claim is one function of `KINDS`. The core decides when to call it, and what its answers mean
 (docs/guides/specification.md).
+
+An unnamed lambda or pair replaces no declared function: a number is appended to its default name if that is
+in use. Nodes of more than 1 KB are compared before and after only some calls; a campaign compares them
+throughout every 32nd run, and at the start of the others. A `steps` that is an iterator is not checked.
 """
 
 from __future__ import annotations

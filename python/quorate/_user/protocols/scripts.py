@@ -1,4 +1,8 @@
-"""The callbacks through which C runs a protocol that a user wrote as a class derived from Node."""
+"""The callbacks through which C runs a protocol that a user wrote as a class derived from Node.
+
+A method on_read, on_write or on_cas is a handler only if it has the expected number of parameters, or one
+called `ticket`. A node's list `peers` takes 8 bytes for each peer (16 in Lua).
+"""
 
 from __future__ import annotations
 

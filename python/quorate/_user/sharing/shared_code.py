@@ -1,4 +1,7 @@
-"""Walks a user's code, and finds the variables that it reaches without a node. They hold the constants."""
+"""Walks a user's code, and finds the variables that it reaches without a node. They hold the constants.
+
+Loggers of logging, loguru and structlog do not count as shared state.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Where a user's code is, and how it is loaded: by an import root and a module's name, as pytest does it."""
+"""Where a user's code is, and how it is loaded: by an import root and a module's name, as pytest does it.
+
+The root of an imported class is the entry of sys.path from which its module came. That of `pkg.module:Class`
+is the current directory, or else where the package is installed. That of a file is the first directory
+upwards without __init__.py, unless the file's imports need another.
+"""
 
 from __future__ import annotations
 

@@ -1,5 +1,9 @@
 """The plain variables of a user's modules and classes. A process that imports these has other values, so
-workers and run files (saved_settings.py) receive them."""
+workers and run files (saved_settings.py) receive them.
+
+A variable to which the code under test assigns is no setting, in any module. A worker refuses the work if the
+user has replaced a function.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Checks a recorded source against the loaded function: its file may have changed at any time."""
+"""Checks a recorded source against the loaded function: its file may have changed at any time.
+
+An edit between the import and the recording is noticed in a function, but not in a constant.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Loads a script for its classes, although it may have no ``__main__`` guard. It then runs whole."""
+"""Loads a script for its classes, although it may have no ``__main__`` guard. It then runs whole.
+
+The script gets no arguments, and prints to standard error. A failed assertion or an exit ends only the
+script, as does any exception after its first simulation; later definitions are then missing. If it deletes or
+overwrites the run file, or deletes a *.run.json beside it, that file is put back.
+"""
 
 from __future__ import annotations
 

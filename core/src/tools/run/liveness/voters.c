@@ -1,6 +1,9 @@
 /* The voters that the nodes of a custom protocol report, and the quorums that the liveness test leaves them.
  *
- * While members change, nodes report different voters. The test cannot tell which are in force, so it respects all. */
+ * While members change, nodes report different voters. The test cannot tell which are in force, so it respects all.
+ *
+ * If the voters change during the test, the nodes that their quorum needs come back. If crashed nodes stay down, the
+ * run is not stuck, and has the caveat assumption-broken. */
 #include "protocol/shared/models.h"
 #include "tools/run/liveness/parts.h"
 
