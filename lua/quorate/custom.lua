@@ -2,6 +2,9 @@
 ---
 --- A written value is omitted if the code of restore() does not reach it, or only resets it. The core also compares
 --- a loose hash of each value across a restart.
+---
+--- Tables are compared by their contents, so it does not show which of several empty tables a field holds. If restore()
+--- uses a table through a second name, a forgotten key may show only after a restart, or never.
 local aliases = require "quorate.aliases"
 local inventory = require "quorate.inventory"
 local small_hashes = require "quorate.values".small_hashes

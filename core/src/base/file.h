@@ -19,5 +19,7 @@ bool file_write(int fd, const void *data, uint64_t size);
 bool file_write_at(int fd, const void *data, uint64_t size, uint64_t offset);
 /* Saves a file for the user; false with errno. It first writes a temporary file, where that is allowed: a lack of room
  * shows there, and after a kill one of the two files is whole. A file that exists is then overwritten, so it keeps its
- * identity. It does not sync. */
+ * identity. It does not sync. Symbolic links are followed, and a read-only file is refused. A temporary file that
+ * replaces a torn file is readable only by its owner. Two saves take turns by an advisory lock; after 2 s, or on a file
+ * system without locks, a save goes ahead without it. */
 bool file_export(const char *path, const void *data, size_t size);

@@ -1,4 +1,7 @@
-/* Mistakes of a user's own state machine that leave no event in the trace. */
+/* Mistakes of a user's own state machine that leave no event in the trace.
+ *
+ * States are compared without the order of sets and the identity of objects. With cycles, long chains of references or
+ * Lua's metatables, two similar objects that are swapped may go unnoticed. */
 #pragma once
 
 #include "cluster/cluster.h"

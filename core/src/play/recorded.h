@@ -1,4 +1,7 @@
-/* A run's options and its call log, as the setup and the touches (touch.h) of the page. */
+/* A run's options and its call log, as the setup and the touches (touch.h) of the page.
+ *
+ * The calls that a cell has made at one instant are one step. If calls cannot express a replay's generated faults, its
+ * script begins with q.replay. */
 #pragma once
 
 #include <jansson.h>

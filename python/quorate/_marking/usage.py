@@ -1,4 +1,8 @@
-"""What a process and its descendants have used."""
+"""What a process and its descendants have used.
+
+Without /proc, a submission counts as asleep if it has used no CPU since the last list, and is not runnable.
+On Windows, one that is stopped inside a long C call gets no source line in its message.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,11 @@
 
 A written value is omitted if the code of restore() does not reach it, or only resets it. The core also
 compares a loose hash of each value across a restart.
+
+It does not count if the machine never reads it, or if queries fill it. A `functools.cache` whose results
+commands change counts, unless restore() uses it. At a stop or a start, large values are hashed for at most a
+second, if the snapshot has at most 4 MiB. After a crash they are compared only if they were hashed in time
+before it.
 """
 
 from __future__ import annotations

@@ -7,6 +7,9 @@ A constant without data is ``["constant", name, ...]``. Any other is ``["like", 
 today's constant only if that has the same value.
 
 Reading calls only what `Code.may_call` allows, and finds names only in `LIBRARY` and among the constants.
+
+A closure loses the name that `functools.wraps` gave it. An array cannot be saved if it holds Python objects,
+or shares memory with another.
 """
 
 from __future__ import annotations

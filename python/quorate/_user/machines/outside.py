@@ -1,6 +1,9 @@
 """Data that no snapshot has: commands may write it through a handle or a file, and the machine reads it back.
 
 What is only written, such as a log, or only read, such as a table of rates, is no such data.
+
+A database counts as only read if each SQL statement of the commands is a literal SELECT, or each `connect`
+has mode=ro. Only open handles and calls of `open`, `connect` and pathlib are seen.
 """
 
 from __future__ import annotations

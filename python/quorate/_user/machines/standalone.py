@@ -7,6 +7,9 @@ code has; "memos": the values that a query has changed, in which right nodes dif
 that are omitted with a file; and "defaults" with "code": see defaults.py.
 
 `save` and `load` end with the inventory for the core (docs/reference/c-api.md), which words all warnings.
+
+Each assignment to a field is noticed, and each change of a small value. Other writes that leave a value equal
+are missed.
 """
 
 from __future__ import annotations

@@ -2,6 +2,8 @@
 
 Which objects are identical does not count. That may differ between right nodes, as when one has restarted and
 its cache is empty. Where it matters, the values come to differ.
+
+Neither do an object's class, a `cached_property` and the empty entries of a `defaultdict`.
 """
 
 from __future__ import annotations

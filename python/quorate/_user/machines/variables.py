@@ -4,6 +4,9 @@ Only a live node saves them, because it has its process to itself. Loading first
 original object, so that all references to it stay valid. A second reading then finds that object, as it finds
 any constant with the saved value (graph.py). Last, the object gets back the keys that are no data: those that
 newer code has added, and the process's own settings.
+
+A setting is known only if commands use literal keys. Keys of the objects inside a variable are not told
+apart.
 """
 
 from __future__ import annotations

@@ -10,6 +10,9 @@ Every value that a node or a state machine holds is one of four things.
 4. Anything else, such as a generator or a file, cannot be state: `NotStateError`.
 
 `Shared` of shared_code.py finds the constants, and then says which of the four a value is.
+
+A subclass of a named tuple has an identity, unless it sets ``__slots__ = ()``. Copies share a class that a
+handler defines; a fork refuses it if one of its variables is a list, dict or set.
 """
 
 from __future__ import annotations
