@@ -1,4 +1,6 @@
-/* See services.h. */
+/* See services.h.
+ *
+ * A service ignores the field in_reply_to of a request. */
 #include "client/rpc/services.h"
 
 #include <string.h>

@@ -5,7 +5,10 @@
  *
  * Invariants
  *  1. No cursor is ahead of its counter.
- *  2. A new cursor lags exactly if no sync has reported the last error. */
+ *  2. A new cursor lags exactly if no sync has reported the last error.
+ *
+ * An unreported error survives a kill, but not a power cut. A descriptor has no cursor if it is of a directory or a host's
+ * file, if it was opened under an inotify watch, or if TMPDIR is on NFS or FUSE or has no hard links. */
 #include "base/check.h"
 #include "guest/disk/inode.h"
 

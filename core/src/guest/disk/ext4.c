@@ -6,7 +6,10 @@
  *            | durable        | a sync waits | running  |
  *
  * An inode knows the last entry that has changed it. A sync of a file commits the transaction with that entry, and so all
- * earlier changes of other files too. The kernel also commits by itself, so a power cut keeps any prefix of the entries. */
+ * earlier changes of other files too. The kernel also commits by itself, so a power cut keeps any prefix of the entries.
+ *
+ * Our timestamps are exact; on Linux, an fsync of an overwrite in the same tick as the previous write may commit nothing.
+ * A punched hole and a write into a hole count as overwrites, so a cut keeps or loses them regardless of the journal. */
 #include "guest/disk/inode.h"
 
 uint64_t ext4_new_entry(struct node_disk *d) {

@@ -9,7 +9,9 @@
  * Invariants
  *  1. The shadow has the contents as the undo log knows them, and zeros from the file's size on.
  *  2. A block that was always zeros takes no memory, and holes are not read.
- *  3. Whether a comparison is skipped depends on the host, so a skipped one has the same effect as any other. */
+ *  3. Whether a comparison is skipped depends on the host, so a skipped one has the same effect as any other.
+ *
+ * A store that changes no byte is not noticed, so it does not save a block that a failed sync has dropped. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

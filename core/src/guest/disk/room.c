@@ -5,7 +5,11 @@
  *  1. A file's `space` is the size of its allocated blocks, and the disk's `used` is the sum over its files.
  *  2. A block that is not allocated has only zeros, or an append or a store that we have not yet noticed.
  *
- * Without config.counts_blocks no block is ever allocated, and contents.c estimates the space. */
+ * Without config.counts_blocks no block is ever allocated, and contents.c estimates the space.
+ *
+ * Unlike on ext4, directories and extent trees take no blocks, and a store of zeros leaves a mapped hole a hole. With
+ * large folios, Linux allocates several blocks at once, and about 1 % of the tested sequences end a write at another
+ * block. */
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>

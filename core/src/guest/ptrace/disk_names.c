@@ -1,4 +1,7 @@
-/* Calls that open files, or change names and attributes. */
+/* Calls that open files, or change names and attributes.
+ *
+ * The arguments of a node's own script pass through the stack, so thousands may fail with E2BIG. In /proc, a binary that
+ * the node has written has a number as its name. */
 #include "guest/ptrace/disk.h"
 
 #ifdef PROGRAM_TRACING

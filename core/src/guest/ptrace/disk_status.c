@@ -1,4 +1,6 @@
-/* Calls that ask about files and folders. */
+/* Calls that ask about files and folders.
+ *
+ * Unlike on ext4, st_blocks counts holes, statx has no creation time, and a store to a mapping changes no timestamp. */
 #include "guest/ptrace/disk.h"
 
 #ifdef PROGRAM_TRACING

@@ -1,5 +1,8 @@
 /* Writes to a node's files, and syncs. A sync takes virtual time. It saves what was written before it began, and only
- * when it ends. It ends only at the start of a step, so a fault can come between it and all that was sent before. */
+ * when it ends. It ends only at the start of a step, so a fault can come between it and all that was sent before.
+ *
+ * We do not see sync_file_range, so it reports no I/O error. copy_file_range from a file of the host may fail with EXDEV,
+ * and one that copies nothing still extends its target to the offset. */
 #include "guest/ptrace/disk.h"
 
 #ifdef PROGRAM_TRACING

@@ -1,6 +1,8 @@
 /* The ids of processes and threads follow the seed. The program sees invented ids, and we translate them in arguments,
  * results, signals and paths. They are above all real ids, so an id that we do not know passes as it is. A namespace would be
- * simpler, but containers refuse one. */
+ * simpler, but containers refuse one.
+ *
+ * Lists of threads and some files in /proc show the real ids. */
 #include "guest/ptrace/tracer.h"
 
 #ifdef PROGRAM_TRACING

@@ -1,6 +1,8 @@
 /* System V shared memory, semaphores and queues belong to one start of one node. The kernel makes each object without a
  * key. We keep the keys, invent the ids, and remove the objects when the program stops. A call that changes our list is
- * attempted at once, so that no other thread comes between. */
+ * attempted at once, so that no other thread comes between.
+ *
+ * IPC_INFO fails, and IPC_STAT has real times and process ids. The objects stay if Quorate is killed. */
 #include "guest/ptrace/tracer.h"
 
 #ifdef PROGRAM_TRACING

@@ -1,5 +1,7 @@
 /* What /proc and sysinfo say of the machine and of the program's processes. The real figures differ from run to run, so
- * these are those of an idle machine, with the node's own clock and chance. The formats are in proc(5). */
+ * these are those of an idle machine, with the node's own clock and chance. The formats are in proc(5).
+ *
+ * Each process seems to have started at time 0 and to lead its own group. A file changes only when it is opened again. */
 #include "base/text.h"
 #include "guest/ptrace/disk.h"
 

@@ -1,5 +1,7 @@
 /* Signals. The kernel sends and delivers them as always. But a thread that waits is stopped, so we must notice that a
- * signal is pending for it, and let it go on. */
+ * signal is pending for it, and let it go on.
+ *
+ * The targets of F_SETOWN, and of a directory of /proc as a pidfd, are not checked. */
 #include "guest/ptrace/tracer.h"
 
 #ifdef PROGRAM_TRACING

@@ -1,5 +1,7 @@
 /* Finds the last failed assertion in the output of pytest, unittest, go test or node --test, and notices if all
- * their tests were skipped. */
+ * their tests were skipped.
+ *
+ * With go test, that is the failed test's last message, even one from t.Log. */
 #pragma once
 
 #include <stdbool.h>

@@ -1,5 +1,7 @@
 /* As much of rtnetlink(7) as lists a node's interfaces and their addresses. We answer each request at once, through the
- * far end of a bridge. Its TCP socket stays unused. */
+ * far end of a bridge. Its TCP socket stays unused.
+ *
+ * It shows no routes, and changes no configuration. */
 #include "guest/ptrace/sockets/sockets.h"
 
 #ifdef PROGRAM_TRACING

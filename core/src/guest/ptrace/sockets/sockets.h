@@ -12,7 +12,23 @@
  *   tables.c       /proc/net
  *   local.c        Unix sockets, whose names belong to the node
  *
- * Invariant: the kernel makes only Unix sockets for the program, and gets no address that the program has chosen. */
+ * Invariant: the kernel makes only Unix sockets for the program, and gets no address that the program has chosen.
+ *
+ * Smaller differences from Linux, with TCP:
+ *  - There is no RACK, so Linux retransmits sooner if fewer than three segments follow a lost one.
+ *  - A blocking sendfile sends at most 64 KiB. MSG_PEEK ignores MSG_WAITALL. A read with MSG_TRUNC copies the data.
+ *  - MSG_FASTOPEN, SO_ZEROCOPY, connect with AF_UNSPEC, listen after shutdown, and sendmsg with an address (EISCONN) fail.
+ *  - A process needs two free descriptors to create one socket.
+ *  - Data that arrives after SHUT_RD is dropped. After a send, edge-triggered epoll may report an extra EPOLLOUT.
+ *  - A process has about 170 unread segments at a time. MSG_PEEK sees no later ones, and a reset loses those.
+ *  - With SO_LINGER of 0 s and one direction closed, a shutdown of the other direction resets the connection.
+ *  - A bound socket is no longer bound after a blocking connect has failed. SO_PEERCRED gives the caller's own user.
+ * With UDP:
+ *  - connect takes any address. SO_RCVBUF and MSG_MORE change nothing. recvmmsg waits only for its first datagram.
+ *  - There is no error queue, so poll reports a refused datagram as POLLIN, not POLLERR.
+ *  - sendfile, splice, preadv2 and pwritev2 do not work.
+ * With Unix sockets:
+ *  - sendmsg takes no address. accept gives a bound peer's path on the real host, which differs between runs. */
 #pragma once
 
 #include "guest/ptrace/tracer.h"

@@ -1,5 +1,8 @@
 /* The files of /proc/net, from which ss, lsof and netstat list a node's sockets. They find the process of a socket by its
- * inode, so that is the one of the near end. The format is in proc_net(5). */
+ * inode, so that is the one of the near end. The format is in proc_net(5).
+ *
+ * The owner is always Quorate's user, and the queues leave out bytes that only wait for the process to read them. tcp6,
+ * udp6 and unix have only a header, and the other files are empty. ss warns that it cannot use netlink. */
 #include "guest/ptrace/sockets/sockets.h"
 
 #ifdef PROGRAM_TRACING
