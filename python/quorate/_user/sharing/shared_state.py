@@ -7,8 +7,6 @@ something. A constant, a counter for debugging, or a cache of a pure function ma
 
 A variable goes unnoticed if it first changes after `_STEPS_FOLLOWED` steps, and has its first value again at
 the end.
-
-The variables of a class that the code finds only through ``__subclasses__()`` go unnoticed too.
 """
 
 from __future__ import annotations
