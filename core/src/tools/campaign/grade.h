@@ -20,8 +20,9 @@
  * does the seed at which all failed calls together, such as endless loops, have taken that time.
  *
  * A seed that stops early counts for a property of the run's end, such as broadcast-validity, only if that already
- * holds or the nodes have nothing left to do. If no seed has done work, progress and the scenarios earn nothing
- * either. Handlers may sleep or block for ten times their limit of CPU time. */
+ * holds or the nodes have nothing left to do. If no seed has done work, the scenarios earn nothing. Neither does
+ * progress then, if a checker's events were discounted because the nodes acted alone; nodes that answer and never
+ * decide keep it. Handlers may sleep or block for ten times their limit of CPU time. */
 #pragma once
 
 #include <jansson.h>
