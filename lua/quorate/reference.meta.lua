@@ -80,13 +80,13 @@
 ---@field tracebacks string[]
 ---@field apply fun(self, plan: quorate.Plan|string|table): true?, string?, string? starts a plan; its times count from now
 ---@field run fun(self, time: quorate.Seconds): true?, string?, string?
----@field run_until fun(self, condition: any, timeout: quorate.Seconds?, named: { every: quorate.Seconds? }?): true?, string?, string? the condition is a function or a string: "leader", "leader != 3", "commit >= 10", "applied >= 10", "term >= 4", "events >= 1000", "idle" (the load is done), "replicated" (all replicas are up), "violated" (a property is; "violated >= 2": two are). A function is called with the cluster every 0.01 s, or `every`
+---@field run_until fun(self, condition: any, timeout: quorate.Seconds?, named: { every: quorate.Seconds? }?): true?, string?, string? the condition is a function or a string: "leader", "leader != 3", "commit >= 10", "applied >= 10", "term >= 4", "events >= 1000", "idle" (the load is done), "replicated" (all replicas are up), "violated" (a property is violated; "violated >= 2": at least two). A function is called with the cluster every 0.01 s, or `every`
 ---@field step fun(self, count: integer?): integer runs `count` events of a simulation (default: 1), and returns how many ran
 ---@field between fun(self, each: function?, slice: number?) calls `each` repeatedly while another call waits, after at most `slice` seconds (0.004; 0: only look for results)
 ---@field wait_leader fun(self, named: { timeout: quorate.Seconds?, other_than: quorate.Node? }?): integer?, string?, string? the leader's id
 ---@field propose fun(self, value: string, named: { node: quorate.Node?, timeout: quorate.Seconds? }?): quorate.Committed?, string?, string? at `node`, or at the leader as soon as there is one
 ---@field propose_later fun(self, value: string, named: { node: quorate.Node? }?): quorate.Pending?, string?, string?
----@field propose_many fun(self, values: string[], named: { node: quorate.Node?, timeout: quorate.Seconds? }?): quorate.Committed[]?, string?, string? in order. After an error, a fourth result has those that were committed, by their place in `values`
+---@field propose_many fun(self, values: string[], named: { node: quorate.Node?, timeout: quorate.Seconds? }?): quorate.Committed[]?, string?, string? in order. After an error, a fourth result has the committed proposals, by their index in `values`
 ---@field elect fun(self, at: quorate.Node?, named: { timeout: quorate.Seconds? }?): quorate.Elected?, string?, string? for protocols with elections
 ---@field elect_later fun(self, at: quorate.Node?): quorate.Pending?, string?, string?
 ---@field transaction_later fun(self, work: table, named: { refuse: integer[]?, read_only: integer[]?, coordinator: quorate.Node? }?): quorate.Pending?, string?, string?
@@ -113,7 +113,7 @@
 ---@field node fun(self, node: quorate.Node): quorate.NodeStatus with the protocol's own fields
 ---@field tell fun(self, first: integer?): table[] the events from number `first` on in words, to follow a run: `number`, `time`, `node`, `kind`, `says`, `all` (every field of a message), `message` ("#10000000005"), and others that `quorate.h` lists
 ---@field under_way fun(self): table[] the messages of a simulated cluster that are in flight: `message`, `from`, `to`, `sent`, `arrives`, `says`, `all`
----@field value fun(self, node: quorate.Node, key: any?): string?, string?, string? of the node's own state machine; or its decision for instance `key`
+---@field value fun(self, node: quorate.Node, key: any?): string?, string?, string? the value in the node's own state machine; or its decision for instance `key`
 ---@field log fun(self, node: quorate.Node, first: integer?, last: integer?): table[]?, string?, string? index, term, committed, kind, says, operation, key, value
 ---@field state fun(self, node: quorate.Node): any a copy of `self.state` of a custom protocol
 ---@field fork fun(self): quorate.Cluster a copy of a simulation
@@ -133,31 +133,31 @@
 ---@field append fun(self, key: string|table, value: string, named: { timeout: quorate.Seconds?, token: integer? }?): integer?, string?, string? the new length
 ---@field cas fun(self, key: string|table, expected: string?, value: string, named: { timeout: quorate.Seconds?, token: integer? }?): boolean?, string?, string? after false, the second result is the value found. Expected `nil`: the key is absent. A register has the key ""
 ---@field scan fun(self, start: string|table?, finish: string?, limit: integer?, named: { read: any?, timeout: quorate.Seconds?, prefix: string?, start: string|table?, limit: integer? }?): string[][]?, string?, string? keys and values from `start` to before `finish`. `scan { prefix = "a/" }` finds only keys with that prefix
----@field wait fun(self, key: string|table?, since: integer?, named: { timeout: quorate.Seconds?, prefix: string?, since: integer? }?): string|false?, string?, string? and the next `since`: waits until the key changes after that index; false: it is absent. `timeout` has no limit by default. `wait { prefix = "a/", since = index }` watches all keys with that prefix, and returns false and the next `since`
+---@field wait fun(self, key: string|table?, since: integer?, named: { timeout: quorate.Seconds?, prefix: string?, since: integer? }?): string|false?, string?, string? and the next `since`: waits until the key changes after the index `since`; false: the key is absent. `timeout` has no limit by default. `wait { prefix = "a/", since = index }` watches all keys with that prefix, and returns false and the next `since`
 ---@field start_wait fun(self, key: string|table?, since: integer?, named: { timeout: quorate.Seconds?, prefix: string?, since: integer? }?): quorate.Pending?, string?, string?
 ---@field lock fun(self, name: string, named: { ttl: quorate.Seconds?, timeout: quorate.Seconds? }?): quorate.Lock?, string?, string? waits for a lock that expires. Writes with its `token` fail with "fenced" once it has ended
 ---@field start_lock fun(self, name: string, named: { ttl: quorate.Seconds?, timeout: quorate.Seconds? }?): quorate.Pending?, string?, string?
 ---@field locks fun(self, named: { timeout: quorate.Seconds? }?): table[]?, string?, string? the held locks by name, each with `name`, `owner`, `token`, `ttl` and `waiters`
----@field read fun(self, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? of a register or counter
+---@field read fun(self, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? the value of a register or counter
 ---@field write fun(self, value: string, named: { timeout: quorate.Seconds? }?): true?, string?, string? sets a register
 ---@field add fun(self, delta: integer?, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the counter's new value
 ---@field acquire fun(self, lock: string|quorate.Lock, owner: string?, named: { timeout: quorate.Seconds? }?): integer|false?, string?, string? the fencing token; after false, the second result is the current owner. The default owner is `client.owner`
----@field release fun(self, lock: string|quorate.Lock, owner: string?, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? false: it is free or has another owner
+---@field release fun(self, lock: string|quorate.Lock, owner: string?, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? false: the lock is free or has another owner
 ---@field get_many fun(self, keys: table, named: { timeout: quorate.Seconds? }?): table?, string?, string? the values of several keys at one moment; false for an absent key
----@field transact fun(self, work: function, named: { timeout: quorate.Seconds? }?): any what `work(t)` returns, or true. `t.a` reads and `t.a = "1"` writes a key, all in one transaction; after a conflict `work` runs again. After an error or `return nil, "why"` nothing is written. `nil` followed by a boolean commits, and returns true and that boolean. `t` cannot list keys, and is valid only until `work` returns
+---@field transact fun(self, work: function, named: { timeout: quorate.Seconds? }?): any what `work(t)` returns, or true. `t.a` reads and `t.a = "1"` writes a key, all in one transaction; after a conflict `work` runs again. After an error or `return nil, "why"` nothing is written. If `work` returns `nil` and a boolean, the transaction commits, and the call returns true and that boolean. `t` cannot list keys, and is valid only until `work` returns
 ---@field call fun(self, command: string, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? the answer of a custom state machine
 ---@field start fun(self, operation: string, key: string|table?, value: string?, expected: string?, named: { read: any?, token: integer? }?): quorate.Pending?, string?, string? any of these operations by name, without waiting
 ---@field start_call fun(self, command: string, named: { read: any? }?): quorate.Pending?, string?, string?
----@field close fun(self) frees its place for a later client, as `<close>` and the collector do
+---@field close fun(self) frees the client's place for a later client, as `<close>` and the garbage collector do
 
 ---@class quorate.Lock
 ---@field name string
 ---@field token integer
 ---@field left number
 ---@field held boolean
----@field keep fun(self, renewed: boolean?): quorate.Lock its client renews it from now on; with false, no longer
+---@field keep fun(self, renewed: boolean?): quorate.Lock the client renews the lock from now on; `keep(false)` stops the renewals
 ---@field renew fun(self, named: { timeout: quorate.Seconds? }?): true?, string?, string? begins the ttl again
----@field release fun(self, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? false: it had ended
+---@field release fun(self, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? false: the lock had already ended
 
 ---@class quorate.Pending
 ---@field done boolean
@@ -190,7 +190,7 @@
 ---@field lines fun(self, start: integer?, stop: integer?): function iterates over numbers and lines
 ---@field svg fun(self, around: integer?, last: integer?): string?, string?, string? a space-time diagram: what led to event `around`, or all from there to `last`
 ---@field html fun(self, around: integer?, events: integer?, beside: quorate.Trace?, play: boolean?): string?, string?, string? the view, compared with the trace `beside`; `play`: with the simulator in it
----@field picture fun(self, named: { around: integer?, between: quorate.Seconds[]?, wide: boolean? }?): string?, string?, string? the same between two times, `{ "10ms", "40ms" }`, or for a slide
+---@field picture fun(self, named: { around: integer?, between: quorate.Seconds[]?, wide: boolean? }?): string?, string?, string? a space-time diagram between two times, `{ "10ms", "40ms" }`, or for a slide
 ---@field save fun(self, path: string, named: { beside: quorate.Trace?, between: quorate.Seconds[]?, wide: boolean?, play: boolean? }?): true?, string?, string? a diagram if the name ends in .svg, otherwise the view
 ---@field ballots fun(self): table[] of consensus: instance, ballot, round, node, value, quorum, time (`nil`: not chosen), group
 ---@field agreement fun(self): table[] when the nodes' logs were the same: time, same
@@ -202,7 +202,7 @@
 ---@field edn fun(self): string for Jepsen's tools
 ---@field to_json fun(self): string
 ---@field plot fun(self, path: string?, named: { between: quorate.Seconds[]? }?): true|string?, string?, string? saves the plot as SVG; without a path, returns its text
----@field faults fun(self): table[] those of its nemesis
+---@field faults fun(self): table[] the faults that the history's nemesis injected
 ---@field save fun(self, path: string): true?, string?, string? EDN if the name ends in .edn, otherwise JSON
 
 ---@class quorate.Ring
