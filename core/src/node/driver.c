@@ -90,7 +90,8 @@ static void tell(struct host *h, const struct effect *e, struct bytes data) {
 }
 
 static void raise_as(struct host *h, qrt_status why, const char *text) {
-    /* A traceback has paths and line numbers, and a program's last words may depend on real time. */
+    /* A traceback has paths and line numbers, and a program's last words may depend on real time. Before revision 4,
+     * the hash covers the traceback, and so in Lua it depends on the line numbers of node.lua. */
     bool repeats =
         !protocol_is_program(h->config.protocol) && !revision_has(h->config.revision, BEHAVIOUR_UNHASHED_ERRORS);
     host_emit(h, 0, QRT_KIND_RAISE, 0, 0, 0, 0, 0, repeats ? hash_bytes(text, strlen(text), 0) : 0);
