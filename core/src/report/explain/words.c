@@ -42,7 +42,8 @@ static void say_vote(const qrt_event *e, char *out, size_t size) {
         text_format(out, size, "votes for %s in " TERM_WORD " %" PRIu64, name_of(e->peer, peer), e->term);
 }
 
-/* The value in quotes. False: it is not known, and `out` has the beginning of its hash. */
+/* The value in quotes, after the beginning of its hash if it has more than QUOTED_MAX bytes. False: it is not known,
+ * as when a decided value was never proposed, and `out` has only the beginning of its hash. */
 static bool name_value(const json_t *values, uint64_t hash, char out[EXPLAIN_VALUE_MAX]) {
     struct buffer shown = {0};
     text_format(out, EXPLAIN_VALUE_MAX, "%016" PRIx64, hash);
