@@ -7,6 +7,8 @@
  *                        A commit then saves its size and its blocks          ext4.rst, delalloc
  *   a replaced file      is written at once, so it needs only that commit     ext4.rst, auto_da_alloc
  *
+ * A descriptor that was sent with SCM_RIGHTS, and not yet received, counts as closed.
+ *
  * A sector gets one undo in each period, and a store to a mapping has the time of the comparison before it. */
 #include "guest/disk/inode.h"
 

@@ -84,6 +84,7 @@ static void count_use_of_name(struct point_entry *shape, struct point_entry *nam
     shape->latest = name->key;
 }
 
+/* A constant name also counts as generated at its first use, if generated names in its directory have its shape. */
 static bool is_generated_name(struct points_met *all, uint64_t shape_key, uint64_t letters, bool used) {
     point_entry_at(all, shape_key); /* so that the second look moves nothing */
     struct point_entry *name = point_entry_at(all, hash_fold(shape_key, letters));
