@@ -1,6 +1,7 @@
 /* A thread that polls, yields or naps without end would take a stop for each microsecond. But an event loop at work polls in the
  * same way, once a turn, and must not be slowed down. So the price of a poll begins at a microsecond and doubles slowly.
- * It falls again while the thread blocks. */
+ * It falls again while the thread blocks. So 10,000 turns of an event loop in a row take under 0.2 s, but after 20,000 turns
+ * each takes at least 1 ms. */
 #include "guest/ptrace/tracer.h"
 
 #ifdef PROGRAM_TRACING
