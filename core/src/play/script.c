@@ -487,6 +487,7 @@ static void write_healing(const struct exporter *w) {
     if (claims && claims_of_progress(claims)) rest += claims->settle;
     json_t *time = duration_value(rest);
     buffer_printf(w->out, "\n");
+    if (w->cluster->endless) write_line(w, "stop_load()");
     write_line(w, "heal()");
     write_line(w, "resume(\"all\")");
     if (p->model->crash_recovers) write_line(w, "restart(\"all\")");
