@@ -423,6 +423,13 @@ static void on_step(void *cluster, const struct step_seen *seen) {
     pass_time(c, seen->now);
 }
 
+static bool on_time(void *cluster) {
+    struct cluster *c = cluster;
+    bool timed = c->specified->begun && c->specified->heard.timed & ~c->specified->ended;
+    if (timed) specified_judge_timed(c);
+    return timed;
+}
+
 /* ---- lifecycle ---- */
 
 void specified_attach(struct cluster *c, const struct cluster *from) {
@@ -439,6 +446,7 @@ void specified_attach(struct cluster *c, const struct cluster *from) {
     s->before = mem_zero(2u * s->count, sizeof *s->before);
     s->shown = s->before + s->count;
     c->config.watch_step = on_step;
+    c->config.watch_time = on_time;
     c->config.watcher = c;
 }
 

@@ -15,8 +15,8 @@
  *     change for the claims that hold if nothing changes.
  *  8. A claim of steps is unknown if a node cannot be copied, or if the claim tells a node from its copy.
  *  9. A claim of states that has read a clock is timed: its answer may change without a step. So it is also judged after
- *     the inputs and faults that call no handler, before a user's fault, and whenever the verdicts are asked for. It
- *     misses a deadline only if it is seen to be false after it. */
+ *     the inputs and faults that call no handler, before a user's fault, whenever the verdicts are asked for, and
+ *     while only time passes (show_quiet_time in sim.c). It misses a deadline only if it is seen to be false after it. */
 #pragma once
 
 #include <jansson.h>

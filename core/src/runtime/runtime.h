@@ -60,6 +60,7 @@ struct runtime_config {
     /* NULL: protocol and machine are built-in ones, or may be called anywhere; outlives the runtime. */
     const struct launch *launch;
     void (*watch_step)(void *watcher, const struct step_seen *seen); /* NULL: nothing watches */
+    bool (*watch_time)(void *watcher); /* with watch_step: only time has passed. False: it does not care */
     void *watcher;
     struct step_hook *step_hook; /* simulated; may be NULL */
     struct raised_log *raised;   /* NULL: no user drives the cluster; outlives the runtime */

@@ -44,7 +44,7 @@ def checked(kind, seconds, **given):
 
 def test_a_step_that_changes_no_field_shows_an_overlap():
     assert checked(Lease, 2, invariants=[one_lease]).ok
-    assert checked(Early, 2, invariants=[one_lease])["one-lease"].time == pytest.approx(0.6)
+    assert checked(Early, 2, invariants=[one_lease])["one-lease"].time == pytest.approx(0.6, abs=1e-5)
 
 
 def test_a_check_sees_the_time_that_passed_without_a_step():
@@ -56,9 +56,35 @@ def test_a_check_sees_the_time_that_passed_without_a_step():
         c.run(0.2)
         assert (c.check().verdict, fork.check().verdict) == ("violated", "ok")
         c.run(1)
-        assert c.check()["one-lease"].time == pytest.approx(0.7)
         fork.run(0.3)
-        assert fork.check()["one-lease"].time == pytest.approx(0.8)
+        assert c.check()["one-lease"].time == fork.check()["one-lease"].time == pytest.approx(0.6)
+
+
+def test_an_overlap_that_begins_and_ends_without_a_step():
+    assert checked(Idle, 2, invariants=[one_lease])["one-lease"].time == pytest.approx(0.6)
+
+
+class Holder(q.Node):
+    """It holds a lease for 10 s at a time, and gives it up `late` seconds after that."""
+
+    judged_by, late = "", 0
+
+    def on_start(self):
+        self.on_timer("release")
+
+    def on_timer(self, name):
+        self.until = self.now + 10
+        self.set_timer("release", 10 + self.late)
+
+
+@pytest.mark.parametrize("drift", [0, 137, -50_000])
+@pytest.mark.parametrize(("late", "verdict"), [(0, "ok"), (0.0001, "violated")])
+def test_the_moment_before_a_step_is_checked(late, verdict, drift):
+    kind = type("Holder", (Holder,), {"late": late})
+    with q.Cluster(kind, nodes=1, invariants=[lambda nodes: nodes[1].now < nodes[1].until]) as c:
+        c.skew(1, drift=drift)
+        c.run(605)
+        assert c.check().verdict == verdict
 
 
 def test_an_invariant_may_begin_to_read_the_clock_late():

@@ -15,6 +15,11 @@
 #include "runtime/sim/scenes/scenes.h"
 #include "runtime/sim/servers.h"
 
+#define QUIET_LEAST_NS 1000000
+#define QUIET_EVERY_NS 100000000
+#define QUIET_LOOKS 100
+#define QUIET_MARGIN_NS 1000 /* a clock is rounded, and must not yet show the deadline of the next timer */
+
 uint32_t queued_event_new(struct sim *s) {
     uint32_t event_id = s->queued_event_count++;
     CHECK(event_id < HEAP_SLOT_MAX);
@@ -200,15 +205,27 @@ static bool ticket_ended(void *runtime, uint64_t ticket) {
 
 static const struct witness witness = {sim_look, events, clients_idle, ticket_ended};
 
+/* Shows the watcher some of the times at which nothing happens, and the moment just before `until`. */
+__attribute__((noinline)) static void show_quiet_time(struct sim *s, int64_t until) {
+    const int64_t from = s->now, last = until - QUIET_MARGIN_NS;
+    if (until - from < QUIET_LEAST_NS) return;
+    int64_t every = (until - from) / QUIET_LOOKS;
+    if (every < QUIET_EVERY_NS) every = QUIET_EVERY_NS;
+    do s->now = last - s->now > every ? s->now + every : last;
+    while (s->config.watch_time(s->config.watcher) && s->now < last);
+    s->now = from;
+}
+
 qrt_status sim_run(struct sim *s, int64_t until, const struct condition *condition, int64_t slice_ns) {
     int64_t deadline = 0; /* a short run never reads the clock */
     bool conditional = condition && condition->kind != CONDITION_NONE;
     if (conditional && condition_holds(condition, &witness, s)) return QRT_OK;
-    bool steps_are_slow = protocol_is_program(s->config.protocol);
+    bool steps_are_slow = protocol_is_program(s->config.protocol), watched = s->config.watch_step;
     s->until = until;
     const uint64_t *taken = memory_budget_counter();
     for (uint32_t n = 1; s->heap.count && s->heap.keys[0].time <= until; n++) {
         if (memory_budget_spent(s->config.budget, taken)) return QRT_ENOMEM;
+        if (__builtin_expect(watched, 0)) show_quiet_time(s, s->heap.keys[0].time);
         sim_step(s);
         if (conditional && condition_holds(condition, &witness, s)) return QRT_OK;
         if (slice_ns && s->repairer && repair_asks(s->repairer)) return QRT_MORE;
@@ -217,6 +234,7 @@ qrt_status sim_run(struct sim *s, int64_t until, const struct condition *conditi
         if (!deadline) deadline = now + slice_ns;
         if (now >= deadline) return QRT_MORE;
     }
+    if (watched && until != INT64_MAX) show_quiet_time(s, until);
     if (until > s->now && until != INT64_MAX) s->now = until;
     return conditional ? QRT_ETIMEOUT : QRT_OK;
 }
