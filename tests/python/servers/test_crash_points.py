@@ -302,6 +302,8 @@ def test_a_name_that_each_seed_generates_once_is_one_kind(tmp_path):
     for jobs in (1, 2):
         found = q.campaign(server, seeds=5, nodes=1, jobs=jobs, nemesis="none", time_limit=1, recovery=0)
         assert (found.crash_points["met"], found.crash_points["hit"]) == (2, 0)
+        assert found.crash_points["missed"].startswith("right ")
+        assert f"0 hit by a crash; none fell {found.crash_points['missed']}" in str(found)
 
 
 def test_the_command_line_counts_all_seeds(tmp_path, monkeypatch, capsys):

@@ -127,11 +127,19 @@ void points_note_crash(struct points_met *all, uint64_t kind, bool shared) {
     all->shared |= shared;
 }
 
-/* ---- tallies: {"seeds", "mapping", "shared", "kinds": by hash {"shape", "hit", "seeds"}} ---- */
+/* ---- tallies: {"seeds", "mapping", "shared", "kinds": by hash {"shape", "words", "hit", "seeds"}} ---- */
 
-static void tally_kind(json_t *kinds, const char *kind, const char *shape, bool hit, long long seeds) {
-    hit |= has(json_object_get(kinds, kind), "hit");
-    json_object_set_new(kinds, kind, json_pack("{s:s, s:b, s:I}", "shape", shape, "hit", hit, "seeds", seeds));
+static const char *first_words(const char *a, const char *b) {
+    return !*a || (*b && strcmp(b, a) < 0) ? b : a;
+}
+
+static void tally_kind(json_t *kinds, const char *kind, const char *shape, const char *words, bool hit,
+                       long long seeds) {
+    const json_t *old = json_object_get(kinds, kind);
+    json_object_set_new(kinds, kind,
+                        json_pack("{s:s, s:o, s:b, s:I}", "shape", shape, "words",
+                                  words_value(first_words(words, text_at(old, "words"))), "hit", hit || has(old, "hit"),
+                                  "seeds", seeds));
 }
 
 /* The first names of a shape did not yet count as generated, so each kind is determined again. */
@@ -143,7 +151,7 @@ json_t *points_tally(struct points_met *all) {
         if (!e.words) continue;
         struct point_keys keys = keys_of_point(all, e.words, e.path_at, false);
         json_t *kind = hash_value(keys.kind), *shape = hash_value(keys.shape);
-        tally_kind(kinds, text_of(kind), text_of(shape), e.hit, 1);
+        tally_kind(kinds, text_of(kind), text_of(shape), e.words, e.hit, 1);
         json_decref(kind);
         json_decref(shape);
     }
@@ -159,7 +167,7 @@ void points_add(json_t **sum, const json_t *tally) {
     if (!*sum) *sum = json_pack("{s:{}}", "kinds");
     json_t *kinds = json_object_get(*sum, "kinds");
     json_object_foreach(json_object_get(tally, "kinds"), kind, one)
-        tally_kind(kinds, kind, text_at(one, "shape"), has(one, "hit"),
+        tally_kind(kinds, kind, text_at(one, "shape"), text_at(one, "words"), has(one, "hit"),
                    whole_at(one, "seeds") + whole_at(json_object_get(kinds, kind), "seeds"));
     put_int(*sum, "seeds", whole_at(*sum, "seeds") + whole_at(tally, "seeds"));
     put_bool(*sum, "shared", has(*sum, "shared") || has(tally, "shared"));
@@ -172,7 +180,7 @@ json_t *points_summary(const json_t *tally) {
     json_t *kinds = json_object_get(tally, "kinds"), *one;
     if (!json_object_size(kinds) && !has(tally, "mapping") && !has(tally, "shared")) return NULL;
     json_t *singles = json_object(), *groups = json_object();
-    const char *kind;
+    const char *kind, *missed = "";
     int hit = 0;
     json_object_foreach(kinds, kind, one) {
         const char *shape = text_at(one, "shape");
@@ -185,9 +193,15 @@ json_t *points_summary(const json_t *tally) {
         hit += has(one, "hit") && !has(groups, group);
         put_bool(groups, group, has(one, "hit") || has(groups, group));
     }
+    json_object_foreach(kinds, kind, one) {
+        const json_t *group = json_object_get(groups, kind);
+        if (group ? json_is_false(group) : !has(groups, text_at(one, "shape")))
+            missed = first_words(missed, text_at(one, "words"));
+    }
     json_t *summary =
         json_pack("{s:I, s:i, s:i, s:O?, s:b}", "seeds", whole_at(tally, "seeds"), "met", (int)json_object_size(groups),
                   "hit", hit, "mapping", json_object_get(tally, "mapping"), "shared", has(tally, "shared"));
+    if (*missed) put_text(summary, "missed", missed);
     json_decref(singles);
     json_decref(groups);
     return summary;

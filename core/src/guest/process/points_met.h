@@ -37,5 +37,6 @@ void points_note_crash(struct points_met *all, uint64_t kind, bool shared);
 /* A tally is JSON, and that of several runs does not depend on their order. A run without `all` has none: NULL. */
 json_t *points_tally(struct points_met *all);
 void points_add(json_t **sum, const json_t *tally);
-/* {"seeds", "met", "hit", "mapping": a path or null, "shared"}, or NULL if there is nothing to say. */
+/* {"seeds", "met", "hit", "mapping": a path or null, "shared"}, or NULL if there is nothing to say. Its "missed", if any,
+ * is a point of a kind that was not hit. */
 json_t *points_summary(const json_t *tally);

@@ -157,8 +157,8 @@ void write_crash_points(struct sheet *s, const json_t *points) {
     char seeds[40] = "";
     if (whole_at(points, "seeds") > 1) text_format(seeds, sizeof seeds, " in %lld seeds", whole_at(points, "seeds"));
     if (has(points, "met"))
-        sheet_line(s, "crash points%s: %lld kind(s) met, %lld hit by a crash", seeds, whole_at(points, "met"),
-                   whole_at(points, "hit"));
+        sheet_line(s, "crash points%s: %lld kind(s) met, %lld hit by a crash%s%s", seeds, whole_at(points, "met"),
+                   whole_at(points, "hit"), has(points, "missed") ? "; none fell " : "", text_at(points, "missed"));
     if (has(points, "mapping"))
         sheet_line(s, "no kill could fall between two writes to a mapped file (mmap), such as %s",
                    text_at(points, "mapping"));
