@@ -51,12 +51,26 @@ static bool runs_on(struct live *l, struct node_view *v) {
     return v->up && !v->paused && !atomic_load(&deploy_of(l)->skips.own[SKIPS_HALTED]);
 }
 
+static void ask_writing(struct actor *a, struct order *o) {
+    struct live_node *n = &a->live->nodes[a->id];
+    bool writes = n->host.up && n->host.instances->checkpoint_pending && !n->host.instances->lacks_room;
+    o->status = writes ? QRT_EBUSY : QRT_OK;
+    node_publish(n);
+}
+
+/* Unlike status.saving, also one that nobody has requested. */
+static bool is_writing_snapshot(struct live *l) {
+    return deploy_order(l, &(struct order){.kind = ORDER_CALL, .call = ask_writing}, &(struct error){0}) == QRT_EBUSY;
+}
+
 void saving_at_stop(struct live *l) {
     struct node_view v;
     struct error e = {0};
     if (!l->config.machine->inventory || !deploy_of(l)->verify || !runs_on(l, &v)) return;
     uint64_t last = v.status.last; /* a follower may not know yet that it is committed */
     for (int i = 0; i < COMMIT_POLLS && v.status.applied < last; i++)
+        if (!runs_on(l, &v)) return;
+    while (is_writing_snapshot(l)) /* if it is the first one, new code can no longer replay the whole log */
         if (!runs_on(l, &v)) return;
     if (verify_is_idle(l)) return;
     const char *objection = verify_objection(l);
