@@ -236,7 +236,8 @@ void join_text(struct join_verdict v, char *out, size_t size) {
         break;
     case JOIN_OLD_PEER:
         snprintf(out, size,
-                 "it cannot find out whether the cluster is new, because n%u has an earlier version: start that node "
+                 "it cannot find out whether the cluster is new, because n%u is very slow, or has an earlier version: "
+                 "start that node "
                  "with this version; if the cluster has data, start this node with --lost-data",
                  who);
         break;
