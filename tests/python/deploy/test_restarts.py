@@ -82,6 +82,23 @@ def test_a_new_version_is_not_compared(tmp_path, language):
         assert "restore()" not in nodes.tool("wait") + nodes.said(1)
 
 
+@pytest.mark.parametrize("saved", ["self.n", "[self.n]", "{'n': self.n}"])
+def test_code_without_its_restore_refuses_the_snapshot(tmp_path, saved):
+    """The default restore() would put it into `state`, which this machine never reads."""
+    bare = python("self.n = 0", "self.n += 1", "self.n", "import json, re")
+    code = f"{bare}\n def snapshot(self): return json.dumps({saved})"
+    code += "\n def restore(self, data): self.n = int(re.search(rb'[0-9]+', data)[0])"
+    with Coded(tmp_path, code) as nodes:
+        nodes.call(1, 1)
+        nodes.backup()
+        nodes.kill(1, signal.SIGTERM)
+        nodes.code = bare
+        nodes.start(1)
+        assert eventually(lambda: "put snapshot() and restore() back" in nodes.said(1))
+        nodes.restart(code=code, how=signal.SIGKILL)
+        assert nodes.ask() == "2"
+
+
 @both
 def test_a_new_snapshot_format_after_an_idle_stop_gets_no_warning(tmp_path, language):
     with Coded(tmp_path, seats(language, 1), language) as nodes:
@@ -157,6 +174,28 @@ def test_a_stop_takes_a_snapshot_only_after_a_command(tmp_path, language):
         assert nodes.ask() == "2"
         nodes.restart(code=nodes.code.replace("+= 1", "+= 5").replace("+ 1", "+ 5"))
         assert (nodes.ask(), nodes.warnings()) == ("2", "") and snapshots(nodes) - before
+
+
+SLOW = """import os, time
+class Slow:
+ def __getstate__(self):
+  if os.getpid() != NODE:
+   os.write(2, b'writing')
+   time.sleep(2)
+  return {}
+NODE = os.getpid()"""
+
+
+def test_a_stop_during_the_first_snapshot_takes_another(tmp_path):
+    """Else new code would execute only the last commands again."""
+    code = python("self.n = 0", "self.n += 1; self.slow = Slow()", "self.n", SLOW)
+    with Coded(tmp_path, code, options=["snapshot_threshold = 10"]) as nodes:
+        calls = 0
+        while "writing" not in nodes.said(1):
+            calls = int(nodes.call(1) or nodes.ask())
+        nodes.call(1)
+        nodes.restart(code=code.replace("+= 1", "+= 5"))
+        assert int(nodes.ask()) == calls + 1
 
 
 ORDER = """import os

@@ -401,6 +401,9 @@ class Fields:
                 first = {name: self._first_value(name, before) for name in self._first}
                 self._become(({"state": before["state"]} if "state" in before else {}) | first)
                 self._machine.restore(data)
+                is_unread = "state" not in self._code.shared.words
+                if is_unread and self._machine.state != before.get("state", type(self._machine).state):
+                    raise TypeError("a snapshot() of your own wrote it: put snapshot() and restore() back")
         except Exception as error:
             self._become(before)
             raise ValueError(f"the snapshot is damaged, or is of other code: {error!r}") from error

@@ -455,10 +455,10 @@ class Standalone(Fields):
             self._reset = [f"self.{name}" for name in doubted if by_name[name] != self._note(name)]
         self._written = self._initial.keys() & written
 
-    @without_collector()
     def load(self, data: bytes) -> Any:
         self._guesses = []
-        super().load(data)
+        with without_collector():  # as a decorator, it would be named as the place of an error
+            super().load(data)
         self._arm()
         return inventory(self._losses([]))
 
