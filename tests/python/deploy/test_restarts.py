@@ -4,9 +4,12 @@ import json
 import signal
 
 import pytest
+import quorate as q
 from coded_nodes import Coded, lua, python
 from commands import said_here
 from live_support import eventually
+from quorate._user.machines.graph import Code
+from quorate._user.machines.standalone import Standalone
 
 pytestmark = pytest.mark.slow
 both = pytest.mark.parametrize("language", ["python", "lua"])
@@ -174,6 +177,34 @@ def test_a_stop_takes_a_snapshot_only_after_a_command(tmp_path, language):
         assert nodes.ask() == "2"
         nodes.restart(code=nodes.code.replace("+= 1", "+= 5").replace("+ 1", "+ 5"))
         assert (nodes.ask(), nodes.warnings()) == ("2", "") and snapshots(nodes) - before
+
+
+def test_a_large_table_that_only_seems_constant(tmp_path):
+    """A command changes it through `eval`, and restarts keep that."""
+    top = "TABLE = {str(n): [n] for n in range(1200)}"
+    code = python("self.n = 0", "eval(command, {'t': TABLE})", "TABLE['7']", top)
+    with Coded(tmp_path, code) as nodes:
+        nodes.call("t['7'].append(1)")
+        nodes.backup()
+        nodes.call("t['7'].append(2)")
+        for how in (signal.SIGKILL, signal.SIGTERM):
+            nodes.restart(how=how)
+            assert nodes.ask() == "[7, 1, 2]"
+
+
+def test_a_large_table_gets_its_first_value_back_in_place():
+    table = {str(n): [n] for n in range(1200)}
+    same = table
+
+    class Machine(q.StateMachine):
+        def apply(self, index, command):
+            eval(command, {"t": table})
+
+    machine = Machine()
+    node = Standalone(Code([Machine]), machine, q.StateMachine)
+    machine.apply(1, "t['7'].append(1)")
+    node.undo_variables()
+    assert table is same and table == {str(n): [n] for n in range(1200)}
 
 
 SLOW = """import os, time

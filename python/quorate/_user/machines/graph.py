@@ -154,6 +154,10 @@ class Code:
             return any(getattr(kind, hook, None) is not getattr(object, hook, None) for hook in hooks)
         return _is_listed(kind, MAKERS) or (make is not _NEW and make in _OURS.values())
 
+    def is_plain(self, root: Any) -> bool:
+        """Whether JSON keeps the value."""
+        return _tree(root, self.heed_limit) is not None
+
     def tree(self, root: Any) -> Set[int] | None:
         """The ids of its lists and dicts, if JSON keeps the value and it holds no constant."""
         ids = _tree(root, self.heed_limit)

@@ -15,6 +15,7 @@ are missed.
 from __future__ import annotations
 
 import io
+import marshal
 import sys
 from collections.abc import Callable, Collection, Iterable
 from contextlib import suppress
@@ -96,9 +97,13 @@ class Standalone(Fields):
         self._defaults = Defaults(commands, self._values())
         self._memos: set[str] = set()
         self._queried = self._query_probes()
-        self._first_variables = {name: self._form(one.saved()) for name, one in self._variables.items()}
+        self._tables: dict[str, bytes] = {}  # large plain variables that seem constant, marshalled
+        self._first_variables: dict[str, Form] = {}  # the others
         for name, one in self._variables.items():
-            first = self._first_variables[name]
+            if one.is_large and not one.suspect and code.is_plain(one.original):
+                self._tables[name] = marshal.dumps(one.original)
+                continue
+            first = self._first_variables[name] = self._form(one.saved())
             one.guarded = (
                 first.is_exact and bool(one.objects) and not one.suspect and len(first.data) <= _PROBED
             )
@@ -392,8 +397,12 @@ class Standalone(Fields):
         could give back stays."""
         written = self._written_variables(all_sizes=True)
         for name in self._savable({name: written[name] for name in written if name not in kept})[0]:
-            one, first = written[name], self._first_variables[name]
-            if first.is_exact:
+            one = written[name]
+            if name in self._tables:
+                one.refill([True, self._first_copy(name)])
+                one.assign([True, one.original])
+                one.written = False
+            elif (first := self._first_variables[name]).is_exact:
                 with suppress(ValueError):  # it was a bare object, which has only a name
                     one.refill(self._code.read(first.data, self._machine))
                     one.assign(self._code.read(first.data, self._machine))
@@ -415,11 +424,13 @@ class Standalone(Fields):
         for name in names:
             self._variables[name].assign(saved["="]["+"]["variables"][name])
         for name in saved["="]["+"].get("keys", {}).keys() & names:
-            if self._first_variables[name].is_exact:
+            if name in self._tables or self._first_variables[name].is_exact:
                 self._variables[name].merge(saved["="]["+"]["keys"][name], partial(self._first_copy, name))
         return saved
 
     def _first_copy(self, name: str) -> Any:
+        if name in self._tables:
+            return marshal.loads(self._tables[name])
         return self._code.read(self._first_variables[name].data, self._machine)[1]
 
     def _renamed(self, added: dict[str, Any], saved: dict[str, Any]) -> list[str]:
