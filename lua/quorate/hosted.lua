@@ -34,7 +34,7 @@ end
 
 -- The driver of each node. A hand-in may also run a cluster of its own as it loads.
 local hosted_nodes = setmetatable({}, { __mode = "k" })
-local draw = core.Node.random
+local draw, clock = core.Node.random, core.clock
 
 for name, native in pairs(core.Node) do
    if name:find "^_%l" then
@@ -45,6 +45,13 @@ for name, native in pairs(core.Node) do
          return native(own, ...)
       end
    end
+end
+
+function core.clock(id, wall, own)
+   if not hosted_nodes[own] then
+      return clock(id, wall)
+   end
+   return wall and call "_wall" / 1e9 or call "_now"
 end
 
 function core.Node.random(own, low, high)

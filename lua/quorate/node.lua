@@ -235,11 +235,11 @@ end
 Base.session, Base.sequence = Base._session, Base._sequence
 
 function Base:now()
-   return core.clock(self and self.id, false)
+   return core.clock(self and self.id, false, self)
 end
 
 function Base:wall()
-   return core.clock(self and self.id, true)
+   return core.clock(self and self.id, true, self)
 end
 
 local bare_send = Base.send -- most steps call it, so it looks for a surplus argument itself

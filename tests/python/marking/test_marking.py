@@ -257,7 +257,7 @@ def test_a_path_is_graded_apart_with_any_property(tmp_path):
 
 LUA_COUNTER = """local Counter = { name = "Counter", judged_by = "" }
 function Counter:on_start() self.state = { total = 0 } self:set_timer("t", self:random() + self:random(3)) end
-function Counter:on_timer() self:persist { self:now(), self:hash "x" } end
+function Counter:on_timer() self:persist { self:now(), self:wall(), self:hash "x" } end
 function Counter:on_propose(_, ticket)
    self.state.total = self.state.total + 1
    self:send_all "one more"
