@@ -334,7 +334,7 @@ void sim_free(struct sim *s) {
     plan_free(&s->waiting_plan);
     queued_events_free(s);
     free(s->counts.limits);
-    points_free(s->counts.points);
+    if (s->counts.points) points_free(s->counts.points); /* the page lacks it */
     free(s->nodes);
     free(s->clients);
     free(s->links);
