@@ -58,7 +58,7 @@ static void ask_writing(struct actor *a, struct order *o) {
     node_publish(n);
 }
 
-/* Unlike status.saving, also one that nobody has requested. */
+/* Unlike status.saving, also one that was not requested. */
 static bool is_writing_snapshot(struct live *l) {
     return deploy_order(l, &(struct order){.kind = ORDER_CALL, .call = ask_writing}, &(struct error){0}) == QRT_EBUSY;
 }
