@@ -112,7 +112,8 @@ uint64_t points_classify(struct points_met *all, const struct crash_point *point
 
 void points_meet(struct points_met *all, const struct crash_point *point, uint64_t kind) {
     struct point_entry *e = point_entry_at(all, kind);
-    if (e->words) return;
+    const char *path = point->path;
+    if (e->words || text_skip(&path, "/dev/shm/")) return; /* a file in memory is no part of the disk */
     e->words = mem_string(point->words);
     e->path_at = (size_t)(point->path - point->words);
 }
