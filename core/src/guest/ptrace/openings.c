@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/text.h"
 
 #define ANY_OPENING SIZE_MAX
 

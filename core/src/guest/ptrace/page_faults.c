@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 
 #include "base/hash.h"
+#include "base/text.h"
 
 enum { FIELD_MINOR_FAULTS = 10, FIELD_MAJOR_FAULTS = 12 }; /* of /proc/PID/stat, in which the name is the second */
 
