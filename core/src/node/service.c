@@ -732,7 +732,7 @@ void service_checkpointed(struct host *h, struct instance *in) {
 }
 
 void service_begin(const struct host *h, struct instance *in) {
-    in->token_mask = h->config.protocol->user ? h->config.entropy & MASKED_BITS : 0;
+    in->token_mask = h->config.entropy && h->config.protocol->user ? h->config.entropy & MASKED_BITS : 0;
     in->machine = h->config.machine;
     in->machine_state = in->machine->create(in->machine->context);
     in->sessions = sessions_new(h->config.sessions_limit);
