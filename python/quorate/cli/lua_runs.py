@@ -26,6 +26,8 @@ if TYPE_CHECKING:
 _DIFFERS = 3  # the exit code of a first replay whose hash, its answer, is not that of the file
 
 # Runs a script as the interpreter does, and adds a hint to its error. Its arguments: the script and its own.
+# A script may tell by the depth of the stack that it is the main program. So there is no xpcall: the script
+# takes this chunk's frame, and `explain` the place of the interpreter's message handler in the frame below.
 _MAIN = """
 local given = arg
 arg = table.move(given, 1, #given, 0, { [-1] = given[-1] })
@@ -39,16 +41,19 @@ local function explain(raised)
    end
    local first, rest = tostring(raised):match "([^\\n]*)(.*)"
    local text = debug.traceback(first .. (slips and slips.hint(first) or "") .. rest, 2)
-   return text:match "^(.*)\\n[^\\n]*'xpcall'\\n[^\\n]*\\n[^\\n]*$" or text
+   return (text:gsub("\\n\\t%(...tail calls...%)(\\n[^\\n]*)$", "%1"))
 end
 local script, why = loadfile(arg[0])
-local done, text = false, why
-if script then
-   done, text = xpcall(script, explain, table.unpack(arg))
+if not script then
+   error(setmetatable({}, { __tostring = function() return why end }))
 end
-if not done then
-   error(setmetatable({}, { __tostring = function() return text end }))
-end"""
+for slot = 1, 255 do
+   if type((select(2, debug.getlocal(2, slot)))) == "function" then
+      debug.setlocal(2, slot, explain)
+      break
+   end
+end
+return script(table.unpack(arg))"""
 
 _PROGRAM = """
 local q = require "quorate"

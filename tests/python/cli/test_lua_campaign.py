@@ -102,3 +102,14 @@ def test_ctrl_c_shows_the_results_so_far(tmp_path):
     child = started(tmp_path, "campaign", "loud.lua", "--seeds", "99999")
     os.killpg(child.pid, signal.SIGINT)
     assert "seed" in child.communicate(timeout=60)[0] and child.returncode == 128 + signal.SIGINT
+
+
+def test_a_script_can_tell_that_it_is_the_main_program(tmp_path, capfd):
+    (tmp_path / "main.lua").write_text(
+        'if not pcall(debug.getlocal, 4, 1) and not debug.getinfo(3) then print("main", ...) end\n'
+        'require "quorate".cluster({ "raft" }):now()'
+    )
+    assert main(["run", "main.lua", "a"]) == 4
+    out, err = capfd.readouterr()
+    assert out == "main\ta\n"
+    assert "'now' is a field, not a method" in err and err.endswith("in main chunk\n\t[C]: in ?\n")
