@@ -3,6 +3,8 @@ for Lua."""
 
 from __future__ import annotations
 
+import dataclasses
+import enum
 import warnings
 from collections import Counter
 from functools import partial
@@ -300,6 +302,31 @@ def calls_in_a_comprehension(nodes):
 @pytest.mark.parametrize("function", [calls_add, calls_update, calls_all, calls_in_a_comprehension])
 def test_the_name_of_a_method_makes_no_violation(function):
     assert in_a_run("invariants", function) == in_a_run("eventually", function) == "ok"
+
+
+class Role(enum.Enum):
+    LEADER = 1
+
+
+@dataclasses.dataclass
+class Entry:
+    term: int
+
+    def check(self):
+        assert self.term > 0
+
+
+def names_an_enum(nodes):
+    _ok = all(node.leader is not Role.LEADER for node in nodes.values())
+
+
+def names_a_dataclass(nodes):
+    _ok = all(node.leader != Entry(1) for node in nodes.values())
+
+
+@pytest.mark.parametrize("function", [names_an_enum, names_a_dataclass])
+def test_the_name_of_a_class_hides_no_forgotten_return(function):
+    assert in_a_run("invariants", function) == in_a_run("eventually", function) == "wrong"
 
 
 def test_an_error_keeps_its_beginning():

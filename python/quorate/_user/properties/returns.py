@@ -293,7 +293,7 @@ def _may_object(function: Any, kind: type, seen: set[int], is_answer: _ResultTes
         return id(function) not in seen
     seen.add(id(function))
     outer = _outer(function)
-    named = []
+    named, used = [], {"__init__", *(one.attr for one in ast.walk(tree) if isinstance(one, ast.Attribute))}
     for one in ast.walk(tree):
         match one:
             case ast.Assert() | ast.Raise() | ast.Global() | ast.Nonlocal():
@@ -307,8 +307,8 @@ def _may_object(function: Any, kind: type, seen: set[int], is_answer: _ResultTes
             case ast.Attribute(attr=name) if inspect.isfunction(getattr(kind, name, None)):
                 named.append(getattr(kind, name))
             case ast.Name(name) if isinstance(helper := outer.get(name), type):
-                owners = () if issubclass(helper, Node) else helper.__mro__
-                named += [one for owner in owners for one in vars(owner).values() if inspect.isfunction(one)]
+                methods = (inspect.getattr_static(helper, one, None) for one in used)
+                named += () if issubclass(helper, Node) else filter(tree_of, methods)
             case ast.Name(name) if not isinstance(outer.get(name), int | float | str | None):
                 named.append(outer[name])
     return any(_may_object(unwrapped(one), kind, seen, is_answer) for one in named)
