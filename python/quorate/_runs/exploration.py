@@ -36,7 +36,7 @@ from quorate._user.properties.returns import answer_of, place_of, unwrapped
 from quorate._user.properties.specification import changed
 from quorate._user.protocols.node import Node
 from quorate._user.protocols.scripts import Scripts, node_of, popping, tell
-from quorate._user.sharing.shared_watch import SharedWatch
+from quorate._user.sharing.shared_watch import SearchWatch
 from quorate._user.source.lines import lines_of
 from quorate._user.source.record import code_of
 from quorate.errors import ArgumentError, UnsupportedError, WrongTypeError
@@ -394,7 +394,7 @@ class Searched(Scripts):
     def __init__(self, kind: type[Node]) -> None:
         super().__init__(kind)
         self.quiet = True  # each step runs many times
-        self._shared = SharedWatch([kind, *self.byzantine.values()])
+        self._shared = SearchWatch([kind, *self.byzantine.values()])
         self._keys = Keys(self.shared)
         self._steps, self._every = 0, _COMPARE_EVERY if self._shared.size < _LARGE else _COMPARE_LARGE_EVERY
         if self._shared.size < _LARGE and self._shared.seems_written():
@@ -447,7 +447,7 @@ class OwnWatcher(Watcher):
         self.callbacks = self._nodes = Searched(kind)
         self.script = self._nodes.struct
         functions = [unwrapped(claim.function) for claim in self._nodes.specification.claims if claim.given]
-        self._kept = SharedWatch([one for one in functions if isinstance(one, FunctionType)])
+        self._kept = SearchWatch([one for one in functions if isinstance(one, FunctionType)])
 
     def search(self, spec: Mapping[str, Any], result_of: Callable[[dict[str, Any]], R]) -> R:
         kinds = [self._nodes.kind, *self._nodes.kind.byzantine.values()]

@@ -61,3 +61,16 @@ def test_a_handler_that_undoes_an_earlier_change_is_refused():
     kind.table_of(2, step=1)["gift"] = 1
     with pytest.raises(q.UnsupportedError, match="a handler changes"):
         q.explore(kind, nodes=2, proposals=["a"])
+
+
+def test_a_campaign_calls_a_cached_function_once():
+    calls = []
+
+    @functools.cache
+    def limits():
+        calls.append(1)
+        return {"nodes": 2}
+
+    invariants = {"few": lambda nodes: len(nodes) <= limits()["nodes"]}
+    q.campaign(ring(lambda function: function), nodes=2, seeds=1, events=10, invariants=invariants)
+    assert calls == [1]

@@ -72,7 +72,7 @@ class SharedWatch(Shared):
         self._cells = [cell for one in self._functions for cell in one.__closure__ or ()]
         spaces = {id(one.__globals__): one.__globals__ for one in self._functions if id(one) in self._uses}
         self._spaces = [space.values() for space in (*map(vars, holders), *spaces.values())]
-        self._same, self._results = self._values(), Results(self.caches)
+        self._same = self._values()
         marks = [mark for marks, _ in self._data.values() for mark in marks]
         self.size = sum(len(mark[0]) if type(mark) is tuple else 1 for mark in marks)
         self.warning, self.silent, self._looks = "", False, 0
@@ -110,16 +110,7 @@ class SharedWatch(Shared):
 
     def changed(self) -> str:
         """The name of a variable that has changed, or ""."""
-        return next((path_of(*one) for one in self.changes() if not self._has_only_filled(*one)), "")
-
-    def _has_only_filled(self, holder: Any, key: Key) -> bool:
-        """Whether the variable is a cache whose results are as its function has returned them."""
-        value = self.read(holder).get(key)
-        is_same = is_cache(value) and value is self.holders[id(holder)][1].get(key)
-        if not is_same or not self._results.are_unchanged(getattr(value, "__func__", value)):
-            return False
-        self._data[id(value)] = contents(value)
-        return True
+        return next((path_of(*variable) for variable in self.changes()), "")
 
     def source(self) -> str:
         """The source of the user's functions, as far as it is known."""
@@ -176,3 +167,23 @@ def _line_of(holder: Any, key: Key) -> str:
     return (
         f"{os.path.basename(file)}, line {min(numbers or [first], key=lambda n: (n > first, abs(n - first)))}"
     )
+
+
+class SearchWatch(SharedWatch):
+    """That of a search. It lets caches fill, but copies their results and calls their functions again."""
+
+    def __init__(self, roots: Iterable[Any]) -> None:
+        super().__init__(roots)
+        self._results = Results(self.caches)
+
+    def changed(self) -> str:
+        return next((path_of(*one) for one in self.changes() if not self._has_only_filled(*one)), "")
+
+    def _has_only_filled(self, holder: Any, key: Key) -> bool:
+        """Whether the variable is a cache whose results are as its function has returned them."""
+        value = self.read(holder).get(key)
+        is_same = is_cache(value) and value is self.holders[id(holder)][1].get(key)
+        if not is_same or not self._results.are_unchanged(getattr(value, "__func__", value)):
+            return False
+        self._data[id(value)] = contents(value)
+        return True
