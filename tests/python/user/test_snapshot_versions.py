@@ -333,3 +333,32 @@ def test_a_live_node_loads_fields_by_name(head, fields, shown, monkeypatch):
     old, new = (Version(top + some, step="s.state = T(1, 2)") for some in ("a: int; b: int", fields))
     old.fields = Fields(Code([old.names["M"]]), old.machine, live=True)
     assert new.reads(old.saved(), "repr(s.state)") == shown
+
+
+LIBRARY = """import quorate as q
+def start(s): s.state = []
+def keep(s, x): s.x = x
+class Register(q.StateMachine):
+ def apply(s, index, command): s.state = [*command]
+"""
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "(q.StateMachine):\n def apply(s, index, command): s.state = [*command]",
+        "(library.Register): pass",
+        "(q.StateMachine):\n def __init__(s): library.start(s)\n def apply(s, *_): library.start(s)",
+        "(q.StateMachine):\n def apply(s, *_): pass\n state = property(lambda s: s.x, library.keep)",
+    ],
+)
+def test_format_1_loads_whoever_uses_the_state(text, tmp_path, monkeypatch):
+    library = types.ModuleType("library")
+    library.__file__ = str(tmp_path / "site-packages" / "library.py")
+    exec(LIBRARY, vars(library))
+    monkeypatch.setitem(sys.modules, "library", library)
+    names = {"__name__": "shop", "q": q, "library": library}
+    exec(f"class M{text}", names)
+    machine = names["M"]()
+    Fields(Code([names["M"]]), machine).load(b"[1]")
+    assert machine.state == [1]

@@ -401,12 +401,17 @@ class Fields:
                 first = {name: self._first_value(name, before) for name in self._first}
                 self._become(({"state": before["state"]} if "state" in before else {}) | first)
                 self._machine.restore(data)
-                is_unread = "state" not in self._code.shared.words
-                if is_unread and self._machine.state != before.get("state", type(self._machine).state):
+                if self._lacks_state() and self._machine.state is not None:
                     raise TypeError("a snapshot() of your own wrote it: put snapshot() and restore() back")
         except Exception as error:
             self._become(before)
             raise ValueError(f"the snapshot is damaged, or is of other code: {error!r}") from error
+
+    def _lacks_state(self) -> bool:
+        """Format 1 does not say who wrote it, and a command may be the first to assign `state`."""
+        shared, was_none = self._code.shared, self._outlines.get("state") == _outline(None)
+        is_read = shared.is_own(getattr(self._machine.apply, "__module__", None))  # a library's code is not
+        return was_none and is_read and "state" not in shared.words
 
     def _first_value(self, name: str, before: dict[str, Any]) -> Any:
         """A field by itself as ``__init__`` made it. What cannot be copied stays as it is."""
