@@ -13,6 +13,7 @@ import numpy
 from matplotlib import pyplot
 from matplotlib.collections import PolyCollection
 from matplotlib.colors import to_rgba
+from matplotlib.font_manager import FontProperties, findfont, get_font
 from matplotlib.transforms import Affine2D, Bbox, TransformedBbox
 
 from quorate._results.look import colour
@@ -28,6 +29,14 @@ def _through(known: Any, wanted: Any, values: Any) -> Any:
     values = numpy.asarray(values, dtype=float)
     beyond = values - numpy.clip(values, known[0], known[-1])
     return numpy.interp(values, known, wanted) + beyond * (wanted[-1] - wanted[0]) / (known[-1] - known[0])
+
+
+def _drawable(text: str) -> str:
+    """Replaces the characters of a user's value that no font has, because matplotlib would warn of each."""
+    if text.isascii():
+        return text
+    fonts = [get_font(findfont(FontProperties(family=[name]))) for name in pyplot.rcParams["font.family"]]
+    return "".join(one if any(font.get_char_index(ord(one)) for font in fonts) else "?" for one in text)
 
 
 class Sheet:
@@ -117,4 +126,4 @@ class Sheet:
         for text in self.lanes["texts"]:
             if top <= text["y"] < bottom:
                 look = {"fontsize": text["size"] * POINT, "color": text["fill"]}
-                ax.text(float(x_of(text["x"])), text["y"], literal(text["text"]), **look, **style)
+                ax.text(float(x_of(text["x"])), text["y"], literal(_drawable(text["text"])), **look, **style)

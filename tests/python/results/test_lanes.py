@@ -245,6 +245,16 @@ def test_custom_words_stay_text(pyplot):
         c.plot().figure.canvas.draw()
 
 
+@pytest.mark.slow
+@pytest.mark.filterwarnings("error")
+def test_a_value_that_no_font_has_gives_no_warning(pyplot, tmp_path):
+    with q.Cluster("paxos") as c:
+        c.propose("é日本")
+        c.run("10ms")
+        drawn = [text.get_text() for text in c.plot(tmp_path / "run.png").lanes.texts]
+        assert any("é??" in text for text in drawn) and any("é日本" in text for text in texts(c))
+
+
 def test_a_critical_section_is_a_state():
     with q.Cluster(textbook.RicartAgrawala) as c:
         c.propose("a", node=2)
