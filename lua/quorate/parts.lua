@@ -40,9 +40,9 @@ end
 
 local Ring = methods(core.Ring.__index, "remove", { fingerprint = "_fingerprint", svg = "_svg" })
 
---- The bytes that `lookup` hashes for a key. A ring's user value is its dialect.
+--- The bytes that `lookup` hashes for a key. A ring's user value is its options.
 local function hashed(ring, key)
-   local binary = math.type(key) == "integer" and debug.getuservalue(ring):find "^xxh3"
+   local binary = math.type(key) == "integer" and debug.getuservalue(ring).dialect:find "^xxh3"
    return binary and string.pack("<i8", key) or key
 end
 
@@ -65,7 +65,8 @@ function parts.ring(given)
    end
    local ring = core.ring(options)
    ring:_add(names, weights, zones)
-   return debug.setuservalue(ring, options.dialect or "xxh3")
+   options.dialect = options.dialect or "xxh3"
+   return debug.setuservalue(ring, options)
 end
 
 function parts.hash_ring(given)
@@ -131,13 +132,33 @@ function Ring:distances(key)
    return named_points(self, points), position
 end
 
-local Moves = results.printed "moves"
-local rings_of = setmetatable({}, { __mode = "k" }) -- by list of moves: copies, because the user's rings may change
+local Moves = results.printed("moves", function(moves) -- the user may have added fields
+   local rows = {}
+   for i, move in ipairs(moves) do
+      rows[i] = { source = move.source, target = move.target, share = move.share }
+   end
+   return rows
+end)
+local rings_of = setmetatable({}, { __mode = "k" }) -- by list of moves: the two results of `remembered`
+
+--- A function that makes the ring again as it is now. The user's ring may change, and a copy would be large.
+local function remembered(ring)
+   local options, names, weights, zones = debug.getuservalue(ring), {}, {}, {}
+   by_name(ring, function(slot) -- the order of the slots decides the colours
+      local i = #names + 1
+      names[i], weights[i], zones[i] = ring:_node(slot), ring:_weight(slot), ""
+   end)
+   return function()
+      local again = core.ring(options)
+      again:_add(names, weights, zones)
+      return debug.setuservalue(again, options)
+   end
+end
 
 function Moves.__index:svg(keys)
    need(rings_of[self], "svg is called with a colon, as moves:svg()")
    is(keys, "table nil", "keys are a list, { \"x\", \"y\" }, not a")
-   local before, after = table.unpack(rings_of[self])
+   local before, after = rings_of[self][1](), rings_of[self][2]()
    local names, positions = {}, {}
    for i, key in ipairs(keys or {}) do
       is(key, "string number", "a key is a string or a whole number, not a")
@@ -155,7 +176,7 @@ function Ring:moves(after)
       move.source, move.target = self:_node(move.from), after:_node(move.to)
       move.from, move.to = nil, nil
    end
-   rings_of[moves] = { self:copy(), after:copy() }
+   rings_of[moves] = { remembered(self), remembered(after) }
    return setmetatable(moves, Moves)
 end
 

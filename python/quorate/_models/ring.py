@@ -8,19 +8,20 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from numbers import Integral
 from operator import index
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar, cast
 
 from quorate._bridge.arrays import InputArray, OutputArray, StringArray
 from quorate._bridge.convert import option_array, several
 from quorate._bridge.ffi import Handle, c_text, check, encode, error_of, ffi, hint, lib, shown, text_at, warn
 from quorate._bridge.hinted import Hinted
 from quorate._results.catalogue import Table
-from quorate._results.display import Printed, Result, counted, html_table
+from quorate._results.display import Result, counted, html_table, report_details, report_text
 from quorate.errors import WrongTypeError
 
 if TYPE_CHECKING:
@@ -80,15 +81,22 @@ class Move(Result):
         return (self.last - self.first + 1) / _CIRCLE
 
 
-class Moves(tuple[Move, ...], Printed, Hinted):
+class Moves(tuple[Move, ...], Hinted):  # no Result: its `_fields` would make this look like a named tuple
     """The result of :func:`quorate.moves`: a tuple of :class:`Move`, in ring order.
 
     It prints which share of the keys moves between which nodes. A notebook shows it as a picture. A pickle
     keeps only the tuple.
     """
 
-    _kind, _owner = "moves", "list of moves"
-    _rings: tuple[Ring, Ring]  # copies, because the user's rings may change
+    _owner = "list of moves"
+    _states: list[Any]  # of both rings, as in a pickle: the rings may change, and copies would be large
+
+    def __new__(cls, moves: Iterable[Any] = (), rings: Sequence[Ring] = ()) -> Moves:
+        if not rings:  # `dataclasses.asdict` rebuilds a tuple by its class, with other contents
+            return cast(Moves, tuple(moves))
+        made = super().__new__(cls, moves)
+        made._states = [Ring._fields(ring) | {"zones": None} for ring in rings]
+        return made
 
     def svg(self, keys: Iterable[str | bytes | int] = ()) -> str:
         """Returns an SVG picture of both rings, which highlights the arcs that move.
@@ -96,7 +104,9 @@ class Moves(tuple[Move, ...], Printed, Hinted):
         Args:
             keys: Keys to mark, each with its node before and after. The picture has room for 20.
         """
-        before, after = self._rings
+        before, after = object.__new__(Ring), object.__new__(Ring)
+        before.__setstate__(self._states[0])
+        after.__setstate__(self._states[1])
         keys = [keys] if isinstance(keys, str | bytes | int) else list(keys)
         positions = InputArray([after._position(key) for key in keys], "Q")
         names = StringArray(map(shown, keys))
@@ -107,17 +117,19 @@ class Moves(tuple[Move, ...], Printed, Hinted):
     def _data(self) -> Any:
         return [{"source": move.source, "target": move.target, "share": move.share} for move in self]
 
-    def _fields(self) -> Any:
-        return list(self)
+    def details(self) -> str:
+        """Returns the summary as a string, with the rows that `print` leaves out."""
+        return report_details("moves", self._data())
 
-    def _repr_html_(self) -> Any:
-        """None, because a notebook would prefer the table to the picture."""
+    def to_json(self) -> str:
+        """Returns the moves as JSON."""
+        return json.dumps([vars(move) for move in self])
 
     def _repr_svg_(self) -> str | None:
-        return self.svg() if all(self._rings) else None
+        return self.svg() if all(state["nodes"] for state in self._states) else None
 
     def __repr__(self) -> str:
-        return str(self)
+        return report_text("moves", self._data())
 
     def __reduce__(self) -> Any:
         return tuple, (tuple(self),)
@@ -509,9 +521,7 @@ def moves(before: Ring, after: Ring) -> Moves:
     Raises:
         ArgumentError: The two rings hash keys differently.
     """
-    found = Moves(() if before is after else _arcs_moved(before, after))
-    found._rings = Ring.copy(before), Ring.copy(after)
-    return found
+    return Moves(() if before is after else _arcs_moved(before, after), (before, after))
 
 
 def _arcs_moved(before: Ring, after: Ring) -> list[Move]:

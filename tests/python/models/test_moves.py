@@ -1,5 +1,7 @@
 """The summary and the picture of the keys that move between two rings, against lookups of many keys."""
 
+import dataclasses
+import json
 import math
 import pickle
 import re
@@ -91,12 +93,31 @@ def test_marked_keys_name_their_nodes_after_the_rings_have_changed():
     assert any("→" in label for label in wanted)
 
 
+def test_moves_in_a_dataclass_become_plain_data():
+    moves = q.moves(*rings("leave"))
+    plain = dataclasses.asdict(dataclasses.make_dataclass("Step", ["moves"])(moves))["moves"]
+    assert type(plain) is tuple and plain == tuple(map(dataclasses.asdict, moves))
+    assert json.loads(moves.to_json()) == list(plain)
+
+
+def test_moves_keep_no_ring(monkeypatch):
+    """A ring of a thousand nodes has megabytes, and a program may keep the moves of many changes."""
+    before, after = rings("replace")
+    monkeypatch.setattr(q.Ring, "_adopt", None)  # every new ring needs it
+    moves = q.moves(before, after)
+    monkeypatch.undo()
+    picture = moves.svg()
+    before.close()
+    after.add("y")
+    assert moves.svg() == picture
+
+
 def test_moves_compare_and_pickle_as_a_tuple():
     moves = q.moves(*rings("join"))
     plain = tuple(moves)
     assert moves == plain and hash(moves) == hash(plain) and isinstance(moves[0], q.Move)
     assert type(pickle.loads(pickle.dumps(moves))) is tuple and pickle.loads(pickle.dumps(moves)) == plain
-    assert repr(moves) == str(moves) and moves._repr_html_() is None
+    assert repr(moves) == str(moves) and not hasattr(moves, "_repr_html_")
     assert moves._repr_svg_() == moves.svg() == moves.svg()._repr_svg_()
 
 
@@ -139,6 +160,7 @@ def test_lua_prints_and_draws_the_same():
     moves = q.moves(*rings("join"))
     printed = run_lua("""local q = require "quorate"
         local moves = q.hash_ring { "a", "b", "c" }:moves(q.hash_ring { "a", "b", "c", "d" })
+        moves.total, moves[1].note = 1, print
         print(moves)
         io.write(moves:svg { "x", 7 })""")
     assert printed.stdout == f"{moves}\n{moves.svg(['x', 7])}"
