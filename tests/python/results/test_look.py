@@ -110,6 +110,12 @@ def test_a_users_kind_keeps_its_colour_in_a_part_of_the_run() -> None:
         assert legend_of(c.trace.svg(between=("25ms", "35ms"))) == {"release": whole["release"]}
 
 
+def test_a_later_fault_leaves_a_part_of_the_run_its_names() -> None:
+    with sending("ask", ["grant", 1], {"type": "release"}) as c:
+        c.crash(2)
+        assert [*legend_of(c.trace.svg(between=("5ms", "15ms")))] == ["ask"]
+
+
 def test_repeats_are_folded_away_unless_they_matter() -> None:
     def arrows(c: q.Cluster, **part: Any) -> int:
         return c.trace.svg(**part).count('class="qrt-tip"')

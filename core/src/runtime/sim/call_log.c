@@ -296,6 +296,7 @@ bool sim_rerun_run(struct sim_rerun *r, const struct onlooker *onlooker) {
     for (size_t i = 0; i < r->calls->count && s->trace.count < onlooker->to && !r->parted; i++) {
         const struct call *call = &r->calls->all[i];
         run_to(r, s, call->events, call->now);
+        if (s->trace.count >= onlooker->to) break; /* the rerun has stopped before the call's time */
         call_log_repeat(s, r->calls, call, data);
         if (call->size) data += call->size;
         look(r, s);
