@@ -211,6 +211,8 @@ def reading(heading, rows, model="kv"):
         ("result", "append,a,OK get,,a", "ok"),
         ("result,status", "put,1.0 get,,1 get,,lost,fail", "line 4.*all values text"),
         ("result", "get,NA get,#N/A get,(nil) get,<nil> put,1", "ok"),
+        ("result", "get,NIL get,⊥ put,1", "ok"),
+        ("result", "put,NIL get,,NIL put,1 get,,1", "ok"),
         ("found", "put,1 delete,,false", "violated"),
         ("found", "put,1 delete,,true delete,,true", "violated"),
         ("found", "put,1,false delete,,false", "ok"),
@@ -315,6 +317,12 @@ def test_the_order_of_each_client_needs_clients(model):
     rows = "a,put,1|a,put,2|b,get,2|b,get,1"
     assert reading(*in_turn("client,op,value", rows), model) == "violated"
     assert "named client" in reading(*in_turn("node,op,value", rows), model)
+
+
+def test_a_pass_of_causal_says_what_causal_memory_would_forbid():
+    rows = "a,put,1,0,1 b,put,2,2,3 c,get,1,4,5 c,get,2,6,7 c,get,1,8,9".split()
+    result = q.History.parse("\n".join(["client,op,value,start,end", *rows])).check("causal")
+    assert result.ok and "allows a client to alternate between concurrent writes" in str(result)
 
 
 def test_only_the_levels_of_sessions_need_clients():

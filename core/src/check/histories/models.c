@@ -75,7 +75,8 @@ static const struct history_model models[] = {
      READS_WRITES | F(CAS) | F(DELETE), {sequential_judge, ALL_KEYS, "operation(s)", "key(s)", NO_READ}},
     {"causal", by_workload, WORKLOAD | INITIAL | BY_CLIENT,
      "a read returns a write that comes causally before it, and that no such write has replaced",
-     READS_WRITES, {causal_judge, ALL_KEYS, "operation(s)", "key(s)", NO_READ}},
+     READS_WRITES, {causal_judge, ALL_KEYS, "operation(s)", "key(s)", NO_READ,
+                    "a client to alternate between concurrent writes"}},
 };
 /* clang-format on */
 enum { MODELS = sizeof models / sizeof *models };

@@ -37,6 +37,7 @@ struct workloads_checker {
     enum { ALL_KEYS, EACH_KEY } keys; /* whether it is called once, or for each key by itself */
     const char *unit, *things;        /* of its evidence: "3 reads of 7 elements"; things may be NULL */
     const char *idle;                 /* why there was nothing to judge */
+    const char *allows;               /* what other definitions of the model forbid, or NULL */
 };
 
 /* All findings of one kind. */

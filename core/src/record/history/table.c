@@ -133,6 +133,11 @@ static bool is_nil(struct bytes text) {
     return false;
 }
 
+/* As textbooks write an initial value. A key of such a name is a string. */
+static bool is_textbook_nil(struct bytes text) {
+    return bytes_equal(text, bytes_text("NIL")) || bytes_equal(text, bytes_text("\xe2\x8a\xa5")); /* U+22A5, bottom */
+}
+
 /* alone: it is the whole cell. */
 static void cell_value_print(struct row *r, size_t column, struct bytes text, bool quoted, bool alone,
                              struct buffer *out) {
@@ -140,7 +145,7 @@ static void cell_value_print(struct row *r, size_t column, struct bytes text, bo
     bool before = r->text[group] && r->numbers[group];
     enum digits digits = quoted ? DIGITS_NONE : digits_of(text);
     bool name = group == GROUP_KEYS && bytes_equal(text, bytes_text("NA")); /* such as a region */
-    if (!quoted && !digits && !name && is_nil(text)) {
+    if (!quoted && !digits && !name && (is_nil(text) || (group == GROUP_VALUES && is_textbook_nil(text)))) {
         buffer_append(out, "null", 4);
         return;
     }
