@@ -245,3 +245,14 @@ def test_quorate_run_adds_a_hint_and_nothing_else(tmp_path):
         script.write_text(text)
         done = quorate("run", script)
         assert done.returncode == 4 and said in done.stderr
+
+
+def test_a_note_with_the_name_of_an_event_asks_for_another_name():
+    class Clock(q.Node):
+        def on_propose(self, value, ticket):
+            self.note("send")
+
+    with q.Cluster(Clock, nodes=1) as c:
+        c.propose_later("x", node=1)
+        c.run("10ms")
+        assert "give the note another name" in c.status().nodes[0].why_down

@@ -25,6 +25,7 @@ struct script {
     bool byzantine, serves;      /* serves: the cluster has a named workload */
     bool writes_propose;         /* BEHAVIOUR_WRITES_PROPOSE */
     bool durable_notes;          /* BEHAVIOUR_DURABLE_NOTES */
+    bool unhashed_errors;        /* BEHAVIOUR_UNHASHED_ERRORS */
     int32_t topology;
     struct random random;
     struct timer_names timers;
@@ -65,6 +66,7 @@ static void *script_create(const struct protocol_config *c) {
     s->random = random_stream(c->seed, c->node, RANDOM_SCRIPT);
     s->writes_propose = revision_has(c->revision, BEHAVIOUR_WRITES_PROPOSE);
     s->durable_notes = revision_has(c->revision, BEHAVIOUR_DURABLE_NOTES);
+    s->unhashed_errors = revision_has(c->revision, BEHAVIOUR_UNHASHED_ERRORS);
     s->keeps_deadlines = revision_has(c->revision, BEHAVIOUR_TIMERS_FOLLOW_CLOCK);
     s->role = QRT_ROLE_FOLLOWER;
     s->own = s->class->create(s->class->context, s->node, s->member_count);
@@ -290,7 +292,10 @@ void script_note(struct script *x, uint8_t kind, uint8_t detail, uint16_t peer, 
     if (kind == QRT_KIND_COMMIT) x->commit = index;
     bool of_application = kind >= QRT_KIND_BROADCAST && kind <= QRT_KIND_REPLICA;
     if (!of_application && (kind > 31 || !(allowed >> kind & 1)))
-        raise_made(x, mem_format("events of kind %u are not a protocol's to emit", kind));
+        raise_made(x, mem_format(x->unhashed_errors ? "Quorate itself records events with this note's name (kind %u), "
+                                                      "such as send, receive and timer: give the note another name"
+                                                    : "events of kind %u are not a protocol's to emit",
+                                 kind));
     else if (placed >> kind & 1 && index == 0)
         raise_made(x, mem_format("an event about a log entry needs its index, which counts from 1"));
     if (x->raised || (x->byzantine && kind != QRT_KIND_NOTE)) return;
