@@ -224,6 +224,7 @@ bool view_diverged(const struct node_view *v); /* it serves, although it differs
 /* A node that must first show that its data agrees again reports that only in these words, in `differs`. */
 #define VIEW_CONTRADICTED "the majority has contradicted its data"
 bool view_contradicted(const struct node_view *v);
+#define VIEW_UNCOMPARED "its data is not compared with that of other nodes" /* it is also in `differs` */
 /* Fills in what a host shows by itself. death: why it is down. */
 void view_host(const struct host *h, const char *death, struct node_view *v);
 struct face_row view_row(const struct host *h); /* for a custom protocol, it has only a role that its author named */

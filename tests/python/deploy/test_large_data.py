@@ -8,6 +8,7 @@ from contextlib import closing
 
 import pytest
 import quorate as q
+from commands import said
 from live_support import ByHand, eventually
 from lua_support import lua_environment
 
@@ -69,8 +70,10 @@ def test_a_node_skips_slow_digests_and_still_saves(tmp_path, monkeypatch, langua
         hand.start(1)
         assert client.call("", read=True).split()[1] == b"5000"
         assert eventually(lambda: "not compared" in warning())
+        assert b"not all their data was compared" in said(hand, "wait")[1]
         client.call("1")
         assert eventually(lambda: not warning())
+        assert b"compared" not in said(hand, "wait")[1]
 
 
 def test_standard_input_is_read_only_up_to_the_limit_of_a_value(tmp_path):

@@ -392,8 +392,8 @@ void verify_show(const struct live *l, struct node_view *v) {
     if (stopped && !v->up) text_format(v->why_down, sizeof v->why_down, "%s", c->why);
     if (v->up && skips)
         text_format(v->differs, sizeof v->differs,
-                    "its data is not compared with that of other nodes: it has more than 4 MiB, or hashing it takes "
-                    "more than a tenth of election_timeout");
+                    VIEW_UNCOMPARED
+                    ": it has more than 4 MiB, or hashing it takes more than a tenth of election_timeout");
     if (v->up && c->told && c->verdict.step != REPLICAS_SELF) say(l, c->verdict, v->differs, sizeof v->differs);
     if (v->up && c->audit.of_majority)
         text_format(v->differs, sizeof v->differs,

@@ -19,6 +19,7 @@ struct waiting {
     int64_t compares; /* the earliest time of the next comparison */
     uint16_t members;
     bool fields_differ;            /* in a way that stops no node */
+    bool uncompared;               /* a node's data is too large to hash */
     bool rewritten;                /* a node's replay of its log has given other data */
     char reset[FIELD_LIST_MAX];    /* the fields in which loading a snapshot may have undone writes */
     char restored[256];            /* a node's text about the fields that restore() has changed */
@@ -141,11 +142,13 @@ static bool all_are_back(struct waiting *w) {
     uint16_t nodes = (uint16_t)c->config.options.nodes;
     if (!w->target) w->target = committed(c);
     w->members = 0;
+    w->uncompared = false;
     for (uint16_t i = 1; i <= nodes; i++) {
         struct node_view v = cluster_view(c, i);
         if (!*cluster_part(c, i)) continue;
         if (!is_back(w, i, &v)) return false;
         w->members++;
+        w->uncompared |= strstr(v.differs, VIEW_UNCOMPARED) != NULL;
     }
     return all_agree(w);
 }
@@ -180,6 +183,7 @@ static void tell(const struct waiting *w, struct buffer *out) {
     if (leader) snprintf(who, sizeof who, "n%u leads", leader);
     const char *caveat = w->rewritten       ? "; but the replay of a log has changed data: see `quorate status`"
                          : w->fields_differ ? "; but their machines have different values: see `quorate status`"
+                         : w->uncompared    ? "; but not all their data was compared: see `quorate status`"
                                             : "";
     snprintf(text, sizeof text, "%s, and all %u members have caught up: the next node can be restarted%s%s%s%s%s", who,
              w->members, caveat, *w->reset ? "; but loading a snapshot may have undone writes to " : "", w->reset,
