@@ -320,7 +320,7 @@ def test_the_order_of_each_client_needs_clients(model):
 
 
 def test_a_pass_of_causal_says_what_causal_memory_would_forbid():
-    rows = "a,put,1,0,1 b,put,2,2,3 c,get,1,4,5 c,get,2,6,7 c,get,1,8,9".split()
+    rows = ["a,put,1,0,1", "b,put,2,2,3", "c,get,1,4,5", "c,get,2,6,7", "c,get,1,8,9"]
     result = q.History.parse("\n".join(["client,op,value,start,end", *rows])).check("causal")
     assert result.ok and "allows a client to alternate between concurrent writes" in str(result)
 
