@@ -183,7 +183,7 @@ static void serve(struct cluster *c, unsigned writes) {
 }
 
 /* After a kill the file may lack the last entries, but not the last reign, which is saved at once. */
-static void stop(struct cluster *c, uint16_t place) {
+static void stop_node(struct cluster *c, uint16_t place) {
     struct directory *d = &c->nodes[place];
     if (!d->up) return;
     if (told(d) != &d->file) d->file = d->memory;
@@ -199,7 +199,7 @@ static void stop(struct cluster *c, uint16_t place) {
 }
 
 static void stop_all(struct cluster *c) {
-    for (uint16_t i = 1; i <= NODES; i++) stop(c, i);
+    for (uint16_t i = 1; i <= NODES; i++) stop_node(c, i);
 }
 
 /* Bit i of `set`: node i starts, unless it runs. */
@@ -227,13 +227,13 @@ static void start(struct cluster *c, unsigned set) {
 /* The leader fails, and so does its successor, whose first entry reaches no other node. */
 static void fail_election(struct cluster *c) {
     c->leader = 0;
-    stop(c, elect(c));
+    stop_node(c, elect(c));
     serve(c, 0);
 }
 
 static void lose_disk(struct cluster *c, uint16_t place) {
     struct directory *d = &c->nodes[place];
-    stop(c, place);
+    stop_node(c, place);
     serve(c, 0);
     *d = (struct directory){.number = random_u64(&dice), .old = d->old};
     start(c, 1U << place);
@@ -261,7 +261,7 @@ static void live(struct cluster *c, unsigned steps, uint16_t absent) {
         } else if (roll < 55 && has_majority(c)) {
             fail_election(c);
         } else if (roll < 85 && has_majority(c)) {
-            stop(c, place);
+            stop_node(c, place);
             serve(c, 0);
         }
     }
@@ -368,12 +368,12 @@ static void trial(struct cluster *production, struct cluster *staging, struct di
     live(production, (unsigned)random_below(&dice, 30), 0);
     if (one_in(50)) elect_often(production);
     *staging = *production;
-    stop(staging, place);
+    stop_node(staging, place);
     *backup = staging->nodes[place];
     run_apart(production, staging);
 
     if (one_in(4)) stop_all(production);
-    stop(production, place);
+    stop_node(production, place);
     if (one_in(3)) start(production, others);
     serve(production, 0);
     unsigned answering = running(production) | (others & (unsigned)random_u64(&dice));
