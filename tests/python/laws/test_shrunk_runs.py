@@ -136,12 +136,22 @@ class CountsCopies(Majority):
         super().on_message(len(self.votes) if message[0] == "vote" else sender, message)
 
 
+def agreement_when_split(size):
+    with q.Cluster(Majority, nodes=size) as c:
+        nodes = list(c.nodes)
+        c.partition(nodes[: size // 2], nodes[size // 2 :])
+        c.propose("a", node=1)
+        c.propose("b", node=size)
+        c.run(1)
+        return c.check()["agreement"].verdict
+
+
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:the protocol has changed")
 @pytest.mark.parametrize("nodes", [5, 7, 9][: sized(1, 3)])
 @pytest.mark.parametrize("buggy", [Forgets, CountsCopies])
 def test_a_shrunk_run_does_not_accuse_a_fix_that_is_correct_only_at_odd_sizes(buggy, nodes):
-    assert q.campaign(Majority, 50, nodes=nodes - 1, events=300, fail_fast=True).violations
+    assert [agreement_when_split(size) for size in (nodes - 1, nodes)] == ["violated", "ok"]
     failures = q.campaign(buggy, sized(30, 100), nodes=nodes, events=300).violations
     failures = [found.run for found in failures if "agreement" in found.run["violated"]]
     assert failures
