@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import hashlib
 import html
+import json
 import re
 import sys
 from pathlib import Path
@@ -13,6 +14,7 @@ import zopfli.gzip
 from unpad import unpadded
 
 VIEW = Path(__file__).parents[2] / "core/src/report/view"  # files shared with the page of a recorded run
+FIRST_STYLE = "main{opacity:0}"  # the script sets the real style, which is thus compressed with it
 PAGE = [
     *["touches", "setup", "standing", "run", "address", "challenges"],  # a run
     *["dom", "stage", "sides", "labels", "nodes", "links", "messages"],
@@ -68,17 +70,18 @@ def main(wasm: str, out: str, *licences: str) -> None:
     style = VIEW.joinpath("drawing.css").read_text() + folder.joinpath("style.css").read_text()
     style = re.sub(r"\s*([{};])\s*", r"\1", re.sub(r"(?s)/\*.*?\*/", "", style))
     style = re.sub(r"([:,])\s+", r"\1", style)
-    page = script(PAGE, VIEW.joinpath("drawing.js").read_text())
+    dress = f"document.querySelector('style').firstChild.data = {json.dumps(style)};\n"
+    page = script(PAGE, dress + VIEW.joinpath("drawing.js").read_text())
     unpack = VIEW.joinpath("unpack.js").read_text()
     policy = [
         "default-src 'none'",
         f"script-src {source(unpack)} {source(page)} 'wasm-unsafe-eval'",
         "worker-src blob:",
-        f"style-src {source(style)}",
+        f"style-src {source(FIRST_STYLE)} {source(style)}",
     ]
     parts = {
         "POLICY": "; ".join(policy),
-        "STYLE": style,
+        "STYLE": FIRST_STYLE,
         "CORE": packed(unpadded(Path(wasm).read_bytes())),
         "SIMULATOR": packed(script(["worker"]).encode()),
         "PAGE": packed(page.encode()),

@@ -189,6 +189,7 @@ def test_firefox(browser: Browser, tmp_path: Path) -> None:
             ):
                 time.sleep(0.01)
         there, address = other.run("return [document.getElementById('hash').textContent, location.hash]")
+        assert other.run("return getComputedStyle(document.querySelector('main')).display") == "grid"
     finally:
         other.close()
     assert "write~1~~~~a@300.000000,crash~1@300.000000" in address
