@@ -261,8 +261,12 @@ qrt_status routing_run_once(struct cluster *c, int64_t until, const struct condi
     const struct proposal *p = oldest_queued(c);
     bool pauses = c->class->step && p && route_alarm(&p->route) < until;
     qrt_status s = run_within_turn(c, pauses ? route_alarm(&p->route) : until, &either, slice_ns);
-    if (pauses && s == QRT_ETIMEOUT) routing_begin(c, c->routing.first_queued);
-    *routed = watch.woke || (pauses && s == QRT_ETIMEOUT);
+    bool pause_ends = pauses && s == QRT_ETIMEOUT;
+    if (pause_ends) {
+        c->routing.pause_ended = cluster_now(c);
+        routing_begin(c, c->routing.first_queued);
+    }
+    *routed = watch.woke || pause_ends;
     if (*routed) send_due(c);
     return *routed ? QRT_OK : s;
 }

@@ -40,6 +40,7 @@ struct routing {                         /* of one cluster */
     uint64_t first_routed, first_queued; /* lower bounds of their tickets */
     uint64_t refusals;                   /* of the runtime, that were taken back */
     uint64_t sent;                       /* so far; it tells a waiting thread of another thread's work */
+    int64_t pause_ended;                 /* when the latest pause ended; only a run beyond that instant ends it */
     int64_t turn_end;                    /* see qrt_cluster_turn; 0: there is no turn */
 };
 

@@ -132,5 +132,8 @@ qrt_status cursor_next(struct cursor *c, const struct origin *o, json_t *touches
     if (c->in_past && next_position(c, o).now < until) until = next_position(c, o).now;
     qrt_status s = cluster_now(c->cluster) < until ? routing_run(c->cluster, until - 1, &event, 0) : QRT_ETIMEOUT;
     if (s == QRT_ENOMEM) return cluster_spent(c->cluster, e);
-    return cursor_go(c, o, touches, s ? until : cluster_now(c->cluster), e);
+    /* A run until this instant would not yet send a proposal whose pause has ended, so that belongs to the next one. */
+    int64_t now = cluster_now(c->cluster);
+    if (!s) until = now == c->cluster->routing.pause_ended ? now + 1 : now;
+    return cursor_go(c, o, touches, until, e);
 }
