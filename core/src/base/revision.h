@@ -72,6 +72,7 @@ enum behaviour {
     BEHAVIOUR_LATE_HINTS,       /* a sloppy write leaves hints even after it has its quorum */
     BEHAVIOUR_ALL_COUNT_TTL,    /* every node counts the time of a lock, so a new leader does not begin again */
     BEHAVIOUR_LATE_CHAIN,       /* a master that has crashed before its first write still forms the chain */
+    BEHAVIOUR_KEPT_COMMITS,     /* a server that rejoins a chain keeps what it has committed, if the chain lacks it */
     BEHAVIOUR_SPARES_SESSION,   /* a client uses no session that the copies of its own opening may evict */
 
     /* Faults and timers. */

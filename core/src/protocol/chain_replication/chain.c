@@ -329,11 +329,12 @@ static bool take_entries(struct chain *c, const struct wire_chain_update *u) {
 
 /* This server now holds every acknowledged update: its predecessor has sent them all, and no longer answers clients.
  * Entries beyond `agreed` are left from before this server's crash and are on no other server, so they are
- * truncated. */
+ * truncated. Committed ones stay: the machine has applied them. The chain lacks one only after a false suspicion. */
 static void become_whole(struct chain *c, uint64_t agreed) {
-    if (agreed < c->log.last) {
-        truncate(c, agreed + 1);
-        persist(c, agreed + 1);
+    uint64_t kept = c->keeps_commits && c->commit > agreed ? c->commit : agreed;
+    if (kept < c->log.last) {
+        truncate(c, kept + 1);
+        persist(c, kept + 1);
     }
     c->whole = true;
     c->forgot = false;
@@ -503,6 +504,7 @@ static void *chain_create(const struct protocol_config *config) {
     c->slot = members_init(&c->members, config);
     c->master = c->members.ids[c->members.count - 1];
     c->random = random_stream(config->seed, config->node, RANDOM_PROTOCOL);
+    c->keeps_commits = revision_has(config->revision, BEHAVIOUR_KEPT_COMMITS);
     if (c->node != c->master) return c;
     c->rule = mem_zero(1, sizeof *c->rule);
     c->rule->joiner = -1;

@@ -58,6 +58,7 @@ struct chain {
     uint16_t node, slot, master; /* master: its id */
     struct members members;
     struct chain_options options;
+    bool keeps_commits; /* BEHAVIOUR_KEPT_COMMITS */
     struct random random;
     struct outbox *out; /* of the step under way */
     int64_t now;
