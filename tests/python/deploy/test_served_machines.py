@@ -185,7 +185,7 @@ def test_a_large_state_is_saved_apart(tmp_path: Path):
             r.backup(tmp_path / "backup")
             restart(hand, 1)
             assert r.client().call("6", timeout=PATIENCE) == b"11"
-            assert r.status().nodes[0].first > 1
+            assert eventually(lambda: r.status().nodes[0].first > 1)  # statuses are polled
     finally:
         hand.close()
 
