@@ -83,6 +83,7 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_DROPS_CACHE] = 7,
     [BEHAVIOUR_CLAIM_CLOCKS] = 7,
     [BEHAVIOUR_KEPT_COMMITS] = 7,
+    [BEHAVIOUR_CLEAN_ADDITIONS] = 7,
 };
 /* clang-format on */
 

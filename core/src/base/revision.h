@@ -101,6 +101,7 @@ enum behaviour {
     BEHAVIOUR_ROUTES_PROPOSALS, /* a proposal finds its leader while any call runs the cluster */
     BEHAVIOUR_LOAD_ENDS,        /* a load waits for other clients than its own only for the option `timeout` */
     BEHAVIOUR_CLEAN_REFUSALS,   /* a refused call leaves no event, and starts no client */
+    BEHAVIOUR_CLEAN_ADDITIONS,  /* nor does a refused addition, after the first spare has been added */
     BEHAVIOUR_FAIR_TURNS,       /* while several tasks of a binding wait, each runs the cluster only briefly */
     BEHAVIOUR_WAITS_FOR_ROOM,   /* proposals that have waited for a leader also wait for room in its queue */
 

@@ -75,15 +75,29 @@ uint16_t cluster_members(struct cluster *c, uint16_t *needed) {
     return members;
 }
 
+static qrt_status would_refuse(void *cluster, const struct wish *w, struct error *e) {
+    struct cluster *c = cluster;
+    return c->config.protocol->deployment->refuses(cluster_view(c, c->class->leader(c->runtime)).state, w, e);
+}
+
+static bool refuses_every_spare(struct cluster *c, struct error *e) {
+    uint16_t founders = c->config.founders, all = (uint16_t)(founders + c->config.options.spares);
+    struct places places = {founders, c->class->size(c->runtime), all, false};
+    struct error why = {0};
+    director_add(&places, would_refuse, c, &why);
+    return why.status && error_set(e, why.status, "%s", why.text);
+}
+
 /* Asks a simulated leader in advance, because a directive leaves an event even if it is refused. */
 static bool leader_refuses(struct cluster *c, const struct directive *d, struct error *e) {
     if (verb_scope(d->verb) != SCOPE_MEMBERSHIP || !c->class->step) return false;
     uint16_t leader = c->class->leader(c->runtime);
     if (!leader || c->config.shards.count || !protocol_changes(c->config.protocol)) return false;
+    if (d->verb == FAULT_ADD && runtime_has(&c->config, BEHAVIOUR_CLEAN_ADDITIONS)) return refuses_every_spare(c, e);
     struct wish w = director_wish(d);
     struct error why = {0};
-    if (d->verb == FAULT_ADD) w.nodes[w.count++] = (uint16_t)(c->config.founders + 1); /* director_add tries each */
-    if (!c->config.protocol->deployment->refuses(cluster_view(c, leader).state, &w, &why)) return false;
+    if (d->verb == FAULT_ADD) w.nodes[w.count++] = (uint16_t)(c->config.founders + 1);
+    if (!would_refuse(c, &w, &why)) return false;
     return (d->verb != FAULT_ADD || why.status != QRT_EINVAL) && error_set(e, why.status, "%s", why.text);
 }
 
