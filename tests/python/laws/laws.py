@@ -246,6 +246,9 @@ def a_healed_cluster_serves_every_request(script, plain):
         c.cancel(), c.stop_load(), c.heal(), c.relieve(), c.free_disk()
         c.resume("all"), c.restart("all"), c.slow("all", 0), c.run(2.0)
     need(all(node.up and not node.paused for node in c.status().nodes), "a node stays down", c.status())
+    if script.protocol == "floodset" and all(node.role == "recovering" for node in c.status().nodes):
+        # FloodSet has no disk: if every node has restarted, none knows the next instance (floodset.md).
+        return need("may not vote again" in str(c.status()), "the status hides an endless wait", c.status())
     withdrawn = {call.target for call, row in with_rows(script, world) if row.status in ("no-leader", "full")}
     for name, pending in world.all(q.Pending).items():
         need(pending.done or name in withdrawn, "a request never ends", name)
