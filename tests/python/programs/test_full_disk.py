@@ -26,6 +26,7 @@ LAYOUTS = ["truncate", "allocate", "reserve", "punch", "zero"]
 OTHERS = ["empty", "trim", "fsync", "rename", "link", "unlink", "mkdir", "symlink"]
 TURN = "sleep - - 0 0"  # the disk becomes full, or gets room again
 SIGBUS = f"-1 {os.strerror(errno.EFAULT)}"
+NO_SPACE = f"-1 {os.strerror(errno.ENOSPC)}"
 
 
 def generated(seed: int) -> list[str]:
@@ -82,7 +83,12 @@ def real(home: Path, calls: list[str]) -> list[tuple[str, str]]:
     remove(home, "*")
     results, full, pipe = [], False, subprocess.PIPE
     with subprocess.Popen(command("file_calls.c"), cwd=home, stdin=pipe, stderr=pipe, text=True) as program:
-        assert program.stdin and program.stderr
+
+        def make(call: str) -> str:
+            assert program.stdin and program.stderr
+            print(call, file=program.stdin, flush=True)
+            return program.stderr.readline().strip()
+
         for call in calls:
             if call == TURN:
                 full = not full
@@ -91,8 +97,13 @@ def real(home: Path, calls: list[str]) -> list[tuple[str, str]]:
                 continue
             if full:
                 fill(home)
-            print(call, file=program.stdin, flush=True)
-            results.append((call, program.stderr.readline().strip()))
+            result = make(call)
+            if call.startswith("zero") and result.startswith(NO_SPACE):
+                # Kernels differ if the file has each block of the range, but its list of extents must grow.
+                if make(call.replace("zero", "reserve")).startswith("0 ok"):
+                    remove(home, "fill*")
+                    result = make(call)
+            results.append((call, result))
     return results
 
 
