@@ -119,7 +119,8 @@ def written(folder: Path, value: str) -> ByHand:
             assert eventually(lambda: all(r.value(node, "x") == value for node in (1, 2, 3)))
             assert eventually(lambda: all(node.commit >= 3 for node in r.status().nodes))
             ends = {(node.term, node.last) for node in r.status().nodes}
-            for node in (1, 2, 3):
+            leader = r.leader  # it stops last: else it would hand over, and its successor would append
+            for node in sorted((1, 2, 3), key=lambda node: node == leader):
                 assert hand.kill(node, signal.SIGTERM) == 0
         if ends == {(1, 3)}:
             return hand
