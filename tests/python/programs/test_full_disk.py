@@ -98,11 +98,11 @@ def real(home: Path, calls: list[str]) -> list[tuple[str, str]]:
             if full:
                 fill(home)
             result = make(call)
-            if call.startswith("zero") and result.startswith(NO_SPACE):
-                # Kernels differ if the file has each block of the range, but its list of extents must grow.
-                if make(call.replace("zero", "reserve")).startswith("0 ok"):
-                    remove(home, "fill*")
-                    result = make(call)
+            # Kernels differ if the file has each block of the range, but its list of extents must grow.
+            refused = call.startswith("zero") and result.startswith(NO_SPACE)
+            if refused and make(call.replace("zero", "reserve")).startswith("0 ok"):
+                remove(home, "fill*")
+                result = make(call)
             results.append((call, result))
     return results
 
