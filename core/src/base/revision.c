@@ -84,6 +84,9 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_CLAIM_CLOCKS] = 7,
     [BEHAVIOUR_KEPT_COMMITS] = 7,
     [BEHAVIOUR_CLEAN_ADDITIONS] = 7,
+
+    [BEHAVIOUR_PROTOCOL_FIXES] = 8,
+    [BEHAVIOUR_SERVICE_FIXES] = 8,
 };
 /* clang-format on */
 

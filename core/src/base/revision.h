@@ -1,8 +1,9 @@
 /* What changed between the revisions of a run. Every run has the option `revision`, and run files, captures and play
  * addresses record it, so that they keep their hashes in later releases.
  *
- * A change that alters the trace or the verdict of a stored run gets a name here, and a row in revision.c. No other
- * file compares the number of a revision. */
+ * A change that alters the trace or the verdict of a stored run gets a name here, and a row in revision.c. A fix that
+ * changes only runs in which its bug has struck needs neither: it corrects a wrong result in every revision.
+ * No other file compares the number of a revision. */
 #pragma once
 
 #include <stdbool.h>
@@ -15,8 +16,9 @@
 #define REVISION_OF_0_7 "4"
 #define REVISION_OF_0_8 "5"
 #define REVISION_OF_0_9 "6"
-#define REVISION_LATEST "7"
-#define REVISION_MAX 7
+#define REVISION_OF_0_10 "7"
+#define REVISION_LATEST "8"
+#define REVISION_MAX 8
 
 enum behaviour {
     /* Programs and their workloads. */
@@ -74,6 +76,8 @@ enum behaviour {
     BEHAVIOUR_LATE_CHAIN,       /* a master that has crashed before its first write still forms the chain */
     BEHAVIOUR_KEPT_COMMITS,     /* a server that rejoins a chain keeps what it has committed, if the chain lacks it */
     BEHAVIOUR_SPARES_SESSION,   /* a client uses no session that the copies of its own opening may evict */
+    BEHAVIOUR_PROTOCOL_FIXES,   /* fixes that also change correct runs; each protocol lists its own in `kept_bugs` */
+    BEHAVIOUR_SERVICE_FIXES,    /* the same for failure detectors, repair and clients */
 
     /* Faults and timers. */
     BEHAVIOUR_HEALS_AFTER_CANCEL,  /* the end of the plan does not cancel the steps that heal */

@@ -391,6 +391,11 @@ struct bug { /* a published mistake that can be switched on */
     const char *workload; /* JSON: the fields of a workload that it needs to show; NULL: any workload shows it */
 };
 
+struct kept_bug { /* a bug of an earlier release, which its revision keeps so that saved runs keep their hashes */
+    enum behaviour fix;
+    const char *effect; /* a clause for the log: "a candidate that hears nobody blocks all elections" */
+};
+
 typedef void inspect_fn(void *context, const char *name, const char *value);
 
 struct word { /* the label in pictures for an event of this kind and detail */
@@ -593,6 +598,7 @@ struct protocol {
     qrt_status (*fits)(const void *options, uint16_t members, struct error *e);
     /* The state's own consistency, which tests ask for after each step. */
     bool (*invariants)(const void *state, struct error *e);
+    const struct kept_bug *kept_bugs; /* ends with a NULL effect */
     const struct protocol_members *members;
     const struct protocol_log *log;
     const struct protocol_reads *reads;

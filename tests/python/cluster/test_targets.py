@@ -72,7 +72,7 @@ def test_a_saved_run_keeps_its_roles():
     (found,) = q.campaign(
         Fragile, 1, nodes=4, plan=plan, events=1, workload={"clients": 1}, jobs=1
     ).violations
-    assert found.run["options"]["revision"] == "7"
+    assert found.run["options"]["revision"] == "8"
     assert [step["node"] for step in found.run["plan"]["directives"]] == ["backup", "primary"]
     crashes = [step["node"] for step in q.shrink(found.run)["plan"]["directives"] if step["do"] == "crash"]
     assert crashes == [2]  # the primary

@@ -78,7 +78,7 @@ def test_nodes_start_at_different_times_also_after_a_crash() -> None:
 def test_a_run_file_without_a_revision_runs_as_it_did() -> None:
     waits = program("odd.py", "counts")
     new, old = (q.campaign(waits, 1, **SHORT | more).violations[0].run for more in ({}, {"revision": 1}))
-    assert new["options"]["revision"] == "7" and new["hash"] != old["hash"]
+    assert new["options"]["revision"] == "8" and new["hash"] != old["hash"]
     del old["options"]["revision"]
     with q.replay(old) as c:
         assert c.hash == old["hash"]
