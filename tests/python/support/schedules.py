@@ -1,0 +1,40 @@
+"""Steers a simulated cluster into a rare state, event by event."""
+
+SEEDS = range(1, 9)
+
+
+def step_until(c, condition):
+    """Runs event by event, and returns the condition's first true value."""
+    deadline = c.now + 10
+    while not (value := condition()):
+        assert c.now < deadline, "the schedule did not reach its state"
+        c.step()
+    return value
+
+
+def in_flight(c, sender, receiver, text=""):
+    return [m for m in c.under_way() if (m["from"], m["to"]) == (sender, receiver) and text in m["all"]]
+
+
+def hold_back(c, sender, receiver, text):
+    """Waits for a new message with that text, and keeps it in the network."""
+    known = {m["message"] for m in in_flight(c, sender, receiver)}
+    new = step_until(c, lambda: [m for m in in_flight(c, sender, receiver, text) if m["message"] not in known])
+    c.postpone(new[0], "100s")
+    return new[0]
+
+
+def let_through(c, message):
+    """Delivers one message over a link that is cut."""
+    link = (message["from"], message["to"])
+    c.reconnect(link)
+    c.deliver(message)
+    c.cut(link)
+
+
+def written(c):
+    """Writes a = old, and returns the client, the leader and the other nodes."""
+    client = c.client()
+    client.put("a", "old")
+    c.run(0.1)
+    return client, c.leader, [n for n in c.nodes if n != c.leader]
