@@ -87,6 +87,7 @@ static const uint8_t first_revision[BEHAVIOURS] = {
 
     [BEHAVIOUR_PROTOCOL_FIXES] = 8,
     [BEHAVIOUR_SERVICE_FIXES] = 8,
+    [BEHAVIOUR_ENDLESS_STOPS] = 8,
 };
 /* clang-format on */
 
