@@ -228,6 +228,7 @@ struct outbox {
     uint32_t large;       /* frames of at least this size get their own blob; 0: never */
     struct draws *draws;  /* as in struct protocol_config, while a plan dictates the steps */
     bool aimed_at;        /* a fault looks at this step, so the node must not put off its work to a later one */
+    const char *why;      /* the latest outbox_why; whoever reads it clears it before the step */
 };
 
 static inline void outbox_clear(struct outbox *o) {
@@ -261,6 +262,11 @@ void outbox_reject(struct outbox *o, const struct message *m, uint8_t why) __att
 static inline bool outbox_rejects(struct outbox *o, const struct message *m, uint8_t why, bool so) {
     if (__builtin_expect(so, 0)) outbox_reject(o, m, why);
     return so;
+}
+/* Says why this step refuses or ignores its input, in a static clause: "has voted for another node". This is no effect,
+ * and nothing hashes it. Transcripts print it. */
+static inline void outbox_why(struct outbox *o, const char *why) {
+    o->why = why;
 }
 HOT void outbox_reply(struct outbox *o, uint64_t token, qrt_status status, uint16_t leader);
 /* Like outbox_reply, with the decided value and its position (term and index, or ballot and instance). */
