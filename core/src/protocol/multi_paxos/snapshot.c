@@ -271,7 +271,18 @@ bool multi_fetch(struct multi *p) {
     return true;
 }
 
-/* Once the stream is complete and its checksum is right, the snapshot replaces the machine. */
+/* If the log holds the last entry of a snapshot, we only lacked the news that it is chosen. The log must then stay: we
+ * may have told the leader that we have accepted later entries. */
+static bool learn_from(struct multi *p, struct multi_place end) {
+    if (!log_has(&p->log, end.index) || log_term(&p->log, end.index) != end.ballot) return false;
+    p->asked = false;
+    multi_commit(p, end.index, 0);
+    multi_ask(p);
+    return true;
+}
+
+/* Once the stream is complete and its checksum is right, the snapshot replaces the machine. It may have waited for a
+ * checkpoint, while the role and the log have changed. */
 static void try_install(struct multi *p) {
     struct multi_snapshot s = p->incoming;
     if (!s.index || p->stream.size < s.total || p->snapshotting || p->restoring) return;
@@ -289,6 +300,10 @@ static void try_install(struct multi *p) {
     if (!sound) {
         blob_unref(&blob);
         outbox_note(p->out, QRT_KIND_REJECT, QRT_DROP_CORRUPT, p->leader, 0, 0, 0, 0);
+        return;
+    }
+    if (learn_from(p, (struct multi_place){s.ballot, s.index})) {
+        blob_unref(&blob);
         return;
     }
     if (log_has(&p->log, s.index)) multi_truncate(p, s.index);
@@ -331,14 +346,7 @@ void multi_on_snapshot(struct multi *p, const struct message *m) {
     /* On a slow link, a failure detector suspects the leader while a chunk holds up its heartbeats. */
     if (p->fetching && !multi_source(p) && m->from == p->members.ids[multi_owner(p, p->promised)])
         multi_follow(p, q->ballot, m);
-    if (multi_source(p) != m->from) return;
-    if (log_has(&p->log, q->index) &&
-        log_term(&p->log, q->index) == q->index_ballot) { /* we only lacked the news that it is chosen */
-        p->asked = false;
-        multi_commit(p, q->index, 0);
-        multi_ask(p);
-        return;
-    }
+    if (multi_source(p) != m->from || learn_from(p, (struct multi_place){q->index_ballot, q->index})) return;
     bool goes_on = p->fetching && is_same(&p->incoming, q);
     silence_begin(&p->silence, p->now);
     multi_heard_data(p, m->from, q->data.size);

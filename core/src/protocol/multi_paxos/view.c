@@ -166,6 +166,7 @@ bool multi_invariants(const void *state, struct error *e) {
     HOLDS(p->log.base <= p->applied);
     HOLDS(p->log.last_term <= p->promised);
     HOLDS(p->agreed <= p->log.last);
+    HOLDS(!p->restoring || (p->log.last < p->restoring && !p->snapshotting && !multi_leads(p)));
     HOLDS((p->role == QRT_ROLE_RECOVERING) == p->learns);
     HOLDS(multi_leads(p) || p->leader != p->node);
     HOLDS(multi_leads(p) || p->reads.count == 0);
