@@ -8,7 +8,8 @@
       F(uint64_t, epoch) F(uint64_t, previous_index) F(uint64_t, previous_epoch) F(uint64_t, commit) \
       F(uint64_t, round) F(uint32_t, count) B(entries)) \
     /* On success, match is the last index known to agree. On a refusal of previous_index `refused`, match is where
-     * the primary may try next, and hint_epoch is the backup's epoch there. */ \
+     * the primary may try next, and hint_epoch is the backup's epoch there. If the request's epoch is refused,
+     * `refused` is 0. */ \
     M(31, replicate_reply, REPLICATE_REPLY, "replicate reply", \
       F(uint64_t, epoch) F(uint64_t, match) F(uint64_t, hint_epoch) F(uint64_t, round) F(uint64_t, refused) \
       F(uint8_t, success)) \

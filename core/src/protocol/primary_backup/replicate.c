@@ -14,7 +14,7 @@
  * Fencing. A write is acknowledged by the backups' answers, which carry the epoch: once a backup in the view has
  * promised a later epoch, it acknowledges no more writes of the old primary. A read has no such answers; it waits for a
  * round, a number that every message carries and every answer echoes, until a quorum has echoed one that began after
- * the read came. */
+ * the read came. Each epoch counts its rounds from 0, so only answers to requests of this epoch count. */
 #include "protocol/primary_backup/primary.h"
 
 enum { WINDOW_USUAL = 1024, WINDOW_DOUBLINGS = 4 }; /* entries, unless max_in_flight is given */
@@ -259,6 +259,12 @@ static void maybe_complete(struct primary *p) {
     primary_review(p);
 }
 
+/* The refusal of a request of an earlier epoch names no index. It has the backup's epoch, which may be ours by now, but
+ * its round is one of that earlier epoch. */
+static uint64_t round_of(const struct wire_replicate_reply *a) {
+    return a->success || a->refused ? a->round : 0;
+}
+
 static void advance_round(struct primary *p);
 
 void primary_on_replicate_reply(struct primary *p, const struct message *m, int slot) {
@@ -270,13 +276,14 @@ void primary_on_replicate_reply(struct primary *p, const struct message *m, int 
         return;
     }
     if (a->epoch < p->epoch || !primary_replicates(p)) return;
-    bool unsent = (a->success && a->match > p->log.last) || a->round > p->round;
+    uint64_t round = round_of(a);
+    bool unsent = (a->success && a->match > p->log.last) || round > p->round;
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, unsent)) return;
     struct primary_peer *peer = &p->peers[slot];
     peer->heard_mono = p->now;
     peer->suspected = false;
     if (p->reconciling) silence_begin(&p->silence, p->now); /* progress restarts the election timeout */
-    if (a->round > peer->round) peer->round = a->round;
+    if (round > peer->round) peer->round = round;
     if (a->success)
         on_agreement(p, (uint16_t)slot, a->match);
     else

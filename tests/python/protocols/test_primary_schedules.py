@@ -1,0 +1,38 @@
+"""Rare schedules within the fault model of primary-backup, after which it must keep its data and make progress."""
+
+import pytest
+import quorate as q
+from schedules import SEEDS, in_flight, step_until, written
+
+seeds = pytest.mark.parametrize("seed", SEEDS)
+
+
+@seeds
+def test_a_primary_takes_no_answer_to_a_request_of_its_earlier_epoch_for_a_confirmation(seed):
+    """A message of the first read is late, and so is the answer. By then its sender has led again, and was replaced."""
+    with q.Cluster("primary-backup", nodes=3, seed=seed) as c:
+        client, old, (backup, distant) = written(c)
+        read = client.start("get", "a")
+        request = step_until(c, lambda: in_flight(c, old, backup, "round 1,"))[0]
+        c.postpone(request, "100s")
+        read.result()
+        epoch = c.node(old).term
+        while c.leader != old or c.node(old).term == epoch:
+            c.crash("leader", for_=0.001)
+            c.run(1)
+        c.deliver(request)
+        answer = in_flight(c, backup, old, "success 0")[0]
+        c.postpone(answer, "100s")
+        c.delay("2s", link=(distant, old))  # so the old primary hears a quorum for another 2 s
+        c.run(2.5)
+        client.put("b", "1")
+        c.cut((old, distant), one_way=True)
+        c.cut((old, backup))
+        c.run(0.6)
+        c.client().put("a", "new")
+        read = client.start("get", "a")
+        c.run(0.002)
+        c.reconnect((old, backup))
+        c.deliver(answer)
+        assert read.result() == "new"
+        assert c.check().verdict == "ok"
