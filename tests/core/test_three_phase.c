@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "check/atomic.h"
-#include "protocol/shared/transaction.h"
+#include "protocol/shared/commit.h"
 #include "support/campaigns.h"
 #include "support/scenario.h"
 #include "support/slow.h"
@@ -243,6 +243,67 @@ static void test_three_phase_rejects_impossible_messages(void **unused) {
     free(options);
 }
 
+static void *n1_with_limit(const struct protocol *p, const char *max_transactions) {
+    const uint16_t members[] = {1, 2, 3};
+    struct error e = {0};
+    void *options = mem_zero(1, p->options_size);
+    option_defaults(&p->options, options);
+    assert_int_equal(option_set(&p->options, &options, 1, "max_transactions", max_transactions, &e), QRT_OK);
+    struct protocol_config config = {.node = 1, .members = members, .member_count = 3, .seed = 1, .options = options};
+    void *state = p->create(&config);
+    free(options);
+    return state;
+}
+
+/* Steps n1 with n2's prepare or commit for that transaction. Returns how many records n1 writes. */
+static unsigned from_n2(const struct protocol *p, void *state, uint8_t kind, uint64_t sequence, struct outbox *out) {
+    uint64_t id = transaction_number(2, sequence);
+    struct message m = {.kind = kind, .from = 2};
+    struct event e = {.kind = EVENT_MESSAGE, .as.message = &m};
+    unsigned records = 0;
+    if (kind == WIRE_COMMIT_PREPARE)
+        m.as.commit_prepare = (struct wire_commit_prepare){.transaction = id, .data = bytes_text("work")};
+    else
+        m.as.commit_decision = (struct wire_commit_decision){.transaction = id, .outcome = OUTCOME_COMMIT};
+    size_t before = out->count;
+    p->step(state, &e, out);
+    for (size_t i = before; i < out->count; i++) records += out->effects[i].kind == FX_PERSIST;
+    return records;
+}
+
+/* A node that restarts with a lower max_transactions still knows all its votes. The limit applies to new transactions.
+ * Two-phase commit shares this code. */
+static void test_commit_keeps_its_votes_under_a_lower_limit(void **unused) {
+    (void)unused;
+    const char *protocols[] = {"2pc", "3pc"};
+    for (int k = 0; k < 2; k++) {
+        const struct protocol *p = protocol_find(protocols[k]);
+        void *before = n1_with_limit(p, "3"), *after = n1_with_limit(p, "1");
+        struct outbox log = {.node = 1}, out = {.node = 1};
+        struct event start = {.kind = EVENT_START, .as.start.how = QRT_START_FORMAT};
+        p->step(before, &start, &log);
+        for (uint64_t i = 1; i <= 3; i++) assert_int_equal(from_n2(p, before, WIRE_COMMIT_PREPARE, i, &log), 1);
+        for (const struct effect *f = log.effects; f < log.effects + log.count; f++) {
+            struct event record = {.kind = EVENT_RECORD};
+            if (f->kind != FX_PERSIST) continue;
+            record.as.record.data = bytes_of(log.arena.data + f->offset, f->size);
+            p->step(after, &record, &out);
+        }
+        start.as.start.how = QRT_START_RECOVERED;
+        p->step(after, &start, &out);
+        assert_int_equal(from_n2(p, after, WIRE_COMMIT_PREPARE, 4, &out), 0);
+        for (uint64_t i = 1; i <= 3; i++) from_n2(p, after, WIRE_COMMIT_DECISION, i, &out);
+        struct protocol_status status;
+        p->status(after, &status);
+        assert_int_equal(status.commit, 3);
+        assert_int_equal(from_n2(p, after, WIRE_COMMIT_PREPARE, 5, &out), 1);
+        outbox_free(&log);
+        outbox_free(&out);
+        p->destroy(before);
+        p->destroy(after);
+    }
+}
+
 /* A fork goes on as its parent does. */
 static void test_three_phase_forks_alike(void **unused) {
     (void)unused;
@@ -290,6 +351,7 @@ int main(void) {
         cmocka_unit_test(test_three_phase_is_split_by_a_partition),
         slow(cmocka_unit_test(test_three_phase_campaigns)),
         cmocka_unit_test(test_three_phase_rejects_impossible_messages),
+        cmocka_unit_test(test_commit_keeps_its_votes_under_a_lower_limit),
         cmocka_unit_test(test_three_phase_forks_alike),
         cmocka_unit_test(test_three_phase_keeps_its_invariants),
     };

@@ -71,7 +71,6 @@ static bool recall_prepared(struct three_phase *t, struct reader *in) {
     int taker = members_index(&t->base.members, transaction_node(id));
     if (in->failed || taker < 0 || commit_find(&t->base, id) || !commit_read(&t->base, data, &what)) return false;
     struct three_phase_live *x = commit_take(&t->base, id);
-    if (!x) return false;
     x->everyone = x->writers = what.writers;
     set_add(&x->everyone, taker);
     x->own = OWN_PREPARED;
