@@ -72,7 +72,10 @@ void three_phase_on_vote(struct three_phase *t, const struct message *m, int slo
                    vote < QRT_VOTE_YES || vote > QRT_VOTE_READ_ONLY;
     if (outbox_rejects(t->base.out, m, QRT_DROP_FOREIGN, foreign)) return;
     struct three_phase_live *x = commit_find(&t->base, id);
-    if (!x || x->duty != THREE_COLLECT || !set_has(&x->awaited, slot)) return;
+    if (!x || x->duty != THREE_COLLECT || !set_has(&x->awaited, slot)) {
+        outbox_why(t->base.out, "does not wait for this vote");
+        return;
+    }
     set_remove(&x->awaited, slot);
     if (vote == QRT_VOTE_YES) set_add(&x->voted, slot);
     if (vote == QRT_VOTE_NO)
@@ -89,7 +92,10 @@ static void commit_all(struct three_phase *t, struct three_phase_live *x) {
 
 void three_phase_on_precommit_ack(struct three_phase *t, const struct message *m, int slot) {
     struct three_phase_live *x = commit_find(&t->base, m->as.commit_precommit_ack.transaction);
-    if (!x || x->duty != THREE_PRECOMMIT) return; /* a late one */
+    if (!x || x->duty != THREE_PRECOMMIT) {
+        outbox_why(t->base.out, "does not wait for acknowledgements");
+        return;
+    }
     set_remove(&x->awaited, slot);
     if (set_is_empty(&x->awaited)) commit_all(t, x);
 }

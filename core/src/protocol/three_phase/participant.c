@@ -38,7 +38,10 @@ static void wait_for_others(struct three_phase *t, struct three_phase_live *x) {
 
 static void vote_yes(struct three_phase *t, const struct message *m, const struct transaction *what) {
     struct three_phase_live *x = commit_take(&t->base, m->as.commit_prepare.transaction);
-    if (!x) return; /* too many transactions: silence counts as a no */
+    if (!x) {
+        outbox_why(t->base.out, "has too many transactions"); /* silence counts as a no */
+        return;
+    }
     x->everyone = x->writers = what->writers;
     set_add(&x->everyone, members_index(&t->base.members, m->from));
     three_phase_prepare(t, x, m->as.commit_prepare.data);
@@ -54,7 +57,10 @@ void three_phase_on_prepare(struct three_phase *t, const struct message *m) {
     if (outbox_rejects(t->base.out, m, QRT_DROP_FOREIGN, foreign)) return;
     enum transaction_outcome known = commit_outcome(&t->base, p->transaction);
     if (known == OUTCOME_ABORT) commit_vote(&t->base, p->transaction, QRT_VOTE_NO); /* it aborted when a peer asked */
-    if (known || commit_find(&t->base, p->transaction)) return;                     /* a duplicate */
+    if (known || commit_find(&t->base, p->transaction)) {
+        outbox_why(t->base.out, known ? "has already decided" : "has already voted");
+        return;
+    }
     switch ((qrt_vote)what.vote) {
     case QRT_VOTE_YES: vote_yes(t, m, &what); break;
     case QRT_VOTE_READ_ONLY: commit_vote(&t->base, p->transaction, QRT_VOTE_READ_ONLY); break;
@@ -76,13 +82,20 @@ void three_phase_on_precommit(struct three_phase *t, const struct message *m, in
     uint64_t id = m->as.commit_precommit.transaction;
     struct three_phase_live *x = commit_find(&t->base, id);
     enum transaction_outcome known = commit_outcome(&t->base, id);
-    if (known) commit_tell(&t->base, m->from, id, known == OUTCOME_COMMIT, 0);
-    if (known) return;
-    if (!x || x->leads || !set_has(&x->everyone, slot)) {
-        outbox_reject(t->base.out, m, QRT_DROP_FOREIGN); /* this node has not voted yes */
+    if (known) {
+        outbox_why(t->base.out, "has already decided");
+        commit_tell(&t->base, m->from, id, known == OUTCOME_COMMIT, 0);
         return;
     }
-    if (x->recovering) return;
+    if (!x || x->leads || !set_has(&x->everyone, slot)) {
+        outbox_why(t->base.out, "has not voted yes, or takes no precommit from this node");
+        outbox_reject(t->base.out, m, QRT_DROP_FOREIGN);
+        return;
+    }
+    if (x->recovering) {
+        outbox_why(t->base.out, "has crashed since it voted");
+        return;
+    }
     if (x->own == OWN_PREPARED) commit_state(&t->base, x->id, QRT_TRANSACTION_PRECOMMITTED);
     x->own = OWN_PRECOMMITTED;
     acknowledge(t, m->from, id);
@@ -95,7 +108,10 @@ void three_phase_on_decision(struct three_phase *t, const struct message *m) {
     struct member_set nobody = {0};
     struct three_phase_live *x = commit_find(&t->base, id);
     if (outbox_rejects(t->base.out, m, QRT_DROP_FOREIGN, outcome != OUTCOME_COMMIT && outcome != OUTCOME_ABORT)) return;
-    if (!x) return;                                         /* it is over here, or was never begun */
+    if (!x) {
+        outbox_why(t->base.out, commit_outcome(&t->base, id) ? "has already decided" : "does not know the transaction");
+        return;
+    }
     bool leads_on = x->leads || x->duty == THREE_TERMINATE; /* others may wait for this one */
     struct member_set told = leads_on && !x->recovering ? x->everyone : nobody;
     three_phase_decide(t, x, outcome == OUTCOME_COMMIT, &told);
@@ -178,7 +194,9 @@ void three_phase_on_state_request(struct three_phase *t, const struct message *m
         commit_tell(&t->base, m->from, id, known == OUTCOME_COMMIT, 0);
     } else if (!x) {
         asked_unknown(t, m, id);
-    } else if (!x->leads) { /* a working coordinator soon sends its decision */
+    } else if (x->leads) {
+        outbox_why(t->base.out, "still coordinates, and will send its decision");
+    } else {
         bool before = x->duty == THREE_NONE || rank_of(t, x, slot) < rank_of(t, x, t->base.slot);
         bool takes_over = !m->as.commit_state_request.recovering; /* a restarted node only asks */
         reply_state(t, m->from, id, x->own, x->recovering);
@@ -190,7 +208,10 @@ void three_phase_on_state_reply(struct three_phase *t, const struct message *m, 
     const struct wire_commit_state_reply *r = &m->as.commit_state_reply;
     struct three_phase_live *x = commit_find(&t->base, r->transaction);
     if (outbox_rejects(t->base.out, m, QRT_DROP_FOREIGN, r->state > OWN_PRECOMMITTED || r->recovering > 1)) return;
-    if (!x || x->duty != THREE_TERMINATE || !set_has(&x->awaited, slot)) return;
+    if (!x || x->duty != THREE_TERMINATE || !set_has(&x->awaited, slot)) {
+        outbox_why(t->base.out, "does not wait for this state");
+        return;
+    }
     set_remove(&x->awaited, slot);
     if (!r->recovering) {
         set_add(&x->counted, slot);

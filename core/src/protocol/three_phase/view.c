@@ -20,8 +20,16 @@ static const char *face_name(const void *live, uint8_t *look) {
     return x->duty == THREE_PRECOMMIT && !x->recovering ? "precommitted" : live_name(live);
 }
 
+/* The timeout has a specific name if all active transactions wait for the same kind of message. */
 static void face_node(const void *state, struct face *f) {
+    static const char *const timeouts[] = {[THREE_NONE] = "decision timeout",
+                                           [THREE_COLLECT] = "vote timeout",
+                                           [THREE_PRECOMMIT] = "precommit timeout",
+                                           [THREE_TERMINATE] = "state request timeout"};
+    const struct three_phase_live *first = commit_next(state, NULL), *x = first;
     commit_face(state, f, face_name);
+    while (x && x->duty == first->duty) x = commit_next(state, x);
+    if (first && !x) f->timeout = timeouts[first->duty & 3];
 }
 
 static void face_row(const void *state, struct face_row *row) {
