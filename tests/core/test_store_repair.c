@@ -374,6 +374,57 @@ static void test_repair_leaves_what_is_not_its_own(void **state) {
     d->class->free(d);
 }
 
+/* ---- several shards ---------------------------------------------------------------------- */
+
+enum { IDLE = 3 };
+
+/* Group 1 writes IDLE records and no checkpoint. Then group 2 fills many log files, and saves one checkpoint. */
+static struct disk *disk_with_idle_group(void) {
+    struct store *s = model_open(model_disk(1), true);
+    qrt_status status = QRT_OK;
+    for (uint64_t i = 1; i <= IDLE; i++) model_append(s, 1, i);
+    for (uint64_t i = 1; i <= RECORDS; i++) {
+        model_append(s, 2, i);
+        assert_int_equal(store_flush(s, NULL), QRT_OK);
+        if (i == RECORDS / 2) model_save(s, 2, i, true, &status);
+        assert_int_equal(status, QRT_OK);
+    }
+    struct disk *d = store_release(&s);
+    disk_sim_crash(d, QRT_DISK_KEPT);
+    return d;
+}
+
+/* Opens and frees the disk. Returns whether the store is marked. */
+static bool opens_damaged(struct disk *d, struct seen *seen) {
+    struct opened o = {0};
+    assert_int_equal(store_open_repaired(&o.store, d, model_me, &o.wiped, &o.damaged, NULL), QRT_OK);
+    assert_int_equal(model_recover(o.store, seen, NULL), QRT_OK);
+    assert_false(seen->wrong);
+    store_free(&o.store);
+    return o.damaged;
+}
+
+/* The power fails while the whole log is set aside. The later files and another group's checkpoint must not pass for an
+ * intact store. */
+static void test_repair_of_a_whole_log_is_marked_at_every_crash_point(void **state) {
+    (void)state;
+    struct disk *d = disk_with_idle_group();
+    uint8_t rot = 0xa5;
+    qrt_status status = QRT_EIO;
+    for (uint64_t step = 0; status; step++) {
+        struct disk *copy = model_damage(d, "wal-0000000000000002", 1024 + 100, bytes_of(&rot, 1));
+        struct opened o = {0};
+        struct seen seen;
+        disk_sim_fail_after(copy, step);
+        status = store_open_repaired(&o.store, model_lasting(copy), model_me, &o.wiped, &o.damaged, NULL);
+        store_free(&o.store);
+        disk_sim_crash(copy, QRT_DISK_UNSYNCED_LOST);
+        if (!opens_damaged(copy, &seen)) fail_msg("step %llu: it opens as intact", (unsigned long long)step);
+        assert_int_equal(seen.last[2], 0);
+    }
+    d->class->free(d);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_repair_keeps_the_sound_records),
@@ -385,6 +436,7 @@ int main(void) {
         cmocka_unit_test(test_repair_makes_a_lost_root),
         cmocka_unit_test(test_repair_marked_from_outside),
         cmocka_unit_test(test_repair_leaves_what_is_not_its_own),
+        cmocka_unit_test(test_repair_of_a_whole_log_is_marked_at_every_crash_point),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,15 +12,15 @@
  *  1. The root says ROOT_DAMAGED, which commit the log will go on with, and what was lost.
  *  2. Spare files are removed, because their stale commits may have higher numbers than the new ones. So are
  *     directories whose log file is missing, and the files that an earlier repair set aside.
- *  3. The damaged file is copied to damaged-<number>, and a file of its sound commits alone takes its name.
+ *  3. The damaged file is copied to damaged-<number>, and a file of its sound commits alone takes its name. If the
+ *     whole log is set aside, a new log begins instead, in a file after all others.
  *  4. The files after it, in ascending order, and damaged checkpoints become damaged-<number>, damaged-checkpoint-...;
  *     the directories of these log files are removed.
- *  5. Where no log file is left, a new one begins.
  *
  * Why no crash in between goes unnoticed: until step 3 (or the first file of step 4) the folder holds all that it held.
  * From then on an opening finds commits after the one in the root only if the log is whole again, because until then a
- * file is missing or ends before the next one begins. Up to that commit, the root marks the store as damaged. This
- * holds too if the damage was a transient read error. */
+ * file is missing or does not continue the one before it; a new log's file continues none. Up to that commit, the root
+ * marks the store as damaged. This holds too if the damage was a transient read error. */
 #include "components/store/repair.h"
 
 #include <stdio.h>
@@ -70,6 +70,17 @@ static qrt_status sound_part(const struct repair *r, struct cut *cut, struct err
     return status == QRT_ECORRUPT ? QRT_OK : status;
 }
 
+/* Whether the last file is the new log of an interrupted repair, which had begun to set the other files aside. */
+static bool restart_is_unfinished(const struct repair *r) {
+    struct wal w;
+    struct error ignored;
+    if (r->root.begin != ROOT_DAMAGED || r->count < 2) return false;
+    wal_init(&w, r->disk, r->id);
+    bool unfinished = !wal_scan(&w, r->numbers + r->count - 1, 1, &ignored) && w.restarted && !w.found_count;
+    wal_free(&w);
+    return unfinished;
+}
+
 static qrt_status covered_part(const struct repair *r, struct cut *cut, struct error *e) {
     for (size_t i = 0; i < r->checkpoint_count; i++) {
         uint64_t commit;
@@ -109,10 +120,11 @@ static qrt_status cut_find(const struct repair *r, struct cut *cut, struct error
     if (!status) status = sound_part(r, cut, e);
     if (!status) status = covered_part(r, cut, e);
     if (status) return status;
-    cut->goes_on = r->root.begin == ROOT_DAMAGED && (cut->commit <= r->root.commit || !r->count);
-    if (r->whole) cut->first = 0;
+    bool resumes = restart_is_unfinished(r), whole = r->whole || resumes;
+    cut->goes_on = resumes || (r->root.begin == ROOT_DAMAGED && (cut->commit <= r->root.commit || !r->count));
+    if (whole) cut->first = 0;
     lost_records(r, cut);
-    if (!r->whole && cut->covered < cut->commit && (cut->first || cut->at)) return QRT_OK;
+    if (!whole && cut->covered < cut->commit && (cut->first || cut->at)) return QRT_OK;
     cut->first = cut->at = 0;
     if (cut->commit <= cut->covered) cut->commit = cut->covered + 1;
     if (cut->goes_on && cut->commit < r->root.commit) cut->commit = r->root.commit;
@@ -241,9 +253,9 @@ static qrt_status carry_out(const struct repair *r, struct cut *cut, struct erro
     qrt_status status = mark(r, cut, e);
     if (!status) status = make_room(r, cut, e);
     if (!status && cut->at) status = file_shorten(r, r->numbers[goes++], cut->at, e);
+    if (!status && !goes) status = log_begin(r, cut, e);
     if (!status) status = files_aside(r, goes, e);
-    if (!status && r->whole) status = checkpoints_aside(r, e);
-    return status || goes ? status : log_begin(r, cut, e);
+    return !status && r->whole ? checkpoints_aside(r, e) : status;
 }
 
 qrt_status store_repair(const struct repair *r, struct error *e) {

@@ -99,6 +99,7 @@ struct wal {
     struct buffer found_bytes;
     uint32_t torn_from, torn_to; /* to be blanked by wal_settle; bytes of the last file */
     bool unlisted, no_ids;       /* the last file's directory lacks entries, or is not there at all */
+    bool restarted;              /* the first scanned file was begun by a repair, and continues no earlier file */
     /* After a scan that found damage: the file's number, and the offset where its sound commits end (0: nothing of it
      * can be kept). */
     uint64_t damaged;

@@ -214,6 +214,7 @@ static qrt_status head_follows(struct wal *w, const struct wal_head *h, struct e
     if (begins && h->number > 1) {
         w->commit = h->first;
         w->chain = h->chain;
+        w->restarted = h->chain == w->seed;
     }
     if (h->first == w->commit && h->chain == w->chain) return QRT_OK;
     return error_set(e, QRT_ECORRUPT,
