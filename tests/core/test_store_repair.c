@@ -378,9 +378,24 @@ static void test_repair_leaves_what_is_not_its_own(void **state) {
 
 enum { IDLE = 3 };
 
+static qrt_status keep_nothing(struct disk *d, const struct buffer *names, struct buffer *told, struct error *e) {
+    (void)d, (void)names, (void)told, (void)e;
+    return QRT_OK;
+}
+
+/* A simulated disk that says, as a real one does, that other programs can remove its files. */
+static struct disk *exposed_disk(void) {
+    static struct disk_class class;
+    struct disk *d = model_disk(1);
+    class = *d->class;
+    class.keep = keep_nothing;
+    d->class = &class;
+    return d;
+}
+
 /* Group 1 writes IDLE records and no checkpoint. Then group 2 fills many log files, and saves one checkpoint. */
-static struct disk *disk_with_idle_group(void) {
-    struct store *s = model_open(model_disk(1), true);
+static struct disk *disk_with_idle_group(struct disk *empty) {
+    struct store *s = model_open(empty, true);
     qrt_status status = QRT_OK;
     for (uint64_t i = 1; i <= IDLE; i++) model_append(s, 1, i);
     for (uint64_t i = 1; i <= RECORDS; i++) {
@@ -408,7 +423,7 @@ static bool opens_damaged(struct disk *d, struct seen *seen) {
  * intact store. */
 static void test_repair_of_a_whole_log_is_marked_at_every_crash_point(void **state) {
     (void)state;
-    struct disk *d = disk_with_idle_group();
+    struct disk *d = disk_with_idle_group(model_disk(1));
     uint8_t rot = 0xa5;
     qrt_status status = QRT_EIO;
     for (uint64_t step = 0; status; step++) {
@@ -425,6 +440,40 @@ static void test_repair_of_a_whole_log_is_marked_at_every_crash_point(void **sta
     d->class->free(d);
 }
 
+/* The oldest log file was deleted. A checkpoint of one group does not replace the records of another. */
+static void test_repair_misses_the_oldest_log_file(void **state) {
+    (void)state;
+    struct disk *d = disk_with_idle_group(exposed_disk());
+    struct seen seen;
+    assert_int_equal(d->class->remove(d, "wal-0000000000000001", NULL), QRT_OK);
+    assert_true(refused(d));
+    assert_true(opens_damaged(d, &seen));
+}
+
+/* An idle shard has only its newest checkpoint, and that was deleted. The heads of the log files remember the shard,
+ * also through a reopening and after all files of its time are gone. */
+static void test_repair_misses_the_checkpoint_of_an_idle_shard(void **state) {
+    (void)state;
+    struct store *s = model_open(exposed_disk(), true);
+    struct seen seen;
+    qrt_status status = QRT_OK;
+    for (uint64_t i = 1; i <= RECORDS; i++) {
+        if (i <= DEEP) model_append(s, 1, i);
+        model_append(s, 2, i);
+        assert_int_equal(store_flush(s, NULL), QRT_OK);
+        if (i == 1) model_save(s, 1, 1, true, &status);
+        if (i == 2 * DEEP) model_save(s, 1, DEEP, false, &status);
+        if (i % 10 == 0 && !status) model_save(s, 2, i, true, &status);
+        assert_int_equal(status, QRT_OK);
+        if (i % 70 == 0) s = model_open(store_release(&s), false);
+    }
+    struct disk *d = store_release(&s);
+    assert_false(refused(d));
+    assert_int_equal(d->class->remove(d, model_last_file(d, "checkpoint-0001-").name, NULL), QRT_OK);
+    assert_true(refused(d));
+    assert_true(opens_damaged(d, &seen));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_repair_keeps_the_sound_records),
@@ -437,6 +486,8 @@ int main(void) {
         cmocka_unit_test(test_repair_marked_from_outside),
         cmocka_unit_test(test_repair_leaves_what_is_not_its_own),
         cmocka_unit_test(test_repair_of_a_whole_log_is_marked_at_every_crash_point),
+        cmocka_unit_test(test_repair_misses_the_oldest_log_file),
+        cmocka_unit_test(test_repair_misses_the_checkpoint_of_an_idle_shard),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

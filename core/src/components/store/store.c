@@ -209,6 +209,20 @@ static qrt_status log_reaches_back(const struct store *s, struct error *e) {
                      (unsigned long long)oldest->number);
 }
 
+/* One shard's checkpoint does not replace the records of another (invariant 5 of wal.h). */
+static qrt_status shards_reach_back(const struct store *s, struct error *e) {
+    for (unsigned group = 1; group <= WAL_SHARDS; group++) {
+        uint64_t covered = 0;
+        for (size_t i = 0; i < s->loaded_count; i++)
+            if (s->loaded[i].group == group) covered = s->loaded[i].commit;
+        if (covered >= s->wal.retired[group - 1]) continue;
+        return error_set(e, QRT_ECORRUPT,
+                         "a checkpoint of shard %u is missing, or a log file before wal-%016llx with its records",
+                         group, (unsigned long long)s->wal.files[0].number);
+    }
+    return QRT_OK;
+}
+
 static qrt_status checkpoints_load(struct store *s, struct error *e) {
     qrt_status status = tombstones_load(s, e);
     for (size_t first = 0, end; first < s->checkpoint_count && !status; first = end) {
@@ -217,7 +231,8 @@ static qrt_status checkpoints_load(struct store *s, struct error *e) {
         status = group_load(s, first, end, e);
         if (end - first > 1) older_note(s, &s->checkpoints[end - 2]);
     }
-    return status ? status : log_reaches_back(s, e);
+    if (!status) status = log_reaches_back(s, e);
+    return status ? status : shards_reach_back(s, e);
 }
 
 /* ---- opening ----------------------------------------------------------------------------- */

@@ -61,6 +61,22 @@ void wal_spare(struct wal *w, uint64_t number, uint64_t size) {
 
 /* ---- a new file -------------------------------------------------------------------------- */
 
+static void shards_note(uint64_t last[WAL_SHARDS], const struct wal_file *f) {
+    for (size_t i = 0; i < f->reach_count; i++)
+        if (f->reach[i].group && f->reach[i].group <= WAL_SHARDS) last[f->reach[i].group - 1] = f->last;
+}
+
+/* Invariant 5. */
+static void shards_write(const struct wal *w, struct writer *fields) {
+    uint64_t last[WAL_SHARDS];
+    memcpy(last, w->retired, sizeof last);
+    for (size_t i = 0; i < w->file_count; i++) shards_note(last, &w->files[i]);
+    for (size_t i = 0; i < WAL_SHARDS; i++) {
+        write_u32(fields, (uint32_t)last[i]);
+        write_u16(fields, (uint16_t)(last[i] >> 32));
+    }
+}
+
 static qrt_status head_write(struct wal *w, const char *name, uint64_t number, uint32_t size, struct error *e) {
     uint8_t head[SECTOR_SIZE];
     struct writer fields = head_begin(head, wal_magic, w->id);
@@ -69,6 +85,7 @@ static qrt_status head_write(struct wal *w, const char *name, uint64_t number, u
     write_u64(&fields, w->chain);
     write_u32(&fields, size);
     write_u32(&fields, w->disk->block);
+    if (w->disk->class->keep) shards_write(w, &fields);
     head_seal(head);
     qrt_status status = w->disk->class->write(w->disk, name, 0, bytes_of(head, sizeof head), e);
     return status ? status : w->disk->class->sync(w->disk, name, e);
@@ -298,6 +315,7 @@ qrt_status wal_trim(struct wal *w, const struct wal_floor *floors, size_t count,
     qrt_status status = QRT_OK;
     while (!status && gone + 1 < w->file_count && file_superseded(&w->files[gone], floors, count)) {
         status = file_retire(w, &w->files[gone], e);
+        shards_note(w->retired, &w->files[gone]);
         free(w->files[gone++].reach);
     }
     if (!gone) return QRT_OK;

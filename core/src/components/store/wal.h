@@ -14,6 +14,9 @@
  *  3. A file receives its first commit only after every commit of the file before it was synced.
  *  4. After the last commit there is no sector of the next one: what a crash left of it is blanked and synced before
  *     the log is appended to.
+ *  5. On a disk whose files other programs can remove, a file's head has 48 bits for each shard: the last commit of the
+ *     last earlier file with a record of that shard, or 0. So the oldest file says how far each shard's checkpoint must
+ *     reach.
  *
  * Room. A log file's blocks are taken when it is made, so the rest of the last one, and spare ones, can be written when
  * the disk is full: they are the reserve. The next file is asked for when a quarter of the last one is used
@@ -36,7 +39,7 @@
 
 #define WAL_TEMPORARY "wal.new" /* a log file until it has its name */
 
-enum { WAL_SPARES = 4, WAL_NAME_SIZE = 32 };
+enum { WAL_SPARES = 4, WAL_NAME_SIZE = 32, WAL_SHARDS = 64 };
 
 struct wal_reach { /* the highest index of a group's records in a file */
     uint64_t index;
@@ -77,6 +80,7 @@ struct wal {
     size_t file_count, file_capacity;
     uint64_t spares[WAL_SPARES]; /* numbers of superseded files, kept to be written over */
     size_t spare_count;
+    uint64_t retired[WAL_SHARDS];                      /* invariant 5, for the oldest file; group 1 is at 0 */
     bool ahead;                                        /* the disk was asked to prepare the next file */
     bool full;                                         /* there is no space for the next file, and no spare file */
     bool filled;                                       /* an injected fault makes the disk full */

@@ -183,6 +183,7 @@ static qrt_status scan_tail(const struct scan *s, struct error *e) {
 struct wal_head {
     uint64_t number, first, chain;
     uint32_t size, start;
+    uint64_t earlier[WAL_SHARDS]; /* invariant 5 */
 };
 
 static qrt_status head_read(const struct wal *w, struct bytes file, uint64_t number, struct wal_head *h,
@@ -197,6 +198,10 @@ static qrt_status head_read(const struct wal *w, struct bytes file, uint64_t num
     h->chain = read_u64(&fields);
     h->size = read_u32(&fields);
     h->start = read_u32(&fields);
+    for (size_t i = 0; i < WAL_SHARDS; i++) {
+        h->earlier[i] = read_u32(&fields);
+        h->earlier[i] |= (uint64_t)read_u16(&fields) << 32;
+    }
     if (h->size != file.size)
         return error_set(e, QRT_ECORRUPT,
                          "%s is %u bytes long and should be %u: it was cut off at offset %u or "
@@ -215,6 +220,7 @@ static qrt_status head_follows(struct wal *w, const struct wal_head *h, struct e
         w->commit = h->first;
         w->chain = h->chain;
         w->restarted = h->chain == w->seed;
+        memcpy(w->retired, h->earlier, sizeof w->retired);
     }
     if (h->first == w->commit && h->chain == w->chain) return QRT_OK;
     return error_set(e, QRT_ECORRUPT,
