@@ -474,6 +474,19 @@ static void test_repair_misses_the_checkpoint_of_an_idle_shard(void **state) {
     assert_true(opens_damaged(d, &seen));
 }
 
+/* The newest log files were deleted with their directories. A checkpoint proves that the log was longer. */
+static void test_repair_misses_the_log_before_a_checkpoint(void **state) {
+    (void)state;
+    struct disk *d = disk_with_idle_group(exposed_disk());
+    struct seen seen;
+    while (model_last_file(d, "wal-").count > 1) {
+        assert_int_equal(d->class->remove(d, model_last_file(d, "wal-").name, NULL), QRT_OK);
+        assert_int_equal(d->class->remove(d, model_last_file(d, "ids-").name, NULL), QRT_OK);
+    }
+    assert_true(refused(d));
+    assert_true(opens_damaged(d, &seen));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_repair_keeps_the_sound_records),
@@ -488,6 +501,7 @@ int main(void) {
         cmocka_unit_test(test_repair_of_a_whole_log_is_marked_at_every_crash_point),
         cmocka_unit_test(test_repair_misses_the_oldest_log_file),
         cmocka_unit_test(test_repair_misses_the_checkpoint_of_an_idle_shard),
+        cmocka_unit_test(test_repair_misses_the_log_before_a_checkpoint),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

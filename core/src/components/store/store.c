@@ -194,14 +194,27 @@ static void older_note(struct store *s, struct checkpoint_file *f) {
     if (!f->commit && !f->damaged) f->damaged = checkpoint_check(s->disk, s->id, f, &f->commit, NULL) != QRT_OK;
 }
 
+/* The last commit that any loaded checkpoint covers. */
+static uint64_t loaded_covered(const struct store *s) {
+    uint64_t covered = 0;
+    for (size_t i = 0; i < s->loaded_count; i++)
+        if (s->loaded[i].commit > covered) covered = s->loaded[i].commit;
+    return covered;
+}
+
+/* A checkpoint is saved only after its commit is durable, so the log cannot end before that commit. */
+static qrt_status log_reaches_forward(const struct store *s, struct error *e) {
+    if (loaded_covered(s) < s->wal.commit) return QRT_OK;
+    return error_set(e, QRT_ECORRUPT, "the end of the log is missing: a checkpoint is newer than the last commit of %s",
+                     s->wal.name);
+}
+
 /* Log files are removed only when a checkpoint covers them, so there must be no gap between a checkpoint and the oldest
  * file. */
 static qrt_status log_reaches_back(const struct store *s, struct error *e) {
     const struct wal_file *oldest = &s->wal.files[0];
-    uint64_t covered = 0;
+    uint64_t covered = loaded_covered(s);
     if (oldest->number == 1) return QRT_OK;
-    for (size_t i = 0; i < s->loaded_count; i++)
-        if (s->loaded[i].commit > covered) covered = s->loaded[i].commit;
     if (s->loaded_count && oldest->first <= covered + 1) return QRT_OK;
     /* A repair restarted the log after the lost part, based on what was then the newest checkpoint. */
     if (s->root.begin == ROOT_DAMAGED && oldest->first == s->root.commit && covered >= s->root.covered) return QRT_OK;
@@ -231,6 +244,7 @@ static qrt_status checkpoints_load(struct store *s, struct error *e) {
         status = group_load(s, first, end, e);
         if (end - first > 1) older_note(s, &s->checkpoints[end - 2]);
     }
+    if (!status) status = log_reaches_forward(s, e);
     if (!status) status = log_reaches_back(s, e);
     return status ? status : shards_reach_back(s, e);
 }
@@ -497,10 +511,8 @@ qrt_status store_recover(struct store *s, const struct store_visitor *visitor, s
 }
 
 qrt_status store_mark(struct store *s, const char *why, uint8_t *how, struct error *e) {
-    struct root root = {.begin = ROOT_DAMAGED, .commit = s->wal.commit};
+    struct root root = {.begin = ROOT_DAMAGED, .commit = s->wal.commit, .covered = loaded_covered(s)};
     bool empty = s->wal.found_count == 0 && s->checkpoint_count == 0;
-    for (size_t i = 0; i < s->loaded_count; i++)
-        if (s->loaded[i].commit > root.covered) root.covered = s->loaded[i].commit;
     if (empty) root = (struct root){.begin = ROOT_WIPED};
     text_format(root.text, sizeof root.text, "%s", empty ? "" : why);
     *how = empty ? QRT_START_WIPED : QRT_START_DAMAGED;
