@@ -487,6 +487,35 @@ static void test_repair_misses_the_log_before_a_checkpoint(void **state) {
     assert_true(opens_damaged(d, &seen));
 }
 
+/* A log that a repair has restarted lacks no files, also after a mark or a second repair has replaced the root. */
+static void test_repair_keeps_a_restarted_log(void **state) {
+    (void)state;
+    enum { MARKED_EMPTY, MARKED_LATER, DAMAGED_AGAIN };
+    uint8_t rot = 0xa5, how;
+    struct disk *sound = disk_with(0, false);
+    for (int way = MARKED_EMPTY; way <= DAMAGED_AGAIN; way++) {
+        struct opened o = open_repaired(model_damage(sound, "wal-0000000000000001", 20, bytes_of(&rot, 1)), 1);
+        assert_true(o.damaged && o.last == 0);
+        if (way == MARKED_EMPTY) assert_int_equal(store_mark(o.store, "it is an old copy", &how, NULL), QRT_OK);
+        for (uint64_t i = 1; i <= RECORDS; i++) {
+            if (way == MARKED_LATER && i == DEEP) {
+                o.store = model_open(store_release(&o.store), false);
+                assert_int_equal(store_mark(o.store, "it is an old copy", &how, NULL), QRT_OK);
+            }
+            model_append(o.store, 0, i);
+            assert_int_equal(store_flush(o.store, NULL), QRT_OK);
+        }
+        struct disk *d = store_release(&o.store);
+        if (way == DAMAGED_AGAIN)
+            assert_int_equal(d->class->write(d, model_last_file(d, "wal-").name, 20, bytes_of(&rot, 1), NULL), QRT_OK);
+        o = open_repaired(d, 1);
+        assert_int_equal(o.damaged, way == DAMAGED_AGAIN);
+        assert_true(o.last > RECORDS - DEEP);
+        store_free(&o.store);
+    }
+    sound->class->free(sound);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_repair_keeps_the_sound_records),
@@ -502,6 +531,7 @@ int main(void) {
         cmocka_unit_test(test_repair_misses_the_oldest_log_file),
         cmocka_unit_test(test_repair_misses_the_checkpoint_of_an_idle_shard),
         cmocka_unit_test(test_repair_misses_the_log_before_a_checkpoint),
+        cmocka_unit_test(test_repair_keeps_a_restarted_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

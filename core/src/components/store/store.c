@@ -217,7 +217,7 @@ static qrt_status log_reaches_back(const struct store *s, struct error *e) {
     if (oldest->number == 1) return QRT_OK;
     if (s->loaded_count && oldest->first <= covered + 1) return QRT_OK;
     /* A repair restarted the log after the lost part, based on what was then the newest checkpoint. */
-    if (s->root.begin == ROOT_DAMAGED && oldest->first == s->root.commit && covered >= s->root.covered) return QRT_OK;
+    if (s->wal.restarted && covered >= s->root.covered) return QRT_OK;
     return error_set(e, QRT_ECORRUPT, "the log files before wal-%016llx are missing, and no checkpoint covers them",
                      (unsigned long long)oldest->number);
 }
