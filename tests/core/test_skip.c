@@ -13,6 +13,7 @@
 #include "components/store/disk.h"
 #include "node/skip.h"
 #include "protocol/list.h"
+#include "support/folder.h"
 
 #define ODD 13
 #define LOG_MAX 1024
@@ -69,10 +70,10 @@ struct bench {
     struct trace trace;
     void *options;
     int64_t due[64]; /* of its timers, by id */
-    bool flush_wanted;
+    bool flush_wanted, may_end;
     uint64_t answers, skipped;
     qrt_status status;        /* of the last answer */
-    char why[64];             /* the last one that was skipped */
+    char why[64];             /* of the last skip, or of the node's end */
     uint8_t numbers[LOG_MAX]; /* the log's, by index */
     bool skips[LOG_MAX];
 };
@@ -96,8 +97,10 @@ static void port_answer(void *runtime, struct host *h, const struct answer *a) {
         snprintf(b->why, sizeof b->why, "%.*s", (int)a->data.size, (const char *)a->data.data);
 }
 static void port_died(void *runtime, struct host *h, qrt_status why, const char *text) {
-    (void)runtime, (void)h;
-    if (why) fail_msg("the node ended: %s", text);
+    struct bench *b = runtime;
+    (void)h;
+    if (why && !b->may_end) fail_msg("the node ended: %s", text);
+    if (why) snprintf(b->why, sizeof b->why, "%s", text);
 }
 static const struct host_port port = {
     .timer = port_timer, .persist = port_persist, .answer = port_answer, .died = port_died};
@@ -132,10 +135,9 @@ static void start(struct bench *b, uint8_t how) {
     lead(b);
 }
 
-static void begin(struct bench *b) {
+static void begin_on(struct bench *b, struct disk *disk) {
     static const uint16_t members[] = {1};
     static const qrt_option options[] = {{"snapshot_threshold", "7"}, {"snapshot_keep", "1000000"}};
-    struct disk_sim_options disk = {1, 1, 1};
     struct error e = {0};
     struct store *store = NULL;
     bool wiped;
@@ -154,11 +156,14 @@ static void begin(struct bench *b) {
                                  .machine = &sum,
                                  .sessions_limit = 8};
     trace_init(&b->trace, 0);
-    assert_int_equal(store_open(&store, disk_sim_new(&disk, 1, 1), (struct store_identity){1, 1}, true, &wiped, &e),
-                     QRT_OK);
+    assert_int_equal(store_open(&store, disk, (struct store_identity){1, 1}, true, &wiped, &e), QRT_OK);
     host_init(&b->host, &config, store, &port, b, &b->trace);
     b->host.instances->skipping = mem_zero(1, sizeof(struct skipping));
     start(b, QRT_START_FORMAT);
+}
+
+static void begin(struct bench *b) {
+    begin_on(b, disk_sim_new(&(struct disk_sim_options){1, 1, 1}, 1, 1));
 }
 
 static void end(struct bench *b) {
@@ -185,6 +190,13 @@ static void propose(struct bench *b, uint8_t number) {
 static void decide(struct bench *b, uint64_t command) {
     host_skip(&b->host, command, bytes_text("skipped: odd"));
     settle(b);
+}
+
+/* The checkpoint is pending until the next flush. */
+static void begin_checkpoint(struct bench *b) {
+    struct error e = {0};
+    assert_int_equal(host_change(&b->host, &(struct wish){.what = CHANGE_CHECKPOINT}, &e), QRT_OK);
+    assert_true(b->host.instances->checkpoint_pending);
 }
 
 static uint64_t halted(const struct bench *b) {
@@ -252,6 +264,32 @@ static void test_what_was_executed_is_undone(void **state) {
     end(&b);
 }
 
+/* The skip arrives while a snapshot with the command is being saved. A later rebuild and a restart use that snapshot. */
+static void test_a_pending_checkpoint_loses_the_skipped_command(void **state) {
+    (void)state;
+    for (int on_thread = 0; on_thread < 2; on_thread++) {
+        struct bench b;
+        struct error e = {0};
+        if (on_thread)
+            begin_on(&b, disk_held_new(disk_posix_new(folder, &e), 1));
+        else
+            begin(&b);
+        propose(&b, 5);
+        uint64_t command = b.host.instances->applied;
+        propose(&b, 6);
+        begin_checkpoint(&b);
+        decide(&b, command);
+        assert_int_equal(b.host.saving, on_thread);
+        if (on_thread) assert_int_equal(host_saved(&b.host, &e), QRT_OK);
+        check(&b);
+        propose(&b, ODD);
+        check(&b);
+        restart(&b);
+        check(&b);
+        end(&b);
+    }
+}
+
 static void test_random(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 40; seed++) {
@@ -281,6 +319,8 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_command_is_skipped),
         cmocka_unit_test(test_what_was_executed_is_undone),
+        cmocka_unit_test_setup_teardown(test_a_pending_checkpoint_loses_the_skipped_command, folder_make,
+                                        folder_remove),
         cmocka_unit_test(test_random),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

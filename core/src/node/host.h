@@ -332,6 +332,8 @@ void service_restore(struct host *h, struct instance *in, const struct effect *e
 void service_explain(const struct instance *in, struct error *e);
 /* Begins to save the pending checkpoint again, after it has found no room. */
 void service_save_again(struct host *h, struct instance *in);
+/* Replaces the snapshot of the pending checkpoint by one of the present state, which must be at the same index. */
+void service_save_anew(struct host *h, struct instance *in);
 /* Waits for the disk's thread to end the instance's save. *taken: the checkpoint has got its snapshot from there. */
 qrt_status service_end_saving(struct host *h, struct instance *in, bool *taken, struct error *e);
 void service_checkpointed(struct host *h, struct instance *in);

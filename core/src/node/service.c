@@ -654,6 +654,16 @@ void service_save_again(struct host *h, struct instance *in) {
     begin_saving(h, in, NULL);
 }
 
+void service_save_anew(struct host *h, struct instance *in) {
+    struct error e = {0}, ignored = {0}; /* a store that has failed refuses the next save too */
+    struct image image = image_of(in);
+    if (h->saving == in->group + 1u) (void)!service_end_saving(h, in, &(bool){false}, &ignored);
+    struct blob *snapshot = write_snapshot(&image, &e);
+    if (!snapshot) return driver_raise(h, e.text);
+    service_taken(in, snapshot);
+    if (!h->config.inline_store) begin_saving(h, in, NULL);
+}
+
 /* Saves a checkpoint. Its event follows when the runtime (or, inline, the driver) reports it durable. A disk with
  * its own thread continues after the step, and host_saved reports it; otherwise the next flush does. Takes blob or
  * image. */

@@ -130,12 +130,19 @@ void skipping_halt(struct host *h, struct instance *in, uint64_t command, uint64
     (void)!remake(h, in, command - 1);
 }
 
+/* A snapshot that is still being saved may have the command too (invariant 3). */
+static bool undo(struct host *h, struct instance *in, uint64_t command, uint64_t to) {
+    if (in->checkpoint_pending && command <= in->checkpoint.index && remake(h, in, in->checkpoint.index))
+        service_save_anew(h, in);
+    return !h->dying && remake(h, in, to);
+}
+
 bool skipping_decided(struct host *h, struct instance *in, const struct entry *entry) {
     struct skipping *s = in->skipping;
     uint64_t command = entry->sequence;
     const struct skip *skip = s ? find(s, command) : NULL;
     if (!skip || skip->obeyed || command <= s->begun || s->remaking) return true;
-    if (command > s->base_index) return remake(h, in, entry->index - 1);
+    if (command > s->base_index) return undo(h, in, command, entry->index - 1);
     char why[160];
     snprintf(why, sizeof why,
              "this node has executed the command at index %" PRIu64

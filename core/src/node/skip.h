@@ -12,7 +12,8 @@
  *  1. A command is skipped if a later committed entry says so, and for no other reason. All committed entries are
  *     scanned for skips before any of them is executed: after a restart, the command is not tried again.
  *  2. A replica that has executed a command, and learns later that it is skipped, rebuilds its state without it.
- *  3. A snapshot of an index after the command has it skipped.
+ *  3. A snapshot of an index after the command has it skipped. One that is being saved when the skip arrives is replaced;
+ *     one that is durable by then ends the node.
  *
  * The runtime proposes the skip (deploy/live/skips.h). In an instance without a struct skipping, such an error ends
  * the node. */
