@@ -290,6 +290,26 @@ static void test_a_pending_checkpoint_loses_the_skipped_command(void **state) {
     }
 }
 
+/* A durable snapshot has the command, so the node cannot undo it. It must notice that after a rebuild too. */
+static void test_a_saved_command_that_is_skipped_ends_the_node(void **state) {
+    (void)state;
+    for (int rebuilds = 0; rebuilds < 2; rebuilds++) {
+        struct bench b;
+        begin(&b);
+        propose(&b, 5);
+        uint64_t command = b.host.instances->applied;
+        begin_checkpoint(&b);
+        settle(&b);
+        if (rebuilds) propose(&b, ODD);
+        b.may_end = true;
+        decide(&b, command);
+        if (rebuilds) decide(&b, halted(&b));
+        assert_true(b.host.dying);
+        assert_non_null(strstr(b.why, "this node has executed the command"));
+        end(&b);
+    }
+}
+
 static void test_random(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 40; seed++) {
@@ -321,6 +341,7 @@ int main(void) {
         cmocka_unit_test(test_what_was_executed_is_undone),
         cmocka_unit_test_setup_teardown(test_a_pending_checkpoint_loses_the_skipped_command, folder_make,
                                         folder_remove),
+        cmocka_unit_test(test_a_saved_command_that_is_skipped_ends_the_node),
         cmocka_unit_test(test_random),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

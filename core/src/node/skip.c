@@ -79,7 +79,6 @@ static bool remake(struct host *h, struct instance *in, uint64_t to) {
     service_begin(h, in);
     digests_forget(h);
     bool made = !s->base || service_load(in, blob_bytes(s->base), &e);
-    s->begun = s->base_index;
     s->remaking = true;
     for (uint64_t i = s->base_index + 1; i <= to && made; i++) {
         struct answer ignored = {0};

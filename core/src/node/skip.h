@@ -36,7 +36,7 @@ struct skipping {
     struct skip *skips; /* the skips that the log has had since `begun` */
     size_t skip_count, skip_capacity;
     struct blob *base;          /* the latest snapshot; NULL: no snapshot yet */
-    uint64_t base_index, begun; /* begun: of the snapshot that the state comes from */
+    uint64_t base_index, begun; /* begun: this node has executed only the entries after it */
     bool remaking;              /* the state is being rebuilt: a command that fails now ends the node */
     bool migrated;              /* a checkpoint is due, because later versions cannot repeat a migration */
     uint64_t requested;         /* an operator waits for a checkpoint of this index */
