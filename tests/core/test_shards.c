@@ -9,6 +9,8 @@
 
 #include "node/host.h"
 #include "node/shard/routes.h"
+#include "runtime/sim/sim.h"
+#include "support/scenario.h"
 #include "support/store_model.h"
 
 /* In every valid layout each group has its replicas, each node has some data, and no node has much more than
@@ -188,12 +190,34 @@ static void test_a_deleted_group_stays_deleted(void **state) {
     store_free(&s);
 }
 
+/* The idle shards have saved all that they applied, so they have no new checkpoint to take. */
+static void test_a_saved_idle_shard_keeps_no_log_files(void **state) {
+    (void)state;
+    for (int multi = 0; multi < 2; multi++) {
+        struct cluster *c =
+            scenario_new_of(multi ? "multi-paxos" : "raft", "nodes=3 shards=3 seed=3 snapshot_interval=50ms");
+        const struct host *h = &((struct sim *)c->runtime)->nodes[1].host;
+        scenario_run(c, SECOND);
+        scenario_load(c, "{\"clients\": 1, \"operations\": 4000, \"keys\": 1, \"think\": 0}");
+        scenario_run(c, 30 * SECOND);
+        assert_true(h->counts.flushes > 1500); /* a file holds at most 128 */
+        assert_in_range(model_last_file(store_disk(h->store), "wal-").count, 1, 7);
+        scenario_fault(c, "{\"do\": \"crash\", \"node\": 1}");
+        scenario_fault(c, "{\"do\": \"restart\", \"node\": 1}");
+        assert_int_equal(scenario_events(c, 1, QRT_KIND_ROLE, QRT_ROLE_RECOVERING), 0);
+        scenario_run(c, SECOND);
+        scenario_expect_sound(c, "idle shards");
+        cluster_free(c);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_members_are_spread),
         cmocka_unit_test(test_keys_are_spread),
         cmocka_unit_test(test_any_node_names_the_right_one),
         cmocka_unit_test(test_a_deleted_group_stays_deleted),
+        cmocka_unit_test(test_a_saved_idle_shard_keeps_no_log_files),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -717,12 +717,18 @@ void service_restore(struct host *h, struct instance *in, const struct effect *e
 }
 
 /* The shards of a node share its log files. An idle shard would keep all files alive, so it is asked for a
- * checkpoint. */
+ * checkpoint. If it has nothing new to save, its latest checkpoint is saved again. */
 static void hurry_laggard(struct host *h) {
     struct instance *in = host_instance(h, store_laggard(h->store));
     struct event event = {.kind = EVENT_CHANGE, .mono = h->mono, .wall = h->wall};
     event.as.change = &(struct wish){.what = CHANGE_CHECKPOINT};
-    if (in && !in->checkpoint_pending && !h->dying) driver_step(h, in, &event);
+    struct error e = {0};
+    if (!in || in->checkpoint_pending || h->dying) return;
+    driver_step(h, in, &event);
+    if (in->checkpoint_pending || h->dying || !revision_has(h->config.revision, BEHAVIOUR_SERVICE_FIXES)) return;
+    if (!store_renew(h->store, in->group, in->applied, &e)) return;
+    driver_die(h);
+    h->port->died(h->runtime, h, e.status, e.text);
 }
 
 void service_checkpointed(struct host *h, struct instance *in) {

@@ -674,6 +674,21 @@ qrt_status store_save(struct store *s, const struct store_checkpoint *c, struct 
     return checkpoint_save(s, c, e ? e : &own);
 }
 
+qrt_status store_renew(struct store *s, uint16_t group, uint64_t index, struct error *e) {
+    struct checkpoint_loaded loaded;
+    bool present;
+    size_t i = checkpoint_place(s, group, index, &present);
+    if (!present || !index || s->saving.under_way) return QRT_OK;
+    const struct checkpoint_file *f = &s->checkpoints[i];
+    if (!f->from_log && f->commit >= s->wal.files[0].last) return QRT_OK; /* a copy would release nothing */
+    if (checkpoint_read(s->disk, s->id, f, &loaded, &(struct error){0})) return QRT_OK;
+    struct store_checkpoint c = checkpoint_content(&loaded);
+    c.optional = true;
+    qrt_status status = store_save(s, &c, e);
+    checkpoint_drop(&loaded);
+    return status;
+}
+
 qrt_status store_delete(struct store *s, uint16_t group, struct error *e) {
     CHECK(group);
     qrt_status status = store_save(s, &(struct store_checkpoint){.group = group, .may_wait = true}, e);

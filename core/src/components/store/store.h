@@ -89,6 +89,9 @@ qrt_status store_save(struct store *s, const struct store_checkpoint *c, struct 
 /* Returns a shard that writes so little that it pins many log files which the other shards no longer need, or 0. A
  * stand-alone checkpoint of that shard releases the files. */
 uint16_t store_laggard(const struct store *s);
+/* Saves a laggard's checkpoint of that index again, as a stand-alone one. All records of the group since that checkpoint
+ * must have a higher index. Does nothing if there is no such checkpoint, no room, or a save in progress. */
+qrt_status store_renew(struct store *s, uint16_t group, uint64_t index, struct error *e);
 /* Deletes the records and checkpoints of a group other than 0, durably and all at once. Recovery shows a checkpoint of
  * index 0 without a blob in their place. The group may be written to again. Without room for that checkpoint, nothing
  * is deleted: see may_wait. */
