@@ -402,10 +402,17 @@ static bool is_same_stream(const struct raft_incoming *in, const struct wire_sna
     return in->index == q->index && in->term == q->index_term && in->total == q->total && in->checksum == q->checksum;
 }
 
-/* Once the stream is complete and its checksum is right, the snapshot replaces the machine. */
+/* 5: what our log already holds needs no snapshot; a leader's snapshot is committed. */
+static void commit_if_held(struct raft *r, uint64_t index, uint64_t term) {
+    if (log_has(&r->log, index) && log_term(&r->log, index) == term) raft_commit(r, index, 0);
+}
+
+/* Once the stream is complete and its checksum is right, the snapshot replaces the machine. It may have waited for our
+ * own checkpoint, while the log received and acknowledged the snapshot's last entry and later ones. */
 static void try_install(struct raft *r) {
     struct raft_incoming *in = &r->incoming;
     if (!in->index || in->stream.size < in->total || r->snapshotting || r->restoring) return;
+    commit_if_held(r, in->index, in->term);
     if (in->index <= r->commit) { /* obsolete by the time it arrived */
         raft_incoming_clear(in);
         return;
@@ -446,8 +453,7 @@ void raft_on_snapshot_chunk(struct raft *r, const struct message *m) {
         if (q->term < r->term) reply_chunk(r, m->from, q->index, 0, 0, false); /* no round: see read.c */
         return;
     }
-    /* 5: what our log already holds needs no snapshot; a leader's snapshot is committed. */
-    if (log_has(&r->log, q->index) && log_term(&r->log, q->index) == q->index_term) raft_commit(r, q->index, 0);
+    commit_if_held(r, q->index, q->index_term);
     if (q->index <= r->commit) {
         if (r->restoring != q->index) reply_chunk(r, m->from, q->index, q->total, q->round, true);
         return;
