@@ -283,6 +283,7 @@ void driver_init(struct host *h, struct instance *in) {
         .spares = h->config.spares,
         .succession = h->config.succession,
         .contradicted = skipping_owes_digest(h),
+        .lost_data = host_past(h).lost_data,
         .seed = h->config.seed + h->incarnation + ((uint64_t)in->group << 32),
         .entropy = h->config.entropy,
         .options = h->config.protocol_options,

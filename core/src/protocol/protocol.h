@@ -228,7 +228,7 @@ struct outbox {
     uint32_t large;       /* frames of at least this size get their own blob; 0: never */
     struct draws *draws;  /* as in struct protocol_config, while a plan dictates the steps */
     bool aimed_at;        /* a fault looks at this step, so the node must not put off its work to a later one */
-    const char *why;      /* the latest outbox_why; whoever reads it clears it before the step */
+    const char *why;      /* the latest outbox_why; a reader clears it before the step */
 };
 
 static inline void outbox_clear(struct outbox *o) {
@@ -294,6 +294,7 @@ struct protocol_config {
      * Until CHANGE_AGREED, a protocol with protocol_log.saves follows and votes, but does not lead, and sends no
      * snapshot. */
     bool contradicted;
+    bool lost_data;      /* this node's store has been wiped or damaged at some time, perhaps many starts ago */
     uint64_t seed;       /* the protocol derives its stream: random_stream(seed, node, RANDOM_PROTOCOL) */
     uint64_t entropy;    /* random bits that no copy of this node has, for entry_reign_name; 0: it has none */
     const void *options; /* the protocol's own options struct, validated */
@@ -399,7 +400,7 @@ struct bug { /* a published mistake that can be switched on */
 
 struct kept_bug { /* a bug of an earlier release, which its revision keeps so that saved runs keep their hashes */
     enum behaviour fix;
-    const char *effect; /* a clause for the log: "a candidate that hears nobody blocks all elections" */
+    const char *effect; /* a clause for the log: "a deaf candidate blocks all elections" */
 };
 
 typedef void inspect_fn(void *context, const char *name, const char *value);

@@ -2,7 +2,7 @@
 
 import pytest
 import quorate as q
-from schedules import SEEDS, in_flight, step_until, written
+from schedules import SEEDS, hold_back, in_flight, let_through, step_until, written
 
 seeds = pytest.mark.parametrize("seed", [SEEDS[0], *(pytest.param(s, marks=pytest.mark.slow) for s in SEEDS[1:])])
 
@@ -35,3 +35,66 @@ def test_a_snapshot_that_waited_for_a_checkpoint_keeps_the_entries_that_were_ack
         c.heal()
         assert c.client().get_many(["x", "y"]) == ["new", "new"]
         assert c.check().verdict == "ok"
+
+
+def lead_after_a_late_vote(c, restarts):
+    """Two nodes of five lose their disks and recover. The vote of one for the other is still in flight."""
+    client, leader, (candidate, voter, third, fourth) = written(c)
+    for node in (voter, third):
+        c.lose(on="send:vote_request", link=(node, candidate), count=1000)
+
+    # The candidate collects pre-votes one after the other, so the leader keeps its quorum.
+    c.partition([candidate, third], [leader, voter, fourth])
+    first_pre_vote = hold_back(c, third, candidate, "pre 1, granted 1")
+    c.cut((third, candidate))
+    c.reconnect((third, leader))
+    c.run(0.1)
+    c.isolate(voter)
+    c.reconnect((voter, candidate))
+    late_pre_vote = hold_back(c, voter, candidate, "pre 1, granted 1")
+    c.deliver(hold_back(c, voter, candidate, "pre 1, granted 1"))
+    let_through(c, first_pre_vote)
+    late_vote = hold_back(c, voter, candidate, "pre 0, granted 1")
+
+    c.crash([candidate, voter], disk="wiped", guarded=True)
+    c.heal()
+    c.restart([candidate, voter])
+    c.run(1)
+    assert [c.node(n).role for n in (candidate, voter)] == ["follower", "follower"]
+    if restarts:
+        c.crash(candidate, for_=0.01)
+        c.run(0.1)
+
+    c.partition([candidate, third], [leader, voter, fourth])
+    client.put("a", "new")
+    c.deliver(hold_back(c, third, candidate, "pre 1, granted 1"))
+    for message in (late_pre_vote, late_vote):
+        let_through(c, message)
+        c.run(0.005)
+    return c.node(candidate).role == "leader"
+
+
+@seeds
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_candidate_counts_no_vote_from_before_it_and_its_voter_lost_their_disks(seed, restarts):
+    with q.Cluster("raft", nodes=5, seed=seed) as c:
+        assert not lead_after_a_late_vote(c, restarts)
+        c.heal()
+        c.run(1)
+        assert c.client().get("a") == "new"
+        assert c.check().verdict == "ok"
+
+
+def test_revision_7_counts_the_late_vote():
+    with q.Cluster("raft", nodes=5, revision=7) as c:
+        assert lead_after_a_late_vote(c, restarts=False)
+
+
+def test_a_node_that_has_lost_its_disk_can_lead_again():
+    with q.Cluster("raft", nodes=5) as c:
+        client, _, (node, *_) = written(c)
+        c.crash(node, disk="wiped", guarded=True, for_=0.01)
+        c.run(1)
+        c.transfer(node)
+        client.put("a", "new")
+        assert c.leader == node

@@ -47,6 +47,7 @@ struct store {
     struct disk *disk; /* NULL: a memory store, which keeps nothing */
     struct store_identity id;
     struct root root;
+    struct store_past past; /* with a disk, the root says whether data was lost */
     struct wal wal;
     struct checkpoint_file *checkpoints; /* by group, then index, ascending */
     size_t checkpoint_count, checkpoint_capacity;
@@ -368,6 +369,12 @@ static bool store_marked(const struct store *s) {
 
 bool store_forgot(const struct store *s) {
     return !s->root.begin || store_wiped(s) || store_marked(s);
+}
+
+struct store_past store_past(const struct store *s) {
+    struct store_past past = s->past;
+    past.lost_data |= s->root.begin == ROOT_WIPED || s->root.begin == ROOT_DAMAGED;
+    return past;
 }
 
 bool store_exists(struct disk *disk) {
@@ -838,8 +845,10 @@ struct store *store_memory_new(void) {
     return mem_zero(1, sizeof(struct store));
 }
 
-struct store *store_given_new(void (*give)(void *context, const struct store_visitor *visitor), void *context) {
+struct store *store_given_new(void (*give)(void *context, const struct store_visitor *visitor), void *context,
+                              struct store_past past) {
     struct store *s = store_memory_new();
+    s->past = past;
     s->give = give;
     s->give_context = context;
     return s;

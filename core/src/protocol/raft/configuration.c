@@ -54,6 +54,7 @@ static void reset_member(struct raft *r, uint16_t member_index, uint16_t node) {
     r->members.ids[member_index] = node;
     set_remove(&r->granted, member_index);
     set_remove(&r->refused, member_index);
+    set_remove(&r->confirmed, member_index);
     set_remove(&r->active, member_index);
     set_remove(&r->recover_answered, member_index);
     raft_snapshot_unref(&p->transfer);
@@ -125,6 +126,7 @@ bool raft_ignores_stranger(const struct raft *r, const struct message *m) {
     case WIRE_APPEND_REQUEST:
     case WIRE_SNAPSHOT_CHUNK:
     case WIRE_HAND_OVER: return member_index < 0;
+    case WIRE_MUSTER: /* a candidate's survey */
     case WIRE_VOTE_REQUEST: return member_index < 0 || m->from < r->members.ids[member_index];
     default: return true;
     }

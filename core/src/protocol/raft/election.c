@@ -12,6 +12,7 @@
 
 void raft_set_role(struct raft *r, uint8_t role) {
     r->role = role;
+    r->survey = 0;
     outbox_note(r->out, QRT_KIND_ROLE, role, 0, r->term, r->log.last, 0, r->log.last_hash);
 }
 
@@ -86,6 +87,7 @@ static void ask_for_votes(struct raft *r) {
         m.as.vote_request.pre = pre;
         outbox_send(r->out, r->members.ids[i], &m, 0, m.as.vote_request.term, r->log.last);
     }
+    if (r->survey) raft_survey_ask(r);
     outbox_timer(r->out, RAFT_TIMER_HEARTBEAT, r->options.heartbeat_interval);
 }
 
@@ -110,13 +112,27 @@ void become_candidate(struct raft *r) {
     r->lagged = false;
     set_term(r, r->term + 1, r->node);
     begin_candidacy(r, QRT_ROLE_CANDIDATE);
+    raft_survey_begin(r);
     raft_save(r);
     outbox_note(r->out, QRT_KIND_VOTE, 0, r->node, r->term, 0, 0, 0);
     ask_for_votes(r);
 }
 
 static enum quorum_result tally(const struct raft *r) {
-    return raft_vote(r, &r->granted, &r->refused);
+    struct member_set yes = r->granted;
+    for (uint16_t i = 0; r->survey && i < r->members.count; i++)
+        if (!set_has(&r->confirmed, i)) set_remove(&yes, i);
+    return raft_vote(r, &yes, &r->refused);
+}
+
+void raft_count_votes(struct raft *r) {
+    enum quorum_result result = tally(r);
+    if (result == QUORUM_WON && r->role == QRT_ROLE_PRE_CANDIDATE)
+        become_candidate(r);
+    else if (result == QUORUM_WON)
+        become_leader(r);
+    else if (result == QUORUM_LOST)
+        become_follower(r, r->term, 0);
 }
 
 static void become_pre_candidate(struct raft *r) {
@@ -256,11 +272,5 @@ void raft_on_vote_reply(struct raft *r, const struct message *m, int member_inde
         set_add(&r->refused, member_index);
     else
         return; /* an answer to an older candidacy */
-    enum quorum_result result = tally(r);
-    if (result == QUORUM_WON && a->pre)
-        become_candidate(r);
-    else if (result == QUORUM_WON)
-        become_leader(r);
-    else if (result == QUORUM_LOST)
-        become_follower(r, r->term, 0);
+    raft_count_votes(r);
 }

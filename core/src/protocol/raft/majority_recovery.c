@@ -58,7 +58,7 @@ static bool is_restoring(const struct raft *r) {
     return r->snapshotting || r->restoring;
 }
 
-static struct wire_muster report(const struct raft *r, uint64_t nonce) {
+struct wire_muster raft_report(const struct raft *r, uint64_t nonce) {
     return (struct wire_muster){.nonce = nonce,
                                 .term = r->term,
                                 .last_index = r->log.last,
@@ -69,8 +69,8 @@ static struct wire_muster report(const struct raft *r, uint64_t nonce) {
 
 static void ask_voters(struct raft *r, const struct member_set *voters) {
     struct raft_answers *a = &r->majority_recovery.now;
-    if (!a->nonce) *a = (struct raft_answers){.nonce = (random_u64(&r->random) ^ random_mix((uint64_t)r->now)) | 1};
-    struct message m = {.kind = WIRE_MUSTER, .as.muster = report(r, a->nonce)};
+    if (!a->nonce) *a = (struct raft_answers){.nonce = raft_draw_nonce(r)};
+    struct message m = {.kind = WIRE_MUSTER, .as.muster = raft_report(r, a->nonce)};
     members_send(&r->members, voters, r->out, &m, r->term, r->log.last);
 }
 
@@ -107,7 +107,7 @@ static void set_floor(struct raft *r) {
 /* Called when all other voters have answered. */
 static void conclude(struct raft *r, const struct member_set *voters) {
     struct raft_majority_recovery *u = &r->majority_recovery;
-    struct wire_muster own = report(r, 0);
+    struct wire_muster own = raft_report(r, 0);
     uint64_t before = u->before;
     count_in(r, r->member_index, &own);
     u->now.nonce = u->before = 0;
@@ -130,7 +130,7 @@ static void answer_muster(struct raft *r, const struct message *m) {
         become_follower(r, m->as.muster.term, 0);
         raft_save(r);
     }
-    struct message a = {.kind = WIRE_MUSTER, .as.muster = report(r, m->as.muster.nonce)};
+    struct message a = {.kind = WIRE_MUSTER, .as.muster = raft_report(r, m->as.muster.nonce)};
     a.as.muster.answer = 1;
     outbox_send(r->out, m->from, &a, 0, r->term, r->log.last);
 }
@@ -139,7 +139,8 @@ void raft_on_majority_recovery(struct raft *r, const struct message *m, int memb
     const struct wire_muster *a = &m->as.muster;
     bool corrupt = a->term > RAFT_NUMBER_MAX || a->last_index > RAFT_NUMBER_MAX || a->last_term > a->term ||
                    a->config > a->last_index || a->answer > 1;
-    if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, corrupt) || member_index < 0) return;
+    if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, corrupt)) return;
+    if (raft_survey_takes(r, m, member_index) || member_index < 0) return;
     if (!a->answer) {
         answer_muster(r, m);
         return;

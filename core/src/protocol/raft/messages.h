@@ -38,7 +38,7 @@
     M(19, read_point, READ_POINT, "read index", F(uint64_t, term) F(uint64_t, number) F(uint64_t, index)) \
     /* A recovering member asks every voter where its log ends, and which entry holds its configuration
      * (majority_recovery.c). life: 0 if the sender's acknowledgements count; else a number that changes when it loses
-     * data again. */ \
+     * data again. A question with life 0 is a candidate's, who has votes confirmed (late_votes.c). */ \
     M(82, muster, MUSTER, "log survey", \
       F(uint64_t, nonce) F(uint64_t, term) F(uint64_t, last_index) F(uint64_t, last_term) F(uint64_t, config) \
       F(uint64_t, life) F(uint8_t, answer))

@@ -166,6 +166,7 @@ static void on_start(struct raft *r, uint8_t how) {
         r->recovering = !raft_errs(r, RAFT_AMNESIA_VOTES);
     else
         r->recovering = (r->recalled && r->recovering) || r->gap;
+    r->lost_data |= r->recovering;
     r->durable = r->log.last;
     raft_lease_heard(r);
     outbox_note(r->out, QRT_KIND_START, how, r->vote, r->term, r->log.last, r->commit, r->log.last_hash);
@@ -340,6 +341,8 @@ static void *raft_create(const struct protocol_config *c) {
     }
     r->second = c->second;
     r->contradicted = c->contradicted;
+    r->lost_data = c->lost_data;
+    r->fixed = revision_has(c->revision, BEHAVIOUR_PROTOCOL_FIXES);
     r->member_index = members_init(&r->members, c);
     raft_config_begin(r);
     r->random = random_stream(c->seed, c->node, RANDOM_PROTOCOL);
@@ -482,6 +485,11 @@ static const struct bug bugs[] = {
 };
 /* clang-format on */
 
+static const struct kept_bug kept_bugs[] = {
+    {BEHAVIOUR_PROTOCOL_FIXES, "after two lost disks, a late vote can elect a leader that lacks answered writes"},
+    {0},
+};
+
 static const struct fault_model model = {
     MODEL_ASYNCHRONOUS,
     .crash_wipes = true,
@@ -542,6 +550,7 @@ const struct protocol protocol_raft = {
     .inspect = raft_inspect,
     .fits = raft_fits,
     .invariants = raft_invariants,
+    .kept_bugs = kept_bugs,
     .members = &raft_member_calls,
     .log = &entries,
     .reads = &raft_read_calls,

@@ -8,6 +8,7 @@
  *   read.c                ReadIndex, at the leader and at followers (6.4)
  *   lease.c               leader leases (LeaseGuard)
  *   recover.c             recovery of a member whose disk was wiped or damaged
+ *   late_votes.c          votes that were meant for a life of the candidate before it lost its disk
  *   majority_recovery.c   recovery when too many members have lost data to elect a leader
  *   hand_over.c           leadership transfer (3.10)
  *   configuration.c       membership changes (4)
@@ -174,6 +175,8 @@ struct raft {
     bool second;       /* as in struct protocol_config */
     bool contradicted; /* likewise */
     bool squeezed;     /* our disk or a peer's has been full at some time */
+    bool lost_data;    /* our disk has been wiped or damaged at some time */
+    bool fixed;        /* the revision has BEHAVIOUR_PROTOCOL_FIXES */
 
     /* Elections use read quorums; commits and reads use write quorums (Howard and others 2016). */
     struct quorum_rule quorum;
@@ -187,6 +190,8 @@ struct raft {
     bool lagged;            /* it has needed a snapshot since it was last a candidate; in no fingerprint */
 
     struct member_set granted, refused; /* the answers to our candidacy of this term and kind */
+    uint64_t survey;                    /* late_votes.c: the nonce of this candidacy; 0: every vote counts */
+    struct member_set confirmed;        /* the voters that have echoed it */
     struct member_set active;           /* heard from since the last check of the quorum */
     struct raft_peer *peers;            /* by member index */
     struct raft_flight *flights;        /* max_in_flight per peer */
@@ -279,6 +284,7 @@ void raft_on_quorum_timer(struct raft *r);
 void raft_on_vote_request(struct raft *r, const struct message *m);
 void raft_on_vote_reply(struct raft *r, const struct message *m, int member_index);
 void raft_on_own_vote_stored(struct raft *r);
+void raft_count_votes(struct raft *r); /* a candidate wins, loses or goes on */
 bool raft_is_sticky(const struct raft *r); /* it ignores candidates, because its leader works */
 void raft_set_role(struct raft *r, uint8_t role);
 
@@ -347,7 +353,13 @@ bool raft_has_room(const struct raft *r);
 bool raft_spares(const struct raft *r, const struct raft_peer *p);
 bool raft_grows(const struct message *m);
 
+/* late_votes.c */
+void raft_survey_begin(struct raft *r); /* call when this node becomes a candidate */
+void raft_survey_ask(struct raft *r);
+bool raft_survey_takes(struct raft *r, const struct message *m, int member_index); /* false: it is another survey */
+
 /* majority_recovery.c */
+struct wire_muster raft_report(const struct raft *r, uint64_t nonce); /* this member's part of a survey */
 void raft_majority_recovery_ask(struct raft *r);
 void raft_on_majority_recovery(struct raft *r, const struct message *m, int member_index);
 /* Whether this member is not recovering, or its floor allows this vote. The candidate's log is compared with its own
@@ -389,6 +401,7 @@ void raft_on_change_timer(struct raft *r);
 void raft_settle(struct raft *r); /* runs after every step while `settling` is set */
 
 /* recover.c */
+uint64_t raft_draw_nonce(struct raft *r);
 void raft_recover_begin(struct raft *r);
 void raft_on_recover_timer(struct raft *r);
 void raft_on_recover_request(struct raft *r, const struct message *m, int member_index);

@@ -26,7 +26,7 @@
  *    votes only above it. If s > t, the members that answered may not know of s, so no answer can warn W; but C cannot
  *    win any more. It needs a majority, which shares a member X other than W with R. X acknowledged f before it voted
  *    in s, and so votes only for a log that reaches f's; but C sent its vote requests before the wipe, before f was
- *    created.
+ *    created. If C has lost its disk too, it may ask for votes in s a second time: late_votes.c covers that.
  *  - X itself may have been wiped and recovered in between; then the same argument applies to X's recovery,
  *    which is earlier, and so on to the first.
  * If compaction hides f from W (a snapshot covers it), W asks again with a new nonce.
@@ -55,9 +55,13 @@ static void ask(struct raft *r) {
     outbox_timer(r->out, RAFT_TIMER_RECOVER, r->options.heartbeat_interval);
 }
 
+/* Two incarnations must not share a nonce, even if their seeds do. */
+uint64_t raft_draw_nonce(struct raft *r) {
+    return (random_u64(&r->random) ^ random_mix((uint64_t)r->now)) | 1;
+}
+
 static void ask_anew(struct raft *r) {
-    /* Two incarnations must not share a nonce, even if their seeds do. */
-    r->recover_nonce = (random_u64(&r->random) ^ random_mix((uint64_t)r->now)) | 1;
+    r->recover_nonce = raft_draw_nonce(r);
     r->recover_target = r->recover_term = 0;
     ask(r);
 }

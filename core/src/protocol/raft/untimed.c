@@ -31,6 +31,7 @@ static void raft_save_untimed(const void *state, struct buffer *out) {
         buffer_append(out, &r->granted, sizeof r->granted);
         buffer_append(out, &r->refused, sizeof r->refused);
     }
+    if (r->survey) buffer_append(out, (const uint64_t[]){r->survey, r->confirmed.words[0]}, 16);
     if (r->recovering) {
         buffer_append(out, (const uint64_t[]){r->recover_nonce, r->recover_term, r->recover_target}, 24);
         buffer_append(out, &r->recover_answered, sizeof r->recover_answered);

@@ -232,6 +232,7 @@ uint64_t raft_fingerprint(const void *state) {
     sum_add(&s, r->recover_target);
     for (size_t i = 0; i < QUORUM_WORDS; i++) sum_add(&s, r->recover_answered.words[i]);
     sum_add(&s, (uint64_t)r->silence.limit);
+    if (r->survey) sum_add(&s, set_fold(r->survey, &r->confirmed));
     if (r->yields) sum_add(&s, hash_fold(r->successor, r->yields_round));
     if (r->config.index || r->wish.what) sum_add(&s, sum_config(r));
     if (r->asks || r->asked) sum_add(&s, sum_questions(r));
@@ -272,6 +273,7 @@ bool raft_invariants(const void *state, struct error *e) {
     HOLDS((r->role == QRT_ROLE_RECOVERING) == r->recovering);
     HOLDS((r->leader == r->node) == (r->role == QRT_ROLE_LEADER));
     HOLDS(r->role != QRT_ROLE_CANDIDATE || r->vote == r->node);
+    HOLDS(r->role == QRT_ROLE_CANDIDATE || !r->survey);
     HOLDS(r->role == QRT_ROLE_LEADER || r->asks || r->reads.count == 0);
     HOLDS(!r->contradicted || r->role == QRT_ROLE_FOLLOWER || r->recovering);
     HOLDS(!r->unsaved);

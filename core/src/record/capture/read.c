@@ -205,10 +205,11 @@ bool capture_read_start(const struct capture_record *r, struct capture_start *ou
     out->proposals = read_u64(&at);
     out->armed = read_u64(&at);
     out->cluster_id = read_u64(&at);
-    uint64_t bursts = read_u64(&at);
-    out->bursts = bursts == 1;
+    uint64_t bits = read_u64(&at);
+    out->bursts = bits & CAPTURE_BURSTS;
+    out->past.lost_data = bits & CAPTURE_LOST_DATA;
     out->entropy = reader_left(&at) ? read_u64(&at) : 0;
-    return !at.failed && !reader_left(&at) && incarnation < UINT32_MAX && bursts <= 1;
+    return !at.failed && !reader_left(&at) && incarnation < UINT32_MAX && bits <= CAPTURE_START_BITS;
 }
 
 bool capture_read_checkpoint(const struct capture_record *r, struct store_checkpoint *out, struct bytes *blob) {

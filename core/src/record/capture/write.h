@@ -78,8 +78,10 @@ struct capture_start {
     uint32_t incarnation;
     uint64_t sends, proposals, armed, cluster_id;
     bool bursts;
+    struct store_past past;
     uint64_t entropy; /* written only if it is not 0 */
 };
+enum { CAPTURE_BURSTS = 1, CAPTURE_LOST_DATA = 2, CAPTURE_START_BITS = 3 }; /* the bits of one word of a start */
 
 struct capture_head { /* at the beginning of a segment */
     char magic[8];
