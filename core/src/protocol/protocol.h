@@ -194,7 +194,11 @@ enum effect_kind {
     FX_RAISE = 11, /* bytes: why. The node's own code has failed, and its incarnation ends here */
 };
 
-enum { FX_BEFORE_DURABLE = 1, FX_AFTER_DURABLE = 2 /* a note that waits like BINDING_NOTES */ };
+enum {
+    FX_BEFORE_DURABLE = 1,
+    FX_AFTER_DURABLE = 2,  /* a note that waits like BINDING_NOTES */
+    FX_MEMBERS_CHANGED = 4 /* a note that sets protocol_config.members_changed, durably before the next effect */
+};
 
 /* Notes that wait for the disk, as sends do. A promise binds a node from when it is sent, not from when it is
  * decided. */
@@ -294,7 +298,8 @@ struct protocol_config {
      * Until CHANGE_AGREED, a protocol with protocol_log.saves follows and votes, but does not lead, and sends no
      * snapshot. */
     bool contradicted;
-    bool lost_data;      /* this node's store has been wiped or damaged at some time, perhaps many starts ago */
+    bool lost_data;       /* this node's store has been wiped or damaged at some time, perhaps many starts ago */
+    bool members_changed; /* a note with FX_MEMBERS_CHANGED has reached that store; damage does not undo that */
     uint64_t seed;       /* the protocol derives its stream: random_stream(seed, node, RANDOM_PROTOCOL) */
     uint64_t entropy;    /* random bits that no copy of this node has, for entry_reign_name; 0: it has none */
     const void *options; /* the protocol's own options struct, validated */

@@ -5,6 +5,7 @@
  *   ids-<number>        its records' identities
  *   spare-, idle-...    superseded ones of either kind, that will be written over
  *   checkpoint-...      at most two a group are kept (checkpoint.h)
+ *   members-changed     empty; see store_note_change
  *   *.new               unfinished; removed at opening
  *   damaged-...         set aside by the last repair (repair.c), for people
  *
@@ -29,6 +30,8 @@
 #include "components/store/root.h"
 #include "components/store/survey.h"
 #include "components/store/wal.h"
+
+#define MEMBERS_CHANGED "members-changed"
 
 enum { LEFTOVERS = 4 };
 enum { REPAIRS_MAX = 8 }; /* each sets something aside: a log file and what follows, checkpoints, what is left */
@@ -97,6 +100,8 @@ static void folder_see(void *context, const char *name, uint64_t size) {
     struct checkpoint_file checkpoint;
     if (strcmp(name, ROOT) == 0) {
         f->root = true;
+    } else if (strcmp(name, MEMBERS_CHANGED) == 0) {
+        s->past.members_changed = true;
     } else if (wal_number(name, "wal-", &number)) {
         f->numbers = mem_grow(f->numbers, &f->capacity, f->count + 1, sizeof *f->numbers);
         f->numbers[f->count++] = number;
@@ -375,6 +380,20 @@ struct store_past store_past(const struct store *s) {
     struct store_past past = s->past;
     past.lost_data |= s->root.begin == ROOT_WIPED || s->root.begin == ROOT_DAMAGED;
     return past;
+}
+
+static qrt_status touch(struct disk *d, const char *name, struct error *e) {
+    if (d->class->touch) return d->class->touch(d, name, e);
+    qrt_status status = d->class->create(d, name, 0, e);
+    return status ? status : d->class->sync_folder(d, e);
+}
+
+qrt_status store_note_change(struct store *s, struct error *e) {
+    if (s->past.members_changed) return QRT_OK;
+    qrt_status status = store_usable(s, e);
+    if (!status && s->disk) status = touch(s->disk, MEMBERS_CHANGED, e);
+    s->past.members_changed = !status;
+    return !status || status == QRT_EFULL ? QRT_OK : store_fail(s, status, e);
 }
 
 bool store_exists(struct disk *disk) {
@@ -880,6 +899,7 @@ qrt_status store_keep(struct store *s, struct buffer *told, struct error *e) {
     char name[CHECKPOINT_NAME_SIZE];
     if (!s->disk || !s->disk->class->keep || s->saving.under_way || s->failed.status) return QRT_OK;
     names_add(&names, ROOT);
+    if (s->past.members_changed) names_add(&names, MEMBERS_CHANGED);
     for (size_t i = 0; i < s->checkpoint_count; i++) {
         checkpoint_name(name, &s->checkpoints[i]);
         names_add(&names, name);

@@ -64,9 +64,13 @@ qrt_status store_open_unchanged(struct store **out, struct disk *disk, struct st
 const char *store_damage(const struct store *s);
 /* What a store knows of its own past. It is outside the log, so damage of the log does not take it. */
 struct store_past {
-    bool lost_data; /* it has been wiped or damaged at some time */
+    bool lost_data;       /* it has been wiped or damaged at some time */
+    bool members_changed; /* store_note_change was called since it began */
 };
 struct store_past store_past(const struct store *s);
+/* Records that a log of this store holds a change of members. That is durable when the call returns, unless the disk
+ * has no room even for an empty file. Any other error stops the store. */
+qrt_status store_note_change(struct store *s, struct error *e);
 /* Appends the names of the damaged checkpoints that opening has passed over. Other files hold the same data. */
 void store_passed_over(const struct store *s, struct buffer *names);
 /* A store without a disk, that keeps nothing: what is flushed is at once "durable" (benchmarks). */

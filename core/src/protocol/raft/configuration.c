@@ -61,6 +61,11 @@ static void reset_member(struct raft *r, uint16_t member_index, uint16_t node) {
     *p = (struct raft_peer){.flow = RAFT_PROBE, .next = r->log.last + 1};
 }
 
+void raft_config_note(struct raft *r) {
+    configuration_note(&r->config, &r->members, r->out, r->term);
+    if (raft_may_have_grown(r)) r->out->effects[r->out->count - 1].flags = FX_MEMBERS_CHANGED; /* majority_recovery.c */
+}
+
 static void use_last(struct raft *r) {
     bool other = r->config.index != configurations_last(&r->configs)->index;
     r->config = *configurations_last(&r->configs);
@@ -69,7 +74,7 @@ static void use_last(struct raft *r) {
     r->settling = r->config.index != 0;
     r->settled_mono = 0;
     choose_heard(r);
-    if (other && r->role != QRT_ROLE_NONE) configuration_note(&r->config, &r->members, r->out, r->term);
+    if (other && r->role != QRT_ROLE_NONE) raft_config_note(r);
 }
 
 void raft_config_begin(struct raft *r) {

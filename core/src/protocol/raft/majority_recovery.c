@@ -29,7 +29,12 @@
  *
  * Nothing changes if a voter does not answer, as its log may be the best one. Members of version 0.1.0 do not know the
  * question. Nor does W go on if a voter has another configuration, or an empty log: then a disk was replaced, and the
- * right one may still exist. */
+ * right one may still exist.
+ *
+ * Where nodes can join, W must also know that they never did. Otherwise the voters that it asks may be those of an
+ * earlier configuration, and the entries may live on nodes that none of them remembers. No node can join, or be needed
+ * for a quorum, before a majority of the first voters has stored a change of members. A member's store records that
+ * outside the log (protocol_config.members_changed). So W goes on only if no voter's log or store has held a change. */
 #include "protocol/raft/raft.h"
 
 #define LEAP 1000  /* how far T is above the highest reported term */
@@ -58,12 +63,21 @@ static bool is_restoring(const struct raft *r) {
     return r->snapshotting || r->restoring;
 }
 
+static bool knows_of_change(const struct raft *r) {
+    return raft_may_have_grown(r) && (r->config.index || (r->recovering && r->had_change));
+}
+
+/* No configuration is at index 1. So every release takes that index for another configuration, and waits. */
+static uint64_t config_to_report(const struct raft *r) {
+    return knows_of_change(r) && r->log.last ? 1 : r->config.index;
+}
+
 struct wire_muster raft_report(const struct raft *r, uint64_t nonce) {
     return (struct wire_muster){.nonce = nonce,
                                 .term = r->term,
                                 .last_index = r->log.last,
                                 .last_term = r->log.last_term,
-                                .config = r->config.index,
+                                .config = config_to_report(r),
                                 .life = r->recovering ? r->recover_nonce : 0};
 }
 
@@ -79,6 +93,7 @@ void raft_majority_recovery_ask(struct raft *r) {
     for (uint16_t i = 0; i < r->members.count; i++)
         if (i == r->member_index || set_has(&r->majority_recovery.asks, i)) set_remove(&others, i);
     if (!set_has(&voters, r->member_index) || raft_met(r, QUORUM_WRITE, &others) || should_wait(r)) return;
+    if (knows_of_change(r)) return;
     ask_voters(r, &voters);
 }
 

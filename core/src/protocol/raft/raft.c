@@ -170,7 +170,7 @@ static void on_start(struct raft *r, uint8_t how) {
     r->durable = r->log.last;
     raft_lease_heard(r);
     outbox_note(r->out, QRT_KIND_START, how, r->vote, r->term, r->log.last, r->commit, r->log.last_hash);
-    if (r->config.index) configuration_note(&r->config, &r->members, r->out, r->term);
+    if (r->config.index) raft_config_note(r);
     /* The record that ended a recovery survived, but the crash may have come before its note was emitted. */
     if (r->recall_ends && !r->recovering) outbox_note(r->out, QRT_KIND_CAUGHT_UP, 0, 0, r->term, r->log.last, 0, 0);
     r->role = QRT_ROLE_FOLLOWER;
@@ -342,6 +342,7 @@ static void *raft_create(const struct protocol_config *c) {
     r->second = c->second;
     r->contradicted = c->contradicted;
     r->lost_data = c->lost_data;
+    r->had_change = c->members_changed;
     r->fixed = revision_has(c->revision, BEHAVIOUR_PROTOCOL_FIXES);
     r->member_index = members_init(&r->members, c);
     raft_config_begin(r);
@@ -487,6 +488,7 @@ static const struct bug bugs[] = {
 
 static const struct kept_bug kept_bugs[] = {
     {BEHAVIOUR_PROTOCOL_FIXES, "after two lost disks, a late vote can elect a leader that lacks answered writes"},
+    {BEHAVIOUR_PROTOCOL_FIXES, "after lost disks, the voters of an earlier configuration can overwrite answered writes"},
     {0},
 };
 

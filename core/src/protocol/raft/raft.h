@@ -176,6 +176,7 @@ struct raft {
     bool contradicted; /* likewise */
     bool squeezed;     /* our disk or a peer's has been full at some time */
     bool lost_data;    /* our disk has been wiped or damaged at some time */
+    bool had_change;   /* at our start, the store said that a log of it once held a change of members */
     bool fixed;        /* the revision has BEHAVIOUR_PROTOCOL_FIXES */
 
     /* Elections use read quorums; commits and reads use write quorums (Howard and others 2016). */
@@ -248,6 +249,11 @@ static inline bool raft_errs(const struct raft *r, enum raft_bug bug) {
 }
 static inline bool raft_leads(const struct raft *r) {
     return r->role == QRT_ROLE_LEADER;
+}
+
+/* Whether other nodes than the first voters may have joined, and this revision reckons with that. */
+static inline bool raft_may_have_grown(const struct raft *r) {
+    return r->fixed && r->members.count > r->quorum.nodes;
 }
 
 /* raft.c: the record of term, vote and entries first..log.last, one atomic write. first = log.last + 1 writes
@@ -383,6 +389,7 @@ void raft_config_reset(struct raft *r); /* appends an entry that restores the in
 void raft_config_appended(struct raft *r, uint64_t index, struct bytes data);
 void raft_config_truncated(struct raft *r); /* call after the log was truncated */
 void raft_config_restored(struct raft *r, const struct configuration *c);
+void raft_config_note(struct raft *r); /* reports the configuration in force */
 void raft_config_led(struct raft *r); /* call when this node becomes the leader */
 bool raft_may_stand(const struct raft *r);
 /* Whether to ignore a message from a node whose removal is committed. Such a node gets no votes, and its term deposes

@@ -232,6 +232,7 @@ uint64_t raft_fingerprint(const void *state) {
     sum_add(&s, r->recover_target);
     for (size_t i = 0; i < QUORUM_WORDS; i++) sum_add(&s, r->recover_answered.words[i]);
     sum_add(&s, (uint64_t)r->silence.limit);
+    if (raft_may_have_grown(r) && r->had_change) sum_add(&s, 1);
     if (r->survey) sum_add(&s, set_fold(r->survey, &r->confirmed));
     if (r->yields) sum_add(&s, hash_fold(r->successor, r->yields_round));
     if (r->config.index || r->wish.what) sum_add(&s, sum_config(r));

@@ -81,7 +81,8 @@ struct capture_start {
     struct store_past past;
     uint64_t entropy; /* written only if it is not 0 */
 };
-enum { CAPTURE_BURSTS = 1, CAPTURE_LOST_DATA = 2, CAPTURE_START_BITS = 3 }; /* the bits of one word of a start */
+/* The bits of one word of a start. */
+enum { CAPTURE_BURSTS = 1, CAPTURE_LOST_DATA = 2, CAPTURE_MEMBERS_CHANGED = 4, CAPTURE_START_BITS = 7 };
 
 struct capture_head { /* at the beginning of a segment */
     char magic[8];
