@@ -8,8 +8,9 @@
  *   named, and has no replica       it starts one, as a member with a wiped disk: it may have been a member before
  *   not named, and has a replica    it deletes the replica, unless its own log may be newer than the announcement
  *
- * So a late or lost announcement is safe: at worst a replica is started in vain, and deleted again. After a restart,
- * the store says which replicas the node has.
+ * So a late or lost announcement is safe: at worst a replica is started in vain, and deleted again. For that, the
+ * protocol must never let such replicas form a quorum with a deposed leader. After a restart, the store says which
+ * replicas the node has.
  *
  * A shard that is the last to need an old log file takes a checkpoint, so that a quiet shard keeps no files in use. */
 #pragma once

@@ -1,5 +1,7 @@
 """Raft's recovery of a majority must not revive an earlier configuration, and must go on if there is none."""
 
+import contextlib
+
 import pytest
 import quorate as q
 from schedules import SEEDS, step_until, written
@@ -92,3 +94,93 @@ def test_a_cluster_that_could_have_grown_but_did_not_goes_on_with_the_best_log(s
     with q.Cluster("raft", nodes=3, seed=seed, **options) as c:
         damage_all_but_one(c)
         assert_kept(c)
+
+
+@seeds
+def test_one_wiped_and_one_damaged_founder_go_on_too(seed):
+    """The leader fills the empty log before it is damaged. Its store shows that no change was ever made."""
+    with q.Cluster("raft", nodes=3, spares=1, seed=seed) as c:
+        client, leader, (wiped, intact) = written(c)
+        fill(client)
+        c.isolate(wiped)
+        client.put("a", "new")
+        c.crash(intact)
+        c.crash(wiped, disk="wiped")
+        c.heal()
+        c.restart(wiped)
+        step_until(c, lambda: c.node(wiped).last == c.node(leader).last)
+        c.run(0.01)
+        c.crash(leader, disk="damaged")
+        c.restart([leader, intact])
+        assert_kept(c)
+
+
+def pause_leader(c, client):
+    """Writes a = old, and takes the leader away. Returns it, and the two other first members."""
+    client.put("a", "old")
+    c.run(0.5)
+    leader = c.leader
+    c.isolate(leader)
+    c.pause(leader)
+    c.cut((client.name, leader))
+    return leader, [n for n in (1, 2, 3) if n != leader]
+
+
+def bring_back(c, paused, down, new):
+    """The first members run again, and reach only each other."""
+    c.heal()
+    c.partition([[paused, *down], new])
+    c.restart(down)
+    c.resume(paused)
+    c.run(5)
+
+
+@seeds
+def test_the_former_replicas_of_a_shard_do_not_start_it_again(seed):
+    """Three nodes are replaced one by one. The first was paused as the leader, and the others restart."""
+    with q.Cluster("raft", nodes=3, spares=3, shards=1, replace_after="1s", seed=seed) as c:
+        new = [c.add() for _ in range(3)]
+        client = c.client()
+        old, others = pause_leader(c, client)
+        c.run(4)
+        for node in others:
+            c.crash(node)
+            c.run(4)
+        c.restart(others)
+        c.run(1)  # they delete their replicas
+        assert sorted(c.status().shards[0]["nodes"]) == new
+        client.put("a", "new")
+        c.crash(others)
+        bring_back(c, old, others, new)
+        with contextlib.suppress(q.FailedError, q.UnknownOutcome):  # a new client may miss the new replicas
+            late = c.client()
+            for i in range(30):
+                late.put("b", i)
+        c.heal()
+        c.run(5)
+        assert client.get("a") == "new"
+        assert c.check().verdict == "ok"
+
+
+@seeds
+@pytest.mark.parametrize("restarts", [False, True])
+def test_removed_nodes_with_empty_disks_do_not_start_the_cluster_again(seed, restarts):
+    """Two of six nodes lose their disks, after they were removed. The deposed leader fills their logs."""
+    with q.Cluster("raft", nodes=3, spares=3, seed=seed) as c:
+        client = c.client()
+        old, others = pause_leader(c, client)
+        c.run(1)
+        new = []
+        for node in [old, *others]:
+            new.append(c.add())
+            c.promote(new[-1])
+            c.remove(node)
+            c.run(1)
+        client.put("a", "new")
+        c.crash(others, disk="wiped")
+        if restarts:
+            c.apply(q.Plan().at(0.3, "crash", node=others, for_=0.01))
+        bring_back(c, old, others, new)
+        assert all(c.node(n).last for n in others)
+        assert c.check().verdict == "ok"
+        assert c.client().get("a") == "new"

@@ -34,7 +34,9 @@
  * Where nodes can join, W must also know that they never did. Otherwise the voters that it asks may be those of an
  * earlier configuration, and the entries may live on nodes that none of them remembers. No node can join, or be needed
  * for a quorum, before a majority of the first voters has stored a change of members. A member's store records that
- * outside the log (protocol_config.members_changed). So W goes on only if no voter's log or store has held a change. */
+ * outside the log (protocol_config.members_changed). So W goes on only if no voter's log or store has held a change.
+ * A member whose recovery began without any data cannot tell, even if a deposed leader has filled its log since. It
+ * says so with another kind of answer, and W waits if such members could be that majority. */
 #include "protocol/raft/raft.h"
 
 #define LEAP 1000  /* how far T is above the highest reported term */
@@ -97,10 +99,11 @@ void raft_majority_recovery_ask(struct raft *r) {
     ask_voters(r, &voters);
 }
 
-static void count_in(struct raft *r, int member_index, const struct wire_muster *from) {
+static void count_in(struct raft *r, int member_index, const struct wire_muster *from, bool blank) {
     struct raft_answers *a = &r->majority_recovery.now;
     struct raft_end end = {from->last_term, from->last_index};
     set_add(&a->heard, member_index);
+    if (blank) set_add(&a->blank, member_index);
     if (!from->life) set_add(&a->counts, member_index);
     if (from->config != r->config.index || !end.index) a->unfit = true;
     if (from->term > a->term) a->term = from->term;
@@ -124,9 +127,10 @@ static void conclude(struct raft *r, const struct member_set *voters) {
     struct raft_majority_recovery *u = &r->majority_recovery;
     struct wire_muster own = raft_report(r, 0);
     uint64_t before = u->before;
-    count_in(r, r->member_index, &own);
+    count_in(r, r->member_index, &own, r->blank);
     u->now.nonce = u->before = 0;
     if (u->now.unfit || is_restoring(r) || raft_met(r, QUORUM_WRITE, &u->now.counts)) return;
+    if (raft_met(r, QUORUM_WRITE, &u->now.blank)) return;
     if (u->now.sum == before) {
         set_floor(r);
         return;
@@ -145,27 +149,43 @@ static void answer_muster(struct raft *r, const struct message *m) {
         become_follower(r, m->as.muster.term, 0);
         raft_save(r);
     }
-    struct message a = {.kind = WIRE_MUSTER, .as.muster = raft_report(r, m->as.muster.nonce)};
-    a.as.muster.answer = 1;
+    struct wire_muster own = raft_report(r, m->as.muster.nonce);
+    own.answer = 1;
+    struct message a = {.kind = WIRE_MUSTER, .as.muster = own};
+    if (r->blank)
+        a = (struct message){.kind = WIRE_BLANK_MUSTER,
+                             .as.blank_muster = {own.nonce, own.term, own.last_index, own.last_term, own.config, own.life}};
     outbox_send(r->out, m->from, &a, 0, r->term, r->log.last);
 }
 
-void raft_on_majority_recovery(struct raft *r, const struct message *m, int member_index) {
-    const struct wire_muster *a = &m->as.muster;
-    bool corrupt = a->term > RAFT_NUMBER_MAX || a->last_index > RAFT_NUMBER_MAX || a->last_term > a->term ||
-                   a->config > a->last_index || a->answer > 1;
-    if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, corrupt)) return;
-    if (raft_survey_takes(r, m, member_index) || member_index < 0) return;
-    if (!a->answer) {
-        answer_muster(r, m);
-        return;
-    }
+static void on_muster_answer(struct raft *r, const struct wire_muster *a, int member_index, bool blank) {
     struct member_set voters = set_union(&r->config.voters, &r->config.before), missing = voters;
-    bool asked = r->recovering && a->nonce == r->majority_recovery.now.nonce;
+    bool asked = r->recovering && a->nonce && a->nonce == r->majority_recovery.now.nonce;
     if (!asked || !set_has(&voters, member_index) || set_has(&r->majority_recovery.now.heard, member_index)) return;
-    count_in(r, member_index, a);
+    count_in(r, member_index, a, blank);
     set_remove(&missing, r->member_index);
     if (set_holds(&r->majority_recovery.now.heard, &missing)) conclude(r, &voters);
+}
+
+static bool is_corrupt_muster(const struct wire_muster *a) {
+    return a->term > RAFT_NUMBER_MAX || a->last_index > RAFT_NUMBER_MAX || a->last_term > a->term ||
+           a->config > a->last_index || a->answer > 1;
+}
+
+void raft_on_majority_recovery(struct raft *r, const struct message *m, int member_index) {
+    if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, is_corrupt_muster(&m->as.muster))) return;
+    if (raft_survey_takes(r, m, member_index) || member_index < 0) return;
+    if (m->as.muster.answer)
+        on_muster_answer(r, &m->as.muster, member_index, false);
+    else
+        answer_muster(r, m);
+}
+
+void raft_on_blank_answer(struct raft *r, const struct message *m, int member_index) {
+    const struct wire_blank_muster *b = &m->as.blank_muster;
+    const struct wire_muster a = {b->nonce, b->term, b->last_index, b->last_term, b->config, b->life, 1};
+    if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, is_corrupt_muster(&a) || !a.life)) return;
+    on_muster_answer(r, &a, member_index, true);
 }
 
 bool raft_may_vote(const struct raft *r, const struct wire_vote_request *q) {

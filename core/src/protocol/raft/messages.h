@@ -41,5 +41,9 @@
      * data again. A question with life 0 is a candidate's, who has votes confirmed (late_votes.c). */ \
     M(82, muster, MUSTER, "log survey", \
       F(uint64_t, nonce) F(uint64_t, term) F(uint64_t, last_index) F(uint64_t, last_term) F(uint64_t, config) \
-      F(uint64_t, life) F(uint8_t, answer))
+      F(uint64_t, life) F(uint8_t, answer)) \
+    /* The answer to a log survey from a member whose recovery began without any data. */ \
+    M(84, blank_muster, BLANK_MUSTER, "log survey of an empty disk", \
+      F(uint64_t, nonce) F(uint64_t, term) F(uint64_t, last_index) F(uint64_t, last_term) F(uint64_t, config) \
+      F(uint64_t, life))
 /* clang-format on */

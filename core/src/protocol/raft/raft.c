@@ -25,8 +25,6 @@
 #include "protocol/shared/models.h"
 #include "protocol/shared/timing.h"
 
-enum { RECORD_RECOVERING = 1 };
-
 /* The log was truncated after `last`, so pending records no longer make later indexes durable. */
 void raft_cut_log(struct raft *r, uint64_t last) {
     if (r->durable > last) r->durable = last;
@@ -42,7 +40,7 @@ void raft_persist(struct raft *r, uint64_t first) {
     uint32_t count = first <= last ? (uint32_t)(last - first + 1) : 0;
     memcpy(p, &r->term, 8);
     memcpy(p + 8, &r->vote, 2);
-    p[10] = r->recovering ? RECORD_RECOVERING : 0;
+    p[10] = raft_flags(r);
     memcpy(p + 11, &first, 8);
     memcpy(p + 19, &count, 4);
     if (entries.size) memcpy(p + RAFT_RECORD_HEADER, entries.data, entries.size);
@@ -100,7 +98,8 @@ void raft_append(struct raft *r, uint8_t kind, uint64_t session, uint64_t sequen
 
 /* Terms and votes only ever get newer, whatever order a checkpoint and the records before it are replayed in.
  * */
-void raft_recall(struct raft *r, uint64_t term, uint16_t vote, bool recovering) {
+void raft_recall(struct raft *r, uint64_t term, uint16_t vote, uint8_t flags) {
+    bool recovering = flags & RAFT_RECOVERING;
     if (term > r->term)
         r->vote = vote;
     else if (term == r->term && vote)
@@ -110,6 +109,7 @@ void raft_recall(struct raft *r, uint64_t term, uint16_t vote, bool recovering) 
      * current mark. A checkpoint's mark counts only if no record is left. */
     r->recall_ends = !recovering && (r->recall_ends || (r->recalled && r->recovering));
     r->recovering = recovering;
+    r->blank = flags & RAFT_BLANK;
     r->recalled = true;
 }
 
@@ -145,7 +145,7 @@ static void on_record(struct raft *r, struct bytes data) {
         r->gap = true;
         return;
     }
-    raft_recall(r, term, vote, flags & RECORD_RECOVERING);
+    raft_recall(r, term, vote, flags);
     replay_entries(r, first, count, entries);
 }
 
@@ -167,6 +167,7 @@ static void on_start(struct raft *r, uint8_t how) {
     else
         r->recovering = (r->recalled && r->recovering) || r->gap;
     r->lost_data |= r->recovering;
+    r->blank = raft_may_have_grown(r) && r->recovering && (r->blank || !r->recalled);
     r->durable = r->log.last;
     raft_lease_heard(r);
     outbox_note(r->out, QRT_KIND_START, how, r->vote, r->term, r->log.last, r->commit, r->log.last_hash);
@@ -280,6 +281,7 @@ HOT static void on_message(struct raft *r, const struct message *m) {
     case WIRE_RECOVER_REQUEST: raft_on_recover_request(r, m, member_index); break;
     case WIRE_RECOVER_REPLY: raft_on_recover_reply(r, m, member_index); break;
     case WIRE_MUSTER: raft_on_majority_recovery(r, m, member_index); break;
+    case WIRE_BLANK_MUSTER: raft_on_blank_answer(r, m, member_index); break;
     case WIRE_HAND_OVER: raft_on_hand_over(r, m); break;
     case WIRE_READ_POINT: raft_on_read_point(r, m, member_index); break;
     default: outbox_reject(r->out, m, QRT_DROP_FOREIGN); break;

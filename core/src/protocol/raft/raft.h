@@ -83,6 +83,8 @@ enum raft_flow {                    /* how a leader talks to a follower */
                  RAFT_SNAPSHOT = 2, /* it needs entries that are compacted away */
 };
 
+enum { RAFT_RECOVERING = 1, RAFT_BLANK = 2 }; /* the flags of a record, and of a checkpoint's meta */
+
 enum { RAFT_COUNTS = 1, RAFT_FULL = 2 }; /* append_reply.counts */
 
 struct raft_flight { /* an append request under way */
@@ -135,6 +137,7 @@ struct raft_answers {         /* the answers to a request that went to all voter
     uint64_t nonce;           /* of the request; 0: no request is pending */
     struct member_set heard;  /* the members that have answered */
     struct member_set counts; /* the members among them that are not recovering */
+    struct member_set blank;  /* the members among them whose recovery began without any data */
     bool unfit;               /* a voter has another configuration, or an empty log */
     uint64_t term;            /* the highest */
     struct raft_end best;     /* the end of the most up-to-date log */
@@ -171,6 +174,7 @@ struct raft {
     bool recalled;     /* recovery has seen a record or a checkpoint */
     bool gap;          /* recovery found records missing or damaged */
     bool recovering;   /* the disk was wiped or damaged and we have not caught up: durable, in every record */
+    bool blank;        /* that recovery began without any data, where nodes can join: durable too */
     bool full;         /* our disk is full: room.c */
     bool second;       /* as in struct protocol_config */
     bool contradicted; /* likewise */
@@ -262,7 +266,10 @@ HOT void raft_persist(struct raft *r, uint64_t first);
 /* Persists a change of only the term, the vote or a truncation. Does nothing if there is no unsaved change. */
 void raft_save(struct raft *r);
 /* Recovery: restores the term, the vote and the recovering mark from a record or checkpoint. */
-void raft_recall(struct raft *r, uint64_t term, uint16_t vote, bool recovering);
+void raft_recall(struct raft *r, uint64_t term, uint16_t vote, uint8_t flags);
+static inline uint8_t raft_flags(const struct raft *r) {
+    return (uint8_t)((r->recovering ? RAFT_RECOVERING : 0) | (r->recovering && r->blank ? RAFT_BLANK : 0));
+}
 /* The log beyond `last` was replaced: no record under way makes it durable. */
 void raft_cut_log(struct raft *r, uint64_t last);
 /* Whether the leader has reached its limit of uncommitted entries or bytes. */
@@ -367,6 +374,7 @@ bool raft_survey_takes(struct raft *r, const struct message *m, int member_index
 /* majority_recovery.c */
 struct wire_muster raft_report(const struct raft *r, uint64_t nonce); /* this member's part of a survey */
 void raft_majority_recovery_ask(struct raft *r);
+void raft_on_blank_answer(struct raft *r, const struct message *m, int member_index);
 void raft_on_majority_recovery(struct raft *r, const struct message *m, int member_index);
 /* Whether this member is not recovering, or its floor allows this vote. The candidate's log is compared with its own
  * separately. */

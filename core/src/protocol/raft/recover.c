@@ -126,7 +126,7 @@ void raft_on_recover_reply(struct raft *r, const struct message *m, int member_i
 }
 
 void raft_count_again(struct raft *r, uint64_t index) {
-    r->recovering = false;
+    r->recovering = r->blank = false;
     r->unsaved = true;
     r->caught_up = index; /* the note waits for the record: until it is durable a crash would undo it */
     outbox_timer(r->out, RAFT_TIMER_RECOVER, INT64_MAX);

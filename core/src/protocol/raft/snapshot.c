@@ -21,7 +21,7 @@
 #include "base/check.h"
 #include "protocol/shared/compaction.h"
 
-enum { META_RECOVERING = 1, META_TAIL = 11 };
+enum { META_TAIL = 11 };
 
 /* Replaces the number of members after a membership change. It is followed by the configuration's u64 index and the
  * configuration. */
@@ -115,7 +115,7 @@ static void add_checkpoint(struct raft *r, uint8_t kind, uint64_t index, uint64_
     writer_put(&w, head.data, head.size);
     write_u64(&w, r->term);
     write_u16(&w, r->vote);
-    write_u8(&w, r->recovering ? META_RECOVERING : 0);
+    write_u8(&w, raft_flags(r));
 }
 
 static bool checkpoint_is_due(const struct raft *r) {
@@ -237,7 +237,7 @@ void raft_on_checkpoint(struct raft *r, const struct event *e) {
                                (struct bytes){e->as.checkpoint.meta.data, head.size}, e->as.checkpoint.blob);
     r->saved = index;
     if (e->as.checkpoint.recovered) {
-        raft_recall(r, term, vote, flags & META_RECOVERING);
+        raft_recall(r, term, vote, flags);
         recalled(r, r->snapshot, &head.config);
     } else if (r->restoring == index) {
         restored(r, r->snapshot, &head.config);

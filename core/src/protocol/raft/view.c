@@ -204,6 +204,7 @@ static uint64_t sum_config(const struct raft *r) {
 static uint64_t sum_majority_recovery(const struct raft_majority_recovery *u) {
     uint64_t sum = set_fold(set_fold(set_fold(u->progress, &u->asks), &u->now.heard), &u->now.counts);
     sum = hash_fold(hash_fold(hash_fold(sum, u->now.sum), u->now.term), u->now.unfit);
+    if (!set_is_empty(&u->now.blank)) sum = set_fold(sum, &u->now.blank);
     sum = hash_fold(hash_fold(hash_fold(sum, u->before), u->cut), u->votes);
     return hash_fold(hash_fold(sum, u->floor.term), u->floor.index);
 }
@@ -215,7 +216,8 @@ uint64_t raft_fingerprint(const void *state) {
     sum_add(&s, r->term);
     sum_add(&s, (uint64_t)r->vote | (uint64_t)r->leader << 16 | (uint64_t)r->role << 32 |
                     (uint64_t)r->recovering << 40 | (uint64_t)r->snapshotting << 41 | (uint64_t)r->gathering << 42 |
-                    (uint64_t)r->full << 43 | (uint64_t)r->clocked << 44 | (uint64_t)r->contradicted << 45);
+                    (uint64_t)r->full << 43 | (uint64_t)r->clocked << 44 | (uint64_t)r->contradicted << 45 |
+                    (uint64_t)r->blank << 46);
     for (size_t i = 0; i < 4; i++) sum_add(&s, r->random.s[i]);
     if (r->entropy) sum_add(&s, r->entropy);
     sum_add(&s, sum_log(r));
@@ -272,6 +274,7 @@ bool raft_invariants(const void *state, struct error *e) {
     HOLDS(r->log.last_term <= r->term);
     HOLDS(r->log.last == r->log.base || log_term(&r->log, r->log.base + 1) >= r->log.base_term);
     HOLDS((r->role == QRT_ROLE_RECOVERING) == r->recovering);
+    HOLDS(r->recovering || !r->blank);
     HOLDS((r->leader == r->node) == (r->role == QRT_ROLE_LEADER));
     HOLDS(r->role != QRT_ROLE_CANDIDATE || r->vote == r->node);
     HOLDS(r->role == QRT_ROLE_CANDIDATE || !r->survey);
