@@ -69,6 +69,7 @@ void paxos_on_accept(struct paxos *p, const struct message *m) {
         !instances_fits(q->instance) || !paxos_ballot_fits(p, q->ballot) || q->value.size > DECISION_VALUE_MAX;
     if (outbox_rejects(p->base.out, m, QRT_DROP_CORRUPT, corrupt)) return;
     if (!should_answer(p, m, q->instance, q->ballot)) return;
+    paxos_adopt_own(p, q->instance); /* invariant 6 */
     if (accept_(p, q->instance, q->ballot, q->value)) paxos_save(p, q->instance);
     struct message a = {.kind = WIRE_PAXOS_ACCEPTED,
                         .as.paxos_accepted = {.instance = q->instance, .ballot = q->ballot}};

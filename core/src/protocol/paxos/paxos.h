@@ -16,7 +16,11 @@
  *  3. A proposer works on one instance: the first whose decision this node does not know. Proposals that arrive
  *     meanwhile wait for that decision too.
  *  4. An acceptor that knows a decision answers with it, and neither promises nor accepts any more.
- *  5. A node whose disk was wiped, or found damaged, learns and never promises, accepts or proposes again. */
+ *  5. A node whose disk was wiped, or has a record that it cannot read, learns and never promises, accepts or proposes
+ *     again.
+ *  6. A proposer's own promise reports what the node had accepted when it promised, even if the node accepts a higher
+ *     ballot before that promise is durable. Two quorums of phase 1 need not intersect, so the higher ballot may be
+ *     unknown to the rest of this quorum. */
 #pragma once
 
 #include "protocol/shared/decisions.h"
@@ -95,6 +99,8 @@ void paxos_on_promise(struct paxos *p, const struct message *m, int slot);
 void paxos_on_accepted(struct paxos *p, const struct message *m, int slot);
 void paxos_on_refuse(struct paxos *p, const struct message *m, int slot);
 void paxos_on_own_record(struct paxos *p);
+/* Adopts the value that our own promise reports, if that promise still waits for its record. */
+void paxos_adopt_own(struct paxos *p, uint64_t instance);
 /* The instance is decided. Answers the waiting proposals. */
 void paxos_end_ballot(struct paxos *p, uint64_t ballot, struct bytes decided);
 

@@ -172,15 +172,22 @@ void paxos_on_refuse(struct paxos *p, const struct message *m, int slot) {
     preempt(p, q->promised);
 }
 
+/* Until our own promise counts, only the acceptor's state holds the value that it reports. An acceptance above our
+ * ballot is later than the promise, and is no part of it. */
+void paxos_adopt_own(struct paxos *p, uint64_t instance) {
+    const struct paxos_proposer *a = &p->proposer;
+    const struct decree *i = instances_at(&p->base.instances, instance);
+    if (a->phase == PAXOS_PREPARING && a->instance == instance && a->own_record && i->accepted < a->ballot)
+        adopt(p, i->accepted, instances_value(&p->base.instances, instance));
+}
+
 /* Our own promise or acceptance is durable, and counts like any other. */
 void paxos_on_own_record(struct paxos *p) {
     struct paxos_proposer *a = &p->proposer;
     if (!a->phase || !a->own_record || p->base.stored < a->own_record) return;
+    paxos_adopt_own(p, a->instance);
     a->own_record = 0;
     if (!paxos_accepts(p)) return; /* a proposer that is no acceptor only had to persist its ballot */
-    const struct decree *i = instances_at(&p->base.instances, a->instance);
-    if (a->phase == PAXOS_PREPARING && i->accepted < a->ballot)
-        adopt(p, i->accepted, instances_value(&p->base.instances, a->instance));
     if (count_answer(p, p->base.slot)) conclude(p);
 }
 

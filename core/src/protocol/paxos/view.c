@@ -130,6 +130,8 @@ bool paxos_invariants(const void *state, struct error *e) {
     HOLDS((uint16_t)a->ballot == p->base.node);
     HOLDS(a->ballot <= instances_at(&p->base.instances, a->instance)->promised);
     HOLDS(a->adopted < a->ballot);
+    HOLDS(!a->own_record || a->own_record > p->base.stored);
+    HOLDS(!a->own_record || !set_has(&a->answered, p->base.slot));
     HOLDS(set_count(&a->answered) <= (unsigned)(p->base.members.count - p->first_acceptor));
     HOLDS(p->base.waiting_count > 0);
     return true;
