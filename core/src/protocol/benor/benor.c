@@ -16,8 +16,9 @@
  *  2. A node works on one instance: the first whose decision it does not know. A node without a proposal takes the
  *     first value that it receives as its estimate.
  *  3. A node recovers from message loss by repeating its own message: a node that has passed that phase answers with
- *     its own message of that phase, and a node that knows the decision answers with the decision. Nothing else is
- *     answered.
+ *     its own message of that phase, and a node that knows the decision answers with the decision.
+ *  4. A suggestion of nothing gives no estimate to a node that has missed the reports. If it still has no estimate at
+ *     its learn timer, it asks the senders for their first report. Nothing else is answered.
  *
  * The inspected field `rounds`, divided by `decided`, is the mean number of rounds since the node started. The note of
  * a coin toss has the round, the instance, and in `link` the number of values to choose from. */
@@ -63,6 +64,7 @@ struct voice {      /* what a member said in a step of the present instance */
 struct benor {
     struct decisions base;
     struct benor_options options;
+    bool seeks_estimate;             /* invariant 4: BEHAVIOUR_PROTOCOL_FIXES */
     struct draws *draws;             /* as in struct protocol_config */
     uint64_t instance;               /* being worked on: known + 1 */
     uint32_t step;                   /* where we are, as in voice; 0: no estimate yet */
@@ -306,7 +308,9 @@ static void on_benor(struct benor *b, const struct message *m, int slot) {
         decide(b, v->instance, v->round, v->value, false);
     } else if (instances_at(&b->base.instances, v->instance)->decided) {
         if (wants) send_decision(b, m->from, v->instance);
-    } else if (v->what != ASK && v->instance == b->instance) {
+    } else if (v->instance == b->instance && v->what == ASK) {
+        if (v->asks && b->step && !b->base.recovering) send_said(b, m->from, 2, false); /* invariant 4 */
+    } else if (v->instance == b->instance) {
         hear(b, v, m->from, slot);
     }
     if (v->known >= b->instance && !b->base.asking) ask(b, m->from); /* the sender knows the decision that we need */
@@ -331,7 +335,14 @@ static void on_repeat_timer(struct benor *b) {
     repeat_later(b);
 }
 
+/* Invariant 4. */
+static void ask_for_estimate(struct benor *b) {
+    for (uint16_t i = 0; i < b->base.members.count; i++)
+        if (b->ahead[i].step) send(b, b->base.members.ids[i], ASK, b->instance, 0, true, false, (struct bytes){0});
+}
+
 static void on_learn_timer(struct benor *b) {
+    if (!b->step && b->seeks_estimate) ask_for_estimate(b);
     ask(b, decisions_another(&b->base));
     b->base.asking = false; /* the peer may not answer, so do not block the next request */
     decisions_learn_later(&b->base, TIMER_LEARN, b->options.learn_interval);
@@ -432,6 +443,7 @@ static void *benor_create(const struct protocol_config *c) {
     const struct benor_options *options = c->options;
     struct benor *b = decisions_create(c, sizeof *b, options->max_waiting, options->instances);
     b->options = *options;
+    b->seeks_estimate = revision_has(c->revision, BEHAVIOUR_PROTOCOL_FIXES);
     b->draws = c->draws;
     forget_instance(b);
     return b;
@@ -627,6 +639,7 @@ static bool benor_invariants(const void *state, struct error *e) {
     HOLDS(b->step ? b->said_count == b->step - 1 : b->said_count == 0);
     HOLDS(b->base.stored <= b->base.written);
     HOLDS(b->step || b->base.waiting_count == 0);
+    HOLDS(!b->said_record || (b->step && b->voices[b->base.slot].step != b->step));
     for (uint16_t i = 0; i < b->base.members.count; i++) HOLDS(b->voices[i].step <= b->step);
     return true;
 }
@@ -676,6 +689,11 @@ static const struct protocol_untimed untimed = {
     .normal_message = benor_normal_message,
 };
 
+static const struct kept_bug kept_bugs[] = {
+    {BEHAVIOUR_PROTOCOL_FIXES, "a node that has missed all reports never joins a round that suggests nothing"},
+    {0},
+};
+
 const struct protocol protocol_benor = {
     .name = "benor",
     .summary = "randomised consensus without leaders or clocks (Ben-Or 1983)",
@@ -693,6 +711,7 @@ const struct protocol protocol_benor = {
     .status = benor_status,
     .inspect = benor_inspect,
     .invariants = benor_invariants,
+    .kept_bugs = kept_bugs,
     .log = &(const struct protocol_log){.entry = decisions_entry},
     .campaign = &campaign,
     .pictures = &(const struct protocol_pictures){.label = label, .face = &face},
