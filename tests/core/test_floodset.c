@@ -236,15 +236,45 @@ static void test_floodset_rejects_and_notes(void **unused) {
     steps_free(s);
 }
 
-/* Nodes that came back may begin a third instance while two are under way here. A node that has missed the beginning of
- * an instance stays out of it for good: begun late, it would decide without the others' values (seed 7606 of the
- * default campaign). */
+/* Nodes that came back may begin a third instance while two are under way here. This node decides all three. */
+static void test_floodset_joins_a_third_instance(void **unused) {
+    (void)unused;
+    struct steps *s = steps_new("floodset", 1, 3, "faults=0 bound=1ms", 0);
+    for (uint64_t instance = 1; instance <= 3; instance++) {
+        flood(s, 2, instance, 1, "a");
+        assert_int_equal(steps_sent(s, WIRE_FLOOD, 0).as.flood.instance, instance);
+    }
+    s->mono = rounds_length(MS);
+    for (size_t i = 0; i < 3; i++) {
+        steps_timer(s, (uint32_t[]){1, 0, 3}[i]);
+        assert_int_equal(steps_count_noted(s, QRT_KIND_DECIDE), 1);
+    }
+    steps_free(s);
+}
+
+/* An overtaken instance may end void after the last instance. Its proposals get that decision, and begin no other. */
+static void test_floodset_an_overtaken_void_instance_adds_no_decision(void **unused) {
+    (void)unused;
+    struct steps *s = steps_new("floodset", 1, 3, "faults=0 bound=1ms instances=2", 0);
+    flood(s, 2, 2, 1, "a");
+    flood(s, 3, 1, 1, NULL);
+    steps_propose(s, 1, "b");
+    s->mono = rounds_length(MS);
+    steps_timer(s, 0);
+    steps_timer(s, 1);
+    assert_int_equal(steps_count_sent(s, WIRE_FLOOD), 0);
+    assert_int_equal(steps_count(s, FX_REPLY), 1);
+    steps_free(s);
+}
+
+/* A node that has missed the beginning of a third instance stays out of it for good: begun late, it would decide without
+ * the others' values. */
 static void test_floodset_stays_out_of_a_third_instance(void **unused) {
     (void)unused;
     struct steps *s = steps_new("floodset", 1, 3, "faults=1 bound=1ms", 0);
     flood(s, 2, 1, 1, "a");
     flood(s, 2, 2, 1, "b");
-    flood(s, 3, 3, 1, "c");
+    flood(s, 3, 3, 2, "c");
     assert_int_equal(steps_count_sent(s, WIRE_FLOOD), 0);
     assert_int_equal(steps_count_noted(s, QRT_KIND_NOTE), 1);
     for (int round = 1; round <= 2; round++) {
@@ -285,6 +315,8 @@ int main(void) {
         cmocka_unit_test(test_floodset_a_returning_node_abstains),
         cmocka_unit_test(test_floodset_disagrees_outside_of_its_model),
         cmocka_unit_test(test_floodset_rejects_and_notes),
+        cmocka_unit_test(test_floodset_joins_a_third_instance),
+        cmocka_unit_test(test_floodset_an_overtaken_void_instance_adds_no_decision),
         cmocka_unit_test(test_floodset_stays_out_of_a_third_instance),
         slow(cmocka_unit_test(test_floodset_campaign_is_clean)),
     };

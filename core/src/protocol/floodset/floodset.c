@@ -11,13 +11,15 @@
  *  1. A node takes part in an instance from its beginning, or not at all.
  *  2. Nothing is written: a node that comes back has forgotten everything. It listens first, asks all others
  *     how far they are, and stays out of every instance that it may have missed the beginning of.
- *  3. At most two instances are under way at a node: a node that has ended the first may begin the next while others
- *     lag by up to one bound. Nodes that have come back may begin a third, which this node then stays out of.
+ *  3. Instances overlap. A node that has ended one may begin the next while others lag by up to one bound. A node that
+ *     has come back begins the next at any time, and its message may overtake those of the instance before. A node
+ *     joins each instance on its first message, which within the model is one of round 1.
  *  4. With the option `instances`, a node begins an instance beyond that limit only if it has seen the one before end
  *     void. A node that has missed the last instance keeps listening until a peer tells it the decision.
  *
  * Outside of the model (messages lost or late, clocks that drift, nodes that pause) nodes may decide differently. */
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "base/hash.h"
 #include "base/text.h"
@@ -28,9 +30,9 @@
 #include "protocol/shared/models.h"
 #include "protocol/shared/view.h"
 
-#define RUNS 2u
+#define RUNS 2u /* the usual number of runs; earlier revisions have no more */
 
-/* identifies timers in the trace; a run's timer is its index in `runs` */
+/* identifies timers in the trace; the timers of further runs follow TIMER_LISTEN */
 enum floodset_timer { TIMER_RUN = 0, TIMER_LISTEN = 2 };
 
 /* detail of QRT_KIND_NOTE: term is the round, index the instance, peer the sender */
@@ -53,15 +55,18 @@ struct run {           /* an instance under way */
 struct floodset {
     struct decisions base;
     struct floodset_options options;
-    int64_t now;           /* mono time of the step under way */
-    bool listening;        /* invariant 2 */
-    bool answered;         /* a node that is no longer listening has reported its last instance */
-    uint64_t first;        /* the first instance to take part in */
-    uint64_t highest;      /* the last instance that was begun */
-    bool skipped_last;     /* it had no free run for the last instance (invariant 4) */
-    struct run runs[RUNS]; /* by instance, modulo their number */
-    uint64_t waiting_for;  /* the instance that local proposals wait for, or 0 */
-    struct buffer mine;    /* the value of the first waiting proposal */
+    int64_t now;       /* mono time of the step under way */
+    bool listening;    /* invariant 2 */
+    bool answered;     /* a node that is no longer listening has reported its last instance */
+    uint64_t first;    /* the first instance to take part in */
+    uint64_t highest;  /* the last instance that was begun */
+    uint64_t unseen;   /* bit i: no message of the instance highest - 1 - i has arrived yet */
+    bool joins_all;    /* invariant 3: BEHAVIOUR_PROTOCOL_FIXES */
+    bool skipped_last; /* it stays out of the last instance (invariants 1 and 4) */
+    struct run *runs;  /* an instance is at its number modulo RUNS, or after those if that run was taken */
+    size_t run_count, run_capacity;
+    uint64_t waiting_for; /* the instance that local proposals wait for, or 0 */
+    struct buffer mine;   /* the value of the first waiting proposal */
 };
 
 static uint32_t rounds_wanted(const struct floodset *s) {
@@ -74,8 +79,45 @@ static struct bytes bytes_in(const struct buffer *b) {
 
 /* The earliest active instance on this node, or 0. */
 static uint64_t under_way(const struct floodset *s) {
-    uint64_t a = s->runs[0].instance, b = s->runs[1].instance;
-    return a && b ? (a < b ? a : b) : a + b;
+    uint64_t least = 0;
+    for (const struct run *run = s->runs; run < s->runs + s->run_count; run++)
+        if (run->instance && (!least || run->instance < least)) least = run->instance;
+    return least;
+}
+
+/* NULL: the instance is not under way here. */
+static struct run *run_of(const struct floodset *s, uint64_t instance) {
+    for (size_t i = 0; instance && i < s->run_count; i++)
+        if (s->runs[i].instance == instance) return &s->runs[i];
+    return NULL;
+}
+
+/* A run for an instance that begins. It may move the other runs in memory. */
+static struct run *run_for(struct floodset *s, uint64_t instance) {
+    if (!s->runs[instance % RUNS].instance || !s->joins_all) return &s->runs[instance % RUNS];
+    size_t i = RUNS;
+    while (i < s->run_count && s->runs[i].instance) i++;
+    s->runs = mem_reach(s->runs, &s->run_count, &s->run_capacity, i + 1, sizeof *s->runs);
+    return &s->runs[i];
+}
+
+static uint32_t timer_of(const struct floodset *s, const struct run *run) {
+    uint32_t i = (uint32_t)(run - s->runs);
+    return TIMER_RUN + i + (i >= RUNS);
+}
+
+/* The instance's bit in `unseen`, or 0. */
+static uint64_t unseen_bit(const struct floodset *s, uint64_t instance) {
+    return instance < s->highest && s->highest - instance <= 64 ? UINT64_C(1) << (s->highest - instance - 1) : 0;
+}
+
+/* Notes that an instance has begun. The first messages of earlier instances may still be in flight. */
+static void see(struct floodset *s, uint64_t instance) {
+    s->unseen &= ~unseen_bit(s, instance);
+    if (instance <= s->highest) return;
+    uint64_t passed = instance - s->highest - 1;
+    if (s->joins_all) s->unseen = passed < 64 ? (s->unseen << 1 << passed) | ((UINT64_C(1) << passed) - 1) : UINT64_MAX;
+    s->highest = instance;
 }
 
 /* Whether a decision in this instance would be the last. */
@@ -90,7 +132,7 @@ static void flood(struct floodset *s, const struct run *run) {
                         .as.flood = {.instance = run->instance, .round = run->rounds.round, .knows = run->has_value}};
     if (run->has_value) m.as.flood.value = bytes_in(&run->value);
     members_send(&s->base.members, NULL, s->base.out, &m, run->rounds.round, run->instance);
-    outbox_timer(s->base.out, TIMER_RUN + (uint32_t)(run - s->runs), rounds_left(&run->rounds, s->now));
+    outbox_timer(s->base.out, timer_of(s, run), rounds_left(&run->rounds, s->now));
 }
 
 /* The order is total: numbers come before other values, and the bytes decide between equal numbers. */
@@ -117,11 +159,11 @@ static void merge(const struct floodset *s, struct run *run, struct bytes value)
 
 /* Begins round 1. value: NULL if this node knows no value. */
 static struct run *begin(struct floodset *s, uint64_t instance, const struct bytes *value) {
-    struct run *run = &s->runs[instance % RUNS];
+    struct run *run = run_for(s, instance);
     run->instance = instance;
     run->has_value = false;
     rounds_begin(&run->rounds, s->now, s->options.bound, rounds_wanted(s));
-    if (instance > s->highest) s->highest = instance;
+    see(s, instance);
     if (value) merge(s, run, *value);
     flood(s, run);
     return run;
@@ -135,35 +177,54 @@ static void begin_own(struct floodset *s) {
     begin(s, instance, &value);
 }
 
+/* Gives the waiting proposals that decision. */
+static void answer(struct floodset *s, uint64_t instance) {
+    decisions_answer(&s->base, instance, rounds_wanted(s), instances_value(&s->base.instances, instance));
+    s->waiting_for = 0;
+    buffer_clear(&s->mine);
+}
+
+/* The instance of the waiting proposals has ended void. It may have outlasted the last instance (invariant 3). */
+static void propose_again(struct floodset *s) {
+    uint64_t last = s->joins_all ? decisions_last(&s->base) : 0;
+    if (last) return answer(s, last);
+    s->waiting_for = is_last(s, s->highest) ? under_way(s) : 0;
+    if (!s->waiting_for) begin_own(s);
+}
+
 static void end(struct floodset *s, struct run *run) {
     uint64_t instance = run->instance;
     uint32_t last = run->rounds.last;
     run->instance = 0;
     if (!run->has_value) {
         outbox_note(s->base.out, QRT_KIND_NOTE, NOTE_VOID, 0, last, instance, 0, 0);
-        if (s->waiting_for != instance) return;
-        s->waiting_for = is_last(s, s->highest) ? under_way(s) : 0;
-        if (!s->waiting_for) begin_own(s);
+        if (s->waiting_for == instance) propose_again(s);
         return;
     }
-    struct bytes value = bytes_in(&run->value);
-    decisions_decide(&s->base, instance, last, value);
-    if (s->waiting_for != instance) return;
-    decisions_answer(&s->base, instance, last, value);
-    s->waiting_for = 0;
-    buffer_clear(&s->mine);
+    decisions_decide(&s->base, instance, last, bytes_in(&run->value));
+    if (s->waiting_for == instance) answer(s, instance);
 }
 
-static void on_run_timer(struct floodset *s, struct run *run) {
-    if (!run->instance) return;
+static void on_run_timer(struct floodset *s, uint32_t timer) {
+    size_t i = timer - TIMER_RUN - (timer > TIMER_LISTEN);
+    if (i >= s->run_count || !s->runs[i].instance) return;
+    struct run *run = &s->runs[i];
     if (!rounds_advance(&run->rounds, s->now)) {
-        outbox_timer(s->base.out, (uint32_t)(run - s->runs), rounds_left(&run->rounds, s->now));
+        outbox_timer(s->base.out, timer_of(s, run), rounds_left(&run->rounds, s->now));
         return;
     }
     if (rounds_over(&run->rounds))
         end(s, run);
     else
         flood(s, run);
+}
+
+/* Whether this node joins an instance that is not under way here. An instance that overlaps more than its neighbours, or
+ * was overtaken, is joined only in round 1 (invariant 1). */
+static bool joins(const struct floodset *s, const struct wire_flood *f) {
+    bool fresh = f->instance > s->highest;
+    if (fresh && !s->runs[f->instance % RUNS].instance) return true;
+    return s->joins_all && f->round == 1 && (fresh || s->unseen & unseen_bit(s, f->instance));
 }
 
 static void on_flood(struct floodset *s, const struct message *m) {
@@ -176,18 +237,14 @@ static void on_flood(struct floodset *s, const struct message *m) {
         return;
     }
     if (f->instance < s->first) return;
-    struct run *run = &s->runs[f->instance % RUNS];
-    if (run->instance != f->instance) {
-        bool late = f->instance <= s->highest || run->instance;
-        if (late) {
-            outbox_note(s->base.out, QRT_KIND_NOTE, NOTE_LATE, m->from, f->round, f->instance, 0, 0);
-            if (f->instance <= s->highest) return;
-            s->highest = f->instance; /* no free run: skip the instance (invariant 1) */
-            s->skipped_last = is_last(s, f->instance);
-            return;
-        }
-        begin(s, f->instance, NULL);
+    struct run *run = run_of(s, f->instance);
+    if (!run && !joins(s, f)) {
+        outbox_note(s->base.out, QRT_KIND_NOTE, NOTE_LATE, m->from, f->round, f->instance, 0, 0);
+        if (f->instance > s->highest) s->skipped_last = is_last(s, f->instance);
+        see(s, f->instance);
+        return;
     }
+    if (!run) run = begin(s, f->instance, NULL);
     if (rounds_late(&run->rounds, f->round))
         outbox_note(s->base.out, QRT_KIND_NOTE, NOTE_LATE, m->from, f->round, f->instance, 0, 0);
     else if (f->knows)
@@ -283,7 +340,7 @@ static void floodset_step(void *state, const struct event *e, struct outbox *out
     case EVENT_MESSAGE: on_message(s, e->as.message); break;
     case EVENT_PROPOSE: on_propose(s, e); break;
     case EVENT_TIMER:
-        if (e->as.timer.id < RUNS) on_run_timer(s, &s->runs[e->as.timer.id]);
+        if (e->as.timer.id != TIMER_LISTEN) on_run_timer(s, e->as.timer.id);
         if (e->as.timer.id == TIMER_LISTEN) on_listen_timer(s);
         break;
     case EVENT_START: on_start(s, e->as.start.how); break;
@@ -305,13 +362,16 @@ static void *floodset_create(const struct protocol_config *c) {
     const struct floodset_options *options = c->options;
     struct floodset *s = decisions_create(c, sizeof *s, options->max_waiting, options->instances);
     s->options = *options;
+    s->joins_all = revision_has(c->revision, BEHAVIOUR_PROTOCOL_FIXES);
+    s->runs = mem_reach(NULL, &s->run_count, &s->run_capacity, RUNS, sizeof *s->runs);
     s->first = 1;
     return s;
 }
 
 static void floodset_destroy(void *state) {
     struct floodset *s = state;
-    for (size_t i = 0; i < RUNS; i++) buffer_free(&s->runs[i].value);
+    for (size_t i = 0; i < s->run_count; i++) buffer_free(&s->runs[i].value);
+    free(s->runs);
     buffer_free(&s->mine);
     decisions_destroy(s);
 }
@@ -319,7 +379,8 @@ static void floodset_destroy(void *state) {
 static void *floodset_clone(const void *state) {
     const struct floodset *from = state;
     struct floodset *s = decisions_clone(from, sizeof *from);
-    for (size_t i = 0; i < RUNS; i++) s->runs[i].value = buffer_copy(&from->runs[i].value);
+    s->runs = mem_copy_array(from->runs, from->run_count, &s->run_capacity, sizeof *s->runs);
+    for (size_t i = 0; i < s->run_count; i++) s->runs[i].value = buffer_copy(&from->runs[i].value);
     s->mine = buffer_copy(&from->mine);
     return s;
 }
@@ -329,7 +390,8 @@ static uint64_t floodset_fingerprint(const void *state) {
     uint64_t f = hash_fold(s->base.node, instances_fingerprint(&s->base.instances));
     f = hash_fold(f, (uint64_t)s->listening | (uint64_t)s->answered << 1 | (uint64_t)s->skipped_last << 2);
     f = hash_fold(hash_fold(hash_fold(f, s->first), s->highest), s->waiting_for);
-    for (size_t i = 0; i < RUNS; i++) {
+    if (s->unseen) f = hash_fold(f, s->unseen);
+    for (size_t i = 0; i < s->run_count; i++) {
         const struct run *run = &s->runs[i];
         f = hash_fold(f, run->instance);
         if (!run->instance) continue;
@@ -347,7 +409,7 @@ static void floodset_status(const void *state, struct protocol_status *st) {
     uint64_t running = under_way(s);
     *st = (struct protocol_status){
         .role = s->listening ? QRT_ROLE_RECOVERING : QRT_ROLE_FOLLOWER,
-        .term = running ? s->runs[running % RUNS].rounds.round : 0,
+        .term = running ? run_of(s, running)->rounds.round : 0,
         .first = s->first,
         .last = s->highest,
         .commit = s->base.instances.highest,
@@ -358,13 +420,13 @@ static void floodset_status(const void *state, struct protocol_status *st) {
 static void face_node(const void *state, struct face *f) {
     const struct floodset *s = state;
     uint64_t running = under_way(s);
-    const struct run *run = &s->runs[running % RUNS];
+    const struct run *run = run_of(s, running);
     f->role = s->listening ? "listener" : "process";
     if (!running) return decisions_face(&s->base, f);
     if (running > 1) face_fact(f, "instance %" PRIu64, running);
     face_fact(f, "minimum: %s", run->has_value ? face_value(bytes_in(&run->value)).text : "none yet");
     face_fact(f, "round %" PRIu32 " of %" PRIu32, run->rounds.round, rounds_wanted(s));
-    face_waits(f, "end of the round", TIMER_RUN, TIMER_RUN + RUNS - 1);
+    face_waits(f, "end of the round", TIMER_RUN, timer_of(s, &s->runs[s->run_count - 1]));
 }
 
 static void face_message(const struct message *m, char *out) {
@@ -381,7 +443,7 @@ static void face_row(const void *state, struct face_row *row) {
     face_row_role(row, s->listening ? "listener" : "process");
     row->subject = under_way(s);
     if (!row->subject) return instance_row(&s->base.instances, s->base.instances.highest, row);
-    const struct run *run = &s->runs[row->subject % RUNS];
+    const struct run *run = run_of(s, row->subject);
     row->numbers[ROW_WORKING] = run->rounds.round;
     if (run->has_value) face_row_value(row, bytes_in(&run->value));
 }
@@ -410,7 +472,7 @@ static void floodset_inspect(const void *state, inspect_fn *field, void *context
     view_number(field, context, "takes_part_from", s->first);
     view_number(field, context, "begun", s->highest);
     view_number(field, context, "instance", running);
-    view_number(field, context, "round", running ? s->runs[running % RUNS].rounds.round : 0);
+    view_number(field, context, "round", running ? run_of(s, running)->rounds.round : 0);
     view_number(field, context, "rounds", rounds_wanted(s));
     view_number(field, context, "waiting", s->base.waiting_count);
 }
@@ -419,15 +481,18 @@ static void floodset_inspect(const void *state, inspect_fn *field, void *context
 
 static bool floodset_invariants(const void *state, struct error *e) {
     const struct floodset *s = state;
-    for (size_t i = 0; i < RUNS; i++) {
+    for (size_t i = 0; i < s->run_count; i++) {
         const struct run *run = &s->runs[i];
         if (!run->instance) continue;
         HOLDS(!s->listening);
         HOLDS(run->instance >= s->first && run->instance <= s->highest);
-        HOLDS(run->instance % RUNS == i);
+        HOLDS(i >= RUNS || run->instance % RUNS == i);
+        HOLDS(run_of(s, run->instance) == run);
+        HOLDS(!(s->unseen & unseen_bit(s, run->instance)));
         HOLDS(!rounds_over(&run->rounds));
     }
     HOLDS((s->waiting_for != 0) == (s->base.waiting_count != 0));
+    HOLDS(!s->waiting_for || run_of(s, s->waiting_for));
     return true;
 }
 #undef HOLDS
@@ -480,6 +545,11 @@ static const struct protocol_campaign campaign = {
     .draw = floodset_draw,
 };
 
+static const struct kept_bug kept_bugs[] = {
+    {BEHAVIOUR_PROTOCOL_FIXES, "a node misses an instance if restarted nodes begin later instances meanwhile"},
+    {0},
+};
+
 const struct protocol protocol_floodset = {
     .name = "floodset",
     .synonyms = "voting flooding",
@@ -500,6 +570,7 @@ const struct protocol protocol_floodset = {
     .inspect = floodset_inspect,
     .fits = floodset_fits,
     .invariants = floodset_invariants,
+    .kept_bugs = kept_bugs,
     .log = &(const struct protocol_log){.entry = decisions_entry},
     .campaign = &campaign,
     .pictures = &(const struct protocol_pictures){.face = &face},
