@@ -5,6 +5,8 @@
  * hashed: never change one. */
 #pragma once
 
+#define VERSION_SET_KIB 960u /* what concurrent writes of one key may add up to: it fits a frame */
+
 enum version_event {
     VERSION_WRITTEN = 1,      /* the node makes a write: dot, id */
     VERSION_DELETED = 2,      /* the same for a deletion */
@@ -23,4 +25,5 @@ enum version_event {
     VERSION_SHOWN = 14,     /* one sibling of that answer: id */
     VERSION_CARRIED = 15,   /* after the siblings, one entry of that read's context: dot */
     VERSION_REPAIRED = 16,  /* a read has found that the copy of peer is stale */
+    VERSION_OVERSIZED = 17, /* the node leaves out a copy, because all siblings together exceed VERSION_SET_KIB */
 };

@@ -80,7 +80,7 @@ struct copy { /* of one key at one node */
 struct key {
     uint64_t name, replicas;
     uint32_t writes, copies;
-    bool differs;
+    bool differs, oversized;
 };
 
 struct node {
@@ -352,6 +352,7 @@ static void versioned_event(void *state, struct judge *j, const qrt_event *e) {
     case VERSION_RECOVERED: on_recovered(c, j, e); break;
     case VERSION_READ: on_read(c, j, e); break;
     case VERSION_CARRIED: on_carried(c, j, e); break;
+    case VERSION_OVERSIZED: ((struct key *)item_of(&c->keys, hash_fold(0, e->index)))->oversized = true; break;
     case VERSION_REPAIRED: break;
     default: on_write(c, j, e); break;
     }
@@ -424,7 +425,11 @@ bool versioned_counts_of(const struct checkers *checkers, struct versioned_count
     if (!c) return false;
     *n = (struct versioned_counts){.differing = c->differing};
     count_requests(c, n);
-    for (uint32_t i = 1; i <= c->keys.count; i++) n->keys += ((const struct key *)item_at(&c->keys, i))->copies != 0;
+    for (uint32_t i = 1; i <= c->keys.count; i++) {
+        const struct key *k = item_at(&c->keys, i);
+        n->keys += k->copies != 0;
+        n->oversized += k->oversized;
+    }
     for (uint32_t i = 1; i <= c->copies.count; i++) {
         const struct copy *p = item_at(&c->copies, i);
         n->hints += p->hash && p->hint;

@@ -16,6 +16,7 @@ struct versioned_counts {
     uint64_t discarded;         /* of these: merge=last preferred a concurrent write */
     uint64_t lost;              /* of these: with all disks that held them */
     uint64_t differing;         /* keys whose replicas differ, or that have hints */
+    uint64_t oversized;         /* keys whose siblings have at some time been too large to merge */
     uint64_t hints, tombstones; /* copies, over all nodes */
 };
 

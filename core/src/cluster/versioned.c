@@ -164,4 +164,5 @@ void versioned_report(const struct cluster *c, json_t *report) {
                                   (json_int_t)n.differing, "hints", (json_int_t)n.hints, "tombstones",
                                   (json_int_t)n.tombstones));
     put_int(json_object_get(report, "writes"), "returned", count_returned(c));
+    if (n.oversized) put_int(json_object_get(report, "writes"), "oversized", n.oversized);
 }

@@ -375,3 +375,27 @@ def test_a_folder_is_refused_with_other_nodes_or_copies(tmp_path):
         assert c.client().get(KEY).value == "v"
     with pytest.raises(q.ArgumentError, match="created with copies=2"):
         on_folder(tmp_path, copies=3)
+
+
+@pytest.mark.slow
+def test_the_result_names_the_limit_of_all_siblings():
+    """Each node takes four writes while it is alone, which is within the limits for one write."""
+    c = store(nodes=10, sloppy=True, read_quorum=1, write_quorum=1)
+    for node in c.nodes:
+        c.isolate(node)
+    for node in c.nodes:
+        client = c.client()
+        for other in set(c.nodes) - {node}:
+            c.cut((other, f"c{node}"))
+        for i in range(4):
+            client.put(KEY, f"{node}.{i}" + "x" * 30_000, timeout=20)
+    assert "not converged" in str(c.check())
+    assert "KiB" not in str(c.check())
+    c.heal()
+    c.run(1)
+    assert "the siblings of 1 key(s) exceeded the limit of 960 KiB" in " ".join(str(c.check()).split())
+    assert c.check().writes["oversized"] == 1
+
+    client.put(KEY, "merged", context=client.get(KEY).context)
+    c.run(2)
+    assert c.check().writes["differing"] == 0

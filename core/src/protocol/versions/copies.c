@@ -151,7 +151,10 @@ void on_copy(struct versions *v, const struct message *m, uint32_t slot) {
     struct place p = place_of(v, c->key);
     struct copy own = copy_of(v, &p);
     version_join(own.set, c->set, &v->joined);
-    if (v->joined.size > SET_MAX) return; /* both copies stay unchanged until a client replaces some siblings */
+    if (v->joined.size > SET_MAX) { /* both copies stay unchanged until a client replaces some siblings */
+        note_key(v, VERSION_OVERSIZED, &p, 0, 0, 0);
+        return;
+    }
     if (!bytes_equal(bytes_in(&v->joined), own.set)) copy_put(v, &p, (struct copy){own.actor, bytes_in(&v->joined)});
     struct message stored = {.kind = WIRE_VERSIONS_STORED,
                              .as.versions_stored = {v->gate, c->request, set_hash(c->set), c->key}};

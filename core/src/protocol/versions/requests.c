@@ -98,11 +98,14 @@ static struct member_set targets_of(const struct versions *v, const struct reque
     return to;
 }
 
-static void gather(struct versions *v, struct request *r, uint32_t slot, struct bytes set) {
+static void gather(struct versions *v, struct request *r, const struct place *p, uint32_t slot, struct bytes set) {
     version_join(bytes_in(&r->found), set, &v->joined);
     set_add(&r->answered, (int)slot);
     r->hashes[slot] = set_hash(set);
-    if (v->joined.size > SET_MAX) return; /* the client sees the other siblings once it has replaced these */
+    if (v->joined.size > SET_MAX) { /* the client sees the other siblings once it has replaced these */
+        note_key(v, VERSION_OVERSIZED, p, 0, 0, 0);
+        return;
+    }
     buffer_clear(&r->found);
     buffer_append(&r->found, v->joined.data, v->joined.size);
 }
@@ -114,7 +117,7 @@ static void ask(struct versions *v, struct request *r, const struct place *p) {
     r->asked = set_union(&r->asked, &to);
     for (uint16_t i = 0; i < v->members.count; i++) {
         if (!set_has(&to, i) || set_has(&r->answered, i)) continue;
-        if (i == v->slot && r->reads) gather(v, r, i, copy_of(v, p).set);
+        if (i == v->slot && r->reads) gather(v, r, p, i, copy_of(v, p).set);
         if (i != v->slot && r->reads) versions_send(v, i, &m);
         if (i != v->slot && !r->reads) send_copy(v, i, p, r->number);
     }
@@ -203,7 +206,7 @@ void on_found(struct versions *v, uint64_t request, uint32_t slot, struct bytes 
     struct request *r = request_find(v, request);
     if (!r || !r->reads) return;
     struct place p = place_asked(v, r);
-    gather(v, r, slot, set);
+    gather(v, r, &p, slot, set);
     read_advance(v, r, &p, false);
 }
 

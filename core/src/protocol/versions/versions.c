@@ -383,6 +383,7 @@ static const struct word words[] = {
     {QRT_KIND_VERSION, VERSION_HANDED_OFF, "has handed off a hint"},
     {QRT_KIND_VERSION, VERSION_COLLECTED, "removes a tombstone"},
     {QRT_KIND_VERSION, VERSION_REPAIRED, "repairs", .of_peer = true},
+    {QRT_KIND_VERSION, VERSION_OVERSIZED, "has too many siblings to merge", .bad = true},
     {0},
 };
 /* clang-format on */

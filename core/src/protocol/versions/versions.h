@@ -27,10 +27,10 @@
 #define COPIES_MAX KEY_REPLICAS_MAX
 #define SIBLINGS_MAX 256             /* a write that would make more is refused */
 #define SET_WRITE_MAX (128u * 1024u) /* bytes; a write that would exceed this is refused */
-#define SET_MAX (960u * 1024u)       /* what writes at several nodes may add up to: it fits a frame */
-#define REQUESTS_MAX 400             /* one step may send a message to every node for each: that fits an outbox */
-#define RING_POINTS 16               /* per node; each start and each fork computes them */
-#define FAN_OUT 16u                  /* of a hash tree: a root, 16 branches, 256 leaves */
+#define SET_MAX (VERSION_SET_KIB * 1024u)
+#define REQUESTS_MAX 400 /* one step may send a message to every node for each: that fits an outbox */
+#define RING_POINTS 16   /* per node; each start and each fork computes them */
+#define FAN_OUT 16u      /* of a hash tree: a root, 16 branches, 256 leaves */
 #define LEAVES (FAN_OUT * FAN_OUT)
 
 /* identifies timers in the trace */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/version_events.h"
 #include "check/outcome.h"
 #include "check/verdicts.h"
 #include "fault/loss.h"
@@ -237,6 +238,11 @@ static void write_figures(struct sheet *s, const json_t *r) {
     if (whole_at(w, "differing"))
         sheet_line(s, "not converged yet; keys whose replicas differ: %lld; hints: %lld", whole_at(w, "differing"),
                    whole_at(w, "hints"));
+    if (whole_at(w, "oversized"))
+        sheet_line(s,
+                   "the siblings of %lld key(s) exceeded the limit of %u KiB; above it, replicas stay different and "
+                   "reads omit values: read the key, and write with its context",
+                   whole_at(w, "oversized"), VERSION_SET_KIB);
     if (has(h, "operations"))
         sheet_line(s, "%lld client operation(s): %s", whole_at(h, "operations"), endings_words(h).text);
 }
