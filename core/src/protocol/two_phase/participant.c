@@ -148,12 +148,18 @@ void two_phase_participant_timer(struct two_phase *t, struct two_phase_live *x) 
     two_phase_ask(t, x);
 }
 
-/* An inquiry from a prepared peer. This node knows the outcome, or is uncertain too, or has not voted and aborts. */
+/* An inquiry from a prepared peer. This node knows the outcome, or is uncertain too, or has not voted and aborts.
+ *
+ * It has forgotten a settled transaction, and answers with the presumed outcome, as the manager would. The other outcome
+ * is settled only after every prepared participant has forced and acknowledged it, so that no peer is left to ask. */
 static void peer_asked(struct two_phase *t, const struct message *m) {
     uint64_t id = m->as.commit_inquiry.transaction;
     enum transaction_outcome known = commit_outcome(&t->base, id);
-    if (!known) {
-        if (commit_find(&t->base, id) || commit_is_settled(&t->base, id)) return;
+    if (!known && commit_find(&t->base, id)) return;
+    if (!known && commit_is_settled(&t->base, id)) {
+        if (!t->peers_presume) return;
+        known = t->options.form == FORM_COMMIT ? OUTCOME_COMMIT : OUTCOME_ABORT;
+    } else if (!known) {
         two_phase_abort_alone(t, id, true, 0);
         known = OUTCOME_ABORT;
     }
