@@ -420,6 +420,12 @@ static void count_requests(const struct versioned *c, struct versioned_counts *n
     table_free(&requests);
 }
 
+bool versioned_differing(const struct checkers *checkers, uint64_t *keys) {
+    const struct versioned *c = checkers_state(checkers, &versioned_checker);
+    if (c) *keys = c->differing;
+    return c;
+}
+
 bool versioned_counts_of(const struct checkers *checkers, struct versioned_counts *n) {
     const struct versioned *c = checkers_state(checkers, &versioned_checker);
     if (!c) return false;

@@ -29,5 +29,8 @@ struct versioned_write { /* a write that a node stores now, named as in events *
  * of acknowledged writes only; `stored` names the requests of others. */
 uint64_t versioned_returned(const struct checkers *c, const struct versioned_write *stored, size_t count);
 
+/* The keys whose replicas differ now, or that have hints. False when the checker is not active. */
+bool versioned_differing(const struct checkers *c, uint64_t *keys);
+
 /* False when the checker of a versioned store is not active. */
 bool versioned_counts_of(const struct checkers *c, struct versioned_counts *counts);

@@ -495,6 +495,11 @@ static void describe_timeout(struct cluster *c, const struct condition *conditio
     } else if (condition->kind == CONDITION_LEADER && !cluster_leading(c)) {
         say_leader_missing(c, why, sizeof why);
         error_set(e, QRT_ETIMEOUT, "%s", why);
+    } else if (condition->leaderless && data->laggard) {
+        error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: n%u is down or paused", text, data->laggard);
+    } else if (condition->leaderless) {
+        error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: the replicas of %llu key(s) still differ", text,
+                  (unsigned long long)data->lacks);
     } else if (data && data->laggard && led) {
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: n%u still lacks %llu committed entr(ies)", text,
                   cluster_number(c, data->laggard), (unsigned long long)data->lacks);
@@ -574,7 +579,7 @@ qrt_status cluster_run(struct cluster *c, int64_t until, const char *text, int64
     if (condition.except > c->config.options.nodes)
         condition.except = cluster_place(c, condition.except, &(struct error){0});
     struct replicated_wait data;
-    replicated_extend(c, &condition, until, &data);
+    if (replicated_extend(c, &condition, until, &data, e)) return QRT_EINVAL;
     qrt_status s = condition.kind == CONDITION_TICKET   ? run_ticket(c, condition.value, until, slice_ns, e)
                    : condition.kind == CONDITION_LOADED ? run_loads(c, until, slice_ns)
                                                         : run_condition(c, &condition, until, slice_ns);

@@ -1,6 +1,7 @@
 /* See replicated.h. */
 #include "cluster/replicated.h"
 
+#include "check/versioned.h"
 #include "cluster/cluster.h"
 #include "fault/faults.h"
 
@@ -51,15 +52,40 @@ static bool has_data(void *wait) {
     return all;
 }
 
-void replicated_extend(struct cluster *c, struct condition *condition, int64_t until, struct replicated_wait *w) {
+static bool has_converged(void *wait) {
+    struct replicated_wait *w = wait;
+    struct cluster_seen s;
+    w->cluster->class->look(w->cluster->runtime, 0, &s);
+    w->laggard = 0;
+    for (uint16_t i = s.nodes; i; i--)
+        if (!s.node[i].up || s.node[i].paused) w->laggard = i;
+    return !w->laggard && versioned_differing(w->cluster->checkers, &w->lacks) && !w->lacks;
+}
+
+static qrt_status await_convergence(struct cluster *c, struct condition *condition, struct replicated_wait *w,
+                                    struct error *e) {
+    *w = (struct replicated_wait){c};
+    if (!c->checkers || !versioned_differing(c->checkers, &w->lacks))
+        return error_set(e, QRT_EINVAL,
+                         "'replicated': this cluster does not compare its copies; make it with check=true");
+    condition->leaderless = true;
+    condition->has_data = has_converged;
+    condition->wait = w;
+    return QRT_OK;
+}
+
+qrt_status replicated_extend(struct cluster *c, struct condition *condition, int64_t until, struct replicated_wait *w,
+                             struct error *e) {
     const struct protocol *p = c->config.protocol;
     bool has_log = p->user || (p->log && !p->values);
-    if (condition->kind != CONDITION_REPLICATED || condition->value || !has_log) return;
-    if (!runtime_has(&c->config, BEHAVIOUR_REPLICATED_DATA)) return;
+    if (condition->kind != CONDITION_REPLICATED || condition->value) return QRT_OK;
+    if (p->versioned) return await_convergence(c, condition, w, e);
+    if (!has_log || !runtime_has(&c->config, BEHAVIOUR_REPLICATED_DATA)) return QRT_OK;
     *w = (struct replicated_wait){c, until};
     for (size_t group = 0; group <= SHARDS_MAX; group++) w->goals[group] = UINT64_MAX;
     if (c->replicating.cluster == c && c->replicating.until == until) *w = c->replicating;
     c->replicating.cluster = NULL;
     condition->has_data = has_data;
     condition->wait = w;
+    return QRT_OK;
 }

@@ -197,7 +197,8 @@ bool condition_holds(const struct condition *c, const struct witness *w, void *r
     case CONDITION_LOADED: return w->idle(runtime, true);
     case CONDITION_TICKET: return w->ended(runtime, c->value);
     case CONDITION_VIOLATED: return c->violations(c->judges) >= c->value;
-    case CONDITION_REPLICATED: return all_replicated(c, w, runtime) && (!c->has_data || c->has_data(c->wait));
+    case CONDITION_REPLICATED:
+        return (c->leaderless || all_replicated(c, w, runtime)) && (!c->has_data || c->has_data(c->wait));
     case CONDITION_LEADER:
     case CONDITION_SETTLED:
     case CONDITION_SAVED:

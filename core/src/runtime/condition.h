@@ -13,7 +13,7 @@
  *   ticket 7              the proposal or operation with that ticket has ended
  *   settled               a node leads, has committed an entry, and no change of the cluster is under way
  *   replicated            settled, and all voters are up; if shards replace nodes, each has `replicas` voters and
- *                         no learner
+ *                         no learner; in a versioned store: all nodes are up, and all copies are equal
  *   replicated on 4       and node 4 has its share: no node has two replicas more
  *   saved                 no checkpoint that was requested is under way
  *   violated              a property that is checked at every event is violated
@@ -50,6 +50,7 @@ struct condition {
     const void *judges;
     bool (*has_data)(void *wait); /* CONDITION_REPLICATED: must hold too (cluster/replicated.h); may be NULL */
     void *wait;
+    bool leaderless;                /* CONDITION_REPLICATED: only has_data counts */
     bool (*or_else)(void *context); /* also ends the wait, and is asked first; may be NULL */
     void *context;
 };

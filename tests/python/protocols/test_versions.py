@@ -393,9 +393,27 @@ def test_the_result_names_the_limit_of_all_siblings():
     assert "KiB" not in str(c.check())
     c.heal()
     c.run(1)
-    assert "the siblings of 1 key(s) exceeded the limit of 960 KiB" in " ".join(str(c.check()).split())
+    assert "the siblings of 1 key exceeded the limit of 960 KiB" in " ".join(str(c.check()).split())
     assert c.check().writes["oversized"] == 1
 
     client.put(KEY, "merged", context=client.get(KEY).context)
     c.run(2)
     assert c.check().writes["differing"] == 0
+
+
+def test_replicated_means_that_all_nodes_are_up_and_all_copies_equal():
+    c = store(nodes=3)
+    c.run_until("replicated")
+    c.crash(3)
+    c.client().put(KEY, "a")
+    with pytest.raises(TimeoutError, match="n3 is down or paused"):
+        c.run_until("replicated", timeout=0.3)
+    c.isolate(3)
+    c.restart(3)
+    with pytest.raises(TimeoutError, match="the replicas of 1 key still differ"):
+        c.run_until("replicated", timeout=0.3)
+    c.heal()
+    c.run_until("replicated")
+    assert c.value(3, KEY) == c.value(1, KEY)
+    with pytest.raises(q.ArgumentError, match="check="):
+        store(check=False).run_until("replicated")
