@@ -271,6 +271,12 @@ void client_doubled(struct client *c, const struct effect *send) {
     if (is_copy(c, send)) c->operation.copies.doubled = true;
 }
 
+void client_doubled_later(struct client *c, const struct message *m) {
+    const struct wire_client_request *r = &m->as.client_request;
+    if (m->kind == WIRE_CLIENT_REQUEST && r->operation != CLIENT_OPEN)
+        client_doubled(c, &(struct effect){.a = r->number});
+}
+
 void client_withdraw(struct client *c, struct client_io *io) {
     if (c->operation.busy && !c->operation.copies.sent) operation_expire(c, io);
 }

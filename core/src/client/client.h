@@ -107,6 +107,8 @@ void client_extend(struct client *c, struct client_io *io, int64_t deadline_ns);
  * Without these calls, the client assumes that it has left once. */
 void client_unsent(struct client *c, const struct effect *send);
 void client_doubled(struct client *c, const struct effect *send);
+/* The same at any later time: a fault has duplicated this message of the client. */
+void client_doubled_later(struct client *c, const struct message *m);
 /* The caller no longer waits. An operation that was never sent fails now; any other continues. */
 void client_withdraw(struct client *c, struct client_io *io);
 /* ticket: of the client's operation under way. */

@@ -4,6 +4,7 @@ from contextlib import suppress
 
 import pytest
 import quorate as q
+from schedules import in_flight, step_until
 
 
 @pytest.mark.parametrize("options", [{}, {"shards": 1}])
@@ -31,3 +32,23 @@ def test_a_write_with_a_second_copy_is_not_executed_twice(duplicated):
             with suppress(q.UnknownOutcome):
                 pending.result()
             assert writer.get("k") == "x"
+
+
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+def test_a_write_that_was_delivered_as_a_copy_is_not_executed_twice(protocol):
+    """The answer to the copy is lost. The original arrives after the session was dropped."""
+    with q.Cluster(protocol, nodes=3, sessions=1, seed=1) as c:
+        writer, other = c.client(), c.client()
+        writer.put("a", "")
+        write = writer.start("append", "a", "x")
+        request = next(m for m in c.under_way() if "client_request" in m["all"])
+        c.hold()
+        c.deliver(request, copy=True)
+        c.heal()
+        c.postpone(request, 0.05)
+        c.lose(step_until(c, lambda: in_flight(c, c.leader, request["from"]))[0])
+        other.put("b", "1")
+        with pytest.raises(q.UnknownOutcome):
+            write.result()
+        assert other.get("a") == "x"
+        assert c.check().verdict == "ok"

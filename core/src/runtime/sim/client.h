@@ -11,6 +11,8 @@ qrt_status sim_client_submit(struct sim *s, uint16_t id, uint8_t operation, stru
 bool sim_client_close(struct sim *s, uint16_t id);                 /* as in struct runtime_class */
 void sim_client_extend(struct sim *s, uint16_t id, int64_t until); /* of its operation under way */
 void sim_clients_grow(struct sim *s);                              /* tells the clients that the members have changed */
+/* A fault has copied this frame. If a client has sent it, that client is told. */
+void sim_client_copied(struct sim *s, const struct queued_event *at);
 void sim_clients_call(struct sim *s, struct client_call *call);
 /* The workload's clients finish what is under way and begin nothing new. */
 /* A client of the load sends its next request to that node now. If all are busy, `bits` choose one that gives up its

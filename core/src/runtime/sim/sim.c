@@ -10,6 +10,7 @@
 #include "guest/process/points_met.h"
 #include "guest/server/server.h"
 #include "node/replicas.h"
+#include "runtime/sim/client.h"
 #include "runtime/sim/in_model.h"
 #include "runtime/sim/rpc.h"
 #include "runtime/sim/scenes/scenes.h"
@@ -36,6 +37,7 @@ uint32_t queued_event_copy(struct sim *s, uint32_t event_id) {
     struct queued_event *copy = queued_event_at(s, second);
     *copy = *queued_event_at(s, event_id);
     if (copy->size > QUEUED_INLINE) copy->frame.large = sim_copy_large(s, copy->frame.large, copy->size);
+    sim_client_copied(s, copy);
     return second;
 }
 
