@@ -39,7 +39,13 @@ bool life_open(struct life *n, const struct runtime_config *c, struct store_iden
     if (!disk) return false; /* its store failed to open before: keep that reason */
     n->disk = NULL;
     disk->class->fill(disk, n->filled);
+    /* A failed opening frees its disk. A folder can be found again, but a simulated disk needs a copy. */
+    struct disk *copy = n->filled && disk->class->clone ? disk->class->clone(disk) : NULL;
     n->death = opening_store(&n->host->store, disk, id, c->protocol, nodes, how, &e);
+    if (n->death)
+        n->disk = copy;
+    else if (copy)
+        copy->class->free(copy);
     snprintf(n->death_text, sizeof n->death_text, "%s", e.text);
     return n->death == QRT_OK;
 }

@@ -8,7 +8,7 @@
 #include "runtime/runtime.h"
 
 bool view_full_text(const struct node_view *v, char *out, size_t size) {
-    if (!v->full) return false;
+    if (!v->up || !v->full) return false;
     if (v->filled && *v->injected)
         text_format(out, size, "the disk of n%u is full by an injected fault; the node still votes", v->node);
     else

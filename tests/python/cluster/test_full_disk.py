@@ -75,3 +75,22 @@ def test_a_full_majority_acknowledges_nothing(options: dict[str, object]) -> Non
         until(c, lambda status: status.writable and not any(n.disk["full"] for n in status.nodes))
         c.propose("after", timeout=PATIENCE)
         assert c.check().ok
+
+
+@pytest.mark.parametrize("disk", ["wiped", "damaged"])
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+def test_a_node_that_could_not_start_on_a_full_disk_starts_later(protocol: str, disk: str) -> None:
+    with q.Cluster(protocol, nodes=3, seed=1) as c:
+        c.client().put("a", "1")
+        c.run(0.1)
+        c.fill_disk(2)
+        c.crash(2, disk=disk)
+        for _ in range(2):
+            with contextlib.suppress(q.QuorateError):
+                c.restart(2)
+        assert not c.node(2).up
+        assert "still votes" not in str(c.status())
+        c.free_disk(2)
+        c.restart(2)
+        c.run(3)
+        assert c.value(2, "a") == "1"
