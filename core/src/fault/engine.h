@@ -95,14 +95,15 @@ struct faults {
     uint32_t free_item, applied_count;
     struct moment *moments; /* a binary heap */
     size_t moment_count, moment_capacity;
-    uint32_t (*held)[2];        /* [0..nodes]: how many timed crashes and pauses hold that node */
-    struct condition *standing; /* in the order in which they began */
+    uint32_t (*held)[2];                 /* [0..nodes]: how many timed crashes and pauses hold that node */
+    uint64_t endless[2][SIM_NODE_WORDS]; /* the nodes that a user's crash, or pause, without an end holds */
+    struct condition *standing;          /* in the order in which they began */
     size_t standing_count, standing_capacity;
     struct aims *aims; /* each directive that waits there has a reference */
     struct traps traps;
     struct fault_log log;
     int64_t now; /* of the latest moment; only for the log */
-    bool waits_for_leaders, fresh_streams, ends_early;
+    bool waits_for_leaders, fresh_streams, ends_early, counts_endless;
     size_t scene_record; /* 1 + the place of the current scene in the log; 0: it has no record */
     bool in_scene;       /* further scenes wait */
     uint32_t streams;    /* how many of its plans have drawn something */

@@ -56,6 +56,10 @@ static uint32_t *holds(struct faults *f, const struct moment *m) {
     return m->ends && verb_of(verb)->stops && node <= f->nodes ? &f->held[node][verb == FAULT_PAUSE] : NULL;
 }
 
+static bool is_endless(const struct faults *f, uint8_t verb, uint16_t node) {
+    return node && node <= f->nodes && f->endless[verb == FAULT_PAUSE][(node - 1) / 64] >> (node - 1) % 64 & 1;
+}
+
 static bool moment_before(const struct moment *a, const struct moment *b) {
     if (a->time != b->time) return a->time < b->time;
     if (a->urgent != b->urgent) return a->urgent;
@@ -163,6 +167,7 @@ static bool kill(struct faults *f, const struct moment *m, struct fault_action *
     d.node = m->node;
     uint64_t random = firing_bits(f, &d, m->number);
     *action = (struct fault_action){d, random, m->number, false, m->item, chosen};
+    action->endless = f->items[m->item].end == INT64_MAX;
     moment_push(f, (struct moment){f->items[m->item].end, m->id, m->number, m->item, m->node, true, true});
     return true;
 }
@@ -190,6 +195,7 @@ static void fire(struct faults *f, const struct moment *m, struct fault_action *
     bool needs_leader = d.verb == FAULT_PARTITION && names_node(&d);
     *action = (struct fault_action){d, random, m->number, !is_for_runtime(d.verb) && !needs_leader, m->item};
     action->chosen = chooses_node(&f->items[m->item]);
+    action->endless = !ends;
     size_t record = fault_log_firing(f, m, &d, random);
     if (d.verb == FAULT_HEAL)
         conditions_heal(f);
@@ -253,7 +259,8 @@ static bool finish(struct faults *f, const struct moment *m, struct fault_action
     d.verb = moment_verb(f, m);
     if (is_for_runtime(d.verb)) {
         uint16_t node = m->node ? m->node : d.target == FAULT_NODE ? d.node : 0;
-        if (!node || (held && *held)) return false; /* another crash (or pause) with an end still holds it */
+        if (!node) return false;
+        if (held && (*held || is_endless(f, d.verb, node))) return false; /* another crash (or pause) still holds it */
         d.target = FAULT_NODE;
         d.node = node;
         d.disk = QRT_DISK_KEPT;
@@ -364,6 +371,7 @@ void faults_set_role(struct faults *f, uint16_t id, uint16_t node) {
 void faults_set_revision(struct faults *f, int64_t revision) {
     f->fresh_streams = revision_has(revision, BEHAVIOUR_FRESH_STREAMS);
     f->ends_early = revision_has(revision, BEHAVIOUR_EARLY_ENDS);
+    f->counts_endless = revision_has(revision, BEHAVIOUR_ENDLESS_STOPS);
 }
 
 void faults_wait_for_leaders(struct faults *f) {
@@ -419,9 +427,25 @@ static void settle_ends(struct faults *f, const struct directive *d, uint16_t no
     if (d->given && verb_of(d->verb)->stops) drop_spent_ends(f, node, d->verb);
 }
 
+void faults_stop_ended(struct faults *f, uint8_t verb, uint16_t node) {
+    f->endless[verb == FAULT_PAUSE][(node - 1) / 64] &= ~(UINT64_C(1) << (node - 1) % 64);
+}
+
+/* An armed crash may never happen, and a node that is down cannot be paused. So neither holds the node. */
+static void settle_endless(struct faults *f, const struct fault_action *action, uint16_t node) {
+    const struct directive *d = &action->directive;
+    bool crashes = d->verb == FAULT_CRASH && d->effect < 0;
+    bool pauses = d->verb == FAULT_PAUSE && !f->held[node][0] && !is_endless(f, FAULT_CRASH, node);
+    if (d->verb == FAULT_RESTART) faults_stop_ended(f, FAULT_CRASH, node);
+    if (d->verb == FAULT_RESUME || crashes) faults_stop_ended(f, FAULT_PAUSE, node);
+    if ((crashes || pauses) && d->given && action->endless)
+        f->endless[pauses][(node - 1) / 64] |= UINT64_C(1) << (node - 1) % 64;
+}
+
 void faults_hit(struct faults *f, const struct fault_action *action, uint16_t node) {
     const struct directive *d = &action->directive;
     if (f->ends_early && node <= f->nodes) settle_ends(f, d, node);
+    if (f->counts_endless && node <= f->nodes) settle_endless(f, action, node);
     uint32_t item = item_of(f, action);
     if (d->verb == FAULT_CRASH) conditions_end_leaks(f, node);
     if (item == NO_ITEM || d->target == FAULT_NODE || !fault_verb_undo(d->verb)) return;
@@ -551,7 +575,7 @@ int64_t faults_release(struct faults *f, uint8_t verb, uint16_t node) {
         const struct moment *m = &f->moments[i];
         if (holds(f, m) == &f->held[node][verb == FAULT_PAUSE] && m->time > last) last = m->time;
     }
-    return last ? last : INT64_MAX;
+    return last && !is_endless(f, verb, node) ? last : INT64_MAX;
 }
 
 bool faults_coming(const struct faults *f) {

@@ -31,6 +31,7 @@ struct fault_action {
     bool applied;
     uint32_t item; /* the engine's own */
     bool chosen;   /* its node comes from a trigger, a role or chance; the plan has not given that number */
+    bool endless;  /* it begins a fault that has no end */
 };
 
 struct fault_fate { /* of one message; depends only on (seed, link, sequence) and the active conditions */
@@ -97,6 +98,8 @@ uint16_t fault_sides(const struct directive *d, uint64_t random, uint16_t leader
  * crash or pause has an end, that end comes as one action for each reported node. For a directive that names node ids,
  * it comes even without a report. */
 void faults_hit(struct faults *f, const struct fault_action *action, uint16_t node);
+/* The node is no longer crashed, or paused. Needed only if no action has ended that state. */
+void faults_stop_ended(struct faults *f, uint8_t verb, uint16_t node);
 
 /* Fast, one load: true when no link has an active condition and no node is slow, so that neither faults_message nor
  * faults_slowness need be asked. */

@@ -51,6 +51,9 @@ uint64_t faults_fingerprint(const struct faults *f) {
         if (f->items[i].references && f->items[i].d.moment_count) sum += directive_hash(&f->items[i].d);
     for (size_t i = 0; i < f->traps.count; i++) sum += trap_hash(&f->traps.all[i]);
     hash = aims_fingerprint(f->aims, hash_fold(hash_fold(hash, sum), f->applied_count));
+    for (size_t k = 0; k < 2; k++)
+        for (size_t w = 0; w < SIM_NODE_WORDS; w++)
+            if (f->endless[k][w]) hash = hash_fold(hash_fold(hash, 2 * w + k), f->endless[k][w]);
     for (size_t i = 0; i < f->standing_count; i++) {
         const struct condition *c = &f->standing[i];
         hash = hash_fold(hash, directive_hash(&f->items[c->item].d));

@@ -66,3 +66,19 @@ def test_a_run_of_0_8_keeps_the_earlier_end():
     with struck_twice("crash", ["restart"], 5, None, revision=5) as c:
         c.run(4)
         assert runs(c)
+
+
+@pytest.mark.parametrize(("fault", "ender"), [("crash", "restart"), ("pause", "resume")])
+@pytest.mark.parametrize(("first", "second"), [(None, 1), (3, None)])
+def test_a_fault_without_an_end_outlasts_one_with_an_end(fault, ender, first, second):
+    with struck_twice(fault, [], first, second) as c, c.fork() as fork:
+        for one in c, fork:
+            one.run(2)
+            assert not runs(one)
+        getattr(c, ender)(1)
+        getattr(c, fault)(1, for_=1)
+        c.run(1.1)
+        assert runs(c)
+    with struck_twice(fault, [], first, second, revision=7) as c:
+        c.run(2)
+        assert runs(c)

@@ -249,6 +249,8 @@ void sim_node_restart(struct sim *s, uint16_t node) {
     if (n->host.up || !life_open(&n->life, &s->config, identity_of(s, node), (uint16_t)s->config.options.nodes, &how))
         return;
     sim_first_sends_leave(s);
+    faults_stop_ended(s->faults, FAULT_CRASH, node);
+    faults_stop_ended(s->faults, FAULT_PAUSE, node);
     s->counts.restarts++;
     effective_note(&s->counts, EFFECTIVE_RESTART);
     sim_clock(s, n);
@@ -294,6 +296,7 @@ void sim_node_wake(struct sim *s, struct sim_node *n) {
 void sim_node_resume(struct sim *s, uint16_t node) {
     struct sim_node *n = &s->nodes[node];
     if (!n->life.paused) return;
+    faults_stop_ended(s->faults, FAULT_PAUSE, node);
     life_pause(&n->life, false);
     sim_node_wake(s, n);
     if (s->servers) sim_servers_wake(s, node);
