@@ -81,12 +81,12 @@ struct client {
     uint16_t id, node_count, asked;
     uint16_t *nodes; /* with shards: those of the current group */
     struct routes routes;
-    struct seat seat;           /* of the current group */
-    uint64_t session, sequence; /* of its last write */
-    int64_t epoch_us;           /* see client_config */
-    uint64_t left;              /* nodes that have left; see client_grow */
-    uint32_t sessions;          /* see client_config */
-    bool once, apart, elects;   /* see client_config */
+    struct seat seat;                  /* of the current group */
+    uint64_t session, sequence;        /* of its last write */
+    int64_t epoch_us;                  /* see client_config */
+    uint64_t left;                     /* nodes that have left; see client_grow */
+    uint32_t sessions;                 /* see client_config */
+    bool once, apart, elects, detours; /* see client_config */
 
     const struct role *role;
     struct role_state work;
@@ -166,6 +166,7 @@ bool node_is_known(const struct client *c, uint16_t node);
 uint16_t *target_of(struct client *c, uint8_t operation);
 bool has_left(const struct client *c, uint16_t at);
 uint16_t node_next(struct client *c);
+uint16_t node_detour(struct client *c);
 uint16_t slot_wanted(const struct client *c);
 void group_meet(struct client *c);
 void group_enter(struct client *c);

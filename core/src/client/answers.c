@@ -214,7 +214,7 @@ void client_message(struct client *c, struct client_io *io, const struct message
         return on_refusal_of_request(c, io, m);
     struct client_link *link = link_to(c, io, m->from);
     if (link && c->exchange.operation != CLIENT_STALE) link->answered = io->now;
-    c->seat.unheard = 0;
+    c->seat.unheard = c->seat.setbacks = 0;
     if (!any_node_answers(c->exchange.operation)) {
         uint16_t known = c->apart && node_is_known(c, r->leader) ? r->leader : m->from;
         *target_of(c, c->exchange.operation) = c->result.last_leader = known;

@@ -2,7 +2,10 @@
  *
  * An exchange is one request and its resends, all under one number. After retry_ns of silence the client asks the
  * next node. If a refusal names a leader, it asks that leader at once. If a refusal names no leader, it pauses and
- * asks another node. If a node names itself, its queue is full: the client pauses and asks it again. */
+ * asks another node. If a node names itself, its queue is full: the client pauses and asks it again.
+ *
+ * Hints may stay wrong for ever: a deposed leader names itself, and former members of a shard name each other. So after
+ * many pauses and timeouts the client takes a detour, to a node that no hint has named. */
 #include "client/actor.h"
 #include "client/reading.h"
 
@@ -11,6 +14,7 @@
 #define LARGE_REQUEST 16384 /* it gets the time that a link of 1 MB/s needs */
 #define SLOW_BYTE_NS 1000
 #define PATIENT_RETRIES 20 /* the longest wait for a node that answers other requests, in retry_ns */
+#define DETOUR_SETBACKS 16 /* so many pauses take about three retry_ns */
 
 bool node_is_known(const struct client *c, uint16_t node) {
     if (is_sharded(c)) return node && node <= c->routes.there;
@@ -39,6 +43,13 @@ uint16_t node_next(struct client *c) {
         c->cursor = (uint16_t)((c->cursor + 1) % c->asked);
     } while (--tries && has_left(c, c->cursor));
     return node_now(c);
+}
+
+/* Counts a pause or a timeout. Returns the node to ask instead of the usual one; 0: no detour is due. */
+uint16_t node_detour(struct client *c) {
+    if (!c->detours || ++c->seat.setbacks < DETOUR_SETBACKS) return 0;
+    c->seat.setbacks = 0;
+    return c->routes.shards.change ? (uint16_t)random_between(&c->timing, 1, c->routes.there) : node_next(c);
 }
 
 static struct bytes request_under_way(const struct client *c) {
@@ -144,7 +155,8 @@ void exchange_silent(struct client *c, struct client_io *io) {
     if (!any_node_answers(c->exchange.operation)) *target_of(c, c->exchange.operation) = 0;
     c->seat.silent++;
     if (c->role->silent) c->role->silent(&c->work);
-    c->exchange.target = node_next(c);
+    uint16_t detour = node_detour(c);
+    c->exchange.target = detour ? detour : node_next(c);
     if (io->history && c->exchange.operation != CLIENT_OPEN) io->history->resent++;
 }
 
@@ -178,6 +190,10 @@ void exchange_refused(struct client *c, struct client_io *io, const struct messa
         exchange_send(c, io);
         return;
     }
-    if (status != QRT_EFULL || r->leader != m->from) x->target = hint ? r->leader : node_next(c);
+    uint16_t detour = node_detour(c);
+    if (detour)
+        x->target = detour;
+    else if (status != QRT_EFULL || r->leader != m->from)
+        x->target = hint ? r->leader : node_next(c);
     exchange_pause(c, io);
 }

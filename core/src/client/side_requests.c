@@ -39,10 +39,13 @@ void renewals_send(struct client *c, struct client_io *io) {
 
 void renewals_hear(struct client *c, struct client_io *io, const struct message *m) {
     const struct wire_client_reply *r = &m->as.client_reply;
-    if (!reply_refuses(r))
+    if (!reply_refuses(r)) {
         c->seat.leader = m->from;
-    else if (m->from == c->seat.leader)
-        c->seat.leader = node_is_known(c, r->leader) ? r->leader : node_other_than(c, m->from);
+        c->seat.setbacks = 0;
+    } else if (m->from == c->seat.leader) {
+        bool follows = node_is_known(c, r->leader) && (r->leader != m->from || !node_detour(c));
+        c->seat.leader = follows ? r->leader : node_other_than(c, m->from);
+    }
     holds_hear(&c->work.holds, io, r, c->work.retry_ns);
 }
 

@@ -13,6 +13,7 @@ struct seat {
     uint16_t reader;          /* the same for reads, where they go elsewhere */
     uint64_t session;         /* 0: none, or the group has not answered since an unknown outcome */
     uint16_t unheard, silent; /* requests since the last that it accepted; timeouts since its last answer */
+    uint16_t setbacks;        /* timeouts and pauses since it accepted a request, or the client took a detour */
 };
 
 struct routes {
