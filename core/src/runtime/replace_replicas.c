@@ -10,6 +10,7 @@ struct shard {
     uint64_t voters, learners;
     uint64_t ready;     /* nodes that run a replica which has caught up */
     uint64_t doubted;   /* nodes that a voter suspects */
+    uint64_t shunned;   /* the same without the voters that are suspected, or that suspect the leader */
     uint64_t suspected; /* members that a majority of the voters suspect, and learners that cannot store anything */
 };
 
@@ -52,7 +53,7 @@ static void survey_shard(struct survey *s, struct shard *g, const struct cluster
     uint16_t leader = seen_leader(seen);
     if (!leader) return;
     const struct protocol_status *led = &seen->node[leader].status;
-    *g = (struct shard){leader, !led->changing, led->term, led->commit, led->voting, led->learning, 0, 0, 0};
+    *g = (struct shard){leader, !led->changing, led->term, led->commit, led->voting, led->learning, 0, 0, 0, 0};
     s->led[leader]++;
     for (uint16_t i = 1; i <= seen->nodes; i++) {
         const struct node_seen *n = &seen->node[i];
@@ -64,6 +65,8 @@ static void survey_shard(struct survey *s, struct shard *g, const struct cluster
         if (g->voters & shards_bit(node)) g->doubted |= s->suspects[node];
         if (2 * __builtin_popcountll(accusers(s, g->voters, node)) > __builtin_popcountll(g->voters))
             g->suspected |= shards_bit(node);
+        else if (g->voters & shards_bit(node) && !(s->suspects[node] & shards_bit(leader)))
+            g->shunned |= s->suspects[node];
     }
     g->suspected |= g->learners & ~s->roomy;
 }
@@ -108,11 +111,13 @@ static int burden(const struct survey *s, uint64_t members, uint16_t node) {
     return sum;
 }
 
-/* Of the nodes that every voter trusts, the one with the least burden; 0: no such node. */
+/* Of the nodes that every voter trusts, the one with the least burden; 0: no such node. A voter that is cut off trusts
+ * no node, so the trust of the connected voters is enough then. */
 static uint16_t newcomer(const struct survey *s, const struct shard *g) {
     uint16_t best = 0;
     uint64_t staying = g->voters & ~g->suspected;
-    for (uint64_t left = s->roomy & ~(g->voters | g->learners | g->doubted); left; left &= left - 1)
+    uint64_t others = s->roomy & ~(g->voters | g->learners);
+    for (uint64_t left = others & ~(others & ~g->doubted ? g->doubted : g->shunned); left; left &= left - 1)
         if (!best || burden(s, staying, first_of(left)) < burden(s, staying, best)) best = first_of(left);
     return best;
 }

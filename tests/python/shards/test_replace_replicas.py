@@ -313,3 +313,26 @@ def test_a_learner_catches_up_while_snapshots_are_taken(protocol):
         c.crash(3, disk="gone")
         c.run_until("replicated", timeout="5s")
         assert all(3 not in shard["nodes"] for shard in c.status().shards)
+
+
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+def test_a_node_that_runs_but_is_cut_off_is_replaced(protocol):
+    """n3 suspects all other nodes."""
+    with q.Cluster(protocol, nodes=5, shards=2, replace_after="1s", seed=1) as c:
+        c.wait_leader()
+        assert any(3 in shard["nodes"] for shard in c.status().shards)
+        c.isolate(3)
+        c.run(3)
+        assert not any(3 in shard["nodes"] for shard in c.status().shards)
+
+
+def test_a_voter_that_hears_nobody_does_not_block_the_replacement_of_another():
+    with q.Cluster("raft", nodes=5, spares=1, shards=1, replicas=5, replace_after="1s", seed=1) as c:
+        c.add()
+        leader = c.wait_leader()
+        deaf, lost, *_ = (n for n in c.status().shards[0]["nodes"] if n != leader)
+        for node in set(c.nodes) - {deaf}:
+            c.cut(from_=node, to=deaf, one_way=True)
+        c.crash(lost)
+        c.run(3)
+        assert lost not in c.status().shards[0]["nodes"]
