@@ -16,6 +16,8 @@
 #define PENALTY_CUT 3000
 #define PENALTY_REUSE 750
 
+#define ADDITIONS 500 /* so often the last spare is added again; that takes a second with a settled leader */
+
 #define NEVER INT64_MAX
 
 struct node_record {
@@ -49,6 +51,10 @@ struct repairer {
      * that existed before. */
     uint16_t old, fresh;
     uint64_t others;
+    /* The last spare starts when a leader accepts its addition, but that entry may be lost. So it is used up only once
+     * it was seen as a member, or after ADDITIONS further attempts: the user may have removed it in between. */
+    bool unjoined;
+    uint16_t additions;
     struct node_record records[FAULT_NODES_MAX + 1];
     struct replace_replicas shards;
 };
@@ -86,6 +92,7 @@ uint64_t repair_fingerprint(const struct repairer *m, int64_t now) {
     uint64_t f = hash_fold((uint64_t)m->node << 16 | m->leader, m->ticket ? (uint64_t)(now - m->proposed) : 0);
     f = hash_fold(hash_fold(f, m->voters), (uint64_t)m->old << 16 | m->fresh);
     f = hash_fold(hash_fold(f, m->question.node), m->relieved);
+    if (m->additions) f = hash_fold(f, m->additions);
     if (m->worse != NEVER) f = hash_fold(f, (uint64_t)(now - m->worse));
     if (m->rests > now) f = hash_fold(f, (uint64_t)(m->rests - now));
     for (uint16_t i = 1; i <= FAULT_NODES_MAX; i++) {
@@ -109,6 +116,11 @@ static void learn_members(struct repairer *m, const struct cluster_seen *seen, u
     if (!leader || !s->voters) return; /* keep the last known members */
     m->voters = s->voting;
     m->learners = s->learning;
+    if (!s->changing && is_in(m->voters | m->learners, m->places)) m->unjoined = false;
+}
+
+static bool has_spare(const struct repairer *m) {
+    return m->there < m->places || (m->unjoined && m->additions < ADDITIONS);
 }
 
 static bool votes(const struct repairer *m, uint16_t node) {
@@ -168,7 +180,7 @@ static bool is_hopeless(const struct node_record *p, const struct node_seen *n, 
 static uint8_t remedy(const struct repairer *m, uint16_t node, const struct cluster_seen *seen, int64_t now) {
     const struct node_record *p = &m->records[node];
     bool may = m->policy == QRT_REPAIR_REPLACE || m->policy == QRT_REPAIR_ASK;
-    bool replaces = may && !m->old && votes(m, node) && seen->nodes < m->places;
+    bool replaces = may && !m->old && votes(m, node) && has_spare(m);
     if (p->since == NEVER || p->begins || node == m->old) return 0;
     if (replaces && is_hopeless(p, &seen->node[node], now)) return QRT_REPAIR_REPLACE;
     /* A node that runs may only be late, or cut off for a moment. */
@@ -191,7 +203,7 @@ void repair_question(const struct repairer *m, struct complaint *out) {
 qrt_status repair_answer(struct repairer *m, uint16_t node, uint8_t act, int64_t now, struct error *e) {
     if (!node || m->question.node != node)
         return error_set(e, QRT_ENOTFOUND, "the cluster has not asked what to do about n%u", node);
-    if (act == QRT_REPAIR_REPLACE && m->there == m->places)
+    if (act == QRT_REPAIR_REPLACE && m->there == m->places && (m->old || !has_spare(m)))
         return error_set(e, QRT_EFULL,
                          "n%u cannot be replaced: of %u places for nodes %u are in use; spares= adds more", node,
                          m->places, m->there);
@@ -344,7 +356,7 @@ static void replace(struct repairer *m, int64_t now, const struct cluster_seen *
     struct directive d = {.target = FAULT_NODE, .effect = -1};
     uint64_t come = m->learners & ~m->others;
     if (!m->fresh && come) m->fresh = (uint16_t)(__builtin_ctzll(come) + 1);
-    bool done = !is_in(m->voters | m->learners, m->old), over = !m->fresh && seen->nodes == m->places;
+    bool done = !is_in(m->voters | m->learners, m->old), over = !m->fresh && !has_spare(m);
     if (done) means->leave(context, m->old);
     if (done || over) {
         m->old = 0;
@@ -352,6 +364,8 @@ static void replace(struct repairer *m, int64_t now, const struct cluster_seen *
     }
     if (!m->fresh) {
         d.verb = FAULT_ADD;
+        m->unjoined |= m->there + 1 == m->places;
+        if (m->there == m->places) m->additions++;
     } else if (is_in(m->voters, m->fresh)) {
         d.verb = FAULT_REMOVE;
         d.node = m->old;

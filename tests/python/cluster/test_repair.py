@@ -60,3 +60,14 @@ def test_an_act_is_in_the_trace() -> None:
         c.run(1)
         kinds = {name: kind for kind, name in c.trace.kinds.items()}
         assert list(c.trace["kind"]).count(kinds["repair"]) == 1
+
+
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+def test_a_replacement_survives_a_crash_of_the_leader_that_adds_the_last_spare(protocol: str) -> None:
+    with q.Cluster(protocol, nodes=5, spares=1, seed=1, repair="replace") as c:
+        gone = c.wait_leader() % 5 + 1
+        c.crash(gone, disk="gone")
+        c.run_until(lambda: len(c.nodes) == 6, every=0.0001)
+        c.crash(c.leader, disk="lost")
+        c.run(5)
+        assert c.members == {node: "voter" for node in range(1, 7) if node != gone}
