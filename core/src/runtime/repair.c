@@ -274,6 +274,21 @@ static void treat(struct repairer *m, uint16_t node, uint16_t leader, const stru
     buffer_free(&why);
 }
 
+/* A leader that is only unheard is deposed by an election, and treated afterwards. One with bad metrics goes on leading
+ * until it dies, unless it is relieved. */
+static bool fails_in_office(const struct repairer *m, uint16_t leader, const struct cluster_seen *seen,
+                            const struct repair_port *means, void *context) {
+    if (m->relieves || m->records[leader].since == NEVER || seen->node[leader].paused) return false;
+    unsigned count = 0;
+    for (uint16_t i = 1; i <= seen->nodes; i++) {
+        struct node_report report = {0};
+        if (i == leader || !votes(m, i) || !seen->node[i].up || seen->node[i].paused) continue;
+        means->report(context, i, &report);
+        count += report.of[leader].failing;
+    }
+    return count * 2 > voter_count(m, seen);
+}
+
 #define FINDINGS 16
 
 /* Relieves a leader that works so badly that the others notice: every operation waits for it. */
@@ -398,7 +413,8 @@ int64_t repair_look(struct repairer *m, int64_t now, const struct cluster_seen *
     drop_question(m, leader);
     if (m->ticket) conclude(m, now, seen, of, means, context);
     for (uint16_t i = 1; i <= seen->nodes && leader && !m->ticket; i++)
-        if (i != leader) treat(m, i, leader, seen, &of[i], now, means, context);
+        if (i != leader || fails_in_office(m, leader, seen, means, context))
+            treat(m, i, leader, seen, &of[i], now, means, context);
     if (m->relieves && leader && !m->ticket) relieve(m, leader, seen, now, means, context);
     if (m->old && leader && !seen->node[leader].status.changing) replace(m, now, seen, means, context);
     return now + (m->ticket || m->old ? DECIDING_NS : INTERVAL_NS);

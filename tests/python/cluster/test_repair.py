@@ -71,3 +71,12 @@ def test_a_replacement_survives_a_crash_of_the_leader_that_adds_the_last_spare(p
         c.crash(c.leader, disk="lost")
         c.run(5)
         assert c.members == {node: "voter" for node in range(1, 7) if node != gone}
+
+
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos", "primary-backup"])
+def test_a_leaking_leader_is_restarted_before_it_dies(protocol: str) -> None:
+    for seed in range(1, 9):
+        with q.Cluster(protocol, nodes=3, seed=seed, repair="restart", detector="threshold") as c:
+            c.leak(c.wait_leader(), within=20)  # it is suspected for the last two seconds
+            c.run(19.9)
+            assert c.metrics["restarts"] == 1
