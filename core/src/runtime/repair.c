@@ -33,6 +33,7 @@ struct node_record {
 struct repairer {
     uint8_t policy;              /* qrt_repair */
     bool raised;                 /* the question is new */
+    bool gives_up;               /* also of a spare whose disk stays full, or that was removed */
     bool relieves;               /* unhealthy leaders transfer leadership */
     uint16_t places, there;      /* numbers of nodes: with all spares, and now */
     int64_t half_life, interval; /* interval: between heartbeats */
@@ -50,6 +51,7 @@ struct repairer {
     /* The replacement under way: the old node (0: no replacement), the new node (0: not yet added), and the learners
      * that existed before. */
     uint16_t old, fresh;
+    int64_t full; /* since when the new node's disk is full; 0: it has room */
     uint64_t others;
     /* The last spare starts when a leader accepts its addition, but that entry may be lost. So it is used up only once
      * it was seen as a member, or after ADDITIONS further attempts: the user may have removed it in between. */
@@ -66,6 +68,7 @@ struct repairer *repair_new(const struct runtime_config *c) {
     if (c->shards.change) replace_replicas_init(&m->shards, c);
     m->policy = (uint8_t)o->repair;
     m->relieves = o->repair >= QRT_REPAIR_HAND_OVER && protocol_changes(c->protocol);
+    m->gives_up = runtime_has(c, BEHAVIOUR_SERVICE_FIXES);
     m->places = (uint16_t)(o->nodes + o->spares);
     m->interval = o->detector_interval;
     m->worse = NEVER;
@@ -93,6 +96,7 @@ uint64_t repair_fingerprint(const struct repairer *m, int64_t now) {
     f = hash_fold(hash_fold(f, m->voters), (uint64_t)m->old << 16 | m->fresh);
     f = hash_fold(hash_fold(f, m->question.node), m->relieved);
     if (m->additions) f = hash_fold(f, m->additions);
+    if (m->full) f = hash_fold(f, (uint64_t)(now - m->full));
     if (m->worse != NEVER) f = hash_fold(f, (uint64_t)(now - m->worse));
     if (m->rests > now) f = hash_fold(f, (uint64_t)(m->rests - now));
     for (uint16_t i = 1; i <= FAULT_NODES_MAX; i++) {
@@ -365,16 +369,29 @@ static void conclude(struct repairer *m, int64_t now, const struct cluster_seen 
     }
 }
 
+/* Whether the new node's disk has been full for a while, so that it cannot catch up. */
+static bool stays_full(struct repairer *m, int64_t now, const struct cluster_seen *seen,
+                       const struct repair_port *means, void *context) {
+    struct node_report report = {0};
+    if (m->gives_up && m->fresh && seen->node[m->fresh].up) means->report(context, m->fresh, &report);
+    m->full = !report.full ? 0 : m->full ? m->full : now;
+    return m->full && now - m->full >= GRACE_NS;
+}
+
 /* The next step of a replacement, once the leader has settled the one before; a step that failed is taken again. */
 static void replace(struct repairer *m, int64_t now, const struct cluster_seen *seen, const struct repair_port *means,
                     void *context) {
     struct directive d = {.target = FAULT_NODE, .effect = -1};
     uint64_t come = m->learners & ~m->others;
+    if (m->gives_up && m->fresh && !is_in(m->voters | m->learners, m->fresh))
+        m->fresh = 0; /* the user has removed it */
     if (!m->fresh && come) m->fresh = (uint16_t)(__builtin_ctzll(come) + 1);
+    bool useless = stays_full(m, now, seen, means, context) && has_spare(m); /* the last spare may still get room */
     bool done = !is_in(m->voters | m->learners, m->old), over = !m->fresh && !has_spare(m);
     if (done) means->leave(context, m->old);
     if (done || over) {
         m->old = 0;
+        m->full = 0;
         return;
     }
     if (!m->fresh) {
@@ -384,7 +401,7 @@ static void replace(struct repairer *m, int64_t now, const struct cluster_seen *
     } else if (is_in(m->voters, m->fresh)) {
         d.verb = FAULT_REMOVE;
         d.node = m->old;
-    } else if (is_hopeless(&m->records[m->fresh], &seen->node[m->fresh], now)) { /* try the next spare */
+    } else if (useless || is_hopeless(&m->records[m->fresh], &seen->node[m->fresh], now)) { /* try the next spare */
         d.verb = FAULT_REMOVE;
         d.node = m->fresh;
         m->fresh = 0;

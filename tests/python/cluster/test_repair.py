@@ -80,3 +80,18 @@ def test_a_leaking_leader_is_restarted_before_it_dies(protocol: str) -> None:
             c.leak(c.wait_leader(), within=20)  # it is suspected for the last two seconds
             c.run(19.9)
             assert c.metrics["restarts"] == 1
+
+
+@pytest.mark.parametrize("trouble", ["full", "removed"])
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+def test_a_spare_that_cannot_become_a_voter_is_followed_by_the_next(protocol: str, trouble: str) -> None:
+    with q.Cluster(protocol, nodes=3, spares=2, seed=1, repair="replace") as c:
+        gone = c.wait_leader() % 3 + 1
+        c.crash(gone, disk="gone")
+        c.run_until(lambda: len(c.nodes) == 4, every=0.0001)
+        c.fill_disk(4)
+        c.run(0.1)
+        if trouble == "removed":
+            c.remove(4)
+        c.run(3)
+        assert c.members == {node: "voter" for node in (1, 2, 3, 5) if node != gone}
