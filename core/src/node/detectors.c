@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/revision.h"
 #include "node/replicas.h"
 
 #define TIMER_BEAT 1  /* the next heartbeat is due */
@@ -112,7 +113,7 @@ static void beat(struct host *h) {
 static void meet(struct host *h, struct watched *w, uint16_t node) {
     const struct detectors_config *c = h->config.watch;
     struct error e;
-    *w = (struct watched){.node = node};
+    *w = (struct watched){.node = node, .heard = h->mono};
     CHECK(detector_new(c->kind, &c->options, NULL, &w->detector, &e) == QRT_OK);
     if (!polls(h)) detector_observe(w->detector, h->mono, 0, &e);
     set_deadline(h, w);
@@ -169,9 +170,29 @@ static void note_watched(const struct host *h, struct watched *w, uint64_t numbe
     w->latest[w->arrivals++ % DETECTORS_LATEST] = late;
 }
 
+/* By how many intervals the heartbeat is later than the last arrival suggests. */
+static double intervals_late(const struct host *h, const struct watched *w, uint64_t number) {
+    return (double)(h->mono - w->heard) / (double)h->config.watch->interval_ns - ((double)number - (double)w->number);
+}
+
+/* Whether the peer has restarted, and its heartbeat 1 was lost. A single low number may only have been overtaken. But two
+ * in a row that keep the interval are a new schedule. */
+static bool has_restarted(const struct host *h, const struct watched *w, uint64_t number) {
+    double late = intervals_late(h, w, number);
+    return w->number < number && number <= w->highest && late > -0.5 && late < 0.5;
+}
+
+/* Whether the detector's only heartbeat is not of the peer's schedule. It may be the heartbeat 0 that `meet` has
+ * invented, or a heartbeat 1 of an earlier incarnation. */
+static bool began_wrong(const struct host *h, const struct watched *w, uint64_t number) {
+    double late = intervals_late(h, w, number);
+    return detector_numbered(h->config.watch->kind) && w->highest <= 1 && (late < -2 || late > 2);
+}
+
 /* A restarted peer numbers its heartbeats from 1 again, so it needs a new detector: some detectors use the numbers. */
 static void reset_detector(struct host *h, struct watched *w) {
     struct error e;
+    w->highest = w->arrivals = 0;
     health_free(&w->health);
     detector_free(&w->detector);
     CHECK(detector_new(h->config.watch->kind, &h->config.watch->options, NULL, &w->detector, &e) == QRT_OK);
@@ -207,8 +228,12 @@ void detectors_receive(struct host *h, const struct message *m) {
         return;
     }
     if (!w) return;
-    if (b->number < w->number && b->number == 1) reset_detector(h, w);
     bool fresh = b->number > w->number || b->number == 1;
+    bool follows = !polls(h) && revision_has(h->config.revision, BEHAVIOUR_SERVICE_FIXES); /* the peer's schedule */
+    bool moved = follows && fresh && (has_restarted(h, w, b->number) || began_wrong(h, w, b->number));
+    if (moved || (b->number < w->number && b->number == 1)) reset_detector(h, w);
+    if (follows && b->number > w->highest) w->highest = b->number;
+    w->heard = h->mono;
     if (fresh) note_watched(h, w, b->number);
     if (fresh && h->config.watch->health.on) note_load(h, w, b);
     w->number = b->number;
@@ -249,6 +274,7 @@ uint64_t detectors_fingerprint(const struct host *h) {
     for (uint16_t i = 0; i < h->watch.count; i++) {
         const struct watched *w = &h->watch.peers[i];
         f = hash_fold(hash_fold(f, (uint64_t)w->node << 1 | w->suspected), w->number);
+        if (w->highest > w->number) f = hash_fold(f, w->highest);
         f = hash_fold(f, detector_fingerprint(w->detector, h->mono));
         if (h->config.watch->health.on) f = hash_fold(f, health_fingerprint(&w->health, h->mono));
     }

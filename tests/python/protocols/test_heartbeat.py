@@ -4,6 +4,7 @@ import re
 
 import pytest
 import quorate as q
+from schedules import in_flight, step_until
 
 DETECTORS = ["timeout", "polling", "phi", "phi-exponential", "nfd-e", "bertier", "threshold", "mixture"]
 FOREIGN = re.compile("leader|follower|quorum|election|needed")
@@ -90,3 +91,69 @@ def test_a_sweep_measures_the_timeout():
     plan = q.Plan().crash(3, at=0.5)
     found = q.sweep("heartbeat", over=over, plan=plan, time=1, seeds=1, jobs=1, measure=["detection_time"])
     assert list(found["detection_time"]) == pytest.approx([0.1, 0.3], abs=0.021)
+
+
+def restart_without_its_first_heartbeat(c, node):
+    c.crash(node)
+    c.isolate(node, for_=0.01)
+    c.restart(node)
+
+
+def crash_is_detected_soon(c, watcher, peer):
+    c.crash(peer)
+    c.run(0.2)
+    return peer in c.node(watcher).suspects
+
+
+@pytest.mark.parametrize("detector", ["nfd-e", "bertier"])
+def test_a_restarted_node_whose_first_heartbeat_is_lost_is_trusted_again(detector):
+    with q.Cluster("heartbeat", nodes=3, seed=1, detector=detector) as c:
+        c.run(20)
+        restart_without_its_first_heartbeat(c, 3)
+        c.run(2)
+        suspected = 0
+        for _ in range(50):
+            c.run(0.1013)
+            suspected += 3 in c.node(1).suspects
+        assert suspected < 5
+
+
+@pytest.mark.parametrize("uptime", [0.1, 20])
+def test_a_restarted_node_whose_first_heartbeat_is_lost_is_not_diagnosed_as_slow(uptime):
+    with q.Cluster("heartbeat", nodes=3, seed=1) as c:
+        c.run(uptime)
+        restart_without_its_first_heartbeat(c, 3)
+        c.run(5)
+        assert "slow" not in str(c.diagnose())
+
+
+def test_a_restarted_node_with_bertier_detects_a_crash_soon():
+    with q.Cluster("heartbeat", nodes=3, seed=1, detector="bertier") as c:
+        c.run(60)
+        c.crash(1)
+        c.restart(1)
+        c.run(0.1)
+        assert crash_is_detected_soon(c, 1, 3)
+
+
+def test_bertier_detects_the_crash_of_a_new_spare_soon():
+    with q.Cluster("raft", nodes=3, spares=1, seed=1, detector="bertier") as c:
+        c.run(30)
+        spare = c.add()
+        c.run(0.1)
+        assert crash_is_detected_soon(c, 1, spare)
+
+
+@pytest.mark.parametrize("detector", ["nfd-e", "bertier"])
+@pytest.mark.parametrize("uptime", [0, 20], ids=["heartbeat 1", "a high number"])
+def test_a_late_heartbeat_of_an_earlier_incarnation_hides_no_crash(detector, uptime):
+    with q.Cluster("heartbeat", nodes=3, seed=1, detector=detector) as c:
+        c.run(uptime + 0.005)
+        if not uptime:
+            c.crash(3)
+            c.restart(3)
+        c.postpone(step_until(c, lambda: in_flight(c, 3, 1))[0], "10s")
+        c.crash(3)
+        c.restart(3)
+        c.run(10.2)
+        assert crash_is_detected_soon(c, 1, 3)
