@@ -713,6 +713,29 @@ static void test_client_rejects_forged_answers(void **unused) {
     world_free(w);
 }
 
+/* Each node checks the client's role by its own file, so one may deny a write that another has executed. */
+static void test_client_takes_no_denial_for_all_copies(void **unused) {
+    (void)unused;
+    for (int copies = 1; copies <= 2; copies++) {
+        struct world *w = world_new(8);
+        struct command put = {.operation = COMMAND_PUT, .key = bytes_text("k"), .value = bytes_text("v")};
+        uint64_t session = 5;
+        struct message m = {.kind = WIRE_CLIENT_REPLY, .from = 1, .to = QRT_CLIENT + 1};
+        w->loss = 1;
+        world_client(w, 0, NULL, 0);
+        assert_int_equal(submit(w, CLIENT_WRITE, &put, SECOND), QRT_OK);
+        struct client_io io = io_of(w, 0);
+        m.as.client_reply = (struct wire_client_reply){.number = 1, .data = bytes_of(&session, sizeof session)};
+        client_message(w->clients[0], &io, &m);
+        if (copies == 2) client_timer(w->clients[0], &io, 1); /* the silence ends */
+        m.as.client_reply = (struct wire_client_reply){.number = 2, .status = (uint32_t)QRT_EDENIED};
+        client_message(w->clients[0], &io, &m);
+        assert_true(client_result(w->clients[0])->done);
+        assert_int_equal(client_result(w->clients[0])->outcome, copies == 1 ? HISTORY_FAILED : HISTORY_UNKNOWN);
+        world_free(w);
+    }
+}
+
 /* A write that was executed stays unknown, however many renewals of a lock cannot be sent beside it. The fake node
  * has no queue for locks, like one of Quorate 0.5. */
 static void test_client_counts_no_renewal_as_a_copy(void **unused) {
@@ -756,6 +779,7 @@ int main(void) {
         cmocka_unit_test(test_client_by_hand_times_out),
         cmocka_unit_test(test_client_by_hand_knows_what_never_left),
         cmocka_unit_test(test_client_counts_no_renewal_as_a_copy),
+        cmocka_unit_test(test_client_takes_no_denial_for_all_copies),
         cmocka_unit_test(test_client_rejects_forged_answers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
