@@ -240,6 +240,11 @@ static void request_operation(struct host *h, struct instance *in, const struct 
         refuse(h, in, m, command ? QRT_EFULL : status, 0);
 }
 
+/* A follower may have executed a command that the log will skip, so it must not answer reads (invariant 4 of skip.h). */
+static uint8_t read_mode(const struct instance *in, uint64_t asked) {
+    return asked == READ_LEASED || (asked == READ_ANYWHERE && !in->skipping) ? (uint8_t)asked : READ_CONFIRMED;
+}
+
 void service_request(struct host *h, struct instance *in, const struct message *m) {
     const struct wire_client_request *r = &m->as.client_request;
     if (in->protocol->values && r->operation != CLIENT_RAW) {
@@ -281,7 +286,7 @@ void service_request(struct host *h, struct instance *in, const struct message *
         struct event event = {.kind = EVENT_READ, .mono = h->mono, .wall = h->wall};
         event.as.read.token = token;
         event.as.read.asker = (struct asker){m->from, r->number};
-        event.as.read.how = (uint8_t)(r->sequence <= READ_ANYWHERE ? r->sequence : READ_CONFIRMED);
+        event.as.read.how = read_mode(in, r->sequence);
         h->counts.reads++;
         driver_step(h, in, &event);
         break;

@@ -100,6 +100,29 @@ def test_a_new_command_is_skipped_while_a_follower_is_down(tmp_path: Path, proto
         assert r.client().call("6") == b"11"
 
 
+@pytest.mark.slow
+def test_no_follower_read_shows_a_command_that_is_then_skipped(tmp_path: Path, monkeypatch):
+    """One follower has mended code. The skip waits until the other follower is back."""
+    with closing(Fragile(tmp_path)) as hand, hand.connect() as r:
+        writer, readers = r.client(), [r.client() for _ in range(4)]
+        assert writer.call("5") == b"5"
+        mended = r.wait_leader() % 3 + 1
+        absent = mended % 3 + 1
+        with monkeypatch.context() as environment:
+            environment.setenv("MENDED", "1")
+            restart(hand, mended)
+        assert all_catch_up(r)
+        hand.kill(absent)
+        assert [reader.call("", read="follower") for reader in readers] == [b"5 in 1"] * 4
+        write = writer.start_call("odd")
+        assert eventually(lambda: any("cannot execute" in hand.said(node) for node in hand.running))
+        reads = [reader.start_call("", read="follower") for reader in readers]
+        hand.start(absent)
+        with pytest.raises(q.ScriptError, match="all nodes skipped"):
+            write.result(PATIENCE)
+        assert [read.result(PATIENCE) for read in reads] == [b"5 in 1"] * 4
+
+
 def test_the_operator_can_skip_a_command_from_before_the_start(tmp_path: Path, monkeypatch):
     with closing(Served(tmp_path, nodes=1)) as hand, hand.connect() as r:
         assert r.client().call("5") == b"5"
