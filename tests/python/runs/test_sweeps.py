@@ -133,7 +133,7 @@ def test_a_sweep_in_utf_16_is_refused_with_that_reason(tmp_path, encoding):
 
 
 def test_a_sweep_of_a_release_with_the_same_rows_is_continued(tmp_path):
-    """If the rows differ, take that release out of SAME_ROWS in sweep_file.c."""
+    """If a fix changes these rows, it needs a revision, or a level in sweep_fixes.c."""
     file = tmp_path / "rows"
     file.write_bytes(saved := (ROOT / "tests/released/0.4.0.sweep").read_bytes())
     asked = {"over": {"delay": ["1ms", "5ms"]}, "seeds": 3, "workload": {"operations": 20}}

@@ -31,6 +31,7 @@
 #include "tools/sweep/sweep_axis.h"
 #include "tools/sweep/sweep_caveats.h"
 #include "tools/sweep/sweep_file.h"
+#include "tools/sweep/sweep_fixes.h"
 #include "tools/sweep/sweep_repeats.h"
 
 #define AXES_MAX 8
@@ -52,6 +53,8 @@ struct sweep {
     const char *save;        /* NULL: no file */
     json_t *notes;           /* of options that were left out; owned */
     enum sweep_rows since;   /* whose files it continues */
+    unsigned fixes;          /* the level that a file needs, to be continued (sweep_fixes.h) */
+    int64_t revision;        /* that it has taken from its file; 0: none */
     bool loaded;             /* it has a workload */
     const char *names[SWEEP_COLUMNS_MAX];
     struct column measures[SWEEP_COLUMNS_MAX];
@@ -483,6 +486,7 @@ static qrt_status read_load(struct sweep *s, struct error *e) {
     return status;
 }
 
+/* Add no rule that calls this: see enum sweep_rows. */
 static void rows_since(struct sweep *s, enum sweep_rows release) {
     if (release > s->since) s->since = release;
 }
@@ -525,6 +529,13 @@ static bool ends_early(const struct plan *plan) {
     return timed && revives && stops > 1;
 }
 
+static void note_fixes(struct sweep *s, uint64_t point, const struct cluster *c, const struct plan *plan, bool drawn) {
+    size_t plans = 0;
+    for (size_t i = 0; i <= s->axis_count; i++) plans += plan_at(s, point, i) != NULL;
+    unsigned level = sweep_fixes_reaching(&(struct swept_point){c, plan, drawn, s->loaded || plans > 1});
+    if (level > s->fixes) s->fixes = level;
+}
+
 static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
     const char *link_axis = NULL;
     int64_t begins = INT64_MAX, heals = -1;
@@ -532,7 +543,7 @@ static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
     bool has_orders = false, has_triggers = false;
     if (c->config.protocol->user) rows_since(s, protocol_is_program(c->config.protocol) ? ROWS_OF_0_8 : ROWS_OF_0_7);
     if (protocol_is_program(c->config.protocol) && runtime_has(&c->config, BEHAVIOUR_WRITE_BACK))
-        rows_since(s, runtime_has(&c->config, BEHAVIOUR_LAST_CLOSE) ? ROWS_NEW : ROWS_OF_0_9);
+        rows_since(s, runtime_has(&c->config, BEHAVIOUR_LAST_CLOSE) ? ROWS_OF_0_10 : ROWS_OF_0_9);
     for (size_t i = 0; i <= s->axis_count; i++) {
         const json_t *given = plan_at(s, point, i);
         struct plan plan = {0};
@@ -540,6 +551,7 @@ static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
             given && !is_drawn(given) && !hosts_read_plan(hosts_of(&c->config), given, &plan, &(struct error){0});
         const struct rpc_options *served = runtime_workload(&c->config);
         if (read && served) warn_of_late_directive(&plan, served);
+        note_fixes(s, point, c, &plan, is_drawn(given));
         plan_warn_of_names(&plan, c->config.protocol);
         cluster_warn_of_skews(c, &plan);
         if (read && plan_hits_first_sends(&plan)) rows_since(s, ROWS_OF_0_5); /* in 0.4.0 it missed them */
@@ -651,6 +663,11 @@ static qrt_status make_rows(struct sweep *s, struct error *e) {
     if (s->save) record_program(s);
     qrt_status status =
         s->save && *s->save ? sweep_file_open(&s->file, s->save, s->root, s->since, s->columns, found, s, e) : QRT_OK;
+    if (!status && s->file.open && s->file.fixes < s->fixes && s->present < s->rows)
+        return error_set(e, QRT_EFOREIGN,
+                         "%.200s cannot be continued: another version wrote it, and bugs that may change its rows have "
+                         "been fixed since. Save to a new file; SweepResult.load reads the rows of any saved sweep",
+                         s->save);
     if (s->present == s->rows) sweep_file_close(&s->file);
     bool whole = s->to - s->from == s->rows; /* a part cannot run the rows of other parts */
     if ((s->own || s->user_protocol) && s->present && whole) {
@@ -704,13 +721,16 @@ static qrt_status read_all(struct sweep *s, struct error *e) {
                      s->rows);
 }
 
-/* A file of 0.8.0 or later goes on with that release's runs. Not so if the caller runs the rows: it has its own options. */
+/* A file goes on in the revision of its rows. */
 static qrt_status adopt_saved_revision(struct sweep *s, struct error *e) {
-    bool is_named = has(s->options, "revision") || axis_named(s, "revision") < s->axis_count;
-    const char *revision = s->own || is_named || !s->save ? NULL : sweep_file_revision(s->save, s->since);
-    if (!revision) return QRT_OK;
+    int64_t revision = !s->save || has(s->options, "revision") ? 0 : sweep_file_revision(s->save);
+    char text[24];
+    if (!revision || revision == REVISION_MAX) return QRT_OK;
     if (!s->options) json_object_set_new(s->root, "options", s->options = json_object());
-    put_text(s->options, "revision", revision);
+    text_format(text, sizeof text, "%" PRId64, revision);
+    put_text(s->options, "revision", text);
+    s->revision = revision;
+    json_array_clear(s->notes);
     s->since = ROWS_OF_0_4;
     return try_points(s, e);
 }
@@ -1126,6 +1146,7 @@ const char *sweep_report(struct sweep *s) {
     json_object_set_new(root, "notes", notes_value(s));
     if (sweep_repeats_note(&s->repeats, s->save ? s->save : "the file", s->file.change, json_object_get(root, "notes")))
         put_bool(root, "stale", true);
+    if (s->revision) put_int(root, "revision", (uint64_t)s->revision); /* parts that run elsewhere need it */
     add_build(root);
     if (*s->version) put_text(root, "version", s->version);
     if (*s->version) json_object_set_new(root, "commit", json_string(""));
