@@ -12,6 +12,7 @@ const state = {
   menu: null,
   word: '',
   protocols: [],
+  revision: '', /* the simulator's latest */
   rules: {},
   letters: 0,
   challenge: null,

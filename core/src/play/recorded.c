@@ -20,7 +20,7 @@ struct touches {
     json_t *list;
     struct error *e;
     bool exact; /* with the kinds of touches that no address has */
-    bool has_clients, has_plan;
+    bool has_clients;
     uint64_t clients; /* of the last load, which are yet to come */
 };
 
@@ -117,7 +117,6 @@ static void put_plan(struct touches *t, const struct call *call, const struct pl
     if (!t->exact && plan->count == 1 && put_fault(t, call, plan->directives)) return;
     bool by_hand = t->exact && call->by_hand && plan->count == 1 && is_at_once(plan->directives) &&
                    verb_of(plan->directives->verb)->method;
-    t->has_plan = true;
     if (by_hand)
         directive_print(plan->directives, &text);
     else
@@ -246,8 +245,8 @@ qrt_status play_address(const struct sim_rerun *r, struct buffer *out, struct er
         buffer_printf(out, i ? "," : "&touch=");
         encode_touch(json_array_get(t.list, i), out);
     }
-    /* From 3 on, revisions differ only in plans here. The page takes a plan without a revision for one of 0.6. */
-    if (t.has_plan && !has(options, "revision")) buffer_printf(out, "&revision=" REVISION_LATEST);
+    /* The page takes an address without a revision for one of an earlier release. */
+    if (!has(options, "revision")) buffer_printf(out, "&revision=" REVISION_LATEST);
     if (t.has_clients) buffer_printf(out, "&clients=recorded"); /* the page makes none of its own */
     json_decref(options);
     json_decref(t.list);

@@ -6,6 +6,7 @@ import contextlib
 import io
 import os
 import random
+import re
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -382,6 +383,15 @@ def test_take_over_any_call(
     browser.run(f"reachTime(state.run, {end}).then(() => go(state.run.shownAt({end})))")
     assert settled(browser) == whole and browser.errors == []
     assert printed(browser.run("pythonNow()")).startswith(whole)
+
+
+def test_an_address_keeps_its_revision(browser: Browser, tmp_path: Path) -> None:
+    """A new address names the latest revision. One with a hash and without a revision is of 0.10.0."""
+    q.play().save(page := tmp_path / "play.html")
+    browser.open(page, address="#protocol=raft&at=1")
+    assert int(re.search(r"&revision=(\d+)&", browser.run("addressNow()"))[1]) > 7
+    assert "revision" not in browser.run("readAddress(addressNow()).setup.options")
+    assert browser.run("readAddress('#protocol=raft&at=1&hash=0').setup.options.revision") == "7"
 
 
 @pytest.mark.parametrize(("address", "whole"), RELEASED.items())
