@@ -49,6 +49,10 @@ def test_built_in_protocols_keep_their_seeds_if_sessions_suffice(protocol, optio
     assert new == old
 
 
+def test_draws_repeats_a_campaign_of_0_10_in_its_revision():
+    assert q.campaign("2pc", 3, events=1, jobs=1, draws="0.10").hash == "b34b14e311fec5d9"
+
+
 def crashed(protocol, **arguments):
     nodes = set()
 

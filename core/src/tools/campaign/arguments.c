@@ -107,7 +107,7 @@ static const struct option_spec fields[] = {
     {"damage", OPTION_BOOL, AT(request.damage), 0, 0, "false", .flag = "", .help = "also damage disks, if the protocol tolerates a lost disk"},
     {"aim", OPTION_BOOL, .flag = "", .help = "time faults by protocol events, such as a vote, in all runs or in no run (default: in some runs)"},
     {"learn", OPTION_BOOL, AT(learn), 0, 0, "false", .flag = "", .help = "coverage-guided fuzzing of a custom protocol: repeat runs up to a rare event, and go on with other faults"},
-    {"draws", OPTION_CHOICE, AT(request.draws), 0, 0, "latest", "latest|0.4|0.5|0.6|0.7|0.8|0.9", .flag = "RELEASE", .help = "0.4 to 0.9: each seed generates the same run as in that release"},
+    {"draws", OPTION_CHOICE, AT(request.draws), 0, 0, "latest", "latest|0.4|0.5|0.6|0.7|0.8|0.9|0.10", .flag = "RELEASE", .help = "0.4 to 0.10: each seed generates the same run as in that release"},
     {"options", OPTION_OBJECT, .read = read_options, .help = "options of the clusters: a value, or a list to draw from"},
     {"code", OPTION_ANY, .read = code_check, .internal = true, .help = "copied into the file of every run"},
     {"workload", OPTION_ANY, .read = read_workload, .help = "fields that replace those of the drawn workload, or a workload's name"},

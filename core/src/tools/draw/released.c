@@ -11,6 +11,7 @@ bool release_has(const struct draw_request *request, enum draw_part part) {
         [DRAWS_0_7] = (2u << PART_MESSAGE_STORMS) - 1,
         [DRAWS_0_8] = (2u << PART_GENERAL) - 1,
         [DRAWS_0_9] = (2u << PART_WHOLE_MODEL) - 1,
+        [DRAWS_0_10] = (2u << PART_LIKE_STEPS) - 1,
     };
     const struct protocol *p = request->protocol;
     if (part >= PART_GENERAL && (!p->user || protocol_is_program(p))) return false;
@@ -19,8 +20,9 @@ bool release_has(const struct draw_request *request, enum draw_part part) {
 
 void release_restore(struct run_spec *spec, const struct draw_request *request) {
     static const char *const revisions[] = {
-        [DRAWS_0_4] = REVISION_OF_0_5, [DRAWS_0_5] = REVISION_OF_0_5, [DRAWS_0_6] = REVISION_OF_0_6,
-        [DRAWS_0_7] = REVISION_OF_0_7, [DRAWS_0_8] = REVISION_OF_0_8, [DRAWS_0_9] = REVISION_OF_0_9};
+        [DRAWS_0_4] = REVISION_OF_0_5,  [DRAWS_0_5] = REVISION_OF_0_5, [DRAWS_0_6] = REVISION_OF_0_6,
+        [DRAWS_0_7] = REVISION_OF_0_7,  [DRAWS_0_8] = REVISION_OF_0_8, [DRAWS_0_9] = REVISION_OF_0_9,
+        [DRAWS_0_10] = REVISION_OF_0_10};
     if (request->draws == DRAWS_LATEST) return;
     if (!spec_get(spec, "revision")) spec_replace(spec, "revision", revisions[request->draws]);
     if (request->draws >= DRAWS_0_6) return;

@@ -1,4 +1,4 @@
-/* What `draws="0.4"` to "0.9" change, so that each seed runs as it did in that release. All other files draw as
+/* What `draws="0.4"` to "0.10" change, so that each seed runs as it did in that release. All other files draw as
  * of today, and name no release. */
 #pragma once
 

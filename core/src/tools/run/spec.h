@@ -68,7 +68,8 @@ enum draws_release {
     DRAWS_0_6 = 3,
     DRAWS_0_7 = 4,
     DRAWS_0_8 = 5,
-    DRAWS_0_9 = 6
+    DRAWS_0_9 = 6,
+    DRAWS_0_10 = 7
 };
 
 struct draw_request { /* what a campaign fixes; the rest is drawn */
