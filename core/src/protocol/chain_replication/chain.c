@@ -9,8 +9,8 @@
  *  1. Each server holds a prefix of what its predecessor holds: it forwards what is durable here, in order.
  *  2. So what the tail has is everywhere, and is committed; the others learn that by acknowledgements.
  *  3. A server that becomes the tail through a failure holds every acknowledged update, and answers those that it had
- *     forwarded. A server that is appended to the chain holds them all once the old tail has sent its whole log, and
- *     confirmed that it is no longer the tail.
+ *     forwarded. A server that is appended to the chain holds them all once the old tail has sent its log up to
+ *     chain_reach, and confirmed that it is no longer the tail.
  *
  * A record: u8 CHAIN_RECORD_ENTRIES, u64 first, u32 count, entries (protocol/shared/entries.h): the log is cut at first
  * and goes on with them. */
@@ -86,6 +86,7 @@ static void truncate(struct chain *c, uint64_t from) {
     c->processed = least(c->processed, kept);
     c->sent = least(c->sent, kept);
     c->held = least(c->held, kept);
+    c->vouched = least(c->vouched, kept);
     if (kept + 1 < c->asked_first + c->asked_count)
         c->asked_count = kept + 1 > c->asked_first ? (size_t)(kept + 1 - c->asked_first) : 0;
 }
@@ -128,13 +129,16 @@ static struct bytes askers_of(struct chain *c, uint64_t from, uint64_t to) {
 
 /* Sends the entries sent+1..to, or no entries if to is `sent`. */
 static void send_update(struct chain *c, uint64_t to) {
+    if (to > c->vouched) c->vouched = to;
+    /* Only a new tail needs `reach`, and only asks whether `to` has come that far. Elsewhere `processed` will do. */
+    bool owes = c->place.next == c->place.tail && c->processed <= to && to < c->vouched;
     struct message m = {.kind = WIRE_CHAIN_UPDATE,
                         .as.chain_update = {.version = c->place.version,
                                             .epoch = c->epoch,
                                             .previous_index = c->sent,
                                             .previous_term = log_term(&c->log, c->sent),
                                             .commit = c->commit,
-                                            .reach = c->processed,
+                                            .reach = owes ? c->vouched : c->processed,
                                             .count = (uint32_t)(to - c->sent),
                                             .entries = log_slice(&c->log, c->sent + 1, to, &c->scratch),
                                             .asked = askers_of(c, c->sent + 1, to)}};
@@ -338,7 +342,7 @@ static void become_whole(struct chain *c, uint64_t agreed) {
     }
     c->whole = true;
     c->forgot = false;
-    c->floor = c->log.last;
+    c->floor = c->vouched = c->log.last;
     outbox_note(c->out, QRT_KIND_CAUGHT_UP, 0, 0, c->epoch, c->log.last, 0, 0);
     chain_set_role(c, QRT_ROLE_FOLLOWER);
 }

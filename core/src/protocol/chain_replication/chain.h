@@ -77,6 +77,7 @@ struct chain {
     uint64_t commit, durable, processed;
     uint64_t sent, held; /* the last index sent to the successor, and the last that it is known to hold */
     uint64_t floor;      /* this tail serves no read until this index is committed */
+    uint64_t vouched;    /* see chain_reach; in no fingerprint */
     uint64_t generation; /* of the log: counts truncations */
     struct asker *asked; /* [i]: the client that waits for entry asked_first + i */
     uint64_t asked_first;
@@ -90,6 +91,13 @@ struct chain {
 
 static inline bool chain_is_tail(const struct chain *c) {
     return c->whole && c->place.tail == c->node;
+}
+
+/* No server has committed an update beyond this index. Mostly a successor has only what this server has processed. But
+ * a server that rejoins has not processed the updates that it catches up on, and its disk may hold updates on which its
+ * predecessor still works. `vouched` covers both. */
+static inline uint64_t chain_reach(const struct chain *c) {
+    return c->vouched > c->processed ? c->vouched : c->processed;
 }
 
 /* master.c */

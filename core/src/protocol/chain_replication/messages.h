@@ -14,7 +14,7 @@
      * lost its disk. */ \
     M(51, chain_report, CHAIN_REPORT, "report", \
       F(uint64_t, life) F(uint64_t, version) F(uint64_t, last) F(uint64_t, last_term) F(uint8_t, holds)) \
-    /* To the successor. reach: the log up to this index has every update that the sender may have acknowledged.
+    /* To the successor. reach: a new tail that has the log up to this index has every acknowledged update.
      * asked: for each entry, the u16 client and u64 request number that wait for it. */ \
     M(52, chain_update, CHAIN_UPDATE, "update", \
       F(uint64_t, version) F(uint64_t, epoch) F(uint64_t, previous_index) F(uint64_t, previous_term) F(uint64_t, commit) \

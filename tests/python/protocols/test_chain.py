@@ -1,0 +1,72 @@
+"""Schedules after which a chain must keep its writes, and make progress."""
+
+import pytest
+import quorate as q
+from schedules import SEEDS, step_until
+
+ONE_QUICK = [SEEDS[0], *(pytest.param(seed, marks=pytest.mark.slow) for seed in SEEDS[1:])]
+
+
+def role(c, node):
+    return c.inspect(node)["role"]
+
+
+def chain_with_a_busy_tail(seed):
+    """n3 rejoins, and must work off 11 writes. Then the old head rejoins, with a longer log without them."""
+    c = q.Cluster("chain-replication", nodes=4, seed=seed, update_time="50ms", forward_time="20ms")
+    client = c.client()
+    client.put("a", "old")
+    c.crash(3)
+    c.run(1)
+    for i in range(20):
+        c.propose_later(i)
+    c.run(0.002)
+    c.crash(1)
+    for i in range(10):
+        client.put("b", i)
+    client.put("a", "new")
+    c.restart(3)
+    c.run(0.01)
+    c.restart(1)
+    return c
+
+
+@pytest.mark.parametrize("seed", ONE_QUICK)
+def test_the_successor_of_a_busy_tail_answers_no_stale_read(seed):
+    with chain_with_a_busy_tail(seed) as c:
+        client = c.client()
+        for _ in range(30):
+            assert client.get("a") == "new"
+            c.run(0.01)
+        assert c.check().verdict == "ok"
+
+
+@pytest.mark.parametrize("seed", ONE_QUICK)
+def test_answered_writes_stay_if_only_the_successor_of_a_busy_tail_survives(seed):
+    """The chain may wait for a server that has the writes, but must not go on without them."""
+    with chain_with_a_busy_tail(seed) as c:
+        c.run(0.1)
+        c.crash([2, 3], for_=1)
+        c.run(2)
+        assert c.client().get("a") == "new"
+        assert c.check().verdict == "ok"
+
+
+def test_a_write_that_a_rejoined_tail_has_committed_from_its_disk_reaches_the_next_tail():
+    """n3 commits a write on which its predecessor n4 still works, and crashes. The old head rejoins."""
+    with q.Cluster("chain-replication", nodes=5, update_time="100ms", forward_time="1s", timeout=20) as c:
+        c.propose("a")
+        for i in range(5):
+            c.propose_later(i)
+        c.run(0.002)
+        c.crash(1)
+        c.run(1)
+        c.propose_later("b")
+        step_until(c, lambda: c.node(4).last == 2)
+        c.crash(3, for_=0.001)
+        step_until(c, lambda: c.node(3).up and c.node(3).commit == 2)
+        c.crash(3)
+        c.restart(1)
+        step_until(c, lambda: role(c, 1) == "tail")
+        assert c.node(1).last == 2
+        assert c.check().verdict == "ok"
