@@ -2,7 +2,7 @@
 
 import pytest
 import quorate as q
-from schedules import SEEDS, step_until
+from schedules import SEEDS, in_flight, step_until
 
 ONE_QUICK = [SEEDS[0], *(pytest.param(seed, marks=pytest.mark.slow) for seed in SEEDS[1:])]
 
@@ -70,3 +70,23 @@ def test_a_write_that_a_rejoined_tail_has_committed_from_its_disk_reaches_the_ne
         step_until(c, lambda: role(c, 1) == "tail")
         assert c.node(1).last == 2
         assert c.check().verdict == "ok"
+
+
+def test_a_new_tail_keeps_what_it_has_matched_if_its_predecessor_sends_the_log_again():
+    """n1 restarts twice, and begins again at its first entry. In between, n2 is named the tail."""
+    with q.Cluster("chain-replication", nodes=3, max_append_bytes=1) as c:
+        c.crash(2)
+        c.run(1)
+        client = c.client()
+        client.put("a", "old")
+        c.restart(2)
+        step_until(c, lambda: c.node(2).last == 2)
+        client.put("a", "new")
+        step_until(c, lambda: in_flight(c, 3, 2, "tail 2"))
+        c.delay("20ms", link=(3, 2), for_="15ms")
+        c.postpone(in_flight(c, 3, 2, "tail 2")[0], "20ms")
+        c.crash(1, for_=0.001)
+        step_until(c, lambda: c.inspect(2)["tail"] == "2")
+        c.crash(1, for_=0.001)
+        step_until(c, lambda: role(c, 2) == "tail")
+        assert c.node(2).last == 3

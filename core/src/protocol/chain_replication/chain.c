@@ -87,6 +87,7 @@ static void truncate(struct chain *c, uint64_t from) {
     c->sent = least(c->sent, kept);
     c->held = least(c->held, kept);
     c->vouched = least(c->vouched, kept);
+    c->agreed = least(c->agreed, kept);
     if (kept + 1 < c->asked_first + c->asked_count)
         c->asked_count = kept + 1 > c->asked_first ? (size_t)(kept + 1 - c->asked_first) : 0;
 }
@@ -334,8 +335,8 @@ static bool take_entries(struct chain *c, const struct wire_chain_update *u) {
 /* This server now holds every acknowledged update: its predecessor has sent them all, and no longer answers clients.
  * Entries beyond `agreed` are left from before this server's crash and are on no other server, so they are
  * truncated. Committed ones stay: the machine has applied them. The chain lacks one only after a false suspicion. */
-static void become_whole(struct chain *c, uint64_t agreed) {
-    uint64_t kept = c->keeps_commits && c->commit > agreed ? c->commit : agreed;
+static void become_whole(struct chain *c) {
+    uint64_t kept = c->keeps_commits && c->commit > c->agreed ? c->commit : c->agreed;
     if (kept < c->log.last) {
         truncate(c, kept + 1);
         persist(c, kept + 1);
@@ -358,11 +359,12 @@ static void on_update(struct chain *c, const struct message *m) {
     }
     if (outbox_rejects(c->out, m, QRT_DROP_CORRUPT, !take_entries(c, u))) return;
     uint64_t agreed = u->previous_index + u->count;
+    if (agreed > c->agreed) c->agreed = agreed; /* a predecessor that restarts sends its log again */
     bool waits = agreed <= c->commit && (u->count || u->commit < agreed); /* see acknowledge_again */
     c->ack_due = waits ? c->now + 2 * c->options.failure_timeout : 0;
     if (agreed >= u->reach && u->version > c->heard) c->heard = u->version;
     bool further = !chain_is_tail(c) && commit_to(c, least(u->commit, agreed), 0);
-    if (!c->whole && c->place.tail == c->node && c->heard >= c->place.named) become_whole(c, agreed);
+    if (!c->whole && c->place.tail == c->node && c->heard >= c->place.named) become_whole(c);
     settle(c);
     if (further || !c->whole) acknowledge(c);
 }
@@ -410,7 +412,7 @@ static void acknowledge_again(struct chain *c) {
 static void take_place(struct chain *c, const struct wire_chain_place *p) {
     bool later = p->version > c->place.version;
     bool linked = p->next && (p->next != c->place.next || p->linked != c->place.linked);
-    if (p->previous != c->place.previous) c->heard = 0;
+    if (p->previous != c->place.previous) c->heard = c->agreed = 0;
     c->place = *p;
     set_epoch(c, p->epoch);
     if (p->head == c->node && !c->forgot) {

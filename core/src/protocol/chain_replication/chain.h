@@ -70,6 +70,7 @@ struct chain {
     uint8_t role;
     bool whole, forgot, gap;
     uint64_t heard;  /* the latest version in which the predecessor sent a message */
+    uint64_t agreed; /* the log equals the predecessor's up to this index; in no fingerprint */
     uint8_t waited;  /* how often the master has named it the tail since it last asked to become whole */
     int64_t ack_due; /* mono: then it repeats its last acknowledgement; 0: never; in no fingerprint */
 

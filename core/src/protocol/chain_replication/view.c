@@ -99,6 +99,7 @@ bool chain_invariants(const void *state, struct error *e) {
     HOLDS(c->sent <= c->log.last);
     HOLDS(c->held <= c->sent);
     HOLDS(c->vouched <= c->log.last);
+    HOLDS(c->agreed <= c->log.last);
     HOLDS(c->log.last_term <= c->epoch);
     HOLDS(c->role != QRT_ROLE_LEADER || c->whole);
     HOLDS(!c->rule || c->rule->count < c->members.count);
