@@ -90,3 +90,16 @@ def test_a_new_tail_keeps_what_it_has_matched_if_its_predecessor_sends_the_log_a
         c.crash(1, for_=0.001)
         step_until(c, lambda: role(c, 2) == "tail")
         assert c.node(2).last == 3
+
+
+def test_a_last_server_that_has_lost_its_disk_does_not_empty_the_log_of_another():
+    with q.Cluster("chain-replication", nodes=3) as c:
+        c.client().put("a", "1")
+        c.crash(2)
+        c.run(1)
+        c.crash(1, disk="wiped")
+        c.restart([1, 2])
+        c.run(1)
+        assert c.node(2).last == 2
+        with pytest.raises(q.OperatingError):
+            c.client().get("a")

@@ -154,6 +154,7 @@ static void send_update(struct chain *c, uint64_t to) {
  * the receiver's own messages. */
 static void forward(struct chain *c, bool word) {
     if (!c->place.next) return;
+    if (c->forgot && c->fixed) return; /* it would empty its successor's log */
     while (c->sent < c->processed && c->sent - c->held < (uint64_t)c->options.max_in_flight) {
         send_update(c, least(log_run(&c->log, c->sent + 1, (uint64_t)c->options.max_append_bytes), c->processed));
         word = false;
@@ -511,6 +512,7 @@ static void *chain_create(const struct protocol_config *config) {
     c->master = c->members.ids[c->members.count - 1];
     c->random = random_stream(config->seed, config->node, RANDOM_PROTOCOL);
     c->keeps_commits = revision_has(config->revision, BEHAVIOUR_KEPT_COMMITS);
+    c->fixed = revision_has(config->revision, BEHAVIOUR_PROTOCOL_FIXES);
     if (c->node != c->master) return c;
     c->rule = mem_zero(1, sizeof *c->rule);
     c->rule->joiner = -1;
@@ -605,6 +607,11 @@ static const struct fault_model model = {
     .busy = busy,
 };
 
+static const struct kept_bug kept_bugs[] = {
+    {BEHAVIOUR_PROTOCOL_FIXES, "a head that loses its disk may empty its successor's log, or stay in the chain"},
+    {0},
+};
+
 static const struct protocol_campaign campaign = {
     .sometimes = "switch-over backup-removed crashed-in-step unsynced-lost sent-to-dead leader-crashed node-returned "
                  "outcome-unknown read-served",
@@ -628,6 +635,7 @@ const struct protocol protocol_chain_replication = {
     .inspect = chain_inspect,
     .fits = chain_fits,
     .invariants = chain_invariants,
+    .kept_bugs = kept_bugs,
     .members = &(const struct protocol_members){.overseers = 1},
     .log = &(const struct protocol_log){.entry = chain_entry},
     .reads = &(const struct protocol_reads){.apart = true},

@@ -59,6 +59,7 @@ struct chain {
     struct members members;
     struct chain_options options;
     bool keeps_commits; /* BEHAVIOUR_KEPT_COMMITS */
+    bool fixed;         /* BEHAVIOUR_PROTOCOL_FIXES */
     struct random random;
     struct outbox *out; /* of the step under way */
     int64_t now;
