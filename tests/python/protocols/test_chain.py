@@ -103,3 +103,17 @@ def test_a_last_server_that_has_lost_its_disk_does_not_empty_the_log_of_another(
         assert c.node(2).last == 2
         with pytest.raises(q.OperatingError):
             c.client().get("a")
+
+
+@pytest.mark.parametrize("window", ["max_pending", "max_in_flight"])
+@pytest.mark.parametrize("milliseconds", range(2, 50, 4))
+def test_a_busy_server_passes_on_an_acknowledgement_that_came_early(window, milliseconds):
+    """n2 rejoins as the tail with a write on its disk, and acknowledges it while n3 still works on it."""
+    with q.Cluster("chain-replication", nodes=4, forward_time="50ms", **{window: 1}) as c:
+        c.propose("a")
+        c.run(0.1)
+        c.propose_later("b")
+        c.run(milliseconds / 1000)
+        c.crash(2, for_=0.001)
+        c.run(2)
+        c.client().put("a", "1")

@@ -379,7 +379,7 @@ static void on_ack(struct chain *c, const struct message *m) {
         return;
     }
     if (a->last > c->held) c->held = least(a->last, c->sent);
-    if (!chain_is_tail(c) && commit_to(c, least(a->commit, c->processed), 0)) acknowledge(c);
+    if (!chain_is_tail(c) && commit_to(c, least(a->commit, chain_reach(c)), 0)) acknowledge(c);
     forward(c, false);
 }
 
