@@ -117,3 +117,36 @@ def test_a_busy_server_passes_on_an_acknowledgement_that_came_early(window, mill
         c.crash(2, for_=0.001)
         c.run(2)
         c.client().put("a", "1")
+
+
+def test_a_head_that_loses_its_disk_is_removed_once_its_successor_reports_all_updates():
+    with q.Cluster("chain-replication", nodes=3) as c:
+        c.client().put("a", "1")
+        c.crash(2)
+        c.run(1)
+        c.restart(2)
+        step_until(c, lambda: role(c, 2) == "tail")  # the master does not know that yet
+        c.crash(1, disk="wiped")
+        c.restart(1)
+        c.client().put("b", "2")
+        assert c.client().get("a") == "1"
+
+
+def test_a_silent_head_is_removed_once_its_successor_reports_all_updates():
+    """The head crashes after the last update that n1 needs. The master notices that before n1 reports."""
+    options = {"heartbeat_interval": "100ms", "update_time": "1ms", "max_in_flight": 1, "max_append_bytes": 1}
+    with q.Cluster("chain-replication", nodes=3, delay="2ms", **options) as c:
+        c.wait_leader()
+        for i in range(30):
+            c.propose_later(i)
+        c.run(0.0009)
+        c.crash(1)
+        for i in range(15):
+            c.propose(i)
+        c.run(1.624 - c.now)
+        c.restart(1)
+        step_until(c, lambda: c.inspect(2)["sent"] == "15" and c.node(1).last == 14)
+        c.postpone(in_flight(c, 2, 1)[0], "10ms")
+        c.crash(2)
+        c.run(1)
+        assert role(c, 1) == "head and tail"

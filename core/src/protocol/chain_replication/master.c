@@ -9,7 +9,7 @@
  *   a server outside the chain is fed by the tail until it has caught up, and then becomes the tail
  *
  * The last server that holds every acknowledged update stays in the chain even if it crashes. The others wait for it to
- * come back with its disk.
+ * come back with its disk. It is removed after all if its successor reports that it has received them all.
  *
  * A record: u8 CHAIN_RECORD_ORDER, u64 version, u64 epoch, u64 named, u16 count, (u16 slot, u8 whole)*.
  *
@@ -211,7 +211,8 @@ void master_on_report(struct chain *c, const struct message *m, int slot) {
     s->version = q->version;
     s->last = q->last;
     s->last_term = q->last_term;
-    bool listed = place_of(r, slot) >= 0, restarted = s->whole && q->holds != CHAIN_HOLDS_ALL && s->dropped != q->life;
+    bool listed = place_of(r, slot) >= 0, unhandled = s->dropped != q->life || (lost && !last && c->fixed);
+    bool restarted = s->whole && q->holds != CHAIN_HOLDS_ALL && unhandled;
     if (listed && !s->whole && q->holds == CHAIN_HOLDS_ALL) {
         s->whole = true;
         save(c);
@@ -244,9 +245,9 @@ void master_on_beat(struct chain *c) {
     struct chain_master *r = c->rule;
     for (int i = 0; i < c->members.count; i++) {
         struct chain_server *s = &r->servers[i];
-        if (i == c->slot || !s->alive || c->now - s->heard <= c->options.failure_timeout) continue;
+        if (i == c->slot || c->now - s->heard <= c->options.failure_timeout) continue;
         s->alive = false;
-        drop(c, i, false);
+        drop(c, i, false); /* in every beat, because it may no longer be the last whole server */
     }
     if (r->joiner >= 0 && r->count)
         r->keeps_pace = pursuit_is_even(&r->pursuit, r->servers[r->joiner].last,
