@@ -14,7 +14,8 @@
  * lead.
  *
  * A leader picks an epoch that no other node can pick, above all that it has seen. A node that knows a later epoch
- * reports it, and the leader announces itself again. */
+ * reports it, and the leader announces itself again. If two announcements cross, the lower node may have the later
+ * epoch, although it steps down. A node that hears the higher node first then reports that epoch to it too. */
 #include "protocol/shared/election.h"
 #include "protocol/shared/faces.h"
 
@@ -32,7 +33,9 @@ struct bully {
     struct election base;
     uint8_t phase;
     bool drops_duplicates;
-    uint64_t announced; /* with PHASE_ANNOUNCING: the epoch */
+    uint64_t announced;     /* with PHASE_ANNOUNCING: the epoch */
+    uint16_t last_followed; /* the sender of the last announcement that it accepted; in no fingerprint */
+    int64_t followed_at;    /* mono; likewise */
 };
 
 static void send(struct bully *b, uint16_t to, uint8_t stage, uint64_t epoch) {
@@ -103,6 +106,10 @@ static void on_coordinator(struct bully *b, uint16_t from, uint64_t epoch) {
         send(b, from, STAGE_STALE, b->base.seen);
         return;
     }
+    bool crossed = from < b->last_followed && b->base.now - b->followed_at <= b->base.timeout;
+    if (crossed && b->base.fixed) send(b, b->last_followed, STAGE_STALE, b->base.seen);
+    b->last_followed = from;
+    b->followed_at = b->base.now;
     enter(b, PHASE_IDLE, INT64_MAX);
     election_decide(&b->base, epoch, from);
 }
@@ -232,6 +239,11 @@ static const struct bug bugs[] = {
     {0},
 };
 
+static const struct kept_bug kept_bugs[] = {
+    {BEHAVIOUR_PROTOCOL_FIXES, "a node may follow a deposed coordinator after two announcements have crossed"},
+    {0},
+};
+
 static const struct protocol_campaign campaign = {
     .sometimes = "election-concurrent switch-over crashed-in-step unsynced-lost sent-to-dead leader-crashed",
     .draw = election_draw,
@@ -257,6 +269,7 @@ const struct protocol protocol_bully = {
     .status = election_status,
     .inspect = election_inspect,
     .invariants = election_invariants,
+    .kept_bugs = kept_bugs,
     .campaign = &campaign,
     .pictures = &(const struct protocol_pictures){.label = label, .alias = alias, .face = &face},
 };

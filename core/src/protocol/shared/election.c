@@ -14,6 +14,7 @@ void *election_create(const struct protocol_config *c, const struct election_alg
     e->node = c->node;
     e->bugs = c->bugs;
     e->acts = c->acts;
+    e->fixed = revision_has(c->revision, BEHAVIOUR_PROTOCOL_FIXES);
     e->timeout = ((const struct election_options *)c->options)->timeout;
     e->slot = members_init(&e->members, c);
     e->random = random_stream(c->seed, c->node, RANDOM_PROTOCOL);
@@ -117,6 +118,7 @@ static void on_opinion(struct election *e, uint16_t peer, bool suspected) {
 void election_step(void *state, const struct event *event, struct outbox *out) {
     struct election *e = state;
     e->out = out;
+    e->now = event->mono;
     switch ((enum event_kind)event->kind) {
     case EVENT_MESSAGE: on_message(e, event->as.message); break;
     case EVENT_TIMER: e->algorithm->timer(e, event->as.timer.id); break;

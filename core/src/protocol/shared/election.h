@@ -34,6 +34,7 @@ struct election { /* the first member of each protocol's state */
     struct acts *acts;
     struct random random;
     struct outbox *out; /* of the step under way */
+    int64_t now;        /* mono, of the step under way */
     int64_t timeout;    /* ns; see each protocol */
     uint64_t started;   /* ns of wall time */
     uint64_t promised;  /* the epoch of the last record */
@@ -42,6 +43,7 @@ struct election { /* the first member of each protocol's state */
     uint64_t epoch;     /* of the last leader heard of */
     uint16_t leader;    /* 0: unknown, or being replaced */
     uint8_t role;       /* qrt_role; RECOVERING: the node lost data and takes no part */
+    bool fixed;         /* BEHAVIOUR_PROTOCOL_FIXES */
     bool damaged;       /* recovery found a malformed record */
     uint64_t *waiting;  /* tokens of the waiting proposals */
     size_t waiting_count, waiting_capacity;

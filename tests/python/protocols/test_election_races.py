@@ -1,0 +1,39 @@
+"""Crashes and restarts during an election, after which the running nodes must agree on a running leader."""
+
+import pytest
+import quorate as q
+from schedules import SEEDS, in_flight, step_until
+
+ONE_QUICK = [SEEDS[0], *(pytest.param(seed, marks=pytest.mark.slow) for seed in SEEDS[1:])]
+
+
+@pytest.mark.parametrize("seed", ONE_QUICK)
+def test_all_nodes_of_bully_follow_the_highest_node_if_it_returns_during_an_announcement(seed):
+    for microseconds in range(49_500, 50_500, 50):  # n2 announces itself after 50 ms
+        with q.Cluster("bully", nodes=3, seed=seed) as c:
+            c.crash(3)
+            c.elect(1)
+            c.run(0.2)
+            c.elect_later(2)
+            c.run(microseconds / 1e6)
+            c.restart(3)
+            c.run(2)
+            assert [c.node(n).leader for n in c.nodes] == [3, 3, 3]
+
+
+@pytest.mark.parametrize("lower_crashes", [False, True])
+def test_a_node_of_bully_reports_that_two_announcements_have_crossed(lower_crashes):
+    """n1 hears n3's epoch, and then n2's later one. n3 has missed n2's announcement."""
+    with q.Cluster("bully", nodes=3) as c:
+        c.crash(3)
+        c.elect(1)
+        c.run(0.2)
+        c.elect_later(2)
+        step_until(c, lambda: in_flight(c, 2, 1))
+        c.postpone(in_flight(c, 2, 1)[0], "10ms")
+        if lower_crashes:
+            c.crash(2)
+        c.run(0.002)
+        c.restart(3)
+        c.run(2)
+        assert c.node(1).leader == c.leader == 3
