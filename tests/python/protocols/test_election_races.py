@@ -37,3 +37,15 @@ def test_a_node_of_bully_reports_that_two_announcements_have_crossed(lower_crash
         c.restart(3)
         c.run(2)
         assert c.node(1).leader == c.leader == 3
+
+
+@pytest.mark.parametrize("seed", ONE_QUICK)
+@pytest.mark.parametrize("slow", [{}, {"detector_timeout": "1s"}])  # slower than the election's timeout
+def test_a_ring_with_a_detector_elects_a_leader_if_the_successor_crashes_during_the_election(seed, slow):
+    with q.Cluster("ring", nodes=4, seed=seed, detector="timeout", **slow) as c:
+        c.elect(1)
+        c.run(0.5)
+        c.crash(4)
+        c.crash(3, on="persist", by=3)  # it has won, and has not said so yet
+        c.run(5)
+        assert c.leader == 2

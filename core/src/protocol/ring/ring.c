@@ -109,7 +109,7 @@ static void take_part(struct ring *r, bool own) {
     r->participant = true;
     r->candidate = own;
     r->announcing = false;
-    r->base.leader = 0;
+    r->base.leader = r->base.favourite = 0;
     uint8_t role = own ? QRT_ROLE_CANDIDATE : QRT_ROLE_FOLLOWER;
     if (r->base.role != role || own) election_set_role(&r->base, role, r->base.seen);
     watch(r);
@@ -152,6 +152,7 @@ static void on_election(struct ring *r, uint16_t who, uint16_t hops) {
         begin(r); /* the id has gone all round, so its node has crashed */
     } else if (who > r->base.node) {
         take_part(r, false);
+        if (r->base.fixed) r->base.favourite = who;
         pass_on(r, STAGE_ELECTION, who, r->base.seen, (uint16_t)(hops + 1));
     } else if (!r->participant) {
         begin(r);
@@ -212,11 +213,17 @@ static void on_message(void *state, const struct message *m, int slot) {
     receive(r, q->stage, q->candidate, q->epoch, q->hops);
 }
 
-/* The election has timed out. A candidate, or a node with waiting proposals, begins again. */
+/* The election has timed out. A candidate, or a node with waiting proposals, begins again. Any other participant relies
+ * on the node whose id it has forwarded, and begins again when it suspects that node. It first leaves the candidates
+ * one more timeout. */
 static void on_watch(struct ring *r) {
     bool own = r->candidate || r->announcing || r->base.waiting_count;
+    bool orphaned = election_suspects(&r->base, r->base.favourite), waited = !r->participant;
     r->participant = r->candidate = r->announcing = false;
-    if (own) begin(r);
+    if (own || (orphaned && waited))
+        begin(r);
+    else if (orphaned)
+        watch(r);
 }
 
 static void seek(void *state) {
@@ -335,6 +342,11 @@ static const struct bug bugs[] = {
     {0},
 };
 
+static const struct kept_bug kept_bugs[] = {
+    {BEHAVIOUR_PROTOCOL_FIXES, "no node leads after the winner of an election has crashed"},
+    {0},
+};
+
 static const struct protocol_campaign campaign = {
     .sometimes = "election-concurrent switch-over crashed-in-step unsynced-lost sent-to-dead leader-crashed",
     .draw = ring_draw,
@@ -361,6 +373,7 @@ const struct protocol protocol_ring = {
     .status = election_status,
     .inspect = election_inspect,
     .invariants = election_invariants,
+    .kept_bugs = kept_bugs,
     .campaign = &campaign,
     .pictures = &(const struct protocol_pictures){.label = label, .face = &face},
 };

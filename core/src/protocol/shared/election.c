@@ -46,12 +46,17 @@ static struct bytes digits_of(uint16_t node, char text[8]) {
     return bytes_of(text, size);
 }
 
+bool election_suspects(const struct election *e, uint16_t node) {
+    return node && set_has(&e->suspects, members_index(&e->members, node));
+}
+
 void election_decide(struct election *e, uint64_t epoch, uint16_t leader) {
     char text[8];
     struct bytes decided = digits_of(leader, text);
     if (epoch > e->seen) e->seen = epoch;
     e->epoch = epoch;
     e->leader = leader;
+    e->favourite = 0;
     outbox_note(e->out, QRT_KIND_DECIDE, 0, 0, epoch, epoch, 0, leader);
     uint8_t role = leader == e->node ? QRT_ROLE_LEADER : QRT_ROLE_FOLLOWER;
     if (role == QRT_ROLE_LEADER || e->role != role) election_set_role(e, role, epoch);
@@ -112,7 +117,10 @@ static void on_propose(struct election *e, uint64_t token) {
 }
 
 static void on_opinion(struct election *e, uint16_t peer, bool suspected) {
-    if (suspected && peer == e->leader && e->role == QRT_ROLE_FOLLOWER) e->algorithm->seek(e);
+    int slot = members_index(&e->members, peer);
+    if (e->fixed && slot >= 0) set_put(&e->suspects, slot, suspected);
+    bool needed = peer == e->leader || peer == e->favourite;
+    if (suspected && needed && e->role == QRT_ROLE_FOLLOWER) e->algorithm->seek(e);
 }
 
 void election_step(void *state, const struct event *event, struct outbox *out) {
@@ -161,6 +169,8 @@ uint64_t election_fold(const struct election *e) {
     uint64_t f = hash_fold(e->node, (uint64_t)e->leader | (uint64_t)e->role << 16 | (uint64_t)e->damaged << 24);
     f = hash_fold(hash_fold(f, e->seen), e->epoch);
     f = hash_fold_all(f, e->random.s, 4);
+    if (!set_is_empty(&e->suspects)) f = set_fold(f, &e->suspects);
+    if (e->favourite) f = hash_fold(f, e->favourite);
     return hash_fold_all(f, e->waiting, e->waiting_count);
 }
 
