@@ -49,3 +49,47 @@ def test_a_ring_with_a_detector_elects_a_leader_if_the_successor_crashes_during_
         c.crash(3, on="persist", by=3)  # it has won, and has not said so yet
         c.run(5)
         assert c.leader == 2
+
+
+@pytest.mark.parametrize("seed", ONE_QUICK)
+@pytest.mark.parametrize("protocol", ["bully", "ring"])
+def test_a_node_that_learns_of_a_leader_which_it_already_suspects_starts_an_election(protocol, seed):
+    """n3 returns, announces itself, and crashes before it has answered a poll."""
+    with q.Cluster(protocol, nodes=3, seed=seed, detector="polling") as c:
+        c.elect(1)
+        c.run(0.5)
+        c.crash(3)
+        c.run(1.003)
+        c.restart(3)
+        c.crash(3, on="stored", by=3)
+        c.run(5)
+        assert c.leader == 2
+
+
+@pytest.mark.parametrize("protocol", ["bully", "ring"])
+def test_a_leader_that_has_returned_stays_if_the_detector_soon_trusts_it(protocol):
+    epochs = set()
+    for revision in (7, 8):
+        with q.Cluster(protocol, nodes=3, detector="polling", revision=revision) as c:
+            c.elect(1)
+            c.crash(3)
+            c.run(1.003)
+            c.restart(3)
+            c.run(2)
+            epochs.add((c.leader, c.node(1).term))
+    assert len(epochs) == 1
+
+
+def test_a_late_result_of_timestamp_that_names_a_suspected_node_starts_an_election():
+    with q.Cluster("timestamp", nodes=3, detector="timeout") as c:
+        c.crash(2)
+        c.elect_later(3)
+        result = step_until(c, lambda: in_flight(c, 3, 1, "stage 4"))[0]
+        c.postpone(result, "2s")
+        c.crash(3)
+        c.run(0.01)
+        c.restart(2)
+        c.run(1)
+        assert c.leader is None
+        c.run(4)
+        assert c.leader in (1, 2)

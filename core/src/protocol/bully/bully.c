@@ -222,6 +222,7 @@ static const struct protocol_face face = {
     .role_names = {[QRT_ROLE_FOLLOWER] = "process"},
     .leader = "coordinator",
     .candidate = "holds an election",
+    .timers = {[ELECTION_TIMER_SUSPECT] = ELECTION_SUSPECT_NAME},
     .story =
         "A node sends election to all higher ids. If none of them answers, it announces itself as the coordinator.",
 };
@@ -241,6 +242,7 @@ static const struct bug bugs[] = {
 
 static const struct kept_bug kept_bugs[] = {
     {BEHAVIOUR_PROTOCOL_FIXES, "a node may follow a deposed coordinator after two announcements have crossed"},
+    ELECTION_KEPT_BUG,
     {0},
 };
 

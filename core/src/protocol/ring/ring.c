@@ -320,7 +320,7 @@ static const struct protocol_face face = {
                                    {0}},
     .leader = "leader",
     .candidate = "participant",
-    .timers = {[TIMER_DETECTORS] = "election retry"},
+    .timers = {[TIMER_DETECTORS] = "election retry", [ELECTION_TIMER_SUSPECT] = ELECTION_SUSPECT_NAME},
     .story = "Each node passes on the higher of its own id and the one that it receives. "
              "The id that returns to its node has won.",
 };
@@ -344,6 +344,7 @@ static const struct bug bugs[] = {
 
 static const struct kept_bug kept_bugs[] = {
     {BEHAVIOUR_PROTOCOL_FIXES, "no node leads after the winner of an election has crashed"},
+    ELECTION_KEPT_BUG,
     {0},
 };
 

@@ -50,6 +50,23 @@ bool election_suspects(const struct election *e, uint16_t node) {
     return node && set_has(&e->suspects, members_index(&e->members, node));
 }
 
+static bool follows_suspect(const struct election *e) {
+    return e->role == QRT_ROLE_FOLLOWER && election_suspects(e, e->leader);
+}
+
+static void wait_for_suspect(struct election *e) {
+    enum { DOUBTS_MAX = 7 };
+    e->doubted = e->leader;
+    if (e->doubts < DOUBTS_MAX) e->doubts++;
+    outbox_timer(e->out, ELECTION_TIMER_SUSPECT, (2 * e->timeout) << e->doubts);
+}
+
+static void trust_leader(struct election *e) {
+    if (e->doubts) outbox_timer(e->out, ELECTION_TIMER_SUSPECT, INT64_MAX);
+    e->doubts = 0;
+    e->doubted = 0;
+}
+
 void election_decide(struct election *e, uint64_t epoch, uint16_t leader) {
     char text[8];
     struct bytes decided = digits_of(leader, text);
@@ -63,6 +80,10 @@ void election_decide(struct election *e, uint64_t epoch, uint16_t leader) {
     for (size_t i = 0; i < e->waiting_count; i++)
         outbox_answer(e->out, e->waiting[i], QRT_OK, leader, epoch, epoch, decided);
     e->waiting_count = 0;
+    if (follows_suspect(e))
+        wait_for_suspect(e);
+    else
+        trust_leader(e);
 }
 
 uint64_t election_next_epoch(const struct election *e) {
@@ -119,8 +140,16 @@ static void on_propose(struct election *e, uint64_t token) {
 static void on_opinion(struct election *e, uint16_t peer, bool suspected) {
     int slot = members_index(&e->members, peer);
     if (e->fixed && slot >= 0) set_put(&e->suspects, slot, suspected);
+    if (!suspected && peer == e->doubted) trust_leader(e);
     bool needed = peer == e->leader || peer == e->favourite;
     if (suspected && needed && e->role == QRT_ROLE_FOLLOWER) e->algorithm->seek(e);
+}
+
+static void on_timer(struct election *e, uint32_t id) {
+    if (id != ELECTION_TIMER_SUSPECT)
+        e->algorithm->timer(e, id);
+    else if (follows_suspect(e))
+        e->algorithm->seek(e);
 }
 
 void election_step(void *state, const struct event *event, struct outbox *out) {
@@ -129,7 +158,7 @@ void election_step(void *state, const struct event *event, struct outbox *out) {
     e->now = event->mono;
     switch ((enum event_kind)event->kind) {
     case EVENT_MESSAGE: on_message(e, event->as.message); break;
-    case EVENT_TIMER: e->algorithm->timer(e, event->as.timer.id); break;
+    case EVENT_TIMER: on_timer(e, event->as.timer.id); break;
     case EVENT_STORED: e->algorithm->stored(e, event->as.stored.term); break;
     case EVENT_PROPOSE: on_propose(e, event->as.propose.token); break;
     case EVENT_READ: outbox_reply(out, event->as.read.token, QRT_EUNSUPPORTED, 0); break;
@@ -170,7 +199,8 @@ uint64_t election_fold(const struct election *e) {
     f = hash_fold(hash_fold(f, e->seen), e->epoch);
     f = hash_fold_all(f, e->random.s, 4);
     if (!set_is_empty(&e->suspects)) f = set_fold(f, &e->suspects);
-    if (e->favourite) f = hash_fold(f, e->favourite);
+    if (e->favourite || e->doubts)
+        f = hash_fold(f, (uint64_t)e->favourite | (uint64_t)e->doubted << 16 | (uint64_t)e->doubts << 32);
     return hash_fold_all(f, e->waiting, e->waiting_count);
 }
 

@@ -5,12 +5,20 @@
  *
  * Any proposal asks its node for an election. The answer has the leader's id as text, and the epoch as term and index.
  * An election begins with a proposal, when a failure detector suspects the leader, or, with stands_on_return, when a
- * node restarts. */
+ * node restarts.
+ *
+ * A node may learn of a leader that it already suspects. Mostly that leader has just restarted, and the detector will
+ * trust it soon. But it may have crashed again, and the detector reports only changes. So the node starts an election
+ * if the suspicion lasts. It waits longer each time, because a running node may be suspected for ever, and win again. */
 #pragma once
 
 #include "protocol/shared/members.h"
 
 #define ELECTION_NUMBER_MAX (UINT64_C(1) << 56) /* no honest peer's epoch comes near */
+#define ELECTION_TIMER_SUSPECT 3                /* the algorithms use other ids */
+#define ELECTION_SUSPECT_NAME "wait for a suspected leader"
+#define ELECTION_KEPT_BUG \
+    { BEHAVIOUR_PROTOCOL_FIXES, "a node may follow a crashed leader that it already suspects" }
 
 struct election_options { /* each protocol's options begin with these */
     int64_t timeout;      /* ns */
@@ -49,6 +57,8 @@ struct election { /* the first member of each protocol's state */
     uint64_t *waiting;  /* tokens of the waiting proposals */
     size_t waiting_count, waiting_capacity;
     struct member_set suspects; /* by the detector; empty unless `fixed` */
+    uint8_t doubts;             /* how many suspected leaders it has accepted since it last trusted one */
+    uint16_t doubted;           /* the latest of them */
 };
 
 void *election_create(const struct protocol_config *config, const struct election_algorithm *algorithm);

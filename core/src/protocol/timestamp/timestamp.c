@@ -266,7 +266,9 @@ static const struct protocol_face face = {
     .leader = "leader",
     .candidate = "initiator",
     .needs_majority = true,
-    .timers = {[TIMER_ASK] = "reply timeout", [TIMER_RESULT] = "repeat of the result"},
+    .timers = {[TIMER_ASK] = "reply timeout",
+               [TIMER_RESULT] = "repeat of the result",
+               [ELECTION_TIMER_SUSPECT] = ELECTION_SUSPECT_NAME},
     .story = "The initiator asks all nodes when they started. Of the first majority that replies, "
              "the highest timestamp leads; the id breaks a tie.",
 };
@@ -294,6 +296,8 @@ static const struct fault_model model = {
     .assumes = "synced writes survive on every member; no node is Byzantine",
 };
 
+static const struct kept_bug kept_bugs[] = {ELECTION_KEPT_BUG, {0}};
+
 static const struct protocol_campaign campaign = {
     .sometimes = "election-concurrent switch-over crashed-in-step unsynced-lost node-paused partition-dropped "
                  "message-lost corrupt-rejected sent-to-dead leader-crashed leader-deposed outcome-unknown",
@@ -319,6 +323,7 @@ const struct protocol protocol_timestamp = {
     .status = election_status,
     .inspect = election_inspect,
     .invariants = election_invariants,
+    .kept_bugs = kept_bugs,
     .campaign = &campaign,
     .pictures = &(const struct protocol_pictures){.label = label, .face = &face},
 };
