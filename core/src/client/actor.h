@@ -22,9 +22,9 @@
  *     the exchange's number. Openings, renewals and other side requests carry none.
  *  8. On standalone nodes, a user's proposal is sent again only if its last copy was refused, or never left. After such
  *     a refusal a request gets a new number, so that a duplicate of the refusal says nothing about the next copy.
- *  9. A write gets a new session only if its one copy was answered with "no such session". A node cannot tell a duplicate
- *     from the original once it has dropped the session. So this assumes that the transport repeats no message, as TCP
- *     does not, or that the runtime reports each duplicate (client_doubled).
+ *  9. A write gets a new session only if its one copy was answered with "no such session". A node that has dropped
+ *     the session cannot tell a duplicate from the original. So the client assumes that the transport repeats no
+ *     message, which holds for TCP, and that the runtime reports each injected duplicate (client_doubled).
  *
  * Other opaque proposals have no session, so a resend after silence may commit them twice (section 6.3). */
 #pragma once

@@ -175,8 +175,8 @@ static double intervals_late(const struct host *h, const struct watched *w, uint
     return (double)(h->mono - w->heard) / (double)h->config.watch->interval_ns - ((double)number - (double)w->number);
 }
 
-/* Whether the peer has restarted, and its heartbeat 1 was lost. A single low number may only have been overtaken. But two
- * in a row that keep the interval are a new schedule. */
+/* Whether the peer has restarted, and its heartbeat 1 was lost. A single low number may only have been overtaken. But
+ * two in a row that keep the interval are a new schedule. */
 static bool has_restarted(const struct host *h, const struct watched *w, uint64_t number) {
     double late = intervals_late(h, w, number);
     return w->number < number && number <= w->highest && late > -0.5 && late < 0.5;
