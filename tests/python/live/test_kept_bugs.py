@@ -10,7 +10,7 @@ try:
 except q.UnsupportedError as error:  # a build without the live runtime
     pytest.skip(str(error), allow_module_level=True)
 
-LOCKS = "a new leader begins the time of each lock anew"
+LOCKS = "a new leader begins the time of each lock again"
 
 
 def kept_bugs(file, node):
@@ -38,3 +38,21 @@ def test_the_latest_revision_and_the_default_level_log_no_bug(tmp_path, level, o
     with PatientCluster("raft", nodes=1, runtime="live", log=f"{level}:{file}", **options) as c:
         c.wait_leader()
     assert "known bug" not in file.read_text()
+
+
+@pytest.mark.parametrize(
+    ("protocol", "fixed_in", "word"),
+    [
+        ("chain-replication", 7, "committed entries"),
+        ("chain-replication", 6, "never forms"),
+        ("bully", 3, "duplicated"),
+        ("ring", 3, "duplicated"),
+        ("versions", 3, "no hints"),
+    ],
+)
+def test_a_protocol_s_bug_is_logged_until_the_revision_that_fixes_it(tmp_path, protocol, fixed_in, word):
+    for revision in fixed_in - 1, fixed_in:
+        file = tmp_path / f"{revision}.log"
+        with PatientCluster(protocol, nodes=3, runtime="live", revision=revision, log=f"info:{file}") as c:
+            c.run_until(lambda c, file=file: " n1 started" in file.read_text())
+        assert any(word in bug for bug in kept_bugs(file, 1)) == (revision < fixed_in)

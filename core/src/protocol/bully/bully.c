@@ -241,6 +241,7 @@ static const struct bug bugs[] = {
 };
 
 static const struct kept_bug kept_bugs[] = {
+    {BEHAVIOUR_DROPS_DUPLICATES, "a duplicated announcement makes the winner begin again"},
     {BEHAVIOUR_PROTOCOL_FIXES, "a node may follow a deposed coordinator after two announcements have crossed"},
     ELECTION_KEPT_BUG,
     {0},

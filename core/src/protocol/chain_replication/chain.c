@@ -608,6 +608,8 @@ static const struct fault_model model = {
 };
 
 static const struct kept_bug kept_bugs[] = {
+    {BEHAVIOUR_LATE_CHAIN, "a master that crashes before its first write never forms the chain"},
+    {BEHAVIOUR_KEPT_COMMITS, "a server that rejoins after a false suspicion may remove committed entries"},
     {BEHAVIOUR_PROTOCOL_FIXES, "a head that loses its disk may empty its successor's log, or stay in the chain"},
     {0},
 };

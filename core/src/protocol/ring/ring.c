@@ -343,6 +343,7 @@ static const struct bug bugs[] = {
 };
 
 static const struct kept_bug kept_bugs[] = {
+    {BEHAVIOUR_DROPS_DUPLICATES, "a duplicated message may begin an election that never ends"},
     {BEHAVIOUR_PROTOCOL_FIXES, "no node leads after the winner of an election has crashed"},
     ELECTION_KEPT_BUG,
     {0},

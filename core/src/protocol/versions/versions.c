@@ -405,6 +405,11 @@ static const struct protocol_campaign campaign = {
     .bugs = bugs,
 };
 
+static const struct kept_bug kept_bugs[] = {
+    {BEHAVIOUR_LATE_HINTS, "a sloppy write leaves no hints once it has its quorum"},
+    {0},
+};
+
 const struct protocol protocol_versions = {
     .name = "versions",
     .synonyms = "dynamo riak cassandra leaderless eventual vector-clocks",
@@ -425,6 +430,7 @@ const struct protocol protocol_versions = {
     .inspect = versions_inspect,
     .fits = versions_fits,
     .deployment = &(const struct protocol_deployment){.grows = versions_grows},
+    .kept_bugs = kept_bugs,
     .campaign = &campaign,
     .pictures = &(const struct protocol_pictures){.words = words, .face = &versions_face},
     .store = &(const struct protocol_store){versions_quorums, versions_writes, versions_value},

@@ -268,7 +268,7 @@ void log_attach(struct live_node *n) {
 
 /* They belong to no protocol. */
 static const struct kept_bug service_bugs[] = {
-    {BEHAVIOUR_ALL_COUNT_TTL, "a new leader begins the time of each lock anew"},
+    {BEHAVIOUR_ALL_COUNT_TTL, "a new leader begins the time of each lock again"},
     {BEHAVIOUR_SPARES_SESSION, "a client may use a session that the copies of its own opening evict"},
     {BEHAVIOUR_SERVICE_FIXES, "failure detectors, repair and clients lack their latest fixes"},
     {0},
