@@ -126,6 +126,15 @@ static size_t say_up(const struct cluster *c, const struct presence *s, char *ou
                        s->up, s->members);
 }
 
+/* What an operator can do if all voters are up, and too many of them have lost data. */
+static const char *advice_after_loss(const struct cluster *c, const struct presence *s) {
+    if (s->up < s->members) return "";
+    if (c->remote)
+        return "; if they do not vote soon, `quorate rebuild` makes a new cluster with the data that is left";
+    if (!c->config.founders && !c->config.shards.change) return "";
+    return "; if they do not vote soon, start and connect all nodes that were ever members, or make a new cluster";
+}
+
 /* False: enough nodes are up, run and vote. */
 static bool say_too_few(const struct cluster *c, const struct presence *s, char *out, size_t size) {
     size_t at = say_up(c, s, out, size);
@@ -136,10 +145,8 @@ static bool say_too_few(const struct cluster *c, const struct presence *s, char 
     else if (s->count < s->needed)
         text_format(out + at, size - at, " but %u of them lost %s data and may not vote %s, %u (are) needed%s%s",
                     s->recovering, s->recovering == 1 ? "its" : "their",
-                    face_of(c->config.protocol)->instances ? "again" : "yet", s->needed, s->why,
-                    c->remote && s->up == s->members
-                        ? "; if they do not vote soon, `quorate rebuild` makes a new cluster with the data that is left"
-                        : "");
+                    face_of(c->config.protocol)->instances ? "again" : "yet", s->needed, advice_after_loss(c, s),
+                    s->why);
     return s->count < s->needed;
 }
 
