@@ -97,6 +97,17 @@ static void crash_again(struct life *n, uint8_t fate) {
     crash_files(n, fate);
 }
 
+bool life_few(const struct runtime_config *c, unsigned voters, const struct laggards *l) {
+    const struct protocol *p = c->protocol;
+    if (l->count > (voters - 1) / 2) return false;
+    bool by_quorums = !p->user && protocol_votes(p) && p->model->crash_wipes && c->quorum.kind != QUORUM_MAJORITY;
+    if (!by_quorums || !runtime_has(c, BEHAVIOUR_PROTOCOL_FIXES)) return true;
+    if (c->shards.count) return l->count <= quorum_rule_report(&c->quorum).crashes; /* each shard has other nodes */
+    uint64_t others[QUORUM_WORDS] = {0};
+    for (unsigned i = 0; i < c->quorum.nodes; i++) others[i / 64] |= ~l->places[i / 64] & UINT64_C(1) << i % 64;
+    return quorum_rule_met(&c->quorum, QUORUM_READ, others) && quorum_rule_met(&c->quorum, QUORUM_WRITE, others);
+}
+
 void life_crash(struct life *n, uint8_t fate, bool guarded) {
     struct host *h = n->host;
     if (!h->up) return crash_again(n, guarded && disk_forgets(fate) ? QRT_DISK_UNSYNCED_LOST : fate);

@@ -9,7 +9,7 @@
 
 struct life_means {
     void (*ended)(void *runtime, struct host *h); /* cancels all that the node had started */
-    /* May a guarded crash wipe or damage its disk, or would more than a minority have to catch up then (life_few)? */
+    /* May a guarded crash wipe or damage its disk, or would too many nodes have to catch up then (life_few)? */
     bool (*may_forget)(void *runtime, uint16_t node);
 };
 
@@ -68,6 +68,14 @@ static inline bool life_lags(struct life *n) {
     if (n->lagging) n->lagging = !host_caught_up(n->host);
     return n->lagging;
 }
-static inline bool life_few(unsigned nodes, unsigned lagging) {
-    return lagging <= (nodes - 1) / 2;
+
+struct laggards { /* the nodes that would have to catch up */
+    unsigned count;
+    uint64_t places[QUORUM_WORDS]; /* bit i - 1: place i */
+};
+static inline void laggards_add(struct laggards *l, uint16_t place) {
+    l->count++;
+    if (place <= QUORUM_NODES_MAX) l->places[(place - 1) / 64] |= UINT64_C(1) << (place - 1) % 64;
 }
+/* Whether they are a minority of the voters, and the others can elect a leader and commit. */
+bool life_few(const struct runtime_config *c, unsigned voters, const struct laggards *l);

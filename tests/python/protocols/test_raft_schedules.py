@@ -98,3 +98,18 @@ def test_a_node_that_has_lost_its_disk_can_lead_again():
         c.transfer(node)
         client.put("a", "new")
         assert c.leader == node
+
+
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+@pytest.mark.parametrize(
+    ("quorum", "node", "kept"),
+    [("weighted:3,1,1", 1, True), ("weighted:3,1,1", 2, False), ("all", 2, True), ("flexible:3,1", 2, True)],
+)
+def test_a_guarded_crash_keeps_a_disk_without_which_the_others_are_no_quorum(protocol, quorum, node, kept):
+    with q.Cluster(protocol, nodes=3, quorum=quorum) as c:
+        client, *_ = written(c)
+        c.crash(node, disk="wiped", guarded=True)
+        c.restart(node)
+        assert (c.node(node).role != "recovering") == kept
+        assert client.get("a") == "old"
+        assert c.check().verdict == "ok"

@@ -154,18 +154,19 @@ qrt_status node_start(struct live_node *n, struct error *e) {
 bool live_may_forget(void *runtime, uint16_t number) {
     struct live *l = runtime;
     uint16_t node = live_place(l, number);
-    unsigned nodes = live_there(l), lagging = 1;
+    unsigned nodes = live_there(l);
+    struct laggards laggards = {0};
     struct cluster_seen seen;
     live_look(l, 0, &seen);
     os_lock(&l->wipe_mutex);
     for (uint16_t i = 1; i <= nodes; i++) {
         struct shown *other = l->nodes[i].shown;
         robust_lock(&other->mutex);
-        lagging += i != node && other->lagging;
+        if (i == node || other->lagging) laggards_add(&laggards, i);
         os_unlock(&other->mutex);
     }
     unsigned voters = shards_voters(&l->config.shards, seen_voters(&seen, l->config.founders));
-    bool few = life_few(voters, lagging);
+    bool few = life_few(&l->config, voters, &laggards);
     struct shown *own = l->nodes[node].shown;
     robust_lock(&own->mutex);
     own->lagging = own->lagging || few; /* set at once, so that the next node to ask sees it */

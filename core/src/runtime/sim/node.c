@@ -126,11 +126,12 @@ static void ended(void *runtime, struct host *h) {
 static bool may_forget(void *runtime, uint16_t node) {
     struct sim *s = runtime;
     struct cluster_seen seen;
-    unsigned lagging = 1;
+    struct laggards laggards = {0};
     sim_look(s, shards_first(&s->config.shards), &seen);
-    for (uint16_t i = 1; i <= s->config.options.nodes; i++) lagging += life_lags(&s->nodes[i].life) && i != node;
+    for (uint16_t i = 1; i <= s->config.options.nodes; i++)
+        if (life_lags(&s->nodes[i].life) || i == node) laggards_add(&laggards, i);
     unsigned voters = shards_voters(&s->config.shards, seen_voters(&seen, s->config.founders));
-    return life_few(voters, lagging);
+    return life_few(&s->config, voters, &laggards);
 }
 
 static const struct life_means means = {ended, may_forget};
