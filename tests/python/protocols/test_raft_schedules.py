@@ -113,3 +113,23 @@ def test_a_guarded_crash_keeps_a_disk_without_which_the_others_are_no_quorum(pro
         assert (c.node(node).role != "recovering") == kept
         assert client.get("a") == "old"
         assert c.check().verdict == "ok"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("others", [0, 10_000])
+def test_a_lease_ends_in_time_if_the_leader_s_clock_is_one_percent_slow(others):
+    """The lease then lasts 20.202 s. The other clocks may be one percent fast."""
+    with q.Cluster("raft", nodes=3, lease="20s", election_timeout="20s", detector="timeout") as c:
+        c.run(60)
+        old = c.wait_leader()
+        writer, reader = c.client(), c.client()
+        writer.put("b", "1")
+        for node in c.nodes:
+            c.skew(node, drift=-10_000 if node == old else others or 1e-3)
+        reader.put("a", "old")
+        c.isolate(old)
+        c.run(10)
+        c.cut((writer.name, old))
+        writer.put("a", "new", timeout=40)
+        assert reader.get("a", read="leased", timeout=40) == "new"
+        assert c.check().verdict == "ok"

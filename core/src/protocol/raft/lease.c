@@ -5,7 +5,7 @@
  *
  * The next leader holds every entry that its predecessors have committed or ever will commit, because a quorum had the
  * entry before it voted. It received each entry after the entry's creation. So it commits nothing until one lease has
- * passed since it last received entries from another leader, plus one percent for clock drift (MODEL_DRIFT_PPM). After
+ * passed since it last received entries from another leader, plus a margin for clock drift (MODEL_DRIFT_PPM). After
  * a restart, all entries count as just received. Proposals during the wait are replicated, and committed together
  * afterwards.
  *
@@ -20,8 +20,11 @@
 #include "protocol/raft/raft.h"
 #include "protocol/shared/models.h"
 
+/* How long a lease lasts on our clock, if ours is as fast and its holder's as slow as the model allows: by the factor
+ * (1 + d) / (1 - d), which is 1 + 2 / (1 / d - 1). */
 static int64_t lease_of_others(const struct raft *r) {
-    return r->options.lease + r->options.lease / (1000000 / MODEL_DRIFT_PPM) + 1;
+    int64_t lease = r->options.lease, parts = 1000000 / MODEL_DRIFT_PPM;
+    return lease + (r->fixed ? 2 * lease / (parts - 1) : lease / parts) + 1;
 }
 
 void raft_lease_heard(struct raft *r) {
