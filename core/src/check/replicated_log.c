@@ -26,7 +26,8 @@
  *  - A node that forgot a promise has not yet done harm. It must not vote, acknowledge or lead until it has
  *    caught up; the first such step is the violation. While it shows the role `recovering` its
  *    acknowledgements do not count, and are allowed. They may leave after its role has changed, because the driver
- *    holds them back until its log is durable.
+ *    holds them back until its log is durable. It may also stand before it reports that it has caught up: that
+ *    report, its own vote and its requests wait for the same disk, so the vote is judged instead.
  *  - A restored snapshot is in the machine before it is in the log: the log may live on until it is durable.
  *  - An entry known by its hash alone (its append was lost with the effects of an interrupted step) has no
  *    known history; a property that needs that history is unknown. */
@@ -714,7 +715,7 @@ static void on_role(struct step *s) {
     bool led = member_leads(m) && m->led_term == e->term;
     if (m->forgot && m->role == QRT_ROLE_RECOVERING && e->detail == QRT_ROLE_FOLLOWER) m->recovered = m->tip.index;
     m->role = e->detail;
-    if (e->detail == QRT_ROLE_CANDIDATE && m->forgot) promise_broken(s, "became a candidate");
+    if (e->detail == QRT_ROLE_CANDIDATE && m->forgot && !m->recovered) promise_broken(s, "became a candidate");
     if (e->detail != QRT_ROLE_LEADER) return;
     if (m->forgot) promise_broken(s, "became the leader");
     m->led_term = e->term;

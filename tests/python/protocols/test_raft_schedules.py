@@ -133,3 +133,21 @@ def test_a_lease_ends_in_time_if_the_leader_s_clock_is_one_percent_slow(others):
         writer.put("a", "new", timeout=40)
         assert reader.get("a", read="leased", timeout=40) == "new"
         assert c.check().verdict == "ok"
+
+
+@seeds
+@pytest.mark.parametrize(("protocol", "options"), [("raft", {"pre_vote": False}), ("multi-paxos", {})])
+def test_a_recovered_node_may_stand_before_its_slow_disk_has_stored_the_recovery(seed, protocol, options):
+    """Its requests wait for the same disk, so no other node hears of the candidacy too early."""
+    with q.Cluster(protocol, nodes=3, seed=seed, **options) as c:
+        c.client().put("a", "old")
+        node = next(n for n in c.nodes if n != c.leader)
+        c.crash(node, disk="wiped", guarded=True)
+        c.restart(node)
+        c.slow(node, 0.5, disk=True)
+        step_until(c, lambda: c.node(node).role == "follower")
+        c.crash("leader")
+        c.run(2)
+        c.slow(node, 0)
+        assert c.client().get("a") == "old"
+        assert c.check().verdict == "ok"
