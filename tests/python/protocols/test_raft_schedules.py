@@ -151,3 +151,24 @@ def test_a_recovered_node_may_stand_before_its_slow_disk_has_stored_the_recovery
         c.slow(node, 0)
         assert c.client().get("a") == "old"
         assert c.check().verdict == "ok"
+
+
+@seeds
+def test_a_learner_stands_if_it_has_the_newest_log_after_its_promotion_was_interrupted(seed):
+    """One node of four is down. The others are a majority with and without the promotion."""
+    with q.Cluster("raft", nodes=3, spares=1, seed=seed) as c:
+        c.add()
+        _, first, others = written(c)
+        last = c.node(first).last
+        c.apply(q.Plan().at(0, "promote", node=4))
+        step_until(c, lambda: c.node(first).last > last)
+        c.isolate(first)
+        second = c.wait_leader(other_than=first)
+        c.cut(tuple(n for n in others if n != 4))  # its first entry reaches only n4
+        c.run(0.01)
+        c.crash(second)
+        c.heal()
+        c.client().put("a", "new", timeout=10)
+        c.run(1)
+        assert c.members[c.leader] == "voter"
+        assert c.check().verdict == "ok"

@@ -104,8 +104,13 @@ void raft_config_led(struct raft *r) {
 
 /* ---- permissions ---- */
 
+/* A candidate whose log holds an interrupted promotion needs the learner's vote. If the learner's log is newer, that
+ * candidate cannot win, and it refuses the voters with shorter logs. So the learner stands. Like a removed leader
+ * (4.2.2), it needs a majority without itself, and transfers leadership once it has committed an entry. */
 bool raft_may_stand(const struct raft *r) {
-    return !r->contradicted && configurations_let_lead(&r->configs, r->member_index, r->node, r->commit);
+    if (r->contradicted) return false;
+    if (r->needed && set_has(&r->config.learners, r->member_index)) return true;
+    return configurations_let_lead(&r->configs, r->member_index, r->node, r->commit);
 }
 
 static bool has_newer_log(const struct raft *r, const struct wire_vote_request *q) {

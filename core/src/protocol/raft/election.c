@@ -10,6 +10,8 @@
  * rest (protocol/shared/silence.h). */
 #include "protocol/raft/raft.h"
 
+#include "base/check.h"
+
 void raft_set_role(struct raft *r, uint8_t role) {
     r->role = role;
     r->survey = 0;
@@ -92,6 +94,8 @@ static void ask_for_votes(struct raft *r) {
 }
 
 static void become_leader(struct raft *r) {
+    CHECK(r->role == QRT_ROLE_CANDIDATE && r->vote == r->node);
+    r->needed = false;
     r->leader = r->node;
     raft_set_role(r, QRT_ROLE_LEADER);
     outbox_timer(r->out, RAFT_TIMER_ELECTION, INT64_MAX);
@@ -226,34 +230,40 @@ static void answer_vote(struct raft *r, uint16_t to, uint64_t term, bool pre, bo
     outbox_send(r->out, to, &m, flags, term, 0);
 }
 
-/* A pre-vote changes nothing here; it is granted for the term that is asked for, refused with our own, so
- * that a candidate that lags learns of it. */
-static void on_pre_vote(struct raft *r, uint16_t from, const struct wire_vote_request *q) {
-    bool free = q->term > r->term || (q->term == r->term && (!r->vote || r->vote == from));
-    bool granted = free && raft_may_vote(r, q) && is_up_to_date(r, q);
-    answer_vote(r, from, granted ? q->term : r->term, true, granted);
+/* Figure 3.1, RequestVote. Returns why this node does not vote for the candidate, or NULL. */
+static const char *vote_refusal(const struct raft *r, uint16_t candidate, const struct wire_vote_request *q) {
+    if (q->term < r->term) return "is in a later term";
+    if (q->term == r->term && r->vote && r->vote != candidate)
+        return r->vote == r->node ? "has voted for itself" : "has voted for another node";
+    if (!raft_may_vote(r, q)) return "has lost data, and has not caught up";
+    return is_up_to_date(r, q) ? NULL : "has a more up-to-date log";
 }
 
+static void vote_for(struct raft *r, uint16_t candidate) {
+    if (r->role == QRT_ROLE_PRE_CANDIDATE) become_follower(r, r->term, 0);
+    r->vote = candidate;
+    r->unsaved = true;
+    silence_begin(&r->silence, r->now);
+}
+
+/* A pre-vote changes nothing here; it is granted for the term that is asked for, refused with our own, so
+ * that a candidate that lags learns of it. */
 void raft_on_vote_request(struct raft *r, const struct message *m) {
     const struct wire_vote_request *q = &m->as.vote_request;
     bool corrupt = q->term == 0 || q->term > RAFT_NUMBER_MAX || q->last_index > RAFT_NUMBER_MAX ||
                    q->last_term >= q->term || q->pre > 1;
     if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, corrupt)) return;
-    if (q->term > r->term && raft_is_sticky(r)) return;
-    if (q->pre) {
-        on_pre_vote(r, m->from, q);
+    if (q->term > r->term && raft_is_sticky(r)) {
+        outbox_why(r->out, raft_leads(r) ? "leads" : "still hears its leader");
         return;
     }
-    if (q->term > r->term) become_follower(r, q->term, 0);
-    bool granted = q->term == r->term && (!r->vote || r->vote == m->from) && raft_may_vote(r, q) && is_up_to_date(r, q);
-    if (granted && !r->vote) {
-        if (r->role == QRT_ROLE_PRE_CANDIDATE) become_follower(r, r->term, 0);
-        r->vote = m->from;
-        r->unsaved = true;
-        silence_begin(&r->silence, r->now);
-    }
+    if (r->fixed && set_has(&r->config.learners, r->member_index) && !is_up_to_date(r, q)) r->needed = true;
+    if (!q->pre && q->term > r->term) become_follower(r, q->term, 0);
+    const char *refusal = vote_refusal(r, m->from, q);
+    outbox_why(r->out, refusal);
+    if (!q->pre && !refusal && !r->vote) vote_for(r, m->from);
     raft_save(r);
-    answer_vote(r, m->from, r->term, false, granted);
+    answer_vote(r, m->from, refusal ? r->term : q->term, q->pre, !refusal);
 }
 
 void raft_on_vote_reply(struct raft *r, const struct message *m, int member_index) {

@@ -10,6 +10,7 @@ bool raft_follow(struct raft *r, uint64_t term, uint16_t from) {
     bool follows = r->role == QRT_ROLE_FOLLOWER || r->role == QRT_ROLE_RECOVERING;
     if (term > r->term || !follows || r->leader != from) become_follower(r, term, from);
     r->contact_mono = r->now;
+    r->needed = false;
     silence_begin(&r->silence, r->now);
     return true;
 }

@@ -192,6 +192,7 @@ struct raft {
 
     int64_t contact_mono;   /* when the leader was last heard */
     struct silence silence; /* the election timeout: uniform in [t, 2t) */
+    bool needed;            /* since it last heard a leader, a candidate with an older log has asked this learner */
     bool lagged;            /* it has needed a snapshot since it was last a candidate; in no fingerprint */
 
     struct member_set granted, refused; /* the answers to our candidacy of this term and kind */

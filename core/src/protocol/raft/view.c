@@ -217,7 +217,7 @@ uint64_t raft_fingerprint(const void *state) {
     sum_add(&s, (uint64_t)r->vote | (uint64_t)r->leader << 16 | (uint64_t)r->role << 32 |
                     (uint64_t)r->recovering << 40 | (uint64_t)r->snapshotting << 41 | (uint64_t)r->gathering << 42 |
                     (uint64_t)r->full << 43 | (uint64_t)r->clocked << 44 | (uint64_t)r->contradicted << 45 |
-                    (uint64_t)r->blank << 46);
+                    (uint64_t)r->blank << 46 | (uint64_t)r->needed << 47);
     for (size_t i = 0; i < 4; i++) sum_add(&s, r->random.s[i]);
     if (r->entropy) sum_add(&s, r->entropy);
     sum_add(&s, sum_log(r));
