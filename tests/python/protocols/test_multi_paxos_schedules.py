@@ -35,3 +35,87 @@ def test_a_snapshot_that_waited_for_a_checkpoint_keeps_the_entries_that_were_acc
         c.heal()
         assert c.client().get_many(["x", "y"]) == ["new", "new"]
         assert c.check().verdict == "ok"
+
+
+def led_by_n1(c):
+    if c.wait_leader() != 1:
+        c.transfer(1)
+    return c.client()
+
+
+def lets_n3_ask_n1(c):
+    """Only n3 reaches a quorum of the five nodes, and n1 answers it first."""
+    c.partition([1], [2], [3], [4], [5])
+    c.run(0.5)
+    c.reconnect((3, 1))
+    c.reconnect((3, 4))
+    c.delay("5ms", link=(4, 3))
+    step_until(c, lambda: in_flight(c, 3, 1, "ask"))
+
+
+@seeds
+@pytest.mark.parametrize("revision, restarts, writes", [(7, False, 1), (7, True, 1), (8, True, 30)])
+def test_a_candidate_takes_no_log_that_was_sent_before_it_lost_its_disk(seed, revision, restarts, writes):
+    """n3 has missed two promotions, so n1 alone is its quorum. Both lose their disks, and n3 begins its ballot again.
+
+    After a restart, n3 does not know which entries are chosen. After many writes, the late part is not the last one.
+    """
+    with q.Cluster("multi-paxos", nodes=3, spares=2, seed=seed, revision=revision) as c:
+        client = led_by_n1(c)
+        c.isolate(3)
+        for node in (4, 5):
+            c.add()
+            c.promote(node)
+        client.put("a", "old")
+        c.run(0.1)
+        c.isolate(1)
+        c.cut((4, 5))  # so n2 leads next, in a lower ballot than the next one of n3
+        for value in range(20):
+            c.propose_later(value, node=1)
+        assert c.wait_leader(other_than=1) == 2
+        c.run(0.5)
+        c.reconnect((1, 3))
+        late = step_until(c, lambda: in_flight(c, 1, 3, "log"))[0]
+        c.postpone(late, "100s")
+        ballot = c.node(3).term
+        c.crash([1, 3], disk="wiped")
+        c.run(0.1)
+        c.heal()
+        c.restart([1, 3])
+        c.run(1)
+        c.isolate(3)
+        if restarts:
+            c.crash(3, for_=0.01)
+        for _ in range(writes):
+            client.put("a", "new")
+        c.run(0.1)
+        lets_n3_ask_n1(c)
+        assert c.node(3).term == ballot
+        c.deliver(late)
+        c.run(1)
+        assert c.check().verdict == "ok"
+        assert (c.leader, c.node(3).term, c.value(3, "a")) == (3, ballot, "new")
+
+
+@seeds
+def test_a_candidate_that_has_lost_its_disk_replaces_its_entries_by_those_of_a_lower_ballot(seed):
+    """As in figure 8 of Raft's paper, the best log has older entries than n3. They arrive one by one."""
+    with q.Cluster("multi-paxos", nodes=5, seed=seed, max_append_bytes=1) as c:
+        led_by_n1(c).put("a", "old")
+        c.crash(3, disk="wiped", for_=0.01)
+        c.run(1)
+        c.isolate(1)
+        for value in "abc":
+            c.propose_later(value, node=1)
+        for node in (3, 1):  # each wins a ballot, and its first entry reaches no other node
+            c.partition([1], [2], [3], [4], [5])
+            c.run(0.5)
+            c.reconnect((node, 2))
+            c.reconnect((node, 4))
+            step_until(c, lambda node=node: c.node(node).role == "leader")
+        last = c.node(1).last
+        lets_n3_ask_n1(c)
+        ballot = c.node(3).term
+        c.run(0.1)
+        assert (c.leader, c.node(3).term, c.node(3).commit) == (3, ballot, last + 1)
+        assert c.check().verdict == "ok"

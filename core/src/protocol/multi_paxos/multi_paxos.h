@@ -129,6 +129,7 @@ struct multi {
     struct acts *acts;
     struct multi_options options;
     struct random random;
+    bool fixes;         /* the revision has BEHAVIOUR_PROTOCOL_FIXES */
     uint64_t entropy;   /* as in struct protocol_config */
     struct outbox *out; /* of the step under way */
     int64_t now;        /* its mono time */
@@ -166,6 +167,9 @@ struct multi {
     uint16_t source;         /* the slot that has it */
     bool taking;             /* a quorum has promised, and the log is being fetched */
     uint64_t taken;          /* the log has been fetched up to here */
+    /* Parts that would replace our entries from `disputed` on were only read, up to here; index 0: no such parts. */
+    struct multi_place skimmed;
+    uint64_t disputed;
 
     /* acceptor */
     uint64_t agreed;  /* in the promised ballot we have accepted up to here */

@@ -126,6 +126,7 @@ static void count_promises(struct multi *p) {
     if (!multi_met(p, QUORUM_READ, &p->answered)) return;
     p->taking = true;
     p->taken = p->commit;
+    p->skimmed.index = 0;
     if (p->source == p->slot)
         multi_taken(p, p->log.last);
     else

@@ -18,7 +18,7 @@
  *  - Entries. Let W have accepted e in ballot s before it lost its disk. By the same argument s is at most t. So the
  *    leader of t has e, if it can ever be chosen, and has it before f; and W's log, which reaches f, holds it.
  *  - Ballots of its own. If W led ballot s, then s is at most t, and its next one is above t. If W only asked for s, it
- *    may ask for it again: the pass tells old answers from new ones.
+ *    may ask for it again: the pass tells old promises from new ones, and catch_up.c checks the parts of a log.
  *
  * Where members change, V and R may be quorums of different configurations. V is a quorum of the configuration in the
  * log that C takes over (members.c). That log holds all that was chosen below s before T, so the next entry to be

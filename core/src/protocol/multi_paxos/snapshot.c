@@ -110,7 +110,7 @@ static void restored(struct multi *p, const struct configuration *config) {
     begin_log(p, config);
     multi_cut_pending(p, s->index);
     if (p->durable < s->index) p->durable = s->index;
-    p->restoring = 0;
+    p->restoring = p->skimmed.index = 0;
     p->applied = s->index;
     if (p->commit < s->index) {
         p->commit = s->index;

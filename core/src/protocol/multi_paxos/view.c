@@ -132,6 +132,7 @@ uint64_t multi_fingerprint(const void *state) {
     f = fold_snapshots(fold_log(f, p), p);
     for (int i = 0; i < p->members.count; i++) f = fold_peer(f, p, i);
     f = hash_fold(hash_fold(hash_fold(f, p->best.ballot), p->best.index), p->taken);
+    if (p->skimmed.index) f = hash_fold(hash_fold(hash_fold(f, p->skimmed.ballot), p->skimmed.index), p->disputed);
     f = hash_fold(hash_fold(hash_fold(f, p->agreed), p->settled), p->start);
     f = hash_fold(hash_fold(f, p->round), p->round_confirmed);
     f = fold_changes(reads_fold(f, &p->reads), p);
