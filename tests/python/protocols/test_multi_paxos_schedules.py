@@ -119,3 +119,13 @@ def test_a_candidate_that_has_lost_its_disk_replaces_its_entries_by_those_of_a_l
         c.run(0.1)
         assert (c.leader, c.node(3).term, c.node(3).commit) == (3, ballot, last + 1)
         assert c.check().verdict == "ok"
+
+
+@seeds
+def test_a_leader_goes_on_while_it_reaches_a_quorum_for_writes(seed):
+    """Electing needs four nodes, and choosing two. Three are left, with the leader among them."""
+    with q.Cluster("multi-paxos", nodes=5, seed=seed, quorum="flexible:4,2") as c:
+        client, _, others = written(c)
+        c.crash(others[:2])
+        c.run(1)
+        client.put("a", "new", timeout=10)

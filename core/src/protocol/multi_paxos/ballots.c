@@ -53,12 +53,21 @@ static bool is_heard(const struct multi *p, int slot) {
     return p->now - p->peers[slot].heard_mono < p->options.election_timeout;
 }
 
-/* Whether we have two-way links to a quorum of each phase. */
-static bool reaches_quorum(const struct multi *p) {
+static bool is_linked(const struct multi *p, int slot) {
+    return slot == p->slot || (p->peers[slot].hears && is_heard(p, slot));
+}
+
+/* Whether we have two-way links to a quorum of that phase. */
+static bool reaches(const struct multi *p, enum quorum_phase phase) {
     struct member_set linked = {0};
     for (int i = 0; i < p->members.count; i++)
-        if (i == p->slot || (p->peers[i].hears && is_heard(p, i))) set_add(&linked, i);
-    return multi_met(p, QUORUM_READ, &linked) && multi_met(p, QUORUM_WRITE, &linked);
+        if (is_linked(p, i)) set_add(&linked, i);
+    return multi_met(p, phase, &linked);
+}
+
+/* A new ballot needs both phases. A leader needs only the second. */
+static bool reaches_quorum(const struct multi *p) {
+    return reaches(p, QUORUM_READ) && reaches(p, QUORUM_WRITE);
 }
 
 static bool is_served(const struct multi *p) {
@@ -115,7 +124,7 @@ static bool waited_enough(struct multi *p) {
 }
 
 void multi_on_heartbeat_timer(struct multi *p) {
-    if (multi_leads(p) && !reaches_quorum(p)) become_acceptor(p, p->promised);
+    if (multi_leads(p) && !reaches(p, QUORUM_WRITE)) become_acceptor(p, p->promised);
     send_heartbeats(p);
     outbox_timer(p->out, MULTI_TIMER_HEARTBEAT, p->options.heartbeat_interval);
     p->asked = false;
