@@ -129,3 +129,16 @@ def test_a_leader_goes_on_while_it_reaches_a_quorum_for_writes(seed):
         c.crash(others[:2])
         c.run(1)
         client.put("a", "new", timeout=10)
+
+
+@seeds
+@pytest.mark.parametrize("nodes", [3, 5])
+def test_a_candidate_that_hears_nobody_lets_the_others_elect_a_leader(seed, nodes):
+    """Its messages still arrive. All other nodes reach each other, and need at most four election timeouts."""
+    with q.Cluster("multi-paxos", nodes=nodes, seed=seed) as c:
+        deaf = step_until(c, lambda: [n for n in c.nodes if c.node(n).role == "candidate"])[0]
+        for node in set(c.nodes) - {deaf}:
+            c.cut((node, deaf), one_way=True)
+        c.run(0.6)
+        assert c.leader
+        c.client().put("a", "1")

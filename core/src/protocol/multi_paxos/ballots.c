@@ -27,6 +27,7 @@ void multi_set_role(struct multi *p, uint8_t role) {
 
 void multi_set_ballot(struct multi *p, uint64_t ballot) {
     p->promised = ballot;
+    p->promised_mono = p->now;
     if (p->seen < ballot) p->seen = ballot;
     p->agreed = p->settled = 0;
     p->fetching = false;

@@ -400,6 +400,7 @@ static const struct bug bugs[] = {
 
 static const struct kept_bug kept_bugs[] = {
     {BEHAVIOUR_PROTOCOL_FIXES, "after a change of members and two lost disks, a very late message can truncate a log"},
+    {BEHAVIOUR_PROTOCOL_FIXES, "a candidate that hears nobody blocks all elections"},
     {0},
 };
 

@@ -150,6 +150,7 @@ struct multi {
     uint64_t commit, applied, durable;
     struct pending_records pending;
 
+    int64_t promised_mono;  /* when the ballot was promised; 0: before the start */
     int64_t contact_mono;   /* when the leader was last heard */
     struct silence silence; /* after this long without a leader, we begin a ballot */
     struct multi_peer *peers;

@@ -68,6 +68,11 @@ static void answer_prepare(struct multi *p, const struct message *m, uint64_t ac
     outbox_send(p->out, m->from, &a, flags, q->ballot, p->log.last);
 }
 
+/* A candidate that does not hear us repeats its prepare for ever. That must not keep us from beginning a ballot. */
+static bool is_deaf(const struct multi *p, int slot) {
+    return p->fixes && !p->peers[slot].hears && p->now - p->promised_mono >= p->options.election_timeout;
+}
+
 void multi_on_prepare(struct multi *p, const struct message *m, int slot) {
     uint64_t ballot = m->as.multi_prepare.ballot, accepted = p->log.last_term;
     bool corrupt = ballot == 0 || ballot > MULTI_NUMBER_MAX || multi_owner(p, ballot) != slot;
@@ -78,7 +83,7 @@ void multi_on_prepare(struct multi *p, const struct message *m, int slot) {
         return;
     }
     if (ballot > p->promised) become_acceptor(p, ballot);
-    silence_begin(&p->silence, p->now);
+    if (!is_deaf(p, slot)) silence_begin(&p->silence, p->now);
     multi_save(p);
     if (ballot > accepted && multi_errs(p, MULTI_ONE_BALLOT_VARIABLE)) accepted = ballot;
     answer_prepare(p, m, accepted, multi_errs(p, MULTI_PROMISE_BEFORE_SYNC) ? FX_BEFORE_DURABLE : 0);
