@@ -142,3 +142,42 @@ def test_a_candidate_that_hears_nobody_lets_the_others_elect_a_leader(seed, node
         c.run(0.6)
         assert c.leader
         c.client().put("a", "1")
+
+
+def damage_a_node_with_a_higher_promise(c):
+    """n2 begins a ballot that no other node hears of. Another node leads in a lower ballot. n2 stays down."""
+    client = c.client()
+    for _ in range(30):
+        client.put("a", "x" * 200)
+    if c.leader != 3:
+        c.transfer(3)
+    c.apply(q.Plan().at(0, "transfer", node=2))
+    step_until(c, lambda: c.node(2).role == "candidate")
+    c.partition([1, *c.nodes[2:]], [2])
+    for node in c.nodes[2:]:
+        c.lose(on="send:prepare", link=(node, 1), count=1000)
+    assert c.node(c.wait_leader()).term < c.node(2).term
+    c.checkpoint()
+    c.crash(2, disk="damaged")
+    c.heal()
+
+
+@seeds
+def test_a_damaged_node_recovers_although_it_has_promised_more_than_the_leader_s_ballot(seed):
+    with q.Cluster("multi-paxos", nodes=3, seed=seed) as c:
+        damage_a_node_with_a_higher_promise(c)
+        c.restart(2)
+        c.run(1)
+        assert c.node(2).role == "follower"
+        assert c.check().verdict == "ok"
+
+
+@seeds
+def test_a_damaged_node_deposes_no_leader_that_could_not_be_elected_again(seed):
+    with q.Cluster("multi-paxos", nodes=5, seed=seed, quorum="flexible:4,2") as c:
+        damage_a_node_with_a_higher_promise(c)
+        c.crash(min({4, 5} - {c.leader}))
+        c.run(0.5)
+        c.restart(2)
+        c.run(1)
+        c.client().put("a", "new")

@@ -17,7 +17,7 @@
  *   chained       A node cannot hear the leader, but hears nodes that are served. It leaves the leader alone.
  *
  * A leader that is refused because of a ballot without a leader (its candidate crashed) begins a higher ballot at
- * once. */
+ * once. With flexible quorums it may be unable to. It then goes on, if it does not count on the node that refuses. */
 #include "protocol/multi_paxos/multi_paxos.h"
 
 void multi_set_role(struct multi *p, uint8_t role) {
@@ -192,13 +192,18 @@ void multi_refuse(struct multi *p, uint16_t to, uint64_t ballot) {
     outbox_send(p->out, to, &m, 0, p->promised, 0);
 }
 
-void multi_on_refuse(struct multi *p, const struct message *m) {
+void multi_on_refuse(struct multi *p, const struct message *m, int slot) {
     const struct wire_multi_refuse *a = &m->as.multi_refuse;
     bool corrupt = a->promised > MULTI_NUMBER_MAX || a->promised <= a->ballot || a->served > 1;
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, corrupt)) return;
     if (p->seen < a->promised) p->seen = a->promised;
     bool led = multi_leads(p), began = led || p->role == QRT_ROLE_CANDIDATE;
     if (a->ballot != p->promised || !began) return;
+    bool needless = p->fixes && led && !a->served && !is_linked(p, slot);
+    if (needless && reaches(p, QUORUM_WRITE) && !reaches(p, QUORUM_READ)) {
+        outbox_why(p->out, "leads without that node, and reaches no quorum for a higher ballot");
+        return;
+    }
     become_acceptor(p, p->promised);
     if (led && !a->served && multi_may_lead(p) && reaches_quorum(p)) multi_begin_ballot(p);
 }
@@ -209,7 +214,8 @@ bool multi_follow(struct multi *p, uint64_t ballot, const struct message *m) {
         return false;
     }
     if (ballot < p->promised) {
-        if (!p->learns) multi_refuse(p, m->from, ballot);
+        /* A recovering member needs a leader whose ballot it may follow. */
+        if (!p->learns || (p->fixes && !is_served(p))) multi_refuse(p, m->from, ballot);
         return false;
     }
     bool keeps = ballot > p->promised && multi_errs(p, MULTI_ACCEPT_WITHOUT_PROMISE);

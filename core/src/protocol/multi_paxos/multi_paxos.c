@@ -201,7 +201,7 @@ static void on_message(struct multi *p, const struct message *m) {
     case WIRE_MULTI_HEARTBEAT: multi_on_heartbeat(p, m, slot); break;
     case WIRE_MULTI_PREPARE: multi_on_prepare(p, m, slot); break;
     case WIRE_MULTI_PROMISE: multi_on_promise(p, m, slot); break;
-    case WIRE_MULTI_REFUSE: multi_on_refuse(p, m); break;
+    case WIRE_MULTI_REFUSE: multi_on_refuse(p, m, slot); break;
     case WIRE_MULTI_ASK: multi_on_ask(p, m, slot); break;
     case WIRE_MULTI_LOG: multi_on_log(p, m, slot); break;
     case WIRE_MULTI_SNAPSHOT:
@@ -401,6 +401,7 @@ static const struct bug bugs[] = {
 static const struct kept_bug kept_bugs[] = {
     {BEHAVIOUR_PROTOCOL_FIXES, "after a change of members and two lost disks, a very late message can truncate a log"},
     {BEHAVIOUR_PROTOCOL_FIXES, "a candidate that hears nobody blocks all elections"},
+    {BEHAVIOUR_PROTOCOL_FIXES, "a damaged node that has promised more than the leader's ballot never recovers"},
     {0},
 };
 

@@ -263,7 +263,7 @@ void become_acceptor(struct multi *p, uint64_t ballot);
 /* Handles a message from the leader of this ballot. If a higher ballot was promised, refuses it and returns false. */
 bool multi_follow(struct multi *p, uint64_t ballot, const struct message *m);
 void multi_refuse(struct multi *p, uint16_t to, uint64_t ballot);
-void multi_on_refuse(struct multi *p, const struct message *m);
+void multi_on_refuse(struct multi *p, const struct message *m, int slot);
 
 /* prepare.c */
 void multi_begin_ballot(struct multi *p);
