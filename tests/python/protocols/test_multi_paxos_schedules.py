@@ -181,3 +181,42 @@ def test_a_damaged_node_deposes_no_leader_that_could_not_be_elected_again(seed):
         c.restart(2)
         c.run(1)
         c.client().put("a", "new")
+
+
+@seeds
+@pytest.mark.parametrize("voters", [3, 4])
+def test_a_voter_that_has_missed_its_promotion_leads_if_no_other_node_reaches_a_quorum(seed, voters):
+    """It reaches two voters, which do not reach each other. Of four voters, these two are no majority."""
+    with q.Cluster("multi-paxos", nodes=voters, spares=1, seed=seed) as c:
+        c.add()
+        _, leader, (*others, learner) = written(c)
+        last = c.node(leader).last
+        c.apply(q.Plan().at(0, "promote", node=learner))
+        step_until(c, lambda: c.node(leader).last > last)
+        c.cut((leader, learner))
+        c.run(0.1)
+        assert c.node(leader).commit == c.node(leader).last
+        c.crash([leader, *others[2:]])
+        c.cut(tuple(others[:2]))
+        c.run(0.6)
+        assert c.leader == learner
+        c.client().put("a", "new")
+        assert c.check().verdict == "ok"
+
+
+@seeds
+def test_a_learner_that_alone_reaches_a_quorum_does_not_lead_and_blocks_no_voter(seed):
+    with q.Cluster("multi-paxos", nodes=3, spares=1, seed=seed) as c:
+        c.add()
+        client, leader, (*voters, learner) = written(c)
+        c.crash(leader)
+        c.cut(tuple(voters))
+        c.run(2)
+        assert not c.leader
+        c.reconnect(tuple(voters))
+        c.run(0.6)
+        assert c.leader in voters
+        client.put("a", "new")
+        assert c.value(c.leader, "a") == "new"
+        assert c.node(learner).leader == c.leader
+        assert c.check().verdict == "ok"

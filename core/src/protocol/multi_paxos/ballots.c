@@ -30,6 +30,7 @@ void multi_set_ballot(struct multi *p, uint64_t ballot) {
     p->promised_mono = p->now;
     if (p->seen < ballot) p->seen = ballot;
     p->agreed = p->settled = 0;
+    p->vacant_beats = 0;
     p->fetching = false;
     multi_drop_sent(p);
     p->unsaved = true;
@@ -63,7 +64,7 @@ static bool reaches(const struct multi *p, enum quorum_phase phase) {
     struct member_set linked = {0};
     for (int i = 0; i < p->members.count; i++)
         if (is_linked(p, i)) set_add(&linked, i);
-    return multi_met(p, phase, &linked);
+    return multi_would_meet(p, phase, &linked);
 }
 
 /* A new ballot needs both phases. A leader needs only the second. */
@@ -75,8 +76,9 @@ static bool is_served(const struct multi *p) {
     return multi_leads(p) || (p->leader && p->now - p->contact_mono < p->options.election_timeout);
 }
 
-static bool may_begin(const struct multi *p) {
-    if (p->learns || p->restoring || is_served(p) || !multi_may_lead(p) || !reaches_quorum(p)) return false;
+/* Whether a leader is missing, and we reach the nodes that could elect one. */
+static bool sees_vacancy(const struct multi *p) {
+    if (p->learns || p->restoring || is_served(p) || !reaches_quorum(p)) return false;
     for (int i = 0; i < p->members.count; i++)
         if (i != p->slot && p->peers[i].served && is_heard(p, i)) return false;
     return true;
@@ -124,12 +126,20 @@ static bool waited_enough(struct multi *p) {
     return silence_left(&p->silence, p->now, least_wait(p), spread(p), &p->random) <= 0;
 }
 
+/* A learner may have missed its promotion, and may be the only node that reaches a quorum. Phase 1 tells it whether it
+ * may lead. It begins only after the voters have had their turn. */
+static bool may_begin(const struct multi *p) {
+    if (!p->vacant_beats) return multi_may_lead(p) && sees_vacancy(p);
+    return p->vacant_beats * p->options.heartbeat_interval > spread(p) + p->options.election_timeout;
+}
+
 void multi_on_heartbeat_timer(struct multi *p) {
     if (multi_leads(p) && !reaches(p, QUORUM_WRITE)) become_acceptor(p, p->promised);
     send_heartbeats(p);
     outbox_timer(p->out, MULTI_TIMER_HEARTBEAT, p->options.heartbeat_interval);
     p->asked = false;
     if (p->learns) multi_ask_recovery(p);
+    p->vacant_beats = multi_may_be_promoted(p) && sees_vacancy(p) ? p->vacant_beats + 1 : 0;
     if (multi_leads(p)) {
         if (p->reads.count || p->wish.what || p->yields) multi_send_round(p);
     } else if (waited_enough(p) && may_begin(p)) {

@@ -3,7 +3,7 @@
  * A configuration is an entry of the log, with the rules of protocol/shared/configuration.h. Those rules need a leader
  * whose log is at least as up-to-date as the logs of a quorum of that log's own last configuration. Phase 1 can bring a
  * candidate a log with other voters than those that it has asked. Then it asks again (multi_taken), until the promises
- * and the log fit.
+ * and the log fit. So any node can safely begin a ballot, even a learner: it leads only if that log makes it a voter.
  *
  * A leader sends entries to its members. A member sends heartbeats to its members, and every node answers the
  * heartbeats that it hears. So a node that has missed a change still counts for members that it does not know yet. And
@@ -34,6 +34,17 @@ void multi_config_appended(struct multi *p, uint64_t index, struct bytes data) {
 
 bool multi_may_lead(const struct multi *p) {
     return !p->contradicted && configurations_let_lead(&p->configs, p->slot, p->node, p->commit);
+}
+
+bool multi_may_be_promoted(const struct multi *p) {
+    return p->fixes && !p->contradicted && set_has(&p->config.learners, p->slot);
+}
+
+bool multi_would_meet(const struct multi *p, enum quorum_phase phase, const struct member_set *who) {
+    if (!multi_may_be_promoted(p)) return multi_met(p, phase, who);
+    struct configuration promoted = p->config;
+    configuration_put(&promoted, p->slot, CHANGE_PROMOTE);
+    return configuration_met(&promoted, who);
 }
 
 struct member_set multi_audience(const struct multi *p, const struct member_set *heard) {

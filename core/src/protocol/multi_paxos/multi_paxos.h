@@ -153,6 +153,7 @@ struct multi {
     int64_t promised_mono;  /* when the ballot was promised; 0: before the start */
     int64_t contact_mono;   /* when the leader was last heard */
     struct silence silence; /* after this long without a leader, we begin a ballot */
+    int64_t vacant_beats;   /* as a learner: at this many heartbeats in a row, we could have begun one */
     struct multi_peer *peers;
 
     struct configuration config; /* in force: the last of configs */
@@ -331,6 +332,9 @@ void multi_maybe_caught_up(struct multi *p);
 void multi_use_config(struct multi *p); /* call when the last of configs has changed */
 void multi_config_appended(struct multi *p, uint64_t index, struct bytes data);
 bool multi_may_lead(const struct multi *p);
+bool multi_may_be_promoted(const struct multi *p); /* a learner, as far as its own log says */
+/* As multi_met, but a learner counts itself as a voter. That is enough to fetch a log, and never to lead. */
+bool multi_would_meet(const struct multi *p, enum quorum_phase phase, const struct member_set *who);
 /* The receivers of its heartbeats. */
 struct member_set multi_audience(const struct multi *p, const struct member_set *heard);
 bool multi_is_changing(const struct multi *p);

@@ -126,9 +126,9 @@ static void confirm(struct multi *p) {
 }
 
 static void count_promises(struct multi *p) {
-    if (p->taking || !multi_met(p, QUORUM_READ, &p->answered)) return;
+    if (p->taking || !multi_would_meet(p, QUORUM_READ, &p->answered)) return;
     if (!p->confirming) confirm(p);
-    if (!multi_met(p, QUORUM_READ, &p->answered)) return;
+    if (!multi_would_meet(p, QUORUM_READ, &p->answered)) return;
     p->taking = true;
     p->taken = p->commit;
     p->skimmed.index = 0;
