@@ -36,3 +36,22 @@ def test_a_primary_takes_no_answer_to_a_request_of_its_earlier_epoch_for_a_confi
         c.deliver(answer)
         assert read.result() == "new"
         assert c.check().verdict == "ok"
+
+
+def first_winner(c):
+    """Stops when a node has won an epoch, and begins to reconcile."""
+    return step_until(c, lambda: [n for n in c.nodes if c.node(n).last])[0]
+
+
+@seeds
+@pytest.mark.parametrize("nodes, check_quorum", [(4, True), (5, True), (4, False)])
+def test_a_reconciling_candidate_without_a_quorum_lets_the_majority_elect_a_primary(seed, nodes, check_quorum):
+    """The winner of an epoch keeps only one link. All other running nodes reach each other, and are a majority."""
+    with q.Cluster("primary-backup", nodes=nodes, seed=seed, check_quorum=check_quorum) as c:
+        winner = first_winner(c)
+        others = [n for n in c.nodes if n != winner]
+        for node in others[1:3]:
+            c.cut((winner, node))
+        for node in others[3:]:
+            c.crash(node)
+        c.client().put("a", "1", timeout=10)

@@ -282,7 +282,9 @@ void primary_on_replicate_reply(struct primary *p, const struct message *m, int 
     struct primary_peer *peer = &p->peers[slot];
     peer->heard_mono = p->now;
     peer->suspected = false;
-    if (p->reconciling) silence_begin(&p->silence, p->now); /* progress restarts the election timeout */
+    /* Progress restarts the election timeout. Answers of a minority are no progress: they would keep the candidate
+     * alive for ever, and its backups from promising an epoch to another node. */
+    if (p->reconciling && (!p->fixes || hears_quorum(p))) silence_begin(&p->silence, p->now);
     if (round > peer->round) peer->round = round;
     if (a->success)
         on_agreement(p, (uint16_t)slot, a->match);
