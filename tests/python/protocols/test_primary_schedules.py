@@ -55,3 +55,33 @@ def test_a_reconciling_candidate_without_a_quorum_lets_the_majority_elect_a_prim
         for node in others[3:]:
             c.crash(node)
         c.client().put("a", "1", timeout=10)
+
+
+def deafen(c, node):
+    """Its messages still arrive, and the other nodes reach each other."""
+    for other in set(c.nodes) - {node}:
+        c.cut((other, node), one_way=True)
+
+
+@seeds
+@pytest.mark.parametrize("options", [{}, {"backup_timeout": "60ms"}, {"detector": "timeout"}], ids=str)
+@pytest.mark.parametrize("between", [False, True])
+def test_two_nodes_and_a_witness_survive_a_primary_that_hears_nobody(seed, options, between):
+    """between: the witness's answer to the last heartbeat still arrives, and the backup's does not."""
+    with q.Cluster("primary-backup", nodes=2, witnesses=1, seed=seed, **options) as c:
+        client, primary, (backup, witness) = written(c)
+        if between:
+            answer = step_until(c, lambda: in_flight(c, witness, primary, "replicate_reply"))[0]
+            c.cut((backup, primary), one_way=True)
+            c.deliver(answer)
+        deafen(c, primary)
+        c.run(1)
+        client.put("a", "new", timeout=10)
+
+
+@seeds
+def test_two_nodes_and_a_witness_survive_a_reconciling_candidate_that_hears_nobody(seed):
+    with q.Cluster("primary-backup", nodes=2, witnesses=1, seed=seed) as c:
+        deafen(c, first_winner(c))
+        c.run(1)
+        c.client().put("a", "1", timeout=10)

@@ -325,6 +325,24 @@ static bool awaits_last_view(const struct primary *p, const struct member_set *l
     return false;
 }
 
+/* With witnesses, a node that hears nobody could still have a view of itself alone accepted, and then no backup could
+ * take over. So it leaves a member out only if a quorum has gone on answering after that member fell silent. The margin
+ * is more than one heartbeat, because links that fail together may let different heartbeats through last. */
+static bool may_be_deaf(const struct primary *p, const struct member_set *next) {
+    const struct member_set *last = primary_leads(p) ? &p->active.in_sync : &p->best.in_sync;
+    if (!p->fixes || !p->options.witnesses || set_holds(next, last)) return false;
+    int64_t margin = p->options.heartbeat_interval * 3 / 2, since = INT64_MIN;
+    for (uint16_t i = 0; i < primary_holders(p); i++)
+        if (set_has(last, i) && !set_has(next, i) && p->peers[i].heard_mono + margin > since)
+            since = p->peers[i].heard_mono + margin;
+    /* A candidate also leaves out members that answer, but lag. */
+    if (p->reconciling && since > p->now - margin) since = p->now - margin;
+    struct member_set heard = {0};
+    for (uint16_t i = 0; i < p->members.count; i++)
+        if (i == p->slot || p->peers[i].heard_mono > since) set_add(&heard, i);
+    return !primary_is_quorum(p, &heard);
+}
+
 void primary_review(struct primary *p) {
     if (p->options.mode != PRIMARY_SYNC || !primary_replicates(p)) return;
     if (p->proposing) {
@@ -333,7 +351,7 @@ void primary_review(struct primary *p) {
     }
     struct member_set s = in_step(p, true);
     if (!primary_is_view(p, s)) s = in_step(p, false); /* no quorum left: ignore suspicions */
-    if (!primary_is_view(p, s) || !set_has(&s, p->slot) || awaits_last_view(p, &s)) return;
+    if (!primary_is_view(p, s) || !set_has(&s, p->slot) || awaits_last_view(p, &s) || may_be_deaf(p, &s)) return;
     if (primary_leads(p) && set_equal(&s, &p->active.in_sync)) return;
     if (primary_leads(p) && primary_errs(p, PRIMARY_SHRINK_WITHOUT_GRANT)) {
         p->active.in_sync = s;

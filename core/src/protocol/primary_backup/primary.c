@@ -370,6 +370,7 @@ static const struct bug bugs[] = {
 
 static const struct kept_bug kept_bugs[] = {
     {BEHAVIOUR_PROTOCOL_FIXES, "a reconciling candidate without a quorum can block all elections"},
+    {BEHAVIOUR_PROTOCOL_FIXES, "with witnesses, a primary that hears nobody keeps its backups from taking over"},
     {0},
 };
 
