@@ -1,4 +1,4 @@
-"""Rare schedules within the fault model of Multi-Paxos, after which it must keep its data and make progress."""
+"""Rare schedules of Multi-Paxos, after which it must keep its data and make progress."""
 
 import pytest
 import quorate as q
@@ -9,7 +9,7 @@ seeds = pytest.mark.parametrize("seed", SEEDS)
 
 @seeds
 def test_a_snapshot_that_waited_for_a_checkpoint_keeps_the_entries_that_were_accepted_meanwhile(seed):
-    """Two entries reach an acceptor after the snapshot that covers the first, while it saves its own checkpoint."""
+    """Two entries reach an acceptor after the snapshot that covers the first, while it saves a checkpoint."""
     with q.Cluster("multi-paxos", nodes=3, seed=seed, snapshot_keep=0) as c:
         clients = {key: c.client() for key in "xy"}
         for key, client in clients.items():
@@ -56,9 +56,10 @@ def lets_n3_ask_n1(c):
 @seeds
 @pytest.mark.parametrize("revision, restarts, writes", [(7, False, 1), (7, True, 1), (8, True, 30)])
 def test_a_candidate_takes_no_log_that_was_sent_before_it_lost_its_disk(seed, revision, restarts, writes):
-    """n3 has missed two promotions, so n1 alone is its quorum. Both lose their disks, and n3 begins its ballot again.
+    """n3 has missed two promotions, so n1 alone is its quorum. Both then lose their disks.
 
-    After a restart, n3 does not know which entries are chosen. After many writes, the late part is not the last one.
+    n3 begins its ballot again. After a restart, it does not know which entries are chosen. After many writes,
+    the late part is not the last one.
     """
     with q.Cluster("multi-paxos", nodes=3, spares=2, seed=seed, revision=revision) as c:
         client = led_by_n1(c)
@@ -134,7 +135,7 @@ def test_a_leader_goes_on_while_it_reaches_a_quorum_for_writes(seed):
 @seeds
 @pytest.mark.parametrize("nodes", [3, 5])
 def test_a_candidate_that_hears_nobody_lets_the_others_elect_a_leader(seed, nodes):
-    """Its messages still arrive. All other nodes reach each other, and need at most four election timeouts."""
+    """Its messages still arrive. The others reach each other, and need at most four election timeouts."""
     with q.Cluster("multi-paxos", nodes=nodes, seed=seed) as c:
         deaf = step_until(c, lambda: [n for n in c.nodes if c.node(n).role == "candidate"])[0]
         for node in set(c.nodes) - {deaf}:

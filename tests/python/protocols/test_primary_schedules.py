@@ -1,4 +1,4 @@
-"""Rare schedules within the fault model of primary-backup, after which it must keep its data and make progress."""
+"""Rare schedules of primary-backup, after which it must keep its data and make progress."""
 
 import pytest
 import quorate as q
@@ -9,7 +9,7 @@ seeds = pytest.mark.parametrize("seed", SEEDS)
 
 @seeds
 def test_a_primary_takes_no_answer_to_a_request_of_its_earlier_epoch_for_a_confirmation(seed):
-    """A message of the first read is late, and so is the answer. By then its sender has led again, and was replaced."""
+    """A request and its answer are late. By then the sender has led again, and was replaced."""
     with q.Cluster("primary-backup", nodes=3, seed=seed) as c:
         client, old, (backup, distant) = written(c)
         read = client.start("get", "a")
@@ -45,8 +45,8 @@ def first_winner(c):
 
 @seeds
 @pytest.mark.parametrize("nodes, check_quorum", [(4, True), (5, True), (4, False)])
-def test_a_reconciling_candidate_without_a_quorum_lets_the_majority_elect_a_primary(seed, nodes, check_quorum):
-    """The winner of an epoch keeps only one link. All other running nodes reach each other, and are a majority."""
+def test_a_reconciling_candidate_without_a_quorum_lets_the_others_elect_a_primary(seed, nodes, check_quorum):
+    """The winner of an epoch keeps only one link. The other running nodes are a connected majority."""
     with q.Cluster("primary-backup", nodes=nodes, seed=seed, check_quorum=check_quorum) as c:
         winner = first_winner(c)
         others = [n for n in c.nodes if n != winner]
