@@ -278,8 +278,11 @@ static void ask(struct benor *b, uint16_t whom) {
 static void hear(struct benor *b, const struct wire_benor *v, uint16_t from, int slot) {
     uint32_t step = 2 * v->round + (v->what == SUGGEST);
     uint16_t place = v->has ? place_of(b, v->value) : NOTHING;
+    if (b->base.recovering) outbox_why(b->base.out, "has lost its disk, and votes no more");
     if (b->base.recovering || (v->has && place == NOTHING)) return;
     if (!b->step && place != NOTHING) say(b, 2, place); /* invariant 2 */
+    if (!b->step) outbox_why(b->base.out, "has no estimate yet");
+    if (step < b->step && !v->asks) outbox_why(b->base.out, "has left that phase");
     if (step == b->step)
         b->voices[slot] = (struct voice){step, place};
     else if (step > b->step && step > b->ahead[slot].step)
@@ -307,11 +310,14 @@ static void on_benor(struct benor *b, const struct message *m, int slot) {
         b->base.asking = false;
         decide(b, v->instance, v->round, v->value, false);
     } else if (instances_at(&b->base.instances, v->instance)->decided) {
+        outbox_why(b->base.out, "knows the decision");
         if (wants) send_decision(b, m->from, v->instance);
     } else if (v->instance == b->instance && v->what == ASK) {
         if (v->asks && b->step && !b->base.recovering) send_said(b, m->from, 2, false); /* invariant 4 */
     } else if (v->instance == b->instance) {
         hear(b, v, m->from, slot);
+    } else {
+        outbox_why(b->base.out, "lacks an earlier decision");
     }
     if (v->known >= b->instance && !b->base.asking) ask(b, m->from); /* the sender knows the decision that we need */
 }

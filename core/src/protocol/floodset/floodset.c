@@ -232,23 +232,23 @@ static void on_flood(struct floodset *s, const struct message *m) {
     bool corrupt = !instances_fits(f->instance) || f->round < 1 || f->round > rounds_wanted(s) || f->knows > 1 ||
                    f->value.size > DECISION_VALUE_MAX || (!f->knows && f->value.size);
     if (outbox_rejects(s->base.out, m, QRT_DROP_CORRUPT, corrupt)) return;
-    if (s->listening) {
-        if (f->instance >= s->first) s->first = f->instance + 1;
-        return;
-    }
-    if (f->instance < s->first) return;
+    if (s->listening && f->instance >= s->first) s->first = f->instance + 1;
+    if (f->instance < s->first) return outbox_why(s->base.out, "has restarted, and stays out of this instance");
     struct run *run = run_of(s, f->instance);
     if (!run && !joins(s, f)) {
         outbox_note(s->base.out, QRT_KIND_NOTE, NOTE_LATE, m->from, f->round, f->instance, 0, 0);
+        outbox_why(s->base.out, "has ended this instance, or missed its beginning");
         if (f->instance > s->highest) s->skipped_last = is_last(s, f->instance);
         see(s, f->instance);
         return;
     }
     if (!run) run = begin(s, f->instance, NULL);
-    if (rounds_late(&run->rounds, f->round))
+    if (rounds_late(&run->rounds, f->round)) {
         outbox_note(s->base.out, QRT_KIND_NOTE, NOTE_LATE, m->from, f->round, f->instance, 0, 0);
-    else if (f->knows)
+        outbox_why(s->base.out, "has ended that round");
+    } else if (f->knows) {
         merge(s, run, f->value);
+    }
 }
 
 /* ---- after a restart ---- */

@@ -36,10 +36,13 @@ static bool accept_(struct paxos *p, uint64_t instance, uint64_t ballot, struct 
 static bool should_answer(struct paxos *p, const struct message *m, uint64_t instance, uint64_t ballot) {
     const struct decree *i = instances_at(&p->base.instances, instance);
     if (i->decided) {
+        outbox_why(p->base.out, "knows the decision");
         paxos_tell(p, m->from, instance, false);
         return false;
     }
     bool late = ballot < i->promised;
+    if (late) outbox_why(p->base.out, "has promised a higher ballot");
+    if (p->base.recovering) outbox_why(p->base.out, "has lost its disk, and votes no more");
     if (paxos_accepts(p) && late) refuse(p, m->from, instance, ballot, i->promised);
     return paxos_accepts(p) && !late;
 }

@@ -140,6 +140,11 @@ static void adopt(struct paxos *p, uint64_t accepted, struct bytes value) {
     set_value(&a->value, value);
 }
 
+/* Says why an answer does not count. */
+static void ignore_late(struct paxos *p) {
+    outbox_why(p->base.out, "has left that phase");
+}
+
 void paxos_on_promise(struct paxos *p, const struct message *m, int slot) {
     const struct wire_paxos_promise *q = &m->as.paxos_promise;
     const struct paxos_proposer *a = &p->proposer;
@@ -148,7 +153,7 @@ void paxos_on_promise(struct paxos *p, const struct message *m, int slot) {
                    (q->accepted && !paxos_ballot_fits(p, q->accepted)) || slot < p->first_acceptor;
     if (outbox_rejects(p->base.out, m, QRT_DROP_CORRUPT, corrupt)) return;
     bool current = q->ballot == a->ballot || paxos_errs(p, PAXOS_STALE_PROMISE_COUNTED);
-    if (a->phase != PAXOS_PREPARING || q->instance != a->instance || !current) return;
+    if (a->phase != PAXOS_PREPARING || q->instance != a->instance || !current) return ignore_late(p);
     if (!set_has(&a->answered, slot)) adopt(p, q->accepted, q->value);
     if (count_answer(p, slot)) conclude(p);
 }
@@ -158,7 +163,7 @@ void paxos_on_accepted(struct paxos *p, const struct message *m, int slot) {
     const struct paxos_proposer *a = &p->proposer;
     bool corrupt = !instances_fits(q->instance) || !paxos_ballot_fits(p, q->ballot) || slot < p->first_acceptor;
     if (outbox_rejects(p->base.out, m, QRT_DROP_CORRUPT, corrupt)) return;
-    if (a->phase != PAXOS_ACCEPTING || q->instance != a->instance || q->ballot != a->ballot) return;
+    if (a->phase != PAXOS_ACCEPTING || q->instance != a->instance || q->ballot != a->ballot) return ignore_late(p);
     if (count_answer(p, slot)) conclude(p);
 }
 
@@ -168,7 +173,8 @@ void paxos_on_refuse(struct paxos *p, const struct message *m, int slot) {
     bool corrupt = !instances_fits(q->instance) || !paxos_ballot_fits(p, q->ballot) ||
                    !paxos_ballot_fits(p, q->promised) || q->promised <= q->ballot || slot < p->first_acceptor;
     if (outbox_rejects(p->base.out, m, QRT_DROP_CORRUPT, corrupt)) return;
-    if (!p->proposer.phase || q->instance != p->proposer.instance || q->ballot != p->proposer.ballot) return;
+    if (!p->proposer.phase || q->instance != p->proposer.instance || q->ballot != p->proposer.ballot)
+        return ignore_late(p);
     preempt(p, q->promised);
 }
 

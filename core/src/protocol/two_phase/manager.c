@@ -157,7 +157,7 @@ void two_phase_on_begin(struct two_phase *t, const struct message *m) {
     if (known) commit_tell(&t->base, m->from, id, known == OUTCOME_COMMIT, 0);
     if (known || commit_find(&t->base, id)) return;
     struct two_phase_live *x = commit_take(&t->base, id);
-    if (!x) return; /* it will ask, and be told that it was aborted */
+    if (!x) return outbox_why(t->base.out, "has too many transactions"); /* the sender will ask, and get an abort */
     set_add(&x->voted, from);
     set_remove(&what.participants, from);
     collect(t, x, &what, data);
@@ -174,6 +174,7 @@ static void answer_late(struct two_phase *t, const struct message *m, uint64_t i
     }
     /* The begin message was lost or is late. It must not begin the transaction if it still arrives. */
     if (elsewhere && !commit_outcome(&t->base, id)) two_phase_abort_alone(t, id, true, 0);
+    if (!commit_outcome(&t->base, id)) outbox_why(t->base.out, "does not know the transaction");
     bool commit = t->options.form == FORM_COMMIT || commit_outcome(&t->base, id) == OUTCOME_COMMIT;
     commit_tell(&t->base, m->from, id, commit, 0);
 }
@@ -214,7 +215,7 @@ void two_phase_on_ack(struct two_phase *t, const struct message *m, int slot) {
 void two_phase_manager_asked(struct two_phase *t, const struct message *m) {
     uint64_t id = m->as.commit_inquiry.transaction;
     struct two_phase_live *x = commit_find(&t->base, id);
-    if (x && x->duty == DUTY_COLLECT) return; /* not yet decided */
+    if (x && x->duty == DUTY_COLLECT) return outbox_why(t->base.out, "still waits for votes");
     if (x && x->duty != DUTY_NONE) {
         commit_tell(&t->base, m->from, id, x->duty == DUTY_TELL_COMMIT, 0);
         return;

@@ -42,7 +42,7 @@ void two_phase_abort_alone(struct two_phase *t, uint64_t id, bool forced, uint64
 static void vote_yes(struct two_phase *t, const struct message *m, const struct transaction *what) {
     const struct wire_commit_prepare *p = &m->as.commit_prepare;
     struct two_phase_live *x = commit_take(&t->base, p->transaction);
-    if (!x) return; /* too many transactions: silence counts as a no */
+    if (!x) return outbox_why(t->base.out, "has too many transactions"); /* silence counts as a no */
     two_phase_prepare(t, x, what, p->settled, p->data);
     commit_vote(&t->base, p->transaction, QRT_VOTE_YES);
 }
@@ -63,8 +63,9 @@ void two_phase_on_prepare(struct two_phase *t, const struct message *m, int slot
     if (t->options.form != FORM_PARTICIPANT) commit_settle(&t->base, slot, p->settled);
     enum transaction_outcome known = commit_outcome(&t->base, id);
     if (known == OUTCOME_ABORT) commit_vote(&t->base, id, QRT_VOTE_NO); /* it aborted when a peer asked */
-    if (known || commit_find(&t->base, id)) return;                     /* a duplicate */
-    if (commit_is_settled(&t->base, id)) return;                        /* it is over */
+    if (known) return outbox_why(t->base.out, "has already decided");
+    if (commit_find(&t->base, id)) return outbox_why(t->base.out, "has already voted");
+    if (commit_is_settled(&t->base, id)) return outbox_why(t->base.out, "knows that the transaction is over");
     switch ((qrt_vote)what.vote) {
     case QRT_VOTE_YES: vote_yes(t, m, &what); break;
     case QRT_VOTE_READ_ONLY: commit_vote(&t->base, id, QRT_VOTE_READ_ONLY); break;
@@ -155,11 +156,13 @@ void two_phase_participant_timer(struct two_phase *t, struct two_phase_live *x) 
 static void peer_asked(struct two_phase *t, const struct message *m) {
     uint64_t id = m->as.commit_inquiry.transaction;
     enum transaction_outcome known = commit_outcome(&t->base, id);
-    if (!known && commit_find(&t->base, id)) return;
+    if (!known && commit_find(&t->base, id)) return outbox_why(t->base.out, "is uncertain too");
     if (!known && commit_is_settled(&t->base, id)) {
+        outbox_why(t->base.out, "has forgotten the transaction");
         if (!t->peers_presume) return;
         known = t->options.form == FORM_COMMIT ? OUTCOME_COMMIT : OUTCOME_ABORT;
     } else if (!known) {
+        outbox_why(t->base.out, "has not voted, and may abort");
         two_phase_abort_alone(t, id, true, 0);
         known = OUTCOME_ABORT;
     }

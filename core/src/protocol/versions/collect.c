@@ -49,7 +49,10 @@ static struct wire_versions_agree take_wave(struct versions *v, const struct wir
     uint64_t agreed = 0;
     for (int i = 0; i < BATCH_MAX && reader_left(&r); i++) {
         struct place p = place_of(v, read_bytes(&r));
-        if (!agrees(v, &p, read_u64(&r))) continue;
+        if (!agrees(v, &p, read_u64(&r))) {
+            outbox_why(v->out, p.rank < 0 ? "still has a hint for the key" : "has another version of the key");
+            continue;
+        }
         agreed |= UINT64_C(1) << i;
         if (c->wave != WAVE_REMOVE || p.rank < 0) continue;
         note_vector(v, VERSION_COLLECTED, &p, copy_of(v, &p).set);

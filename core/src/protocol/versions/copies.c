@@ -145,6 +145,7 @@ void on_copy(struct versions *v, const struct message *m, uint32_t slot) {
     bool sound = c->key.size <= VERSION_KEY_MAX && version_set_is_sound(c->set);
     if (outbox_rejects(v->out, m, QRT_DROP_CORRUPT, !sound)) return;
     if (c->pass != v->gate && !mistaken(v, BUG_COLLECT_WITHOUT_GATE)) {
+        outbox_why(v->out, "has restarted or begun to remove tombstones since");
         send_hello(v, slot, false); /* the sender learns the gate, and sends what it has now */
         return;
     }
@@ -152,6 +153,7 @@ void on_copy(struct versions *v, const struct message *m, uint32_t slot) {
     struct copy own = copy_of(v, &p);
     version_join(own.set, c->set, &v->joined);
     if (v->joined.size > SET_MAX) { /* both copies stay unchanged until a client replaces some siblings */
+        outbox_why(v->out, "has no room for more siblings");
         note_key(v, VERSION_OVERSIZED, &p, 0, 0, 0);
         return;
     }

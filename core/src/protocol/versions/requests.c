@@ -204,7 +204,7 @@ static void read_begin(struct versions *v, struct request *r) {
 
 void on_found(struct versions *v, uint64_t request, uint32_t slot, struct bytes set) {
     struct request *r = request_find(v, request);
-    if (!r || !r->reads) return;
+    if (!r || !r->reads) return outbox_why(v->out, "waits for that answer no more");
     struct place p = place_asked(v, r);
     gather(v, r, &p, slot, set);
     read_advance(v, r, &p, false);
