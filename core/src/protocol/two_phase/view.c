@@ -33,8 +33,16 @@ static const char *face_name(const void *live, uint8_t *look) {
     return x->duty == DUTY_TELL_COMMIT ? "committed" : x->duty == DUTY_TELL_ABORT ? "aborted" : live_name(live);
 }
 
+/* The timeout has a specific name if all active transactions wait for the same kind of message. */
 static void face_node(const void *state, struct face *f) {
+    static const char *const timeouts[] = {[DUTY_NONE] = "decision timeout",
+                                           [DUTY_COLLECT] = "vote timeout",
+                                           [DUTY_TELL_COMMIT] = "retry timeout",
+                                           [DUTY_TELL_ABORT] = "timeout"};
+    const struct two_phase_live *first = commit_next(state, NULL), *x = first;
     commit_face(state, f, face_name);
+    while (x && x->duty == first->duty) x = commit_next(state, x);
+    if (first && !x) f->timeout = timeouts[first->duty];
 }
 
 static void face_row(const void *state, struct face_row *row) {
