@@ -56,15 +56,14 @@ static bool follows_suspect(const struct election *e) {
 
 static void wait_for_suspect(struct election *e) {
     enum { DOUBTS_MAX = 7 };
-    e->doubted = e->leader;
+    e->doubting = true;
     if (e->doubts < DOUBTS_MAX) e->doubts++;
     outbox_timer(e->out, ELECTION_TIMER_SUSPECT, (2 * e->timeout) << e->doubts);
 }
 
-static void trust_leader(struct election *e) {
-    if (e->doubts) outbox_timer(e->out, ELECTION_TIMER_SUSPECT, INT64_MAX);
-    e->doubts = 0;
-    e->doubted = 0;
+static void end_wait_for_suspect(struct election *e) {
+    e->doubting = false;
+    outbox_timer(e->out, ELECTION_TIMER_SUSPECT, INT64_MAX);
 }
 
 void election_decide(struct election *e, uint64_t epoch, uint16_t leader) {
@@ -83,7 +82,7 @@ void election_decide(struct election *e, uint64_t epoch, uint16_t leader) {
     if (follows_suspect(e))
         wait_for_suspect(e);
     else
-        trust_leader(e);
+        e->doubts = 0;
 }
 
 uint64_t election_next_epoch(const struct election *e) {
@@ -140,7 +139,7 @@ static void on_propose(struct election *e, uint64_t token) {
 static void on_opinion(struct election *e, uint16_t peer, bool suspected) {
     int slot = members_index(&e->members, peer);
     if (e->fixed && slot >= 0) set_put(&e->suspects, slot, suspected);
-    if (!suspected && peer == e->doubted) trust_leader(e);
+    if (!suspected && peer == e->leader) e->doubts = 0;
     bool needed = peer == e->leader || peer == e->favourite;
     if (suspected && needed && e->role == QRT_ROLE_FOLLOWER) e->algorithm->seek(e);
 }
@@ -170,6 +169,7 @@ void election_step(void *state, const struct event *event, struct outbox *out) {
     case EVENT_ROOM:
     case EVENT_CHANGE: break;
     }
+    if (e->doubting && !follows_suspect(e)) end_wait_for_suspect(e);
     e->out = NULL;
 }
 
@@ -200,7 +200,7 @@ uint64_t election_fold(const struct election *e) {
     f = hash_fold_all(f, e->random.s, 4);
     if (!set_is_empty(&e->suspects)) f = set_fold(f, &e->suspects);
     if (e->favourite || e->doubts)
-        f = hash_fold(f, (uint64_t)e->favourite | (uint64_t)e->doubted << 16 | (uint64_t)e->doubts << 32);
+        f = hash_fold(f, (uint64_t)e->favourite | (uint64_t)e->doubting << 16 | (uint64_t)e->doubts << 32);
     return hash_fold_all(f, e->waiting, e->waiting_count);
 }
 

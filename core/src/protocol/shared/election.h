@@ -58,7 +58,7 @@ struct election { /* the first member of each protocol's state */
     size_t waiting_count, waiting_capacity;
     struct member_set suspects; /* by the detector; empty unless `fixed` */
     uint8_t doubts;             /* how many suspected leaders it has accepted since it last trusted one */
-    uint16_t doubted;           /* the latest of them */
+    bool doubting;              /* it has set ELECTION_TIMER_SUSPECT for its leader */
 };
 
 void *election_create(const struct protocol_config *config, const struct election_algorithm *algorithm);
