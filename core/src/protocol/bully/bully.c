@@ -97,12 +97,17 @@ static void on_election(struct bully *b, uint16_t from) {
 
 static void on_coordinator(struct bully *b, uint16_t from, uint64_t epoch) {
     if (from < b->base.node) {
+        outbox_why(b->base.out, "has a higher id");
         if (b->phase == PHASE_IDLE) begin_election(b);
         return;
     }
     /* An epoch is announced once. If a duplicate counted as stale, the winner would begin again and again. */
-    if (epoch == b->base.epoch && b->drops_duplicates) return;
+    if (epoch == b->base.epoch && b->drops_duplicates) {
+        outbox_why(b->base.out, "knows this announcement");
+        return;
+    }
     if (epoch <= b->base.epoch) {
+        outbox_why(b->base.out, "knows a later epoch");
         send(b, from, STAGE_STALE, b->base.seen);
         return;
     }
@@ -117,7 +122,10 @@ static void on_coordinator(struct bully *b, uint16_t from, uint64_t epoch) {
 static void on_stale(struct bully *b, uint64_t epoch) {
     bool ours = b->phase == PHASE_ANNOUNCING ? epoch >= b->announced
                                              : b->base.role == QRT_ROLE_LEADER && epoch >= b->base.epoch;
-    if (!ours) return;
+    if (!ours) {
+        outbox_why(b->base.out, "announces no earlier epoch");
+        return;
+    }
     b->base.leader = 0;
     election_set_role(&b->base, QRT_ROLE_CANDIDATE, b->base.seen);
     begin_announcing(b);
@@ -137,7 +145,10 @@ static void on_message(void *state, const struct message *m, int slot) {
         outbox_reject(b->base.out, m, foreign ? QRT_DROP_FOREIGN : QRT_DROP_CORRUPT);
         return;
     }
-    if (b->base.role == QRT_ROLE_RECOVERING) return;
+    if (b->base.role == QRT_ROLE_RECOVERING) {
+        outbox_why(b->base.out, "has lost its disk");
+        return;
+    }
     if (q->epoch > b->base.seen) b->base.seen = q->epoch;
     switch ((enum stage)q->stage) {
     case STAGE_ELECTION: on_election(b, m->from); break;

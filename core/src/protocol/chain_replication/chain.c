@@ -261,6 +261,9 @@ static void on_propose(struct chain *c, const struct event *e) {
     else if (c->log.last - c->commit >= (uint64_t)c->options.max_pending)
         refused = QRT_EFULL;
     if (refused) {
+        outbox_why(c->out, refused == QRT_ENOTLEADER ? "is not the head"
+                           : refused == QRT_EFULL    ? "has max_pending open writes"
+                                                     : "the write is too large");
         outbox_reply(c->out, e->as.propose.token, refused, c->place.head);
         return;
     }
@@ -280,14 +283,17 @@ static void on_propose(struct chain *c, const struct event *e) {
 }
 
 static void on_read(struct chain *c, uint64_t token, struct asker who) {
-    if (!chain_is_tail(c))
+    if (!chain_is_tail(c)) {
+        outbox_why(c->out, c->place.tail == c->node ? "has not caught up" : "is not the tail");
         outbox_reply(c->out, token, QRT_ENOTLEADER, c->place.tail);
-    else if (c->commit < c->floor)
+    } else if (c->commit < c->floor) {
+        outbox_why(c->out, "still works on updates that may be committed");
         outbox_reply(c->out, token, QRT_EFULL, c->node); /* the client may retry soon */
-    else if (is_duplicate(c, who, true))
+    } else if (is_duplicate(c, who, true)) {
         outbox_reply(c->out, token, QRT_MORE, 0);
-    else
+    } else {
         work(c, (struct chain_job){token, 0, c->options.query_time, who});
+    }
 }
 
 /* ---- messages of other servers ---- */
@@ -352,9 +358,13 @@ static void become_whole(struct chain *c) {
 static void on_update(struct chain *c, const struct message *m) {
     const struct wire_chain_update *u = &m->as.chain_update;
     if (outbox_rejects(c->out, m, QRT_DROP_CORRUPT, !is_sound(u))) return;
-    if (m->from != c->place.previous) return; /* late: the master has dropped the sender */
+    if (m->from != c->place.previous) {
+        outbox_why(c->out, "the sender is not its predecessor");
+        return;
+    }
     set_epoch(c, u->epoch);
     if (u->previous_index > c->log.last || log_term(&c->log, u->previous_index) != u->previous_term) {
+        outbox_why(c->out, "lacks the entry before this update");
         ask_again(c, u);
         return;
     }
@@ -366,13 +376,18 @@ static void on_update(struct chain *c, const struct message *m) {
     if (agreed >= u->reach && u->version > c->heard) c->heard = u->version;
     bool further = !chain_is_tail(c) && commit_to(c, least(u->commit, agreed), 0);
     if (!c->whole && c->place.tail == c->node && c->heard >= c->place.named) become_whole(c);
+    if (!c->whole && c->place.tail == c->node && agreed < u->reach)
+        outbox_why(c->out, "may still lack committed updates");
     settle(c);
     if (further || !c->whole) acknowledge(c);
 }
 
 static void on_ack(struct chain *c, const struct message *m) {
     const struct wire_chain_ack *a = &m->as.chain_ack;
-    if (m->from != c->place.next) return;
+    if (m->from != c->place.next) {
+        outbox_why(c->out, "the sender is not its successor");
+        return;
+    }
     if (a->again) {
         c->sent = c->held = log_find_term(&c->log, a->last, a->term);
         forward(c, true);
@@ -434,7 +449,10 @@ static void on_place(struct chain *c, const struct message *m) {
     const struct wire_chain_place *p = &m->as.chain_place;
     bool corrupt = m->from != c->master || p->epoch > p->version || p->version > CHAIN_NUMBER_MAX;
     if (outbox_rejects(c->out, m, QRT_DROP_CORRUPT, corrupt)) return;
-    if (p->life == c->life && p->version >= c->place.version) take_place(c, p);
+    if (p->life == c->life && p->version >= c->place.version)
+        take_place(c, p);
+    else
+        outbox_why(c->out, "this position is out of date");
     report(c);
 }
 

@@ -147,15 +147,19 @@ static void on_stored(void *state, uint64_t epoch) {
 
 static void on_election(struct ring *r, uint16_t who, uint16_t hops) {
     if (who == r->base.node) {
-        if (r->candidate) win(r);
+        if (r->candidate)
+            win(r);
+        else
+            outbox_why(r->base.out, "is no longer a candidate");
     } else if (who > r->base.node && hops >= r->base.members.count) {
         begin(r); /* the id has gone all round, so its node has crashed */
     } else if (who > r->base.node) {
         take_part(r, false);
         if (r->base.fixed) r->base.favourite = who;
         pass_on(r, STAGE_ELECTION, who, r->base.seen, (uint16_t)(hops + 1));
-    } else if (!r->participant) {
-        begin(r);
+    } else {
+        outbox_why(r->base.out, "has a higher id");
+        if (!r->participant) begin(r);
     }
 }
 
@@ -163,10 +167,13 @@ static void on_elected(struct ring *r, uint16_t who, uint64_t epoch, uint16_t ho
     if (who == r->base.node) {
         if (r->announcing && epoch == r->announced) settle(r, epoch, who);
     } else if (who < r->base.node) {
+        outbox_why(r->base.out, "has a higher id");
         if (!r->participant) begin(r);
     } else if (epoch > r->base.epoch) {
         settle(r, epoch, who);
         pass_on(r, STAGE_ELECTED, who, epoch, (uint16_t)(hops + 1));
+    } else {
+        outbox_why(r->base.out, "knows this epoch, or a later one");
     }
 }
 
@@ -201,7 +208,10 @@ static void on_message(void *state, const struct message *m, int slot) {
     (void)slot;
     bool foreign = m->kind != WIRE_RING && m->kind != WIRE_RING_CONFIRMED;
     if (outbox_rejects(r->base.out, m, QRT_DROP_FOREIGN, foreign)) return;
-    if (r->base.role == QRT_ROLE_RECOVERING) return;
+    if (r->base.role == QRT_ROLE_RECOVERING) {
+        outbox_why(r->base.out, "has lost its disk");
+        return;
+    }
     if (m->kind == WIRE_RING_CONFIRMED) {
         if (m->as.ring_confirmed.number) on_confirmed(r, m->as.ring_confirmed.number);
         return;
@@ -209,7 +219,10 @@ static void on_message(void *state, const struct message *m, int slot) {
     if (outbox_rejects(r->base.out, m, QRT_DROP_CORRUPT, !is_sound(r, q))) return;
     struct message a = {.kind = WIRE_RING_CONFIRMED, .as.ring_confirmed = {.number = q->number}};
     outbox_send(r->base.out, m->from, &a, FX_BEFORE_DURABLE, q->epoch, 0);
-    if (r->drops_duplicates && is_duplicate(r, q->number)) return;
+    if (r->drops_duplicates && is_duplicate(r, q->number)) {
+        outbox_why(r->base.out, "has seen this message");
+        return;
+    }
     receive(r, q->stage, q->candidate, q->epoch, q->hops);
 }
 

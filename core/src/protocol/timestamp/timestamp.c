@@ -113,6 +113,8 @@ static void count_replies(struct timestamp *t) {
 static void on_request(struct timestamp *t, uint16_t from, uint64_t epoch) {
     bool again = epoch == t->base.promised && t->base.vote == from;
     if (epoch <= t->base.promised && !again) {
+        outbox_why(t->base.out,
+                   epoch < t->base.promised ? "has promised a later epoch" : "has promised this epoch to another node");
         send(t, from, t->base.promised, STAGE_REFUSAL, 0, 0);
         return;
     }
@@ -127,7 +129,10 @@ static void on_request(struct timestamp *t, uint16_t from, uint64_t epoch) {
 }
 
 static void on_reply(struct timestamp *t, uint16_t from, int slot, const struct wire_timestamp_election *q) {
-    if (!t->asking || q->epoch != t->base.promised) return;
+    if (!t->asking || q->epoch != t->base.promised) {
+        outbox_why(t->base.out, "no longer asks for this epoch");
+        return;
+    }
     set_add(&t->replied, slot);
     if (q->timestamp > t->best_timestamp || (q->timestamp == t->best_timestamp && from > t->best)) {
         t->best_timestamp = q->timestamp;
@@ -162,7 +167,10 @@ static void on_message(void *state, const struct message *m, int slot) {
         outbox_reject(t->base.out, m, foreign ? QRT_DROP_FOREIGN : QRT_DROP_CORRUPT);
         return;
     }
-    if (t->base.role == QRT_ROLE_RECOVERING) return;
+    if (t->base.role == QRT_ROLE_RECOVERING) {
+        outbox_why(t->base.out, "has lost its disk");
+        return;
+    }
     if (q->epoch > t->base.seen) t->base.seen = q->epoch;
     switch ((enum stage)q->stage) {
     case STAGE_REQUEST: on_request(t, m->from, q->epoch); break;
