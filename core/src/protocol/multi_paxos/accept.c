@@ -138,7 +138,10 @@ void multi_accepted_up_to(struct multi *p, int slot, uint64_t last, bool counts)
 
 void multi_on_accepted(struct multi *p, const struct message *m, int slot) {
     const struct wire_multi_accepted *a = &m->as.multi_accepted;
-    if (a->ballot != p->promised || !multi_leads(p)) return;
+    if (a->ballot != p->promised || !multi_leads(p)) {
+        outbox_why(p->out, "no longer leads this ballot");
+        return;
+    }
     struct multi_peer *peer = &p->peers[slot];
     bool asked = a->round > FLOW_QUESTION && a->round - FLOW_QUESTION <= peer->doubt.number;
     bool corrupt = a->last > p->log.last || (a->round > p->round && !asked) || a->counts > 1;
@@ -196,6 +199,7 @@ void multi_on_accept(struct multi *p, const struct message *m) {
     multi_heard_data(p, m->from, q->entries.size);
     uint64_t previous = q->previous, agreed = previous + q->count;
     if (previous > p->log.last || (previous >= p->log.base && log_term(&p->log, previous) != q->previous_ballot)) {
+        outbox_why(p->out, "lacks the entry before these");
         multi_save(p);
         answer(p, q, m->from);
         multi_ask(p);

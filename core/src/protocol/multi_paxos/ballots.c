@@ -134,7 +134,10 @@ static bool may_begin(const struct multi *p) {
 }
 
 void multi_on_heartbeat_timer(struct multi *p) {
-    if (multi_leads(p) && !reaches(p, QUORUM_WRITE)) become_acceptor(p, p->promised);
+    if (multi_leads(p) && !reaches(p, QUORUM_WRITE)) {
+        outbox_why(p->out, "reaches no quorum");
+        become_acceptor(p, p->promised);
+    }
     send_heartbeats(p);
     outbox_timer(p->out, MULTI_TIMER_HEARTBEAT, p->options.heartbeat_interval);
     p->asked = false;
@@ -199,6 +202,7 @@ void multi_heard_data(struct multi *p, uint16_t from, uint32_t size) {
 void multi_refuse(struct multi *p, uint16_t to, uint64_t ballot) {
     struct message m = {.kind = WIRE_MULTI_REFUSE,
                         .as.multi_refuse = {.ballot = ballot, .promised = p->promised, .served = is_served(p)}};
+    outbox_why(p->out, "has promised a higher ballot");
     outbox_send(p->out, to, &m, 0, p->promised, 0);
 }
 

@@ -77,7 +77,10 @@ void multi_on_prepare(struct multi *p, const struct message *m, int slot) {
     uint64_t ballot = m->as.multi_prepare.ballot, accepted = p->log.last_term;
     bool corrupt = ballot == 0 || ballot > MULTI_NUMBER_MAX || multi_owner(p, ballot) != slot;
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, corrupt)) return;
-    if (p->learns) return;
+    if (p->learns) {
+        outbox_why(p->out, "has lost its disk, and promises nothing until it has caught up");
+        return;
+    }
     if (ballot < p->promised) {
         multi_refuse(p, m->from, ballot);
         return;
@@ -108,12 +111,14 @@ void multi_taken(struct multi *p, uint64_t index) {
     }
     if (p->log.last > index) multi_truncate(p, index + 1);
     p->taking = false;
-    if (!multi_may_lead(p))
+    if (!multi_may_lead(p)) {
+        outbox_why(p->out, "is no voter in the log that it has adopted");
         become_acceptor(p, p->promised);
-    else if (multi_met(p, QUORUM_READ, &p->answered) || multi_errs(p, MULTI_PROMISES_OF_OLD_MEMBERS))
+    } else if (multi_met(p, QUORUM_READ, &p->answered) || multi_errs(p, MULTI_PROMISES_OF_OLD_MEMBERS)) {
         multi_lead(p);
-    else
+    } else {
         ask_new_voters(p);
+    }
 }
 
 static void confirm(struct multi *p) {
@@ -148,12 +153,16 @@ void multi_on_promise(struct multi *p, const struct message *m, int slot) {
     bool corrupt =
         a->ballot == 0 || a->ballot > MULTI_NUMBER_MAX || a->accepted > a->ballot || a->last > MULTI_NUMBER_MAX;
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, corrupt)) return;
-    if (p->role != QRT_ROLE_CANDIDATE || p->taking || a->ballot != p->promised || a->pass != p->pass) return;
+    if (p->role != QRT_ROLE_CANDIDATE || p->taking || a->ballot != p->promised || a->pass != p->pass) {
+        outbox_why(p->out, "no longer waits for this promise");
+        return;
+    }
     struct multi_peer *peer = &p->peers[slot];
     struct multi_place told = {a->accepted, a->last};
     if (!p->confirming) {
         peer->life = a->life;
     } else if (!set_has(&p->first, slot) || peer->life != a->life) {
+        outbox_why(p->out, "the sender has lost its disk since its first promise");
         return;
     } else if (is_before(p->best, told)) {
         p->best = told;

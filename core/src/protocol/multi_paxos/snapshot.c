@@ -275,6 +275,7 @@ bool multi_fetch(struct multi *p) {
  * may have told the leader that we have accepted later entries. */
 static bool learn_from(struct multi *p, struct multi_place end) {
     if (!log_has(&p->log, end.index) || log_term(&p->log, end.index) != end.ballot) return false;
+    outbox_why(p->out, "needs no snapshot: its log has the snapshot's last entry");
     p->asked = false;
     multi_commit(p, end.index, 0);
     multi_ask(p);
@@ -285,7 +286,11 @@ static bool learn_from(struct multi *p, struct multi_place end) {
  * checkpoint, while the role and the log have changed. */
 static void try_install(struct multi *p) {
     struct multi_snapshot s = p->incoming;
-    if (!s.index || p->stream.size < s.total || p->snapshotting || p->restoring) return;
+    if (!s.index || p->stream.size < s.total) return;
+    if (p->snapshotting || p->restoring) {
+        outbox_why(p->out, "the snapshot waits for a checkpoint");
+        return;
+    }
     bool own = multi_leads(p) || (p->role == QRT_ROLE_CANDIDATE && !p->taking); /* our ballot depends on our log */
     if (s.index <= p->commit || own) { /* it became obsolete in transit, or while it waited */
         drop_incoming(p);

@@ -140,6 +140,7 @@ static void begin_reconciling(struct primary *p) {
 static void count_promises(struct primary *p) {
     enum quorum_result result = quorum_rule_vote(&p->quorum, QUORUM_READ, p->granted.words, p->refused.words);
     if (result == QUORUM_PENDING) return;
+    if (result == QUORUM_WON && !is_in_sync(p)) outbox_why(p->out, "is not in the latest view, and may lack writes");
     if (result == QUORUM_LOST || !is_in_sync(p))
         become_backup(p, p->epoch, 0);
     else if (p->role == QRT_ROLE_PRE_CANDIDATE)
@@ -194,6 +195,19 @@ static bool reaches_as_far(const struct primary *p, const struct wire_epoch_requ
     return q->last_index >= p->log.last;
 }
 
+/* Whether we may promise that epoch to the candidate. */
+static bool may_promise(struct primary *p, uint16_t from, const struct wire_epoch_request *q) {
+    const char *why = NULL;
+    if (q->epoch < p->epoch)
+        why = "knows a later epoch";
+    else if (q->epoch == p->epoch && p->vote && p->vote != from)
+        why = "has promised this epoch to another node";
+    else if (!reaches_as_far(p, q))
+        why = "has a newer log";
+    if (why) outbox_why(p->out, why);
+    return !why;
+}
+
 static void answer_epoch(struct primary *p, uint16_t to, uint64_t epoch, bool pre, bool granted) {
     uint8_t flags = 0;
     if (granted && !pre) {
@@ -214,8 +228,7 @@ static void answer_epoch(struct primary *p, uint16_t to, uint64_t epoch, bool pr
 
 /* A pre-request changes nothing here. A refusal carries our own epoch, so that a lagging node learns it. */
 static void on_pre_request(struct primary *p, uint16_t from, const struct wire_epoch_request *q) {
-    bool granted =
-        (q->epoch > p->epoch || (q->epoch == p->epoch && (!p->vote || p->vote == from))) && reaches_as_far(p, q);
+    bool granted = may_promise(p, from, q);
     answer_epoch(p, from, granted ? q->epoch : p->epoch, true, granted);
 }
 
@@ -224,13 +237,16 @@ void primary_on_epoch_request(struct primary *p, const struct message *m) {
     bool corrupt = q->epoch == 0 || q->epoch > PRIMARY_NUMBER_MAX || q->last_index > PRIMARY_NUMBER_MAX ||
                    q->last_epoch > q->epoch || q->pre > 1;
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, corrupt)) return;
-    if (q->epoch > p->epoch && hears_primary(p)) return;
+    if (q->epoch > p->epoch && hears_primary(p)) {
+        outbox_why(p->out, "still hears a primary");
+        return;
+    }
     if (q->pre) {
         on_pre_request(p, m->from, q);
         return;
     }
     if (q->epoch > p->epoch) become_backup(p, q->epoch, 0);
-    bool granted = q->epoch == p->epoch && (!p->vote || p->vote == m->from) && reaches_as_far(p, q);
+    bool granted = may_promise(p, m->from, q);
     if (granted && !p->vote) {
         if (p->role == QRT_ROLE_PRE_CANDIDATE) become_backup(p, p->epoch, 0);
         p->vote = m->from;
@@ -407,6 +423,8 @@ void primary_on_view_request(struct primary *p, const struct message *m) {
         }
         primary_save(p);
         a.as.view_reply.version = q->version;
+    } else {
+        outbox_why(p->out, "knows a later epoch");
     }
     a.as.view_reply.epoch = p->epoch;
     outbox_send(p->out, m->from, &a, 0, p->epoch, a.as.view_reply.version);

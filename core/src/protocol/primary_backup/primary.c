@@ -211,7 +211,10 @@ static void on_timer(struct primary *p, uint32_t id) {
 static void on_message(struct primary *p, const struct message *m) {
     int slot = members_sender(&p->members, p->out, m);
     if (slot < 0) return;
-    if (p->silent && m->kind != WIRE_WITNESS_REPLY) return;
+    if (p->silent && m->kind != WIRE_WITNESS_REPLY) {
+        outbox_why(p->out, "has lost its disk, and takes no part");
+        return;
+    }
     switch (m->kind) {
     case WIRE_REPLICATE_REQUEST: primary_on_replicate_request(p, m); break;
     case WIRE_REPLICATE_REPLY: primary_on_replicate_reply(p, m, slot); break;

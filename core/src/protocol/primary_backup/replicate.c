@@ -104,6 +104,7 @@ static void await_backups(struct primary *p) {
 void primary_on_heartbeat_timer(struct primary *p) {
     bool fenced = p->options.check_quorum && !primary_errs(p, PRIMARY_STALE_PRIMARY_SERVES);
     if (primary_leads(p) && fenced && !hears_quorum(p)) {
+        outbox_why(p->out, "hears no quorum");
         become_backup(p, p->epoch, 0);
         return;
     }
@@ -163,6 +164,7 @@ static void refuse(struct primary *p, uint16_t to, const struct wire_replicate_r
     uint64_t place = log_find_term(&p->log, q->previous_index - 1, q->previous_epoch);
     struct wire_replicate_reply a = {
         .refused = q->previous_index, .match = place, .round = q->round, .hint_epoch = log_term(&p->log, place)};
+    outbox_why(p->out, "lacks the entry before these");
     primary_save(p);
     answer(p, to, a);
 }
@@ -211,7 +213,9 @@ void primary_on_replicate_request(struct primary *p, const struct message *m) {
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, !is_sound(q))) return;
     if (outbox_rejects(p->out, m, QRT_DROP_FOREIGN, q->count && primary_is_witness(p))) return;
     if (!follow(p, q->epoch, m->from)) {
-        if (q->epoch < p->epoch) answer(p, m->from, (struct wire_replicate_reply){.round = q->round});
+        if (q->epoch == p->epoch) return;
+        outbox_why(p->out, "knows a later epoch");
+        answer(p, m->from, (struct wire_replicate_reply){.round = q->round});
         return;
     }
     uint64_t previous = q->previous_index, agreed = previous + q->count;
@@ -277,6 +281,7 @@ void primary_on_replicate_reply(struct primary *p, const struct message *m, int 
     }
     if (a->epoch < p->epoch || !primary_replicates(p)) return;
     uint64_t round = round_of(a);
+    if (round != a->round) outbox_why(p->out, "this round is one of an earlier epoch, and confirms no read");
     bool unsent = (a->success && a->match > p->log.last) || round > p->round;
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, unsent)) return;
     struct primary_peer *peer = &p->peers[slot];
