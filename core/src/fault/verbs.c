@@ -60,7 +60,7 @@ static const struct field fields[] = {
              "A server crashes after this number of calls that change a file. By default, it crashes immediately."},
     [GUARDED] = {"guarded", FIELD_FLAG, AT(guarded),
      .help = "If true, the disk is not wiped or damaged when more than a minority of the nodes would then have to "
-             "recover lost data."},
+             "recover lost data, or the others would form no quorum."},
     [ONE_WAY] = {"one_way", FIELD_FLAG, AT(one_way),
      .help = "If true, only the messages from the first group, or from the sender of the link, are affected."},
     [LIAR] = {"node", FIELD_ID, AT(from), .unwritten = true, .help = "The id of the Byzantine node."},
