@@ -4,10 +4,9 @@ import contextlib
 
 import pytest
 import quorate as q
-from schedules import SEEDS, step_until, written
+from schedules import seeds, step_until, written
 
 SHARD = {"spares": 2, "shards": 1, "replace_after": "60s"}
-seeds = pytest.mark.parametrize("seed", [SEEDS[0], *(pytest.param(s, marks=pytest.mark.slow) for s in SEEDS[1:])])
 
 
 def fill(client):

@@ -2,9 +2,7 @@
 
 import pytest
 import quorate as q
-from schedules import SEEDS, hold_back, in_flight, let_through, step_until, written
-
-seeds = pytest.mark.parametrize("seed", [SEEDS[0], *(pytest.param(s, marks=pytest.mark.slow) for s in SEEDS[1:])])
+from schedules import hold_back, in_flight, let_through, seeds, step_until, written
 
 
 @seeds
@@ -172,3 +170,19 @@ def test_a_learner_stands_if_it_has_the_newest_log_after_its_promotion_was_inter
         c.run(1)
         assert c.members[c.leader] == "voter"
         assert c.check().verdict == "ok"
+
+
+def test_a_follower_answers_a_read_that_has_waited_for_a_snapshot():
+    """No write follows the snapshot, so nothing else is applied."""
+    with q.Cluster("raft", nodes=3, snapshot_keep=0, client_retry="5s") as c:
+        client, _, (_, late) = written(c)
+        c.crash(late)
+        client.put("a", "new")
+        c.run(0.2)
+        c.checkpoint()
+        c.restart(late)
+        c.slow(late, 0.05, disk=True)
+        step_until(c, lambda: c.node(late).leader)
+        reads = [c.client().start("get", "a", read="follower") for _ in range(6)]
+        step_until(c, lambda: c.inspect(late)["pending_reads"] != "0")
+        assert [read.result(timeout=1) for read in reads] == ["new"] * 6

@@ -1,6 +1,9 @@
 """Steers a simulated cluster into a rare state, event by event."""
 
+import pytest
+
 SEEDS = range(1, 9)
+seeds = pytest.mark.parametrize("seed", [1, *(pytest.param(s, marks=pytest.mark.slow) for s in SEEDS[1:])])
 
 
 def step_until(c, condition):

@@ -207,6 +207,7 @@ static void restored(struct raft *r, const struct raft_snapshot *s, const struct
     }
     if (r->leader && r->leader != r->node) reply_chunk(r, r->leader, s->index, s->total, 0, true);
     raft_apply(r);
+    if (r->reads.count) raft_serve_reads(r); /* the snapshot may hold all that they wait for */
     if (r->recovering) raft_maybe_caught_up(r);
 }
 
