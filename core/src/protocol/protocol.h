@@ -300,12 +300,12 @@ struct protocol_config {
     bool contradicted;
     bool lost_data;       /* this node's store has been wiped or damaged at some time, perhaps many starts ago */
     bool members_changed; /* a note with FX_MEMBERS_CHANGED has reached that store; damage does not undo that */
-    uint64_t seed;       /* the protocol derives its stream: random_stream(seed, node, RANDOM_PROTOCOL) */
-    uint64_t entropy;    /* random bits that no copy of this node has, for entry_reign_name; 0: it has none */
-    const void *options; /* the protocol's own options struct, validated */
-    int64_t revision;    /* see base/revision.h */
-    uint64_t bugs;       /* bit set of enabled bugs, by position in the protocol's list */
-    struct acts *acts;   /* numbers the bugs' acts (protocol/acts.h); NULL: they are not numbered */
+    uint64_t seed;        /* the protocol derives its stream: random_stream(seed, node, RANDOM_PROTOCOL) */
+    uint64_t entropy;     /* random bits that no copy of this node has, for entry_reign_name; 0: it has none */
+    const void *options;  /* the protocol's own options struct, validated */
+    int64_t revision;     /* see base/revision.h */
+    uint64_t bugs;        /* bit set of enabled bugs, by position in the protocol's list */
+    struct acts *acts;    /* numbers the bugs' acts (protocol/acts.h); NULL: they are not numbered */
     /* The runtime delivers all pending input before it fires a timer with delay 0, so batching is worthwhile. */
     bool bursts;
     struct draws *draws;              /* decides the outcomes of draws (protocol/untimed.h); NULL: they are random */

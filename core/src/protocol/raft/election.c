@@ -113,6 +113,7 @@ static void begin_candidacy(struct raft *r, uint8_t role) {
 
 /* The candidate's own vote counts when it is durable (raft_on_own_vote_stored), like every other vote. */
 void become_candidate(struct raft *r) {
+    CHECK(!r->recovering && !raft_leads(r));
     r->lagged = false;
     set_term(r, r->term + 1, r->node);
     begin_candidacy(r, QRT_ROLE_CANDIDATE);
@@ -122,10 +123,15 @@ void become_candidate(struct raft *r) {
     ask_for_votes(r);
 }
 
-static enum quorum_result tally(const struct raft *r) {
+struct member_set raft_votes(const struct raft *r) {
     struct member_set yes = r->granted;
     for (uint16_t i = 0; r->survey && i < r->members.count; i++)
         if (!set_has(&r->confirmed, i)) set_remove(&yes, i);
+    return yes;
+}
+
+static enum quorum_result tally(const struct raft *r) {
+    struct member_set yes = raft_votes(r);
     return raft_vote(r, &yes, &r->refused);
 }
 
@@ -275,12 +281,10 @@ void raft_on_vote_reply(struct raft *r, const struct message *m, int member_inde
         return;
     }
     uint8_t asked = a->pre ? QRT_ROLE_PRE_CANDIDATE : QRT_ROLE_CANDIDATE;
-    if (r->role != asked) return;
-    if (a->granted && a->term == (a->pre ? r->term + 1 : r->term))
-        set_add(&r->granted, member_index);
-    else if (!a->granted && (a->pre || a->term == r->term))
-        set_add(&r->refused, member_index);
-    else
-        return; /* an answer to an older candidacy */
+    bool current = a->granted ? a->term == (a->pre ? r->term + 1 : r->term) : a->pre || a->term == r->term;
+    if (r->role != asked || !current) return;
+    set_add(a->granted ? &r->granted : &r->refused, member_index);
+    if (a->granted && r->survey && !set_has(&r->confirmed, member_index))
+        outbox_why(r->out, "has lost a disk once, and waits until this vote is confirmed");
     raft_count_votes(r);
 }

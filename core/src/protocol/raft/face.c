@@ -8,10 +8,11 @@
 
 static void node(const void *state, struct face *f) {
     const struct raft *r = state;
+    struct member_set votes = raft_votes(r);
     f->role = raft_role_name(r->role);
     face_fact(f, "term %" PRIu64, r->term);
     if (r->role == QRT_ROLE_CANDIDATE)
-        face_fact(f, "votes: %u", (unsigned)set_count(&r->granted));
+        face_fact(f, "votes: %u", (unsigned)set_count(&votes));
     else if (r->vote == r->node && r->role != QRT_ROLE_LEADER) /* it lost an election, or its disk (recover.c) */
         face_fact(f, "no vote left");
     else if (r->vote && r->role != QRT_ROLE_LEADER)

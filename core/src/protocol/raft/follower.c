@@ -5,7 +5,10 @@
 #include "protocol/raft/raft.h"
 
 bool raft_follow(struct raft *r, uint64_t term, uint16_t from) {
-    if (term < r->term) return false;
+    if (term < r->term) {
+        outbox_why(r->out, "is in a later term");
+        return false;
+    }
     if (term == r->term && r->role == QRT_ROLE_LEADER) return false; /* two leaders: only with a bug switched on */
     bool follows = r->role == QRT_ROLE_FOLLOWER || r->role == QRT_ROLE_RECOVERING;
     if (term > r->term || !follows || r->leader != from) become_follower(r, term, from);
@@ -89,6 +92,7 @@ void raft_on_append_request(struct raft *r, const struct message *m) {
     uint64_t previous = q->previous_index;
     if (__builtin_expect(r->reads.count != 0, 0)) raft_ask_again(r);
     if (previous > r->log.last || (previous >= r->log.base && log_term(&r->log, previous) != q->previous_term)) {
+        outbox_why(r->out, previous > r->log.last ? "lacks the previous entry" : "has another previous entry");
         refuse(r, m->from, q);
         return;
     }

@@ -1,7 +1,7 @@
 /* Raft: votes that were meant for an earlier life of the candidate.
  *
- * A vote names only its term. A member C that has lost its disk does not know in which terms it has stood, and may
- * stand in a term s again. A vote of W from the first time may still be in flight. That is harmless while W remembers
+ * A vote names only its term. A member C that has lost its disk does not know in which terms it was a candidate, and
+ * may use a term s again. A vote of W from the first time may still be in flight. That is harmless while W remembers
  * the vote. But W may have lost its disk too, have caught up under the leader of an earlier term, and have helped it to
  * commit entries that C lacks. The late vote would then elect C.
  *

@@ -122,6 +122,14 @@ static void set_floor(struct raft *r) {
     if (reaches(end_of(r), u->floor)) raft_count_again(r, r->log.last);
 }
 
+static const char *why_not_go_on(const struct raft *r) {
+    const struct raft_answers *a = &r->majority_recovery.now;
+    if (a->unfit) return "waits, because a voter has an empty log or knows of another configuration";
+    if (raft_met(r, QUORUM_WRITE, &a->blank)) return "waits, because a quorum may have forgotten a change of members";
+    if (raft_met(r, QUORUM_WRITE, &a->counts)) return "waits, because the intact voters can commit";
+    return is_restoring(r) ? "waits for a snapshot" : NULL;
+}
+
 /* Called when all other voters have answered. */
 static void conclude(struct raft *r, const struct member_set *voters) {
     struct raft_majority_recovery *u = &r->majority_recovery;
@@ -129,8 +137,9 @@ static void conclude(struct raft *r, const struct member_set *voters) {
     uint64_t before = u->before;
     count_in(r, r->member_index, &own, r->blank);
     u->now.nonce = u->before = 0;
-    if (u->now.unfit || is_restoring(r) || raft_met(r, QUORUM_WRITE, &u->now.counts)) return;
-    if (raft_met(r, QUORUM_WRITE, &u->now.blank)) return;
+    const char *obstacle = why_not_go_on(r);
+    outbox_why(r->out, obstacle);
+    if (obstacle) return;
     if (u->now.sum == before) {
         set_floor(r);
         return;
@@ -153,8 +162,9 @@ static void answer_muster(struct raft *r, const struct message *m) {
     own.answer = 1;
     struct message a = {.kind = WIRE_MUSTER, .as.muster = own};
     if (r->blank)
-        a = (struct message){.kind = WIRE_BLANK_MUSTER,
-                             .as.blank_muster = {own.nonce, own.term, own.last_index, own.last_term, own.config, own.life}};
+        a = (struct message){
+            .kind = WIRE_BLANK_MUSTER,
+            .as.blank_muster = {own.nonce, own.term, own.last_index, own.last_term, own.config, own.life}};
     outbox_send(r->out, m->from, &a, 0, r->term, r->log.last);
 }
 

@@ -490,7 +490,8 @@ static const struct bug bugs[] = {
 
 static const struct kept_bug kept_bugs[] = {
     {BEHAVIOUR_PROTOCOL_FIXES, "after two lost disks, a late vote can elect a leader that lacks answered writes"},
-    {BEHAVIOUR_PROTOCOL_FIXES, "after lost disks, the voters of an earlier configuration can overwrite answered writes"},
+    {BEHAVIOUR_PROTOCOL_FIXES,
+     "after lost disks, the voters of an earlier configuration can overwrite answered writes"},
     {BEHAVIOUR_PROTOCOL_FIXES, "a leased read can be stale if clocks drift as far as the fault model allows"},
     {BEHAVIOUR_PROTOCOL_FIXES, "an interrupted promotion can leave a connected majority without a leader"},
     {0},

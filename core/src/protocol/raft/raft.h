@@ -298,8 +298,9 @@ void raft_on_quorum_timer(struct raft *r);
 void raft_on_vote_request(struct raft *r, const struct message *m);
 void raft_on_vote_reply(struct raft *r, const struct message *m, int member_index);
 void raft_on_own_vote_stored(struct raft *r);
-void raft_count_votes(struct raft *r); /* a candidate wins, loses or goes on */
-bool raft_is_sticky(const struct raft *r); /* it ignores candidates, because its leader works */
+struct member_set raft_votes(const struct raft *r); /* those that count */
+void raft_count_votes(struct raft *r);              /* a candidate wins, loses or goes on */
+bool raft_is_sticky(const struct raft *r);          /* it ignores candidates, because its leader works */
 void raft_set_role(struct raft *r, uint8_t role);
 
 /* leader.c */
@@ -399,7 +400,7 @@ void raft_config_appended(struct raft *r, uint64_t index, struct bytes data);
 void raft_config_truncated(struct raft *r); /* call after the log was truncated */
 void raft_config_restored(struct raft *r, const struct configuration *c);
 void raft_config_note(struct raft *r); /* reports the configuration in force */
-void raft_config_led(struct raft *r); /* call when this node becomes the leader */
+void raft_config_led(struct raft *r);  /* call when this node becomes the leader */
 bool raft_may_stand(const struct raft *r);
 /* Whether to ignore a message from a node whose removal is committed. Such a node gets no votes, and its term deposes
  * no leader. */

@@ -282,6 +282,10 @@ bool raft_invariants(const void *state, struct error *e) {
     HOLDS(!r->contradicted || r->role == QRT_ROLE_FOLLOWER || r->recovering);
     HOLDS(!r->unsaved);
     HOLDS(r->role == QRT_ROLE_LEADER || (!r->yields && !r->wish.what));
+    HOLDS(!r->restoring || (!r->snapshotting && r->applied < r->restoring));
+    HOLDS(!r->snapshot || r->snapshot->index >= r->log.base);
+    HOLDS(r->role == QRT_ROLE_LEADER || (!r->leased && !r->barred && !r->timed));
+    HOLDS(r->role != QRT_ROLE_LEADER || (r->vote == r->node && r->log.last_term == r->term));
     HOLDS(r->config.index <= r->log.last);
     HOLDS(r->configs.list[0].index <= r->log.base);
     HOLDS(r->round_confirmed <= r->round);
