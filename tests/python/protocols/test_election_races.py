@@ -22,7 +22,8 @@ def test_all_nodes_of_bully_follow_the_highest_node_if_it_returns_during_an_anno
 
 
 @pytest.mark.parametrize("lower_crashes", [False, True])
-def test_a_node_of_bully_reports_that_two_announcements_have_crossed(lower_crashes):
+@pytest.mark.parametrize("asks_after", [None, 0.002, 0.0079])
+def test_a_node_of_bully_reports_that_two_announcements_have_crossed(lower_crashes, asks_after):
     """n1 hears n3's epoch, and then n2's later one. n3 has missed n2's announcement."""
     with q.Cluster("bully", nodes=3) as c:
         c.crash(3)
@@ -35,6 +36,9 @@ def test_a_node_of_bully_reports_that_two_announcements_have_crossed(lower_crash
             c.crash(2)
         c.run(0.002)
         c.restart(3)
+        if asks_after:  # n3's answer then arrives before n2's announcement, or after it
+            c.run(asks_after)
+            c.elect_later(1)
         c.run(2)
         assert c.node(1).leader == c.leader == 3
 

@@ -15,7 +15,8 @@
  *
  * A leader picks an epoch that no other node can pick, above all that it has seen. A node that knows a later epoch
  * reports it, and the leader announces itself again. If two announcements cross, the lower node may have the later
- * epoch, although it steps down. A node that hears the higher node first then reports that epoch to it too. */
+ * epoch, although it steps down. A node that hears the higher node first then reports that epoch to it too. If it has
+ * asked the higher node since, it waits for the answer, because that node has usually crashed. */
 #include "protocol/shared/election.h"
 #include "protocol/shared/faces.h"
 
@@ -36,6 +37,7 @@ struct bully {
     uint64_t announced;     /* with PHASE_ANNOUNCING: the epoch */
     uint16_t last_followed; /* the sender of the last announcement that it accepted; in no fingerprint */
     int64_t followed_at;    /* mono; likewise */
+    uint16_t unanswered;    /* that sender, if this node has asked it since and has no answer yet; likewise */
 };
 
 static void send(struct bully *b, uint16_t to, uint8_t stage, uint64_t epoch) {
@@ -59,6 +61,7 @@ static void begin_announcing(struct bully *b) {
 static void begin_election(struct bully *b) {
     bool above = b->base.slot + 1 < b->base.members.count;
     b->base.leader = 0;
+    if (b->base.fixed) b->unanswered = b->last_followed;
     election_set_role(&b->base, QRT_ROLE_CANDIDATE, b->base.seen);
     if (!above) {
         begin_announcing(b);
@@ -95,6 +98,13 @@ static void on_election(struct bully *b, uint16_t from) {
     if (b->phase == PHASE_IDLE) begin_election(b);
 }
 
+static void on_answer(struct bully *b, uint16_t from) {
+    if (b->phase == PHASE_ASKING && from > b->base.node) enter(b, PHASE_WAITING, 4 * b->base.timeout);
+    if (from != b->unanswered) return;
+    b->unanswered = 0;
+    if (b->last_followed < from) send(b, from, STAGE_STALE, b->base.seen);
+}
+
 static void on_coordinator(struct bully *b, uint16_t from, uint64_t epoch) {
     if (from < b->base.node) {
         outbox_why(b->base.out, "has a higher id");
@@ -112,7 +122,9 @@ static void on_coordinator(struct bully *b, uint16_t from, uint64_t epoch) {
         return;
     }
     bool crossed = from < b->last_followed && b->base.now - b->followed_at <= b->base.timeout;
-    if (crossed && b->base.fixed) send(b, b->last_followed, STAGE_STALE, b->base.seen);
+    if (crossed && b->base.fixed && b->unanswered != b->last_followed)
+        send(b, b->last_followed, STAGE_STALE, b->base.seen);
+    if (!crossed) b->unanswered = 0;
     b->last_followed = from;
     b->followed_at = b->base.now;
     enter(b, PHASE_IDLE, INT64_MAX);
@@ -152,9 +164,7 @@ static void on_message(void *state, const struct message *m, int slot) {
     if (q->epoch > b->base.seen) b->base.seen = q->epoch;
     switch ((enum stage)q->stage) {
     case STAGE_ELECTION: on_election(b, m->from); break;
-    case STAGE_ANSWER:
-        if (b->phase == PHASE_ASKING && m->from > b->base.node) enter(b, PHASE_WAITING, 4 * b->base.timeout);
-        break;
+    case STAGE_ANSWER: on_answer(b, m->from); break;
     case STAGE_COORDINATOR: on_coordinator(b, m->from, q->epoch); break;
     case STAGE_STALE: on_stale(b, q->epoch); break;
     }
