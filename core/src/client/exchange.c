@@ -45,7 +45,7 @@ uint16_t node_next(struct client *c) {
     return node_now(c);
 }
 
-/* Counts a pause or a timeout. Returns the node to ask instead of the usual one; 0: no detour is due. */
+/* Counts a pause or a timeout that a wrong hint may have caused. Returns the node to ask instead of the usual one; 0: no detour is due. */
 uint16_t node_detour(struct client *c) {
     if (!c->detours || ++c->seat.setbacks < DETOUR_SETBACKS) return 0;
     c->seat.setbacks = 0;
@@ -155,7 +155,7 @@ void exchange_silent(struct client *c, struct client_io *io) {
     if (!any_node_answers(c->exchange.operation)) *target_of(c, c->exchange.operation) = 0;
     c->seat.silent++;
     if (c->role->silent) c->role->silent(&c->work);
-    uint16_t detour = node_detour(c);
+    uint16_t detour = c->routes.shards.change ? node_detour(c) : 0;
     c->exchange.target = detour ? detour : node_next(c);
     if (io->history && c->exchange.operation != CLIENT_OPEN) io->history->resent++;
 }
@@ -190,10 +190,11 @@ void exchange_refused(struct client *c, struct client_io *io, const struct messa
         exchange_send(c, io);
         return;
     }
-    uint16_t detour = node_detour(c);
+    bool busy = status == QRT_EFULL && r->leader == m->from;
+    uint16_t detour = busy || c->routes.shards.change ? node_detour(c) : 0;
     if (detour)
         x->target = detour;
-    else if (status != QRT_EFULL || r->leader != m->from)
+    else if (!busy)
         x->target = hint ? r->leader : node_next(c);
     exchange_pause(c, io);
 }

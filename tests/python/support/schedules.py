@@ -22,9 +22,13 @@ def in_flight(c, sender, receiver, text=""):
 def hold_back(c, sender, receiver, text):
     """Waits for a new message with that text, and keeps it in the network."""
     known = {m["message"] for m in in_flight(c, sender, receiver)}
-    new = step_until(c, lambda: [m for m in in_flight(c, sender, receiver, text) if m["message"] not in known])
-    c.postpone(new[0], "100s")
-    return new[0]
+
+    def new():
+        return [m for m in in_flight(c, sender, receiver, text) if m["message"] not in known]
+
+    message = step_until(c, new)[0]
+    c.postpone(message, "100s")
+    return message
 
 
 def let_through(c, message):
