@@ -373,6 +373,42 @@ static void test_store_memory_keeps_nothing(void **state) {
     store_free(&s);
 }
 
+/* Group 2 fills many log files, and saves twice. */
+static void fill_log(struct store *s) {
+    qrt_status status = QRT_OK;
+    for (uint64_t i = 1; i <= 100; i++) {
+        model_append(s, 2, i);
+        assert_int_equal(store_flush(s, NULL), QRT_OK);
+        if (i % 50 == 0) model_save(s, 2, i, true, &status);
+        assert_int_equal(status, QRT_OK);
+    }
+}
+
+/* A crash within a renewal can leave one checkpoint in both kinds. Later saves must cope with that. */
+static void test_store_survives_a_crash_at_every_step_of_a_renewal(void **state) {
+    (void)state;
+    qrt_status renewed = QRT_EIO, status;
+    for (uint64_t step = 0; renewed; step++) {
+        struct store *s = model_open(model_disk(1), true);
+        model_append(s, 1, 1);
+        model_save(s, 1, 1, true, &status);
+        fill_log(s);
+        disk_sim_fail_after(store_disk(s), step);
+        renewed = store_renew(s, 1, 1, &(struct error){0});
+        struct disk *d = store_release(&s);
+        disk_sim_crash(d, QRT_DISK_KEPT);
+        s = model_open(d, false);
+        assert_int_equal(store_renew(s, 1, 1, &(struct error){0}), QRT_OK);
+        for (uint64_t i = 2; i <= 4; i++) {
+            model_append(s, 1, i);
+            model_save(s, 1, i, true, &status);
+            if (status) fail_msg("step %llu: save %llu fails", (unsigned long long)step, (unsigned long long)i);
+            assert_int_equal(model_last_file(d, "checkpoint-0001-").count, 2);
+        }
+        store_free(&s);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_store_checkpoints_bound_the_disk),
@@ -381,6 +417,7 @@ int main(void) {
         cmocka_unit_test(test_store_falls_back_on_the_older_checkpoint),
         slow(cmocka_unit_test(test_store_survives_random_crashes)),
         cmocka_unit_test(test_store_survives_a_crash_at_every_step_of_a_save),
+        cmocka_unit_test(test_store_survives_a_crash_at_every_step_of_a_renewal),
         cmocka_unit_test(test_store_survives_a_crash_at_every_step_of_a_format),
         cmocka_unit_test(test_store_never_retries_a_failed_sync),
         cmocka_unit_test(test_store_clones_part),

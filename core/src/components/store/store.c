@@ -605,10 +605,14 @@ static qrt_status checkpoint_enter(struct store *s, const struct store_checkpoin
     bool present;
     size_t i = checkpoint_place(s, c->group, c->index, &present);
     struct checkpoint_file f = {c->index, commit, c->group, c->from_log, false};
-    if (present && s->checkpoints[i].from_log != c->from_log) {
-        qrt_status status = checkpoint_remove(s, i, e);
+    present = false;
+    for (size_t k = i; k < s->checkpoint_count; k++) { /* a crash may have left this index in both kinds */
+        const struct checkpoint_file *old = &s->checkpoints[k];
+        if (old->group != c->group || old->index != c->index) break;
+        bool same = old->from_log == c->from_log;
+        qrt_status status = same ? QRT_OK : checkpoint_remove(s, k--, e);
         if (status) return status;
-        present = false;
+        present = present || same;
     }
     if (!present) {
         s->checkpoints =
