@@ -516,6 +516,27 @@ static void test_repair_keeps_a_restarted_log(void **state) {
     sound->class->free(sound);
 }
 
+/* A crash within a deletion can leave the shard's checkpoint after its log files are gone. That is no damage. */
+static void test_an_interrupted_deletion_is_no_damage(void **state) {
+    (void)state;
+    qrt_status deleted = QRT_EIO, status;
+    for (uint64_t step = 0; deleted; step++) {
+        struct store *s = model_open(exposed_disk(), true);
+        struct error e = {0};
+        for (uint64_t i = 1; i <= DEEP; i++) {
+            model_append(s, 1, i);
+            assert_int_equal(store_flush(s, NULL), QRT_OK);
+            if (i == 1) model_save(s, 1, i, true, &status);
+        }
+        disk_sim_fail_after(store_disk(s), step);
+        deleted = store_delete(s, 1, &(struct error){0});
+        struct disk *d = store_release(&s);
+        disk_sim_crash(d, QRT_DISK_KEPT);
+        if (store_open_unchanged(&s, d, model_me, &e)) fail_msg("step %llu: %s", (unsigned long long)step, e.text);
+        store_free(&s);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_repair_keeps_the_sound_records),
@@ -532,6 +553,7 @@ int main(void) {
         cmocka_unit_test(test_repair_misses_the_checkpoint_of_an_idle_shard),
         cmocka_unit_test(test_repair_misses_the_log_before_a_checkpoint),
         cmocka_unit_test(test_repair_keeps_a_restarted_log),
+        cmocka_unit_test(test_an_interrupted_deletion_is_no_damage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -153,7 +153,7 @@ static qrt_status checkpoint_remove(struct store *s, size_t i, struct error *e) 
     char name[CHECKPOINT_NAME_SIZE];
     checkpoint_name(name, &s->checkpoints[i]);
     memmove(s->checkpoints + i, s->checkpoints + i + 1, (--s->checkpoint_count - i) * sizeof *s->checkpoints);
-    return s->disk->class->remove(s->disk, name, e);
+    return s->unchanged ? QRT_OK : s->disk->class->remove(s->disk, name, e);
 }
 
 /* Reads the tombstones, and removes the checkpoints that a crash has left beside them (invariant 4). */
@@ -168,7 +168,7 @@ static qrt_status tombstones_load(struct store *s, struct error *e) {
             tombstone = *f;
         } else if (tombstone.group && f->group == tombstone.group) {
             (void)!checkpoint_check(s->disk, s->id, f, &commit, NULL); /* damage is for group_load to judge */
-            if (commit <= tombstone.commit && !s->unchanged) status = checkpoint_remove(s, i--, e);
+            if (commit <= tombstone.commit) status = checkpoint_remove(s, i--, e);
         }
     }
     return status;
