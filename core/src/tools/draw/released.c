@@ -1,6 +1,12 @@
 /* See released.h. */
 #include "tools/draw/released.h"
 
+/* The bindings record properties in `code`, also for their workers. Only a user's protocol has a nemesis or a grade. */
+bool draw_is_plain(const struct draw_request *r) {
+    return !r->protocol->user && r->draws == DRAWS_LATEST && !*r->bug && !r->plan && !r->code && !r->machine &&
+           !json_object_get(r->options, "machine");
+}
+
 bool release_has(const struct draw_request *request, enum draw_part part) {
     static const unsigned parts[] = {
         [DRAWS_LATEST] = ~0u,

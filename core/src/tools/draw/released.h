@@ -20,6 +20,9 @@ enum draw_part {
     PART_LIKE_STEPS,  /* of a class: see like_steps.h */
 };
 
+/* A plain campaign tests a built-in protocol with the latest draws, and without a bug, a plan, a machine or any code of
+ * the user's. Only such a campaign may draw and check more than in the last release: users rely on the runs of others. */
+bool draw_is_plain(const struct draw_request *request);
 bool release_has(const struct draw_request *request, enum draw_part part);
 /* Gives a drawn run the settings of the request's release. A given plan stays as it is. */
 void release_restore(struct run_spec *spec, const struct draw_request *request);
