@@ -99,7 +99,8 @@ struct client {
     uint32_t generation; /* unknown outcomes and closed predecessors so far */
     struct exchange exchange;
     struct operation operation;
-    uint64_t abandoned; /* the last exchange that may still be granted a lock, although its operation has ended */
+    uint64_t abandoned;   /* the last exchange that may still be granted a lock, although its operation has ended */
+    struct tree releases; /* the tokens of releases that ended unknown. Only the user's calls look at them */
 
     struct buffer answer;
     struct buffer pages; /* of the scan under way: the results of its earlier reads */

@@ -98,6 +98,7 @@ void client_free(struct client *c) {
     buffer_free(&c->operation.request);
     buffer_free(&c->answer);
     buffer_free(&c->pages);
+    tree_free(&c->releases);
     free(c);
 }
 
@@ -143,6 +144,7 @@ struct client *client_clone(const struct client *c) {
     to->cache = cache_clone(c->cache);
     to->work.holds = holds_clone(&c->work.holds);
     tree_clone(&to->work.seen, &c->work.seen);
+    tree_clone(&to->releases, &c->releases);
     to->operation.request = buffer_copy(&c->operation.request);
     to->answer = buffer_copy(&c->answer);
     to->pages = buffer_copy(&c->pages);
@@ -287,9 +289,15 @@ static bool is_busy_with(const struct client *c, uint8_t kind, uint64_t token) {
     return c->operation.busy && blocking_is(&c->operation.blocking, &c->operation.request, kind, token);
 }
 
+static uint64_t release_of(const struct client *c, uint64_t token) {
+    struct bytes nothing;
+    bool unknown = tree_get(&c->releases, bytes_of(&token, sizeof token), &nothing);
+    return (unknown ? RELEASE_UNKNOWN : 0u) | (is_busy_with(c, COORDINATION_UNLOCK, token) ? RELEASE_UNDER_WAY : 0u);
+}
+
 bool client_is_called(const struct client *c, uint64_t ticket, const struct client_call *call) {
     if (call->verb == CLIENT_FORGETS && is_busy_with(c, COORDINATION_RENEW, call->number)) return true;
-    if (call->verb == CLIENT_LOOKS && is_busy_with(c, COORDINATION_UNLOCK, call->number)) return true;
+    if (call->verb == CLIENT_LOOKS && release_of(c, call->number)) return true;
     if (call->verb != CLIENT_CANCELS && call->verb != CLIENT_DENIES)
         return holds_until(&c->work.holds, call->number) != INT64_MIN;
     return ticket == call->number && c->operation.busy && blocking_may_end(&c->operation.blocking);
@@ -302,7 +310,7 @@ void client_call(struct client *c, struct client_io *io, struct client_call *cal
     case CLIENT_DENIES: operation_end(c, io, HISTORY_FAILED, QRT_EDENIED, &(struct wire_client_reply){0}); break;
     case CLIENT_LOOKS:
         call->until = until > call->until ? until : call->until;
-        call->releasing |= is_busy_with(c, COORDINATION_UNLOCK, call->number);
+        call->releasing |= release_of(c, call->number);
         break;
     case CLIENT_KEEPS:
     case CLIENT_LETS_EXPIRE: holds_keep(&c->work.holds, io, call->number, call->verb == CLIENT_KEEPS); break;

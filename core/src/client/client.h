@@ -68,10 +68,15 @@ enum client_verb {
     CLIENT_FORGETS = 5,
 };
 
+enum client_release {
+    RELEASE_UNDER_WAY = 1,
+    RELEASE_UNKNOWN = 2, /* it has ended without an answer, and may take effect at any later time */
+};
+
 struct client_call { /* from the user to whichever clients it concerns; plain data */
     uint64_t verb, number;
     int64_t until;      /* CLIENT_LOOKS raises it to the time until which the lock is held */
-    uint64_t releasing; /* CLIENT_LOOKS sets it if a release of the lock is under way */
+    uint64_t releasing; /* CLIENT_LOOKS adds the bits of enum client_release */
 };
 
 struct client;

@@ -21,12 +21,20 @@ static void answer_keep(struct client *c, struct bytes data) {
     buffer_free(&c->pages);
 }
 
+/* No renewal can make that lock certain again. */
+static void release_doubt(struct client *c) {
+    struct coordination asked;
+    if (is_manual(c) && coordination_decode(request_of(c), &asked))
+        tree_put(&c->releases, bytes_of(&asked.token, sizeof asked.token), (struct bytes){0});
+}
+
 void operation_end(struct client *c, struct client_io *io, enum history_outcome outcome, qrt_status status,
                    const struct wire_client_reply *reply) {
     struct bytes data = reply ? reply->data : (struct bytes){0};
     if (txn_client_transacts(c->txn_client)) data = txn_client_answer(c->txn_client, request_of(c), data);
     if (txn_client_transacts(c->txn_client) && status == QRT_ECONFLICT) c->tries.refused = c->txn_client->id;
     if (c->operation.blocking.queues && outcome != HISTORY_OK) lock_abandon(c, io);
+    if (outcome == HISTORY_UNKNOWN && c->operation.blocking.kind == COORDINATION_UNLOCK) release_doubt(c);
     exchange_end(c, io);
     outbox_timer(io->out, TIMER_DEADLINE, INT64_MAX);
     recording_end(c, io, outcome, recording_status(&c->operation, status, reply), data);
