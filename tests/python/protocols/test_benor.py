@@ -16,3 +16,16 @@ def test_a_node_without_an_estimate_joins_a_round_that_suggests_nothing(seed):
         c.run(0.1)
         c.restart(3)
         assert proposal.result(timeout=30).answer in (b"a", b"b")
+
+
+@pytest.mark.parametrize("nodes", [4, 5])
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_majority_decides_after_each_node_has_missed_another(seed, nodes):
+    """Three reports are lost in a circle. Each node repeats its report to a peer that has it."""
+    circle = [(1, 2), (2, 3), (3, 1)]
+    with q.Cluster("benor", nodes=nodes, seed=seed) as c:
+        c.crash(list(range(4, nodes + 1)))
+        for link in circle:
+            c.lose(on="send:benor", link=link, count=1)
+        proposals = [c.propose_later("a", node=node) for node in (1, 2, 3)]
+        assert [p.result(timeout=5).answer for p in proposals] == [b"a"] * 3

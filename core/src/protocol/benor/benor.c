@@ -18,7 +18,10 @@
  *  3. A node recovers from message loss by repeating its own message: a node that has passed that phase answers with
  *     its own message of that phase, and a node that knows the decision answers with the decision.
  *  4. A suggestion of nothing gives no estimate to a node that has missed the reports. If it still has no estimate at
- *     its learn timer, it asks the senders for their first report. Nothing else is answered.
+ *     its learn timer, it asks the senders for their first report.
+ *  5. A node repeats its message only to the members that it has not heard, so nodes in one phase can wait for each
+ *     other in a circle. A node in that phase therefore answers a repetition that it already has. Nothing else is
+ *     answered.
  *
  * The inspected field `rounds`, divided by `decided`, is the mean number of rounds since the node started. The note of
  * a coin toss has the round, the instance, and in `link` the number of values to choose from. */
@@ -64,7 +67,7 @@ struct voice {      /* what a member said in a step of the present instance */
 struct benor {
     struct decisions base;
     struct benor_options options;
-    bool seeks_estimate;             /* invariant 4: BEHAVIOUR_PROTOCOL_FIXES */
+    bool ends_stalls;                /* invariants 4 and 5: BEHAVIOUR_PROTOCOL_FIXES */
     struct draws *draws;             /* as in struct protocol_config */
     uint64_t instance;               /* being worked on: known + 1 */
     uint32_t step;                   /* where we are, as in voice; 0: no estimate yet */
@@ -283,6 +286,8 @@ static void hear(struct benor *b, const struct wire_benor *v, uint16_t from, int
     if (!b->step && place != NOTHING) say(b, 2, place); /* invariant 2 */
     if (!b->step) outbox_why(b->base.out, "has no estimate yet");
     if (step < b->step && !v->asks) outbox_why(b->base.out, "has left that phase");
+    bool repeated = v->asks && step == b->step && b->voices[slot].step == step;
+    if (repeated && b->ends_stalls && !b->said_record) send_said(b, from, step, false); /* invariant 5 */
     if (step == b->step)
         b->voices[slot] = (struct voice){step, place};
     else if (step > b->step && step > b->ahead[slot].step)
@@ -348,7 +353,7 @@ static void ask_for_estimate(struct benor *b) {
 }
 
 static void on_learn_timer(struct benor *b) {
-    if (!b->step && b->seeks_estimate) ask_for_estimate(b);
+    if (!b->step && b->ends_stalls) ask_for_estimate(b);
     ask(b, decisions_another(&b->base));
     b->base.asking = false; /* the peer may not answer, so do not block the next request */
     decisions_learn_later(&b->base, TIMER_LEARN, b->options.learn_interval);
@@ -449,7 +454,7 @@ static void *benor_create(const struct protocol_config *c) {
     const struct benor_options *options = c->options;
     struct benor *b = decisions_create(c, sizeof *b, options->max_waiting, options->instances);
     b->options = *options;
-    b->seeks_estimate = revision_has(c->revision, BEHAVIOUR_PROTOCOL_FIXES);
+    b->ends_stalls = revision_has(c->revision, BEHAVIOUR_PROTOCOL_FIXES);
     b->draws = c->draws;
     forget_instance(b);
     return b;
@@ -697,6 +702,7 @@ static const struct protocol_untimed untimed = {
 
 static const struct kept_bug kept_bugs[] = {
     {BEHAVIOUR_PROTOCOL_FIXES, "a node that has missed all reports never joins a round that suggests nothing"},
+    {BEHAVIOUR_PROTOCOL_FIXES, "after lost messages, a majority in one phase can wait for each other for ever"},
     {0},
 };
 
