@@ -85,3 +85,31 @@ def test_two_nodes_and_a_witness_survive_a_reconciling_candidate_that_hears_nobo
         deafen(c, first_winner(c))
         c.run(1)
         c.client().put("a", "1", timeout=10)
+
+
+@seeds
+def test_a_backup_takes_over_although_only_a_distant_node_knows_that_it_is_in_the_latest_view(seed):
+    """The primary replaces both backups of its view, and crashes when only one of them has heard of that.
+
+    The nearest quorum tells each old backup the new view, and each new backup the old view."""
+    with q.Cluster("primary-backup", nodes=5, seed=seed) as c:
+        client, primary, (informed, uninformed, *new) = written(c)
+        for node in new:
+            c.cut((primary, node))
+            c.delay("10ms", link=(informed, node), both=True)
+        client.put("b", "1")
+        c.run(0.1)
+        for node in (informed, uninformed):
+            c.delay("5ms", link=(uninformed, new[node == informed]), both=True)
+            c.cut((node, primary), one_way=True)
+        c.run(0.07)
+        for node in new:
+            c.reconnect((primary, node))
+        c.deliver(step_until(c, lambda: in_flight(c, primary, informed, "view_request"))[0])
+        c.isolate(primary)
+        c.crash(primary)
+        c.run(0.01)
+        assert c.inspect(informed)["view.in_sync"].split() == [f"n{n}" for n in sorted([primary, *new])]
+        c.client().put("a", "new", timeout=10)
+        assert client.get("b") == "1"
+        assert c.check().verdict == "ok"

@@ -269,6 +269,16 @@ static bool is_sound_reply(const struct primary *p, const struct wire_epoch_repl
            a->pre <= 1 && a->granted <= 1 && primary_is_sound_set(p, a->in_sync_low, a->in_sync_high);
 }
 
+/* A node gives up as soon as one quorum has told it a view without it. If a slower monitor tells it a later view with
+ * it, it keeps that view for its next attempt. Otherwise each node's nearest quorum could turn it down for ever. This
+ * is safe although the view may never have been granted: the node tells candidates only what that monitor would. */
+static bool restores_claim(const struct primary *p, const struct primary_view *told, int monitor) {
+    if (!p->fixes || p->role != QRT_ROLE_FOLLOWER || p->leader || told->epoch > p->epoch) return false;
+    if (set_has(&told->in_sync, monitor)) return false; /* that monitor can take over itself */
+    bool turned_down = set_count(&p->best.in_sync) > 0 && !set_has(&p->best.in_sync, p->slot);
+    return turned_down && set_has(&told->in_sync, p->slot) && view_after(told, &p->best) && view_after(told, &p->view);
+}
+
 void primary_on_epoch_reply(struct primary *p, const struct message *m, int slot) {
     const struct wire_epoch_reply *a = &m->as.epoch_reply;
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, !is_sound_reply(p, a))) return;
@@ -276,12 +286,16 @@ void primary_on_epoch_reply(struct primary *p, const struct message *m, int slot
         become_backup(p, a->epoch, 0);
         return;
     }
+    struct primary_view told = {a->view_epoch, a->view_version, {{a->in_sync_low, a->in_sync_high}}};
+    if (restores_claim(p, &told, slot)) {
+        p->view = told;
+        p->unsaved = true;
+    }
     uint8_t asked = a->pre ? QRT_ROLE_PRE_CANDIDATE : QRT_ROLE_CANDIDATE;
     if (p->role != asked || p->reconciling) return;
     if (a->epoch != (a->pre && a->granted ? p->epoch + 1 : p->epoch)) return; /* about an older candidacy */
     set_put(&p->granted, slot, a->granted);
     set_put(&p->refused, slot, !a->granted);
-    struct primary_view told = {a->view_epoch, a->view_version, {{a->in_sync_low, a->in_sync_high}}};
     if (a->granted && view_after(&told, &p->best)) p->best = told;
     count_promises(p);
 }
