@@ -355,7 +355,7 @@ static bool awaits_last_view(const struct primary *p, const struct member_set *l
     return false;
 }
 
-/* With witnesses, a node that hears nobody could still have a view of itself alone accepted, and then no backup could
+/* With witnesses, a node that hears no peer could still have a view of itself alone accepted, and then no backup could
  * take over. So it leaves a member out only if a quorum has gone on answering after that member fell silent. The margin
  * is more than one heartbeat, because links that fail together may let different heartbeats through last. */
 static bool may_be_deaf(const struct primary *p, const struct member_set *next) {

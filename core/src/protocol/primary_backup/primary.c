@@ -373,7 +373,7 @@ static const struct bug bugs[] = {
 
 static const struct kept_bug kept_bugs[] = {
     {BEHAVIOUR_PROTOCOL_FIXES, "a reconciling candidate without a quorum can block all elections"},
-    {BEHAVIOUR_PROTOCOL_FIXES, "with witnesses, a primary that hears nobody keeps its backups from taking over"},
+    {BEHAVIOUR_PROTOCOL_FIXES, "with witnesses, a primary that hears no peer keeps its backups from taking over"},
     {BEHAVIOUR_PROTOCOL_FIXES, "after a crash during a change of view, distant backups may never take over"},
     {0},
 };
