@@ -150,3 +150,22 @@ def test_a_silent_head_is_removed_once_its_successor_reports_all_updates():
         c.crash(2)
         c.run(1)
         assert role(c, 1) == "head and tail"
+
+
+@pytest.mark.parametrize("another_joins", [False, True])
+def test_a_restarted_head_skips_what_its_successor_has_committed(another_joins):
+    """n1 begins again at its first entry. The new tail n2 acknowledges such updates only after a timeout."""
+    with q.Cluster("chain-replication", nodes=4, max_in_flight=2, max_append_bytes=1) as c:
+        c.crash([2, 3])
+        c.run(1)
+        for i in range(40):
+            c.propose(i)
+        c.restart(2)
+        step_until(c, lambda: role(c, 2) == "tail")  # the master does not know that yet
+        c.crash(1, for_=0.001)
+        c.run(0.5)
+        if another_joins:
+            c.restart(3)
+        c.propose_later("a")
+        c.run(0.5)
+        assert c.node(1).commit == 41

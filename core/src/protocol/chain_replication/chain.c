@@ -393,8 +393,12 @@ static void on_ack(struct chain *c, const struct message *m) {
         forward(c, true);
         return;
     }
+    uint64_t commit = least(a->commit, chain_reach(c));
+    /* A successor that is whole acknowledges updates that it has already committed only after a timeout. */
+    bool blocked = c->sent - c->held >= (uint64_t)c->options.max_in_flight;
+    if (c->fixed && blocked && commit > c->sent) c->sent = commit;
     if (a->last > c->held) c->held = least(a->last, c->sent);
-    if (!chain_is_tail(c) && commit_to(c, least(a->commit, chain_reach(c)), 0)) acknowledge(c);
+    if (!chain_is_tail(c) && commit_to(c, commit, 0)) acknowledge(c);
     forward(c, false);
 }
 
@@ -629,6 +633,7 @@ static const struct kept_bug kept_bugs[] = {
     {BEHAVIOUR_LATE_CHAIN, "a master that crashes before its first write never forms the chain"},
     {BEHAVIOUR_KEPT_COMMITS, "a server that rejoins after a false suspicion may remove committed entries"},
     {BEHAVIOUR_PROTOCOL_FIXES, "a head that loses its disk may empty its successor's log, or stay in the chain"},
+    {BEHAVIOUR_PROTOCOL_FIXES, "a server that resends max_in_flight committed entries may stall the chain's writes"},
     {0},
 };
 
