@@ -169,3 +169,26 @@ def test_a_restarted_head_skips_what_its_successor_has_committed(another_joins):
         c.propose_later("a")
         c.run(0.5)
         assert c.node(1).commit == 41
+
+
+def test_a_new_version_of_the_chain_does_not_cancel_an_acknowledgement_that_is_due():
+    """n1 ignores an acknowledgement while the master renews the link, and resends a full window."""
+    with q.Cluster("chain-replication", nodes=4, max_in_flight=1) as c:
+        c.crash([2, 3])
+        c.run(1)
+        c.restart(2)
+        step_until(c, lambda: in_flight(c, 4, 1, "tail 2"))
+        c.delay("20ms", link=(1, 2), for_="5ms")
+        c.postpone(in_flight(c, 4, 1, "tail 2")[0], "2ms")
+        c.propose("a")
+        step_until(c, lambda: c.inspect(1)["tail"] == "2")
+        c.crash(2, for_=0.001)
+        step_until(c, lambda: c.inspect(1)["next"] == "0")
+        c.delay("25ms", link=(4, 1), for_="10ms")
+        step_until(c, lambda: role(c, 2) == "tail")
+        assert c.inspect(1)["next"] == "0"
+        c.run(0.1)
+        c.restart(3)
+        c.propose_later("b")
+        c.run(1)
+        assert c.node(1).commit == 2

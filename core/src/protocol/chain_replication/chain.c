@@ -372,7 +372,8 @@ static void on_update(struct chain *c, const struct message *m) {
     uint64_t agreed = u->previous_index + u->count;
     if (agreed > c->agreed) c->agreed = agreed; /* a predecessor that restarts sends its log again */
     bool waits = agreed <= c->commit && (u->count || u->commit < agreed); /* see acknowledge_again */
-    c->ack_due = waits ? c->now + 2 * c->options.failure_timeout : 0;
+    bool still_due = c->fixed && !u->count && agreed <= c->commit;        /* the sender's window may still be full */
+    if (waits || !still_due) c->ack_due = waits ? c->now + 2 * c->options.failure_timeout : 0;
     if (agreed >= u->reach && u->version > c->heard) c->heard = u->version;
     bool further = !chain_is_tail(c) && commit_to(c, least(u->commit, agreed), 0);
     if (!c->whole && c->place.tail == c->node && c->heard >= c->place.named) become_whole(c);
