@@ -31,6 +31,19 @@ static bool polls(const struct host *h) {
     return h->config.watch->kind == DETECTOR_POLLING;
 }
 
+/* phi-exponential takes a long time between two polls for a stall of this node, so a node that runs keeps polling. */
+static bool polls_at_beats(const struct host *h) {
+    return h->config.watch->kind == DETECTOR_PHI_EXPONENTIAL &&
+           revision_has(h->config.revision, BEHAVIOUR_SERVICE_FIXES);
+}
+
+static void make_detector(const struct host *h, struct watched *w) {
+    struct detector_options options = h->config.watch->options;
+    struct error e;
+    if (polls_at_beats(h)) options.local_pause_ns += h->config.watch->interval_ns;
+    CHECK(detector_new(h->config.watch->kind, &options, NULL, &w->detector, &e) == QRT_OK);
+}
+
 static void set_timer(struct host *h, uint32_t id, int64_t delay_ns) {
     h->port->timer(h->runtime, h, DETECTORS_GROUP, id, delay_ns);
 }
@@ -97,6 +110,7 @@ static void beat(struct host *h) {
     h->watch.left = step < 64 ? h->watch.left << step | 1 : 1;
     h->watch.sent = number;
     for (uint16_t i = 0; i < h->watch.count; i++) {
+        if (polls_at_beats(h)) detector_poll(h->watch.peers[i].detector, h->mono);
         if (!takes_part(h, h->watch.peers[i].node)) continue;
         if (polls(h)) detector_ping(h->watch.peers[i].detector, h->mono, &e);
         bool backwards = h->config.watch->peers && !polls(h); /* heartbeats go to those that watch this node */
@@ -111,10 +125,9 @@ static void beat(struct host *h) {
 }
 
 static void meet(struct host *h, struct watched *w, uint16_t node) {
-    const struct detectors_config *c = h->config.watch;
     struct error e;
     *w = (struct watched){.node = node, .heard = h->mono};
-    CHECK(detector_new(c->kind, &c->options, NULL, &w->detector, &e) == QRT_OK);
+    make_detector(h, w);
     if (!polls(h)) detector_observe(w->detector, h->mono, 0, &e);
     set_deadline(h, w);
 }
@@ -191,11 +204,10 @@ static bool began_wrong(const struct host *h, const struct watched *w, uint64_t 
 
 /* A restarted peer numbers its heartbeats from 1 again, so it needs a new detector: some detectors use the numbers. */
 static void reset_detector(struct host *h, struct watched *w) {
-    struct error e;
     w->highest = w->arrivals = 0;
     health_free(&w->health);
     detector_free(&w->detector);
-    CHECK(detector_new(h->config.watch->kind, &h->config.watch->options, NULL, &w->detector, &e) == QRT_OK);
+    make_detector(h, w);
 }
 
 /* Updates the peer's rate of proposals from a fresh heartbeat. */

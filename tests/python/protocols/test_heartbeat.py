@@ -157,3 +157,15 @@ def test_a_late_heartbeat_of_an_earlier_incarnation_hides_no_crash(detector, upt
         c.restart(3)
         c.run(10.2)
         assert crash_is_detected_soon(c, 1, 3)
+
+
+@pytest.mark.parametrize("interval", [0.02, 6])
+def test_phi_exponential_detects_a_second_silence_as_soon_as_the_first(interval):
+    options = {"detector": "phi-exponential", "detector_interval": f"{interval}s"}
+    with q.Cluster("heartbeat", nodes=3, seed=1, **options) as c:
+        for _ in range(2):
+            c.run(f"{300 * interval}s")
+            assert not c.node(1).suspects
+            c.isolate(3, for_=f"{50 * interval}s")
+            c.run(f"{45 * interval}s")
+            assert 3 in c.node(1).suspects
