@@ -34,6 +34,7 @@ struct repairer {
     uint8_t policy;              /* qrt_repair */
     bool raised;                 /* the question is new */
     bool gives_up;               /* also of a spare whose disk stays full, or that was removed */
+    bool queues;                 /* a replacement that the user wants waits for the one under way */
     bool relieves;               /* unhealthy leaders transfer leadership */
     uint16_t places, there;      /* numbers of nodes: with all spares, and now */
     int64_t half_life, interval; /* interval: between heartbeats */
@@ -68,7 +69,7 @@ struct repairer *repair_new(const struct runtime_config *c) {
     if (c->shards.change) replace_replicas_init(&m->shards, c);
     m->policy = (uint8_t)o->repair;
     m->relieves = o->repair >= QRT_REPAIR_HAND_OVER && protocol_changes(c->protocol);
-    m->gives_up = runtime_has(c, BEHAVIOUR_SERVICE_FIXES);
+    m->gives_up = m->queues = runtime_has(c, BEHAVIOUR_SERVICE_FIXES);
     m->places = (uint16_t)(o->nodes + o->spares);
     m->interval = o->detector_interval;
     m->worse = NEVER;
@@ -274,7 +275,8 @@ static void treat(struct repairer *m, uint16_t node, uint16_t leader, const stru
     if (!act) return;
     say_nodes(of, is_hopeless(&m->records[node], &seen->node[node], now), &why);
     act = decide(m, node, act, TROUBLE_DEAD, seen->node[node].up, buffer_text(&why));
-    if (act) propose(m, node, act, leader, buffer_text(&why), now, means, context);
+    bool waits = m->queues && act == QRT_REPAIR_REPLACE && m->old;
+    if (act && !waits) propose(m, node, act, leader, buffer_text(&why), now, means, context);
     buffer_free(&why);
 }
 
@@ -387,6 +389,7 @@ static void replace(struct repairer *m, int64_t now, const struct cluster_seen *
         m->fresh = 0; /* the user has removed it */
     if (!m->fresh && come) m->fresh = (uint16_t)(__builtin_ctzll(come) + 1);
     bool useless = stays_full(m, now, seen, means, context) && has_spare(m); /* the last spare may still get room */
+    useless |= m->queues && m->records[m->fresh].advice == QRT_REPAIR_REPLACE;
     bool done = !is_in(m->voters | m->learners, m->old), over = !m->fresh && !has_spare(m);
     if (done) means->leave(context, m->old);
     if (done || over) {

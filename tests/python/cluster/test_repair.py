@@ -95,3 +95,26 @@ def test_a_spare_that_cannot_become_a_voter_is_followed_by_the_next(protocol: st
             c.remove(4)
         c.run(3)
         assert c.members == {node: "voter" for node in (1, 2, 3, 5) if node != gone}
+
+
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+def test_a_function_replaces_two_nodes_one_after_the_other(protocol: str) -> None:
+    with q.Cluster(protocol, nodes=5, spares=2, seed=1, repair=lambda _: "replace") as c:
+        leader = c.wait_leader()
+        c.delay("5ms")
+        gone = [node for node in c.nodes if node != leader][:2]
+        for node in gone:
+            c.crash(node, disk="gone")
+        c.run(2)
+        assert c.members == {node: "voter" for node in range(1, 8) if node not in gone}
+
+
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+def test_a_function_replaces_a_failed_spare_by_the_next(protocol: str) -> None:
+    with q.Cluster(protocol, nodes=3, spares=2, seed=1, repair=lambda _: "replace") as c:
+        gone = c.wait_leader() % 3 + 1
+        c.crash(gone, disk="gone")
+        c.run_until(lambda: len(c.nodes) == 4, every=0.0001)
+        c.crash(4, disk="gone")
+        c.run(2)
+        assert c.members == {node: "voter" for node in (1, 2, 3, 5) if node != gone}
