@@ -11,11 +11,13 @@ struct shard {
     uint64_t ready;     /* nodes that run a replica which has caught up */
     uint64_t doubted;   /* nodes that a voter suspects */
     uint64_t shunned;   /* the same without the voters that are suspected, or that suspect the leader */
-    uint64_t suspected; /* members that a majority of the voters suspect, and learners that cannot store anything */
+    uint64_t suspected; /* members that a majority of the voters suspect, and learners that cannot catch up */
+    uint64_t deaf;      /* nodes that do not vote, and suspect the leader */
 };
 
 struct survey {
     const uint8_t *regions;
+    bool avoids_deaf;
     uint64_t roomy;                         /* nodes that run, and whose disk is not full */
     uint64_t suspects[SHARD_NODES_MAX + 1]; /* by node */
     uint8_t held[SHARD_NODES_MAX + 1];      /* replicas, by node */
@@ -26,6 +28,7 @@ struct survey {
 void replace_replicas_init(struct replace_replicas *t, const struct runtime_config *c) {
     *t = (struct replace_replicas){
         .groups = c->shards.count, .replicas = c->shards.replicas, .after = c->options.replace_after};
+    t->avoids_deaf = runtime_has(c, BEHAVIOUR_SERVICE_FIXES);
     for (uint16_t i = 1; c->shards.homes && i <= SHARD_NODES_MAX; i++) t->regions[i] = network_region(c->network, i);
 }
 
@@ -53,11 +56,12 @@ static void survey_shard(struct survey *s, struct shard *g, const struct cluster
     uint16_t leader = seen_leader(seen);
     if (!leader) return;
     const struct protocol_status *led = &seen->node[leader].status;
-    *g = (struct shard){leader, !led->changing, led->term, led->commit, led->voting, led->learning, 0, 0, 0, 0};
+    *g = (struct shard){leader, !led->changing, led->term, led->commit, led->voting, led->learning, 0, 0, 0, 0, 0};
     s->led[leader]++;
     for (uint16_t i = 1; i <= seen->nodes; i++) {
         const struct node_seen *n = &seen->node[i];
         if (n->up && !n->paused && !n->elsewhere && n->status.role != QRT_ROLE_RECOVERING) g->ready |= shards_bit(i);
+        if (s->avoids_deaf && s->suspects[i] & shards_bit(leader)) g->deaf |= shards_bit(i) & ~g->voters;
     }
     for (uint64_t left = g->voters | g->learners; left; left &= left - 1) {
         uint16_t node = first_of(left);
@@ -68,7 +72,7 @@ static void survey_shard(struct survey *s, struct shard *g, const struct cluster
         else if (g->voters & shards_bit(node) && !(s->suspects[node] & shards_bit(leader)))
             g->shunned |= s->suspects[node];
     }
-    g->suspected |= g->learners & ~s->roomy;
+    g->suspected |= g->learners & (~s->roomy | g->deaf);
 }
 
 static void survey(struct survey *s, const struct cluster_seen *all, const struct repair_port *means, void *context) {
@@ -116,7 +120,7 @@ static int burden(const struct survey *s, uint64_t members, uint16_t node) {
 static uint16_t newcomer(const struct survey *s, const struct shard *g) {
     uint16_t best = 0;
     uint64_t staying = g->voters & ~g->suspected;
-    uint64_t others = s->roomy & ~(g->voters | g->learners);
+    uint64_t others = s->roomy & ~(g->voters | g->learners | g->deaf);
     for (uint64_t left = others & ~(others & ~g->doubted ? g->doubted : g->shunned); left; left &= left - 1)
         if (!best || burden(s, staying, first_of(left)) < burden(s, staying, best)) best = first_of(left);
     return best;
@@ -164,7 +168,7 @@ static uint16_t most_uneven(const struct replace_replicas *t, const struct surve
     int most = 1;
     for (uint16_t group = 1; group <= t->groups; group++) {
         const struct shard *g = &s->shards[group];
-        for (uint64_t left = s->roomy & ~(g->voters | g->doubted); left; left &= left - 1) {
+        for (uint64_t left = s->roomy & ~(g->voters | g->doubted | g->deaf); left; left &= left - 1) {
             uint64_t members = g->voters | shards_bit(first_of(left));
             int gain = burden(s, members, leaver(s, g, members)) - burden(s, members, first_of(left));
             if (gain <= most) continue;
@@ -214,7 +218,7 @@ static void tell_replaced(const struct survey *s, uint16_t group, uint64_t gone,
 
 void replace_replicas_look(struct replace_replicas *t, int64_t now, const struct cluster_seen *seen,
                            const struct repair_port *means, void *context) {
-    struct survey s = {.regions = t->regions};
+    struct survey s = {.regions = t->regions, .avoids_deaf = t->avoids_deaf};
     survey(&s, seen, means, context);
     uint64_t late = overdue(t, &s, now);
     bool whole = all_whole(t, &s);

@@ -3,7 +3,8 @@
  * At each look, a shard whose leader is settled takes the first step that applies:
  *
  *   1. it has too many voters   remove one: a voter that is away, else the one with the most replicas
- *   2. it has a learner         promote it once it has caught up; remove it if it is away, or its disk stays full
+ *   2. it has a learner         promote it once it has caught up; remove it if it is away, its disk stays full, or it
+ *                               does not hear the leader
  *   3. a voter is away          add the node with the fewest replicas as a learner
  *   4. no shard needs 1 to 3    add that node if a voter has two replicas more than it; one shard at a time
  *   5. no shard needs 1 to 4    a leader that leads two shards more than another voter transfers leadership;
@@ -21,6 +22,7 @@
 
 struct replace_replicas { /* plain data */
     uint16_t groups, replicas;
+    bool avoids_deaf; /* a node that suspects a shard's leader cannot be its learner */
     int64_t after;
     uint8_t regions[SHARD_NODES_MAX + 1]; /* by node; all 0 without spread=regions */
     int64_t since[SHARD_NODES_MAX + 1];   /* by node: when a majority of one of its shards began to suspect it */

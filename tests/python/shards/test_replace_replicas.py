@@ -336,3 +336,18 @@ def test_a_voter_that_hears_nobody_does_not_block_the_replacement_of_another():
         c.crash(lost)
         c.run(3)
         assert lost not in c.status().shards[0]["nodes"]
+
+
+@pytest.mark.parametrize("chosen", [False, pytest.param(True, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+def test_a_newcomer_that_hears_no_node_is_passed_over(protocol, chosen):
+    """All nodes hear n4, so no node suspects it."""
+    with q.Cluster(protocol, nodes=5, shards=2, replace_after="300ms", seed=1) as c:
+        c.wait_leader()
+        c.crash(2)
+        if chosen:
+            c.run_until(lambda: c.status().shards[0]["learners"] == [4], every=0.0001)
+        for node in (1, 3, 5):
+            c.cut(from_=node, to=4, one_way=True)
+        c.run(2)
+        assert c.status().shards[0]["nodes"] == [1, 3, 5]
