@@ -400,7 +400,7 @@ static const struct bug bugs[] = {
 
 static const struct kept_bug kept_bugs[] = {
     {BEHAVIOUR_PROTOCOL_FIXES, "after a change of members and two lost disks, a very late message can truncate a log"},
-    {BEHAVIOUR_PROTOCOL_FIXES, "a candidate that hears nobody blocks all elections"},
+    {BEHAVIOUR_PROTOCOL_FIXES, "a deaf candidate blocks all elections"},
     {BEHAVIOUR_PROTOCOL_FIXES, "a damaged node that has promised more than the leader's ballot never recovers"},
     {BEHAVIOUR_PROTOCOL_FIXES, "a voter that has missed its promotion never leads, even if no other node can"},
     {0},
