@@ -713,10 +713,14 @@ static void test_client_rejects_forged_answers(void **unused) {
     world_free(w);
 }
 
-/* Each node checks the client's role by its own file, so one may deny a write that another has executed. */
+/* Each node checks the client's role by its own file, and knows other releases of its peers. So one may turn away a
+ * write that another has executed. */
 static void test_client_takes_no_denial_for_all_copies(void **unused) {
     (void)unused;
-    for (int copies = 1; copies <= 2; copies++) {
+    for (int i = 0; i < 4; i++) {
+        int copies = 1 + i % 2;
+        qrt_status refusal = i < 2 ? QRT_EDENIED : QRT_EUNSUPPORTED;
+        struct client_link links[8] = {0};
         struct world *w = world_new(8);
         struct command put = {.operation = COMMAND_PUT, .key = bytes_text("k"), .value = bytes_text("v")};
         uint64_t session = 5;
@@ -728,7 +732,8 @@ static void test_client_takes_no_denial_for_all_copies(void **unused) {
         m.as.client_reply = (struct wire_client_reply){.number = 1, .data = bytes_of(&session, sizeof session)};
         client_message(w->clients[0], &io, &m);
         if (copies == 2) client_timer(w->clients[0], &io, 1); /* the silence ends */
-        m.as.client_reply = (struct wire_client_reply){.number = 2, .status = (uint32_t)QRT_EDENIED};
+        m.as.client_reply = (struct wire_client_reply){.number = 2, .status = (uint32_t)refusal};
+        io.links = links;
         client_message(w->clients[0], &io, &m);
         assert_true(client_result(w->clients[0])->done);
         assert_int_equal(client_result(w->clients[0])->outcome, copies == 1 ? HISTORY_FAILED : HISTORY_UNKNOWN);

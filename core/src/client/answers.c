@@ -156,7 +156,8 @@ static void on_operation_reply(struct client *c, struct client_io *io, const str
         operation_moves(c, io, where);
         return;
     }
-    if (status == QRT_EDENIED && c->operation.kind == CLIENT_WRITE && copies_open(c) > 1) /* invariant 3 */
+    bool turned_away = status == QRT_EDENIED || (status == QRT_EUNSUPPORTED && io->links && !r->index);
+    if (turned_away && c->operation.kind == CLIENT_WRITE && copies_open(c) > 1) /* invariant 3 */
         return operation_end(c, io, HISTORY_UNKNOWN, QRT_EUNKNOWN, NULL);
     bool repeats = status == QRT_ESESSION && may_repeat(c);
     if (repeats || (status == QRT_ESESSION && is_sharded(c))) c->seat.session = 0;
