@@ -251,6 +251,30 @@ def test_locks_exclude_each_other_during_an_upgrade_and_back(mixed: Mixed) -> No
 
 
 @pytest.mark.slow
+def test_a_node_that_has_lost_its_data_is_elected_by_earlier_nodes(tmp_path: Path) -> None:
+    """Among five voters it has their votes confirmed, by a message that 0.1.0 alone does not know."""
+    if not Mixed.earlier:
+        pytest.skip("QUORATE_EARLIER_NODE names no quorate-node of an earlier release")
+    if " 0.1.0" in subprocess.run([Mixed.earlier, "--version"], capture_output=True, text=True).stdout:
+        pytest.skip("0.1.0 answers no log survey")
+    mixed = Mixed(tmp_path, nodes=5)
+    try:
+        with mixed.connect() as r:
+            r.put("a", "kept", timeout=PATIENCE)
+            assert eventually(lambda: all(n.ready for n in r.status().nodes))
+            for node in (4, 5):
+                mixed.kill(node)
+            shutil.rmtree(tmp_path / "data" / "n5")
+            mixed.start(5, "--lost-data")
+            assert eventually(lambda: (n := r.node(5)).ready and n.pid == mixed.running[5].pid)
+            r.transfer(5, PATIENCE)
+            assert eventually(lambda: r.wait_leader(PATIENCE) == 5)
+            assert r.get("a", timeout=PATIENCE) == "kept"
+    finally:
+        mixed.close()
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 @pytest.mark.parametrize("old", [{1, 2}, {3}], ids=["from-old", "to-old"])
 def test_a_snapshot_goes_from_one_release_to_another(tmp_path: Path, protocol: str, old: set[int]) -> None:
