@@ -417,3 +417,14 @@ def test_replicated_means_that_all_nodes_are_up_and_all_copies_equal():
     assert c.value(3, KEY) == c.value(1, KEY)
     with pytest.raises(q.ArgumentError, match="check="):
         store(check=False).run_until("replicated")
+
+
+@pytest.mark.slow
+def test_a_write_is_not_taken_for_a_resent_one_of_an_earlier_run(tmp_path):
+    """Both runs have a client c1 with the same first request. The deletion has seen only the first write."""
+    alone = {"nodes": 1, "copies": 1, "read_quorum": 1, "write_quorum": 1}
+    with on_folder(tmp_path, **alone) as c:
+        first = c.client().put(KEY, "v")
+    with on_folder(tmp_path, **alone) as c:
+        c.client().put(KEY, "v")
+        assert c.client().delete(KEY, context=first.context).values == ("v",)

@@ -313,7 +313,9 @@ static void add_own(struct actor *a, struct order *o) {
 
 qrt_status clients_start(struct live_clients *all, struct error *e) {
     const struct cluster_options *o = &all->actor.live->config.options;
-    while (o->shards && !os_random(&all->first, 6)) {}
+    /* Shards and a versioned store recognise a resent request by its client and number, also in a later run. */
+    bool remembers = o->shards || all->actor.live->config.protocol->versioned;
+    while (remembers && !os_random(&all->first, 6)) {}
     if (o->shards || all->actor.live->hosting->remote) /* sessions of different runs may meet */
         all->epoch_us = os_wall_ns() / 1000;
     if (all->actor.live->hosting->remote) { /* a connection may run for ever */
