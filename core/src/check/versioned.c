@@ -88,6 +88,7 @@ struct node {
     uint64_t started; /* number of its last start event */
     uint32_t *shown;  /* the writes that its last read returned */
     size_t shown_count, shown_capacity;
+    bool listed; /* since its last start, it has listed all that it holds */
 };
 
 struct versioned {
@@ -305,6 +306,7 @@ static void on_copy(struct versioned *c, const qrt_event *e) {
 static void on_start(struct versioned *c, const struct judge *j, const qrt_event *e) {
     bool lost = e->detail == QRT_START_WIPED || e->detail == QRT_START_DAMAGED;
     c->nodes[e->node].started = j->number;
+    c->nodes[e->node].listed = false;
     if (lost) c->disk_lost_at = j->number;
     for (uint32_t i = 1; i <= c->writes.count; i++) {
         struct write *w = item_at(&c->writes, i);
@@ -321,6 +323,7 @@ static void on_start(struct versioned *c, const struct judge *j, const qrt_event
 }
 
 static void on_recovered(struct versioned *c, struct judge *j, const qrt_event *e) {
+    c->nodes[e->node].listed = true;
     for (uint32_t i = 1; i <= c->writes.count; i++) {
         struct write *w = item_at(&c->writes, i);
         if (nodes_take(&w->doubted, e->node)) judge_loss(j, w, w->disk_lost, "has restarted without");
@@ -424,6 +427,11 @@ bool versioned_differing(const struct checkers *checkers, uint64_t *keys) {
     const struct versioned *c = checkers_state(checkers, &versioned_checker);
     if (c) *keys = c->differing;
     return c;
+}
+
+bool versioned_knows(const struct checkers *checkers, uint16_t node) {
+    const struct versioned *c = checkers_state(checkers, &versioned_checker);
+    return c && node <= NODES_MAX && c->nodes[node].listed;
 }
 
 bool versioned_counts_of(const struct checkers *checkers, struct versioned_counts *n) {

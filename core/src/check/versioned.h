@@ -31,6 +31,8 @@ uint64_t versioned_returned(const struct checkers *c, const struct versioned_wri
 
 /* The keys whose replicas differ now, or that have hints. False when the checker is not active. */
 bool versioned_differing(const struct checkers *c, uint64_t *keys);
+/* Whether the node has listed all its copies since its last start. Until then, versioned_differing may miss keys. */
+bool versioned_knows(const struct checkers *c, uint16_t node);
 
 /* False when the checker of a versioned store is not active. */
 bool versioned_counts_of(const struct checkers *c, struct versioned_counts *counts);

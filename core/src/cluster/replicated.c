@@ -56,9 +56,10 @@ static bool has_converged(void *wait) {
     struct replicated_wait *w = wait;
     struct cluster_seen s;
     w->cluster->class->look(w->cluster->runtime, 0, &s);
+    w->cluster->class->trace(w->cluster->runtime); /* live: gives the checker all events up to now */
     w->laggard = 0;
     for (uint16_t i = s.nodes; i; i--)
-        if (!s.node[i].up || s.node[i].paused) w->laggard = i;
+        if (!s.node[i].up || s.node[i].paused || !versioned_knows(w->cluster->checkers, i)) w->laggard = i;
     return !w->laggard && versioned_differing(w->cluster->checkers, &w->lacks) && !w->lacks;
 }
 

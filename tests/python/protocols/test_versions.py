@@ -428,3 +428,36 @@ def test_a_write_is_not_taken_for_a_resent_one_of_an_earlier_run(tmp_path):
     with on_folder(tmp_path, **alone) as c:
         c.client().put(KEY, "v")
         assert c.client().delete(KEY, context=first.context).values == ("v",)
+
+
+@pytest.mark.slow
+def test_replicated_waits_until_restarted_nodes_have_listed_their_keys():
+    """A node lists some hundred keys in one step, and the one that n3 lacks is not among the first."""
+    c = store(nodes=3)
+    client = c.client()
+    for number in range(1200):
+        client.put(f"c{number}", "v")
+    c.run_until("replicated")
+    c.crash(3)
+    client.put("k0", "v")
+    c.crash("all")
+    c.restart("all")
+    c.run_until("replicated")
+    assert c.value(3, "k0") == "v"
+
+
+@pytest.mark.slow
+def test_replicated_judges_the_present_copies_of_live_nodes(tmp_path):
+    with on_folder(tmp_path) as c:
+        client = c.client()
+        client.put(KEY, "v")
+        for _ in range(3):
+            c.run_until("replicated")
+            assert c.value(3, KEY) == "v"
+            c.crash(3, disk="wiped")
+            c.restart(3)
+        c.crash(3)
+        client.put("missed", "v")
+    with on_folder(tmp_path) as c:
+        c.run_until("replicated")
+        assert c.value(3, "missed") == "v"
