@@ -43,6 +43,24 @@ def test_a_node_of_bully_reports_that_two_announcements_have_crossed(lower_crash
         assert c.node(1).leader == c.leader == 3
 
 
+@pytest.mark.parametrize("answer_is_late", [False, True])
+def test_a_node_of_bully_that_was_down_for_the_higher_of_two_crossed_announcements_asks_again(answer_is_late):
+    with q.Cluster("bully", nodes=3) as c:
+        c.crash(3)
+        c.elect_later(2)
+        c.postpone(step_until(c, lambda: in_flight(c, 2, 1, "stage 3"))[0], "15ms")
+        c.crash(1)
+        c.restart(3)
+        c.postpone(step_until(c, lambda: in_flight(c, 3, 2, "stage 3"))[0], "10ms")
+        c.run(0.003)
+        c.restart(1)  # n2 and n3 both announce themselves, so they only answer
+        if answer_is_late:
+            c.postpone(step_until(c, lambda: in_flight(c, 3, 1, "stage 2"))[0], "20ms")
+        step_until(c, lambda: c.node(1).leader == 2)
+        c.run(1)
+        assert [c.node(n).leader for n in c.nodes] == [3, 3, 3]
+
+
 @pytest.mark.parametrize("seed", ONE_QUICK)
 @pytest.mark.parametrize("slow", [{}, {"detector_timeout": "1s"}])  # slower than the election's timeout
 def test_a_ring_with_a_detector_elects_a_leader_if_the_successor_crashes_during_the_election(seed, slow):

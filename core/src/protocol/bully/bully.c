@@ -16,7 +16,10 @@
  * A leader picks an epoch that no other node can pick, above all that it has seen. A node that knows a later epoch
  * reports it, and the leader announces itself again. If two announcements cross, the lower node may have the later
  * epoch, although it steps down. A node that hears the higher node first then reports that epoch to it too. If it has
- * asked the higher node since, it waits for the answer, because that node has usually crashed. */
+ * asked the higher node since, it waits for the answer, because that node has usually crashed.
+ *
+ * A node that was down may have missed the higher of two such announcements. It then follows a node below one that has
+ * answered it. If that lasts, it asks the nodes above its leader again. */
 #include "protocol/shared/election.h"
 #include "protocol/shared/faces.h"
 
@@ -38,6 +41,7 @@ struct bully {
     uint16_t last_followed; /* the sender of the last announcement that it accepted; in no fingerprint */
     int64_t followed_at;    /* mono; likewise */
     uint16_t unanswered;    /* that sender, if this node has asked it since and has no answer yet; likewise */
+    uint16_t answerer;      /* the highest node that has answered, and has not announced itself since; likewise */
 };
 
 static void send(struct bully *b, uint16_t to, uint8_t stage, uint64_t epoch) {
@@ -58,6 +62,12 @@ static void begin_announcing(struct bully *b) {
     election_persist(&b->base, b->announced, b->base.node);
 }
 
+static void ask_above(struct bully *b, uint16_t node) {
+    b->answerer = 0;
+    for (uint16_t i = 0; i < b->base.members.count; i++)
+        if (b->base.members.ids[i] > node) send(b, b->base.members.ids[i], STAGE_ELECTION, b->base.seen);
+}
+
 static void begin_election(struct bully *b) {
     bool above = b->base.slot + 1 < b->base.members.count;
     b->base.leader = 0;
@@ -68,8 +78,7 @@ static void begin_election(struct bully *b) {
         return;
     }
     enter(b, PHASE_ASKING, b->base.timeout);
-    for (uint16_t i = (uint16_t)(b->base.slot + 1); i < b->base.members.count; i++)
-        send(b, b->base.members.ids[i], STAGE_ELECTION, b->base.seen);
+    ask_above(b, b->base.node);
 }
 
 static void announce(struct bully *b) {
@@ -98,7 +107,15 @@ static void on_election(struct bully *b, uint16_t from) {
     if (b->phase == PHASE_IDLE) begin_election(b);
 }
 
+/* If the node that has answered is still up, our leader is deposed. */
+static void doubt_leader(struct bully *b) {
+    if (b->base.role == QRT_ROLE_FOLLOWER && b->base.leader && b->answerer > b->base.leader)
+        outbox_timer(b->base.out, TIMER_PHASE, 4 * b->base.timeout);
+}
+
 static void on_answer(struct bully *b, uint16_t from) {
+    if (b->base.fixed && from > b->answerer && from > b->base.leader) b->answerer = from;
+    doubt_leader(b);
     if (b->phase == PHASE_ASKING && from > b->base.node) enter(b, PHASE_WAITING, 4 * b->base.timeout);
     if (from != b->unanswered) return;
     b->unanswered = 0;
@@ -125,10 +142,12 @@ static void on_coordinator(struct bully *b, uint16_t from, uint64_t epoch) {
     if (crossed && b->base.fixed && b->unanswered != b->last_followed)
         send(b, b->last_followed, STAGE_STALE, b->base.seen);
     if (!crossed) b->unanswered = 0;
+    if (from >= b->answerer) b->answerer = 0;
     b->last_followed = from;
     b->followed_at = b->base.now;
     enter(b, PHASE_IDLE, INT64_MAX);
     election_decide(&b->base, epoch, from);
+    doubt_leader(b);
 }
 
 static void on_stale(struct bully *b, uint64_t epoch) {
@@ -177,7 +196,9 @@ static void on_timer(void *state, uint32_t id) {
     case PHASE_ASKING: begin_announcing(b); break;
     case PHASE_WAITING: begin_election(b); break; /* the node that answered has crashed since */
     case PHASE_ANNOUNCING: lead(b); break;
-    case PHASE_IDLE: break;
+    case PHASE_IDLE:
+        if (b->answerer) ask_above(b, b->base.leader);
+        break;
     }
 }
 
