@@ -61,6 +61,33 @@ def test_a_node_of_bully_that_was_down_for_the_higher_of_two_crossed_announcemen
         assert [c.node(n).leader for n in c.nodes] == [3, 3, 3]
 
 
+def test_a_restarted_node_of_a_ring_does_not_keep_a_late_result():
+    """Two results pass over a node that is down: that of n3 over n4, and then that of n4 over n1."""
+    with q.Cluster("ring", nodes=4) as c:
+        c.crash(4)
+        c.elect_later(3)
+        step_until(c, lambda: in_flight(c, 3, 4, "stage 2"))
+        c.run(0.005)
+        c.restart(4)
+        step_until(c, lambda: in_flight(c, 4, 1, "stage 2"))
+        c.crash(1)
+        c.run(0.005)
+        c.restart(1)
+        step_until(c, lambda: c.node(1).leader == 3)
+        c.run(1)
+        assert [c.node(n).leader for n in c.nodes] == [4, 4, 4, 4]
+
+
+def test_a_ring_knows_its_leader_after_a_late_id_has_passed_over_it():
+    with q.Cluster("ring", nodes=4) as c:
+        c.crash(4)
+        c.elect_later(3)
+        c.run(0.005)
+        c.restart(4)  # it wins while n3 waits for its acknowledgement
+        c.run(1)
+        assert [c.node(n).leader for n in c.nodes] == [4, 4, 4, 4]
+
+
 @pytest.mark.parametrize("seed", ONE_QUICK)
 @pytest.mark.parametrize("slow", [{}, {"detector_timeout": "1s"}])  # slower than the election's timeout
 def test_a_ring_with_a_detector_elects_a_leader_if_the_successor_crashes_during_the_election(seed, slow):

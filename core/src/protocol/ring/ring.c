@@ -14,6 +14,10 @@
  * only once its ELECTED message has returned. Without the bound, parts of the ring form separate rings, and two nodes
  * can lead.
  *
+ * A message that passes over a dead node is late by reply_timeout, and that node may return and win meanwhile. A late id
+ * makes the nodes forget that leader, so its owner begins again. A late result is refused for its epoch, except by a node
+ * that has just restarted. So a node whose first result names an id that it has not forwarded begins again after a while.
+ *
  * In the best case, an election that all nodes begin at once takes 3n - 1 messages. */
 #include "protocol/draw.h"
 #include "protocol/shared/election.h"
@@ -48,6 +52,7 @@ struct ring {
     uint16_t next[MEMBERS_MAX];  /* our successors, the nearest first: count - 1 of them */
     bool participant, candidate; /* we have sent an id; it was our own, and no higher id has passed since */
     bool announcing;
+    bool unsure; /* the result that we follow may be older than one that we have missed */
     uint64_t announced, number;
     struct flight flights[FLIGHTS_MAX];
     bool drops_duplicates;
@@ -108,7 +113,7 @@ static void watch(struct ring *r) {
 static void take_part(struct ring *r, bool own) {
     r->participant = true;
     r->candidate = own;
-    r->announcing = false;
+    r->announcing = r->unsure = false;
     r->base.leader = r->base.favourite = 0;
     uint8_t role = own ? QRT_ROLE_CANDIDATE : QRT_ROLE_FOLLOWER;
     if (r->base.role != role || own) election_set_role(&r->base, role, r->base.seen);
@@ -132,7 +137,7 @@ static void win(struct ring *r) {
 }
 
 static void settle(struct ring *r, uint64_t epoch, uint16_t leader) {
-    r->participant = r->candidate = r->announcing = false;
+    r->participant = r->candidate = r->announcing = r->unsure = false;
     outbox_timer(r->base.out, TIMER_DETECTORS, INT64_MAX);
     election_decide(&r->base, epoch, leader);
 }
@@ -149,6 +154,8 @@ static void on_election(struct ring *r, uint16_t who, uint16_t hops) {
     if (who == r->base.node) {
         if (r->candidate)
             win(r);
+        else if (r->base.fixed && !r->participant)
+            begin(r); /* the id has followed the result round the ring */
         else
             outbox_why(r->base.out, "is no longer a candidate");
     } else if (who > r->base.node && hops >= r->base.members.count) {
@@ -163,6 +170,15 @@ static void on_election(struct ring *r, uint16_t who, uint16_t hops) {
     }
 }
 
+static void follow(struct ring *r, uint64_t epoch, uint16_t leader) {
+    const struct election *e = &r->base;
+    bool highest = leader == e->members.ids[e->members.count - 1];
+    bool unsure = e->fixed && !e->epoch && leader != e->favourite && !highest;
+    settle(r, epoch, leader);
+    r->unsure = unsure;
+    if (unsure) watch(r);
+}
+
 static void on_elected(struct ring *r, uint16_t who, uint64_t epoch, uint16_t hops) {
     if (who == r->base.node) {
         if (r->announcing && epoch == r->announced) settle(r, epoch, who);
@@ -170,7 +186,7 @@ static void on_elected(struct ring *r, uint16_t who, uint64_t epoch, uint16_t ho
         outbox_why(r->base.out, "has a higher id");
         if (!r->participant) begin(r);
     } else if (epoch > r->base.epoch) {
-        settle(r, epoch, who);
+        follow(r, epoch, who);
         pass_on(r, STAGE_ELECTED, who, epoch, (uint16_t)(hops + 1));
     } else {
         outbox_why(r->base.out, "knows this epoch, or a later one");
@@ -230,7 +246,7 @@ static void on_message(void *state, const struct message *m, int slot) {
  * on the node whose id it has forwarded, and begins again when it suspects that node. It first leaves the candidates
  * one more timeout. */
 static void on_watch(struct ring *r) {
-    bool own = r->candidate || r->announcing || r->base.waiting_count;
+    bool own = r->candidate || r->announcing || r->unsure || r->base.waiting_count;
     bool orphaned = election_suspects(&r->base, r->base.favourite), waited = !r->participant;
     r->participant = r->candidate = r->announcing = false;
     if (own || (orphaned && waited))
@@ -290,7 +306,8 @@ static void *ring_create(const struct protocol_config *c) {
 static uint64_t ring_fingerprint(const void *state) {
     const struct ring *r = state;
     uint64_t f = hash_fold(hash_fold(election_fold(&r->base), r->announced), r->number);
-    f = hash_fold(f, (uint64_t)r->participant | (uint64_t)r->candidate << 1 | (uint64_t)r->announcing << 2);
+    f = hash_fold(f, (uint64_t)r->participant | (uint64_t)r->candidate << 1 | (uint64_t)r->announcing << 2 |
+                         (uint64_t)r->unsure << 3);
     for (size_t i = 0; i < FLIGHTS_MAX; i++) {
         const struct flight *q = &r->flights[i];
         f = hash_fold(hash_fold(f, q->number), q->epoch);
@@ -358,6 +375,7 @@ static const struct bug bugs[] = {
 static const struct kept_bug kept_bugs[] = {
     {BEHAVIOUR_DROPS_DUPLICATES, "a duplicated message may begin an election that never ends"},
     {BEHAVIOUR_PROTOCOL_FIXES, "no node leads after the winner of an election has crashed"},
+    {BEHAVIOUR_PROTOCOL_FIXES, "after a restart during an election, nodes may know a deposed leader, or none"},
     ELECTION_KEPT_BUG,
     {0},
 };
