@@ -25,6 +25,7 @@
  *  9. A write gets a new session only if its one copy was answered with "no such session". A node that has dropped
  *     the session cannot tell a duplicate from the original. So the client assumes that the transport repeats no
  *     message, which holds for TCP, and that the runtime reports each injected duplicate (client_doubled).
+ *     Taking, renewing and releasing a lock always get a new session, but may then end unknown instead of failing.
  *
  * Other opaque proposals have no session, so a resend after silence may commit them twice (section 6.3). */
 #pragma once
@@ -81,12 +82,12 @@ struct client {
     uint16_t id, node_count, asked;
     uint16_t *nodes; /* with shards: those of the current group */
     struct routes routes;
-    struct seat seat;                  /* of the current group */
-    uint64_t session, sequence;        /* of its last write */
-    int64_t epoch_us;                  /* see client_config */
-    uint64_t left;                     /* nodes that have left; see client_grow */
-    uint32_t sessions;                 /* see client_config */
-    bool once, apart, elects, detours; /* see client_config */
+    struct seat seat;                          /* of the current group */
+    uint64_t session, sequence;                /* of its last write */
+    int64_t epoch_us;                          /* see client_config */
+    uint64_t left;                             /* nodes that have left; see client_grow */
+    uint32_t sessions;                         /* see client_config */
+    bool once, apart, elects, detours, doubts; /* see client_config */
 
     const struct role *role;
     struct role_state work;

@@ -124,7 +124,10 @@ static bool blocking_goes_on(struct client *c, struct client_io *io, struct wire
     if (turn == BLOCKING_SLEEPS) outbox_timer(io->out, TIMER_RESEND, blocking_pause(&op->blocking, io));
     if (turn == BLOCKING_ASKS) exchange_send(c, io);
     if (turn == BLOCKING_SENDS) {
-        if ((int32_t)r->status == QRT_ESESSION) c->seat.session = 0;
+        if ((int32_t)r->status == QRT_ESESSION) {
+            c->seat.session = 0;
+            op->blocking.doubtful |= c->doubts && (copies_open(c) > 1 || op->copies.doubled);
+        }
         op->kind = blocking_operation(&op->request);
         operation_send_next(c, io);
     }

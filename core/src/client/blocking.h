@@ -22,6 +22,7 @@ struct blocking {      /* of one operation; plain data */
     bool once;         /* it ends where it would wait */
     bool queues;       /* it takes a lock through the leader's queue */
     bool released;     /* another client has released the lock that it renews */
+    bool doubtful;     /* a try may have been executed before the nodes dropped its session */
     int64_t period_ns; /* after which a parked request is sent again */
     int64_t parked;    /* when a node last said that it must wait; INT64_MIN: never */
     int64_t sent;      /* no copy of the current request has left before this time */

@@ -49,6 +49,7 @@ struct client *client_new(const struct client_config *config) {
     c->cache = cache_new(&config->cache);
     c->once = config->once;
     c->detours = config->detours;
+    c->doubts = config->doubts;
     c->sessions = config->sessions;
     c->elects = config->elects;
     routes_init(&c->routes, &config->shards, c->asked);
@@ -189,6 +190,7 @@ uint64_t client_fingerprint(const struct client *c) {
     uint64_t hash = c->retired ? c->seen_hash : tree_fingerprint(&c->work.seen);
     if (c->apart) hash = hash_fold(hash, c->seat.reader);
     if (c->abandoned) hash = hash_fold(hash, c->abandoned);
+    if (op->busy && op->blocking.doubtful) hash = hash_fold(hash, op->blocking.doubtful);
     if (c->seat.setbacks) hash = hash_fold(hash, c->seat.setbacks);
     if (c->left) hash = hash_fold(hash, c->left);
     hash = holds_fold(routes_fingerprint(&c->routes, hash), &c->work.holds);

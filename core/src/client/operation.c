@@ -30,6 +30,10 @@ static void release_doubt(struct client *c) {
 
 void operation_end(struct client *c, struct client_io *io, enum history_outcome outcome, qrt_status status,
                    const struct wire_client_reply *reply) {
+    if (outcome == HISTORY_FAILED && c->operation.blocking.doubtful && status != QRT_EFENCED) { /* invariant 3 */
+        c->result.expired = true;
+        return operation_end(c, io, HISTORY_UNKNOWN, QRT_EUNKNOWN, NULL);
+    }
     struct bytes data = reply ? reply->data : (struct bytes){0};
     if (txn_client_transacts(c->txn_client)) data = txn_client_answer(c->txn_client, request_of(c), data);
     if (txn_client_transacts(c->txn_client) && status == QRT_ECONFLICT) c->tries.refused = c->txn_client->id;
@@ -52,7 +56,7 @@ void operation_end(struct client *c, struct client_io *io, enum history_outcome 
     c->result.term = reply ? reply->term : 0;
     c->result.index = ended.index;
     c->result.latency_ns = ended.latency_ns;
-    c->result.unsent = !reply && !c->operation.copies.sent;
+    c->result.unsent = !reply && !c->operation.copies.sent && !c->operation.blocking.doubtful;
     c->operation.busy = false;
     txn_client_free(c->txn_client);
     c->txn_client = NULL;
