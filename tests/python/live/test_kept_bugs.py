@@ -43,7 +43,7 @@ def test_the_latest_revision_and_the_default_level_log_no_bug(tmp_path, level, o
 @pytest.mark.parametrize(
     ("protocol", "fixed_in", "word"),
     [
-        ("chain-replication", 7, "committed entries"),
+        ("chain-replication", 7, "remove committed entries"),
         ("chain-replication", 6, "never forms"),
         ("bully", 3, "duplicated"),
         ("ring", 3, "duplicated"),
