@@ -1,5 +1,6 @@
 /* Commands that a machine cannot execute (node/skip.h), on a single node whose log decides, with snapshots, restarts
  * and changed code. The machine's state is always the sum of the committed commands that the log does not skip. */
+#include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -73,7 +74,7 @@ struct bench {
     bool flush_wanted, may_end;
     uint64_t answers, skipped;
     qrt_status status;        /* of the last answer */
-    char why[64];             /* of the last skip, or of the node's end */
+    char why[160];            /* of the last skip, or of the node's end */
     uint8_t numbers[LOG_MAX]; /* the log's, by index */
     bool skips[LOG_MAX];
 };
@@ -310,6 +311,68 @@ static void test_a_saved_command_that_is_skipped_ends_the_node(void **state) {
     }
 }
 
+/* The node has removed that snapshot, so a restart executes the log without the command. */
+static void test_a_restart_passes_over_a_snapshot_with_a_skipped_command(void **state) {
+    (void)state;
+    for (int earlier = 0; earlier < 2; earlier++) {
+        struct bench b;
+        begin(&b);
+        for (int i = 0; i < 700 * earlier; i++) propose(&b, 1), check(&b);
+        propose(&b, 5);
+        uint64_t command = b.host.instances->applied;
+        check(&b);
+        if (b.host.instances->skipping->base_index < command) begin_checkpoint(&b);
+        settle(&b);
+        b.may_end = true;
+        decide(&b, command);
+        assert_true(b.host.dying);
+        b.may_end = false;
+        restart(&b);
+        check(&b);
+        end(&b);
+    }
+}
+
+/* The log no longer leads from a snapshot without the command, so the node must keep its files. */
+static void test_two_snapshots_with_a_skipped_command_stay(void **state) {
+    struct bench b;
+    (void)state;
+    begin(&b);
+    propose(&b, 5);
+    uint64_t command = b.host.instances->applied;
+    for (int i = 0; i < 20; i++) propose(&b, 1);
+    b.may_end = true;
+    decide(&b, command);
+    assert_non_null(strstr(b.why, "--lost-data"));
+    end(&b);
+}
+
+/* The snapshot without the command finds no room, or the node crashes before it is written. */
+static void test_a_snapshot_with_a_skipped_command_goes_without_a_replacement(void **state) {
+    (void)state;
+    for (int on_thread = 0; on_thread < 2; on_thread++) {
+        struct bench b;
+        struct error e = {0};
+        if (on_thread)
+            begin_on(&b, disk_held_new(disk_posix_new(folder, &e), 1));
+        else
+            begin(&b);
+        propose(&b, 5);
+        uint64_t command = b.host.instances->applied;
+        check(&b);
+        begin_checkpoint(&b);
+        while (b.host.saving && !host_saving_ended(&b.host)) sched_yield();
+        store_fill(b.host.store, true);
+        decide(&b, command);
+        if (b.host.saving) assert_int_equal(host_saved(&b.host, &e), QRT_OK);
+        assert_int_equal(store_skipped(b.host.store), 1);
+        store_fill(b.host.store, false);
+        restart(&b);
+        check(&b);
+        end(&b);
+    }
+}
+
 static void test_random(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 40; seed++) {
@@ -342,6 +405,10 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_pending_checkpoint_loses_the_skipped_command, folder_make,
                                         folder_remove),
         cmocka_unit_test(test_a_saved_command_that_is_skipped_ends_the_node),
+        cmocka_unit_test(test_a_restart_passes_over_a_snapshot_with_a_skipped_command),
+        cmocka_unit_test(test_two_snapshots_with_a_skipped_command_stay),
+        cmocka_unit_test_setup_teardown(test_a_snapshot_with_a_skipped_command_goes_without_a_replacement, folder_make,
+                                        folder_remove),
         cmocka_unit_test(test_random),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -332,7 +332,9 @@ void service_restore(struct host *h, struct instance *in, const struct effect *e
 void service_explain(const struct instance *in, struct error *e);
 /* Begins to save the pending checkpoint again, after it has found no room. */
 void service_save_again(struct host *h, struct instance *in);
-/* Replaces the snapshot of the pending checkpoint by one of the present state, which must be at the same index. */
+/* Removes the saved or pending snapshots of that index or later from the disk. False: one stays; see store_withdraw. */
+bool service_withdraw(struct host *h, struct instance *in, uint64_t index);
+/* Replaces the withdrawn snapshot of the pending checkpoint by one of the present state, which must be at the same index. */
 void service_save_anew(struct host *h, struct instance *in);
 /* Waits for the disk's thread to end the instance's save. *taken: the checkpoint has got its snapshot from there. */
 qrt_status service_end_saving(struct host *h, struct instance *in, bool *taken, struct error *e);

@@ -659,10 +659,15 @@ void service_save_again(struct host *h, struct instance *in) {
     begin_saving(h, in, NULL);
 }
 
-void service_save_anew(struct host *h, struct instance *in) {
-    struct error e = {0}, ignored = {0}; /* a store that has failed refuses the next save too */
-    struct image image = image_of(in);
+bool service_withdraw(struct host *h, struct instance *in, uint64_t index) {
+    struct error ignored = {0}; /* a store that has failed refuses the next call too */
     if (h->saving == in->group + 1u) (void)!service_end_saving(h, in, &(bool){false}, &ignored);
+    return h->config.inline_store || store_withdraw(h->store, in->group, index);
+}
+
+void service_save_anew(struct host *h, struct instance *in) {
+    struct error e = {0};
+    struct image image = image_of(in);
     struct blob *snapshot = write_snapshot(&image, &e);
     if (!snapshot) return driver_raise(h, e.text);
     service_taken(in, snapshot);

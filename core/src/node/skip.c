@@ -89,6 +89,26 @@ static bool remake(struct host *h, struct instance *in, uint64_t to) {
     return made;
 }
 
+/* Whether the snapshot that is being saved has a command that the log skips, and that `base` does not have. */
+static bool saves_skipped(const struct instance *in) {
+    const struct skipping *s = in->skipping;
+    for (size_t i = 0; i < s->skip_count && in->checkpoint_pending; i++) {
+        const struct skip *skip = &s->skips[i];
+        if (!skip->obeyed && skip->command > s->base_index && skip->command <= in->checkpoint.index) return true;
+    }
+    return false;
+}
+
+/* As remake, which obeys all known skips; so the pending snapshot must obey them too (invariant 3). Its file goes first,
+ * because the rebuild may fail, and the new snapshot may find no room. */
+static bool undo(struct host *h, struct instance *in, uint64_t to) {
+    if (saves_skipped(in)) {
+        service_withdraw(h, in, in->checkpoint.index);
+        if (remake(h, in, in->checkpoint.index)) service_save_anew(h, in);
+    }
+    return !h->dying && remake(h, in, to);
+}
+
 /* ---- standing still ---- */
 
 static void defer(struct skipping *s, const struct effect *e, struct bytes data) {
@@ -129,24 +149,16 @@ void skipping_halt(struct host *h, struct instance *in, uint64_t command, uint64
     (void)!remake(h, in, command - 1);
 }
 
-/* A snapshot that is still being saved may have the command too (invariant 3). */
-static bool undo(struct host *h, struct instance *in, uint64_t command, uint64_t to) {
-    if (in->checkpoint_pending && command <= in->checkpoint.index && remake(h, in, in->checkpoint.index))
-        service_save_anew(h, in);
-    return !h->dying && remake(h, in, to);
-}
-
 bool skipping_decided(struct host *h, struct instance *in, const struct entry *entry) {
     struct skipping *s = in->skipping;
     uint64_t command = entry->sequence;
     const struct skip *skip = s ? find(s, command) : NULL;
     if (!skip || skip->obeyed || command <= s->begun || s->remaking) return true;
-    if (command > s->base_index) return undo(h, in, command, entry->index - 1);
+    if (command > s->base_index) return undo(h, in, entry->index - 1);
     char why[160];
-    snprintf(why, sizeof why,
-             "this node has executed the command at index %" PRIu64
-             ", which the cluster skipped: start it on an empty folder with --lost-data",
-             command);
+    snprintf(why, sizeof why, "this node has executed the command at index %" PRIu64 ", which the cluster skipped: %s",
+             command,
+             service_withdraw(h, in, command) ? "start it again" : "start it on an empty folder with --lost-data");
     driver_raise(h, why);
     return false;
 }

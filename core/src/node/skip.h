@@ -13,7 +13,7 @@
  *     scanned for skips before any of them is executed: after a restart, the command is not tried again.
  *  2. A replica that has executed a command, and learns later that it is skipped, rebuilds its state without it.
  *  3. A snapshot of an index after the command has it skipped. One that is being saved when the skip arrives is replaced;
- *     one that is durable by then ends the node.
+ *     one that is durable by then ends the node. Both leave the disk if the log can take their place.
  *  4. Followers answer no linearizable reads: the decision to skip asks only the leaders what they have answered.
  *
  * The runtime proposes the skip (deploy/live/skips.h). In an instance without a struct skipping, such an error ends

@@ -719,6 +719,23 @@ qrt_status store_renew(struct store *s, uint16_t group, uint64_t index, struct e
     return status;
 }
 
+/* Only the newest checkpoint can go, and only where group_load would pass it over (invariant 2). */
+bool store_withdraw(struct store *s, uint16_t group, uint64_t index) {
+    struct error e = {0};
+    bool present;
+    CHECK(!s->saving.under_way);
+    if (store_stopped(s)) return false;
+    size_t i = checkpoint_place(s, group, index, &present);
+    if (i == s->checkpoint_count || s->checkpoints[i].group != group) return true;
+    const struct checkpoint_file *f = &s->checkpoints[i];
+    bool replaced = i && f[-1].group == group ? !f[-1].damaged : s->wal.files[0].number == 1;
+    if (!replaced || !f->from_log || !checkpoint_last_of_group(s, i)) return false;
+    qrt_status status = checkpoint_remove(s, i, &e);
+    if (!status) status = s->disk->class->sync_folder(s->disk, &e);
+    if (status) store_fail(s, status, &e);
+    return !status;
+}
+
 qrt_status store_delete(struct store *s, uint16_t group, struct error *e) {
     CHECK(group);
     qrt_status status = store_save(s, &(struct store_checkpoint){.group = group, .may_wait = true}, e);

@@ -102,6 +102,9 @@ uint16_t store_laggard(const struct store *s);
 /* Saves a laggard's checkpoint of that index again, as a stand-alone one. All records of the group since that checkpoint
  * must have a higher index. Does nothing if there is no such checkpoint, no room, or a save in progress. */
 qrt_status store_renew(struct store *s, uint16_t group, uint64_t index, struct error *e);
+/* Durably removes the group's checkpoint of that index or a later one, whose content is wrong. False: such a checkpoint
+ * stays, because the log and an earlier checkpoint cannot replace it, or the store has stopped. No save may be in progress. */
+bool store_withdraw(struct store *s, uint16_t group, uint64_t index);
 /* Deletes the records and checkpoints of a group other than 0, durably and all at once. Recovery shows a checkpoint of
  * index 0 without a blob in their place. The group may be written to again. Without room for that checkpoint, nothing
  * is deleted: see may_wait. */
