@@ -373,6 +373,27 @@ static void test_a_snapshot_with_a_skipped_command_goes_without_a_replacement(vo
     }
 }
 
+/* A later command fails when the skip is committed but not yet applied, so that rebuild obeys the skip first. */
+static void test_a_halt_replaces_a_pending_checkpoint_too(void **state) {
+    struct bench b;
+    struct error e = {0};
+    (void)state;
+    begin(&b);
+    propose(&b, 5);
+    uint64_t command = b.host.instances->applied;
+    propose(&b, ODD);
+    check(&b);
+    assert_int_equal(host_change(&b.host, &(struct wish){.what = CHANGE_CHECKPOINT}, &e), QRT_OK); /* it waits */
+    propose(&b, ODD);
+    decide(&b, command);
+    decide(&b, halted(&b));
+    decide(&b, halted(&b));
+    check(&b);
+    restart(&b);
+    check(&b);
+    end(&b);
+}
+
 static void test_random(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 40; seed++) {
@@ -409,6 +430,7 @@ int main(void) {
         cmocka_unit_test(test_two_snapshots_with_a_skipped_command_stay),
         cmocka_unit_test_setup_teardown(test_a_snapshot_with_a_skipped_command_goes_without_a_replacement, folder_make,
                                         folder_remove),
+        cmocka_unit_test(test_a_halt_replaces_a_pending_checkpoint_too),
         cmocka_unit_test(test_random),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -146,7 +146,7 @@ void skipping_halt(struct host *h, struct instance *in, uint64_t command, uint64
     struct skipping *s = in->skipping;
     s->halted = command;
     defer(s, &(struct effect){.kind = FX_APPLY, .a = command, .b = to}, (struct bytes){0});
-    (void)!remake(h, in, command - 1);
+    (void)!undo(h, in, command - 1);
 }
 
 bool skipping_decided(struct host *h, struct instance *in, const struct entry *entry) {
