@@ -156,9 +156,8 @@ bool skipping_decided(struct host *h, struct instance *in, const struct entry *e
     if (!skip || skip->obeyed || command <= s->begun || s->remaking) return true;
     if (command > s->base_index) return undo(h, in, entry->index - 1);
     char why[160];
-    snprintf(why, sizeof why, "this node has executed the command at index %" PRIu64 ", which the cluster skipped: %s",
-             command,
-             service_withdraw(h, in, command) ? "start it again" : "start it on an empty folder with --lost-data");
+    snprintf(why, sizeof why, "this node has executed the command at index %" PRIu64 ", %s", command,
+             service_withdraw(h, in, command) ? "which the cluster skipped: start it again" : SKIP_SPOILED);
     driver_raise(h, why);
     return false;
 }

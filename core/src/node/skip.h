@@ -22,6 +22,9 @@
 
 #include "node/host.h"
 
+/* Ends the error of a node whose disk keeps a snapshot with a skipped command. The runtime must not start it again. */
+#define SKIP_SPOILED "which the cluster skipped: start it on an empty folder with --lost-data"
+
 struct skip {
     uint64_t command, entry; /* indices */
     bool obeyed;             /* it was not executed here */

@@ -123,6 +123,38 @@ def test_no_follower_read_shows_a_command_that_is_then_skipped(tmp_path: Path, m
         assert [read.result(PATIENCE) for read in reads] == [b"5 in 1"] * 4
 
 
+@pytest.mark.slow
+def test_a_node_whose_snapshots_have_a_skipped_command_stays_out(tmp_path: Path, monkeypatch):
+    """One follower has mended code, and saves two snapshots before the other follower is back."""
+    with (
+        closing(Fragile(tmp_path, more=("[options]", "snapshot_threshold = 3"))) as hand,
+        hand.connect() as r,
+    ):
+        writer, *others = (r.client() for _ in range(13))
+        assert all(client.call("0") == b"0" for client in (writer, *others))
+        mended = r.wait_leader() % 3 + 1
+        absent = mended % 3 + 1
+        with monkeypatch.context() as environment:
+            environment.setenv("MENDED", "1")
+            restart(hand, mended)
+        assert all_catch_up(r)
+        hand.kill(absent)
+        write = writer.start_call("odd")
+        assert eventually(lambda: any("cannot execute" in hand.said(node) for node in hand.running))
+        folder = tmp_path / "data" / f"n{mended}"
+        for _ in range(3):  # the first snapshot may have begun before the command
+            before = set(folder.glob("checkpoint-*"))
+            for _ in range(4):
+                others.pop().start_call("1")
+            assert eventually(lambda before=before: set(folder.glob("checkpoint-*")) - before)
+        hand.start(absent)
+        with pytest.raises(q.ScriptError, match="all nodes skipped"):
+            write.result(PATIENCE)
+        hand.running.pop(mended).wait(PATIENCE)
+        hand.start(mended)
+        assert eventually(lambda: "stays out: this node has executed the command" in hand.said(mended))
+
+
 def test_the_operator_can_skip_a_command_from_before_the_start(tmp_path: Path, monkeypatch):
     with closing(Served(tmp_path, nodes=1)) as hand, hand.connect() as r:
         assert r.client().call("5") == b"5"

@@ -209,6 +209,10 @@ void skips_tick(struct live *l) {
     order_give(&l->nodes[deploy_of(l)->self].actor, mem_copy(&o, sizeof o));
 }
 
+void skips_ended(struct live *l, const char *why) {
+    if (strstr(why, SKIP_SPOILED)) join_contradicted(l, why);
+}
+
 void skips_show(const struct live *l, struct node_view *v) {
     uint64_t halted = atomic_load(&deploy_of(l)->skips.own[SKIPS_HALTED]);
     if (halted && v->up)
