@@ -41,15 +41,50 @@ struct draw_wishes {
     int64_t nap_period, nap_length; /* ns: the current leader is paused this often, for this long */
 };
 
+/* What a seed of a plain campaign may concentrate on (tools/draw/themes.h). */
+enum theme {
+    THEME_SLOW_DISKS,
+    THEME_FULL_DISKS,
+    THEME_LOST_DISKS,
+    THEME_LATE_MESSAGES,
+    THEME_SLOWNESS, /* delays near the protocol's bound or timeouts, and slow work */
+    THEME_BURSTS,   /* nodes fail while the others react to a failure */
+    THEME_CHANGES,
+    THEME_QUORUMS,
+    THEME_READS,
+    THEME_OPTIONS, /* the protocol's modes, roles and limits */
+    THEME_TWO_NODES,
+    THEME_DETECTOR,
+    THEME_REPAIR,
+    THEME_COUNT
+};
+
+struct themes {
+    uint32_t chosen; /* a bit for each enum theme */
+    bool resizes;    /* the protocol may change draw.nodes */
+    bool weakens;    /* it may draw options that weaken its promises; its `judged_by` must then follow them */
+    /* The protocol sets the rest. */
+    bool damages;    /* its nodes recover from damaged disks */
+    uint16_t voters; /* how many nodes its quorums are made of; 0: all */
+};
+
+static inline bool has_theme(const struct themes *t, enum theme theme) {
+    return t->chosen >> theme & 1;
+}
+
 void draw_choice(struct draw *d, const char *option, const char *value);
 void draw_flag(struct draw *d, const char *option, bool value);
 void draw_count(struct draw *d, const char *option, int64_t value);
 void draw_share(struct draw *d, const char *option, double value); /* in thousandths */
 void draw_time(struct draw *d, const char *option, int64_t ns);
+/* For the themes of a log with snapshots, which repairs a damaged disk. */
+void draw_for_snapshots(struct draw *d, struct themes *t);
 
-/* NAME_draw runs before the network, the clients and the plan are drawn. NAME_finish runs afterwards. */
-#define P(X, name, NAME)              \
-    void name##_draw(struct draw *d); \
+/* NAME_draw runs before the network, the clients and the plan are drawn. NAME_finish runs afterwards. NAME_vary draws
+ * the options for a seed's themes, which replace those of NAME_draw. It must not change the unit. */
+#define P(X, name, NAME)                                \
+    void name##_draw(struct draw *d);                   \
+    void name##_vary(struct draw *d, struct themes *t); \
     void name##_finish(struct draw *d, struct draw_wishes *w);
 PROTOCOLS(P, )
 #undef P

@@ -425,6 +425,7 @@ static inline const struct word *word_of(const struct word *words, uint8_t kind,
 
 struct draw;
 struct draw_wishes;
+struct themes;
 
 /* A protocol is a struct protocol, which is declared last in this file. Its optional parts come first, each with a
  * comment on when it is needed. Unused fields stay 0 or NULL. */
@@ -497,6 +498,7 @@ struct protocol_campaign {
     /* `draw` draws the options. `finish` runs after all other draws and requests fault conditions (protocol/draw.h). */
     void (*draw)(struct draw *d);
     void (*finish)(struct draw *d, struct draw_wishes *w);
+    void (*vary)(struct draw *d, struct themes *t); /* draws options for the themes of a seed; may be NULL */
     const struct bug *bugs; /* published mistakes that may be switched on; ends with a NULL name */
     bool laggards_lead;     /* a node may lead although its log lags behind; plans with membership changes test that */
 };

@@ -54,6 +54,7 @@ struct runtime_config {
     struct memory_budget *budget; /* of the cluster above; NULL: none */
     const struct plan *plan;      /* may be NULL */
     bool old_aims;                /* as in 0.5, `on` sees only the kinds of messages, and no step of a proposal */
+    bool exact_guard;             /* simulated, with spares and without shards: see runtime/sim/voter_sets.h */
     const struct hosting
         *hosting;      /* live: where its nodes are, when no option says it (runtime/live/hosting.h); else NULL */
     const void *place; /* the hosting's own settings for these nodes; copied */

@@ -684,6 +684,7 @@ static const struct protocol_campaign campaign = {
     .sometimes = "round-repeated node-returned crashed-in-step unsynced-lost node-paused partition-dropped "
                  "message-lost corrupt-rejected sent-to-dead outcome-unknown",
     .draw = benor_draw,
+    .vary = benor_vary,
     .finish = benor_finish,
 };
 

@@ -13,3 +13,7 @@ void benor_finish(struct draw *d, struct draw_wishes *w) {
     (void)w;
     d->unit *= 4;
 }
+
+void benor_vary(struct draw *d, struct themes *t) {
+    if (has_theme(t, THEME_OPTIONS)) draw_count(d, "instances", random_between(d->random, 1, 50));
+}

@@ -642,6 +642,7 @@ static const struct protocol_campaign campaign = {
     .sometimes = "switch-over backup-removed crashed-in-step unsynced-lost sent-to-dead leader-crashed node-returned "
                  "outcome-unknown read-served",
     .draw = chain_replication_draw,
+    .vary = chain_replication_vary,
 };
 
 const struct protocol protocol_chain_replication = {

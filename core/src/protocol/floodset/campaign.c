@@ -7,3 +7,9 @@ void floodset_draw(struct draw *d) {
     draw_count(d, "faults", random_between(d->random, 1, most));
     draw_time(d, "bound", d->unit / 20);
 }
+
+void floodset_vary(struct draw *d, struct themes *t) {
+    if (!has_theme(t, THEME_OPTIONS)) return;
+    if (random_chance(d->random, 0.5)) draw_choice(d, "order", "numbers");
+    if (random_chance(d->random, 0.4)) draw_count(d, "instances", random_between(d->random, 1, 50));
+}

@@ -543,6 +543,7 @@ static const struct fault_model model = {
 static const struct protocol_campaign campaign = {
     .sometimes = "crashed-in-step sent-to-dead node-returned outcome-unknown",
     .draw = floodset_draw,
+    .vary = floodset_vary,
 };
 
 static const struct kept_bug kept_bugs[] = {

@@ -17,3 +17,12 @@ void multi_paxos_draw(struct draw *d) {
     }
     if (random_chance(r, 0.2)) draw_count(d, "sessions", random_between(r, 16, 48));
 }
+
+void multi_paxos_vary(struct draw *d, struct themes *t) {
+    struct random *r = d->random;
+    draw_for_snapshots(d, t);
+    if (!has_theme(t, THEME_OPTIONS)) return;
+    if (random_chance(r, 0.3)) draw_count(d, "max_pending", random_between(r, 2, 8));
+    if (random_chance(r, 0.3)) draw_count(d, "sessions", random_between(r, 1, 8));
+    if (random_chance(r, 0.3)) draw_time(d, "snapshot_interval", random_between(r, d->unit / 2, 5 * d->unit));
+}

@@ -437,6 +437,7 @@ static const struct protocol_campaign campaign = {
                  "crashed-in-step unsynced-lost disk-wiped node-paused partition-dropped message-lost corrupt-rejected "
                  "sent-to-dead leader-crashed leader-deposed outcome-unknown operation-failed read-served",
     .draw = multi_paxos_draw,
+    .vary = multi_paxos_vary,
     .bugs = bugs,
     .laggards_lead = true,
 };

@@ -27,3 +27,13 @@ void paxos_finish(struct draw *d, struct draw_wishes *w) {
     if (sleepy) w->nap_period = period, w->nap_length = nap;
     if (unruly) w->reorder = moved, w->reorder_ns = delay;
 }
+
+void paxos_vary(struct draw *d, struct themes *t) {
+    struct random *r = d->random;
+    if (!has_theme(t, THEME_OPTIONS)) return;
+    if (random_chance(r, 0.5)) t->voters = (uint16_t)random_between(r, 1, d->nodes > 1 ? d->nodes - 1 : 1);
+    if (t->voters) draw_count(d, "acceptors", t->voters);
+    if (random_chance(r, 0.4) && d->nodes > t->voters)
+        draw_count(d, "proposers", random_between(r, 1, d->nodes - t->voters));
+    if (random_chance(r, 0.2)) draw_count(d, "instances", random_between(r, 1, 50));
+}

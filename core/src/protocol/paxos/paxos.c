@@ -242,6 +242,7 @@ static const struct protocol_campaign campaign = {
     .sometimes = "ballot-preempted value-adopted crashed-in-step unsynced-lost node-paused partition-dropped "
                  "message-lost corrupt-rejected sent-to-dead outcome-unknown",
     .draw = paxos_draw,
+    .vary = paxos_vary,
     .finish = paxos_finish,
     .bugs = bugs,
 };

@@ -413,6 +413,7 @@ static const struct protocol_campaign campaign = {
                  "node-paused partition-dropped message-lost corrupt-rejected sent-to-dead leader-crashed "
                  "leader-deposed outcome-unknown operation-failed read-served",
     .draw = primary_backup_draw,
+    .vary = primary_backup_vary,
     .bugs = bugs,
 };
 

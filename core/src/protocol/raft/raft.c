@@ -537,6 +537,7 @@ static const struct protocol_campaign campaign = {
                  "crashed-in-step unsynced-lost disk-wiped node-paused partition-dropped message-lost corrupt-rejected "
                  "sent-to-dead leader-crashed leader-deposed outcome-unknown operation-failed read-served",
     .draw = raft_draw,
+    .vary = raft_vary,
     .bugs = bugs,
 };
 

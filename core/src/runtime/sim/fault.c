@@ -91,6 +91,7 @@ static void change(void *sim, const struct directive *d, uint16_t leader, const 
     struct sim *s = sim;
     struct asked a = {s, leader};
     struct error e = {0};
+    if (has_exact_guard(s) && !voter_sets_let_change(s, w)) return faults_note(s->faults, d, MISS_REFUSED);
     if (w->what == CHANGE_ADD)
         add(&a, &e);
     else

@@ -127,6 +127,7 @@ static bool may_forget(void *runtime, uint16_t node) {
     struct sim *s = runtime;
     struct cluster_seen seen;
     struct laggards laggards = {0};
+    if (has_exact_guard(s)) return voter_sets_let_forget(s, node);
     sim_look(s, shards_first(&s->config.shards), &seen);
     for (uint16_t i = 1; i <= s->config.options.nodes; i++)
         if (life_lags(&s->nodes[i].life) || i == node) laggards_add(&laggards, i);

@@ -29,6 +29,7 @@
 #include "runtime/options.h"
 #include "runtime/repair.h"
 #include "runtime/runtime.h"
+#include "runtime/sim/voter_sets.h"
 
 #define QUEUED_INLINE 176
 #define QUEUED_CHUNK_BITS 7 /* small chunks, because a clone copies them */
@@ -142,6 +143,7 @@ struct sim {
     uint64_t large_bytes; /* of the queued frames that are not inline */
     struct trace trace;
     struct faults *faults;
+    struct voter_sets voter_sets;
     int64_t fault_queued; /* time of the current fault entry; ALARM_NEVER: no entry */
     uint64_t fault_order;
     struct sim_node *nodes;     /* [1..n] */

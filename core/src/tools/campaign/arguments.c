@@ -220,6 +220,8 @@ qrt_status arguments_read(struct campaign_arguments *c, struct bytes text, const
     json_t *aim = json_object_get(c->root, "aim"), *grade = json_object_get(c->root, "grade");
     c->request.aim = !aim ? AIM_SOME : json_is_true(aim) ? AIM_ALWAYS : AIM_NEVER;
     c->request.code = json_object_get(c->root, "code");
+    c->request.never_damages = json_is_false(json_object_get(c->root, "damage"));
+    c->request.never_changes = json_is_false(json_object_get(c->root, "changes"));
     c->request.events_given = json_object_get(c->root, "events");
     if (c->time_ns && !json_object_get(c->root, "seeds")) c->seeds = seeds_within(c->time_ns);
     if (!s && grade) s = begin_grade(c, grade, e);

@@ -37,6 +37,7 @@
 #include "tools/draw/rpc_run.h"
 #include "tools/draw/scenes.h"
 #include "tools/draw/storm.h"
+#include "tools/draw/themes.h"
 #include "tools/run/catch_up.h"
 #include "tools/run/run.h"
 
@@ -896,6 +897,7 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
         if (release_has(request, PART_GENERAL)) fit_rare_kinds(spec, request->protocol->model, duration);
         if (caches || spec->workload.ttl_ns) draw_cache_faults(spec, request, duration);
     }
+    spec->drawn_length = duration;
     bool reads_given = spec->workload.read_count;
     finish_protocol(spec, request->protocol, &r, temper, duration, !request->plan);
     if (!request->plan && watches_health(spec)) draw_degradation(spec, duration);
@@ -957,7 +959,10 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     if (like_steps_chosen(request, seed)) return like_steps_draw(spec, request, seed);
     if (request->scales && request->scales->count) return time_scale_draw(spec, request, seed);
     draw_accepted(spec, request, seed);
-    if (corners_chosen(request, seed)) corners_draw(spec, request, seed);
+    if (corners_chosen(request, seed))
+        corners_draw(spec, request, seed);
+    else
+        themes_draw(spec, request, seed);
     release_restore(spec, request);
     if (!request->plan && !request->outside) obey_model(&spec->plan, request->protocol->model);
     if (!request->plan) drift_draw(&spec->plan, request->protocol->model, spec->nodes, seed);

@@ -102,6 +102,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
                                     .acts = acts,
                                     .of_run_file = true,
                                     .plan_given = r->spec.whole_plan,
+                                    .exact_guard = r->spec.exact_guard,
                                     .old_aims = r->spec.aims == 1};
     const struct machine_class *machine = r->spec.machine;
     if (machine && machine->inexact && r->spec.snapshots == 1) machine = machine->inexact;

@@ -39,8 +39,10 @@ struct run_spec {
     json_t *violated;     /* the names of what the saved run has violated; NULL: it was not saved */
     int64_t until;        /* ns: then the run is judged, without healing and progress; 0: it has all phases */
     int64_t lasts;        /* ns: the plan counts as at least so long; shrinking has removed its end */
+    int64_t drawn_length; /* ns: the time over which its faults were drawn; it is never saved */
     bool catch_up;        /* at the end, every member must catch up (tools/run/catch_up.h) */
     bool slow_link;       /* before that, one member must catch up over a slow link, under load */
+    bool exact_guard;     /* see runtime/sim/voter_sets.h */
     bool other_settings;  /* recall.h sets it for one replay; it is never saved */
     bool unprobed;        /* the run is judged where it would be healed and probed for progress */
     bool whole_plan;      /* the faults are healed only after every `for` and `until` of the plan */
@@ -83,9 +85,10 @@ struct draw_request { /* what a campaign fixes; the rest is drawn */
     json_t *code;      /* see tools/run/code.h; NULL: none */
     bool outside;      /* draw beyond the fault model */
     enum aim_share aim;
-    bool damage;          /* draw damaged disks too, if the model tolerates a lost disk */
-    bool changes;         /* draw membership changes and leadership transfers, if the protocol has them */
-    const char *workload; /* JSON of the clients' fields that are fixed; NULL: all are drawn */
+    bool damage;                       /* draw damaged disks too, if the model tolerates a lost disk */
+    bool changes;                      /* draw membership changes and leadership transfers, if the protocol has them */
+    bool never_damages, never_changes; /* these two were given as false, so no theme draws them */
+    const char *workload;              /* JSON of the clients' fields that are fixed; NULL: all are drawn */
     const struct machine_class *machine; /* the user's own; NULL: the option says which */
     enum draws_release draws;
     const struct time_scales *scales; /* see tools/draw/time_scale.h; NULL: nothing is scaled */
