@@ -449,6 +449,7 @@ static const struct option_spec model_fields[] = {
     {"crashes", OPTION_DOCUMENT, .read = read_crashes, .help = "how many of n nodes may be down"},
     {"all_may_crash", OPTION_BOOL, AT(model.all_may_crash), .help = "all nodes may be down at once before the liveness test (default: only with the default of crashes)"},
     {"recovers_from_peers", OPTION_BOOL, AT(model.recovers_from_peers), .help = "a restarted node counts as down until it calls become"},
+    {"lasting_faults", OPTION_BOOL, AT(model.lasting_faults), .help = "a connected quorum makes progress while the faults of the other nodes last"},
     {"never_fail", OPTION_LIST, .read = read_never_fail, .help = "the ids of the nodes that never crash or pause, such as a controller"},
     {"drift", OPTION_REAL, AT(model), 0, DRIFT_MAX, .read = read_drift, .help = "the most that a clock may run fast or slow, in parts per million"},
     {"time_scale", OPTION_DURATION, AT(model.time_scale), 1e-3, MODEL_TIME_SCALE_MAX, .help = "the timeout that generated faults should fit (default: from the timers that nodes set)"},

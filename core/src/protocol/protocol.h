@@ -379,6 +379,7 @@ struct fault_model {
     bool states_crashes;      /* the user gave `crashes`; otherwise it is only a default, and no quorum is known */
     bool all_may_crash;       /* and restart; `crashes` then bounds only the liveness test */
     bool recovers_from_peers; /* a restarted node is recovering, and counts as down, until it reports a role */
+    bool lasting_faults;      /* a connected quorum makes progress while the faults of the other nodes last */
 };
 
 /* Of a custom protocol. With all_may_crash, "0" only says that progress needs all nodes. */
@@ -490,6 +491,22 @@ struct protocol_deployment {
     bool (*pardon)(void *state, struct outbox *out);
 };
 
+enum lasting_links {
+    LASTING_WHOLE = 1,  /* no link is cut */
+    LASTING_SPLITS = 2, /* partitions separate groups of nodes completely */
+    LASTING_CUTS = 3,   /* any link outside the quorum may be cut, also in one direction */
+};
+
+/* What the protocol's page promises while faults last: a connected quorum answers its open requests, and new ones. The
+ * other nodes may be down, or paused if the fault model allows it. */
+struct lasting_promise {
+    uint8_t links;         /* enum lasting_links; 0: it promises nothing */
+    const char *cuts_need; /* flags among its options; unless all are set, it has only LASTING_SPLITS. May be NULL */
+    const char *down;      /* replaces fault_model.crashes; may be NULL */
+    bool no_restarts;      /* it holds only while no node has restarted */
+    bool reelects;         /* with a failure detector, the nodes replace a crashed leader without a request */
+};
+
 /* Needed when campaigns are to vary its options, to cover certain events, or to find published mistakes. Without it
  * they draw faults and clients only. */
 struct protocol_campaign {
@@ -501,6 +518,7 @@ struct protocol_campaign {
     void (*vary)(struct draw *d, struct themes *t); /* draws options for the themes of a seed; may be NULL */
     const struct bug *bugs; /* published mistakes that may be switched on; ends with a NULL name */
     bool laggards_lead;     /* a node may lead although its log lags behind; plans with membership changes test that */
+    struct lasting_promise lasting;
 };
 
 struct protocol_face;

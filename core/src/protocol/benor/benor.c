@@ -686,6 +686,7 @@ static const struct protocol_campaign campaign = {
     .draw = benor_draw,
     .vary = benor_vary,
     .finish = benor_finish,
+    .lasting = {LASTING_CUTS},
 };
 
 static const struct protocol_untimed untimed = {

@@ -293,6 +293,7 @@ static const struct protocol_campaign campaign = {
     .sometimes = "election-concurrent switch-over crashed-in-step unsynced-lost sent-to-dead leader-crashed",
     .draw = election_draw,
     .bugs = bugs,
+    .lasting = {LASTING_WHOLE, .reelects = true},
 };
 
 const struct protocol protocol_bully = {

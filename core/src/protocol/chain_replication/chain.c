@@ -643,6 +643,7 @@ static const struct protocol_campaign campaign = {
                  "outcome-unknown read-served",
     .draw = chain_replication_draw,
     .vary = chain_replication_vary,
+    .lasting = {LASTING_WHOLE},
 };
 
 const struct protocol protocol_chain_replication = {

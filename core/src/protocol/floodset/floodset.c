@@ -544,6 +544,7 @@ static const struct protocol_campaign campaign = {
     .sometimes = "crashed-in-step sent-to-dead node-returned outcome-unknown",
     .draw = floodset_draw,
     .vary = floodset_vary,
+    .lasting = {LASTING_WHOLE},
 };
 
 static const struct kept_bug kept_bugs[] = {

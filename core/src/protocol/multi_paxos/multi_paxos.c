@@ -440,6 +440,7 @@ static const struct protocol_campaign campaign = {
     .vary = multi_paxos_vary,
     .bugs = bugs,
     .laggards_lead = true,
+    .lasting = {LASTING_CUTS},
 };
 
 const struct protocol protocol_multi_paxos = {

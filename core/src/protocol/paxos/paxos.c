@@ -245,6 +245,7 @@ static const struct protocol_campaign campaign = {
     .vary = paxos_vary,
     .finish = paxos_finish,
     .bugs = bugs,
+    .lasting = {LASTING_SPLITS},
 };
 
 /* An id breaks ties between ballots, but a node without a proposal begins no ballot. */

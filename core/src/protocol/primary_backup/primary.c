@@ -415,6 +415,7 @@ static const struct protocol_campaign campaign = {
     .draw = primary_backup_draw,
     .vary = primary_backup_vary,
     .bugs = bugs,
+    .lasting = {LASTING_CUTS, .cuts_need = "check_quorum"},
 };
 
 static const struct protocol_pictures pictures = {

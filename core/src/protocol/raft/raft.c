@@ -539,6 +539,7 @@ static const struct protocol_campaign campaign = {
     .draw = raft_draw,
     .vary = raft_vary,
     .bugs = bugs,
+    .lasting = {LASTING_CUTS, .cuts_need = "pre_vote check_quorum"},
 };
 
 const struct protocol protocol_raft = {

@@ -205,6 +205,7 @@ static const struct protocol_campaign campaign = {
     .sometimes = "transaction-committed transaction-aborted transaction-refused coordinator-crashed termination-begun "
                  "crashed-in-step unsynced-lost sent-to-dead outcome-unknown",
     .draw = three_phase_draw,
+    .lasting = {LASTING_WHOLE, .down = "n-1", .no_restarts = true},
 };
 
 static bool three_phase_waits(const void *state) {

@@ -311,6 +311,7 @@ static const struct protocol_campaign campaign = {
                  "message-lost corrupt-rejected sent-to-dead leader-crashed leader-deposed outcome-unknown",
     .draw = election_draw,
     .bugs = bugs,
+    .lasting = {LASTING_SPLITS},
 };
 
 const struct protocol protocol_timestamp = {

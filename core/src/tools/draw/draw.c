@@ -29,6 +29,7 @@
 #include "tools/draw/corners.h"
 #include "tools/draw/fit.h"
 #include "tools/draw/focus.h"
+#include "tools/draw/lasting.h"
 #include "tools/draw/like_steps.h"
 #include "tools/draw/narrow.h"
 #include "tools/draw/obey.h"
@@ -964,6 +965,7 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     else
         themes_draw(spec, request, seed);
     release_restore(spec, request);
+    lasting_draw(spec, request, seed);
     if (!request->plan && !request->outside) obey_model(&spec->plan, request->protocol->model);
     if (!request->plan) drift_draw(&spec->plan, request->protocol->model, spec->nodes, seed);
 }

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "fault/scene.h"
 #include "tools/draw/aim.h"
+#include "tools/draw/lasting.h"
 #include "tools/draw/released.h"
 #include "tools/draw/storm.h"
 
@@ -73,6 +74,7 @@ static bool has_attempts(const struct draw_request *request, uint64_t seed) {
 }
 
 bool scenes_chosen(const struct draw_request *request, uint64_t seed) {
+    if (lasting_chosen(request, seed)) return false; /* its last faults need a time at which the others have ended */
     return seed > CALM_SEEDS && scenes_may_come(request) && kind_of_seed(request, seed) != NO_SCENES;
 }
 

@@ -13,14 +13,18 @@
  *    ignore requests, so there a silent node is a caveat.
  *
  * Built-in protocols bound their queues, so they are probed at once and under load. So is every run without
- * BEHAVIOUR_FAIR_PROBE. */
+ * BEHAVIOUR_FAIR_PROBE.
+ *
+ * With run_spec.lasting, another test comes first, while faults last: liveness/lasting.c. */
 #pragma once
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "runtime/runtime.h"
+
+#define LASTING_NODES_MAX 63 /* a set of nodes is one word */
 
 struct runner;
 struct liveness;
+struct lasting;
 
 void liveness_begin(struct runner *r);
 bool liveness_step(struct runner *r); /* true: the test is over, and runner.stuck has its result */
@@ -28,6 +32,16 @@ void liveness_end(struct runner *r);  /* brings back the nodes that it took down
 /* After liveness_end. The run is stuck if a node does not recover from its peers. */
 void liveness_await_recovery(struct runner *r);
 void liveness_free(struct liveness *l);
+
+/* The promise that a run with these options and clients can test. */
+struct lasting_promise lasting_promised(const struct runtime_config *c, const struct workload *w);
+/* How many nodes may be down, if the protocol has no quorum rule. */
+int lasting_down(const struct runtime_config *c, const struct lasting_promise *promise);
+/* Does what the test while faults last has to do now. Returns the time to run to, which is `until` at most. */
+int64_t lasting_step(struct runner *r, int64_t until);
+bool lasting_goes_on(const struct runner *r);
+void lasting_tell(struct runner *r); /* puts its result into runner.stuck, unless the run was stuck later too */
+void lasting_free(struct lasting *l);
 
 /* Runs of 0.4 count their times from the healing, even if messages are still held up. Their hashes depend on that. */
 bool runner_counts_from_healing(const struct runner *r);

@@ -150,6 +150,7 @@ void runner_free(struct runner *r) {
     free(r->situations);
     free(r->pace);
     liveness_free(r->liveness);
+    lasting_free(r->lasting);
     result_free(&r->result);
     spec_free(&r->spec);
     free(r);
@@ -259,7 +260,7 @@ static void await_decisions(struct runner *r) {
 /* Shrunk steps end at their violation. With edited code that avoids it, they may end before anything was decided. So
  * such a run goes on to the liveness test. */
 static void run_until(struct runner *r) {
-    advance(r, r->spec.until);
+    advance(r, lasting_step(r, r->spec.until));
     if (now_of(r) < r->spec.until) return;
     if (cluster_steps_dictated(r->cluster) && !r->spec.hash && !cluster_has_failed(r->cluster)) {
         r->spec.until = 0;
@@ -282,13 +283,13 @@ static void in_faults(struct runner *r) {
     if (cluster_workload(r->cluster)) return run_workload(r);
     if (now_of(r) < r->spec.decided_by && r->spec.decided_by < r->end) return await_decisions(r);
     if (r->spec.until && r->spec.until < r->end) return run_until(r);
-    advance(r, now_of(r) < r->end ? r->end : horizon(r));
+    advance(r, lasting_step(r, now_of(r) < r->end ? r->end : horizon(r)));
     if (runner_violated(r)) {
         r->phase = RUN_AFTERMATH;
         r->aftermath_end = trace_of(r)->count + RUN_AFTERMATH_EVENTS;
     } else if (r->give_up && trace_of(r)->count >= r->give_up) {
         r->phase = RUN_CHECK;
-    } else if (now_of(r) >= r->heals && has_events(r, r->spec.events_min) && !in_scenes(r)) {
+    } else if (now_of(r) >= r->heals && has_events(r, r->spec.events_min) && !in_scenes(r) && !lasting_goes_on(r)) {
         if (r->spec.unprobed)
             r->phase = RUN_CHECK;
         else
@@ -399,6 +400,7 @@ static bool awaits_debts(struct runner *r) {
 static void in_check(struct runner *r) {
     if (!r->drained) r->drained = runner_after_arrivals(r, now_of(r));
     if (settles(r) || awaits_debts(r)) return;
+    lasting_tell(r);
     runner_end(r);
     r->phase = r->explains && run_harm(r) && spec_get(&r->spec, "bug") && !r->own ? RUN_CULPRIT : RUN_DONE;
 }

@@ -57,6 +57,7 @@ struct runner {
     uint16_t asked;    /* the node that gets the next probe; 0: the cluster chooses */
     enum run_room room;
     struct liveness *liveness;          /* owned; NULL: it probes under load, or not yet */
+    struct lasting *lasting;            /* owned; NULL: the run has no test while faults last */
     bool taken_down[SIM_NODES_MAX + 1]; /* by id: the liveness test has stopped it, and may bring it back */
     uint64_t commit;                    /* the leader's, while the probe waits */
     int64_t committed_at;               /* when that has last grown */

@@ -43,6 +43,7 @@ struct run_spec {
     bool catch_up;        /* at the end, every member must catch up (tools/run/catch_up.h) */
     bool slow_link;       /* before that, one member must catch up over a slow link, under load */
     bool exact_guard;     /* see runtime/sim/voter_sets.h */
+    bool lasting;         /* before the healing, progress is tested while faults last (tools/run/liveness.h) */
     bool other_settings;  /* recall.h sets it for one replay; it is never saved */
     bool unprobed;        /* the run is judged where it would be healed and probed for progress */
     bool whole_plan;      /* the faults are healed only after every `for` and `until` of the plan */

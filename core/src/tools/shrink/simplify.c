@@ -105,12 +105,19 @@ static bool fewer_nodes(struct run_spec *spec) {
     return true;
 }
 
-/* Resets an option to its default. The options that define the run stay. */
+static bool is_time(const char *value) {
+    size_t length = strlen(value);
+    return length > 2 && text_is_digit(value[length - 3]) && !strcmp(value + length - 2, "ns");
+}
+
+/* Resets an option to its default. The options that define the run stay. Progress while faults last is promised only
+ * if the timeouts fit each other and the network, so there the generated times stay too. */
 static bool default_setting(struct run_spec *spec, size_t i) {
     const char *name = spec->options.all[i].name;
     if (text_lists("nodes witnesses seed bug election_timeout", name)) return false;
     if (is_workload_option(name) || text_lists("watchdog batch determinism revision node_names files disk_model", name))
         return false;
+    if (spec->lasting && is_time(spec->options.all[i].value)) return false;
     if (!strcmp(name, "spares")) {
         if (!plan_fits(spec, spec->nodes)) return false;
         spec->spares = 0;

@@ -173,7 +173,7 @@ static void try_clients(struct runner *r) {
     struct liveness *l = r->liveness;
     const struct workload *w = &r->spec.workload;
     if (l->reloaded == NEVER) {
-        bool endless = w->clients && !w->operations && !w->duration_ns;
+        bool endless = workload_is_endless(w);
         bool late = r->probe_deadline - runner_now(r) < r->spec.grace * runner_patience(r) / 2;
         if (endless && late && !cluster_load(r->cluster, w, &(struct error){0})) l->reloaded = runner_now(r);
         return;

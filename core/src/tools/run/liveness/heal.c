@@ -62,17 +62,23 @@ static bool backups_rejoin(struct runner *r) {
     return !r->spec.witnesses || !r->cluster->class->run(r->cluster->runtime, until, &replicated, 0);
 }
 
+void liveness_cancel(struct runner *r) {
+    if (goes_on(&r->spec.plan, runner_now(r)) || lasting_goes_on(r)) do_now(r, FAULT_CANCEL, 0);
+}
+
+void liveness_heal_node(struct runner *r, uint16_t node) {
+    struct node_view v = cluster_view(r->cluster, node);
+    if (v.filled) do_now(r, FAULT_FREE, node);
+    if (strains(&r->spec.plan)) do_now(r, FAULT_RELIEVE, node);
+    if (r->spec.whole_plan && slows(&r->spec.plan)) do_now(r, FAULT_SLOW, node);
+    do_now(r, FAULT_RESUME, node);
+    if (r->cluster->config.protocol->model->crash_recovers) do_now(r, FAULT_RESTART, node);
+}
+
 void liveness_heal(struct runner *r) {
-    if (goes_on(&r->spec.plan, runner_now(r))) do_now(r, FAULT_CANCEL, 0);
+    liveness_cancel(r);
     do_now(r, FAULT_HEAL, 0);
-    for (uint16_t i = 1; i <= r->result.nodes; i++) {
-        struct node_view v = cluster_view(r->cluster, i);
-        if (v.filled) do_now(r, FAULT_FREE, i); /* only a user's plan fills disks */
-        if (strains(&r->spec.plan)) do_now(r, FAULT_RELIEVE, i);
-        if (r->spec.whole_plan && slows(&r->spec.plan)) do_now(r, FAULT_SLOW, i);
-        do_now(r, FAULT_RESUME, i);
-        if (r->cluster->config.protocol->model->crash_recovers) do_now(r, FAULT_RESTART, i);
-    }
+    for (uint16_t i = 1; i <= r->result.nodes; i++) liveness_heal_node(r, i);
 }
 
 /* How many nodes must keep running. */

@@ -10,8 +10,13 @@ static inline int64_t runner_now(const struct runner *r) {
 static inline int64_t runner_patience(const struct runner *r) {
     return r->spec.patience * spec_recovery_unit(&r->spec);
 }
+static inline bool workload_is_endless(const struct workload *w) {
+    return w->clients && !w->operations && !w->duration_ns;
+}
 
 /* heal.c */
+void liveness_cancel(struct runner *r); /* the steps of the plan that may still repeat, or wait for a trigger */
+void liveness_heal_node(struct runner *r, uint16_t node); /* not its links */
 void liveness_heal(struct runner *r);
 uint16_t liveness_core_size(const struct runner *r);
 void liveness_take_down(struct runner *r);
@@ -26,6 +31,7 @@ void voters_spare(struct runner *r, uint16_t *order, uint16_t most);
 uint16_t voters_missed(struct runner *r);
 /* Whether so many of a running node's voters are down that the protocol owes no progress. */
 bool voters_lack_quorum(struct runner *r);
+bool voters_lack_quorum_without(struct runner *r, const bool *absent); /* absent: by id */
 
 /* stuck.c */
 typedef bool node_test(struct runner *r, uint16_t node);
@@ -43,3 +49,35 @@ bool under_load_step(struct runner *r); /* as liveness_step */
 /* drained.c */
 void drained_begin(struct runner *r);
 bool drained_step(struct runner *r); /* as liveness_step */
+
+/* lasting.c */
+enum lasting_stage { LASTING_CALM, LASTING_LOADED, LASTING_FAULTY, LASTING_OWING, LASTING_PROBING, LASTING_OVER };
+struct lasting { /* its sets of nodes have lasting_bit for each */
+    struct lasting_promise promise;
+    enum lasting_stage stage;
+    int64_t begins;          /* the plan's last steps */
+    int64_t looked;          /* when a stage last acted */
+    int64_t since, deadline; /* of the current wait */
+    int64_t asked_at;        /* the time of the last probe */
+    int64_t reloaded;        /* when the clients began again; 0: not yet */
+    uint64_t restarts;       /* of all nodes, up to a while before `begins` */
+    uint64_t voters, last;   /* with spares: the leader's voters and last index at `begins`; 0: they are not known */
+    uint64_t needed;         /* every quorum has these nodes */
+    uint64_t connected;      /* the quorum; all running nodes, if no link between them is cut */
+    uint16_t turn;           /* the last node that was asked in its turn */
+    struct buffer probes;    /* the tickets of those without an answer */
+    char stuck[PROPERTY_TEXT_MAX];
+};
+static inline uint64_t lasting_bit(uint16_t node) {
+    return UINT64_C(1) << (node - 1);
+}
+bool lasting_is_connected(struct runner *r, uint16_t node);
+
+/* connected.c */
+uint64_t connected_running(struct runner *r); /* all nodes that are neither down nor paused */
+void connected_look_before(struct runner *r); /* at lasting.begins: notes what a quorum will need */
+void connected_choose(struct runner *r);      /* and heals the quorum's nodes, and the links between them */
+bool connected_owe_progress(struct runner *r);
+
+/* lasting_words.c */
+void lasting_say_stuck(struct runner *r, const char *what); /* into lasting.stuck */

@@ -89,10 +89,14 @@ uint16_t voters_missed(struct runner *r) {
     return 0;
 }
 
+bool voters_lack_quorum_without(struct runner *r, const bool *absent) {
+    for (uint16_t node = 1; node <= r->result.nodes; node++)
+        if (!runner_is_down(r, node) && voters_to_spare(r, voters_of(r, node), absent) < 0) return true;
+    return false;
+}
+
 bool voters_lack_quorum(struct runner *r) {
     bool down[SIM_NODES_MAX + 1] = {false};
     for (uint16_t node = 1; node <= r->result.nodes; node++) down[node] = runner_is_down(r, node);
-    for (uint16_t node = 1; node <= r->result.nodes; node++)
-        if (!down[node] && voters_to_spare(r, voters_of(r, node), down) < 0) return true;
-    return false;
+    return voters_lack_quorum_without(r, down);
 }
