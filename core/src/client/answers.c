@@ -162,6 +162,9 @@ static void on_operation_reply(struct client *c, struct client_io *io, const str
     bool turned_away = status == QRT_EDENIED || (status == QRT_EUNSUPPORTED && io->links && !r->index);
     if (turned_away && c->operation.kind == CLIENT_WRITE && copies_open(c) > 1) /* invariant 3 */
         return operation_end(c, io, HISTORY_UNKNOWN, QRT_EUNKNOWN, NULL);
+    bool other_copies = copies_open(c) > 1 || c->operation.copies.doubled;
+    if (c->local_limits && status == QRT_ETOOLARGE && c->operation.kind == CLIENT_RAW && other_copies) /* invariant 3 */
+        return operation_end(c, io, HISTORY_UNKNOWN, QRT_EUNKNOWN, r);
     bool repeats = status == QRT_ESESSION && may_repeat(c);
     if (repeats || (status == QRT_ESESSION && is_sharded(c))) c->seat.session = 0;
     if (repeats) return operation_send_next(c, io);

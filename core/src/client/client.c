@@ -50,6 +50,7 @@ struct client *client_new(const struct client_config *config) {
     c->once = config->once;
     c->detours = config->detours;
     c->doubts = config->doubts;
+    c->local_limits = config->local_limits;
     c->sessions = config->sessions;
     c->elects = config->elects;
     routes_init(&c->routes, &config->shards, c->asked);
@@ -281,6 +282,10 @@ void client_doubled_later(struct client *c, const struct message *m) {
     const struct wire_client_request *r = &m->as.client_request;
     if (m->kind == WIRE_CLIENT_REQUEST && r->operation != CLIENT_OPEN)
         client_doubled(c, &(struct effect){.a = r->number});
+}
+
+void client_doubled_before(struct client *c, int64_t time) {
+    if (c->local_limits && time > c->operation.invoked) c->operation.copies.doubled = true;
 }
 
 void client_withdraw(struct client *c, struct client_io *io) {

@@ -19,6 +19,7 @@ struct client_config {
     int64_t timeout_ns, retry_ns; /* manual clients; a workload has its own */
     bool detours;                 /* after many refusals it ignores their hints once */
     bool doubts;                  /* a call for a lock cannot fail after a try whose outcome is unknown */
+    bool local_limits;            /* one node may refuse a write as too large, and another may store it */
     bool apart;                   /* reads go to another node than writes (protocol_reads.apart) */
     bool once;                    /* a write is sent again only after a refusal: the nodes would execute it twice */
     bool elects;                  /* a proposal only asks for an election, so it may be repeated */
@@ -116,6 +117,8 @@ void client_unsent(struct client *c, const struct effect *send);
 void client_doubled(struct client *c, const struct effect *send);
 /* The same at any later time: a fault has duplicated this message of the client. */
 void client_doubled_later(struct client *c, const struct message *m);
+/* Before an answer: faults may have duplicated any message before that time, such as a write that a node forwards. */
+void client_doubled_before(struct client *c, int64_t time);
 /* The caller no longer waits. An operation that was never sent fails now; any other continues. */
 void client_withdraw(struct client *c, struct client_io *io);
 /* ticket: of the client's operation under way. */

@@ -11,6 +11,7 @@
 #include "cluster/versioned.h"
 #include "cluster/wait_index.h"
 #include "node/shard/txn_commands.h"
+#include "protocol/version_request.h"
 
 #define READ_ONLY "the operation only reads, so it changes nothing"
 
@@ -441,6 +442,10 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
     say_result(&t, c->config.protocol, e);
     if (t.status == QRT_EUNKNOWN && p->reads)
         error_set(e, t.status, "client %u was not answered; " READ_ONLY, t.node - QRT_CLIENT);
+    if (t.status == QRT_EUNKNOWN && c->config.protocol->versioned && data.size)
+        error_set(e, t.status,
+                  "the write may or may not be stored, because it may have arrived more than once; one copy was "
+                  "refused: " VERSION_KEY_FULL "; read the key, and write with its context");
     if (t.status == QRT_EFULL) say_full(c, &t, e);
     if (t.status == QRT_EUNKNOWN && (t.node > QRT_CLIENT || c->config.protocol->versioned) && e) say_cause(c, p, &t, e);
     if (t.status == QRT_EUNKNOWN && t.node < QRT_CLIENT && e) say_why_down(c, &t, e);

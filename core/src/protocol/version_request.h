@@ -17,6 +17,7 @@
 #define VERSION_KEY_MAX 1024u
 #define VERSION_VALUE_MAX (32u * 1024u)
 #define VERSION_CONTEXT_MAX (64u * 1024u)
+#define VERSION_KEY_FULL "the key would have more than 256 siblings, or 128 KiB" /* why a write is refused */
 
 /* crosses the wire; the numbers are those of qrt_operation */
 enum version_operation { VERSION_GET = 1, VERSION_PUT = 2, VERSION_DELETE = 3 };

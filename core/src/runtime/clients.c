@@ -31,6 +31,7 @@ struct client_config clients_config(const struct runtime_config *c, const uint16
         .retry_ns = c->options.client_retry,
         .detours = runtime_has(c, BEHAVIOUR_SERVICE_FIXES),
         .doubts = runtime_has(c, BEHAVIOUR_SERVICE_FIXES),
+        .local_limits = c->protocol->versioned && runtime_has(c, BEHAVIOUR_SERVICE_FIXES),
         .apart = c->protocol->reads && c->protocol->reads->apart,
         .once = protocol_operations(c->protocol),
         .elects = c->protocol->elects,

@@ -48,6 +48,7 @@ def test_the_latest_revision_and_the_default_level_log_no_bug(tmp_path, level, o
         ("bully", 3, "duplicated"),
         ("ring", 3, "duplicated"),
         ("versions", 3, "no hints"),
+        ("versions", 8, "too large"),
     ],
 )
 def test_a_protocol_s_bug_is_logged_until_the_revision_that_fixes_it(tmp_path, protocol, fixed_in, word):

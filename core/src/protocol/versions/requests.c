@@ -291,13 +291,17 @@ static void write_advance(struct versions *v, struct request *r) {
     if (!owes_copies(v, r, &p)) request_end(v, r);
 }
 
-static void coordinate(struct versions *v, struct request *r, const struct place *p) {
-    if (!write_here(v, r, p)) {
+/* After a silence, the write was forwarded again or made here. Then a refusal speaks for only one of its copies. */
+static void refuse_write(struct versions *v, struct request *r) {
+    if (v->doubts_refusals && r->age > TICKS_SILENT)
+        finish(v, r, QRT_EUNKNOWN, bytes_text(VERSION_KEY_FULL));
+    else
         finish(v, r, QRT_ETOOLARGE,
-               bytes_text("the key would have more than 256 siblings, or 128 KiB; nothing was written: read the key, "
-                          "and write with its context"));
-        return;
-    }
+               bytes_text(VERSION_KEY_FULL "; nothing was written: read the key, and write with its context"));
+}
+
+static void coordinate(struct versions *v, struct request *r, const struct place *p) {
+    if (!write_here(v, r, p)) return refuse_write(v, r);
     for (int i = 1; i < v->options.copies; i++) /* it has the write already: it is the first of a quorum */
         if (r->order[i] == v->slot) r->order[i] = r->order[0], r->order[0] = v->slot;
     r->stage = STAGE_QUORUM;
@@ -330,7 +334,8 @@ void on_answer(struct versions *v, const struct wire_versions_answer *a) {
     struct request *r = request_find(v, a->request);
     qrt_status status = (qrt_status)(int32_t)a->status;
     if (!r || r->reads || r->done) return;
-    finish(v, r, status == QRT_OK || status == QRT_ETOOLARGE ? status : QRT_EUNKNOWN, a->data);
+    if (status == QRT_ETOOLARGE) return refuse_write(v, r);
+    finish(v, r, status == QRT_OK ? status : QRT_EUNKNOWN, a->data);
 }
 
 static bool coordinates_write(const struct request *r) {

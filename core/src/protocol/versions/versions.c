@@ -171,6 +171,7 @@ static void *versions_create(const struct protocol_config *c) {
     struct versions *v = mem_zero(1, sizeof *v);
     v->options = *(const struct versions_options *)c->options;
     v->late_hints = revision_has(c->revision, BEHAVIOUR_LATE_HINTS);
+    v->doubts_refusals = revision_has(c->revision, BEHAVIOUR_PROTOCOL_FIXES);
     v->node = c->node;
     v->partner = v->slot = members_init(&v->members, c);
     v->bugs = c->bugs;
@@ -407,6 +408,7 @@ static const struct protocol_campaign campaign = {
 
 static const struct kept_bug kept_bugs[] = {
     {BEHAVIOUR_LATE_HINTS, "a sloppy write leaves no hints once it has its quorum"},
+    {BEHAVIOUR_PROTOCOL_FIXES, "a resent write may be refused as too large although it is stored"},
     {0},
 };
 

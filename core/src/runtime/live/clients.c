@@ -97,12 +97,31 @@ static void input_end(struct live_clients *all, struct live_client *c) {
     journal_close(&all->actor.journal);
 }
 
+/* Nodes do not report their duplicates in time. So this is the end of the last fault that duplicates messages. */
+static int64_t doubled_before(struct live *l) {
+    os_lock(&l->fault_mutex);
+    const struct fault_log *log = faults_log(l->faults);
+    int64_t time = log->count < FAULT_LOG_MAX ? 0 : INT64_MAX;
+    for (size_t i = 0; i < log->count; i++)
+        if (log->records[i].verb == FAULT_DUPLICATE && log->records[i].until > time) time = log->records[i].until;
+    os_unlock(&l->fault_mutex);
+    return time;
+}
+
+static bool refuses_as_too_large(const struct live *l, struct bytes frame) {
+    struct message m;
+    return l->config.protocol->versioned && wire_decode(frame, l->net.cluster_id, &m) && m.kind == WIRE_CLIENT_REPLY &&
+           (int32_t)m.as.client_reply.status == QRT_ETOOLARGE;
+}
+
 static void on_arrival(void *self, const struct arrival *arrival) {
     struct live_clients *all = self;
     struct actor *a = &all->actor;
     struct message m;
     struct live_client *c = client_of(all, arrival->to);
+    int64_t doubled = refuses_as_too_large(a->live, arrival->frame) ? doubled_before(a->live) : 0;
     struct client_io io = input_begin(all, c, arrival->sent);
+    if (c && doubled) client_doubled_before(c->client, doubled);
     struct client_place p = place_of(a, arrival->to);
     a->counts.delivered++;
     if (clients_receive(&p, c ? c->client : NULL, arrival->frame, &m)) client_message(c->client, &io, &m);

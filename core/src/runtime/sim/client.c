@@ -146,6 +146,7 @@ void sim_client_deliver(struct sim *s, uint16_t id, struct bytes frame) {
     struct message m;
     if (!clients_receive(&p, c->client, frame, &m)) return;
     struct client_io io = io_of(s, c);
+    client_doubled_before(c->client, s->doubled_before);
     client_message(c->client, &io, &m);
     carry_out(s, c);
 }

@@ -106,6 +106,7 @@ static void note_fate(struct sim *s, const struct fault_fate *fate) {
     if (fate->extra_ns || fate->wire_ns)
         effective_note(&s->counts, fate->reorder ? EFFECTIVE_REORDER : EFFECTIVE_DELAY);
     if (fate->duplicate) effective_note(&s->counts, EFFECTIVE_DUPLICATE);
+    if (fate->duplicate) s->doubled_before = s->now + 1;
     if (fate->corrupt) effective_note(&s->counts, EFFECTIVE_CORRUPT);
 }
 

@@ -37,6 +37,7 @@ uint32_t queued_event_copy(struct sim *s, uint32_t event_id) {
     struct queued_event *copy = queued_event_at(s, second);
     *copy = *queued_event_at(s, event_id);
     if (copy->size > QUEUED_INLINE) copy->frame.large = sim_copy_large(s, copy->frame.large, copy->size);
+    s->doubled_before = s->now + 1;
     sim_client_copied(s, copy);
     return second;
 }

@@ -170,7 +170,8 @@ struct sim {
     struct history history;
     struct tickets tickets;
     struct runtime_counts counts;
-    struct kept *kept; /* in the order in which they were sent */
+    int64_t doubled_before; /* no fault has duplicated a message at this time or later */
+    struct kept *kept;      /* in the order in which they were sent */
     size_t kept_count, kept_capacity;
     step_fn *observer; /* NULL: none */
     void *observer_context;
