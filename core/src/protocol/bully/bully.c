@@ -14,12 +14,11 @@
  * lead.
  *
  * A leader picks an epoch that no other node can pick, above all that it has seen. A node that knows a later epoch
- * reports it, and the leader announces itself again. If two announcements cross, the lower node may have the later
- * epoch, although it steps down. A node that hears the higher node first then reports that epoch to it too. If it has
- * asked the higher node since, it waits for the answer, because that node has usually crashed.
+ * reports it, and the leader announces itself again.
  *
- * A node that was down may have missed the higher of two such announcements. It then follows a node below one that has
- * answered it. If that lasts, it asks the nodes above its leader again. */
+ * Two announcements may cross, and a node may accept that of the lower node last, although that node steps down. It
+ * arrives within reply_timeout of the higher node's announcement. A node that was down for the latter has asked, and
+ * gets an answer. So a node that has heard a node above its leader, just before or since, asks those nodes again. */
 #include "protocol/shared/election.h"
 #include "protocol/shared/faces.h"
 
@@ -37,11 +36,9 @@ struct bully {
     struct election base;
     uint8_t phase;
     bool drops_duplicates;
-    uint64_t announced;     /* with PHASE_ANNOUNCING: the epoch */
-    uint16_t last_followed; /* the sender of the last announcement that it accepted; in no fingerprint */
-    int64_t followed_at;    /* mono; likewise */
-    uint16_t unanswered;    /* that sender, if this node has asked it since and has no answer yet; likewise */
-    uint16_t answerer;      /* the highest node that has answered, and has not announced itself since; likewise */
+    uint64_t announced; /* with PHASE_ANNOUNCING: the epoch */
+    uint16_t heard;     /* the highest sender among the latest answers and announcements; in no fingerprint */
+    int64_t heard_at;   /* mono, of the last of these; likewise */
 };
 
 static void send(struct bully *b, uint16_t to, uint8_t stage, uint64_t epoch) {
@@ -63,7 +60,7 @@ static void begin_announcing(struct bully *b) {
 }
 
 static void ask_above(struct bully *b, uint16_t node) {
-    b->answerer = 0;
+    b->heard = 0;
     for (uint16_t i = 0; i < b->base.members.count; i++)
         if (b->base.members.ids[i] > node) send(b, b->base.members.ids[i], STAGE_ELECTION, b->base.seen);
 }
@@ -71,7 +68,6 @@ static void ask_above(struct bully *b, uint16_t node) {
 static void begin_election(struct bully *b) {
     bool above = b->base.slot + 1 < b->base.members.count;
     b->base.leader = 0;
-    if (b->base.fixed) b->unanswered = b->last_followed;
     election_set_role(&b->base, QRT_ROLE_CANDIDATE, b->base.seen);
     if (!above) {
         begin_announcing(b);
@@ -107,19 +103,21 @@ static void on_election(struct bully *b, uint16_t from) {
     if (b->phase == PHASE_IDLE) begin_election(b);
 }
 
-/* If the node that has answered is still up, our leader is deposed. */
-static void doubt_leader(struct bully *b) {
-    if (b->base.role == QRT_ROLE_FOLLOWER && b->base.leader && b->answerer > b->base.leader)
-        outbox_timer(b->base.out, TIMER_PHASE, 4 * b->base.timeout);
+/* If the higher node is still up, our leader is deposed. */
+static bool doubts_leader(const struct bully *b) {
+    return b->phase == PHASE_IDLE && b->base.leader && b->heard > b->base.leader;
+}
+
+static void hear(struct bully *b, uint16_t from) {
+    if (!b->base.fixed) return;
+    if (from > b->heard || b->base.now - b->heard_at > b->base.timeout) b->heard = from;
+    b->heard_at = b->base.now;
+    if (doubts_leader(b)) outbox_timer(b->base.out, TIMER_PHASE, 4 * b->base.timeout);
 }
 
 static void on_answer(struct bully *b, uint16_t from) {
-    if (b->base.fixed && from > b->answerer && from > b->base.leader) b->answerer = from;
-    doubt_leader(b);
     if (b->phase == PHASE_ASKING && from > b->base.node) enter(b, PHASE_WAITING, 4 * b->base.timeout);
-    if (from != b->unanswered) return;
-    b->unanswered = 0;
-    if (b->last_followed < from) send(b, from, STAGE_STALE, b->base.seen);
+    hear(b, from);
 }
 
 static void on_coordinator(struct bully *b, uint16_t from, uint64_t epoch) {
@@ -138,16 +136,9 @@ static void on_coordinator(struct bully *b, uint16_t from, uint64_t epoch) {
         send(b, from, STAGE_STALE, b->base.seen);
         return;
     }
-    bool crossed = from < b->last_followed && b->base.now - b->followed_at <= b->base.timeout;
-    if (crossed && b->base.fixed && b->unanswered != b->last_followed)
-        send(b, b->last_followed, STAGE_STALE, b->base.seen);
-    if (!crossed) b->unanswered = 0;
-    if (from >= b->answerer) b->answerer = 0;
-    b->last_followed = from;
-    b->followed_at = b->base.now;
     enter(b, PHASE_IDLE, INT64_MAX);
     election_decide(&b->base, epoch, from);
-    doubt_leader(b);
+    hear(b, from);
 }
 
 static void on_stale(struct bully *b, uint64_t epoch) {
@@ -197,7 +188,7 @@ static void on_timer(void *state, uint32_t id) {
     case PHASE_WAITING: begin_election(b); break; /* the node that answered has crashed since */
     case PHASE_ANNOUNCING: lead(b); break;
     case PHASE_IDLE:
-        if (b->answerer) ask_above(b, b->base.leader);
+        if (doubts_leader(b)) ask_above(b, b->base.leader);
         break;
     }
 }
