@@ -88,6 +88,28 @@ def test_a_ring_knows_its_leader_after_a_late_id_has_passed_over_it():
         assert [c.node(n).leader for n in c.nodes] == [4, 4, 4, 4]
 
 
+def test_a_node_of_a_ring_that_has_missed_the_result_and_forwards_a_late_id_begins_again():
+    with q.Cluster("ring", nodes=4) as c:
+        c.crash(4)
+        c.elect_later(3)  # this id is late, because it passes over n4
+        c.run(0.03)
+        c.restart(4)
+        step_until(c, lambda: in_flight(c, 4, 1, "stage 2"))
+        c.crash(1)
+        c.run(0.005)
+        c.restart(1)  # its own id ends at n2, which still waits for the result
+        c.run(1)
+        assert [c.node(n).leader for n in c.nodes] == [4, 4, 4, 4]
+
+
+def test_a_ring_without_a_detector_elects_a_leader_if_the_winner_crashes_before_it_sends_the_result():
+    with q.Cluster("ring", nodes=3) as c:
+        c.crash(3, on="persist", by=3)
+        c.elect_later(3)
+        c.run(2)
+        assert c.node(1).leader == c.leader == 2
+
+
 @pytest.mark.parametrize("seed", ONE_QUICK)
 @pytest.mark.parametrize("slow", [{}, {"detector_timeout": "1s"}])  # slower than the election's timeout
 def test_a_ring_with_a_detector_elects_a_leader_if_the_successor_crashes_during_the_election(seed, slow):

@@ -14,9 +14,9 @@
  * only once its ELECTED message has returned. Without the bound, parts of the ring form separate rings, and two nodes
  * can lead.
  *
- * A message that passes over a dead node is late by reply_timeout, and that node may return and win meanwhile. A late id
- * makes the nodes forget that leader, so its owner begins again. A late result is refused for its epoch, except by a node
- * that has just restarted. So a node whose first result names an id that it has not forwarded begins again after a while.
+ * A message that passes over a dead node is late by reply_timeout, and that node may return meanwhile. So a node may miss
+ * the result, forget it for a late id, or accept a late result of a deposed winner. One rule fixes these: a node begins
+ * again after a while, unless it has the result for the id that it forwarded last, or for the highest id of all.
  *
  * In the best case, an election that all nodes begin at once takes 3n - 1 messages. */
 #include "protocol/draw.h"
@@ -52,7 +52,7 @@ struct ring {
     uint16_t next[MEMBERS_MAX];  /* our successors, the nearest first: count - 1 of them */
     bool participant, candidate; /* we have sent an id; it was our own, and no higher id has passed since */
     bool announcing;
-    bool unsure; /* the result that we follow may be older than one that we have missed */
+    uint16_t forwarded; /* the last id that we have forwarded in this election, or 0 */
     uint64_t announced, number;
     struct flight flights[FLIGHTS_MAX];
     bool drops_duplicates;
@@ -113,8 +113,8 @@ static void watch(struct ring *r) {
 static void take_part(struct ring *r, bool own) {
     r->participant = true;
     r->candidate = own;
-    r->announcing = r->unsure = false;
-    r->base.leader = r->base.favourite = 0;
+    r->announcing = false;
+    r->base.leader = r->forwarded = 0;
     uint8_t role = own ? QRT_ROLE_CANDIDATE : QRT_ROLE_FOLLOWER;
     if (r->base.role != role || own) election_set_role(&r->base, role, r->base.seen);
     watch(r);
@@ -137,7 +137,8 @@ static void win(struct ring *r) {
 }
 
 static void settle(struct ring *r, uint64_t epoch, uint16_t leader) {
-    r->participant = r->candidate = r->announcing = r->unsure = false;
+    r->participant = r->candidate = r->announcing = false;
+    r->forwarded = 0;
     outbox_timer(r->base.out, TIMER_DETECTORS, INT64_MAX);
     election_decide(&r->base, epoch, leader);
 }
@@ -154,15 +155,13 @@ static void on_election(struct ring *r, uint16_t who, uint16_t hops) {
     if (who == r->base.node) {
         if (r->candidate)
             win(r);
-        else if (r->base.fixed && !r->participant)
-            begin(r); /* the id has followed the result round the ring */
         else
             outbox_why(r->base.out, "is no longer a candidate");
     } else if (who > r->base.node && hops >= r->base.members.count) {
         begin(r); /* the id has gone all round, so its node has crashed */
     } else if (who > r->base.node) {
         take_part(r, false);
-        if (r->base.fixed) r->base.favourite = who;
+        if (r->base.fixed) r->forwarded = who;
         pass_on(r, STAGE_ELECTION, who, r->base.seen, (uint16_t)(hops + 1));
     } else {
         outbox_why(r->base.out, "has a higher id");
@@ -173,9 +172,8 @@ static void on_election(struct ring *r, uint16_t who, uint16_t hops) {
 static void follow(struct ring *r, uint64_t epoch, uint16_t leader) {
     const struct election *e = &r->base;
     bool highest = leader == e->members.ids[e->members.count - 1];
-    bool unsure = e->fixed && !e->epoch && leader != e->favourite && !highest;
+    bool unsure = e->fixed && leader != r->forwarded && !highest;
     settle(r, epoch, leader);
-    r->unsure = unsure;
     if (unsure) watch(r);
 }
 
@@ -242,17 +240,11 @@ static void on_message(void *state, const struct message *m, int slot) {
     receive(r, q->stage, q->candidate, q->epoch, q->hops);
 }
 
-/* The election has timed out. A candidate, or a node with waiting proposals, begins again. Any other participant relies
- * on the node whose id it has forwarded, and begins again when it suspects that node. It first leaves the candidates
- * one more timeout. */
+/* The election has timed out. Without BEHAVIOUR_PROTOCOL_FIXES, a node that has only forwarded an id gives up. */
 static void on_watch(struct ring *r) {
-    bool own = r->candidate || r->announcing || r->unsure || r->base.waiting_count;
-    bool orphaned = election_suspects(&r->base, r->base.favourite), waited = !r->participant;
+    bool again = r->base.fixed || r->candidate || r->announcing || r->base.waiting_count;
     r->participant = r->candidate = r->announcing = false;
-    if (own || (orphaned && waited))
-        begin(r);
-    else if (orphaned)
-        watch(r);
+    if (again) begin(r);
 }
 
 static void seek(void *state) {
@@ -307,7 +299,7 @@ static uint64_t ring_fingerprint(const void *state) {
     const struct ring *r = state;
     uint64_t f = hash_fold(hash_fold(election_fold(&r->base), r->announced), r->number);
     f = hash_fold(f, (uint64_t)r->participant | (uint64_t)r->candidate << 1 | (uint64_t)r->announcing << 2 |
-                         (uint64_t)r->unsure << 3);
+                         (uint64_t)r->forwarded << 16);
     for (size_t i = 0; i < FLIGHTS_MAX; i++) {
         const struct flight *q = &r->flights[i];
         f = hash_fold(hash_fold(f, q->number), q->epoch);

@@ -46,12 +46,12 @@ static struct bytes digits_of(uint16_t node, char text[8]) {
     return bytes_of(text, size);
 }
 
-bool election_suspects(const struct election *e, uint16_t node) {
+static bool is_suspected(const struct election *e, uint16_t node) {
     return node && set_has(&e->suspects, members_index(&e->members, node));
 }
 
 static bool follows_suspect(const struct election *e) {
-    return e->role == QRT_ROLE_FOLLOWER && election_suspects(e, e->leader);
+    return e->role == QRT_ROLE_FOLLOWER && is_suspected(e, e->leader);
 }
 
 static void wait_for_suspect(struct election *e) {
@@ -72,7 +72,6 @@ void election_decide(struct election *e, uint64_t epoch, uint16_t leader) {
     if (epoch > e->seen) e->seen = epoch;
     e->epoch = epoch;
     e->leader = leader;
-    e->favourite = 0;
     outbox_note(e->out, QRT_KIND_DECIDE, 0, 0, epoch, epoch, 0, leader);
     uint8_t role = leader == e->node ? QRT_ROLE_LEADER : QRT_ROLE_FOLLOWER;
     if (role == QRT_ROLE_LEADER || e->role != role) election_set_role(e, role, epoch);
@@ -140,8 +139,7 @@ static void on_opinion(struct election *e, uint16_t peer, bool suspected) {
     int slot = members_index(&e->members, peer);
     if (e->fixed && slot >= 0) set_put(&e->suspects, slot, suspected);
     if (!suspected && peer == e->leader) e->doubts = 0;
-    bool needed = peer == e->leader || peer == e->favourite;
-    if (suspected && needed && e->role == QRT_ROLE_FOLLOWER) e->algorithm->seek(e);
+    if (suspected && peer == e->leader && e->role == QRT_ROLE_FOLLOWER) e->algorithm->seek(e);
 }
 
 static void on_timer(struct election *e, uint32_t id) {
@@ -199,8 +197,7 @@ uint64_t election_fold(const struct election *e) {
     f = hash_fold(hash_fold(f, e->seen), e->epoch);
     f = hash_fold_all(f, e->random.s, 4);
     if (!set_is_empty(&e->suspects)) f = set_fold(f, &e->suspects);
-    if (e->favourite || e->doubts)
-        f = hash_fold(f, (uint64_t)e->favourite | (uint64_t)e->doubting << 16 | (uint64_t)e->doubts << 32);
+    if (e->doubts) f = hash_fold(f, (uint64_t)e->doubting << 16 | (uint64_t)e->doubts << 32);
     return hash_fold_all(f, e->waiting, e->waiting_count);
 }
 

@@ -50,7 +50,6 @@ struct election { /* the first member of each protocol's state */
     uint64_t seen;      /* the highest epoch heard of */
     uint64_t epoch;     /* of the last leader heard of */
     uint16_t leader;    /* 0: unknown, or being replaced */
-    uint16_t favourite; /* while there is no leader: the node that is expected to win, or 0 */
     uint8_t role;       /* qrt_role; RECOVERING: the node lost data and takes no part */
     bool fixed;         /* BEHAVIOUR_PROTOCOL_FIXES */
     bool damaged;       /* recovery found a malformed record */
@@ -63,8 +62,6 @@ struct election { /* the first member of each protocol's state */
 
 void *election_create(const struct protocol_config *config, const struct election_algorithm *algorithm);
 void election_set_role(struct election *e, uint8_t role, uint64_t epoch);
-/* False for node 0. */
-bool election_suspects(const struct election *e, uint16_t node);
 /* Notes the leader of an epoch, and answers all waiting proposals. */
 void election_decide(struct election *e, uint64_t epoch, uint16_t leader);
 /* Returns an epoch above all that this member has seen. Each member uses different epochs, so no two leaders share
