@@ -220,8 +220,8 @@ const struct fault_model election_bounded = {
     MODEL_SYNCHRONOUS,
     .crashes = "n-1",
     .liars = "0",
-    .assumes = "a message and the step that it causes take at most half of reply_timeout; no message is lost; synced "
-               "writes survive; no node is Byzantine",
+    .assumes = "a message and the step that it causes take at most half of reply_timeout; no message is lost, "
+               "repeated or reordered; synced writes survive; no node is Byzantine",
     .bound = delay_bound,
     .busy = busy,
 };
