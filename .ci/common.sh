@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What .ci/run and .ci/release share: their settings, and how they build and test.
+# What the scripts of .ci share: their settings, and how they build and test.
 
 # shellcheck source=.ci/phases.sh
 source .ci/phases.sh
@@ -10,6 +10,8 @@ export QUORATE_TEST_INVARIANTS=1 # every simulated step checks the invariants of
 unset PYTHONDONTWRITEBYTECODE    # pip compiles nothing here, so each new process would compile all that it imports
 # The public test data (CONTRIBUTING.md), where continuous integration has it.
 [[ -n ${QUORATE_DATA:-} || ! -d ../shared/data ]] || export QUORATE_DATA=$PWD/../shared/data
+# shellcheck disable=SC2034 # for the scripts' function `unread`
+MANUAL="docs CHANGELOG.md CONTRIBUTING.md CITATION.cff .github"
 
 packages() { echo "$@" | .ci/install-packages {,tests/}packages.txt -; } # packages NAME...: Debian's, beside those for building
 
@@ -74,6 +76,66 @@ browser_tools() {
     packages chromium libcairo2
     need chromium
     make python play browser-tools
+}
+
+# Every test of the pages and of the website, and one in a second browser.
+page_tests() {
+    browser_tools
+    packages firefox-esr
+    .venv/bin/python -m pip install -q 'jupyterlab>=4.2' marimo # for the widget of c.play()
+    make site
+    python_tests tests/python/pages tests/python/results/test_pictures.py
+}
+
+# Without these, some tests would be skipped.
+public_data() {
+    local name
+    for name in etcd-raft hashing histories maelstrom transactions; do
+        [[ -d ${QUORATE_DATA:-}/$name ]] || skip "QUORATE_DATA has no folder $name: see CONTRIBUTING.md"
+    done
+    packages etcd-server
+}
+
+releases() { awk '!/^#/ { print $1 }' tests/released/releases.txt; } # their versions, oldest first
+
+# upgrade VERSION: a running cluster goes from that release to this build, node by node, and back.
+upgrade() {
+    local commit folder only=
+    commit=$(awk -v version="$1" '$1 == version { print $2 }' tests/released/releases.txt)
+    folder=$PWD/build/releases/$commit
+    echo "== the release $1"
+    git cat-file -e "$commit^{commit}" || skip "this clone lacks the commit of $1: git fetch --unshallow"
+    [[ -d $folder/source ]] || { mkdir -p "$folder/source" && git archive "$commit" | tar -x -C "$folder/source"; }
+    make python build/stamps/test-tools
+    local -x QUORATE_EARLIER_NODE=$folder/source/build/dev/quorate-node
+    case $1 in
+    0.[1-5].0)
+        QUORATE_EARLIER_NODE=$folder/quorate-node
+        cmake -S "$folder/source" -B "$folder" -G Ninja -DCMAKE_BUILD_TYPE=Debug -DQUORATE_LUA=OFF --log-level=WARNING
+        cmake --build "$folder" --target quorate-node
+        ;;
+    *) # its Python client works during the upgrade too
+        make -C "$folder/source" python
+        local -x QUORATE_EARLIER_SOURCE=$folder/source
+        ;;
+    esac
+    case $1 in # Multi-Paxos, the survey of logs and locks came later
+    0.1.0) only='not multi-paxos and not lost_its_data and not test_locks' ;;
+    0.[2-4].0) only='not test_locks' ;;
+    esac
+    python_tests tests/python/deploy/test_released.py -k "$only" -n 6
+    case $1 in
+    0.4.0) # the last release with snapshots of format 1
+        python_tests tests/python/deploy/test_coordination.py -k upgraded
+        make -C "$folder/source" python
+        QUORATE_EARLIER_SOURCE=$folder/source python_tests tests/python/deploy/test_snapshot_formats.py -k "not gain_its_own"
+        ;;
+    0.6.0) python_tests tests/python/deploy/test_many_keys.py -k earlier ;;
+    0.8.0) # the last release that saves no shared variables
+        QUORATE_EARLIER_PACKAGE=$folder/source/python \
+            python_tests tests/python/deploy/test_kept_writes.py -k "rolling and not lua"
+        ;;
+    esac
 }
 
 # other_python VERSION ARGUMENT...: runs pytest on that Python of conda-forge, with the package of the checkout.

@@ -1,13 +1,14 @@
 # shellcheck shell=bash
-# Runs the phases of .ci/run and .ci/release. Such a script defines a function phase_NAME for each phase, lists the names
+# Runs the phases of the scripts in .ci. Such a script defines a function phase_NAME for each phase, lists the names
 # in PHASES, and calls run_phases "$@". Without arguments, all phases run. A failure does not end the script, so one run
 # tells all. With MAY_SKIP=no, a skipped phase makes the script fail.
 #
 # The phases that BESIDE lists run one after another in the background, beside the phases that come after the first of
-# them. Their output is shown at the end. If COMPANY is set, a phase that it does not list waits until they have ended.
+# them. Their output is shown at the end.
 #
 # With PASSED=FOLDER, a phase that has passed is noted there under the hash of its inputs, and does not run again until
-# they change. Its inputs are all files of the commit, except the paths that the script's function `unread NAME` prints.
+# they change. Its inputs are all files of the commit, except the paths that the script's function `unread NAME` prints,
+# and except the dates of the changelog's headings.
 
 : "${LOGS:=build/ci}"   # NAME.log for each phase
 : "${HANGS:=3600}"      # seconds: no phase takes so long, on however slow a machine, unless something waits for ever
@@ -69,7 +70,8 @@ inputs_of() { # inputs_of NAME
     for path in $(unread "$1"); do paths+=(":(exclude,glob)$path" ":(exclude,glob)$path/**"); done
     changes=$(git status --porcelain --untracked-files=all -- "${paths[@]}") && [[ -z $changes ]] || return 0
     {
-        git ls-files --stage -- "${paths[@]}"
+        git ls-files --stage -- "${paths[@]}" ':(exclude)CHANGELOG.md'
+        ! git ls-files -- "${paths[@]}" | grep -x CHANGELOG.md || sed -E 's/^(## \S+) - .*/\1/' CHANGELOG.md
         env | grep -E '^(QUORATE_\w*|PYTEST_ADDOPTS|SELECT|RELEASES|FUZZ_SECONDS)=' | sort # they change what runs
     } | git hash-object --stdin
 }
@@ -119,7 +121,6 @@ run_phases() { # run_phases [NAME...]
     rm -f "$LOGS"/*.result
     for name; do
         if [[ " ${beside[*]} " != *" $name "* ]]; then
-            [[ -z $lane || " ${COMPANY[*]-$name} " == *" $name "* ]] || wait "$lane"
             timed_phase "$name"
         elif [[ -z $lane ]]; then
             (for other in "${beside[@]}"; do timed_phase "$other"; done) >"$LOGS/beside.log" &
@@ -130,4 +131,36 @@ run_phases() { # run_phases [NAME...]
     done
     [[ -z $lane ]] || { wait "$lane"; trap - EXIT; cat "$LOGS/beside.log"; }
     summary "$@"
+}
+
+fresh_seed() { echo $((RANDOM << 15 | RANDOM)); }
+
+# The first of PHASES if it has had at most half of the time, unless it has just failed. Otherwise the next of the others.
+next_turn() { # next_turn JOURNAL
+    awk -v names="${PHASES[*]}" '
+        BEGIN { count = split(names, name); for (i in name) place[name[i]] = i + 0; last = count }
+        $4 == name[1] { owed -= $6 + 1; failed = $5 != 0; next }
+        { owed += $6 + 1; failed = 0; if ($4 in place) last = place[$4] }
+        END { print name[(owed >= 0 && !failed) ? 1 : (last < count) ? last + 1 : 2] }' "$1"
+}
+
+# Runs phases until the time is over, each with a fresh SEED, and lists those that have not passed. Each turn that has ended
+# adds a line to turns.txt: time, commit, seed, phase, exit code, seconds. The next call continues from there.
+take_turns() { # take_turns SECONDS
+    local end=$((SECONDS + $1)) logs=$LOGS LOGS name code seconds commit turns=() findings=()
+    mkdir -p "$logs" && touch "$logs/turns.txt"
+    while ((SECONDS < end)); do
+        name=$(next_turn "$logs/turns.txt") SEED=$(fresh_seed) commit=$(git describe --always --dirty) || commit=unknown
+        export SEED
+        LOGS=$logs/$SEED
+        mkdir -p "$LOGS"
+        printf '\nSEED=%s' "$SEED"
+        timed_phase "$name"
+        read -r code seconds <"$LOGS/$name.result"
+        echo "$(date -u +%FT%TZ) $commit $SEED $name $code $seconds" >>"$logs/turns.txt"
+        turns+=("$(printf '%5d s  %-16s %s, SEED=%s' "$seconds" "$name" "$(result_of "$code" "$LOGS/$name.log")" "$SEED")")
+        ((code == 0)) || findings+=("--- SEED=$SEED $0 $name; all of it is in $LOGS/$name.log" "$(failures_in "$LOGS/$name.log")")
+    done
+    printf '%s\n' "" "=== summary" "${findings[@]}" "${turns[@]}" "findings: $((${#findings[@]} / 2))"
+    ((${#findings[@]} == 0))
 }

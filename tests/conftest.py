@@ -31,7 +31,7 @@ if "QUORATE_QUICK" in os.environ:
 if "QUORATE_LITE" not in os.environ:  # `make test-lite` sets it
     collect_ignore = ["python/lite"]
 
-LINUX = sys.platform == "linux" and "QUORATE_PORTABLE" not in os.environ  # see .ci/release
+LINUX = sys.platform == "linux" and "QUORATE_PORTABLE" not in os.environ  # see .ci/platforms
 REFUSED = re.compile(
     r"(?:(?:UnsupportedError|quorate|(?:\.lua|\(command line\)):\d+): |Actual message: ')"
     r"(?:\S+: )?([^\n\\:]*need Linux or WSL)"

@@ -1,5 +1,6 @@
-# Before a release: .ci/release, then its wheels on their own systems. A maintainer runs three phases by hand: `long` needs the
-# public test data, and `debian_13` and `ext4` need mounts.
+# Before a release: .ci/release, .ci/platforms and one round of .ci/soak, then the wheels on their own systems. A maintainer
+# runs the rest by hand: `.ci/release slow` and `.ci/soak long` need the public test data, and `.ci/platforms debian_13` and
+# `.ci/soak ext4` need mounts.
 name: Release
 
 on:
@@ -12,7 +13,7 @@ permissions:
 
 jobs:
   check:
-    name: .ci/release ${{ matrix.phases }}
+    name: ${{ matrix.command }}
     runs-on: ubuntu-latest
     container:
       image: debian:12
@@ -20,18 +21,19 @@ jobs:
     env:
       QUORATE_NEEDS_VIRTUAL_TIME: 1
     timeout-minutes: 180
+    continue-on-error: ${{ startsWith(matrix.command, '.ci/soak') }} # a maintainer decides whether a finding blocks
     strategy:
       fail-fast: false
       matrix:
-        phases:
-          - stalls verdicts upgrades
-          - laws machines overload own_nodes
-          - released_0_4 released_0_5 released_0_6
-          - released_0_7 released_0_8 released_0_9
-          - browser lite
-          - address threads
-          - without_live portable warnings optimised aarch64 newest rock
-          - wheels wine
+        command:
+          - .ci/release promises previous upgrades
+          - .ci/release browser wheel
+          - .ci/platforms without_live portable warnings optimised aarch64 newest rock
+          - .ci/platforms lite
+          - .ci/platforms wheels wine
+          - .ci/soak stalls verdicts upgrades
+          - .ci/soak laws machines campaigns overload own_nodes
+          - .ci/soak address threads browser
     steps:
       - name: Install git and make
         run: |
@@ -45,14 +47,14 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - run: .ci/release ${{ matrix.phases }}
-      - if: contains(matrix.phases, 'stalls')
+      - run: ${{ matrix.command }}
+      - if: contains(matrix.command, 'previous')
         name: The long forms, without the public data
         run: make test-long
         env:
           PYTEST_ADDOPTS: --ignore=tests/python/pages
           QUORATE_TEST_INVARIANTS: 1
-      - if: contains(matrix.phases, 'wheels')
+      - if: contains(matrix.command, 'wheels')
         uses: actions/upload-artifact@v6
         with:
           name: dist

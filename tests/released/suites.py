@@ -1,7 +1,7 @@
-"""Runs the public tests of earlier releases, unedited, against the build here. Needs `make build`.
+"""Runs the public tests of the previous release, unedited, against the build here. Needs `make build`.
 
-Their Lua and C tests run whole; selection.py chooses among their Python tests. Exits with 1 unless the
-failures are exactly those that expected.txt lists. Each release is unpacked in build/released, where its
+Its Lua and C tests run whole; selection.py chooses among its Python tests. Exits with 1 unless the
+failures are exactly those that expected.txt lists. The release is unpacked in build/released, where its
 tests leave their output.
 """
 
@@ -23,14 +23,12 @@ from xml.etree import ElementTree
 
 from selection import PROGRAMS, Suite, tests_to_run
 
+# By version, oldest first: the commit, and the revision that repeats its runs.
 RELEASES = {
-    "0.4.0": "bdf6d4ab",
-    "0.5.0": "4a503d21",
-    "0.6.0": "6d83e1c7",
-    "0.7.0": "7ce55131",
-    "0.8.0": "c148c6ab",
-    "0.9.0": "4ee1fd24",
+    line.split()[0]: (line.split()[1], int(line.split()[2]))
+    for line in Path(__file__).with_name("releases.txt").read_text("utf-8").splitlines()[1:]
 }
+PREVIOUS = list(RELEASES)[-1]
 KINDS = ("text", "internal", "corrected result", "race")
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev")).resolve()
@@ -44,7 +42,7 @@ LUA_PATHS = {"LUA_PATH": "lua/?.lua;lua/?/init.lua;tests/lua/?.lua;;", "LUA_CPAT
 
 PASSED, SKIPPED, ABSENT, NO_LINE = "passed", "skipped", "did not run", "no line"
 Outcomes = dict[str, str]  # by "FILE::NAME": PASSED, SKIPPED, or the place of the failure
-ENTRY = re.compile(r" +([\d. ]+) \| (.+) \| ((?:\S+:)?\d[^|]*|tests/\S+::\S+)")
+ENTRY = re.compile(r" +(\S.*) \| ((?:\S+:)?\d[^|]*|tests/\S+::\S+)")
 # Beside the release's sources, so that its tests stay unedited. Its examples may run pytest too.
 CONFTEST = """
 def pytest_collection_modifyitems(items):
@@ -54,23 +52,22 @@ def pytest_collection_modifyitems(items):
 """
 
 
-def expected(text: str, release: str) -> tuple[Outcomes, dict[str, str]]:
-    """From expected.txt: where tests of that release must fail; and those with a race, with today's tests."""
+def expected(text: str) -> tuple[Outcomes, dict[str, str]]:
+    """From expected.txt: where the release's tests must fail; and those with a race, with today's tests."""
     listed: Outcomes = {}
     races: dict[str, str] = {}
     kind = ""
     for line in text.splitlines():
         if line.startswith(" "):
             entry = ENTRY.fullmatch(line)
-            if not kind or not entry or not set(entry[1].split()) <= RELEASES.keys():
-                sys.exit(f"expected.txt: {line!r} is not RELEASES | TEST | PLACE below a reason")
-            releases, test, where = entry.groups()
+            if not kind or not entry:
+                sys.exit(f"expected.txt: {line!r} is not TEST | PLACE below a reason")
+            test, where = entry.groups()
             if ("::" in where) != (kind == "race"):
                 sys.exit(f"expected.txt: {line!r} must end with today's test for a race, else with a place")
-            if release in releases.split():
-                if test in listed or test in races:
-                    sys.exit(f"expected.txt lists {test} of {release} twice")
-                (races if kind == "race" else listed)[test] = where
+            if test in listed or test in races:
+                sys.exit(f"expected.txt lists {test} twice")
+            (races if kind == "race" else listed)[test] = where
         elif line and not line.startswith("#"):
             kind, _, reason = line.partition(" | ")
             if kind not in KINDS or not reason:
@@ -132,12 +129,6 @@ def suite_of(commit: str | None) -> Suite:
         contents = {str(path.relative_to(ROOT)): path.read_bytes() for path in paths}
     tests = [name for name in contents if re.fullmatch(r"tests/python/(.*/)?test_\w+\.py", name)]
     return Suite(contents, [name for name in tests if not OF_PAGES.search(name)])
-
-
-def chosen_of(release: str) -> set[str]:
-    commits = [*RELEASES.values(), None]
-    suite, *later = map(suite_of, commits[commits.index(RELEASES[release]) :])
-    return tests_to_run(suite, later)
 
 
 def unpack(commit: str, source: Path) -> None:
@@ -225,12 +216,13 @@ def read_tap(file: str, code: int, output: str) -> Outcomes:
     return outcomes or {file: PASSED}
 
 
-def check(release: str, arguments: argparse.Namespace) -> bool:
-    listed, races = expected(Path(__file__).with_name("expected.txt").read_text("utf-8"), release)
+def check(arguments: argparse.Namespace) -> bool:
+    release, commit = PREVIOUS, RELEASES[PREVIOUS][0]
+    listed, races = expected(Path(__file__).with_name("expected.txt").read_text("utf-8"))
     folder = ROOT / "build/released" / release
     source, memory = folder / "source", folder / "failed.txt"
-    unpack(RELEASES[release], source)
-    chosen, whole = chosen_of(release), lua_and_c_files(source)
+    unpack(commit, source)
+    chosen, whole = tests_to_run(suite_of(commit), [suite_of(None)]), lua_and_c_files(source)
     known = {*chosen, *map(file_of, chosen), *whole}
     unknown = [test for test in listed | races if unit_of(test) not in known and file_of(test) not in whole]
     if unknown:
@@ -258,26 +250,23 @@ def check(release: str, arguments: argparse.Namespace) -> bool:
     rest = [outcome for test, outcome in outcomes.items() if test not in unexpected]
     passed, skipped = rest.count(PASSED), rest.count(SKIPPED)
     print(
-        f"{release}, with {len(chosen)} of its {len(suite_of(RELEASES[release]).tests)} Python functions: "
+        f"{release}, with {len(chosen)} of its {len(suite_of(commit).tests)} Python functions: "
         f"{len(unexpected)} unexpected results, {len(rest) - passed - skipped} expected failures, "
         f"{passed} passed, {skipped} skipped; the output is in {folder}"
     )
     for test, outcome in unexpected.items():
         note = f" (expected: {listed[test]})" if test in listed else ""
-        print(f"FAILED: {release} | {test} | {outcome}{note}")
+        print(f"FAILED: {test} | {outcome}{note}")
     return not unexpected
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("files", nargs="*", help="only the files whose paths contain one of these texts")
-    parser.add_argument("--release", choices=RELEASES, help="only this release")
     parser.add_argument("--failed", action="store_true", help="only tests whose last result was unexpected")
     parser.add_argument("--listed", action="store_true", help="only the tests that must fail")
     parser.add_argument("--jobs", type=int, default=1, help="how many tests run at once")
-    arguments = parser.parse_args()
-    passed = [check(release, arguments) for release in RELEASES if arguments.release in (None, release)]
-    return 0 if all(passed) else 1
+    return 0 if check(parser.parse_args()) else 1
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""The summary of .ci/run and .ci/release tells what passed, what was skipped and what failed.
+"""The summary of each script in .ci tells what passed, what was skipped and what failed.
 
 The workflows run the phases that these scripts have.
 """
@@ -33,9 +33,11 @@ PHASES=(good lacking bad silent partial red)
 """
 
 
-def run(folder: Path, *names: str, settings: str = "") -> tuple[int, dict[str, str], str]:
+def run(
+    folder: Path, *names: str, settings: str = "", call: str = 'run_phases "$@"'
+) -> tuple[int, dict[str, str], str]:
     """The exit code, the result of each phase, and the summary."""
-    script = f'unset MAY_SKIP\nsource "$0"\n{SCRIPT}\n{settings}\nLOGS=logs\nrun_phases "$@"'
+    script = f'unset MAY_SKIP\nsource "$0"\n{SCRIPT}\n{settings}\nLOGS=logs\n{call}'
     command = ["bash", "-uo", "pipefail", "-c", script, CI / "phases.sh", *names]
     done = subprocess.run(command, cwd=folder, capture_output=True, text=True)
     assert "reached" not in done.stdout
@@ -79,13 +81,6 @@ def test_phases_run_beside_the_later_ones_and_count_alike(tmp_path):
     code, results, summary = run(tmp_path, settings=settings)
     assert (code, results) == (1, {"good": "ok", "one": "ok", "bad": "FAILED: 1", "two": "ok"})
     assert "test_x.py::test_y" in summary
-
-
-def test_only_their_company_runs_beside_them(tmp_path):
-    phases = "phase_one() { until [[ -e a ]]; do sleep 0.01; done; touch b; }; phase_two() { touch a; }"
-    phases += "; phase_live() { [[ -e logs/one.result ]]; }"
-    settings = f"{phases}; PHASES=(one two live) BESIDE=(one) COMPANY=(two) HANGS=600"
-    assert run(tmp_path, settings=settings)[:2] == (0, {"one": "ok", "two": "ok", "live": "ok"})
 
 
 def commit(folder: Path, **files: str) -> None:
@@ -134,6 +129,60 @@ def test_only_a_pass_with_steady_inputs_is_remembered(tmp_path, end):
     assert phases_that_run(tmp_path) == "code all"
 
 
+@with_git
+@pytest.mark.slow
+def test_a_new_date_in_the_changelog_voids_no_pass(tmp_path):
+    for text, expected in [
+        ("## 1.0.0 - unreleased\nA fix.\n", "code all"),
+        ("## 1.0.0 - 2027-01-05\nA fix.\n", ""),
+        ("## 1.0.0 - 2027-01-05\nTwo fixes.\n", "all"),
+    ]:
+        commit(tmp_path, **{"CHANGELOG.md": text})
+        assert phases_that_run(tmp_path, "unread() { [[ $1 != code ]] || echo CHANGELOG.md; }") == expected
+
+
+def soak(folder: Path, turns: int, phases: str) -> tuple[int, list[list[str]], str]:
+    """The exit code, the journal and the summary. Each turn moves the clock on by 1,000 s."""
+    clock = (
+        'eval "real_$(declare -f timed_phase)"; timed_phase() { real_timed_phase $1; ((SECONDS += 1000)); }'
+    )
+    code, _, summary = run(folder, settings=f"{clock}; PHASES=({phases})", call=f"take_turns {turns}000")
+    return (
+        code,
+        [line.split() for line in (folder / "logs/turns.txt").read_text("utf-8").splitlines()],
+        summary,
+    )
+
+
+@pytest.mark.slow
+def test_a_soak_goes_on_after_findings_and_continues_where_it_stopped(tmp_path):
+    code, journal, summary = soak(tmp_path, 3, "bad good lacking red")
+    assert code == 1 and [turn[3] for turn in journal[:2]] == ["bad", "good"] and len(journal) == 3
+    code, journal, summary = soak(tmp_path, 6, "bad good lacking red")
+    assert [turn[3] for turn in journal if turn[3] != "bad"][:4] == ["good", "lacking", "red", "good"]
+    assert len({turn[2] for turn in journal}) == 9
+    listed = re.findall(r"(?m)^--- SEED=(\d+) \S+ (\w+);", summary)
+    assert listed == [(turn[2], turn[3]) for turn in journal[3:] if turn[3] != "good"]
+    assert code == 1 and "test_x.py::test_y" in summary
+    assert soak(tmp_path, 1, "good good")[0] == 0
+
+
+@pytest.mark.parametrize(
+    ("turns", "expected"),
+    [
+        ("", "laws"),
+        ("laws 0 600", "a"),
+        ("laws 0 600,a 0 100", "b"),
+        ("laws 0 600,a 0 100,b 1 2000,laws 0 600", "laws"),
+        ("laws 0 600,a 0 100,b 0 2000,laws 1 600", "a"),
+    ],
+)
+def test_the_first_phase_of_a_soak_gets_half_of_the_time(tmp_path, turns, expected):
+    (tmp_path / "turns").write_text("".join(f"- - 1 {one}\n" for one in turns.split(",") if one), "utf-8")
+    call = "echo === summary $(next_turn turns)"
+    assert run(tmp_path, settings="PHASES=(laws a b)", call=call)[2].strip() == expected
+
+
 def test_an_unknown_name_runs_nothing(tmp_path):
     assert run(tmp_path, "good", "goood") == (2, {}, "")
 
@@ -143,19 +192,19 @@ def phases_of(script: str) -> list[str]:
     return sorted(re.search(r"(?m)^PHASES=\(([^)]*)\)", text)[1].split())
 
 
-@pytest.mark.parametrize("name", ["run", "release"])
+@pytest.mark.parametrize("name", ["run", "release", "soak", "platforms"])
 def test_a_script_lists_each_of_its_phases(name):
     text = (CI / name).read_text(encoding="utf-8")
     assert phases_of(name) == sorted(re.findall(r"(?m)^phase_(\w+)\(\)", text))
-    assert ("MAY_SKIP=no" in text) == (name == "release")
+    assert ("MAY_SKIP=no" in text) == (name != "run")
 
 
 @with_workflows
-def test_the_release_workflow_runs_each_phase_or_says_why_not():
+@pytest.mark.parametrize("name", ["release", "soak", "platforms"])
+def test_the_release_workflow_runs_each_phase_or_says_why_not(name):
     comment, _, jobs = (WORKFLOWS / "release.yml").read_text(encoding="utf-8").partition("\nname:")
-    in_jobs = re.findall(r"\w+", re.search(r"phases:\n((?: +- .*\n)+)", jobs)[1])
-    by_hand = re.findall(r"`(\w+)`", comment)
-    assert sorted(in_jobs + by_hand) == phases_of("release")
+    named = re.findall(rf"(?m)^ +- \.ci/{name} (.*)", jobs) + re.findall(rf"`\.ci/{name} (.*?)`", comment)
+    assert sorted(" ".join(named).split()) == phases_of(name)
     assert "setup-micromamba" in jobs
 
 

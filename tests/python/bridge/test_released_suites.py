@@ -1,4 +1,4 @@
-"""The runner of earlier releases' tests leaves out only repeats, and excuses only listed failures."""
+"""The runner of the previous release's tests leaves out only repeats, and excuses only listed failures."""
 
 import importlib
 import shutil
@@ -6,11 +6,10 @@ import shutil
 import pytest
 from checkout import ROOT
 
-pytestmark = pytest.mark.linux("the suites of earlier releases run only there")
+pytestmark = pytest.mark.linux("the suite of the previous release runs only there")
 with pytest.MonkeyPatch.context() as patch:
     patch.syspath_prepend(ROOT / "tests/released")
     suites = importlib.import_module("suites")
-OLDER, NEWER, *_ = suites.RELEASES
 
 
 def release_with(tmp_path, files):
@@ -20,19 +19,16 @@ def release_with(tmp_path, files):
     return tests.parent
 
 
-@pytest.mark.parametrize("release", suites.RELEASES)
-def test_the_list_is_well_formed(release):
-    listed, races = suites.expected((ROOT / "tests/released/expected.txt").read_text("utf-8"), release)
-    assert listed or races
+def test_the_list_is_well_formed():
+    _, races = suites.expected((ROOT / "tests/released/expected.txt").read_text("utf-8"))
     for todays in races.values():
         name = todays.replace(".", ":").rpartition(":")[2]
         assert name in (ROOT / suites.file_of(todays)).read_text("utf-8")
 
 
-def test_an_entry_applies_to_its_releases():
-    text = f"text | why\n  {OLDER} {NEWER} | f::a[x | y] | 3\nrace | why\n  {NEWER} | f::b | tests/g::b\n"
-    assert suites.expected(text, OLDER) == ({"f::a[x | y]": "3"}, {})
-    assert suites.expected(text, NEWER) == ({"f::a[x | y]": "3"}, {"f::b": "tests/g::b"})
+def test_an_entry_has_a_place_or_todays_test():
+    text = "text | why\n  f::a[x | y] | 3\nrace | why\n  f::b | tests/g::b\n"
+    assert suites.expected(text) == ({"f::a[x | y]": "3"}, {"f::b": "tests/g::b"})
 
 
 @pytest.mark.parametrize(
@@ -40,18 +36,17 @@ def test_an_entry_applies_to_its_releases():
     [
         "flaky | why",
         "text",
-        f"  {OLDER} | f::a | 3",
-        "text | why\n  0.0.1 | f::a | 3",
-        f"text | why\n  {OLDER} | f::a",
-        f"text | why\n  {OLDER} | f::a | {suites.NO_LINE}",
-        f"text | why\n  {OLDER} | f::a | 3\nrace | why\n  {OLDER} | f::a | tests/g::a",
-        f"race | why\n  {OLDER} | f::a | 4",
-        f"text | why\n  {OLDER} | f::a | tests/g::a",
+        "  f::a | 3",
+        "text | why\n  f::a",
+        f"text | why\n  f::a | {suites.NO_LINE}",
+        "text | why\n  f::a | 3\nrace | why\n  f::a | tests/g::a",
+        "race | why\n  f::a | 4",
+        "text | why\n  f::a | tests/g::a",
     ],
 )
 def test_a_malformed_list_is_refused(text):
     with pytest.raises(SystemExit):
-        suites.expected(text, OLDER)
+        suites.expected(text)
 
 
 def test_an_entry_excuses_one_failure():

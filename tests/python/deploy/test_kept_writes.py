@@ -425,7 +425,7 @@ def test_killing_quorate_run_ends_its_script(tmp_path):
         assert run.stdout.read() == b""
 
 
-earlier = pytest.mark.skipif(not EARLIER, reason="needs an earlier release: .ci/release upgrades")
+earlier = pytest.mark.skipif(not EARLIER, reason="needs an earlier release: .ci/soak upgrades")
 
 
 @earlier

@@ -1,6 +1,6 @@
 """A client of another system, and three nodes of this one, with CURVE.
 
-QUORATE_CLIENT_PYTHON names the program that starts the client's Python; .ci/release sets it.
+QUORATE_CLIENT_PYTHON names the program that starts the client's Python; .ci/platforms sets it.
 """
 
 import json

@@ -25,7 +25,7 @@ ARCHIVES = sorted((ROOT / "tests/released").glob("*.tar.xz"))
 
 @pytest.fixture(scope="module", params=ARCHIVES, ids=lambda path: path.name.removesuffix(".tar.xz"))
 def stored(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """What tests/released/store.py made with that release."""
+    """One node's directory, a capture, a run, a plan, histories and detectors of that release."""
     folder = tmp_path_factory.mktemp("stored")
     with tarfile.open(request.param) as archive:
         archive.extractall(folder)

@@ -127,7 +127,7 @@ def test_an_upgrade_before_the_first_snapshot_keeps_the_order(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(not EARLIER, reason="needs release 0.4.0: .ci/release upgrades")
+@pytest.mark.skipif(not EARLIER, reason="needs release 0.4.0: .ci/soak upgrades")
 @pytest.mark.parametrize("together", [False, True])
 def test_two_migrations_of_an_earlier_release_give_the_state_that_it_served(tmp_path, together):
     class Sums(Mixed):

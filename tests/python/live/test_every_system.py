@@ -1,4 +1,4 @@
-"""Live clusters of threads, where they depend on the system. .ci/release also runs these under Wine."""
+"""Live clusters of threads, where they depend on the system. .ci/platforms also runs these under Wine."""
 
 import asyncio
 import re

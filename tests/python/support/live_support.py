@@ -24,7 +24,7 @@ from quorate._deploy.remote import node_command
 from quorate._system import system
 
 PATIENCE = 120.0  # seconds; only a hang reaches this, however busy the machine is
-HAS_PROCESSES = sys.platform == "linux" and "QUORATE_PORTABLE" not in os.environ  # see .ci/release
+HAS_PROCESSES = sys.platform == "linux" and "QUORATE_PORTABLE" not in os.environ  # see .ci/platforms
 STEADY = {"election_timeout": "600ms"}  # for tests that need one leader throughout
 
 

@@ -11,7 +11,7 @@
  * large folios, Linux allocates several blocks at once, and about 1 % of the tested sequences end a write at another
  * block.
  *
- * `.ci/release ext4` runs 1,000 generated sequences of calls here and on a real, full ext4 without large folios. On
+ * `.ci/soak ext4` runs 1,000 generated sequences of calls here and on a real, full ext4 without large folios. On
  * Linux 7.3, the results agree, except for stores into holes of mapped files. */
 #include <fcntl.h>
 #include <string.h>
