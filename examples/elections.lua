@@ -15,3 +15,9 @@ for _, arrangement in ipairs { "ascending", "descending" } do
    print(result.verdict)
    assert(result.ok)
 end
+
+for _, protocol in ipairs { "timestamp", "bully" } do
+   local c <close> = q.cluster { protocol = protocol, nodes = 5, seed = 7 }
+   print(protocol .. ": " .. tostring(assert(c:elect(1))))
+   assert(c:check().ok)
+end

@@ -17,11 +17,11 @@ import warnings
 
 import pytest
 import quorate as q
+from abilities import TAKE_REQUESTS
 from checkout import ROOT
 from lua_support import lua_environment
 from sizes import LONG_FORM, sized
 
-PROTOCOLS = [p["name"] for p in q.protocols() if p["name"] != "heartbeat"]  # which takes no load
 STORES = {
     "raft",
     "multi-paxos",
@@ -155,12 +155,12 @@ def tried_earlier(protocol):
     """Names and descriptions of the options that a protocol before this one has. The short form tries an
     option only with the first protocol that has it.
     """
-    earlier = [] if LONG_FORM else PROTOCOLS[: PROTOCOLS.index(protocol)]
+    earlier = [] if LONG_FORM else TAKE_REQUESTS[: TAKE_REQUESTS.index(protocol)]
     return {(o["name"], o["help"]) for p in earlier for o in q.options(p) if (p, o["name"]) not in EXEMPT}
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("protocol", PROTOCOLS)
+@pytest.mark.parametrize("protocol", TAKE_REQUESTS)
 def test_options(protocol, tmp_path):
     table = {option["name"]: option for option in q.options(protocol)}
     usual, light, silent = run(protocol), run(protocol, **LIGHT), []

@@ -5,11 +5,11 @@ import warnings
 
 import pytest
 import quorate as q
+from abilities import SERVE_USERS
 from checkout import ROOT
 from lua_support import run_lua
 from quorate.cli import main
 
-PROTOCOLS = [p["name"] for p in q.protocols() if p["name"] not in ("null", "heartbeat")]
 FIVE = q.Topology({"a": [1, 2, 3], "b": [4, 5]}, {"a": {"b": "2ms"}})
 
 
@@ -69,7 +69,7 @@ def advised(message, receiver):
 
 @pytest.mark.slow(but=["{'protocol': 'ring'}"])
 @pytest.mark.parametrize(
-    "options", [*({"protocol": p} for p in PROTOCOLS), {"shards": 2}, {"spares": 1}], ids=str
+    "options", [*({"protocol": p} for p in SERVE_USERS), {"shards": 2}, {"spares": 1}], ids=str
 )
 def test_every_hint_works_in_python(options):
     c, calls = q.Cluster(**options), set()
@@ -100,7 +100,7 @@ def errors_in_lua(protocol, statements):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("protocol", PROTOCOLS)
+@pytest.mark.parametrize("protocol", SERVE_USERS)
 def test_every_hint_works_in_lua(protocol):
     statements, receivers = zip(*slips(lua=True), strict=True)
     calls = sorted(set(map(advised, errors_in_lua(protocol, statements), receivers)) - {None})

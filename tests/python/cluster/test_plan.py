@@ -4,6 +4,7 @@ import json
 
 import pytest
 import quorate as q
+from abilities import TAKE_REQUESTS
 from sizes import sized
 
 PLAN = (
@@ -88,7 +89,7 @@ ROOM = {  # a verb, and what a fault model says of it
 
 @pytest.mark.filterwarnings("ignore:.*(has no leader|picks any node)")
 @pytest.mark.slow
-@pytest.mark.parametrize("protocol", [p["name"] for p in q.protocols() if p["name"] != "heartbeat"])
+@pytest.mark.parametrize("protocol", TAKE_REQUESTS)
 def test_drawn_plans_stay_inside_the_fault_model(protocol: str):
     """Drawn plans have exactly the verbs that the fault model allows: lies only if it has Byzantine nodes,
     delays only if it has no bound. The protocol tolerates these plans.

@@ -9,6 +9,7 @@ from types import SimpleNamespace
 
 import pytest
 import quorate as q
+from abilities import SERVE_USERS
 from quorate._soak.growth import SPARE, Amounts, Growth, growth
 from quorate._soak.soak import FAULTS, PATIENCE, _write, choose_faults, soak, trouble
 from quorate.cli import main
@@ -34,7 +35,7 @@ def test_a_short_soak_with_everything_mixed():
     assert "every acknowledged write is there" in str(done)
 
 
-OTHERS = [(str(p["name"]), {}) for p in q.protocols() if p["name"] not in ("raft", "null", "heartbeat")]
+OTHERS = [(name, {}) for name in SERVE_USERS if name != "raft"]
 FORMS = [("2pc", {"form": form}) for form in ("presumed-nothing", "participant-initiated", "presumed-commit")]
 MODES = [("primary-backup", {"mode": mode}) for mode in ("semi-sync", "async")]
 

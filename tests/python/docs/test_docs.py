@@ -88,14 +88,15 @@ def test_generated_references_are_current(name: str) -> None:
 def test_the_reference_of_options_names_what_there_is() -> None:
     """Every option has a row with its default, in its section or in the one to which that refers."""
     tables = dict(re.findall(r"^#+ (.*)\n((?:(?!#).*\n)+)", text(ROOT / "docs/reference/options.md"), re.M))
+    usual = {one["name"]: one["default"] for one in q.options("raft") if one["section"] == "cluster"}
     for protocol in (protocol["name"] for protocol in q.protocols()):
         for option in q.options(protocol):
             table = tables["Every cluster" if option["section"] == "cluster" else protocol]
             if home := re.search(rf"^As in \[(.*?)\][^.]*`{option['name']}`", table, re.M):
                 table = tables[home[1]]
-            if (protocol, option["name"]) == ("heartbeat", "detector"):  # its own page has its default
-                page = text(ROOT / "docs/protocols/heartbeat.md")
-                assert re.search(rf"(?m)^\| `detector` \|.*\b{option['default']}\b[^|]*\|$", page)
+            if option["default"] != usual.get(option["name"], option["default"]):  # its own page says so
+                page = text(ROOT / f"docs/protocols/{protocol}.md")
+                assert re.search(rf"(?m)^\| `{option['name']}` \|.*\b{option['default']}\b[^|]*\|$", page)
                 continue
             assert f"| {option['name']} | {option['default']} |" in table.replace("`", ""), option
 

@@ -10,6 +10,7 @@ import random
 import re
 
 import quorate as q
+from abilities import SERVE_USERS
 
 from .script import Call, Script
 from .world import LOGS, STORES, World
@@ -160,8 +161,7 @@ class Generator(Grammar):
 
     def __init__(self, seed):
         super().__init__(seed)
-        others = [p["name"] for p in q.protocols() if p["name"] not in ("null", "heartbeat")]
-        self.protocol = self.random.choice([*LOGS * 6, *STORES, *others, "Gossip", "Gossip"])
+        self.protocol = self.random.choice([*LOGS * 6, *STORES, *SERVE_USERS, "Gossip", "Gossip"])
         self.cluster = self.choose_options()
         self.machine = MACHINES[self.cluster.named.get("machine", "'kv'")]
         nodes = range(1, int(self.cluster.named.get("nodes", 3)) + 1)

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from abilities import TAKE_REQUESTS
 from lua_support import lua_environment
 from sizes import sized
 
@@ -65,7 +66,7 @@ def test_status_agrees_with_the_checkers_after_a_crash_at_any_step(protocol):
                 c.run(0.4)
                 if protocol in ("2pc", "3pc"):
                     c.transaction_later([2, 3], coordinator=1)
-                elif protocol != "heartbeat":
+                elif protocol in TAKE_REQUESTS:
                     c.propose_later("x", node=c.leader or 1)
                 c.step(steps + 1)
                 c.crash(node, for_=0.05)

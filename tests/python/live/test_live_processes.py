@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from abilities import SERVE_USERS
 from checkout import ROOT
 from live_processes import APART, children, cluster, needs_processes, own_things, pids, state
 from live_support import PATIENCE, PatientCluster, eventually
@@ -99,11 +100,8 @@ def test_faults_are_what_the_system_knows_them_by():
         assert c.check().verdict == "ok"
 
 
-ANSWERING = [str(p["name"]) for p in q.protocols() if p["name"] not in ("null", "heartbeat")]
-
-
 @pytest.mark.slow
-@pytest.mark.parametrize("protocol", ANSWERING)
+@pytest.mark.parametrize("protocol", SERVE_USERS)
 def test_every_protocol_runs_in_processes(protocol: str):
     """Each protocol gets its options, detector and quorum rule, and survives the kill and restart of a
     node.

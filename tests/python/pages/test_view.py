@@ -12,14 +12,13 @@ from typing import Any
 
 import pytest
 import quorate as q
+from abilities import SERVE_USERS
 from browser import Browser
 from hasty import Hasty
 from live_support import PatientCluster
 from quorate._results.trace import COLUMNS
 from quorate.cli import main
 from viewing import model_of
-
-PROTOCOLS = [row["name"] for row in q.protocols() if row["name"] not in ("null", "heartbeat")]
 
 
 @pytest.fixture(scope="module")
@@ -49,7 +48,7 @@ def numbers(data: object) -> Iterator[float]:
         yield data
 
 
-@pytest.mark.parametrize("protocol", PROTOCOLS)
+@pytest.mark.parametrize("protocol", SERVE_USERS)
 def test_picture_has_every_message_that_fits(protocol: str) -> None:
     """One line for each message that is not folded away: to its receipt, to its loss, or open-ended."""
     trace = short_run(protocol)
@@ -139,7 +138,7 @@ def test_values_stand_where_they_are_decided(browser: Browser, tmp_path: Path) -
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("protocol", PROTOCOLS)
+@pytest.mark.parametrize("protocol", SERVE_USERS)
 def test_page_of_every_protocol(protocol: str, browser: Browser, tmp_path: Path) -> None:
     """It opens, draws every message and asks for nothing; no number in it is too large for a script."""
     trace = short_run(protocol)

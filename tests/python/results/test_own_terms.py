@@ -4,9 +4,9 @@ import re
 
 import pytest
 import quorate as q
+from abilities import SERVE_USERS
 from live_support import by_hand, eventually
 
-PROTOCOLS = [p["name"] for p in q.protocols() if p["name"] not in ("null", "heartbeat")]
 CONSENSUS = ["paxos", "benor", "floodset"]
 
 
@@ -15,7 +15,7 @@ class Echo(q.Node):
         self.reply(ticket)
 
 
-@pytest.mark.parametrize("protocol", [*PROTOCOLS, Echo])
+@pytest.mark.parametrize("protocol", [*SERVE_USERS, Echo])
 def test_a_plain_load_runs_and_only_raft_has_terms(protocol):
     with q.Cluster(protocol, nodes=4) as c:
         assert "1..0" not in str(c.status())

@@ -10,10 +10,10 @@ from typing import Any
 
 import pytest
 import quorate as q
+from abilities import SERVE_USERS
 from browser import Browser
 from checkout import ROOT
 
-PROTOCOLS = [row["name"] for row in q.protocols() if row["name"] not in ("null", "heartbeat")]
 LESSONS = [path for path in (ROOT / "examples/course").glob("*.ipynb") if b'.trace"' in path.read_bytes()]
 
 TEXTS = """(() => {
@@ -82,7 +82,7 @@ def test_texts_of_the_documentation_stay_apart(browser: Browser, tmp_path: Path)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("protocol", PROTOCOLS)
+@pytest.mark.parametrize("protocol", SERVE_USERS)
 def test_texts_of_every_protocol_stay_apart(protocol: str, browser: Browser, tmp_path: Path) -> None:
     """In the picture, on a slide and in the page."""
     trace = proposal(protocol)

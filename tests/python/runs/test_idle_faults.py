@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import quorate as q
+from abilities import TAKE_REQUESTS
 from quorate.cli import main
 
 PROTOCOLS = [p["name"] for p in q.protocols()]
@@ -128,7 +129,7 @@ def test_nothing_that_happens_is_called_impossible(protocol):
         try:
             c.load(clients=2, duration=2, think=0.05, wait=False)
         except q.UnsupportedError:
-            if protocol != "heartbeat":
+            if protocol in TAKE_REQUESTS:
                 c.load(clients=2, duration=2, think=0.05, wait=False, machine="values")
         c.run(2)
         assert not [row for row in c.check().directives if row["impossible"] and row["happened"]]
