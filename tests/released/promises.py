@@ -27,8 +27,6 @@ PROOFS = {"first_steps": ("readme", "demo"), "failing_run": ("campaign",), "own_
 # Stored hashes that this build does not give. Any other difference is a break.
 CHANGED = {
     "b4002b4b07adab1c": "0.1.0 and 0.2.0 are older than the first revision",
-    "9270091c43caccf1": "campaigns of custom protocols fit their timers since 0.7.0",
-    "8255f16fe2a4d6bc": 'a seed of a custom protocol generates this only with draws="0.7"',
 }
 
 
@@ -127,7 +125,12 @@ def test_the_hash_of_the_scenario(version, source_of, monkeypatch, capsys):
 
 @pytest.mark.parametrize(("version", "check"), proofs())
 def test_the_hashes_of_a_wheel(version, check, source_of, tmp_path):
-    """Of the README's example, the demo and two campaigns, without any option for earlier releases."""
-    proof = runpy.run_path(str(source_of(version) / "packaging/prove_wheel.py"))
-    proof[check].__globals__["same_hash"] = lambda name, printed: same_hash(proof["HASHES"][name], printed)
-    proof[check](proof["Installation"](tmp_path))
+    """The README's example and the demo run unchanged. Two campaigns get the release's `draws`."""
+    proof = {"__file__": str(file := source_of(version) / "packaging/prove_wheel.py"), "__name__": "proof"}
+    exec(file.read_text("utf-8"), proof)
+    draws, here = version.rpartition(".")[0], proof["Installation"](tmp_path)
+    data = here.data
+    here.data = lambda *words, **code: data(*words, *["--draws", draws] * (words[0] == "campaign"), **code)
+    proof["OWN"] = proof["OWN"].replace("q.campaign(Echo,", f"q.campaign(Echo, draws={draws!r},")
+    proof["same_hash"] = lambda name, printed: same_hash(proof["HASHES"][name], printed)
+    proof[check](here)
