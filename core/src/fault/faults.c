@@ -32,6 +32,7 @@ static uint32_t item_new(struct faults *f, const struct directive *d, int64_t or
     if (directive_has_until(d)) it->d.until = time_add(origin, d->until);
     bool centred = d->shape == FAULT_ONE || d->shape == FAULT_BRIDGE;
     it->follows = d->moment_count && (d->verb == FAULT_PARTITION ? centred && !d->node : !d->target);
+    if (d->verb == FAULT_CUT) it->follows = false; /* it names its links */
     it->end = INT64_MAX;
     return i;
 }

@@ -158,10 +158,11 @@ static const struct {
 #define TIMES (sizeof times / sizeof *times)
 
 static qrt_status check_aim(const struct reading *r, const struct directive *d) {
-    if (!verb_of(d->verb)->stops && d->verb != FAULT_PARTITION && d->verb != FAULT_PROPOSE && !directive_is_trap(d))
+    bool cuts = d->verb == FAULT_PARTITION || d->verb == FAULT_CUT;
+    if (!verb_of(d->verb)->stops && !cuts && d->verb != FAULT_PROPOSE && !directive_is_trap(d))
         return refuse(r, QRT_EINVAL,
-                      "'on' works only with crash, pause, isolate and partition, for messages with lose, postpone "
-                      "and duplicate, and with propose");
+                      "'on' works only with crash, pause, isolate, partition and cut, for messages with lose, "
+                      "postpone and duplicate, and with propose");
     if (d->timing == FAULT_EVERY || d->timing == FAULT_DURING)
         return refuse(r, QRT_EINVAL,
                       "'on' works only with 'at' or 'after'; to repeat a moment, give a list or 'count'");

@@ -337,7 +337,8 @@ json_t *verbs_value(void) {
         json_t *taken = json_array();
         for (const struct takes *t = v->takes; t < v->takes + VERB_TAKES_MAX && t->field; t++)
             json_array_append_new(taken, takes_value(t));
-        bool aims = v->stops || v->code == FAULT_PARTITION || fault_takes_messages(v->code) || v->code == FAULT_PROPOSE;
+        bool aims = v->stops || v->code == FAULT_PARTITION || v->code == FAULT_CUT || fault_takes_messages(v->code) ||
+                    v->code == FAULT_PROPOSE;
         json_array_append_new(list, json_pack("{s:s, s:s?, s:o, s:s, s:b, s:b}", "verb", v->word, "method", v->method,
                                               "fields", taken, "help", v->help, "ends", v->undo != 0, "aims", aims));
     }
