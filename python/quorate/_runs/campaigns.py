@@ -116,7 +116,7 @@ class CampaignResult(Report, Checked, kind="campaign"):
     Attributes:
         seeds: The number of seeds that ran.
         violations: The runs that violated a property.
-        stuck: The runs that made no progress after all faults had healed, which is a liveness failure.
+        stuck: The runs that made no progress although a quorum was connected, which is a liveness failure.
             Each is a dict, and has the attributes `seed` and `run`.
         unknown: The number of seeds in which a property has the verdict "unknown".
         why_unknown: For each property with the verdict "unknown", the reason for that verdict.

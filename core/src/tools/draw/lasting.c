@@ -174,6 +174,7 @@ static void duel_react(struct duel *u) {
     d.moment_count = 1;
     text_format(d.on[0], sizeof d.on[0], "%s", duel_trigger(u));
     d.passes = passes[random_below(&u->random, sizeof passes / sizeof *passes)];
+    d.nth_given = d.passes;
     int kind = duel_kind(u);
     uint16_t one = duel_node(u);
     bool everywhere = random_chance(&u->random, 0.4) && kind >= DUEL_DEAF && kind <= DUEL_SOME && u->nodes < 10;

@@ -3,6 +3,7 @@
  * All of this is decided from the running cluster, and not from what was drawn. So a run that shrinking or a user has
  * changed is tested only as far as the promise still covers it. */
 #include "base/option_json.h"
+#include "check/atomic.h"
 #include "fault/faults.h"
 #include "protocol/shared/models.h"
 #include "tools/run/liveness/parts.h"
@@ -122,6 +123,15 @@ static size_t faults_from(const struct plan *p, int64_t time) {
     return count;
 }
 
+/* A participant that is in doubt may have restarted since it voted, however long ago. */
+static void note_restarts(struct runner *r) {
+    struct runtime_counts counts;
+    struct atomic_counts votes;
+    r->cluster->class->counts(r->cluster->runtime, &counts);
+    atomic_counts_of(r->cluster->checkers, &votes);
+    r->lasting->restarts = votes.undecided ? 0 : counts.restarts;
+}
+
 /* With witnesses, one node may become the only one that is in sync, and a second fault may hit it. So only after a
  * single fault will any quorum do. */
 void connected_look_before(struct runner *r) {
@@ -131,6 +141,7 @@ void connected_look_before(struct runner *r) {
     r->cluster->class->look(r->cluster->runtime, 0, &seen);
     uint16_t leader = seen_settled(&seen), stores = (uint16_t)(r->result.nodes - runtime_witnesses(c));
     const struct protocol_status *led = &seen.node[leader].status;
+    note_restarts(r);
     if (leader && c->founders) l->voters = voters_in(r, led), l->last = led->last;
     l->needed = all_nodes(r) & ~(all_nodes(r) >> protocol_overseers(c->protocol));
     if (stores == r->result.nodes) return;

@@ -1,7 +1,7 @@
 /* Tests progress while faults last (TigerBeetle's "liveness mode"). Healing all links hides a node that disturbs the
  * others, and a new request hides a node that has stopped trying. So this test comes before both.
  *
- *   CALM      the plan's last steps are near
+ *   CALM      the plan's last steps are near: if they include requests, stop the clients now
  *   LOADED    they begin: stop the clients
  *   FAULTY    the plan is over: cancel its triggers, and connect a quorum (connected.c)
  *   OWING     the clients end their operations, and the connected nodes do what they owe without a new request
@@ -16,7 +16,7 @@
 #include "check/outcome.h"
 #include "tools/run/liveness/parts.h"
 
-#define CALM_UNITS 2 /* in which a restarted node finishes what it had begun */
+#define CALM_UNITS 2 /* in which the clients end their operations */
 
 static int64_t last_beginning(const struct plan *p) {
     int64_t last = 0;
@@ -72,11 +72,22 @@ static bool holds_open_request(struct runner *r, uint16_t node) {
     return lasting_is_connected(r, node) && runner_holds_requests(r, node);
 }
 
-/* A node that has not known a leader since its start has none to suspect. */
+static uint64_t latest_term(struct runner *r) {
+    uint64_t latest = 0;
+    for (uint16_t i = 1; i <= r->result.nodes; i++) {
+        struct node_view v = cluster_view(r->cluster, i);
+        if (v.up && v.status.term > latest) latest = v.status.term;
+    }
+    return latest;
+}
+
+/* A node that has not known a leader since its start has none to suspect. With false suspicions, each new leader may
+ * be replaced at once, so a later term counts too. */
 static bool misses_leader(struct runner *r, uint16_t node) {
     const struct detectors_config *watch = &r->cluster->config.watch;
     if (!r->lasting->promise.reelects || !watch->on || watch->peers || !lasting_is_connected(r, node)) return false;
-    return cluster_view(r->cluster, node).status.term && !r->cluster->class->leader(r->cluster->runtime);
+    if (r->cluster->class->leader(r->cluster->runtime) || latest_term(r) > r->lasting->term) return false;
+    return cluster_view(r->cluster, node).status.term;
 }
 
 static void say_debt(struct runner *r, struct buffer *out) {
@@ -179,17 +190,15 @@ static void begin_test(struct runner *r) {
     if (r->result.nodes > LASTING_NODES_MAX) return end_test(r);
     connected_choose(r);
     if (!connected_owe_progress(r)) return end_test(r);
+    r->lasting->term = latest_term(r);
     begin_wait(r, LASTING_OWING);
 }
 
 /* If the plan makes the last requests, no client may repeat one later. */
-static void note_calm(struct runner *r) {
-    struct runtime_counts counts;
+static void stop_load_early(struct runner *r) {
     const struct plan *p = &r->spec.plan;
     if (p->count && p->directives[p->count - 1].verb == FAULT_PROPOSE)
         r->cluster->class->stop_clients(r->cluster->runtime);
-    r->cluster->class->counts(r->cluster->runtime, &counts);
-    r->lasting->restarts = counts.restarts;
     r->lasting->stage = LASTING_LOADED;
 }
 
@@ -221,7 +230,7 @@ int64_t lasting_step(struct runner *r, int64_t until) {
     while (lasting_goes_on(r) && runner_now(r) >= stage_due(r)) {
         r->lasting->looked = runner_now(r);
         switch (r->lasting->stage) {
-        case LASTING_CALM: note_calm(r); break;
+        case LASTING_CALM: stop_load_early(r); break;
         case LASTING_LOADED: stop_load(r); break;
         case LASTING_FAULTY: begin_test(r); break;
         case LASTING_OWING: await_debts(r); break;

@@ -60,8 +60,9 @@ struct lasting { /* its sets of nodes have lasting_bit for each */
     int64_t since, deadline; /* of the current wait */
     int64_t asked_at;        /* the time of the last probe */
     int64_t reloaded;        /* when the clients began again; 0: not yet */
-    uint64_t restarts;       /* of all nodes, up to a while before `begins` */
+    uint64_t restarts;       /* how many restarts before `begins` have left no node in doubt */
     uint64_t voters, last;   /* with spares: the leader's voters and last index at `begins`; 0: they are not known */
+    uint64_t term;           /* the latest, when the quorum was connected */
     uint64_t needed;         /* every quorum has these nodes */
     uint64_t connected;      /* the quorum; all running nodes, if no link between them is cut */
     uint16_t turn;           /* the last node that was asked in its turn */
