@@ -12,6 +12,7 @@
 #include "cluster/json/directives.h"
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
+#include "cluster/outage.h"
 #include "cluster/own_machine.h"
 #include "cluster/program.h"
 #include "cluster/rpc.h"
@@ -166,6 +167,7 @@ static void add_notes(struct cluster *c, const struct runtime_counts *counts, js
     json_object_set_new(root, "availability", availability_value(c, note, sizeof note));
     if (!c->judged.verdicts.count) json_array_append_new(notes, json_string(NOTHING_JUDGED));
     if (report_assumption(c, root, note, sizeof note)) json_array_append_new(notes, json_string(note));
+    if (outage_note(c, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (timeout_advice_note(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_byzantine(c, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_late(counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
