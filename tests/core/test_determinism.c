@@ -287,9 +287,9 @@ static void describe_protocols(const char *draws, const char *revision, char *te
     size_t i, used = 0;
     json_array_foreach(protocols, i, p) {
         const char *name = json_string_value(json_object_get(p, "name"));
-        bool serves = strcmp(name, "heartbeat") != 0; /* that one has neither clients nor campaigns */
+        bool serves = strcmp(name, "heartbeat") != 0; /* that one has no clients, and had no campaigns in 0.10 */
         char hash[32] = "none";
-        if (serves) campaign_hash(name, draws, 1, hash);
+        if (serves || !revision) campaign_hash(name, draws, 1, hash);
         used += (size_t)snprintf(text + used, size - used, "%s %s %016" PRIx64 "\n", name, hash,
                                  state_of(name, revision, serves));
         assert_true(used < size);

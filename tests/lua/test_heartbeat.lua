@@ -46,4 +46,21 @@ function TestDecisions:test_the_columns_of_a_commit()
    lu.assertStrContains(c:status().summary, "commit lost from the disk at n2")
 end
 
+TestPromises = {}
+
+function TestPromises:test_heartbeat_has_campaigns_and_is_compared()
+   local found = assert(q.campaign { protocol = "heartbeat", seeds = 2 })
+   lu.assertStrContains(tostring(found), "crash-suspected")
+   lu.assertStrContains(tostring(assert(q.compare { "bully", "heartbeat" })), "without clients")
+end
+
+function TestPromises:test_a_check_mentions_a_cluster_that_stopped_serving()
+   local c <close> = q.cluster { protocol = "raft", timeout = 0.5 }
+   assert(c:propose("a"))
+   c:crash { 1, 2 }
+   for _ = 1, 3 do lu.assertNil((c:propose("b"))) end
+   lu.assertEquals(c:check().verdict, "ok")
+   lu.assertStrContains(tostring(c:check()), "the cluster stopped serving: the last 3 operations failed or timed out")
+end
+
 os.exit(lu.LuaUnit.run(), true) -- closes the state, so that what leaks is seen

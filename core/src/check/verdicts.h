@@ -10,6 +10,10 @@
 #define EVENTUALLY_DECIDED "eventually-decided"
 #define DETERMINISM "determinism"
 #define NO_SHARING "no-sharing"
+#define INTERNAL_INVARIANTS "internal-invariants" /* this and the next three: tools/run/promises.h */
+#define SAME_LEADER "same-leader"
+#define CRASH_SUSPECTED "crash-suspected"
+#define TIMELY_TRUSTED "timely-trusted"
 
 struct verdicts {
     struct property *all; /* by their judges, and then in the order in which they were put */

@@ -166,6 +166,10 @@ static const char *rule_of(const char *name) {
         {EVENTUALLY_DECIDED, "no running node waits for a decision for ever"},
         {DETERMINISM, "two runs of one seed have the same events"},
         {NO_SHARING, "nodes share no variables"},
+        {INTERNAL_INVARIANTS, "the state of each node is consistent after every step"},
+        {SAME_LEADER, "nodes that name a running leader come to name the same one"},
+        {CRASH_SUSPECTED, "every running node eventually suspects a crashed node"},
+        {TIMELY_TRUSTED, "a node with timely heartbeats does not stay suspected"},
     };
     for (size_t i = 0; i < sizeof rules / sizeof *rules; i++)
         if (!strcmp(name, rules[i][0])) return rules[i][1];

@@ -59,9 +59,6 @@ static const struct refusal REFUSALS[] = {
     WITH(PROPOSALS, WATCHING, ONLY_WATCHES("takes no proposals")),
     WITH(CLIENTS, WATCHING, ONLY_WATCHES("has no clients")),
     WITH(ELECTIONS, WATCHING, ONLY_WATCHES("chooses no node")),
-    WITH(CAMPAIGN, WATCHING,
-         "{protocol} has no property that a campaign could check, as any detector may suspect a node that is up: "
-         "measure detection_time in a sweep, or give detector= to the campaign of another protocol"),
 
     ONLY(SHARDS, protocol_shards,
          "{protocol} cannot be sharded; {others} can, because a shard needs a log with snapshots that a quorum commits"),

@@ -92,7 +92,6 @@
     X(STEP, "`step`")                                                         \
     X(UNDER_WAY, "`under_way`")                                               \
     X(MANY_RUNS, "campaigns, sweeps and comparisons")                         \
-    X(CAMPAIGN, "campaigns")                                                  \
     X(SWEEP, "sweeps")
 
 #define X(id, name) FEATURE_##id,

@@ -37,7 +37,9 @@ def compare(arguments: argparse.Namespace) -> int:
     names = [name for word in arguments.protocols for name in word.split(",") if name]
     result = q.compare(names, **{"plan": plan, **fields, **options})
     show(arguments, {"protocols": result}, result)
-    return exit_code(arguments, joined("check", result.values()))
+    # A protocol that runs without clients has no verdict.
+    loaded = [report for report in result.values() if report["unavailable"] is not None]
+    return exit_code(arguments, joined("check", loaded)) if loaded else 0
 
 
 def sweep_arguments(sub: Parser) -> None:

@@ -67,8 +67,8 @@ def test_requests_are_refused_with_advice(call):
 def test_what_would_do_nothing_is_refused():
     with pytest.raises(q.QuorateError, match="leave out detector=none"):
         q.Cluster("heartbeat", detector="none")
-    with pytest.raises(q.UnsupportedError, match="measure detection_time in a sweep"):
-        q.campaign("heartbeat", seeds=1)
+    with pytest.raises(q.UnsupportedError, match="has no clients"):
+        q.campaign("heartbeat", seeds=1, workload={"clients": 2})
     with pytest.warns(UserWarning, match="set detector_timeout"):
         q.Cluster("heartbeat", timeout=3)
 

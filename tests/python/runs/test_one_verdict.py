@@ -9,7 +9,7 @@ from quorate._bridge.ffi import ffi, lib
 from quorate.cli import main
 from sizes import LONG_FORM, sized
 
-PROTOCOLS = [p["name"] for p in q.protocols() if p["name"] != "heartbeat"]  # which has no campaigns
+PROTOCOLS = [p["name"] for p in q.protocols()]
 # Seeds beyond the fault model at which only a property of the run's end is violated.
 AT_THE_END = {"raft": (57, "progress"), "versions": (45, "convergence")}
 
@@ -24,7 +24,8 @@ def failing_runs(protocol, folder):
     """Runs that fail by faults beyond the fault model, and by bugs. The short form takes the first."""
     start, runs = AT_THE_END[protocol][0] if protocol in AT_THE_END else 1, []
     for first in range(start, start + 400, 4):
-        for cause in [{"outside": True}, *({"bug": bug["name"], "events": 500} for bug in q.bugs(protocol))]:
+        bugs = [{"bug": bug["name"], "events": 500} for bug in q.bugs(protocol)] or [{"revision": 7}]
+        for cause in [{"outside": True}, *bugs]:
             if not runs or (LONG_FORM and first < start + 8):
                 runs += failures(protocol, folder, seeds=range(first, first + 4), **cause)
     return runs

@@ -4,6 +4,7 @@
  * Invariant: a node never suspects itself. */
 #include <stdlib.h>
 
+#include "protocol/draw.h"
 #include "protocol/face.h"
 #include "protocol/shared/members.h"
 #include "protocol/shared/models.h"
@@ -107,6 +108,21 @@ static const struct fault_model watcher_model = {
                "late or lost",
 };
 
+void heartbeat_draw(struct draw *d) {
+    static const char *const detectors[] = {"timeout", "polling", "phi",       "phi-exponential",
+                                            "nfd-e",   "bertier", "threshold", "mixture"};
+    draw_choice(d, "detector", detectors[random_below(d->random, sizeof detectors / sizeof *detectors)]);
+    int64_t interval = d->unit / random_between(d->random, 3, 12);
+    int64_t timeout = random_between(d->random, interval * 3 / 2, 6 * interval);
+    draw_time(d, "detector_interval", interval);
+    if (random_chance(d->random, 0.5)) draw_time(d, "detector_timeout", timeout);
+}
+
+static const struct protocol_campaign watcher_campaign = {
+    .sometimes = "node-paused partition-dropped message-lost sent-to-dead",
+    .draw = heartbeat_draw,
+};
+
 const struct protocol protocol_heartbeat = {
     .name = "heartbeat",
     .synonyms = "heartbeats heartbeating",
@@ -125,5 +141,6 @@ const struct protocol protocol_heartbeat = {
     .status = watcher_status,
     .inspect = watcher_inspect,
     .invariants = watcher_invariants,
+    .campaign = &watcher_campaign,
     .pictures = &(const struct protocol_pictures){.face = &watcher_face},
 };

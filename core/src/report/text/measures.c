@@ -145,7 +145,9 @@ void write_comparison(struct sheet *s, const json_t *r) {
         json_array_foreach(r, k, one) {
             const char *of = figures[i].of, *name = figures[i].name;
             const json_t *value = json_object_get(of ? json_object_get(one, of) : one, name);
-            sheet_cell(s, "%s", !of && json_is_null(value) ? "never" : figure_words(of ? of : name, value).text);
+            bool asked = !json_is_null(json_object_get(one, "unavailable"));
+            sheet_cell(s, "%s",
+                       !of && asked && json_is_null(value) ? "never" : figure_words(of ? of : name, value).text);
         }
     }
     sheet_table_end(s, true);

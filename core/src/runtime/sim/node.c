@@ -155,21 +155,9 @@ void sim_node_attach(struct sim *s, struct sim_node *n) {
     n->watched = s->config.watch_step || s->checks_invariants;
 }
 
-static void check_invariants(const struct sim *s, const struct host *h) {
-    struct error broken;
-    for (const struct instance *in = h->instances; h->up && in < h->instances + h->instance_count; in++) {
-        if (in->protocol->invariants(in->state, &broken)) continue;
-        char fact[ERROR_TEXT_MAX];
-        text_format(fact, sizeof fact, "%s, seed %llu, n%u, event %llu: %s", in->protocol->name,
-                    (unsigned long long)s->config.options.seed, h->config.node, (unsigned long long)s->trace.count,
-                    broken.text);
-        check_failed(fact, __FILE__, __LINE__);
-    }
-}
-
 void sim_node_show(const struct sim_node *n) {
-    const struct sim *s = n->host.runtime;
-    if (s->checks_invariants && !s->counts.lied) check_invariants(s, &n->host); /* they assume honest peers */
+    struct sim *s = n->host.runtime;
+    if (s->checks_invariants) sim_check_invariants(s, n);
     if (!s->config.watch_step) return;
     struct step_seen seen = {.node = n->host.config.node,
                              .state = n->host.up ? n->host.instances->state : NULL,

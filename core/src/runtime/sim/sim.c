@@ -256,6 +256,7 @@ struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink,
     s->calls = call_log_new(config);
     if (!config->network) s->delay = cluster_link_delay(o);
     s->checks_invariants = config->protocol->invariants && !config->bugs && getenv("QUORATE_TEST_INVARIANTS");
+    s->aborts_if_broken = s->checks_invariants;
     s->costly = o->message_time || o->processor || o->card;
     s->room = (uint16_t)(o->nodes + o->spares);
     s->nodes = mem_zero((size_t)s->room + 1, sizeof *s->nodes);

@@ -29,6 +29,7 @@
 #include "runtime/options.h"
 #include "runtime/repair.h"
 #include "runtime/runtime.h"
+#include "runtime/sim/invariants.h"
 #include "runtime/sim/voter_sets.h"
 
 #define QUEUED_INLINE 176
@@ -159,9 +160,11 @@ struct sim {
     uint16_t named_leader;         /* by their command `leader`, while the faults that waited for it act; else 0 */
     struct rpc_own_test *own_test; /* of their workload test; else NULL */
     uint64_t harms;                /* faults so far, without their ends */
-    bool checks_invariants;        /* of built-in protocols, after each step; only for Quorate's own tests */
+    bool checks_invariants;        /* see invariants.h */
+    bool aborts_if_broken;         /* only in Quorate's own tests */
     bool overtakes;                /* links do not keep the order of messages */
-    struct link *links;            /* see sim_link */
+    struct broken_invariant broken;
+    struct link *links; /* see sim_link */
     size_t link_count, link_capacity;
     uint16_t dense;            /* links between ids below it are a matrix: QRT_CLIENT; 0: only links in use are kept */
     struct lookup link_places; /* an index of the links in use */

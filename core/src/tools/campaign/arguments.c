@@ -157,7 +157,6 @@ static qrt_status try_first(struct campaign_arguments *c, const struct protocol 
                          c->request.protocol->name, c->request.protocol->model->assumes);
     struct cluster *first = arguments_cluster(c, 0);
     qrt_status s = first ? cluster_refuses(first, FEATURE_MANY_RUNS, e) : QRT_OK;
-    if (first && !s) s = cluster_refuses(first, FEATURE_CAMPAIGN, e);
     cluster_free(first);
     if (s) return s;
     spec_draw(&spec, &c->request, c->first);
@@ -195,7 +194,7 @@ static void warn_of_fields(const struct draw_request *r) {
         warning_set("no crashes are drawn: with disk=memory a crash loses all data, which %s does not tolerate; use "
                     "disk=sim, or outside=true",
                     r->protocol->name);
-    if (r->changes && r->protocol->values && !protocol_changes(r->protocol))
+    if (r->changes && (r->protocol->values || r->protocol->watches) && !protocol_changes(r->protocol))
         warning_set("'changes' has no effect: %s cannot change its members, and has no read modes", r->protocol->name);
     if (r->plan) plan_warn_of_names(r->plan, r->protocol);
     if (r->plan && request_workload(r, &served)) warn_of_late_directive(r->plan, &served);

@@ -347,6 +347,7 @@ static void draw_plan(struct run_spec *spec, const struct draw_request *request,
 static void draw_detector(struct run_spec *spec) {
     static const char *const kinds[] = {"timeout", "polling", "phi", "phi-exponential", "nfd-e", "bertier"};
     struct random r = random_stream(spec->seed, 1, RANDOM_CONFIG);
+    if (spec_get(spec, "detector")) return;                               /* the protocol has drawn it */
     if (!random_chance(&r, 0.1) || spec->nodes > FAULT_NODES_MAX) return; /* heartbeats would fill a large run */
     spec_set(spec, "detector", "%s", kinds[random_below(&r, 6)]);
     int64_t interval = spec->election_timeout / random_between(&r, 4, 12);
@@ -869,6 +870,7 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     int64_t duration = 30 * spec->election_timeout;
     draw_workload(spec, request->protocol, &r, duration, temper);
     fit_machine(spec, request->protocol);
+    if (request->protocol->watches && !request->workload) spec->workload.clients = 0;
     if (storm) duration = storm_load(spec, request, duration);
     if (scenes) scenes_load(spec, request);
     bool caches = draw_cache_load(spec, bug_wanted(request).caches, duration);
@@ -966,6 +968,7 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
         themes_draw(spec, request, seed);
     release_restore(spec, request);
     lasting_draw(spec, request, seed);
+    spec->promises = draw_is_plain(request) || request->protocol->watches; /* which has no other properties */
     if (!request->plan && !request->outside) obey_model(&spec->plan, request->protocol->model);
     if (!request->plan) drift_draw(&spec->plan, request->protocol->model, spec->nodes, seed);
 }

@@ -30,7 +30,10 @@ void liveness_begin(struct runner *r) {
     r->result.probed = true;
     r->probe_began = runner_now(r);
     r->probe_deadline = runner_now(r) + runner_patience(r);
-    if (!r->liveness) liveness_probe(r);
+    if (r->cluster->config.protocol->watches) /* it takes no requests */
+        r->phase = RUN_CHECK;
+    else if (!r->liveness)
+        liveness_probe(r);
 }
 
 bool liveness_step(struct runner *r) {

@@ -217,7 +217,8 @@ void runner_end(struct runner *r) {
     memcpy(s->received, r->coverage.received, sizeof s->received);
 
     tell_convergence(r);
-    if (!cluster_workload(c)) tell_progress(r); /* a named workload demands it by itself */
+    if (!cluster_workload(c) && !c->config.protocol->watches) tell_progress(r); /* a workload demands it by itself */
+    promises_tell(r);
     if (r->own || r->spec.machine) tell_raised(r, &counts);
     if (r->spec.machine) tell_states(r, v);
     json_array_foreach(r->spec.violated, i, name) {

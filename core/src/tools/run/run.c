@@ -48,8 +48,8 @@ static int64_t plan_end(const struct plan *p, int64_t least) {
     return end;
 }
 
-/* The last time that a plan names. The faults of a drawn plan may be cut short, those of a user's may not. */
-static int64_t plan_last_time(const struct plan *given) {
+/* The faults of a drawn plan may be cut short, those of a user's may not. */
+int64_t plan_last_time(const struct plan *given) {
     struct plan p;
     int64_t last = 0;
     plan_clone(&p, given);
@@ -121,6 +121,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
         served->skips_audit = !r->spec.read_all_keys;
         served->short_recovery = !r->spec.whole_plan;
     }
+    promises_begin(r);
     if (acts) acts->events = &trace_of(r)->count;
     if (by_call) cluster_apply(r->cluster, &r->spec.plan, &(struct error){0});
     r->cluster->other_settings = r->spec.other_settings;
@@ -201,13 +202,17 @@ static bool in_scenes(const struct runner *r) {
     return counts.in_scenes;
 }
 
-/* Without clients there may be no more events, so the run does not wait for any after its plan. */
+/* Without clients or heartbeats there may be no more events, so the run does not wait for any after its plan. */
+static bool is_busy(const struct runner *r) {
+    return r->spec.workload.clients || r->cluster->config.protocol->watches;
+}
+
 static int64_t horizon(struct runner *r) {
-    return r->spec.workload.clients || in_scenes(r) ? now_of(r) + SILENCE_NS : r->heals;
+    return is_busy(r) || in_scenes(r) ? now_of(r) + SILENCE_NS : r->heals;
 }
 
 static bool has_events(const struct runner *r, uint64_t count) {
-    return trace_of(r)->count >= count || r->silent || !r->spec.workload.clients;
+    return trace_of(r)->count >= count || r->silent || !is_busy(r);
 }
 
 /* Whether the plan proposes the value of that ticket again. A search's plan makes all proposals of its run. */
@@ -398,6 +403,7 @@ static bool awaits_debts(struct runner *r) {
 }
 
 static void in_check(struct runner *r) {
+    if (!r->drained && r->result.probed) promises_test(r);
     if (!r->drained) r->drained = runner_after_arrivals(r, now_of(r));
     if (settles(r) || awaits_debts(r)) return;
     lasting_tell(r);

@@ -12,6 +12,7 @@
 
 #include "cluster/specified.h"
 #include "tools/run/coverage.h"
+#include "tools/run/promises.h"
 #include "tools/run/result.h"
 #include "tools/run/spec.h"
 
@@ -61,6 +62,7 @@ struct runner {
     bool taken_down[SIM_NODES_MAX + 1]; /* by id: the liveness test has stopped it, and may bring it back */
     uint64_t commit;                    /* the leader's, while the probe waits */
     int64_t committed_at;               /* when that has last grown */
+    struct promises promises;
     struct run_result result;
     bool answered;                 /* progress was made */
     bool spent;                    /* it ended at its budget of memory */
@@ -84,5 +86,6 @@ bool runner_step(struct runner *r, int64_t slice_ns);
 qrt_status runner_spent(const struct runner *r, struct error *e);
 /* run_spec.settle of a protocol's runs; 0: it has no `eventually`, and no longer time of its own. p may be NULL. */
 int64_t run_settle(const struct protocol *p);
-bool runner_violated(struct runner *r); /* so far */
+int64_t plan_last_time(const struct plan *given); /* that it names */
+bool runner_violated(struct runner *r);           /* so far */
 void runner_free(struct runner *r);

@@ -109,6 +109,7 @@ void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, st
     if (spec->patience != RUN_PATIENCE) put_int(root, "patience", spec->patience);
     if (spec->grace) put_int(root, "grace", spec->grace);
     if (spec->catch_up) put_bool(root, "catch_up", true);
+    if (spec->promises) put_bool(root, "promises", true);
     if (spec->whole_plan) put_bool(root, "whole_plan", true);
     for (size_t i = 0; i < spec->plan.count && spec->whole_plan; i++)
         if (spec->plan.directives[i].moment_count) put_int(root, "aims", spec->aims ? spec->aims : 2);
@@ -219,6 +220,7 @@ static const struct option_spec fields[] = {
     {"unprobed", OPTION_BOOL, AT(unprobed), .help = "the run is judged after its faults, without healing"},
     {"until", OPTION_DURATION, AT(until), 1e-9, TIME_MAX, .help = "then the run is judged, without healing"},
     {"catch_up", OPTION_BOOL, AT(catch_up), .help = "at the end, every member must catch up"},
+    {"promises", OPTION_BOOL, AT(promises), .help = "the run also checks internal invariants, and at its end leaders and failure detectors"},
     {"whole_plan", OPTION_BOOL, AT(whole_plan), .help = "the faults are healed only after every end that the plan names"},
     {"aims", OPTION_INTEGER, AT(aims), 1, 2, .help = "2: `on` also takes the names that diagrams show; 1: only kinds, as in 0.5"},
     {"exact_guard", OPTION_BOOL, AT(exact_guard), .help = "guarded crashes and changes of members keep a majority of every set of voters intact"},

@@ -41,6 +41,7 @@ struct run_spec {
     int64_t lasts;        /* ns: the plan counts as at least so long; shrinking has removed its end */
     int64_t drawn_length; /* ns: the time over which its faults were drawn; it is never saved */
     bool catch_up;        /* at the end, every member must catch up (tools/run/catch_up.h) */
+    bool promises;        /* it also checks what tools/run/promises.h lists */
     bool slow_link;       /* before that, one member must catch up over a slow link, under load */
     bool exact_guard;     /* see runtime/sim/voter_sets.h */
     bool lasting;         /* before the healing, progress is tested while faults last (tools/run/liveness.h) */

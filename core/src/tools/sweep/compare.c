@@ -16,7 +16,7 @@
 #include "cluster/measure.h"
 #include "cluster/timeout_advice.h"
 #include "node/shard/txn_commands.h"
-#include "tools/run/spec.h"
+#include "tools/run/run.h"
 #include "tools/run/unused_options.h"
 
 #define SECOND INT64_C(1000000000)
@@ -188,6 +188,7 @@ static void add_measures(json_t *root, struct cluster *c, const struct tally *t)
     json_object_set_new(root, "p50", any ? json_real(values[MEASURE_P50]) : json_null());
     json_object_set_new(root, "p99", any ? json_real(values[MEASURE_P99]) : json_null());
     put_real(root, "unavailable", any ? values[MEASURE_UNAVAILABLE] : (double)cluster_now(c) / 1e9);
+    if (c->config.protocol->watches) json_object_set_new(root, "unavailable", json_null()); /* nothing was asked */
     put_int(root, "messages", t->with_coordinator + t->among_others);
     put_int(root, "bytes", values[MEASURE_BYTES]);
     put_int(root, "writes", t->writes[0] + t->writes[1]);
@@ -254,15 +255,31 @@ static qrt_status load_of(const struct wanted *w, const struct cluster *c, struc
     return w->workload ? workload_read(load, w->workload, e) : QRT_OK;
 }
 
+/* A protocol that only detects failures has no clients. It runs for the load's duration, or else until a second after
+ * the last time in its plan. */
+static qrt_status run_unloaded(struct wanted *w, struct cluster *c, struct error *e) {
+    char text[ERROR_TEXT_MAX];
+    int64_t until = w->load.duration_ns ? w->load.duration_ns : time_add(plan_last_time(&w->plan), SECOND);
+    if (!w->load.duration_ns && until >= RUN_MOST) until = RUN_MOST - 1;
+    text_format(text, sizeof text, "it only detects failures, so it ran for %.4g s without clients",
+                (double)until / 1e9);
+    json_array_append_new(w->notes, json_string(text));
+    return c->class->run(c->runtime, until, NULL, 0) == QRT_ENOMEM ? cluster_spent(c, e) : QRT_OK;
+}
+
+static qrt_status run_loaded(struct wanted *w, struct cluster *c, struct error *e) {
+    struct condition idle = {CONDITION_IDLE, 0, 0};
+    if (cluster_load(c, &w->load, e)) return e->status;
+    bool spent = c->class->run(c->runtime, RUN_MOST + w->load.duration_ns, &idle, 0) == QRT_ENOMEM;
+    return spent ? cluster_spent(c, e) : QRT_OK;
+}
+
 static qrt_status measure_run(struct wanted *w, json_t *root, struct error *e) {
     char text[ERROR_TEXT_MAX];
-    struct condition idle = {CONDITION_IDLE, 0, 0};
     struct cluster *c = make(w, true, e);
     if (!c) return e->status;
     qrt_status s = load_of(w, c, &w->load, e);
-    if (!s) s = cluster_load(c, &w->load, e);
-    if (!s && c->class->run(c->runtime, RUN_MOST + w->load.duration_ns, &idle, 0) == QRT_ENOMEM)
-        s = cluster_spent(c, e);
+    if (!s) s = c->config.protocol->watches ? run_unloaded(w, c, e) : run_loaded(w, c, e);
     if (!s) s = cluster_check(c, 20, 0, 0, e);
     if (!s) {
         add_measures(root, c, &w->tally);

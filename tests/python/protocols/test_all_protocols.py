@@ -1,0 +1,33 @@
+"""Loops over `q.protocols()` need no exception for any protocol."""
+
+import json
+
+import pytest
+import quorate as q
+from quorate.cli import main
+
+NAMES = [protocol["name"] for protocol in q.protocols()]
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_a_campaign_of_every_protocol(name):
+    assert not q.campaign(name, seeds=1).violations
+
+
+@pytest.mark.slow
+def test_a_comparison_of_every_protocol():
+    assert list(q.compare(NAMES, nodes=3)) == NAMES
+
+
+def test_a_protocol_without_clients_is_compared_by_its_messages():
+    found = q.compare(["heartbeat"], nodes=3, plan=q.Plan().crash(1, at=0.5))
+    assert found["heartbeat"]["operations"] == 0 and found["heartbeat"]["messages"] > 0
+    assert "it ran for 1.5 s without clients" in str(found) and "never" not in str(found)
+    assert "ran for 0.2 s" in str(q.compare(["heartbeat"], workload={"duration": 0.2}))
+
+
+def test_the_command_line_takes_heartbeat(capfd):
+    assert main(["campaign", "--protocol", "heartbeat", "--seeds", "2"]) == 0
+    assert "crash-suspected" in capfd.readouterr().out
+    assert main(["compare", "bully", "heartbeat", "--nodes", "3", "--json"]) == 0
+    assert list(json.loads(capfd.readouterr().out)["protocols"]) == ["bully", "heartbeat"]

@@ -1,0 +1,62 @@
+"""What plain campaigns check beyond events. The bugs that revision 7 keeps show that the checks work."""
+
+import pytest
+import quorate as q
+
+DETECTORS = ["timeout", "polling", "phi", "phi-exponential", "nfd-e", "bertier", "threshold", "mixture"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("protocol", "name"), [("bully", "same-leader"), ("heartbeat", "timely-trusted")])
+def test_a_broken_promise_replays_and_shrinks(protocol, name):
+    found = q.campaign(protocol, seeds=100, revision=7, fail_fast=True, jobs=1).violations[0]
+    assert list(found.properties) == [name]
+    shrunk = q.shrink(found.run)
+    assert len(shrunk["plan"]["directives"]) < len(found.run["plan"]["directives"])
+    for run in (found.run, shrunk):
+        with q.replay(run) as c:
+            assert [p.name for p in c.check().violations] == [name]
+
+
+@pytest.mark.parametrize("protocol", ["bully", "ring"])
+def test_elections_agree_on_their_leader(protocol):
+    found = q.campaign(protocol, seeds=5, jobs=1)
+    assert found.ok and "same-leader" in str(found)
+
+
+@pytest.mark.parametrize(
+    "given", [{"draws": "0.10"}, {"plan": q.Plan().crash(1, at=1)}, {"bug": "leads-before-heard"}]
+)
+def test_other_campaigns_gain_no_property(given):
+    assert "same-leader" not in str(q.campaign("bully", seeds=1, **given))
+
+
+def test_a_check_gains_no_property():
+    with q.Cluster("bully") as c:
+        c.elect(1)
+        assert "same-leader" not in str(c.check())
+    assert q.Cluster("heartbeat").check().verdict == "unknown"
+
+
+@pytest.mark.parametrize("detector", DETECTORS)
+def test_each_detector_keeps_its_promises(detector):
+    found = q.campaign("heartbeat", seeds=3, detector=detector, jobs=1)
+    assert found.ok and "crash-suspected" in str(found) and "timely-trusted" in str(found)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"detector": "phi-exponential", "detector_threshold": 0.001},
+        {"detector": "phi", "detector_threshold": 100},
+        {"detector": "threshold", "detector_limits": "memory=0.001"},
+        {"detector": "bertier", "detector_interval": "2ms", "nodes": 3},
+        {"detector": "timeout", "detector_timeout": "20s", "nodes": 2},
+        {"plan": q.Plan().crash(2, at=1)},
+    ],
+    ids=str,
+)
+def test_unusual_options_raise_no_false_alarm(options):
+    found = q.campaign("heartbeat", seeds=4, jobs=1, **options)
+    assert not found.violations and not found.stuck
