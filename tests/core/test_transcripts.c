@@ -142,7 +142,7 @@ static bool is_about(const char *file, const char *protocol) {
 }
 
 /* Each protocol that users can list is the subject of a transcript. */
-static void __attribute__((unused)) test_every_protocol_has_a_transcript(void **state) {
+static void test_every_protocol_has_a_transcript(void **state) {
     struct dirent **files = *state;
     for (size_t i = 0; protocol_at(i); i++) {
         int file = 0;
@@ -162,6 +162,9 @@ int main(int count, char **arguments) {
     for (int i = 0; i < found; i++)
         if (!strncmp(files[i]->d_name, prefix, strlen(prefix)))
             tests[chosen++] = (struct CMUnitTest){files[i]->d_name, tell, NULL, NULL, files[i]->d_name};
+    if (!*prefix)
+        tests[chosen++] =
+            (struct CMUnitTest){"every protocol", test_every_protocol_has_a_transcript, NULL, NULL, files};
     if (!chosen) fprintf(stderr, "there are no such transcripts in " FOLDER "\n");
     int failed = chosen ? _cmocka_run_group_tests("transcripts", tests, chosen, NULL, NULL) : 1;
     for (int i = 0; i < found; i++) free(files[i]);
