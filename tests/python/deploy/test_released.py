@@ -154,6 +154,11 @@ class Mixed(ByHand):
         return [self.earlier, *words[1:]] if node in self.old else words
 
 
+def earlier_release() -> tuple[int, ...]:
+    said = subprocess.check_output([Mixed.earlier, "--version"], text=True)
+    return tuple(map(int, re.findall(r"\d+", said)))
+
+
 @pytest.fixture
 def mixed(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[ByHand]:
     if not Mixed.earlier:
@@ -251,12 +256,38 @@ def test_locks_exclude_each_other_during_an_upgrade_and_back(mixed: Mixed) -> No
 
 
 @pytest.mark.slow
-def test_a_node_that_has_lost_its_data_is_elected_by_earlier_nodes(tmp_path: Path) -> None:
-    """Among five voters it has their votes confirmed, by a message that 0.1.0 alone does not know."""
+@pytest.mark.filterwarnings("ignore:.*ignores the value")
+@pytest.mark.parametrize(
+    "protocol", ["primary-backup", "chain-replication", "paxos", "benor", "floodset", "2pc", "bully", "ring"]
+)
+def test_other_protocols_serve_in_each_stage_of_an_upgrade(tmp_path: Path, protocol: str) -> None:
     if not Mixed.earlier:
         pytest.skip("QUORATE_EARLIER_NODE names no quorate-node of an earlier release")
-    if " 0.1.0" in subprocess.run([Mixed.earlier, "--version"], capture_output=True, text=True).stdout:
-        pytest.skip("0.1.0 answers no log survey")
+    if earlier_release() < (0, 10):
+        pytest.skip("earlier releases are upgraded with Raft and Multi-Paxos")
+    busy = {"floodset": 'bound = "200ms"', "chain-replication": 'failure_timeout = "1s"'}.get(protocol, "")
+    mixed = Mixed(tmp_path, more=(f'protocol = "{protocol}"', "[options]", busy))
+    try:
+        with mixed.connect() as r:
+            for node in (1, 2, 3):
+                r.propose(f"before n{node}", timeout=PATIENCE)
+                assert mixed.kill(node, 15) == 0, mixed.said(node)
+                mixed.old.discard(node)
+                mixed.start(node)
+                assert eventually(lambda n=node: r.node(n).up and r.node(n).pid == mixed.running[n].pid)
+                assert eventually(lambda n=node: r.node(n).role != "recovering")
+            r.propose("after", timeout=PATIENCE)
+    finally:
+        mixed.close()
+
+
+@pytest.mark.slow
+def test_a_node_that_has_lost_its_data_is_elected_by_earlier_nodes(tmp_path: Path) -> None:
+    """Among five voters it has their votes confirmed, by a message that earlier releases know too."""
+    if not Mixed.earlier:
+        pytest.skip("QUORATE_EARLIER_NODE names no quorate-node of an earlier release")
+    if earlier_release() < (0, 3):
+        pytest.skip("that release answers no log survey")
     mixed = Mixed(tmp_path, nodes=5)
     try:
         with mixed.connect() as r:
