@@ -200,6 +200,11 @@ static void begin_checkpoint(struct bench *b) {
     assert_true(b->host.instances->checkpoint_pending);
 }
 
+static void save(struct bench *b) {
+    begin_checkpoint(b);
+    settle(b);
+}
+
 static uint64_t halted(const struct bench *b) {
     return b->host.instances->skipping->halted;
 }
@@ -394,6 +399,86 @@ static void test_a_halt_replaces_a_pending_checkpoint_too(void **state) {
     end(&b);
 }
 
+/* The node saves the command, and restarts before the skip arrives. A later snapshot may stem from that one. */
+static void test_a_loaded_snapshot_with_a_skipped_command_ends_the_node(void **state) {
+    (void)state;
+    for (int snapshots = 1; snapshots <= 2; snapshots++) {
+        struct bench b;
+        begin(&b);
+        propose(&b, 5);
+        uint64_t command = b.host.instances->applied;
+        check(&b);
+        for (int i = 0; i < snapshots; i++) save(&b), restart(&b);
+        b.may_end = true;
+        decide(&b, command);
+        assert_true(b.host.dying);
+        assert_non_null(strstr(b.why, snapshots == 1 ? "start it again" : SKIP_SPOILED));
+        b.may_end = false;
+        if (snapshots == 1) restart(&b), check(&b);
+        end(&b);
+    }
+}
+
+/* The snapshot lies between a command and its skip, and has obeyed it. The log has the skip once more after each restart. */
+static void test_a_loaded_snapshot_that_has_obeyed_a_skip_is_trusted(void **state) {
+    struct bench b;
+    struct error e = {0};
+    (void)state;
+    begin(&b);
+    propose(&b, 5);
+    uint64_t command = b.host.instances->applied;
+    check(&b);
+    assert_int_equal(host_change(&b.host, &(struct wish){.what = CHANGE_CHECKPOINT}, &e), QRT_OK);
+    decide(&b, command);
+    assert_int_equal(b.host.instances->skipping->base_index, command);
+    for (int i = 0; i < 3; i++) {
+        restart(&b);
+        decide(&b, command);
+        assert_int_equal(b.host.instances->skipping->doubted, 0);
+        check(&b);
+        save(&b);
+    }
+    end(&b);
+}
+
+/* Without a struct skipping, the node saves as 0.10.0 does: no mark, or that of the snapshot which it has loaded. */
+static void test_a_snapshot_without_its_own_mark_is_doubted(void **state) {
+    (void)state;
+    for (int stale = 0; stale < 2; stale++) {
+        struct bench b;
+        begin(&b);
+        if (stale) save(&b), restart(&b);
+        skipping_free(&b.host.instances->skipping);
+        propose(&b, 5);
+        uint64_t command = b.host.instances->applied;
+        save(&b);
+        b.host.instances->skipping = mem_zero(1, sizeof(struct skipping));
+        restart(&b);
+        save(&b); /* its own mark claims no more than it knows */
+        restart(&b);
+        decide(&b, command);
+        assert_int_equal(b.host.instances->skipping->doubted, command);
+        end(&b);
+    }
+}
+
+/* A mark lists only the latest skips. An earlier one that comes again does not end the node. */
+static void test_a_skip_that_the_mark_has_dropped_is_doubted(void **state) {
+    struct bench b;
+    (void)state;
+    begin(&b);
+    uint64_t first = b.host.instances->applied + 1, last = 0;
+    for (int i = 0; i < 300; i++) propose(&b, ODD), decide(&b, last = halted(&b));
+    propose(&b, 1);
+    if (b.host.instances->skipping->base_index < last) save(&b);
+    restart(&b);
+    decide(&b, last);
+    assert_int_equal(b.host.instances->skipping->doubted, 0);
+    decide(&b, first);
+    assert_int_equal(b.host.instances->skipping->doubted, first);
+    end(&b);
+}
+
 static void test_random(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 40; seed++) {
@@ -431,6 +516,10 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_snapshot_with_a_skipped_command_goes_without_a_replacement, folder_make,
                                         folder_remove),
         cmocka_unit_test(test_a_halt_replaces_a_pending_checkpoint_too),
+        cmocka_unit_test(test_a_loaded_snapshot_with_a_skipped_command_ends_the_node),
+        cmocka_unit_test(test_a_loaded_snapshot_that_has_obeyed_a_skip_is_trusted),
+        cmocka_unit_test(test_a_snapshot_without_its_own_mark_is_doubted),
+        cmocka_unit_test(test_a_skip_that_the_mark_has_dropped_is_doubted),
         cmocka_unit_test(test_random),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

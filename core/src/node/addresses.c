@@ -34,6 +34,31 @@ struct blob *addresses_with(const struct blob *addresses, uint16_t node, struct 
     return blob_take(&out);
 }
 
+struct blob *addresses_marked(const struct blob *addresses, const uint64_t *numbers, size_t count) {
+    struct buffer out = {0};
+    struct reader in = reader_of(addresses ? blob_bytes(addresses) : (struct bytes){0});
+    uint16_t node;
+    struct bytes text;
+    buffer_extend(&out, sizeof(struct blob));
+    while (addresses_next(&in, &node, &text))
+        if (node != ADDRESSES_MARK) add(&out, node, text);
+    for (size_t i = 0; i < count; i++) add(&out, ADDRESSES_MARK, bytes_of(&numbers[i], sizeof *numbers));
+    return blob_take(&out);
+}
+
+size_t addresses_mark(const struct blob *addresses, uint64_t *numbers, size_t capacity) {
+    struct reader in = reader_of(addresses ? blob_bytes(addresses) : (struct bytes){0});
+    uint16_t node;
+    struct bytes text;
+    size_t count = 0;
+    while (addresses_next(&in, &node, &text)) {
+        if (node != ADDRESSES_MARK) continue;
+        if (count == capacity || text.size != sizeof *numbers) return 0;
+        memcpy(&numbers[count++], text.data, sizeof *numbers);
+    }
+    return count;
+}
+
 struct machine_version addresses_version(struct bytes text) {
     size_t mark = strlen(ADDRESSES_EXACT);
     struct machine_version v = {.exact =

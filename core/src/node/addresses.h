@@ -10,6 +10,9 @@
 /* Used in place of a node's number: the text names the user's state machine that this state belongs to. Without such
  * a record, the state belongs to the machine that the log began with. */
 #define ADDRESSES_MACHINE UINT16_MAX
+/* Also in place of a node's number: each record has one of the numbers of a snapshot's mark (skip.h). A release that does
+ * not know them passes them on to its own snapshots, or drops them all. */
+#define ADDRESSES_MARK (UINT16_MAX - 1)
 /* Follows that name once snapshots are exact. Release 0.4.0 takes both for the name of another machine, and stops. */
 #define ADDRESSES_EXACT " (snapshot format 2)"
 
@@ -21,6 +24,9 @@ struct machine_version {
 /* Returns a new list in which `text` is the node's record, and replaces any record for the node's place. The caller
  * owns the reference. */
 struct blob *addresses_with(const struct blob *addresses, uint16_t node, struct bytes text, uint16_t places);
+/* Returns a new list whose mark consists of these numbers. The caller owns the reference. */
+struct blob *addresses_marked(const struct blob *addresses, const uint64_t *numbers, size_t count);
+size_t addresses_mark(const struct blob *addresses, uint64_t *numbers, size_t capacity); /* returns their count */
 /* Reads the next record of a list. False: the list has ended, or the record is malformed (in->failed). */
 bool addresses_next(struct reader *in, uint16_t *node, struct bytes *text);
 struct machine_version addresses_version(struct bytes text); /* reads the text of a record ADDRESSES_MACHINE */

@@ -513,11 +513,6 @@ struct image {
     struct shard_state *shard;
 };
 
-/* An image without clones: valid only while the instance does not change. */
-static struct image image_of(const struct instance *in) {
-    return (struct image){in->machine, in->machine_state, in->sessions, in->addresses, in->shard};
-}
-
 /* NULL: the user's own machine has failed, which the error says. */
 static struct blob *write_snapshot(const struct image *i, struct error *e) {
     struct buffer b = {0};
@@ -533,10 +528,17 @@ static struct blob *write_snapshot(const struct image *i, struct error *e) {
     return NULL;
 }
 
+/* As write_snapshot, from the instance itself, whose state is that of this index. */
+static struct blob *write_current(const struct instance *in, uint64_t index, struct error *e) {
+    struct image image = {in->machine, in->machine_state, in->sessions, skipping_mark(in, index), in->shard};
+    struct blob *blob = write_snapshot(&image, e);
+    blob_unref(&image.addresses);
+    return blob;
+}
+
 static struct blob *take_snapshot(struct host *h, struct instance *in) {
     struct error e = {0};
-    struct image image = image_of(in);
-    struct blob *blob = write_snapshot(&image, &e);
+    struct blob *blob = write_current(in, in->applied, &e);
     if (!blob && !skipping_refuses_snapshot(in, &e)) driver_raise(h, e.text);
     return blob;
 }
@@ -555,7 +557,7 @@ static struct image *image_new(struct host *h, struct instance *in) {
         if (!skipping_refuses_snapshot(in, &e)) driver_raise(h, e.text);
         return NULL;
     }
-    struct image image = {machine, state, sessions_clone(in->sessions), blob_ref(in->addresses),
+    struct image image = {machine, state, sessions_clone(in->sessions), skipping_mark(in, in->applied),
                           shard_state_clone(in->shard, state)};
     return mem_copy(&image, sizeof image);
 }
@@ -575,8 +577,7 @@ static struct blob *image_take(void *taking) {
 
 void service_explain(const struct instance *in, struct error *e) {
     struct error why = {0};
-    struct image image = image_of(in);
-    struct blob *blob = write_snapshot(&image, &why);
+    struct blob *blob = write_current(in, in->applied, &why);
     if (blob) error_set(&why, QRT_ESCRIPT, "the process that wrote a snapshot has ended: is there enough memory?");
     blob_unref(&blob);
     *e = why;
@@ -667,8 +668,7 @@ bool service_withdraw(struct host *h, struct instance *in, uint64_t index) {
 
 void service_save_anew(struct host *h, struct instance *in) {
     struct error e = {0};
-    struct image image = image_of(in);
-    struct blob *snapshot = write_snapshot(&image, &e);
+    struct blob *snapshot = write_current(in, in->checkpoint.index, &e);
     if (!snapshot) return driver_raise(h, e.text);
     service_taken(in, snapshot);
     if (!h->config.inline_store) begin_saving(h, in, NULL);

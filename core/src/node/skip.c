@@ -6,9 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { MARK_INDEX, MARK_BEGUN, MARK_COMMANDS, MARK_SKIPS_MAX = 256, MARK_MAX = MARK_COMMANDS + MARK_SKIPS_MAX };
+
 void skipping_clear(struct skipping *s) {
     blob_unref(&s->base);
-    s->halted = s->answered = s->base_index = s->begun = s->requested = 0;
+    s->halted = s->answered = s->base_index = s->begun = s->doubted = s->requested = 0;
     s->waiting_count = s->skip_count = 0;
 }
 
@@ -22,6 +24,39 @@ void skipping_free(struct skipping **s) {
     *s = NULL;
 }
 
+static void add_skip(struct skipping *s, struct skip skip) {
+    s->skips = mem_grow(s->skips, &s->skip_capacity, s->skip_count + 1, sizeof *s->skips);
+    s->skips[s->skip_count++] = skip;
+}
+
+/* A skip that has been applied is listed too, because the log may have it a second time. */
+struct blob *skipping_mark(const struct instance *in, uint64_t index) {
+    const struct skipping *s = in->skipping;
+    if (!s) return blob_ref(in->addresses);
+    uint64_t mark[MARK_MAX] = {[MARK_INDEX] = index, [MARK_BEGUN] = s->begun};
+    size_t count = MARK_COMMANDS;
+    for (size_t i = 0; i < s->skip_count; i++) {
+        uint64_t command = s->skips[i].command;
+        if (!s->skips[i].obeyed || command > index) continue;
+        if (s->skip_count - i <= MARK_SKIPS_MAX)
+            mark[count++] = command;
+        else if (command > mark[MARK_BEGUN])
+            mark[MARK_BEGUN] = command;
+    }
+    return addresses_marked(in->addresses, mark, count);
+}
+
+/* A mark of another index has been passed on by a release that writes none. */
+static void read_mark(struct instance *in, uint64_t index) {
+    struct skipping *s = in->skipping;
+    uint64_t mark[MARK_MAX];
+    size_t count = addresses_mark(in->addresses, mark, MARK_MAX);
+    s->begun = index;
+    if (count < MARK_COMMANDS || mark[MARK_INDEX] != index) return;
+    s->begun = mark[MARK_BEGUN];
+    for (size_t i = MARK_COMMANDS; i < count; i++) add_skip(s, (struct skip){mark[i], 0, true});
+}
+
 void skipping_based(struct instance *in, struct blob *snapshot, uint64_t index, bool began) {
     struct skipping *s = in->skipping;
     if (!s) return;
@@ -30,7 +65,7 @@ void skipping_based(struct instance *in, struct blob *snapshot, uint64_t index, 
     blob_unref(&s->base);
     s->base = snapshot;
     s->base_index = index;
-    if (began) s->begun = index;
+    if (began) read_mark(in, index);
 }
 
 bool skipping_refuses_snapshot(struct instance *in, const struct error *why) {
@@ -54,8 +89,7 @@ void skipping_read(struct instance *in, uint64_t from, uint64_t to) {
     struct entry e;
     for (uint64_t i = from; i <= to && in->protocol->log->entry(in->state, i, &e); i++) {
         if (e.kind != ENTRY_SKIP || e.sequence >= i || find(s, e.sequence)) continue;
-        s->skips = mem_grow(s->skips, &s->skip_capacity, s->skip_count + 1, sizeof *s->skips);
-        s->skips[s->skip_count++] = (struct skip){e.sequence, i, false};
+        add_skip(s, (struct skip){e.sequence, i, false});
     }
 }
 
@@ -153,7 +187,11 @@ bool skipping_decided(struct host *h, struct instance *in, const struct entry *e
     struct skipping *s = in->skipping;
     uint64_t command = entry->sequence;
     const struct skip *skip = s ? find(s, command) : NULL;
-    if (!skip || skip->obeyed || command <= s->begun || s->remaking) return true;
+    if (!skip || skip->obeyed || s->remaking) return true;
+    if (command <= s->begun) {
+        s->doubted = command;
+        return true;
+    }
     if (command > s->base_index) return undo(h, in, entry->index - 1);
     char why[160];
     snprintf(why, sizeof why, "this node has executed the command at index %" PRIu64 ", %s", command,

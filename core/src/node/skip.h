@@ -15,6 +15,9 @@
  *  3. A snapshot of an index after the command has it skipped. One that is being saved when the skip arrives is replaced;
  *     one that is durable by then ends the node. Both leave the disk if the log can take their place.
  *  4. Followers answer no linearizable reads: the decision to skip asks only the leaders what they have answered.
+ *  5. Each snapshot has a mark that lists the skips which it has obeyed, so 3 also holds for a node that loads it. The
+ *     mark has the snapshot's index, an index after which the list is complete, and the skipped commands. A node that
+ *     cannot tell whether its snapshot has a skipped command goes on, and says so.
  *
  * The runtime proposes the skip (deploy/live/skips.h). In an instance without a struct skipping, such an error ends
  * the node. */
@@ -26,7 +29,7 @@
 #define SKIP_SPOILED "which the cluster skipped: start it on an empty folder with --lost-data"
 
 struct skip {
-    uint64_t command, entry; /* indices */
+    uint64_t command, entry; /* indices; entry is 0 if only a snapshot's mark has told of the skip */
     bool obeyed;             /* it was not executed here */
 };
 
@@ -40,7 +43,8 @@ struct skipping {
     struct skip *skips; /* the skips that the log has had since `begun` */
     size_t skip_count, skip_capacity;
     struct blob *base;          /* the latest snapshot; NULL: no snapshot yet */
-    uint64_t base_index, begun; /* begun: this node has executed only the entries after it */
+    uint64_t base_index, begun; /* begun: of the entries after it, this node knows which its state has skipped */
+    uint64_t doubted;           /* a skipped command that the state may have; 0: none */
     bool remaking;              /* the state is being rebuilt: a command that fails now ends the node */
     bool migrated;              /* a checkpoint is due, because later versions cannot repeat a migration */
     uint64_t requested;         /* an operator waits for a checkpoint of this index */
@@ -59,6 +63,8 @@ void skipping_clear(struct skipping *s);
 void skipping_free(struct skipping **s);
 /* A snapshot of that index is durable, or (began) has just become the machine's state. */
 void skipping_based(struct instance *in, struct blob *snapshot, uint64_t index, bool began);
+/* in->addresses for a snapshot of the state, which is that of this index. The caller owns the reference. */
+struct blob *skipping_mark(const struct instance *in, uint64_t index);
 /* Reads which commands the committed entries skip. */
 void skipping_read(struct instance *in, uint64_t from, uint64_t to);
 /* Writes the reply for a skipped command. False: the command is not skipped. */

@@ -68,6 +68,7 @@ enum { SKIPS_TERMS = 64 }; /* a node remembers the leaders of so many terms */
 struct deploy_skips {                           /* skips.h */
     atomic_uint_fast64_t own[SKIPS_INDICES];    /* written by the node's thread */
     atomic_uint_fast64_t view;                  /* likewise: see view_of in skips.c */
+    atomic_uint_fast64_t doubted;               /* likewise: see struct skipping */
     atomic_bool answerers[FAULT_NODES_MAX + 1]; /* likewise, by place: see find_answerers */
     uint64_t command;                           /* the command at which this node's machine is halted */
     int64_t since, next;                        /* since when; the earliest time for the next action */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/unicode.h"
 #include "components/machine/machine.h"
 #include "deploy/live/join.h"
 #include "node/skip.h"
@@ -13,6 +14,7 @@
 #include "runtime/live/log.h"
 
 #define NAME "halted"
+#define DOUBT "it cannot tell whether its snapshot has the skipped command at index %" PRIu64
 #define ANY_NODE 0 /* as a place */
 #define AGAIN_NS INT64_C(500000000)
 #define SURE_NS INT64_C(3000000000)      /* by then an entry that skips the command would have arrived */
@@ -92,6 +94,12 @@ void skips_look(struct live_node *n) {
                  in->skipping->why);
     if (before && halted != before && in->applied >= before)
         log_line(n->actor.live->log, LOG_WARN, n->actor.id, "all nodes skip the command at index %" PRIu64, before);
+    uint64_t doubted = in->skipping->doubted;
+    if (doubted == atomic_load(&s->doubted)) return;
+    atomic_store(&s->doubted, doubted);
+    if (doubted)
+        log_line(n->actor.live->log, LOG_WARN, n->actor.id,
+                 DOUBT "; unless the nodes compare their data, start it on an empty folder with --lost-data", doubted);
 }
 
 static void skip(struct actor *a, struct order *o) {
@@ -215,6 +223,12 @@ void skips_ended(struct live *l, const char *why) {
 
 void skips_show(const struct live *l, struct node_view *v) {
     uint64_t halted = atomic_load(&deploy_of(l)->skips.own[SKIPS_HALTED]);
+    uint64_t doubted = atomic_load(&deploy_of(l)->skips.doubted);
+    if (doubted && strstr(v->differs, VIEW_UNCOMPARED)) { /* else the comparison decides */
+        char before[sizeof v->differs];
+        memcpy(before, v->differs, sizeof before);
+        text_fit(v->differs, sizeof v->differs, DOUBT " (see its log); %s", doubted, before);
+    }
     if (halted && v->up)
         text_format(v->differs, sizeof v->differs,
                     "its machine failed at the command at index %" PRIu64
