@@ -80,7 +80,7 @@ static void test_campaign_seeds_differ_in_kind(void **unused) {
         clients |= 1u << spec.workload.clients;
         spec_free(&spec);
     }
-    assert_int_equal(nodes, 0xfa);
+    assert_int_equal(nodes, 0xfe);
     assert_int_equal(clients, 0x1fff0);
 }
 

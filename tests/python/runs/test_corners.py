@@ -34,7 +34,7 @@ def test_each_number_of_a_protocol_is_drawn_at_its_least_value(protocol):
 @pytest.mark.slow
 def test_other_seeds_draw_as_in_the_last_release():
     seeds = range(51, 201)
-    old, new = drawn("raft", seeds, draws="0.4"), drawn("raft", seeds)
+    old, new = drawn("raft", seeds, draws="0.4"), drawn("raft", seeds, draws="0.10")
     assert {run["options"].pop("revision") for run in old + new} == {"2", "7"}
     changed = [seed for seed, a, b in zip(seeds, old, new, strict=True) if a | {"grace": 9} != b]
     corners = [seed for seed in changed if seed % 6 != 2]  # the others are storms

@@ -19,6 +19,7 @@ struct troubling {
     struct random random;
     int64_t unit, end;
     uint16_t nodes, victim; /* nodes: those that may fail, without spares */
+    uint16_t mortal;        /* if an option bounds the crashes: only so many nodes from the victim on fail; else 0 */
 };
 
 #define ONE_OF(t, list) (list)[random_below(&(t)->random, sizeof(list) / sizeof *(list))]
@@ -37,6 +38,7 @@ static int64_t span(struct troubling *t, int64_t low, int64_t high) {
 }
 
 static uint16_t any_node(struct troubling *t) {
+    if (t->mortal) return (uint16_t)((t->victim - 1u + random_below(&t->random, t->mortal)) % t->nodes + 1);
     return (uint16_t)random_between(&t->random, 1, t->nodes + t->spec->spares);
 }
 
@@ -110,7 +112,7 @@ static void add_burst(struct troubling *t, int64_t at) {
         }
         if (i && odds(t, 0.4))
             await_step(t, &d, ONE_OF(t, steps), 2 * t->unit);
-        else if (d.verb == FAULT_CRASH && odds(t, 0.4))
+        else if (d.verb == FAULT_CRASH && !t->mortal && odds(t, 0.4))
             d.target = FAULT_LEADER, d.node = 0;
         inflict(t, d);
         at += span(t, 1, 200);
@@ -267,6 +269,15 @@ static void add_slowness(struct troubling *t) {
     }
 }
 
+/* Each clock is as fast or as slow as leases allow. */
+static void add_drifting_clocks(struct troubling *t) {
+    for (uint16_t node = 1; node <= t->nodes; node++) {
+        struct directive d = fault_of(FAULT_SKEW, node, t->unit, t->end);
+        d.drift_ppm = t->request->protocol->model->drift_ppm * (odds(t, 0.5) ? 1 : -1);
+        inflict(t, d);
+    }
+}
+
 /* ---- members ---- */
 
 static void add_change(struct troubling *t, uint8_t verb, uint16_t node, uint16_t other, int64_t at) {
@@ -276,19 +287,24 @@ static void add_change(struct troubling *t, uint8_t verb, uint16_t node, uint16_
     inflict(t, d);
 }
 
-/* Around each change, a node is cut off so that it misses the change, or nodes fail before the change is complete. */
-static void disturb_change(struct troubling *t, int64_t at) {
-    struct directive cut = fault_at(FAULT_PARTITION, at - span(t, 1, 50), 0);
-    cut.hold = span(t, 100, 800);
-    cut.shape = FAULT_ONE;
-    cut.node = likely_victim(t);
-    if (odds(t, 0.5)) inflict(t, cut);
-    if (odds(t, 0.3)) add_burst(t, at + span(t, 1, 16) / 4);
-    if (!has_theme(t->themes, THEME_LOST_DISKS) && odds(t, 0.7)) return;
+/* Around each change, a node is cut off so that it misses the change, or nodes fail before the change is complete. A
+ * node that loses its disk may then meet the one that has missed the change, and not the newcomer. */
+static void disturb_change(struct troubling *t, uint16_t newcomer, int64_t at) {
+    struct directive cut = fault_at(FAULT_PARTITION, at - span(t, 1, 20), 0);
     uint16_t node = any_node(t);
     struct directive lost = disk_lost(t, node, at + span(t, 1, 200));
+    bool loses = has_theme(t->themes, THEME_LOST_DISKS) || odds(t, 0.4), shifts = loses && odds(t, 0.5);
+    cut.hold = shifts ? lost.at - cut.at : span(t, 100, 800);
+    cut.shape = FAULT_ONE;
+    cut.node = likely_victim(t);
+    if (shifts || odds(t, 0.5)) inflict(t, cut);
+    if (odds(t, 0.3)) add_burst(t, at + span(t, 1, 16) / 4);
     if (odds(t, 0.5)) lost.target = FAULT_LEADER, lost.node = 0;
-    inflict(t, lost);
+    if (loses) inflict(t, lost);
+    cut.at = lost.at + FAULT_PERIOD_MIN_NS;
+    cut.hold = span(t, 200, 600);
+    cut.node = newcomer;
+    if (shifts) inflict(t, cut);
 }
 
 /* Requests are repeated, because there may be no leader. */
@@ -304,7 +320,7 @@ static void add_member_changes(struct troubling *t) {
         if (grows) add_change(t, FAULT_PROMOTE, newest, newest, then + t->unit);
         if (!grows) add_change(t, FAULT_REMOVE, leaving, other ? other : leaving, then);
         if (odds(t, 0.2)) inflict(t, fault_of(FAULT_TRANSFER, any_node(t), then + FAULT_PERIOD_MIN_NS, 0));
-        disturb_change(t, then);
+        disturb_change(t, newest, then);
     }
 }
 
@@ -322,7 +338,7 @@ void themes_draw_faults(struct run_spec *spec, const struct draw_request *reques
     const struct protocol *p = request->protocol;
     const char *spares = spec_get(spec, "spares");
     struct troubling t = {spec, request, themes, random_stream(spec->seed, THEME_FAULT_STREAM, RANDOM_CONFIG)};
-    if (p->model->synchrony && spec_get(spec, p->model->crashes)) return; /* the usual plan keeps to that option */
+    const char *most = p->model->synchrony ? spec_get(spec, p->model->crashes) : NULL;
     t.end = spec->drawn_length;
     t.unit = t.end / THEME_UNITS;
     t.nodes = (uint16_t)(spec->nodes - protocol_overseers(p));
@@ -333,6 +349,8 @@ void themes_draw_faults(struct run_spec *spec, const struct draw_request *reques
     bool asked_for = request->outside || request->damage || request->changes || request->aim == AIM_ALWAYS;
     bool alone = !asked_for && !spec_get(spec, "cache_lease") && odds(&t, 0.7);
     bool bursts = has_theme(themes, THEME_BURSTS) || (alone && (p->model->synchrony || odds(&t, 0.2)));
+    if (most) t.mortal = (uint16_t)atoi(most);
+    if (most && (!alone || !t.mortal || t.mortal >= t.nodes)) return; /* the usual plan has used up the crashes */
     if (alone) remove_usual_faults(&spec->plan);
     if (bursts) add_bursts(&t);
     if (alone && !bursts && odds(&t, 0.75)) add_turnover(&t);
@@ -341,6 +359,7 @@ void themes_draw_faults(struct run_spec *spec, const struct draw_request *reques
     if (has_theme(themes, THEME_LOST_DISKS)) add_lost_disks(&t);
     if (has_theme(themes, THEME_LATE_MESSAGES)) add_late_messages(&t);
     if (has_theme(themes, THEME_SLOWNESS) && !p->model->synchrony) add_slowness(&t);
+    if (has_theme(themes, THEME_READS) && spec_get(spec, "lease")) add_drifting_clocks(&t);
     if (changes) add_member_changes(&t);
     if (spec->witnesses && odds(&t, 0.3)) add_lost_witnesses(&t);
     struct directive heal = fault_at(FAULT_HEAL, t.end, 0), restart = fault_at(FAULT_RESTART, t.end, 0);

@@ -17,6 +17,7 @@ struct theming {
     struct random random;
     struct themes themes;
     struct draw draw;
+    bool hasty; /* see want_haste */
 };
 
 static bool user_gave(const struct theming *t, const char *names) {
@@ -163,16 +164,30 @@ static void approach_bound(struct theming *t) {
     spec_replace(s, "jitter", text);
 }
 
+/* A lease matters only if its leader is replaced before it ends, and its margin only if messages are faster than clocks
+ * drift apart. */
+static void want_haste(struct theming *t) {
+    static const char *const delays[] = {"delay", "jitter", "write", "sync", "disk_jitter"};
+    if (json_object_size(t->given)) return;
+    draw_choice(&t->draw, "detector", "timeout");
+    draw_time(&t->draw, "detector_interval", t->draw.unit / 8);
+    draw_time(&t->draw, "detector_timeout", t->draw.unit / 4);
+    for (size_t i = 0; i < sizeof delays / sizeof *delays; i++) draw_time(&t->draw, delays[i], t->draw.unit / 5000);
+    t->hasty = try_wanted(t, t->draw.nodes);
+}
+
 static void draw_theme_options(struct theming *t) {
     const struct protocol *p = t->request.protocol;
     struct themes *themes = &t->themes;
-    if (has_theme(themes, THEME_TWO_NODES)) try_wanted(t, (uint16_t)(2 + protocol_overseers(p)));
+    bool grows = has_theme(themes, THEME_CHANGES) && themes->resizes && random_chance(&t->random, 0.3);
+    if (has_theme(themes, THEME_TWO_NODES) || grows) try_wanted(t, (uint16_t)(2 + protocol_overseers(p)));
     if (p->campaign && p->campaign->vary) p->campaign->vary(&t->draw, themes);
     if (!try_wanted(t, t->draw.nodes)) themes->voters = 0;
     if (has_theme(themes, THEME_QUORUMS)) want_quorum(t, themes->voters ? themes->voters : t->draw.nodes);
     if (has_theme(themes, THEME_CHANGES) && !t->request.changes)
         draw_count(&t->draw, "spares", random_between(&t->random, 1, 3));
     try_wanted(t, t->draw.nodes);
+    if (time_of_option(t->spec, "lease") && random_chance(&t->random, 0.5)) want_haste(t);
     if (has_theme(themes, THEME_DETECTOR) || has_theme(themes, THEME_REPAIR)) want_detector(t);
     if (has_theme(themes, THEME_REPAIR)) want_repair(t);
     try_wanted(t, t->draw.nodes);
@@ -190,6 +205,7 @@ static void draw_theme_reads(struct theming *t) {
     uint64_t only = random_below(&t->random, 2 * sizeof modes);
     double factor = (double)random_between(&t->random, 2, 20);
     if (w->read_count) return;
+    if (t->hasty) only = 2, w->think_ns /= 3, w->retry_ns = t->draw.unit / 4;
     if (only < sizeof modes && (!has[only] || modes[only] == CLIENT_STALE)) only = has[2] ? 2 : 0;
     for (size_t i = 0; i < sizeof modes; i++)
         if (has[i] && (only == i || only >= sizeof modes))
