@@ -477,7 +477,7 @@ def campaign(
 
     Each seed generates a cluster, a workload and faults that the protocol should tolerate. The campaign
     simulates each run and checks its properties. For a built-in protocol, some seeds also set options to
-    their minimum values (docs/reference/campaigns.md).
+    their minimum values, or concentrate on a few themes (docs/reference/campaigns.md).
 
     For a custom protocol, arguments such as `invariants` and `eventually` give further properties to check,
     in addition to those that the protocol's class declares.
@@ -497,7 +497,9 @@ def campaign(
             worker processes, and its changes to variables stay in the workers.
         outside: If True, the campaign also generates faults that are outside the protocol's fault model.
         damage: If True, the campaign also damages disks, provided that the protocol tolerates a lost disk.
+            By default, only some seeds of a built-in protocol do; False rules that out.
         changes: If True, the campaign also generates membership changes, leases and every kind of read.
+            By default, only some seeds of a built-in protocol do; False rules that out.
         aim: Whether faults are triggered by events in the nodes, such as a vote. True uses triggered faults
             in all seeds, False in no seed, and None in some seeds.
         learn: If True, some seeds of a custom protocol repeat an earlier run up to a rare state, and continue

@@ -105,7 +105,7 @@ def lost_disks(plan, exact):
     """How many nodes lose their disks, and how many members there are at the end."""
     run = run_file({"nodes": 3, "events": 1, "options": {"spares": "2"}, "plan": {"directives": plan}}, 1)
     with q.replay({**run, "exact_guard": exact}) as c:
-        return sum("wiped" in line for line in c.trace.text(kinds=["crash"]).splitlines()), len(c.members)
+        return sum("wiped" in line for line in c.trace.lines() if " crash " in line), len(c.members)
 
 
 def wipe(node, at):

@@ -92,7 +92,7 @@ static struct directive crash_for(struct troubling *t, uint16_t node, int64_t at
 
 static struct directive disk_lost(struct troubling *t, uint16_t node, int64_t at) {
     struct directive d = crash_for(t, node, at, span(t, 1, 100));
-    d.disk = t->themes->damages && !t->request->never_damages && odds(t, 0.4) ? QRT_DISK_DAMAGED : QRT_DISK_WIPED;
+    d.disk = t->themes->damages && !t->request->never_damages && odds(t, 0.5) ? QRT_DISK_DAMAGED : QRT_DISK_WIPED;
     d.guarded = true;
     return d;
 }

@@ -5,7 +5,7 @@
 
 #include "tools/draw/released.h"
 
-#define THEMED_SHARE 0.6 /* of the seeds without corners or a slow link */
+#define THEMED_SHARE 0.7 /* of the seeds without corners or a slow link */
 #define THEME_STREAM 140
 
 struct theming {
@@ -179,7 +179,7 @@ static void want_haste(struct theming *t) {
 static void draw_theme_options(struct theming *t) {
     const struct protocol *p = t->request.protocol;
     struct themes *themes = &t->themes;
-    bool grows = has_theme(themes, THEME_CHANGES) && themes->resizes && random_chance(&t->random, 0.3);
+    bool grows = has_theme(themes, THEME_CHANGES) && themes->resizes && random_chance(&t->random, 0.4);
     if (has_theme(themes, THEME_TWO_NODES) || grows) try_wanted(t, (uint16_t)(2 + protocol_overseers(p)));
     if (p->campaign && p->campaign->vary) p->campaign->vary(&t->draw, themes);
     if (!try_wanted(t, t->draw.nodes)) themes->voters = 0;

@@ -15,18 +15,28 @@ static bool run_for(struct cluster *c, int64_t ns) {
     return c->class->run(c->runtime, cluster_now(c) + ns, NULL, 0) != QRT_ENOMEM;
 }
 
+/* A node may fail to start on a full disk. It must run again once the healing has made room. */
+static bool had_full_disk(const struct run_spec *spec, uint16_t node) {
+    for (size_t i = 0; i < spec->plan.count && !spec->whole_plan; i++)
+        if (spec->plan.directives[i].verb == FAULT_FILL && spec->plan.directives[i].node == node) return true;
+    return false;
+}
+
 static bool is_member(const struct cluster *c, const struct cluster_seen *s, uint16_t leader, uint16_t node) {
     const struct protocol_status *led = &s->node[leader].status;
-    if (!s->node[node].up || s->node[node].elsewhere || node > s->nodes - s->overseers - s->witnesses) return false;
+    if (s->node[node].elsewhere || node > s->nodes - s->overseers - s->witnesses) return false;
     if (led->voters) return (led->voting | led->learning) >> (node - 1) & 1;
     return !c->config.founders || node <= c->config.founders;
 }
 
 /* A member that has not applied `target`, or 0. Without a leader, the members are not known, and the last answer stays. */
-static uint16_t laggard(const struct cluster *c, const struct cluster_seen *s, uint64_t target, uint16_t before) {
+static uint16_t laggard(const struct cluster *c, const struct run_spec *spec, const struct cluster_seen *s,
+                        uint64_t target, uint16_t before) {
     uint16_t leader = seen_leader(s);
     for (uint16_t i = 1; leader && i <= s->nodes; i++)
-        if (is_member(c, s, leader, i) && s->node[i].status.applied < target) return i;
+        if ((s->node[i].up || had_full_disk(spec, i)) && is_member(c, s, leader, i) &&
+            s->node[i].status.applied < target)
+            return i;
     return leader ? 0 : before;
 }
 
@@ -42,7 +52,7 @@ static bool group_catches_up(struct cluster *c, const struct run_spec *spec, uin
     int64_t patience = 10 * spec->patience * spec->election_timeout, until = cluster_now(c) + patience;
     c->class->look(c->runtime, group, &s);
     uint64_t target = committed(&s);
-    for (uint16_t late = 0; (late = laggard(c, &s, target, late)); c->class->look(c->runtime, group, &s)) {
+    for (uint16_t late = 0; (late = laggard(c, spec, &s, target, late)); c->class->look(c->runtime, group, &s)) {
         if (cluster_now(c) >= until) {
             char shard[24] = "";
             if (group) text_format(shard, sizeof shard, " of shard %u", group);
