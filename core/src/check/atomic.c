@@ -54,6 +54,7 @@ struct seen {
 struct seen_part {
     struct atomic_part part;
     uint32_t episode; /* NO_EPISODE: not blocked */
+    bool ready;       /* it is the manager, and has prepared */
 };
 
 struct atomic {
@@ -172,6 +173,7 @@ static void on_state(struct step *s) {
         return;
     }
     part_enter(s->atomic, s->mine, e->detail);
+    s->mine->ready |= e->detail == QRT_TRANSACTION_PREPARED && e->peer == e->node;
     if (e->detail == QRT_TRANSACTION_BLOCKED) episode_begin(s);
     if (e->detail == QRT_TRANSACTION_COMMITTED || e->detail == QRT_TRANSACTION_ABORTED)
         episode_end(s->atomic, s->mine, e->time);
@@ -245,6 +247,14 @@ static void unknown_participants(struct step *s, size_t property, const struct s
         name_of_transaction(t->id).text, did(property == COMMIT_VALIDITY ? 1 : 2), QRT_TRANSACTION_BEGUN);
 }
 
+/* A manager's own vote leaves no node. A crash may keep its records, and drop the note that waited for them. */
+static uint32_t yes_votes(const struct atomic *a, const struct seen *t) {
+    const struct seen_part *parts = &a->parts[(size_t)(t - a->list) * a->stride];
+    uint32_t count = t->agreed;
+    for (uint16_t i = 1; i < a->stride && count < t->participants; i++) count += parts[i].ready && !parts[i].part.vote;
+    return count;
+}
+
 static void judge_commit(struct step *s) {
     struct atomic *a = s->atomic;
     const struct seen *t = s->seen;
@@ -259,7 +269,7 @@ static void judge_commit(struct step *s) {
                       (struct counterpart){.kinds = KIND(VOTE), .node = t->refuser, .detail = QRT_VOTE_NO},
                       "n%u committed transaction %s, but n%u had voted no", s->event->node,
                       name_of_transaction(t->id).text, t->refuser);
-    else if (t->participants && t->agreed < t->participants)
+    else if (t->participants && yes_votes(a, t) < t->participants)
         judge_violate(s->judge, COMMIT_VALIDITY,
                       (struct counterpart){.kinds = KIND(STATE), .detail = QRT_TRANSACTION_BEGUN},
                       "n%u committed transaction %s when only %u of %u participant(s) had voted yes", s->event->node,
