@@ -42,12 +42,14 @@ static bool core_suffices(struct runner *r, const uint16_t *others, uint16_t n) 
     const struct runtime_config *config = &r->cluster->config;
     uint64_t voters[QUORUM_WORDS] = {0};
     bool proposes = false;
+    /* Only themes wipe disks under other rules than majorities, and stay within the fault model. */
+    bool skips_recovering = config->quorum.kind != QUORUM_MAJORITY && !r->spec.whole_plan && !r->result.broken.assumes;
     if (!protocol_votes(config->protocol) || n > QUORUM_NODES_MAX) return true;
     if (config->quorum.nodes != n) return false; /* only some nodes vote: all run */
     for (uint16_t node = 1; node <= n; node++) {
         uint16_t at = 0;
         while (at < n && others[at] != node) at++;
-        if (at < n) continue;
+        if (at < n || (skips_recovering && cluster_view(r->cluster, node).status.role == QRT_ROLE_RECOVERING)) continue;
         voters[(node - 1) / 64] |= UINT64_C(1) << (node - 1) % 64;
         proposes = proposes || cluster_view(r->cluster, node).status.role != QRT_ROLE_NONE;
     }
