@@ -266,13 +266,16 @@ static void campaign_hash(const char *protocol, const char *draws, int jobs, cha
 
 /* The fingerprint of the nodes' states after a load and a crash. Captures of live nodes contain such fingerprints, so
  * they must stay as stable as a stored format. */
-static uint64_t state_of(const char *protocol, const char *revision, bool loaded) {
+static uint64_t state_of(const char *protocol, const char *revision) {
     qrt_option options[] = {{"nodes", "5"}, {"seed", "7"}, {"revision", revision}};
     struct script s = {0};
     uint64_t fingerprint = 0;
     if (qrt_cluster_new(&s.c, protocol, options, revision ? 3 : 2, NULL)) fail_msg("%s", qrt_last_error(NULL));
-    if (loaded && qrt_cluster_load(s.c, "{\"clients\": 3, \"operations\": 60}") == QRT_EUNSUPPORTED)
-        expect(&s, qrt_cluster_load(s.c, "{\"clients\": 3, \"operations\": 60, \"machine\": \"values\"}"));
+    qrt_status loaded = qrt_cluster_load(s.c, "{\"clients\": 3, \"operations\": 60}");
+    if (loaded == QRT_EUNSUPPORTED) {
+        loaded = qrt_cluster_load(s.c, "{\"clients\": 3, \"operations\": 60, \"machine\": \"values\"}");
+        if (loaded != QRT_EUNSUPPORTED) expect(&s, loaded); /* some protocols take no requests */
+    }
     script_sleep(&s, 50 * MS);
     script_fault(&s, "{\"do\": \"crash\", \"node\": 2}");
     script_sleep(&s, 500 * MS);
@@ -287,11 +290,11 @@ static void describe_protocols(const char *draws, const char *revision, char *te
     size_t i, used = 0;
     json_array_foreach(protocols, i, p) {
         const char *name = json_string_value(json_object_get(p, "name"));
-        bool serves = strcmp(name, "heartbeat") != 0; /* that one has no clients, and had no campaigns in 0.10 */
         char hash[32] = "none";
-        if (serves || !revision) campaign_hash(name, draws, 1, hash);
-        used += (size_t)snprintf(text + used, size - used, "%s %s %016" PRIx64 "\n", name, hash,
-                                 state_of(name, revision, serves));
+        /* That one had no campaigns in 0.10. */
+        if (!revision || strcmp(name, "heartbeat") != 0) campaign_hash(name, draws, 1, hash);
+        used +=
+            (size_t)snprintf(text + used, size - used, "%s %s %016" PRIx64 "\n", name, hash, state_of(name, revision));
         assert_true(used < size);
     }
     json_decref(protocols);
