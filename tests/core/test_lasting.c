@@ -76,26 +76,41 @@ static void on_load(void *context, uint64_t node, const uint8_t *state, size_t s
     (void)context, (void)node, (void)state, (void)size, (void)reply;
 }
 
+/* A node answers once a peer has echoed the ticket. n2 and n3 take proposals only while n1 is silent. */
+static int silent_beats[4];
+#define BEAT_NS 100000000
+
 static void on_start(void *context, uint64_t node, qrt_ctx *x, uint8_t how, const uint8_t *stored, size_t size) {
-    (void)context, (void)node, (void)x, (void)how, (void)stored, (void)size;
+    (void)context, (void)how, (void)stored, (void)size;
+    silent_beats[node] = 0;
+    qrt_ctx_timer(x, "beat", BEAT_NS);
 }
 
 static void on_timer(void *context, uint64_t node, qrt_ctx *x, const char *name) {
-    (void)context, (void)node, (void)x, (void)name;
+    (void)context;
+    silent_beats[node]++;
+    if (node == 1) qrt_ctx_send(x, 0, (const uint8_t *)"b", 1);
+    qrt_ctx_timer(x, name, BEAT_NS);
 }
 
-/* Only n1 answers, and only once a peer has echoed the ticket. */
 static void on_propose(void *context, uint64_t node, qrt_ctx *x, uint64_t ticket, const uint8_t *value, size_t size) {
+    uint64_t ask[] = {ticket, node};
     (void)context, (void)value, (void)size;
-    for (uint16_t peer = 2; node == 1 && peer <= 3; peer++) qrt_ctx_send(x, peer, (void *)&ticket, sizeof ticket);
+    if (silent_beats[node] > 5) qrt_ctx_send(x, 0, (const uint8_t *)ask, sizeof ask);
 }
 
 static void on_message(void *context, uint64_t node, qrt_ctx *x, uint16_t from, const uint8_t *data, size_t size) {
-    uint64_t ticket;
+    uint64_t ask[2];
     (void)context;
-    if (node != 1) return qrt_ctx_send(x, from, data, size);
-    memcpy(&ticket, data, sizeof ticket);
-    qrt_ctx_answer(x, ticket, QRT_OK, 0, 0, 0, NULL, 0);
+    if (size != sizeof ask) {
+        silent_beats[node] = 0;
+        return;
+    }
+    memcpy(ask, data, sizeof ask);
+    if (ask[1] == node)
+        qrt_ctx_answer(x, ask[0], QRT_OK, 0, 0, 0, NULL, 0);
+    else
+        qrt_ctx_send(x, from, data, size);
 }
 
 static bool gets_stuck(const char *model) {
@@ -104,7 +119,7 @@ static bool gets_stuck(const char *model) {
     qrt_campaign *c = NULL;
     qrt_cluster *run;
     bool stuck = false;
-    assert_int_equal(qrt_campaign_new_script(&c, &s, "{\"seeds\": 40, \"nodes\": 3, \"events\": 1}"), QRT_OK);
+    assert_int_equal(qrt_campaign_new_script(&c, &s, "{\"seeds\": 300, \"nodes\": 3, \"events\": 1}"), QRT_OK);
     while (qrt_campaign_run(c, NULL, NULL) == QRT_MORE) {
         assert_int_equal(qrt_campaign_next(c, &run), QRT_OK);
         while (qrt_cluster_replay_run(run) == QRT_MORE) continue;
@@ -118,8 +133,8 @@ static bool gets_stuck(const char *model) {
 
 static void test_lasting_needs_its_key(void **unused) {
     (void)unused;
-    assert_false(gets_stuck("{\"never_fail\": [1]}"));
-    assert_true(gets_stuck("{\"never_fail\": [1], \"lasting_faults\": true}"));
+    assert_false(gets_stuck("{}"));
+    assert_true(gets_stuck("{\"lasting_faults\": true}"));
 }
 
 int main(void) {

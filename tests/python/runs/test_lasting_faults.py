@@ -176,6 +176,14 @@ def test_a_custom_protocol_asks_for_the_test():
 
 
 @pytest.mark.slow
+def test_the_quorum_has_the_nodes_that_never_fail():
+    class Spared(Follows):
+        fault_model = {"lasting_faults": True, "never_fail": [1]}  # noqa: RUF012
+
+    assert q.campaign(Spared, nodes=3, seeds=80, events=300, jobs=1).ok
+
+
+@pytest.mark.slow
 def test_a_stuck_seed_shrinks_within_the_promise():
     found = q.campaign(
         "primary-backup", seeds=range(101, 1000), nodes=2, witnesses=1, revision=7, fail_fast=True, jobs=1

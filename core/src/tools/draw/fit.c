@@ -123,11 +123,21 @@ static void fit_trigger(char trigger[FAULT_MOMENT_MAX], uint64_t did, struct ran
             text_format(trigger, FAULT_MOMENT_MAX, "%s", others[i]);
 }
 
+/* All cuts of the leader go to one node. Its link to itself becomes that to the next node. */
+static void fit_leader_cut(struct directive *d, const struct run_spec *spec) {
+    uint16_t node = (uint16_t)(spec->seed % spec->nodes + 1);
+    uint16_t *led = d->from == ID_OF_LEADER ? &d->from : &d->to, *other = led == &d->from ? &d->to : &d->from;
+    if (*led != ID_OF_LEADER) return;
+    *led = node;
+    if (*other == node) *other = (uint16_t)(node % spec->nodes + 1);
+}
+
 void fit_to_steps(struct run_spec *spec, uint64_t did) {
     struct random r = random_stream(spec->seed, STREAM, RANDOM_CONFIG);
     bool leads = did >> STEP_LEADER & 1, stands = did >> STEP_CANDIDATE & 1;
     for (struct directive *d = spec->plan.directives; did && d && d < spec->plan.directives + spec->plan.count; d++) {
         if (d->target == FAULT_LEADER && !leads) d->target = FAULT_RANDOM;
+        if (d->verb == FAULT_CUT && !leads && spec->lasting) fit_leader_cut(d, spec);
         if ((d->shape == FAULT_SOLO && !leads) || (d->shape == FAULT_RUNNER && !stands)) d->shape = FAULT_ONE;
         for (size_t i = 0; i < d->moment_count && !directive_is_trap(d); i++) fit_trigger(d->on[i], did, &r);
     }

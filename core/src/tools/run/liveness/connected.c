@@ -144,6 +144,9 @@ void connected_look_before(struct runner *r) {
     note_restarts(r);
     if (leader && c->founders) l->voters = voters_in(r, led), l->last = led->last;
     l->needed = all_nodes(r) & ~(all_nodes(r) >> protocol_overseers(c->protocol));
+    for (uint16_t i = 1; i <= r->result.nodes; i++) /* such a node often has a job that no other node can do */
+        if (model_spares(c->protocol->model, i) && !node_list_has(protocol_byzantine(c->protocol), i))
+            l->needed |= lasting_bit(i);
     if (stores == r->result.nodes) return;
     bool sound = leader && size_of_set(led->in_sync) == stores && !has_cuts(r, all_nodes(r)) &&
                  (connected_running(r) & ~unfit_nodes(r)) == all_nodes(r);
@@ -197,7 +200,7 @@ void connected_choose(struct runner *r) {
         unfit |= unfit_nodes(r);
     } while (quorum & unfit);
     connect_nodes(r, quorum);
-    uint64_t running = connected_running(r);
+    uint64_t running = connected_running(r) & (r->cluster->config.founders ? r->lasting->voters : UINT64_MAX);
     r->lasting->connected = quorum && !has_cuts(r, running) ? running : quorum;
 }
 

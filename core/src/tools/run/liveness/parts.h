@@ -64,7 +64,7 @@ struct lasting { /* its sets of nodes have lasting_bit for each */
     uint64_t voters, last;   /* with spares: the leader's voters and last index at `begins`; 0: they are not known */
     uint64_t term;           /* the latest, when the quorum was connected */
     uint64_t needed;         /* every quorum has these nodes */
-    uint64_t connected;      /* the quorum; all running nodes, if no link between them is cut */
+    uint64_t connected;      /* the quorum; all running voters, if no link between them is cut */
     uint16_t turn;           /* the last node that was asked in its turn */
     struct buffer probes;    /* the tickets of those without an answer */
     char stuck[PROPERTY_TEXT_MAX];
