@@ -192,3 +192,44 @@ def test_a_new_version_of_the_chain_does_not_cancel_an_acknowledgement_that_is_d
         c.propose_later("b")
         c.run(1)
         assert c.node(1).commit == 2
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("revision", [7, 8])
+@pytest.mark.parametrize("fault", ["lie", "duplicate"])
+def test_positions_and_reports_do_not_multiply(fault, revision):
+    """Each report of another incarnation begins a version, which every server reports."""
+    with q.Cluster("chain-replication", nodes=5, revision=revision, memory="30MiB") as c:
+        c.propose("a")
+        if fault == "lie":
+            c.apply(q.Plan().at(0.1, "lie", node=4, probability=1, for_=1))
+        else:
+            c.apply(q.Plan().at(0.1, "duplicate", probability=1, spread="100ms", for_=1))
+            for i in range(10):
+                c.crash(4, at=0.2 + i * 0.05, for_=0.001)
+        c.run(2)
+        assert c.node(5).sent < 4 * 160 * 50
+        before = c.node(5).sent
+        c.run(0.3)
+        assert c.node(5).sent - before <= 4 * 11
+
+
+@pytest.mark.parametrize("revision", [7, 8])
+def test_refused_updates_do_not_multiply(revision):
+    """Each update that overtakes another is refused, and asks for the whole window."""
+    with q.Cluster("chain-replication", nodes=3, max_append_bytes=1, revision=revision, memory="30MiB") as c:
+        c.propose("a")
+        c.apply(q.Plan().at(0, "reorder", link=(1, 2), probability=0.5, spread="20ms", for_=1))
+        for i in range(200):
+            c.propose_later(i)
+        c.run(2)
+        assert c.node(1).commit == 201
+        assert c.node(1).sent < 10_000
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", [118, 148])
+def test_a_campaign_outside_the_fault_model_ends(seed):
+    seeds = range(seed, seed + 1)
+    found = q.campaign("chain-replication", seeds, outside=True, damage=True, draws="0.10", memory="20MiB")
+    assert len(found.rows) == 1

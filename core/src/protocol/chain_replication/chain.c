@@ -151,15 +151,30 @@ static void send_update(struct chain *c, uint64_t to) {
  * position. A new tail serves no client before it gets such an update (become_whole). The update is sent for every new
  * link, not just once per version: after a restart of all servers, the successor may be linked after this server learns
  * the version, and no write may follow. An empty update is safe, because the sender learns about the receiver only from
- * the receiver's own messages. */
-static void forward(struct chain *c, bool word) {
-    if (!c->place.next) return;
-    if (c->forgot && c->fixed) return; /* it would empty its successor's log */
+ * the receiver's own messages. Returns the number of updates. */
+static uint64_t forward(struct chain *c, bool word) {
+    uint64_t count = 0;
+    if (!c->place.next) return 0;
+    if (c->forgot && c->fixed) return 0; /* it would empty its successor's log */
     while (c->sent < c->processed && c->sent - c->held < (uint64_t)c->options.max_in_flight) {
         send_update(c, least(log_run(&c->log, c->sent + 1, (uint64_t)c->options.max_append_bytes), c->processed));
-        word = false;
+        count++;
     }
-    if (word) send_update(c, c->sent);
+    if (count || !word) return count;
+    send_update(c, c->sent);
+    return 1;
+}
+
+/* Sends the log again from where the successor's may agree with it. Beyond the allowance, the request waits. */
+static void resend(struct chain *c, struct wire_chain_ack request) {
+    struct chain_resends *r = &c->resends;
+    if (c->now - r->since_mono >= c->options.heartbeat_interval) *r = (struct chain_resends){.since_mono = c->now};
+    if (r->count >= chain_allowance(c)) {
+        r->waits = request;
+        return;
+    }
+    c->sent = c->held = log_find_term(&c->log, request.last, request.term);
+    r->count += forward(c, true);
 }
 
 /* ---- what is committed ---- */
@@ -390,8 +405,7 @@ static void on_ack(struct chain *c, const struct message *m) {
         return;
     }
     if (a->again) {
-        c->sent = c->held = log_find_term(&c->log, a->last, a->term);
-        forward(c, true);
+        resend(c, *a);
         return;
     }
     uint64_t commit = least(a->commit, chain_reach(c));
@@ -444,6 +458,8 @@ static void take_place(struct chain *c, const struct wire_chain_place *p) {
         chain_set_role(c, c->whole ? QRT_ROLE_FOLLOWER : QRT_ROLE_RECOVERING);
     }
     if (linked) c->sent = c->held = log_find_term(&c->log, p->from, p->from_term);
+    if (linked || !p->next) c->resends.waits.again = 0; /* it came over the old link */
+    if (c->resends.waits.again) resend(c, c->resends.waits);
     forward(c, later || linked);
     settle(c);
     ask_to_become_whole(c);

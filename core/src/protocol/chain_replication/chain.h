@@ -42,6 +42,13 @@ struct chain_server { /* as the master sees it */
     bool left_whole;                  /* removed while whole and another was unheard; it still has its disk */
     uint16_t next;                    /* the successor that it was told to forward to; 0: not told yet */
     uint64_t linked, from, from_term; /* see chain_place */
+    uint32_t told;                    /* positions sent since the last beat; see chain_allowance; in no fingerprint */
+};
+
+struct chain_resends { /* in one heartbeat interval; see chain_allowance; in no fingerprint */
+    int64_t since_mono;
+    uint64_t count;              /* of updates */
+    struct wire_chain_ack waits; /* the latest request beyond the allowance, if its `again` is set */
 };
 
 struct chain_master {
@@ -81,6 +88,7 @@ struct chain {
     uint64_t floor;      /* this tail serves no read until this index is committed */
     uint64_t vouched;    /* see chain_reach; in no fingerprint */
     uint64_t generation; /* of the log: counts truncations */
+    struct chain_resends resends;
     struct asker *asked; /* [i]: the client that waits for entry asked_first + i */
     uint64_t asked_first;
     size_t asked_count, asked_capacity;
@@ -100,6 +108,14 @@ static inline bool chain_is_tail(const struct chain *c) {
  * predecessor still works. `vouched` covers both. */
 static inline uint64_t chain_reach(const struct chain *c) {
     return c->vouched > c->processed ? c->vouched : c->processed;
+}
+
+/* Two answers are several messages, each of which can ask for the same answer again. A report may begin a version, which
+ * all servers report; and a refused update brings a whole window, which may be refused. Late, doubled or false messages
+ * would so multiply without bound. So in one heartbeat interval a peer gets only this many positions, or resent
+ * updates, which is more than a repair needs. The next heartbeat makes up for the rest. */
+static inline uint32_t chain_allowance(const struct chain *c) {
+    return 32u * c->members.count;
 }
 
 /* master.c */

@@ -41,8 +41,10 @@ static int previous_of(const struct chain_master *r, int slot) {
 }
 
 static void tell(struct chain *c, int slot) {
-    const struct chain_master *r = c->rule;
-    const struct chain_server *s = &r->servers[slot];
+    struct chain_master *r = c->rule;
+    struct chain_server *s = &r->servers[slot];
+    if (s->told == chain_allowance(c)) return;
+    s->told++;
     struct message m = {.kind = WIRE_CHAIN_PLACE,
                         .as.chain_place = {
                             .life = s->life,
@@ -252,6 +254,7 @@ void master_on_beat(struct chain *c) {
     if (r->joiner >= 0 && r->count)
         r->keeps_pace = pursuit_is_even(&r->pursuit, r->servers[r->joiner].last,
                                         r->servers[r->order[r->count - 1]].last, c->now, c->options.heartbeat_interval);
+    for (int i = 0; i < c->members.count; i++) r->servers[i].told = 0;
     tell_all(c);
     outbox_timer(c->out, CHAIN_TIMER_BEAT, c->options.heartbeat_interval);
 }
