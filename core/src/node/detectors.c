@@ -48,8 +48,15 @@ static void set_timer(struct host *h, uint32_t id, int64_t delay_ns) {
     h->port->timer(h->runtime, h, DETECTORS_GROUP, id, delay_ns);
 }
 
+/* Whether the deadline is the very instant at which the next heartbeat is expected, as bertier's is if delays are
+ * constant. That heartbeat is timely, so the timer must fire after it. */
+static bool has_no_margin(const struct host *h, const struct watched *w) {
+    return !polls(h) && w->detector->deadline == w->heard + h->config.watch->interval_ns &&
+           revision_has(h->config.revision, BEHAVIOUR_SERVICE_FIXES);
+}
+
 static void set_deadline(struct host *h, const struct watched *w) {
-    int64_t deadline = w->detector->deadline, left = deadline - h->mono;
+    int64_t deadline = w->detector->deadline, left = deadline - h->mono + has_no_margin(h, w);
     bool waits = !w->suspected && deadline != DETECTOR_NEVER;
     set_timer(h, TIMER_PEER + (uint32_t)(w - h->watch.peers), !waits ? INT64_MAX : left > 1 ? left : 1);
 }

@@ -169,3 +169,17 @@ def test_phi_exponential_detects_a_second_silence_as_soon_as_the_first(interval)
             c.isolate(3, for_=f"{50 * interval}s")
             c.run(f"{45 * interval}s")
             assert 3 in c.node(1).suspects
+
+
+@pytest.mark.parametrize("detector", DETECTORS)
+@pytest.mark.parametrize("protocol", ["bully", "ring"])
+def test_a_heartbeat_that_arrives_when_it_is_expected_is_timely(protocol, detector):
+    """With constant delays, the margin of bertier is zero."""
+    with q.Cluster(protocol, nodes=3, detector=detector, delay_kind="constant", delay="1ms") as c:
+        c.elect(1)
+        c.run(0.41)
+        c.crash(3, for_=0.107)
+        c.run(2)
+        term = c.node(1).term
+        c.run(1)
+        assert (c.node(1).term, c.leader) == (term, 3)
