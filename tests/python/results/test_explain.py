@@ -51,7 +51,7 @@ def test_a_sound_run_has_nothing_to_explain():
 
 
 def test_linearizability_names_the_return():
-    with q.replay(run_file({"bug": "read-before-confirm"}, 3)) as c:
+    with q.replay(run_file({"bug": "read-before-confirm"}, 5)) as c:
         violated = c.check()["linearizability"]
         assert violated.event is not None and violated.node > 32768
         assert "return" in c.trace.line(violated.event) and f"c{violated.node - 32768}" in c.trace.line(
