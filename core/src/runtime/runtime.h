@@ -281,6 +281,13 @@ struct call {
 /* plan: of CALL_FAULT. False: stop the iteration. */
 typedef bool call_fn(void *context, const struct call *call, struct bytes data, const struct plan *plan);
 
+struct broken_invariant {
+    uint16_t node; /* 0: all have held */
+    int64_t time;
+    uint64_t event; /* the last one of the step that broke it */
+    char text[ERROR_TEXT_MAX];
+};
+
 struct runtime_class {
     const char *name;
     /* The sink sees every event from the first on. */
@@ -364,6 +371,9 @@ struct runtime_class {
     bool (*rests)(void *runtime);
     /* The number of requests that reached a node before that time, and that it has not answered. NULL in real time. */
     size_t (*unanswered)(void *runtime, uint16_t node, int64_t before);
+    /* From the first call on, checks the protocol's invariants after each step, which changes no run. Returns the first
+     * one that has broken. NULL in real time. */
+    const struct broken_invariant *(*invariants)(void *runtime);
     /* Returns all that is needed to repeat the run; its protocol and machine must outlive the result. NULL: the run
      * cannot be repeated, or not all its events are recorded. */
     struct sim_rerun *(*rerun)(const void *runtime);

@@ -303,6 +303,7 @@ const struct runtime_class sim_class = {
     .under_way = sim_under_way,
     .rests = rests,
     .unanswered = unanswered,
+    .invariants = sim_invariants,
     .rerun = rerun,
     .run_again = sim_rerun_run,
     .forget_rerun = sim_rerun_free,

@@ -4,13 +4,11 @@
 #include "base/check.h"
 #include "runtime/sim/sim.h"
 
-void sim_watch_invariants(struct sim *s) {
-    if (!s->config.protocol->invariants || s->config.bugs) return;
+const struct broken_invariant *sim_invariants(void *sim) {
+    struct sim *s = sim;
+    if (!s->config.protocol->invariants || s->config.bugs) return &s->broken;
     s->checks_invariants = true;
     for (uint16_t i = 1; i <= s->room; i++) s->nodes[i].watched = true;
-}
-
-const struct broken_invariant *sim_broken_invariant(const struct sim *s) {
     return &s->broken;
 }
 

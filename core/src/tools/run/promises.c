@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "cluster/breach.h"
-#include "runtime/sim/invariants.h"
 #include "tools/run/run.h"
 
 #define PROMISES_STREAM 170
@@ -136,7 +135,7 @@ static int64_t detector_deadline(const struct runner *r) {
     return time_add(usual_deadline(r), (int64_t)(intervals + silence));
 }
 
-/* The detectors of a restarted node, and those that monitor it, begin anew. They need no such window, unless heartbeats
+/* The detectors of a restarted node, and those that monitor it, begin again. They need no such window, unless heartbeats
  * are so frequent that they overtake each other. */
 static int64_t restart_deadline(const struct runner *r) {
     const struct detectors_config *w = &r->cluster->config.watch;
@@ -246,8 +245,8 @@ static void test_detectors(struct runner *r, struct random *random) {
 void promises_begin(struct runner *r) {
     const struct runtime_config *c = &r->cluster->config;
     bool costly = c->protocol->judged_by && text_lists(c->protocol->judged_by, "atomic-commit");
-    if (r->spec.promises && c->options.runtime != RUNTIME_LIVE && (!costly || r->spec.seed % COSTLY_EVERY == 1))
-        sim_watch_invariants(r->cluster->runtime);
+    if (r->spec.promises && r->cluster->class->invariants && (!costly || r->spec.seed % COSTLY_EVERY == 1))
+        r->cluster->class->invariants(r->cluster->runtime);
 }
 
 void promises_test(struct runner *r) {
@@ -256,6 +255,7 @@ void promises_test(struct runner *r) {
     if (!r->spec.promises || r->own || *r->stuck || r->result.broken.assumes || runner_violated(r)) return;
     int64_t held = r->last_arrival - cluster_now(r->cluster);
     bool detects = c->watch.on && !c->founders; /* a detector ignores nodes that are no members */
+    detects &= c->protocol->watches || r->spec.seed > RELEASED_SEEDS;
     if (held > 0 && detects) pass_time(r, held);
     await_same_leader(r);
     bool disturbs = promises_same_leader(c->protocol) && allows_crash(r);
@@ -276,8 +276,8 @@ static bool was_violated(const struct runner *r, const char *name) {
 }
 
 static void tell_invariants(struct runner *r) {
-    if (r->cluster->config.options.runtime == RUNTIME_LIVE) return;
-    const struct broken_invariant *b = sim_broken_invariant(r->cluster->runtime);
+    if (!r->cluster->class->invariants) return;
+    const struct broken_invariant *b = r->cluster->class->invariants(r->cluster->runtime);
     if (!b->node && !was_violated(r, INTERNAL_INVARIANTS)) return;
     struct property p = property_of_run(r->cluster, BY_RUN, INTERNAL_INVARIANTS, b->node ? b->text : NULL);
     if (b->node) {
