@@ -41,6 +41,8 @@ ALLOWED = {
     "tests/python/laws/__main__.py": "it searches for ten minutes",
     "tests/python/user/test_impure.py": "its handlers must be reported for that",
     "tests/lua/test_impure.lua": "its handlers must be reported for that",
+    "tests/released/opens.py": "the limit that ends a hang",
+    "tests/released/store.py": "it prints how long it took",
     "tests/run.py": "it prints how long the tests took",
     "tests/stalls.py": "it stops processes for a given time",
     "tests/style/test_clocks.py": "these examples",
