@@ -31,3 +31,7 @@ def test_the_command_line_takes_heartbeat(capfd):
     assert "crash-suspected" in capfd.readouterr().out
     assert main(["compare", "bully", "heartbeat", "--nodes", "3", "--json"]) == 0
     assert list(json.loads(capfd.readouterr().out)["protocols"]) == ["bully", "heartbeat"]
+
+
+def test_a_run_of_versions_with_a_detector_does_not_end_amid_a_collection_of_tombstones():
+    assert q.campaign("versions", range(464, 465)).ok

@@ -215,14 +215,13 @@ static void await_suspicion(struct runner *r, uint16_t crashed) {
 
 /* ---- the test ---- */
 
-/* Whether one more crash is within the fault model, and the node stays down until the test restarts it. A versioned
- * store would have to converge again. */
+/* Whether one more crash is within the fault model, and the node stays down until the test restarts it. */
 static bool allows_crash(const struct runner *r) {
     const struct runtime_config *c = &r->cluster->config;
     const char *crashes = spec_get(&r->spec, c->protocol->model->crashes);
     bool forgets = c->options.disk == DISK_MEMORY && !c->protocol->watches;
     return node_count(r) > 1 + protocol_overseers(c->protocol) && !forgets && !(crashes && !strcmp(crashes, "0")) &&
-           !c->options.repair && !c->protocol->versioned;
+           !c->options.repair;
 }
 
 static void test_detectors(struct runner *r, struct random *random) {
@@ -255,6 +254,7 @@ void promises_test(struct runner *r) {
     if (!r->spec.promises || r->own || *r->stuck || r->result.broken.assumes || runner_violated(r)) return;
     int64_t held = r->last_arrival - cluster_now(r->cluster);
     bool detects = c->watch.on && !c->founders; /* a detector ignores nodes that are no members */
+    detects &= !c->protocol->versioned; /* its run must end while the copies are equal, not amid a collection */
     detects &= c->protocol->watches || r->spec.seed > RELEASED_SEEDS;
     if (held > 0 && detects) pass_time(r, held);
     await_same_leader(r);
