@@ -50,7 +50,15 @@ static void refuse_matrix(lua_State *L, int index, const char *name) {
     if (*advice) face_raise(L, "option '%s' takes no matrix%s", name, advice);
 }
 
-/* Pushes the value at that index as the core reads it. */
+/* Whether every cluster has the option, as that of a custom protocol does. */
+static bool is_usual_option(const char *name) {
+    char field[96];
+    snprintf(field, sizeof field, "\"name\": \"%s\"", name);
+    return strstr(qrt_options("script"), field);
+}
+
+/* Pushes the value at that index as the core reads it. Only the core knows whether any other option exists, so it gets
+ * a table for such an option as "<no text>", and refuses that. */
 static const char *push_option(lua_State *L, int index, const char *name) {
     char text[40];
     void **mixture = luaL_testudata(L, index, "quorate.mixture");
@@ -59,6 +67,8 @@ static const char *push_option(lua_State *L, int index, const char *name) {
         return json ? lua_pushstring(L, json) : (face_raise(L, "%s", qrt_last_error(*mixture)), NULL);
     }
     int type = lua_type(L, index);
+    bool is_field = strchr(name, '.'); /* in a sweep */
+    if (type == LUA_TTABLE && !is_field && !is_usual_option(name)) return lua_pushliteral(L, "<no text> a table");
     if (type == LUA_TTABLE) refuse_matrix(L, index, name);
     if (type == LUA_TTABLE && !strcmp(name, "network")) return push_network(L, index);
     bool ranged = !strcmp(name, "election_timeout") || !strcmp(name, "delay");

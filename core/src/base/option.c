@@ -162,7 +162,11 @@ static qrt_status set_number(const struct option_spec *s, char *place, const cha
 }
 
 static qrt_status set_value(const struct option_spec *s, void *options, const char *text, struct error *e) {
+    static const char no_text[] = "<no text> "; /* from a binding, before the type of a value such as a dict */
     char *place = (char *)options + s->offset;
+    if (!strncmp(text, no_text, sizeof no_text - 1))
+        return error_set(e, QRT_ETYPE, "option '%s' takes text, a number or a truth value, not %s", s->name,
+                         text + sizeof no_text - 1);
     switch (s->type) {
     case OPTION_BOOL: {
         bool v;

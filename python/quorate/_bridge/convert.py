@@ -13,6 +13,8 @@ from quorate.errors import RangeError, WrongTypeError
 
 T = TypeVar("T")
 NodeName = SupportsIndex | str  # a number, "n1", "leader" or "follower"
+# Begins a value that has no text. Only the core knows whether its option exists, so the core refuses it.
+_NO_TEXT = "<no text> "
 
 
 def node_id(node: NodeName | None, cluster: Handle | None = None) -> int:
@@ -87,6 +89,12 @@ def _is_matrix(value: Any) -> bool:
     return isinstance(value, Mapping) or getattr(value, "ndim", 0) == 2
 
 
+def _is_built_in(name: str) -> bool:
+    from quorate._results.catalogue import options, protocols
+
+    return any(row["name"] == name for one in protocols() for row in options(one["name"]))
+
+
 def option_text(name: str, value: Any) -> str:
     """Converts an option's value to the text that the core parses."""
     value = with_unit(value)
@@ -100,7 +108,7 @@ def option_text(name: str, value: Any) -> str:
         from quorate._cluster.topology import topology_text
 
         return topology_text(value)
-    if _is_matrix(value) and (advice := hint(f"{name}_matrix", (), "argument")):
+    if _is_matrix(value) and _is_built_in(name) and (advice := hint(f"{name}_matrix", (), "argument")):
         raise WrongTypeError(f"option {name!r} takes no matrix{advice}")
     if name in ("election_timeout", "delay") and isinstance(value, tuple | list) and len(value) == 2:
         return "..".join(option_text(name, end) for end in value)
@@ -108,15 +116,10 @@ def option_text(name: str, value: Any) -> str:
         return str(int(value))
     if hasattr(value, "__float__") and not isinstance(value, type):
         return repr(float(value))
-    from quorate._results.catalogue import options, protocols
-
-    known = {row["name"]: None for one in protocols() for row in options(one["name"])}
-    if name not in known and (meant := hint(name, known)):
-        error = WrongTypeError(f"no built-in protocol has an option {name!r}{meant}")
-        error._meant = ""
-        raise error
-    message = f"option {name!r} takes text, a number or a truth value, not {type(value).__name__}: {value!r}"
-    raise WrongTypeError(message)
+    given = f"{type(value).__name__}: {value!r}"
+    if "." not in name and not _is_built_in(name):  # with a dot, it is a field in a sweep
+        return _NO_TEXT + given
+    raise WrongTypeError(f"option {name!r} takes text, a number or a truth value, not {given}")
 
 
 def option_choices(name: str, value: Any) -> str | list[str]:
