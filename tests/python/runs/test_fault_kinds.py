@@ -58,6 +58,7 @@ def counted(plan):
     [
         ("heal", {}, set()),
         ("crash", {"node": 1}, {"crash"}),
+        ("cut", {"to": 1, "one_way": True}, {"partition"}),
         ("pause", {"node": 1}, {"pause"}),
         ("restart", {"node": 1}, set()),
         ("partition", {"groups": [[1], [2, 3]]}, {"partition"}),

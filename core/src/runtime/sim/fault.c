@@ -231,7 +231,8 @@ void sim_fault_tick(struct sim *s) {
         trace_emit(&s->trace, &e);
         note_missed_skew(s, &a.directive);
         if (!a.applied) sim_act(s, &a);
-        if (a.directive.verb == FAULT_PARTITION && cuts_a_link(s)) effective_note(&s->counts, EFFECTIVE_PARTITION);
+        bool cuts = a.directive.verb == FAULT_PARTITION || a.directive.verb == FAULT_CUT;
+        if (cuts && cuts_a_link(s)) effective_note(&s->counts, EFFECTIVE_PARTITION);
         if (a.directive.verb != FAULT_HEAL || a.directive.hold || a.directive.timing == FAULT_DURING) continue;
         if (s->held) sim_release(s);
         if (!a.directive.length.kind) sim_release_kept(s, NULL);
