@@ -126,27 +126,46 @@ static size_t say_up(const struct cluster *c, const struct presence *s, char *ou
                        s->up, s->members);
 }
 
-/* What an operator can do if all voters are up, and too many of them have lost data. */
-static const char *advice_after_loss(const struct cluster *c, const struct presence *s) {
-    if (s->up < s->members) return "";
-    if (c->remote)
-        return "; if they do not vote soon, `quorate rebuild` makes a new cluster with the data that is left";
-    if (!c->config.founders && !c->config.shards.change) return "";
-    return "; if they do not vote soon, start and connect all nodes that were ever members, or make a new cluster";
+static bool all_run_connected(struct cluster *c) {
+    uint16_t nodes[SIM_NODES_MAX], count = 0, from, to;
+    while (count < c->config.options.nodes) {
+        nodes[count] = count + 1;
+        struct node_view v = cluster_view(c, nodes[count++]);
+        if (!v.up || v.paused) return false;
+    }
+    return !reach_gap(c, nodes, count, &from, &to);
+}
+
+/* What an operator can do if all voters are up, and too many of them have lost data. NULL: nothing is known. */
+static const char *remedy_after_loss(struct cluster *c, const struct presence *s) {
+    if (s->up < s->members || !s->recovering) return NULL;
+    if (c->remote) return "`quorate rebuild` makes a new cluster with the data that is left";
+    if (all_run_connected(c)) return "only a new cluster can go on";
+    if (!c->config.founders && !c->config.shards.change) return NULL;
+    return "start and connect all nodes that were ever members, or make a new cluster";
+}
+
+static size_t say_remedy(struct cluster *c, const struct presence *s, char *out, size_t size) {
+    const char *remedy = remedy_after_loss(c, s);
+    if (!remedy) return 0;
+    if (face_of(c->config.protocol)->instances) return text_format(out, size, "; %s", remedy); /* they never vote */
+    return text_format(out, size, "; if %s not vote soon, %s", s->recovering == 1 ? "it does" : "they do", remedy);
 }
 
 /* False: enough nodes are up, run and vote. */
-static bool say_too_few(const struct cluster *c, const struct presence *s, char *out, size_t size) {
+static bool say_too_few(struct cluster *c, const struct presence *s, char *out, size_t size) {
     size_t at = say_up(c, s, out, size);
     if (s->up < s->needed)
         text_format(out + at, size - at, ", %u (are) needed%s", s->needed, s->why);
     else if (s->up - s->paused < s->needed)
         text_format(out + at, size - at, " but %u of them (are) paused, %u (are) needed", s->paused, s->needed);
-    else if (s->count < s->needed)
-        text_format(out + at, size - at, " but %u of them lost %s data and may not vote %s, %u (are) needed%s%s",
-                    s->recovering, s->recovering == 1 ? "its" : "their",
-                    face_of(c->config.protocol)->instances ? "again" : "yet", s->needed, advice_after_loss(c, s),
-                    s->why);
+    else if (s->count < s->needed) {
+        at += text_format(out + at, size - at, " but %u of them lost %s data and may not vote %s, %u (are) needed",
+                          s->recovering, s->recovering == 1 ? "its" : "their",
+                          face_of(c->config.protocol)->instances ? "again" : "yet", s->needed);
+        at += say_remedy(c, s, out + at, size - at);
+        text_format(out + at, size - at, "%s", s->why);
+    }
     return s->count < s->needed;
 }
 
@@ -163,6 +182,15 @@ static size_t say_unusable(const struct cluster *c, const struct presence *s, ch
 
 static const char *usable_words(const struct presence *s) {
     return s->count < s->up ? "the others" : "them";
+}
+
+/* Enough nodes are usable by their number, but not by the quorum rule. */
+static size_t say_no_quorum(struct cluster *c, const struct presence *s, char *out, size_t size) {
+    size_t at = say_up(c, s, out, size);
+    at += say_unusable(c, s, out + at, size - at);
+    at += text_format(out + at, size - at, "%s hold no quorum of quorum=%s", s->count < s->up ? "the others" : "they",
+                      c->config.options.quorum);
+    return at + say_remedy(c, s, out + at, size - at);
 }
 
 /* Says what keeps the usable nodes, or their leader if that is not 0, from a quorum. */
@@ -266,9 +294,8 @@ static bool say_acceptors(struct cluster *c, const struct presence *all, char *o
     for (uint16_t i = 0, node = others + 1; i < s.members; i++, node++)
         presence_add(c, &s, node, i, cluster_view(c, node).status.role != QRT_ROLE_RECOVERING);
     if (say_too_few(c, &s, out, size)) return true;
+    if (!holds_quorum_to_elect(c, &s)) return say_no_quorum(c, &s, out, size);
     size_t at = say_up(c, &s, out, size);
-    if (!holds_quorum_to_elect(c, &s))
-        return text_format(out + at, size - at, ", but they hold no quorum of quorum=%s", c->config.options.quorum);
     while (askers < all->count && all->usable[askers] <= others) askers++;
     uint16_t most = reach_most(c, &(struct reach){all->usable, askers, s.usable, s.count, s.needed});
     at += say_unusable(c, &s, out + at, size - at);
@@ -311,8 +338,11 @@ static bool say_voters(struct cluster *c, const struct presence *s, char *out, s
     enum obstacle found = say_apart(c, s, 0, out, size);
     if (found == OBSTACLE_PARTITION || found == OBSTACLE_ALL_LOST) return add_witness_advice(c, s, out, size);
     if (!nonvoting(c) && !holds_quorum_to_elect(c, s)) {
-        text_format(out, size, "the %u of %u nodes that %s hold no quorum of quorum=%s", s->up, s->members,
-                    c->remote ? "answer" : "are up", c->config.options.quorum);
+        if (s->count < s->up)
+            say_no_quorum(c, s, out, size);
+        else
+            text_format(out, size, "the %u of %u nodes that %s hold no quorum of quorum=%s", s->up, s->members,
+                        c->remote ? "answer" : "are up", c->config.options.quorum);
         return false;
     }
     if (found) return p->leaderless;

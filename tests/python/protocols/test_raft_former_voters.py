@@ -106,6 +106,8 @@ def test_after_a_change_of_members_the_status_says_what_to_do():
         assert damage_all_but_one(c)
         c.run(3)
         assert c.leader is None
+        assert "only a new cluster can go on" in c.status().summary
+        c.isolate(1)
         assert "start and connect all nodes that were ever members" in c.status().summary
 
 

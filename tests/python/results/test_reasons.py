@@ -153,3 +153,22 @@ def test_paxos_counts_only_its_acceptors(fault, nodes, says):
         getattr(c, fault)(nodes)
         with pytest.raises(q.UnknownOutcome, match=says):
             c.propose("a", timeout=1)
+
+
+@pytest.mark.parametrize(
+    ("quorum", "wiped", "says"),
+    [
+        ("weighted:3,1,1", [1], "n1 lost its data and may not vote yet, and the others hold no quorum"),
+        ("majority", [1, 2], "2 of them lost their data and may not vote yet, 2 are needed; if they do not"),
+    ],
+)
+def test_after_lost_disks_the_status_says_what_is_left(quorum, wiped, says):
+    with q.Cluster("raft", nodes=3, quorum=quorum, seed=1) as c:
+        c.client().put("k", "v")
+        c.crash(wiped, disk="wiped")
+        c.restart(wiped)
+        c.run(3)
+        assert says in c.status().summary
+        assert c.status().summary.endswith("not vote soon, only a new cluster can go on")
+        c.isolate(3)
+        assert "new cluster" not in c.status().summary
