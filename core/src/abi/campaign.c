@@ -80,6 +80,7 @@ QRT_API qrt_status qrt_campaign_next(qrt_campaign *c, qrt_cluster **out) {
     campaign_prepare(c->campaign);
     if (!own_script_late(c->own.script)) own_script_time(c->own.script, campaign_time(c->campaign));
     struct runner *r = campaign_next(c->campaign, &e);
+    warning_take(); /* see qrt_campaign_run */
     if (r) own_script_compare(c->own.script, &r->spec.seed);
     if (r) *out = abi_cluster_of_run(r, own_code_share(c->own));
     if (e.status) c->handle.error = e;
@@ -108,6 +109,7 @@ QRT_API void qrt_campaign_free(qrt_campaign **c) {
 QRT_API qrt_status qrt_campaign_run(qrt_campaign *c, uint64_t *done, uint64_t *total) {
     ENTER(c);
     qrt_status s = campaign_run(c->campaign, c->handle.slice_ns, done, total);
+    warning_take(); /* each run reads the options again, and the constructor has warned of them */
     if (s < 0) error_set(&c->handle.error, s, "%s", campaign_refused(c->campaign));
     return handle_leave(&c->handle, s);
 }
@@ -128,7 +130,9 @@ static bool is_over(qrt_campaign *c) {
 
 static const char *say(qrt_campaign *c, const char *(*what)(struct campaign *)) {
     ENTER_OR_NULL(c);
-    return handle_text(&c->handle, is_over(c) ? what(c->campaign) : NULL);
+    const char *said = is_over(c) ? what(c->campaign) : NULL;
+    warning_take(); /* see qrt_campaign_run */
+    return handle_text(&c->handle, said);
 }
 
 QRT_API qrt_status qrt_campaign_verdict(qrt_campaign *c, qrt_verdict *verdict) {
@@ -137,6 +141,7 @@ QRT_API qrt_status qrt_campaign_verdict(qrt_campaign *c, qrt_verdict *verdict) {
     ENTER(c);
     qrt_status s = QRT_MORE;
     while (s == QRT_MORE && !c->apart) s = campaign_run(c->campaign, QRT_SECOND, NULL, NULL);
+    warning_take(); /* see qrt_campaign_run */
     if (s < 0) error_set(&c->handle.error, s, "%s", campaign_refused(c->campaign));
     if (s == QRT_OK || (s == QRT_MORE && is_over(c))) *verdict = campaign_verdict(c->campaign);
     return handle_leave(&c->handle, c->handle.error.status);

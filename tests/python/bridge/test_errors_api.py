@@ -281,3 +281,10 @@ def test_too_few_arguments_stay_pythons() -> None:
     """Python's own message is good enough."""
     with q.Cluster("raft") as c, pytest.raises(TypeError, match="missing 1 required positional argument"):
         c.run()  # type: ignore[call-arg]
+
+
+@pytest.mark.filterwarnings("error")
+def test_a_warning_about_an_option_stays_with_its_campaign():
+    with pytest.warns(UserWarning, match="detector_timeout=30 is 30 seconds"):
+        q.campaign("raft", seeds=1, events=100, jobs=1, detector="timeout", detector_timeout=30)
+    q.campaign("raft", seeds=1, events=100, jobs=1)

@@ -81,6 +81,19 @@ struct runner *runner_new(struct run_spec *spec, bool keep, struct error *e) {
     return runner_new_with(spec, NULL, keep, NULL, e);
 }
 
+/* Each run reads its options again. A warning about them would reach the user with some later, unrelated call. */
+static struct cluster *cluster_without_warning(const struct run_spec *spec, const struct option_list *options,
+                                               const struct machine_class *machine, struct cluster_extras *extras,
+                                               struct error *e) {
+    char earlier[ERROR_TEXT_MAX];
+    const char *pending = warning_take();
+    text_format(earlier, sizeof earlier, "%s", pending ? pending : "");
+    struct cluster *c = cluster_new_with(spec->protocol, options->all, options->count, machine, extras, e);
+    warning_take();
+    if (pending) warning_set("%s", earlier);
+    return c;
+}
+
 struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own, bool keep, struct acts *acts,
                                struct error *e) {
     struct runner *r = mem_zero(1, sizeof *r);
@@ -106,7 +119,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
                                     .old_aims = r->spec.aims == 1};
     const struct machine_class *machine = r->spec.machine;
     if (machine && machine->inexact && r->spec.snapshots == 1) machine = machine->inexact;
-    r->cluster = cluster_new_with(r->spec.protocol, options.all, options.count, machine, &extras, e);
+    r->cluster = cluster_without_warning(&r->spec, &options, machine, &extras, e);
     option_list_free(&options);
     const struct specification *claims = protocol_specification(own);
     if (!r->spec.settle && claims && claims_of_progress(claims)) r->spec.settle = claims->settle;
