@@ -121,6 +121,13 @@ def test_the_test_meets_bugs_that_healing_hides(name):
     assert {progress(one).verdict for one in seeds} == {"ok"}
 
 
+def test_a_stuck_run_ends_while_its_faults_last():
+    c = q.replay(with_options(OLD_BUGS["a deaf primary"][0], revision=7))
+    assert "the rule: a connected quorum makes progress while" in str(c.check())
+    assert "healed" not in str(c.check()) + str(c.check().explain())
+    assert "ongoing" in str(c.faults())
+
+
 @pytest.mark.parametrize("options", [{}, {"check_quorum": False}, {"pre_vote": False, "check_quorum": False}])
 @pytest.mark.parametrize(
     "fault", [deaf("leader"), {"do": "isolate", "node": "leader"}, {"do": "crash", "node": "all"}]
@@ -173,6 +180,7 @@ def test_a_custom_protocol_asks_for_the_test():
         r"n1 (could not hear|was cut off).* n1 had the role follower and kept sending .*beat", stuck["text"]
     )
     assert q.replay(copy.deepcopy(stuck.run), protocol=Hopeful).check()["progress"].text == stuck["text"]
+    assert "the nodes have:" in str(q.replay(stuck.run, protocol=Hopeful).check().explain())
 
 
 @pytest.mark.slow

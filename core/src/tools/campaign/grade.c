@@ -340,7 +340,7 @@ static bool has_worked(struct grade *g, const struct run_result *s) {
 static bool could_violate(struct grade *g, const struct run_result *s, const struct property *p) {
     uint64_t acts = checkers_acts(p->name);
     if (acts) return s->kinds & acts && p->evidence.judged;
-    if (!strcmp(p->name, PROGRESS)) return s->probed && p->evidence.judged;
+    if (!strcmp(p->name, PROGRESS)) return (s->probed || p->verdict == VERDICT_VIOLATED) && p->evidence.judged;
     if (g->exam && verdicts_violate(&s->verdicts, NO_EXCEPTION) && !text_lists(DETERMINISM " " NO_SHARING, p->name))
         return false; /* a dead node has no state to judge */
     return has_worked(g, s) && p->evidence.judged;

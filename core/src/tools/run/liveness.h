@@ -40,7 +40,7 @@ int lasting_down(const struct runtime_config *c, const struct lasting_promise *p
 /* Does what the test while faults last has to do now. Returns the time to run to, which is `until` at most. */
 int64_t lasting_step(struct runner *r, int64_t until);
 bool lasting_goes_on(const struct runner *r);
-void lasting_tell(struct runner *r); /* puts its result into runner.stuck, unless the run was stuck later too */
+bool lasting_is_stuck(const struct runner *r); /* then runner.stuck says why, and the run must end */
 void lasting_free(struct lasting *l);
 
 /* Runs of 0.4 count their times from the healing, even if messages are still held up. Their hashes depend on that. */

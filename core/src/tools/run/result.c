@@ -18,6 +18,7 @@
 #include "guest/process/points_met.h"
 #include "protocol/shard_bugs.h"
 #include "tools/run/divergence.h"
+#include "tools/run/liveness.h"
 #include "tools/run/run.h"
 #include "tools/run/together.h"
 
@@ -119,10 +120,11 @@ static void tell_progress(struct runner *r) {
     struct property p = property_of_run(r->cluster, BY_RUN, PROGRESS, *r->stuck && !r->passive ? r->stuck : NULL);
     bool undrained = r->cluster->liveness.kind == CAVEAT_NOT_DRAINED;
     p.time = r->probe_deadline;
+    if (lasting_is_stuck(r)) p.says = "a connected quorum makes progress while the faults of the other nodes last";
     if (r->passive)
         p.evidence = (struct evidence){0, "run(s) with proposals", .of_runs = true};
     else
-        p.evidence = r->result.probed ? evidence_of_runs(!undrained) : EVIDENCE_CUT_SHORT;
+        p.evidence = r->result.probed || lasting_is_stuck(r) ? evidence_of_runs(!undrained) : EVIDENCE_CUT_SHORT;
     cluster_tell(r->cluster, &p);
 }
 

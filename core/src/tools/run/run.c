@@ -275,11 +275,20 @@ static void await_decisions(struct runner *r) {
     buffer_free(&text);
 }
 
+/* False: the run is stuck while its faults last, and ends. */
+static bool advance_in_faults(struct runner *r, int64_t until) {
+    until = lasting_step(r, until);
+    if (lasting_is_stuck(r))
+        r->phase = RUN_CHECK;
+    else
+        advance(r, until);
+    return !lasting_is_stuck(r);
+}
+
 /* Shrunk steps end at their violation. With edited code that avoids it, they may end before anything was decided. So
  * such a run goes on to the liveness test. */
 static void run_until(struct runner *r) {
-    advance(r, lasting_step(r, r->spec.until));
-    if (now_of(r) < r->spec.until) return;
+    if (!advance_in_faults(r, r->spec.until) || now_of(r) < r->spec.until) return;
     if (cluster_steps_dictated(r->cluster) && !r->spec.hash && !cluster_has_failed(r->cluster)) {
         r->spec.until = 0;
         r->spec.unprobed = false;
@@ -301,7 +310,7 @@ static void in_faults(struct runner *r) {
     if (cluster_workload(r->cluster)) return run_workload(r);
     if (now_of(r) < r->spec.decided_by && r->spec.decided_by < r->end) return await_decisions(r);
     if (r->spec.until && r->spec.until < r->end) return run_until(r);
-    advance(r, lasting_step(r, now_of(r) < r->end ? r->end : horizon(r)));
+    if (!advance_in_faults(r, now_of(r) < r->end ? r->end : horizon(r))) return;
     if (runner_violated(r)) {
         r->phase = RUN_AFTERMATH;
         r->aftermath_end = trace_of(r)->count + RUN_AFTERMATH_EVENTS;
@@ -419,7 +428,6 @@ static void in_check(struct runner *r) {
     if (!r->drained && r->result.probed) promises_test(r);
     if (!r->drained) r->drained = runner_after_arrivals(r, now_of(r));
     if (settles(r) || awaits_debts(r)) return;
-    lasting_tell(r);
     runner_end(r);
     r->phase = r->explains && run_harm(r) && spec_get(&r->spec, "bug") && !r->own ? RUN_CULPRIT : RUN_DONE;
 }

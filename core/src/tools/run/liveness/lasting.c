@@ -8,12 +8,15 @@
  *   PROBING   some node serves a new request
  *   OVER      heal all faults, and start the clients again. The run goes on as any other
  *
+ * A run that is stuck ends at once, without the healing, so that its replay shows the faults and the nodes of that time.
+ *
  * OWING and PROBING each have the time of the usual test. The nodes of a custom protocol may ignore requests, so there
  * OWING only waits for a while. */
 #include <stdlib.h>
 
 #include "check/atomic.h"
 #include "check/outcome.h"
+#include "cluster/steps.h"
 #include "tools/run/liveness/parts.h"
 
 #define CALM_UNITS 2 /* in which the clients end their operations */
@@ -58,8 +61,12 @@ static void end_test(struct runner *r) {
 /* The promise is checked again, because nodes may have failed or members may have changed meanwhile. */
 static void give_up(struct runner *r, const char *what) {
     count_nodes(r);
-    if (connected_owe_progress(r)) lasting_say_stuck(r, what);
-    end_test(r);
+    if (!connected_owe_progress(r)) return end_test(r);
+    lasting_say_stuck(r, what);
+    cluster_steps_note_stuck(r->cluster);
+    r->probe_deadline = r->lasting->deadline;
+    r->lasting->stuck = true;
+    r->lasting->stage = LASTING_OVER;
 }
 
 /* ---- what is owed without a new request ---- */
@@ -245,10 +252,8 @@ bool lasting_goes_on(const struct runner *r) {
     return r->lasting && r->lasting->stage != LASTING_OVER;
 }
 
-void lasting_tell(struct runner *r) {
-    if (!r->lasting || !*r->lasting->stuck || *r->stuck) return;
-    text_format(r->stuck, sizeof r->stuck, "%s", r->lasting->stuck);
-    r->probe_deadline = r->lasting->deadline;
+bool lasting_is_stuck(const struct runner *r) {
+    return r->lasting && r->lasting->stuck;
 }
 
 void lasting_free(struct lasting *l) {

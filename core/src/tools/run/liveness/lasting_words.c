@@ -150,6 +150,6 @@ void lasting_say_stuck(struct runner *r, const char *what) {
     say_faults(r, &text);
     watch_habits(r, &all);
     say_habits(r, &all, &text);
-    text_fit(l->stuck, sizeof l->stuck, "%s", buffer_text(&text));
+    text_fit(r->stuck, sizeof r->stuck, "%s", buffer_text(&text));
     buffer_free(&text);
 }

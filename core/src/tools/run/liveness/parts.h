@@ -67,7 +67,7 @@ struct lasting { /* its sets of nodes have lasting_bit for each */
     uint64_t connected;      /* the quorum; all running voters, if no link between them is cut */
     uint16_t turn;           /* the last node that was asked in its turn */
     struct buffer probes;    /* the tickets of those without an answer */
-    char stuck[PROPERTY_TEXT_MAX];
+    bool stuck;              /* the test has failed */
 };
 static inline uint64_t lasting_bit(uint16_t node) {
     return UINT64_C(1) << (node - 1);
@@ -81,4 +81,4 @@ void connected_choose(struct runner *r);      /* and heals the quorum's nodes, a
 bool connected_owe_progress(struct runner *r);
 
 /* lasting_words.c */
-void lasting_say_stuck(struct runner *r, const char *what); /* into lasting.stuck */
+void lasting_say_stuck(struct runner *r, const char *what); /* into runner.stuck */
