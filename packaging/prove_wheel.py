@@ -21,7 +21,7 @@ ROOT = Path(__file__).resolve().parents[1]
 HASHES = {  # as Linux prints them; a test compares them with the development build
     "readme": "cc08cc3f30836cae",
     "demo": "3248284093394494",
-    "campaign": "b96b87e901d6f7b3",
+    "campaign": "9ba719bb5219a189",
     "own": "54986beda2c4c162",
 }
 STATIC = ("libzmq", "libsodium", "libjansson", "liblua")
