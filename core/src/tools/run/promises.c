@@ -254,7 +254,7 @@ void promises_test(struct runner *r) {
     if (!r->spec.promises || r->own || *r->stuck || r->result.broken.assumes || runner_violated(r)) return;
     int64_t held = r->last_arrival - cluster_now(r->cluster);
     bool detects = c->watch.on && !c->founders; /* a detector ignores nodes that are no members */
-    detects &= !c->protocol->versioned; /* its run must end while the copies are equal, not amid a collection */
+    detects &= !c->protocol->versioned;         /* its run must end while the copies are equal, not amid a collection */
     detects &= c->protocol->watches || r->spec.seed > RELEASED_SEEDS;
     if (held > 0 && detects) pass_time(r, held);
     await_same_leader(r);
