@@ -57,6 +57,16 @@ def test_a_mistake_is_named_and_mended(trial: Trial, mistake: str) -> None:
     assert trial.writes > before
 
 
+@pytest.mark.slow
+def test_a_power_cut_is_mended_before_and_after_a_change_of_members(tmp_path: Path) -> None:
+    live()
+    with Trial(tmp_path, nodes=3, clients=2) as trial:
+        for mistake in ("power_cut", "replaced", "power_cut"):
+            before = trial.writes
+            trial.round(1, mistake)
+            assert trial.writes > before
+
+
 def test_what_is_lost_is_seen() -> None:
     """Every acknowledged number must be there once and in order. An unacknowledged one may be there or
     not.
