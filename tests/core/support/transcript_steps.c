@@ -194,7 +194,8 @@ static void begin(struct transcript *t, const char *protocol, const char *option
     t->hidden = KIND(SEND) | KIND(PERSIST) | KIND(STORED) | KIND(FAULT) | KIND(INVOKE) | KIND(RETURN);
     t->shown = t->sim->trace.count; /* all nodes start alike */
     t->sim->checks_invariants = t->c->config.protocol->invariants != NULL;
-    for (uint16_t node = 1; node <= t->sim->config.options.nodes; node++) sim_node_attach(t->sim, &t->sim->nodes[node]);
+    for (uint16_t node = 1; node <= (uint16_t)t->sim->config.options.nodes; node++)
+        sim_node_attach(t->sim, &t->sim->nodes[node]);
     transcript_listen(t);
 }
 

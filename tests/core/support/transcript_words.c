@@ -177,7 +177,8 @@ static void on_step(struct step_hook *hook, const struct hooked_step *s) {
 void transcript_listen(struct transcript *t) {
     t->hook.step = on_step;
     t->sim->config.step_hook = &t->hook;
-    for (uint16_t node = 1; node <= t->sim->config.options.nodes; node++) t->sim->nodes[node].host.step_hook = &t->hook;
+    for (uint16_t node = 1; node <= (uint16_t)t->sim->config.options.nodes; node++)
+        t->sim->nodes[node].host.step_hook = &t->hook;
     sim_under_way(t->sim, hear_passing, t);
     overhear(t);
 }
@@ -292,7 +293,7 @@ static void tell_log(struct transcript *t, const struct instance *in) {
 void transcript_logs(struct transcript *t, char *text) {
     if (*text || !t->c->config.protocol->log)
         transcript_refuse(t, "'logs' stands alone, and needs a protocol with a log");
-    for (uint16_t node = 1; node <= t->sim->config.options.nodes; node++) {
+    for (uint16_t node = 1; node <= (uint16_t)t->sim->config.options.nodes; node++) {
         const struct host *h = &t->sim->nodes[node].host;
         buffer_printf(&t->out, "  n%u  ", node);
         if (h->up)
@@ -338,7 +339,7 @@ static void tell_state(struct transcript *t, uint16_t node, const char *names) {
 void transcript_state(struct transcript *t, char *text) {
     uint64_t nodes = 0;
     while (isdigit((unsigned char)*text)) nodes |= UINT64_C(1) << transcript_node(t, transcript_word(&text));
-    for (uint16_t node = 1; node <= t->sim->config.options.nodes; node++)
+    for (uint16_t node = 1; node <= (uint16_t)t->sim->config.options.nodes; node++)
         if (!nodes || nodes >> node & 1) tell_state(t, node, text);
 }
 

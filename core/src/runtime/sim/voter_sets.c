@@ -9,7 +9,7 @@ static uint64_t voter_bit(uint16_t node) {
 
 static uint64_t lagging_nodes(struct sim *s) {
     uint64_t nodes = 0;
-    for (uint16_t i = 1; i <= s->config.options.nodes; i++)
+    for (uint16_t i = 1; i <= (uint16_t)s->config.options.nodes; i++)
         if (life_lags(&s->nodes[i].life)) nodes |= voter_bit(i);
     return nodes;
 }

@@ -2,6 +2,7 @@
  *
  * All of this is decided from the running cluster, and not from what was drawn. So a run that shrinking or a user has
  * changed is tested only as far as the promise still covers it. */
+#include "base/check.h"
 #include "base/option_json.h"
 #include "check/atomic.h"
 #include "fault/faults.h"
@@ -173,6 +174,7 @@ static uint64_t choose_quorum(struct runner *r, uint64_t candidates, struct rand
     if (!holds_quorum(r, candidates)) return 0;
     while (!holds_quorum(r, chosen)) {
         order[count] = least_hit(r, candidates & ~chosen, chosen, random);
+        CHECK(order[count]); /* the candidates hold a quorum, so one is left */
         chosen |= lasting_bit(order[count++]);
     }
     while (count--)
