@@ -67,12 +67,12 @@ static const char *push_option(lua_State *L, int index, const char *name) {
         return json ? lua_pushstring(L, json) : (face_raise(L, "%s", qrt_last_error(*mixture)), NULL);
     }
     int type = lua_type(L, index);
-    bool is_field = strchr(name, '.'); /* in a sweep */
-    if (type == LUA_TTABLE && !is_field && !is_usual_option(name)) return lua_pushliteral(L, "<no text> a table");
     if (type == LUA_TTABLE) refuse_matrix(L, index, name);
     if (type == LUA_TTABLE && !strcmp(name, "network")) return push_network(L, index);
     bool ranged = !strcmp(name, "election_timeout") || !strcmp(name, "delay");
     if (type == LUA_TTABLE && ranged && lua_rawlen(L, index) == 2) return push_range(L, index, name);
+    bool is_field = strchr(name, '.'); /* in a sweep */
+    if (type == LUA_TTABLE && !is_field && !is_usual_option(name)) return lua_pushliteral(L, "<no text> a table");
     if (type != LUA_TSTRING && type != LUA_TNUMBER && type != LUA_TBOOLEAN)
         face_raise(L, "option '%s' takes text, a number or a truth value, not a %s", name, luaL_typename(L, index));
     if (type != LUA_TNUMBER || lua_isinteger(L, index)) return luaL_tolstring(L, index, NULL);
