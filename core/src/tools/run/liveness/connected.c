@@ -119,7 +119,7 @@ static bool has_cuts(struct runner *r, uint64_t nodes) {
 
 static size_t faults_from(const struct plan *p, int64_t time) {
     size_t count = 0;
-    for (const struct directive *d = p->directives; d < p->directives + p->count; d++)
+    for (const struct directive *d = p->directives; d && d < p->directives + p->count; d++)
         count += d->at >= time && d->verb != FAULT_PROPOSE;
     return count;
 }

@@ -23,7 +23,7 @@
 
 static int64_t last_beginning(const struct plan *p) {
     int64_t last = 0;
-    for (const struct directive *d = p->directives; d < p->directives + p->count; d++)
+    for (const struct directive *d = p->directives; d && d < p->directives + p->count; d++)
         if (d->at > last) last = d->at;
     return last;
 }
