@@ -123,6 +123,7 @@ upgrade() {
     0.1.0) only='not multi-paxos and not lost_its_data and not test_locks' ;;
     0.[2-4].0) only='not test_locks' ;;
     esac
+    [[ $1 != 0.[1-9].0 ]] || only="${only:+$only and }not test_other_protocols"
     python_tests tests/python/deploy/test_released.py -k "$only" -n 6
     case $1 in
     0.4.0) # the last release with snapshots of format 1

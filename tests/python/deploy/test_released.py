@@ -155,8 +155,9 @@ class Mixed(ByHand):
 
 
 def earlier_release() -> tuple[int, ...]:
-    said = subprocess.check_output([Mixed.earlier, "--version"], text=True)
-    return tuple(map(int, re.findall(r"\d+", said)))
+    """0.1.0 has no --version, but its usage begins with the version."""
+    done = subprocess.run([Mixed.earlier, "--version"], capture_output=True, text=True, check=False)
+    return tuple(map(int, re.findall(r"\d+", (done.stdout or done.stderr).splitlines()[0])))
 
 
 @pytest.fixture
