@@ -121,7 +121,8 @@ upgrade() {
     esac
     case $1 in # Multi-Paxos, the survey of logs and locks came later
     0.1.0) only='not multi-paxos and not lost_its_data and not test_locks' ;;
-    0.[2-4].0) only='not test_locks' ;;
+    0.2.0) only='not elected_by_earlier_nodes and not test_locks' ;;
+    0.[34].0) only='not test_locks' ;;
     esac
     [[ $1 != 0.[1-9].0 ]] || only="${only:+$only and }not test_other_protocols"
     python_tests tests/python/deploy/test_released.py -k "$only" -n 6
