@@ -236,7 +236,7 @@ static void test_floodset_rejects_and_notes(void **unused) {
     steps_free(s);
 }
 
-/* Nodes that came back may begin a third instance while two are under way here. This node decides all three. */
+/* Nodes that came back may begin a third instance while two are running here. This node decides all three. */
 static void test_floodset_joins_a_third_instance(void **unused) {
     (void)unused;
     struct steps *s = steps_new("floodset", 1, 3, "faults=0 bound=1ms", 0);

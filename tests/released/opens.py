@@ -2,7 +2,7 @@
 
 Clusters and standalone nodes open their directories, backups are restored, and runs, captures, plans,
 histories and sweeps are read. Since 0.3.0, an archive's expected.json says what must be found. A later
-release may take other steps (docs/reference/formats.md): then a run, a capture, an address or a sweep must
+release may take other steps (see stored-formats.md): then a run, a capture, an address or a sweep must
 say so, and this script names it. The addresses of the play page need Chromium and `make play`. Without
 them the script checks all else, and exits with 77.
 """

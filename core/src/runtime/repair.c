@@ -34,7 +34,7 @@ struct repairer {
     uint8_t policy;              /* qrt_repair */
     bool raised;                 /* the question is new */
     bool gives_up;               /* also of a spare whose disk stays full, or that was removed */
-    bool queues;                 /* a replacement that the user wants waits for the one under way */
+    bool queues;                 /* a replacement that the user wants waits for the current one */
     bool relieves;               /* unhealthy leaders transfer leadership */
     uint16_t places, there;      /* numbers of nodes: with all spares, and now */
     int64_t half_life, interval; /* interval: between heartbeats */

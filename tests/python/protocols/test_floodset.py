@@ -7,7 +7,7 @@ from schedules import SEEDS, in_flight
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_nodes_that_never_fail_decide_the_last_instance(seed):
-    """n4 and n5 return, and each begins an instance while the first is still under way."""
+    """n4 and n5 return, and each begins an instance while the first is still running."""
     with q.Cluster("floodset", nodes=5, seed=seed, faults=2, instances=3) as c:
         c.crash([4, 5])
         c.propose_later("a", node=1)

@@ -55,7 +55,7 @@ struct run {           /* an instance under way */
 struct floodset {
     struct decisions base;
     struct floodset_options options;
-    int64_t now;       /* mono time of the step under way */
+    int64_t now;       /* mono time of the current step */
     bool listening;    /* invariant 2 */
     bool answered;     /* a node that is no longer listening has reported its last instance */
     uint64_t first;    /* the first instance to take part in */
@@ -85,7 +85,7 @@ static uint64_t under_way(const struct floodset *s) {
     return least;
 }
 
-/* NULL: the instance is not under way here. */
+/* NULL: the instance is not running here. */
 static struct run *run_of(const struct floodset *s, uint64_t instance) {
     for (size_t i = 0; instance && i < s->run_count; i++)
         if (s->runs[i].instance == instance) return &s->runs[i];
@@ -219,7 +219,7 @@ static void on_run_timer(struct floodset *s, uint32_t timer) {
         flood(s, run);
 }
 
-/* Whether this node joins an instance that is not under way here. An instance that overlaps more than its neighbours, or
+/* Whether this node joins an instance that is not running here. An instance that overlaps more than its neighbours, or
  * was overtaken, is joined only in round 1 (invariant 1). */
 static bool joins(const struct floodset *s, const struct wire_flood *f) {
     bool fresh = f->instance > s->highest;

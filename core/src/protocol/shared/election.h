@@ -42,7 +42,7 @@ struct election { /* the first member of each protocol's state */
     struct acts *acts;
     struct random random;
     struct outbox *out; /* of the step under way */
-    int64_t now;        /* mono, of the step under way */
+    int64_t now;        /* mono, of the current step */
     int64_t timeout;    /* ns; see each protocol */
     uint64_t started;   /* ns of wall time */
     uint64_t promised;  /* the epoch of the last record */
