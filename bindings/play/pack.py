@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 
 import zopfli.gzip
-from unpad import unpadded
+from unpad import end_of_code, unpadded
 
 VIEW = Path(__file__).parents[2] / "core/src/report/view"  # files shared with the page of a recorded run
 FIRST_STYLE = "main{opacity:0}"  # the script sets the real style, which is thus compressed with it
@@ -49,6 +49,16 @@ def packed(data: bytes) -> str:
     return base85(zopfli.gzip.compress(data, numiterations=8, blocksplittingmax=0)).decode()
 
 
+def variables_apart(module: bytes) -> bytes:
+    """For withVariables of carriers.js. Each byte that may be the operand of local.get, local.set or local.tee
+    moves to the end, in reverse order. Without their variables instructions repeat, and gzip needs 6 % less.
+    """
+    end = end_of_code(module)
+    access = re.compile(rb"(?s)([\x20-\x22])(.)")
+    variables = b"".join(variable for _, variable in access.findall(module[:end]))
+    return end.to_bytes(4, "big") + access.sub(rb"\1", module[:end]) + module[end:] + variables[::-1]
+
+
 def check_imports(wasm: bytes) -> None:
     """The linker imports each undefined function from "env". Only those that the page never calls may be."""
     imports = {wasm[at.end() :][: at[1][0]].decode() for at in re.finditer(rb"(?s)\x03env(.)", wasm)}
@@ -82,7 +92,7 @@ def main(wasm: str, out: str, *licences: str) -> None:
     parts = {
         "POLICY": "; ".join(policy),
         "STYLE": FIRST_STYLE,
-        "CORE": packed(unpadded(Path(wasm).read_bytes())),
+        "CORE": packed(variables_apart(unpadded(Path(wasm).read_bytes()))),
         "SIMULATOR": packed(script(["worker"]).encode()),
         "PAGE": packed(page.encode()),
         "UNPACK": unpack,

@@ -70,3 +70,14 @@ def unpadded(module: bytes) -> bytes:
             section = shortest(count) + b"".join(function(code.read(read(code))) for _ in range(count))
         out += kind + shortest(len(section)) + section
     return out
+
+
+def end_of_code(module: bytes) -> int:
+    """The offset after the section of functions."""
+    data = BytesIO(module)
+    data.seek(8)
+    kind = 0
+    while kind != CODE_SECTION:
+        kind = data.read(1)[0]
+        data.read(read(data))
+    return data.tell()

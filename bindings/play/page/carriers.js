@@ -1,10 +1,22 @@
 /* The three ways to the session. Each returns a function from a request to a promise of its answer, both as JSON. */
 'use strict';
 
+/* Undoes variables_apart of pack.py. */
+function withVariables(buffer) {
+  const endOfCode = new DataView(buffer).getUint32(0);
+  const bytes = new Uint8Array(buffer, 4);
+  const whole = new Uint8Array(bytes.length);
+  for (let from = 0, last = bytes.length, to = 0; from < last; ) {
+    const byte = (whole[to++] = bytes[from++]);
+    if (to < endOfCode && byte >= 0x20 && byte <= 0x22) whole[to++] = bytes[--last];
+  }
+  return whole.buffer;
+}
+
 async function toWorker() {
   const script = await unpacked('simulator', fromBase85).text();
   const worker = new Worker(URL.createObjectURL(new Blob([script], {type: 'text/javascript'})));
-  worker.postMessage(await unpacked('core', fromBase85).arrayBuffer());
+  worker.postMessage(withVariables(await unpacked('core', fromBase85).arrayBuffer()));
   return request =>
     new Promise(resolve => {
       worker.onmessage = ({data}) => resolve(data);
