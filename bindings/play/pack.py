@@ -50,7 +50,7 @@ def packed(data: bytes) -> str:
 
 
 def variables_apart(module: bytes) -> bytes:
-    """For withVariables of carriers.js. Each byte that may be the operand of local.get, local.set or local.tee
+    """For withVariables of carriers.js. Each byte that may be the operand of local.get, .set or .tee
     moves to the end, in reverse order. Without their variables instructions repeat, and gzip needs 6 % less.
     """
     end = end_of_code(module)
