@@ -27,8 +27,8 @@ struct sweep_file { /* zeroed: there is no file, and added rows are dropped */
     char why[ERROR_TEXT_MAX];      /* what could not be written, and why */
 };
 
-/* The earliest release that gave the same rows as 0.10.0 does in the sweep's revision. This list and its rules in sweep.c
- * are complete: a later change has a revision, or a level in sweep_fixes.c. */
+/* The earliest release that gave the same rows as 0.10.0 does in the sweep's revision. This list and its rules in
+ * sweep_trial.c are complete: a later change has a revision, or a level in sweep_fixes.c. */
 enum sweep_rows { ROWS_OF_0_4, ROWS_OF_0_5, ROWS_OF_0_6, ROWS_OF_0_7, ROWS_OF_0_8, ROWS_OF_0_9, ROWS_OF_0_10 };
 
 typedef void sweep_row_fn(void *context, uint64_t point, uint64_t seed, uint64_t hash, const double *values);
