@@ -9,6 +9,7 @@
 #include "play/recorded.h"
 #include "protocol/acts.h"
 #include "record/trace/explain.h"
+#include "record/trace/named.h"
 #include "report/view/cause.h"
 #include "report/view/diagram.h"
 #include "report/view/rerun.h"
@@ -197,7 +198,8 @@ QRT_API const qrt_columns *qrt_trace_columns(const qrt_trace *t) {
 
 QRT_API size_t qrt_trace_line(const qrt_trace *t, size_t i, char *out, size_t size) {
     if (!t || !handle_open(&t->handle, HANDLE_TRACE) || i >= t->columns.count || !out || !size) return 0;
-    return trace_print(trace_at(&t->trace, t->columns.first + i), out, size);
+    return trace_print_naming(trace_at(&t->trace, t->columns.first + i), NULL, t->run.ballots && !t->run.own, out,
+                              size);
 }
 
 QRT_API size_t qrt_event_line(const qrt_event *event, char *out, size_t size) {

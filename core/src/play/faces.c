@@ -74,9 +74,8 @@ struct fields {
 
 static void put_field(void *fields, const char *name, const char *value) {
     const struct fields *f = fields;
-    const struct protocol_pictures *p = f->protocol->pictures;
     bool own = f->protocol->user || f->worded;
-    bool ballot = !own && p && p->ballots && text_lists("promised accepted ballot adopted", name);
+    bool ballot = !own && face_field_is_ballot(f->protocol, name);
     bool node = !own && text_lists("leader vote primary head tail previous next", name);
     if (own && !strcmp(name, "state") && (!*value || text_lists("None nil", value))) return;
     if (f->brief && json_array_size(f->all) == OWN_FIELDS_MAX) return;

@@ -77,6 +77,10 @@ const char *face_term_name(const struct protocol *p) {
     return f->term ? f->term : f->round ? f->round : "term";
 }
 
+bool face_field_is_ballot(const struct protocol *p, const char *name) {
+    return !p->user && p->pictures && p->pictures->ballots && text_lists("promised accepted ballot adopted", name);
+}
+
 void face_row_role(struct face_row *row, const char *role) {
     strncpy(row->role, role, sizeof row->role - 1);
 }

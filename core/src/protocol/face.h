@@ -115,11 +115,12 @@ struct face_cell *face_cell(struct face *f, uint64_t order, uint8_t look);
 struct face_text {
     char text[FACE_TEXT_MAX];
 };
-struct face_text face_value(struct bytes value);                     /* its beginning, safe to display */
-struct face_text face_ballot(uint64_t ballot);                       /* "2.n3": round and node */
-struct face_text face_quoted(struct bytes value);                    /* a longer beginning, in quotes */
-struct face_text face_term(const struct protocol *p, uint64_t term); /* as a ballot, if it is one */
-const char *face_term_name(const struct protocol *p);                /* "term", "ballot", "epoch", "round" */
+struct face_text face_value(struct bytes value);                       /* its beginning, safe to display */
+struct face_text face_ballot(uint64_t ballot);                         /* "2.n3": round and node */
+struct face_text face_quoted(struct bytes value);                      /* a longer beginning, in quotes */
+struct face_text face_term(const struct protocol *p, uint64_t term);   /* as a ballot, if it is one */
+const char *face_term_name(const struct protocol *p);                  /* "term", "ballot", "epoch", "round" */
+bool face_field_is_ballot(const struct protocol *p, const char *name); /* a field of its `inspect` */
 
 void face_row_role(struct face_row *row, const char *role);
 void face_row_value(struct face_row *row, struct bytes value);

@@ -15,6 +15,7 @@ from quorate import textbook
 
 PROTOCOLS = [p["name"] for p in q.protocols()]
 TRUE, FALSE = "suspects a node that is down", "suspects a node falsely"
+PRECOMMIT = ("send", "precommit n")
 
 
 @pytest.fixture
@@ -287,6 +288,8 @@ def state_after(e):
         return {"begins": "collects votes"}.get(e["says"], e["says"])
     if e["kind"] == "decide":
         return ["committed", "aborted"][e["detail"] - 1]
+    if e["kind"] == "send":
+        return "precommitted"
     return "up" if e["kind"] == "start" else None
 
 
@@ -296,9 +299,10 @@ def oracle(events, time):
     for e in (e for e in events if e["time"] <= time):
         node, kind = e["node"], e["kind"]
         if word := state_after(e):
-            latest[node] = word
+            remembers = kind == "start" and latest.get(node) in ("committed", "aborted")
+            latest[node] = latest[node] if remembers else word
             waiting[node].pop(e["index"], None)
-            if kind == "state" and word != "collects votes":
+            if kind in ("state", "send") and word != "collects votes":
                 waiting[node][e["index"]] = word
         if kind in ("start", "resume", "pause", "crash"):
             away[node] = {"pause": "paused", "crash": "down"}.get(kind)
@@ -316,7 +320,7 @@ def oracle(events, time):
 def test_the_lanes_agree_with_the_events(protocol, seed):
     kinds = {"start", "crash", "pause", "resume", "role", "state", "decide", "opinion", "vote"}
     with troubled(protocol, seed, detector="timeout", detector_interval=0.05, detector_timeout=0.15) as c:
-        events = [e for e in c.tell() if e["kind"] in kinds]
+        events = [e for e in c.tell() if e["kind"] in kinds or (e["kind"], e["says"][:11]) == PRECOMMIT]
         whole = lanes(c)
         for node in c.nodes:
             votes = {(e["time"], e["says"]) for e in events if e["node"] == node and e["kind"] == "vote"}

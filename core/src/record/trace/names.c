@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "base/memory.h"
+#include "protocol/message.h"
 #include "protocol/rpc.h"
 #include "record/trace/named.h"
 #include "record/trace/trace.h"
@@ -95,11 +96,22 @@ const char *trace_detail_name(const qrt_event *e) {
     }
 }
 
-size_t trace_print(const qrt_event *e, char *out, size_t size) {
-    return trace_print_naming(e, NULL, out, size);
+/* A detector changes its opinion in the step of a timer, a heartbeat or a sample. */
+bool trace_warns(const struct trace *t, uint64_t number) {
+    const qrt_event *opinion = trace_at(t, number);
+    for (uint64_t i = number; opinion->detail && i > trace_first(t); i--) {
+        const qrt_event *e = trace_at(t, i - 1);
+        if (e->node == opinion->node && kind_in(e->kind, KIND(RECEIVE) | KIND(TIMER)))
+            return e->kind == QRT_KIND_RECEIVE && e->detail == WIRE_SAMPLE && e->peer == opinion->peer;
+    }
+    return false;
 }
 
-size_t trace_print_naming(const qrt_event *e, const char *names, char *out, size_t size) {
+size_t trace_print(const qrt_event *e, char *out, size_t size) {
+    return trace_print_naming(e, NULL, false, out, size);
+}
+
+size_t trace_print_naming(const qrt_event *e, const char *names, bool ballots, char *out, size_t size) {
     struct rpc_name here = rpc_node_name(names, e->node), other = rpc_node_name(names, e->peer);
     const char *node = here.text, *peer = e->peer ? other.text : "";
     char own[NAME_TEXT_MAX];
@@ -110,7 +122,8 @@ size_t trace_print_naming(const qrt_event *e, const char *names, char *out, size
                               *peer ? (e->kind == QRT_KIND_SEND ? " to " : " peer ") : "", peer);
     if (e->term) {
         used += text_format(out + used, size - used, " t");
-        used += trace_print_term(out + used, size - used, e->term, kind_in(e->kind, KIND(BALLOT) | KIND(DECIDE)));
+        used += trace_print_term(out + used, size - used, e->term,
+                                 ballots || kind_in(e->kind, KIND(BALLOT) | KIND(DECIDE)));
     }
     if (e->index) {
         used += text_format(out + used, size - used, e->index >> TRANSACTION_BITS ? " " : " i");

@@ -2,7 +2,7 @@
  *
  * A node that reports roles has them as its states, and its ballots, transactions and decisions are marks. Of any other
  * node, the latest of these is the state. With shards, a node has many roles at once, so its lane shows none.
- * After a restart, a lane does not repeat what the node had decided before.
+ * After a restart, a lane resumes with the node's last promise, acceptance or decision, if its disk has kept that.
  *
  * The events come from the recorded trace. Before its first event, they come from the landmarks. */
 #include <inttypes.h>
@@ -24,7 +24,12 @@ enum node_life { LIFE_DOWN, LIFE_UP, LIFE_PAUSED, LIFE_UNKNOWN };
 
 struct doubt { /* of one peer */
     double since;
-    bool held;
+    bool held, warns; /* warns: the peer's health metrics have raised it, and the peer has not crashed since */
+};
+
+struct written { /* a state that outlives a crash */
+    struct piece state;
+    uint64_t subject; /* its instance or transaction; 0: there is none */
 };
 
 struct followed { /* a node, as far as its events have been read */
@@ -37,6 +42,8 @@ struct followed { /* a node, as far as its events have been read */
     struct piece outside;     /* its state before the critical section */
     uint8_t role;             /* qrt_role; 0: it has reported none */
     uint64_t ballot, decided; /* the ballot that it has begun last, and the instance that it has decided last */
+    struct written answer, decision;
+    uint64_t writing; /* the transaction of a record that is not yet durable */
     struct undecided {
         uint64_t transaction;
         uint8_t state;
@@ -54,10 +61,11 @@ struct lane_reader {
     const struct protocol_face *face;
     const struct axis *axis;
     struct lane_words *words;
-    const struct piece_kind *suspicions[2]; /* of a peer that is down, and of one that is alive */
-    struct followed *nodes;                 /* by id */
+    const struct piece_kind *suspicions[SUSPICIONS];
+    struct followed *nodes; /* by id */
     size_t count, capacity;
     double now;
+    uint64_t number;   /* of the recorded event */
     bool blind;        /* the event is a landmark from before the recorded trace */
     uint16_t holders;  /* the members after these hold no data; 0: all hold data */
     uint16_t *row;     /* the nodes that form a row, as its overseer has ordered them; NULL: not known */
@@ -106,8 +114,12 @@ static const char *peer_words(struct lane_reader *r, uint16_t peer) {
     return peer ? lane_text(r->words, "%s", rpc_node_name(r->source->names, peer).text) : "";
 }
 
-static const char *instance_words(struct lane_reader *r, const qrt_event *e) {
-    return e->index > 1 ? lane_text(r->words, "instance %" PRIu64, e->index) : "";
+/* After the first instance, even the shortest label has the number. Otherwise a decision would seem to change. */
+static struct piece in_instance(struct lane_reader *r, struct piece state, uint64_t instance) {
+    if (instance <= 1) return state;
+    for (int i = 0; i < 2; i++) state.says[i] = lane_text(r->words, "%s, instance %" PRIu64, state.says[i], instance);
+    if (state.says[2]) state.says[2] = lane_text(r->words, "#%" PRIu64 ": %s", instance, state.says[2]);
+    return state;
 }
 
 /* ---- states and marks ---- */
@@ -173,16 +185,18 @@ static void state_or_mark(struct lane_reader *r, struct followed *n, struct piec
 
 /* ---- suspicions ---- */
 
-/* Adds the suspicion up to now. It is false while the peer is alive, even if it is paused. */
+/* Adds the suspicion up to now. Unless it is a warning, it is false while the peer is alive, even if it is paused. */
 static void cut_doubt(struct lane_reader *r, struct followed *n, size_t peer) {
     if (peer >= n->doubt_count || !n->doubts[peer].held) return;
     enum node_life life = peer < r->count ? r->nodes[peer].life : LIFE_DOWN;
     double since = n->doubts[peer].since;
+    bool alive = life == LIFE_UP || life == LIFE_PAUSED;
     n->doubts[peer].since = r->now;
+    n->doubts[peer].warns &= alive;
+    enum suspicion kind = n->doubts[peer].warns ? SUSPECTS_UNHEALTHY : alive ? SUSPECTS_ALIVE : SUSPECTS_DOWN;
     if (!is_shown(r, since, r->now)) return;
-    pieces_add(&n->lane.suspicions,
-               (struct piece){since > r->axis->from ? since : r->axis->from, r->now,
-                              r->suspicions[life == LIFE_UP || life == LIFE_PAUSED], .peer = (uint16_t)peer});
+    pieces_add(&n->lane.suspicions, (struct piece){since > r->axis->from ? since : r->axis->from, r->now,
+                                                   r->suspicions[kind], .peer = (uint16_t)peer});
 }
 
 static void end_doubts(struct lane_reader *r, struct followed *n) {
@@ -193,7 +207,7 @@ static void end_doubts(struct lane_reader *r, struct followed *n) {
 static void read_opinion(struct lane_reader *r, struct followed *n, const qrt_event *e) {
     cut_doubt(r, n, e->peer);
     n->doubts = mem_reach(n->doubts, &n->doubt_count, &n->doubt_capacity, e->peer + 1u, sizeof *n->doubts);
-    n->doubts[e->peer] = (struct doubt){r->now, e->detail != 0};
+    n->doubts[e->peer] = (struct doubt){r->now, e->detail != 0, trace_warns(r->source->trace, r->number)};
 }
 
 static void read_heartbeat(const struct lane_reader *r, struct followed *n) {
@@ -212,18 +226,35 @@ static void set_life(struct lane_reader *r, struct followed *n, enum node_life l
     show_state(r, n, false);
 }
 
+/* The state with which a node starts. A protocol with instances says how many decisions it has recovered. A participant
+ * that has lost an outcome reports that it is prepared. */
+static struct piece recovered_state(struct lane_reader *r, struct followed *n, const qrt_event *e) {
+    bool kept = r->face->transacts ? n->decision.subject != n->writing : n->decision.subject <= e->index;
+    if (e->detail != QRT_START_RECOVERED) n->answer.subject = 0;
+    if (e->detail != QRT_START_RECOVERED || !kept || r->protocol->user) n->decision.subject = 0;
+    n->writing = 0;
+    n->decided = r->face->transacts ? 0 : n->decision.subject;
+    if (r->face->instances && n->answer.subject > e->index) return n->answer.state;
+    return n->decision.subject ? n->decision.state : plain_state(r);
+}
+
 static void read_start(struct lane_reader *r, struct followed *n, const qrt_event *e) {
     if (n->life == LIFE_UP || n->life == LIFE_PAUSED) return; /* another shard's replica starts */
+    bool loads = e->link && !e->group && !r->face->instances;
     if (n->has_started)
-        add_mark(r, n, "restart",
-                 e->detail == QRT_START_WIPED     ? "restarts with an empty disk"
-                 : e->detail == QRT_START_DAMAGED ? "restarts with a damaged disk"
-                                                  : "restarts",
-                 "");
+        add_mark(
+            r, n, "restart",
+            e->detail == QRT_START_WIPED     ? "restarts with an empty disk"
+            : e->detail == QRT_START_DAMAGED ? "restarts with a damaged disk"
+                                             : "restarts",
+            loads ? lane_text(r->words,
+                              e->detail == QRT_START_DAMAGED ? "and checkpoint %" PRIu64 : "from checkpoint %" PRIu64,
+                              e->link)
+                  : "");
     n->has_started = true;
-    n->state = n->outside = plain_state(r);
+    n->state = n->outside = recovered_state(r, n, e);
     n->role = QRT_ROLE_NONE;
-    n->ballot = n->decided = n->undecided_count = 0;
+    n->ballot = n->undecided_count = 0;
     set_life(r, n, LIFE_UP);
 }
 
@@ -283,6 +314,8 @@ static void read_transaction(struct lane_reader *r, struct followed *n, uint64_t
     if (!ends && state != QRT_TRANSACTION_BEGUN && kept < UNDECIDED_MAX)
         n->undecided[kept++] = (struct undecided){transaction, state};
     n->undecided_count = kept;
+    if (ends || state == QRT_TRANSACTION_BEGUN)
+        n->decision = (struct written){transaction_state(r, state), ends ? transaction : 0};
     uint8_t shown = kept ? n->undecided[kept - 1].state : state;
     for (size_t i = 0; i < kept; i++)
         if (n->undecided[i].state == QRT_TRANSACTION_BLOCKED) shown = QRT_TRANSACTION_BLOCKED;
@@ -298,11 +331,16 @@ static void read_ballot(struct lane_reader *r, struct followed *n, const qrt_eve
     bool asks = e->detail == QRT_BALLOT_PREPARE || e->detail == QRT_BALLOT_ACCEPT;
     bool carries = e->detail == QRT_BALLOT_ACCEPT || e->detail == QRT_BALLOT_ACCEPTED;
     const char *ballot = lane_text(r->words, "%s", face_ballot(e->term).text);
+    struct piece state = state_of(r, names[e->detail], names[e->detail], ballot, carries ? value_words(r, e) : "");
+    if (!n->role) state = in_instance(r, state, e->index);
+    if (e->detail == QRT_BALLOT_ACCEPTED ||
+        (e->detail == QRT_BALLOT_PROMISE && !e->link)) /* a later promise must not hide the accepted value */
+        n->answer = (struct written){state, e->index};
     if (e->detail == QRT_BALLOT_PROMISE && e->peer == e->node) return;
     if (e->detail == QRT_BALLOT_REFUSE || (!asks && (e->term == n->ballot || (e->index && e->index == n->decided))))
         return add_mark(r, n, names[e->detail], names[e->detail], ballot);
     n->ballot = asks ? e->term : 0;
-    state_or_mark(r, n, state_of(r, names[e->detail], names[e->detail], ballot, carries ? value_words(r, e) : ""));
+    state_or_mark(r, n, state);
 }
 
 static void read_decision(struct lane_reader *r, struct followed *n, const qrt_event *e) {
@@ -311,7 +349,9 @@ static void read_decision(struct lane_reader *r, struct followed *n, const qrt_e
         return read_transaction(r, n, e->index, e->detail == 1 ? QRT_TRANSACTION_COMMITTED : QRT_TRANSACTION_ABORTED);
     n->decided = e->index;
     n->ballot = 0;
-    state_or_mark(r, n, state_of(r, "decided", "decided", value_words(r, e), instance_words(r, e)));
+    struct piece state = in_instance(r, state_of(r, "decided", "decided", value_words(r, e), ""), e->index);
+    n->decision = (struct written){state, e->index};
+    state_or_mark(r, n, state);
 }
 
 /* Marks an event for which the protocol has words. False: it has none. */
@@ -339,7 +379,8 @@ static void read_state(struct lane_reader *r, struct followed *n, const qrt_even
     static const char *const in_ballots[] = {"up",      "proposer", "acceptor", "acceptor",
                                              "learner", "proposer", "acceptor", "up"};
     if (!e->index) {
-        if (!n->role && e->detail < 8) enter_state(r, n, state_of(r, in_ballots[e->detail], "up", "", ""));
+        if (!n->role && !n->answer.subject && !n->decision.subject && e->detail < 8)
+            enter_state(r, n, state_of(r, in_ballots[e->detail], "up", "", ""));
     } else if (e->detail == QRT_BACKUP_REMOVED || e->detail == QRT_BACKUP_ADDED) {
         read_deed(r, n, e);
         if (r->row) reorder_row(r, e);
@@ -411,9 +452,15 @@ static void read_event(struct lane_reader *r, const qrt_event *e) {
         if (n->life != LIFE_DOWN) set_life(r, n, e->kind == QRT_KIND_PAUSE ? LIFE_PAUSED : LIFE_UP);
         break;
     case QRT_KIND_OPINION: read_opinion(r, n, e); break;
-    case QRT_KIND_SEND: read_heartbeat(r, n); break;
+    case QRT_KIND_SEND: /* a coordinator that is no participant notes no state for its precommit */
+        if (e->detail == WIRE_HEARTBEAT) read_heartbeat(r, n);
+        if (e->detail == WIRE_COMMIT_PRECOMMIT) read_transaction(r, n, e->index, QRT_TRANSACTION_PRECOMMITTED);
+        break;
+    case QRT_KIND_PERSIST: n->writing = e->index; break;
+    case QRT_KIND_STORED: n->writing = n->writing == e->index ? 0 : n->writing; break;
     case QRT_KIND_RAISE: add_mark(r, n, "raises an error", "raises an error", ""); break;
     case QRT_KIND_CHECKPOINT:
+        if (!e->index) break; /* a protocol keeps the empty state machine, to rewind to it */
         add_mark(r, n, "checkpoint", "checkpoint", e->group ? "" : lane_text(r->words, "up to %" PRIu64, e->index));
         break;
     default:
@@ -440,11 +487,14 @@ static void read_landmarks(struct lane_reader *r, const qrt_event *landmarks, si
 static void read_recorded(struct lane_reader *r, const struct trace *t, int64_t after) {
     const uint64_t kinds = KIND(START) | KIND(CRASH) | KIND(PAUSE) | KIND(RESUME) | KIND(ROLE) | KINDS_OF_APPLICATIONS |
                            KIND(VOTE) | KIND(STATE) | KIND(BALLOT) | KIND(DECIDE) | KIND(NOTE) | KIND(PROPOSE) |
-                           KIND(OPINION) | KIND(RAISE) | KIND(CHECKPOINT) | KIND(RESTORE);
+                           KIND(OPINION) | KIND(RAISE) | KIND(CHECKPOINT) | KIND(RESTORE) |
+                           (r->face->transacts ? KIND(PERSIST) | KIND(STORED) : 0);
     const qrt_event *e = NULL;
     for (uint64_t i = trace_first(t); i < t->count; i++) {
         e = e && i % TRACE_BLOCK ? e + 1 : trace_at(t, i);
-        bool wanted = e->kind == QRT_KIND_SEND ? e->detail == WIRE_HEARTBEAT : kinds >> e->kind & 1;
+        bool wanted = e->kind == QRT_KIND_SEND ? e->detail == WIRE_HEARTBEAT || e->detail == WIRE_COMMIT_PRECOMMIT
+                                               : kinds >> e->kind & 1;
+        r->number = i;
         if (wanted && e->time > after) read_event(r, e);
     }
 }
@@ -479,7 +529,7 @@ struct lanes lanes_read(const struct plot_source *s, const struct axis *a, const
                             a, &all.words,       .holders = holders_of(&s->cast)};
     const qrt_event *oldest = trace_at(s->trace, trace_first(s->trace));
     int64_t lost = !trace_first(s->trace) ? INT64_MIN : oldest ? oldest->time : a->last;
-    for (int alive = 0; alive < 2; alive++) r.suspicions[alive] = lane_suspicion(r.words, alive);
+    for (int i = 0; i < SUSPICIONS; i++) r.suspicions[i] = lane_suspicion(r.words, (enum suspicion)i);
     if (lost > INT64_MIN) {
         all.recorded = axis_place(a, lost);
         read_landmarks(&r, landmarks, count, lost);

@@ -179,7 +179,9 @@ static void put_pieces(struct sheet_of_lanes *s, uint16_t node, const struct pie
 
 /* The labels of suspicions of these peers. */
 static void say_suspicion(struct sheet_of_lanes *s, uint16_t node, struct piece *p, const char *peers) {
-    const char *falsely = p->kind->outline ? ", falsely" : "";
+    const char *falsely = p->kind->outline                                          ? ", falsely"
+                          : p->kind == lane_suspicion(s->words, SUSPECTS_UNHEALTHY) ? ": unhealthy"
+                                                                                    : "";
     p->says[0] = lane_text(s->words, "%s suspects %s%s", rpc_node_name(s->source->names, node).text, peers, falsely);
     p->says[1] = lane_text(s->words, "suspects %s%s", peers, falsely);
     p->says[2] = lane_text(s->words, "%s", peers);
@@ -435,7 +437,8 @@ static void put_suspicions(struct sheet_of_lanes *s, struct lane *l, size_t most
     for (struct piece *p = list->items; used && p < list->items + list->count; p++)
         if (!only_lingers(s, list, p)) say_suspicion(s, l->node, p, rpc_node_name(s->source->names, p->peer).text);
     for (size_t row = 0; row < used; row++) put_pieces(s, l->node, list, rows, row);
-    for (int alive = 0; !used && alive < 2; alive++) put_joined(s, l->node, list, lane_suspicion(s->words, alive));
+    for (int i = 0; !used && i < SUSPICIONS; i++)
+        put_joined(s, l->node, list, lane_suspicion(s->words, (enum suspicion)i));
 }
 
 /* Lines above and below the lane, while the node is on a side of a partition that is no majority. */

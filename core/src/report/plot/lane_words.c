@@ -10,7 +10,7 @@ static const struct piece_kind bar_looks[] = {
     {"up follower", "term0", NULL, 0.55, .usual = true},
     {"unknown", "bg", "line", 1},
     {"pre-candidate begun prepares", "chosen", NULL, 1},
-    {"candidate prepared proposes", "term2", NULL, 1},
+    {"candidate prepared proposes warning", "term2", NULL, 1},
     {"leader critical", "hue1", NULL, 1, true},
     {"recovering terminating", "term4", NULL, 1},
     {"promised last", "term1", NULL, 1},
@@ -72,9 +72,11 @@ const struct piece_kind *lane_kind(struct lane_words *w, const char *name, const
     return w->kinds[w->count++] = mem_copy(&kind, sizeof kind);
 }
 
-const struct piece_kind *lane_suspicion(struct lane_words *w, bool alive) {
-    return alive ? lane_kind(w, "suspects a node falsely", "mistake", false)
-                 : lane_kind(w, "suspects a node that is down", "suspicion", false);
+const struct piece_kind *lane_suspicion(struct lane_words *w, enum suspicion which) {
+    static const char *const kinds[][2] = {{"suspects a node that is down", "suspicion"},
+                                           {"suspects a node falsely", "mistake"},
+                                           {"warns of a node's health metrics", "warning"}};
+    return lane_kind(w, kinds[which][0], kinds[which][1], false);
 }
 
 void lane_words_free(struct lane_words *w) {

@@ -13,6 +13,7 @@
 
 enum { PIECE_TEXTS = 3, PIECE_TEXT_MAX = 128 };
 
+enum suspicion { SUSPECTS_DOWN, SUSPECTS_ALIVE, SUSPECTS_UNHEALTHY, SUSPICIONS }; /* what the peer is */
 enum piece_shape { SHAPE_BAR, SHAPE_CIRCLE, SHAPE_DIAMOND, SHAPE_UP, SHAPE_DOWN };
 
 struct piece_kind {      /* an entry of the legend */
@@ -70,7 +71,7 @@ static inline struct piece *pieces_add(struct pieces *list, struct piece piece) 
 const char *lane_text(struct lane_words *w, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* The kind of that name. It looks like the kind `like` of lane_words.c, or else takes the next colour. */
 const struct piece_kind *lane_kind(struct lane_words *w, const char *name, const char *like, bool mark);
-const struct piece_kind *lane_suspicion(struct lane_words *w, bool alive); /* of a peer that is alive, or down */
+const struct piece_kind *lane_suspicion(struct lane_words *w, enum suspicion which);
 void lane_words_free(struct lane_words *w);
 
 /* ---- lane_events.c ---- */

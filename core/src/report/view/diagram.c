@@ -116,7 +116,8 @@ static void draw_title(struct diagram *d, const struct layout_step *s) {
     for (size_t i = s->event; i < l->count; i++) {
         char line[256];
         if (l->events[i].step != s - l->steps || l->events[i].scene.part == PART_SENDS) continue;
-        trace_print_naming(layout_traced(l, i), l->of.run->names, line, sizeof line);
+        trace_print_naming(layout_traced(l, i), l->of.run->names, l->of.run->ballots && !l->of.run->own, line,
+                           sizeof line);
         buffer_printf(d->out, "%s", gap);
         unicode_show_xml(d->out, line);
         gap = "\n";

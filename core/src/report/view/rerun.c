@@ -12,6 +12,7 @@
 #include "node/shard/move_commands.h"
 #include "node/shard/txn_commands.h"
 #include "protocol/codec.h"
+#include "protocol/face.h"
 #include "protocol/rpc.h"
 #include "record/trace/message_names.h"
 #include "report/steps/values.h"
@@ -328,7 +329,8 @@ static void take_field(void *rerun, const char *name, const char *value) {
     struct rerun *t = rerun;
     struct rerun_field *f = field_of(&t->nodes[t->node], texts_number(&t->texts, name));
     f->seen = t->nodes[t->node].looks;
-    change_field(t, f, texts_number(&t->texts, value));
+    bool ballot = face_field_is_ballot(t->protocol, name) && *value != '0';
+    change_field(t, f, texts_number(&t->texts, ballot ? face_ballot(strtoull(value, NULL, 10)).text : value));
 }
 
 void rerun_state(void *rerun, uint64_t number, uint16_t node, const struct protocol *p, const void *state) {
@@ -336,6 +338,7 @@ void rerun_state(void *rerun, uint64_t number, uint16_t node, const struct proto
     struct rerun_node *n = &t->nodes[node];
     t->event = number;
     t->node = node;
+    t->protocol = p;
     n->looks++;
     n->at = 0;
     if (state) (p->user && p->user->parts ? p->user->parts : p->inspect)(state, take_field, t);

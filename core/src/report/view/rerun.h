@@ -49,6 +49,7 @@ struct rerun {
     struct rerun_node nodes[SIM_NODES_MAX + 1]; /* by id */
     uint64_t event;                             /* of the current look */
     uint16_t node;
+    const struct protocol *protocol; /* of that node */
 };
 
 void rerun_free(struct rerun *t);

@@ -31,9 +31,9 @@ static void change_vote(struct changes *c, uint16_t node) {
     if (node) text_format(f->value, sizeof f->value, "n%u", node);
 }
 
-static void start(struct changes *c, const qrt_event *e) {
+static void start(struct changes *c, const qrt_event *e, bool ballots) {
     change(c, FIELD_ROLE, "up");
-    if (e->term) change_term(c, FIELD_TERM, e->term, false);
+    if (e->term) change_term(c, FIELD_TERM, e->term, ballots);
     if (e->term) change_vote(c, e->peer);
     if (e->index || e->link) change_index(c, FIELD_COMMIT, e->link);
     if (e->index) change_index(c, FIELD_LAST, e->index);
@@ -50,7 +50,7 @@ size_t states_of(const struct view_run *run, const qrt_event *e, const char *say
     char name[NAME_TEXT_MAX];
     if (!e->node || e->node >= QRT_CLIENT) return 0;
     switch (e->kind) {
-    case QRT_KIND_START: start(&c, e); break;
+    case QRT_KIND_START: start(&c, e, run->ballots); break;
     case QRT_KIND_CRASH: change(&c, FIELD_ROLE, "down"); break;
     case QRT_KIND_ROLE: change(&c, FIELD_ROLE, trace_role_name(e->detail)); break;
     case QRT_KIND_NOTE:
