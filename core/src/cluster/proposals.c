@@ -447,7 +447,10 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
                   "the write may or may not be stored, because it may have arrived more than once; one copy was "
                   "refused: " VERSION_KEY_FULL "; read the key, and write with its context");
     if (t.status == QRT_EFULL) say_full(c, &t, e);
-    if (t.status == QRT_EUNKNOWN && (t.node > QRT_CLIENT || c->config.protocol->versioned) && e) say_cause(c, p, &t, e);
+    bool deposed = t.status == QRT_EUNKNOWN && t.node < QRT_CLIENT && !c->config.protocol->leaderless && e &&
+                   cluster_view(c, t.node).up;
+    if (t.status == QRT_EUNKNOWN && (t.node > QRT_CLIENT || c->config.protocol->versioned || deposed) && e)
+        say_cause(c, p, &t, e);
     if (t.status == QRT_EUNKNOWN && t.node < QRT_CLIENT && e) say_why_down(c, &t, e);
     if (t.status == QRT_EFAILED && t.node > QRT_CLIENT) say_not_executed(c, p, &t, e);
     if (t.status == QRT_EINVAL && t.node > QRT_CLIENT)

@@ -240,6 +240,17 @@ static uint8_t premature_mark(const struct trace *t, uint64_t id, uint16_t node)
     return 0;
 }
 
+/* A coordinator that is no participant notes no state for its precommit. */
+static bool has_sent_precommit(const struct trace *t, uint64_t id, uint16_t node) {
+    for (uint64_t i = t->count; i > trace_first(t); i--) {
+        const qrt_event *e = trace_at(t, i - 1);
+        if (e->node != node) continue;
+        if (e->kind == QRT_KIND_CRASH || (e->kind == QRT_KIND_STATE && e->index == id)) return false;
+        if (e->kind == QRT_KIND_SEND && e->detail == WIRE_COMMIT_PRECOMMIT && e->index == id) return true;
+    }
+    return false;
+}
+
 void cluster_transaction_rows(struct cluster *c, struct face_node *nodes, size_t count) {
     const struct view v = {.id = transaction_shown(c)};
     for (struct face_node *n = nodes; v.id && n < nodes + count; n++) {
@@ -248,6 +259,8 @@ void cluster_transaction_rows(struct cluster *c, struct face_node *nodes, size_t
         bool coordinates = n->id == (numbers[ROW_MANAGER] ? numbers[ROW_MANAGER] : transaction_node(v.id));
         if (coordinates && state == QRT_TRANSACTION_COMMITTED && c->config.bugs)
             state |= premature_mark(cluster_trace(c), v.id, n->id);
+        if (coordinates && !state && has_sent_precommit(cluster_trace(c), v.id, n->id))
+            state = QRT_TRANSACTION_PRECOMMITTED;
         face_row_role(&n->row, coordinates ? "coordinator" : part.vote || state ? "participant" : "up");
         n->row.subject = v.id;
         numbers[ROW_STATE] = state;

@@ -6,6 +6,7 @@
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
 #include "components/detect/diagnose.h"
+#include "record/trace/named.h"
 
 #define FINDINGS_MAX 256
 #define RECALLED_EVENTS 100000 /* so the cost of a diagnosis does not grow with the run */
@@ -17,6 +18,25 @@ static struct node_report *ask_nodes(struct cluster *c, uint16_t nodes) {
         view_report(&v, &reports[i]);
     }
     return reports;
+}
+
+/* A short silence may be chance, and automatic repair waits for a longer one. But if all nodes suspect a node that gives
+ * no report either, more missing heartbeats would prove nothing new. A standalone node may only be out of our reach. */
+static void confirm_suspicions(struct node_report *reports, uint16_t nodes, bool remote) {
+    for (uint16_t peer = 1; peer <= nodes; peer++) {
+        bool all = !reports[peer].there;
+        for (const struct node_report *r = reports + 1; r <= reports + nodes; r++)
+            all &= !r->there || (r->of[peer].suspected && (r->of[peer].silent || !remote));
+        for (uint16_t i = 1; all && i <= nodes; i++) reports[i].of[peer].silent = UINT8_MAX;
+    }
+}
+
+static void say_no_finding(const struct node_report *reports, uint16_t nodes, struct buffer *text) {
+    for (uint16_t i = 1; i <= nodes; i++)
+        for (uint16_t peer = 1; peer <= nodes; peer++)
+            if (reports[i].there && reports[i].of[peer].suspected)
+                return buffer_printf(text, "n%u suspects n%u, but that does not prove a fault yet", i, peer);
+    buffer_printf(text, "the nodes see nothing wrong");
 }
 
 static json_t *set_value(node_set nodes) {
@@ -40,7 +60,8 @@ static bool link_is_blamed(const struct finding *found, size_t count, uint16_t a
     return false;
 }
 
-/* Appends the latest suspicion that ended without a restart of either node. Its peer was up all the time. */
+/* Appends the latest suspicion that ended without a restart of either node. Its peer was up all the time. A
+ * warning of the peer's health metrics was not false. */
 static void say_false_suspicion(const struct trace *t, uint16_t nodes, const struct finding *found, size_t count,
                                 struct buffer *text) {
     size_t row = (size_t)nodes + 1;
@@ -55,7 +76,7 @@ static void say_false_suspicion(const struct trace *t, uint16_t nodes, const str
         if (e->kind != QRT_KIND_OPINION || e->peer > nodes) continue;
         int64_t *suspected = &since[e->node * row + e->peer];
         if (*suspected && !e->detail && !link_is_blamed(found, count, e->node, e->peer)) begin = *suspected, end = *e;
-        if (!*suspected || !e->detail) *suspected = e->detail ? e->time : 0;
+        if (!*suspected || !e->detail) *suspected = e->detail && !trace_warns(t, i) ? e->time : 0;
     }
     if (begin)
         buffer_printf(text, "\nan earlier suspicion was false: n%u suspected n%u from %.3f s to %.3f s, but n%u was up",
@@ -88,6 +109,7 @@ const char *report_diagnosis(struct cluster *c, struct error *e) {
     }
     struct node_report *reports = ask_nodes(c, nodes);
     struct finding *found = mem_zero(FINDINGS_MAX, sizeof *found);
+    confirm_suspicions(reports, nodes, c->remote);
     size_t count = diagnose(reports, nodes, c->config.watch.interval_ns, found, FINDINGS_MAX);
     struct buffer text = {0};
     json_t *list = json_array();
@@ -95,7 +117,7 @@ const char *report_diagnosis(struct cluster *c, struct error *e) {
         buffer_printf(&text, "%s%s", i ? "\n" : "", found[i].text);
         json_array_append_new(list, finding_value(&found[i]));
     }
-    if (!count) buffer_printf(&text, "the nodes see nothing wrong");
+    if (!count) say_no_finding(reports, nodes, &text);
     if (!c->remote) say_false_suspicion(cluster_trace(c), nodes, found, count, &text);
     json_t *root = json_pack("{s:b, s:s, s:o}", "healthy", !count, "text", buffer_text(&text), "findings", list);
     dump_value(root, &c->text, 15);

@@ -563,11 +563,12 @@ static const struct protocol_face face = {
 
 static void benor_inspect(const void *state, inspect_fn *field, void *context) {
     const struct benor *b = state;
+    struct face_row row = {0};
+    face_row(b, &row);
     field(context, "recovering", b->base.recovering ? "true" : "false");
     field(context, "phase", !b->step ? "idle" : b->step & 1 ? "suggesting" : "reporting");
     view_number(field, context, "known", b->base.instances.known);
-    view_number(field, context, "instance", b->instance);
-    view_number(field, context, "round", round_of(b->step));
+    instance_inspect(&row, field, context);
     view_number(field, context, "values", b->pool_count);
     view_number(field, context, "tosses", b->tosses);
     view_number(field, context, "waiting", b->base.waiting_count);

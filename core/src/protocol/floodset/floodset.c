@@ -467,12 +467,12 @@ static const struct protocol_face face = {
 
 static void floodset_inspect(const void *state, inspect_fn *field, void *context) {
     const struct floodset *s = state;
-    uint64_t running = under_way(s);
+    struct face_row row = {0};
+    face_row(s, &row);
     field(context, "listening", s->listening ? "true" : "false");
     view_number(field, context, "takes_part_from", s->first);
     view_number(field, context, "begun", s->highest);
-    view_number(field, context, "instance", running);
-    view_number(field, context, "round", running ? run_of(s, running)->rounds.round : 0);
+    instance_inspect(&row, field, context);
     view_number(field, context, "rounds", rounds_wanted(s));
     view_number(field, context, "waiting", s->base.waiting_count);
 }

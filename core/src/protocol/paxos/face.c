@@ -6,8 +6,7 @@
 #include "protocol/paxos/paxos.h"
 #include "protocol/shared/faces.h"
 
-/* The open instance. Until that has begun here, the last decided one. */
-static uint64_t instance_shown(const struct paxos *p) {
+uint64_t paxos_instance_shown(const struct paxos *p) {
     const struct instances *all = &p->base.instances;
     if (p->proposer.phase != PAXOS_IDLE) return p->proposer.instance;
     return all->highest > all->known || !all->known ? all->known + 1 : all->known;
@@ -15,7 +14,7 @@ static uint64_t instance_shown(const struct paxos *p) {
 
 static void acceptor(const struct paxos *p, struct face *f) {
     const struct instances *all = &p->base.instances;
-    uint64_t number = instance_shown(p);
+    uint64_t number = paxos_instance_shown(p);
     const struct decree *d = instances_at(all, number);
     face_fact(f, "promised %s", d->promised ? face_ballot(d->promised).text : "nothing");
     if (!d->accepted)
@@ -38,7 +37,7 @@ static void node(const void *state, struct face *f) {
     const struct paxos_proposer *a = &p->proposer;
     bool proposes = a->phase != PAXOS_IDLE;
     f->role = role_shown(p);
-    if (instance_shown(p) > 1) face_fact(f, "instance %" PRIu64, instance_shown(p));
+    if (paxos_instance_shown(p) > 1) face_fact(f, "instance %" PRIu64, paxos_instance_shown(p));
     if (paxos_accepts(p)) acceptor(p, f);
     if (!proposes) return;
     face_fact(f, "ballot %s", face_ballot(a->ballot).text);
@@ -70,7 +69,7 @@ static const struct word deeds[] = {
 static void row(const void *state, struct face_row *r) {
     const struct paxos *p = state;
     face_row_role(r, role_shown(p));
-    instance_row(&p->base.instances, instance_shown(p), r);
+    instance_row(&p->base.instances, paxos_instance_shown(p), r);
     if (p->proposer.phase != PAXOS_IDLE) r->numbers[ROW_WORKING] = p->proposer.ballot;
 }
 

@@ -129,6 +129,8 @@ void paxos_normal_message(const struct message *m, struct normal *n);
 
 /* view.c: the interface's read-only half */
 void paxos_status(const void *state, struct protocol_status *status);
+/* The open instance. Until that has begun here, the last decided one. */
+uint64_t paxos_instance_shown(const struct paxos *p);
 void paxos_inspect(const void *state, inspect_fn *field, void *context);
 uint64_t paxos_fingerprint(const void *state);
 void paxos_save_untimed(const void *state, struct buffer *out);

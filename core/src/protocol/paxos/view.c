@@ -43,16 +43,16 @@ void paxos_inspect(const void *state, inspect_fn *field, void *context) {
     field(context, "recovering", p->base.recovering ? "true" : "false");
     view_number(field, context, "known", p->base.instances.known);
     view_number(field, context, "highest", p->base.instances.highest);
-    view_number(field, context, "instance", a->instance);
+    view_number(field, context, "instance", paxos_instance_shown(p));
     view_number(field, context, "ballot", a->ballot);
     view_number(field, context, "adopted", a->adopted);
     view_number(field, context, "answers", set_count(&a->answered));
     view_number(field, context, "preempted", a->attempts);
     view_number(field, context, "waiting", p->base.waiting_count);
-    if (p->base.instances.known == INSTANCES_MAX) return;
-    const struct decree *open = instances_at(&p->base.instances, p->base.instances.known + 1);
-    view_number(field, context, "promised", open->promised);
-    view_number(field, context, "accepted", open->accepted);
+    if (!instances_fits(paxos_instance_shown(p))) return;
+    const struct decree *shown = instances_at(&p->base.instances, paxos_instance_shown(p));
+    view_number(field, context, "promised", shown->promised);
+    view_number(field, context, "accepted", shown->accepted);
 }
 
 static uint64_t fold_proposer(uint64_t f, const struct paxos *p) {

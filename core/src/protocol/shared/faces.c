@@ -5,6 +5,7 @@
 
 #include "protocol/shared/commit.h"
 #include "protocol/shared/instances.h"
+#include "protocol/shared/view.h"
 
 typedef bool alike_fn(const struct face_node *a, const struct face_node *b);
 
@@ -83,6 +84,11 @@ void instance_cells(const struct face_node *n, const struct face_line *line) {
     face_put(line, "round", round, "%" PRIu64, round);
     face_put(line, "estimate", !decided && *r->value, "%s", value.text);
     face_put(line, "decided", *r->role, "%s", decided ? value.text : "nothing");
+}
+
+void instance_inspect(const struct face_row *row, inspect_fn *field, void *context) {
+    view_number(field, context, "instance", row->subject);
+    view_number(field, context, "round", row->numbers[row->numbers[ROW_DECIDED] ? ROW_DECIDED : ROW_WORKING]);
 }
 
 static bool both_decided(const struct face_node *a, const struct face_node *b) {

@@ -17,7 +17,8 @@ enum { ROW_DECIDED = 0, ROW_WORKING = 1, ROW_PROMISED = 2, ROW_ACCEPTED = 3 };
 
 struct instances;
 void instance_row(const struct instances *all, uint64_t instance, struct face_row *row);
-void instance_cells(const struct face_node *n, const struct face_line *line); /* of a protocol with rounds */
+void instance_cells(const struct face_node *n, const struct face_line *line);        /* of a protocol with rounds */
+void instance_inspect(const struct face_row *row, inspect_fn *field, void *context); /* as the cells have them */
 void instance_headline(const struct protocol *p, const struct face_node *nodes, size_t count, struct buffer *out);
 void instance_outcome(const struct protocol *p, const struct face_outcome *o, struct buffer *out);
 
