@@ -83,11 +83,11 @@ static bool is_at_once(const struct directive *d) {
     return d->id == 1 && d->timing == FAULT_AT && !d->at && !d->hold && !d->moment_count;
 }
 
-/* Encodes a fault that the page's menus offer: for one node or link, at once. False: it is another kind of fault. */
+/* Encodes a fault that the page's menus offer: for one node, or a link between nodes, at once. False: it is another kind of fault. */
 static bool put_fault(struct touches *t, const struct call *call, const struct directive *d) {
     bool link = d->from && !d->one_way, node = d->target == FAULT_NODE && d->node;
     const char *name = fault_verb_name(d->verb);
-    if (!is_at_once(d) || directive_has_roles(d)) return false;
+    if (!is_at_once(d) || directive_has_roles(d) || (d->node | d->from | d->to) >= QRT_CLIENT) return false;
     if ((d->verb == FAULT_CUT || d->verb == FAULT_RECONNECT) && link)
         put_touch(t, call, name, d->from, d->to, (struct bytes){0});
     else if (d->verb == FAULT_CRASH && node && d->effect < 0 && !d->guarded)

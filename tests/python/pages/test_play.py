@@ -362,6 +362,7 @@ def refused_call(c: q.Cluster) -> None:
         ("paxos", {}, binary_proposals),
         ("2pc", {}, lambda c: c.transaction({1: b"\xff", 2: "credit"})),
         ("raft", {"spares": 1}, refused_call),
+        ("raft", {}, lambda c: (k := c.client(), k.put("x", "a"), c.cut(("c1", 2)), k.get("x"))),
     ],
 )
 def test_take_over_any_call(
