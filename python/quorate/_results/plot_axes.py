@@ -26,8 +26,8 @@ class PlotAxes(tuple[Any, ...], Hinted):
     and None by name, if the run has no faults or no leaders. `figure` is their Figure.
 
     A run of fewer than 20 operations is drawn as `lanes`, which is None otherwise. Then `throughput` and
-    `latency` are hidden, and `leaders` is the same as `lanes`. The data coordinates are seconds, also where
-    the axis is magnified.
+    `latency` are hidden until you draw on them, and `leaders` is the same as `lanes`. The data coordinates
+    are seconds, also where the axis is not to scale.
     """
 
     _owner = "plot"
@@ -115,15 +115,18 @@ def _result(figure: Any, named: dict[str, Any]) -> PlotAxes:
 
 def _draw_lanes(plot: Mapping[str, Any]) -> PlotAxes:
     from quorate._results.plot_lanes import Sheet
+    from quorate._results.plot_panels import Panel
 
     sheet = Sheet(plot["lanes"])
     sheet.figure.set_gid(RUN)
-    named = {name: sheet.add_axes("top", "bottom") for name in ("throughput", "latency")}
+    named = {name: sheet.add_axes("top", "bottom", Panel) for name in ("throughput", "latency")}
     _throughput(named["throughput"], plot)
     _latency(named["latency"], plot)
     for name, ax in named.items():
-        _panel(ax, plot, name)
-        ax.set_visible(False)
+        _panel(ax, plot, name, inside=True)
+        ax.tick_params(labelsize=FONT)
+        ax.spines[:].set_color(colour("line"))
+        ax.hide()
     if plot["faults"]:
         named["faults"] = sheet.add_axes("top", "split")
     named["lanes"] = sheet.add_axes("split" if plot["faults"] else "top", "bottom")
@@ -185,14 +188,15 @@ def _latency(ax: Any, plot: Mapping[str, Any]) -> None:
     ax.set_yticks([], minor=True)
 
 
-def _panel(ax: Any, plot: Mapping[str, Any], name: str) -> None:
+def _panel(ax: Any, plot: Mapping[str, Any], name: str, inside: bool = False) -> None:
     """Adds the bands of the faults, the name of the axis, and the legend."""
     bands = plot["strips"]["faults"]["bands"]
     _rectangles(ax, bands, 0, alpha=0.1, transform=ax.get_xaxis_transform())
     ax.set_ylabel(plot["labels"][name], fontsize=FONT + 1)
-    ax.yaxis.set_label_coords(-0.7 / WIDTH, 0.5)
+    ax.yaxis.set_label_coords((-0.55 if inside else -0.7) / WIDTH, 0.5)
     if ax.lines:
         place = {"loc": "upper left", "bbox_to_anchor": (1.005, 1), "borderaxespad": 0}
+        place = {"loc": "upper right"} if inside else place
         ax.legend(**place, fontsize=FONT, frameon=False, markerscale=1.4, handlelength=1.4)
     elif plot["labels"]["empty"]:
         ax.text(0.5, 0.5, plot["labels"]["empty"], transform=ax.transAxes, ha="center", fontsize=FONT + 1)

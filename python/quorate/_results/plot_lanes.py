@@ -51,7 +51,7 @@ class Sheet:
         self.place, self.time = partial(_through, self.times, places), partial(_through, places, self.times)
         self.edges: dict[Any, tuple[float, float]] = {}
 
-    def add_axes(self, upper: str, lower: str) -> Any:
+    def add_axes(self, upper: str, lower: str, kind: Any = None) -> Any:
         """Adds Axes between two edges of the layout."""
         lanes = self.lanes
         top, bottom, width, height = lanes[upper], lanes[lower], lanes["width"], lanes["height"]
@@ -61,7 +61,7 @@ class Sheet:
             (lanes["right"] - lanes["left"]) / width,
             (bottom - top) / height,
         )
-        ax = self.figure.add_axes(place, sharex=next(iter(self.edges), None))
+        ax = self.figure.add_axes(place, sharex=next(iter(self.edges), None), axes_class=kind)
         self.edges[ax] = (top, bottom)
         return ax
 
