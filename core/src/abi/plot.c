@@ -47,10 +47,12 @@ QRT_API const char *qrt_cluster_plot(qrt_cluster *c, int64_t from_ns, int64_t to
         source.cast = (struct plot_cast){source.protocol, k->protocol_options, (uint16_t)k->config.options.nodes};
     json_t *values = plot_has_lanes(&source, from_ns, to_ns) ? cluster_proposed(k) : NULL;
     source.cast.values = values;
+    if (!values && plot_has_lanes(&source, from_ns, to_ns)) source.cast.commands = cluster_commands_proposed(k);
     const char *text = abi_plot(&source, from_ns, to_ns, &k->text, &c->handle.error);
     fault_log_free(&log);
     json_decref(source.directives);
     json_decref(values);
+    json_decref(source.cast.commands);
     buffer_free(&room);
     return handle_text(&c->handle, text);
 }

@@ -372,6 +372,7 @@ const char *report_log(struct cluster *c, uint16_t node, uint64_t first, uint64_
 /* The values proposed so far, by their hashes in events; NULL: the protocol has no ballots. report_ballots prints
  * ballots as JSON, with these values. */
 json_t *cluster_proposed(struct cluster *c);
+json_t *cluster_commands_proposed(struct cluster *c); /* the same for a log, in a simulated run without clients */
 struct ballots;
 const char *report_ballots(const struct ballots *b, json_t *proposed, struct buffer *out);
 const char *report_load(struct cluster *c);

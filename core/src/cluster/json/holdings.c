@@ -249,6 +249,12 @@ json_t *cluster_proposed(struct cluster *c) {
     return known;
 }
 
+json_t *cluster_commands_proposed(struct cluster *c) {
+    json_t *known = json_object();
+    if (c->runtime && !cluster_history(c)->count) know_calls(c, known);
+    return known;
+}
+
 const char *report_ballots(const struct ballots *b, json_t *proposed, struct buffer *out) {
     size_t i;
     json_t *one;

@@ -431,7 +431,9 @@ static void read_protocol(struct lane_reader *r, struct followed *n, const qrt_e
     case QRT_KIND_BROADCAST: read_value(r, n, e, "broadcasts"); break;
     case QRT_KIND_DELIVER: read_value(r, n, e, "delivers"); break;
     case QRT_KIND_REPLICA: read_value(r, n, e, "value"); break;
-    case QRT_KIND_RESTORE: add_mark(r, n, "installs a checkpoint", "installs a checkpoint", ""); break;
+    case QRT_KIND_RESTORE:
+        if (e->index) add_mark(r, n, "installs a checkpoint", "installs a checkpoint", "");
+        break;
     default: break;
     }
 }
@@ -510,7 +512,7 @@ static void mark_heartbeats(struct lane_reader *r) {
                                       lane_kind(r->words, "sends a heartbeat", "heartbeat", true)});
 }
 
-static uint16_t holders_of(const struct plot_cast *cast) {
+uint16_t lane_holders(const struct plot_cast *cast) {
     const struct protocol_members *m = cast->protocol->members;
     uint16_t dataless = !m ? 0 : m->witnesses ? m->witnesses(cast->options) : m->overseers;
     return dataless && dataless < cast->members ? (uint16_t)(cast->members - dataless) : 0;
@@ -526,7 +528,7 @@ static void lane_free(struct lane *l) {
 struct lanes lanes_read(const struct plot_source *s, const struct axis *a, const qrt_event *landmarks, size_t count) {
     struct lanes all = {0};
     struct lane_reader r = {s, s->cast.protocol, face_of(s->cast.protocol),
-                            a, &all.words,       .holders = holders_of(&s->cast)};
+                            a, &all.words,       .holders = lane_holders(&s->cast)};
     const qrt_event *oldest = trace_at(s->trace, trace_first(s->trace));
     int64_t lost = !trace_first(s->trace) ? INT64_MIN : oldest ? oldest->time : a->last;
     for (int i = 0; i < SUSPICIONS; i++) r.suspicions[i] = lane_suspicion(r.words, (enum suspicion)i);

@@ -79,6 +79,12 @@ void lane_words_free(struct lane_words *w);
 /* Reads the part of the run that the axis shows. The last state of a lane may have no length. */
 struct lanes lanes_read(const struct plot_source *s, const struct axis *a, const qrt_event *landmarks, size_t count);
 void lanes_free(struct lanes *all);
+uint16_t lane_holders(const struct plot_cast *cast); /* the members after these hold no data; 0: all hold data */
+
+/* ---- lane_logs.c ---- */
+
+/* Adds a grid of the logs to the result of lanes_value, if the run calls for one. */
+void lanes_add_logs(json_t *picture, const struct plot_source *s, const struct axis *a, struct lane_words *words);
 
 /* ---- lane_axis.c ---- */
 

@@ -204,6 +204,7 @@ json_t *plot_value(const struct plot_source *s, int64_t from, int64_t to, struct
     if (plot_has_lanes(s, from, to)) {
         struct lanes lanes = lanes_read(s, &a, landmarks, count);
         json_t *picture = lanes_value(s, &a, &lanes, &faults, &leaders, plot);
+        lanes_add_logs(picture, s, &a, &lanes.words);
         json_object_set_new(picture, "title", title_value(s, false));
         json_object_set_new(plot, "lanes", picture);
         lanes_free(&lanes);

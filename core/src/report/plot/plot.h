@@ -29,6 +29,7 @@ struct plot_cast {                   /* what the lanes need to know about the no
     const void *options;             /* of the protocol */
     uint16_t members;                /* at the start */
     const json_t *values;            /* that were proposed, by their hashes; may be NULL */
+    json_t *commands;                /* likewise, of a protocol with a log */
 };
 
 struct plot_source {
