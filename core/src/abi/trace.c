@@ -8,6 +8,7 @@
 #include "cluster/caveats.h"
 #include "play/recorded.h"
 #include "protocol/acts.h"
+#include "protocol/face.h"
 #include "record/trace/explain.h"
 #include "record/trace/named.h"
 #include "report/view/cause.h"
@@ -16,8 +17,9 @@
 #include "report/view/view.h"
 #include "tools/replay/replay.h"
 
-#define BEGIN_MAX 60  /* events of a run without a notable event: one slide's height */
-#define DRAWN_MAX 150 /* a diagram holds 300 events, but this many still read well */
+#define BEGIN_MAX 60    /* events of a run without a notable event: one slide's height */
+#define DRAWN_MAX 150   /* a diagram holds 300 events, but this many still read well */
+#define CALLS_MAX 10000 /* of a history that is copied only to name its calls */
 
 struct qrt_trace {
     struct handle handle;
@@ -35,10 +37,11 @@ struct qrt_trace {
     struct view_run run; /* the whole run, independent of the event in focus */
     char title[256], standstill[128], warning[IMPURE_CAPTION_MAX];
     struct verdicts verdicts;
-    bool mistaken;                /* a published mistake is switched on */
-    struct act_found act;         /* the act of that mistake that mattered; if unknown, all its acts */
-    struct explanation unordered; /* why no order of the clients' operations is legal */
-    struct history history;       /* of the clients, if it is not linearizable, or they ask programs */
+    bool mistaken;                     /* a published mistake is switched on */
+    struct act_found act;              /* the act of that mistake that mattered; if unknown, all its acts */
+    struct explanation unordered;      /* why no order of the clients' operations is legal */
+    struct history history;            /* of the clients, if it is short or not linearizable, or they ask programs */
+    const struct protocol_face *store; /* of a versioned store: only its captions name the values in its messages */
     struct view_history unfit;
     const struct runtime_class *class;
     struct sim_rerun *rerun; /* to repeat the run; NULL: it cannot be repeated */
@@ -133,8 +136,10 @@ static void describe(qrt_trace *t, const struct cluster *c) {
     t->unordered = c->judged.unordered;
     t->mistaken = *o->bug;
     t->act = c->act.property ? c->act : (struct act_found){.until = UINT64_MAX};
-    bool answers = protocol_is_program(p) && c->runtime; /* the view shows with which errors programs answer */
-    if (answers || (order->prefix && c->runtime)) history_clone(&t->history, cluster_history(c));
+    const struct history *h = c->runtime ? cluster_history(c) : NULL;
+    bool answers = h && (protocol_is_program(p) || (h->count <= CALLS_MAX && !h->dropped.count));
+    t->store = p->versioned ? face_of(p) : NULL;
+    if (answers || (order->prefix && c->runtime)) history_clone(&t->history, h);
     if (answers) t->run.clients = &t->history;
     if (order->prefix && c->runtime) {
         size_t *prefix = mem_copy(order->prefix, order->count * sizeof *prefix);
@@ -250,14 +255,29 @@ static size_t columns_of(const qrt_trace *t, const uint64_t *numbers, size_t cou
     return n;
 }
 
-/* The first events that a picture draws. Returns their count, at most one more than fits. Skips the first starts in a
- * large cluster, which would fill the picture. */
-static size_t first_events(const qrt_trace *t, uint64_t *numbers) {
+/* The event that ends the first election, if no fault precedes it and a call or fault follows; else 0. *next: that call
+ * or fault. A violation keeps its whole run. */
+static uint64_t first_election(const qrt_trace *t, uint64_t *next) {
+    const uint64_t faults = KIND(FAULT) | KIND(CRASH) | KIND(PAUSE),
+                   calls = KIND(PROPOSE) | KIND(INVOKE) | KIND(RETURN);
+    uint64_t elected = 0;
+    for (uint64_t i = 0; !t->columns.first && t->first_bad == UINT64_MAX && i < t->trace.count; i++) {
+        const qrt_event *e = trace_at(&t->trace, i);
+        *next = i;
+        if (kind_in(e->kind, elected ? faults | calls : faults)) return elected;
+        if (!elected && e->kind == QRT_KIND_ROLE && e->detail == QRT_ROLE_LEADER) elected = i;
+    }
+    return 0;
+}
+
+/* The first events that a picture draws from that one on, after the calls that have begun before. Returns their count,
+ * at most one more than fits. Skips the first starts in a large cluster, which would fill the picture. */
+static size_t first_events(const qrt_trace *t, uint64_t from, uint64_t *numbers) {
     size_t count = 0;
     for (uint64_t i = t->columns.first; i < t->trace.count && count <= EXPLAIN_MAX; i++) {
         const qrt_event *e = trace_at(&t->trace, i);
         bool crowds = t->run.nodes > FAULT_NODES_MAX && e->kind == QRT_KIND_START && e->detail == QRT_START_FORMAT;
-        if (crowds || !diagram_draws(&t->run, e)) continue;
+        if (crowds || (i < from && e->kind != QRT_KIND_INVOKE) || !diagram_draws(&t->run, e)) continue;
         if (count < EXPLAIN_MAX) numbers[count] = i;
         count++;
     }
@@ -306,6 +326,7 @@ static struct rerun *tell_part(const qrt_trace *t, const struct trace *events, u
                          .state = rerun_state,
                          .acts = acts};
     rerun->trace = events;
+    rerun->caption = t->store ? t->store->message : NULL;
     if (t->folder ? capture_rerun(t->folder, t->bug, &o) : t->class->run_again(t->rerun, &o)) return rerun;
     rerun_free(rerun);
     return NULL;
@@ -335,9 +356,13 @@ static size_t draw_events(qrt_trace *t, const uint64_t *numbers, size_t count, s
 static bool draw(qrt_trace *t, uint64_t focus, bool whole, bool slide) {
     uint64_t all[EXPLAIN_MAX], *numbers = all;
     char note[200];
-    size_t count = whole ? first_events(t, numbers) : 0, room = count;
+    uint64_t next = 0, elected = whole ? first_election(t, &next) : 0;
+    size_t count = whole ? first_events(t, elected, numbers) : 0, room = count;
     bool begins = whole && focus + 1 == t->columns.first + t->columns.count && focus != t->first_bad;
+    begins |= elected && focus == elected;
+    if (elected && begins && count > EXPLAIN_MAX) count = first_events(t, next, numbers); /* skip idle heartbeats */
     struct diagram_of of = chosen_around(t, begins ? EXPLAIN_NONE : focus, slide, note, sizeof note);
+    if (elected && (begins || count <= EXPLAIN_MAX)) of.chosen = ": after the first election";
     if (count && count <= EXPLAIN_MAX) {
         room = draw_events(t, numbers, count, of);
         if (!room || room == count) return room;

@@ -154,3 +154,36 @@ def test_a_deposed_leader_names_the_slow_network():
     with q.Cluster(delay="100ms") as c, pytest.raises(q.UnknownOutcome) as raised:
         c.propose("a")
     assert re.search("lost leadership.*round trip.*election_timeout", str(raised.value))
+
+
+def test_a_diagram_names_calls_and_begins_after_the_first_election():
+    with q.Cluster() as c:
+        c.wait_leader()
+        assert "vote request" in c.trace.svg()
+        c.client().put("x", "new")
+        drawn = c.trace.svg()
+        assert "put x = new" in drawn and "after the first election" in drawn and "vote request" not in drawn
+        c.run(3)
+        assert "put x = new" in c.trace.svg()
+
+
+def test_a_diagram_keeps_an_election_that_a_fault_precedes():
+    with q.Cluster() as c:
+        c.crash(3)
+        c.propose("a")
+        assert "vote request" in c.trace.svg()
+
+
+def test_the_diagram_of_a_versioned_store_shows_what_replicas_find():
+    with q.Cluster("versions") as c:
+        (client := c.client()).put("x", "old")
+        client.get("x")
+        assert "found old" in c.trace.svg()
+
+
+@pytest.mark.parametrize(("rule", "says"), [("clockwise", "next point"), ("nearest", "nearest point")])
+def test_a_ring_shows_its_points_and_its_rule(rule, says):
+    before, after = (q.HashRing(names, vnodes=2, rule=rule) for names in (["a", "b"], ["a", "b", "c"]))
+    assert before.svg().count("<circle") == 4 and says in before.svg()
+    change = q.moves(before, after).svg()
+    assert change.count("<circle") == 4 + 6 and says in change and "black: keys move" in change

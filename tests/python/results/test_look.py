@@ -76,7 +76,7 @@ def test_a_kind_of_message_has_its_own_colour_everywhere(protocol: str) -> None:
             c.elect(1)
         else:
             c.propose("1")
-        legend = legend_of(c.trace.svg())
+        legend = legend_of(c.trace.svg(between=(0, len(c.trace) - 1)))
         told = {row["type"]: look()["light"][f"hue{row['hue']}"] for row in c.tell() if "hue" in row}
         assert legend == hues_in_view(c.trace) == told
     assert len(set(legend.values())) == len(legend) > 1

@@ -1,5 +1,5 @@
 /* Rings as pictures. One ring is a circle with each cell in its owner's colour, and the shares beside it. A change is
- * two circles, one inside the other, which are pale where keys stay. */
+ * two circles, one inside the other, which are pale where keys stay. A ring with few points shows them. */
 #include "components/placement/picture.h"
 
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 #include "base/real.h"
 #include "base/unicode.h"
 
-enum { PICTURE_SIZE = 420, PICTURE_CELLS_MAX = 4000, PICTURE_NAMES_MAX = 24 };
+enum { PICTURE_SIZE = 420, PICTURE_CELLS_MAX = 4000, PICTURE_NAMES_MAX = 24, PICTURE_POINTS_MAX = 64 };
 enum { PICTURE_SAMPLES = 1440 }; /* each is narrower than a pixel */
 static const double CENTRE = PICTURE_SIZE / 2.0, RADIUS = 150;
 static const uint64_t SAMPLE_WIDTH = UINT64_MAX / PICTURE_SAMPLES;
@@ -42,6 +42,26 @@ static uint64_t sample_position(uint32_t i) {
     return SAMPLE_WIDTH * i + SAMPLE_WIDTH / 2;
 }
 
+/* Leaves the element open for its stroke. */
+static void point_begin(struct buffer *out, double radius, const struct ring_point *p) {
+    struct spot at = spot_at(radius, (double)p->position * 0x1p-64);
+    buffer_printf(out, "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"6\" fill=\"%s\" stroke-width=\"3\"", at.x, at.y,
+                  look_colour("bg"));
+}
+
+/* Which point owns a key, in the upper part of the circle. */
+static void rule_print(struct buffer *out, const struct ring *r) {
+    bool clockwise = r->options.rule == RING_CLOCKWISE;
+    const char *dim = look_colour("dim");
+    buffer_printf(out, "<text x=\"%.0f\" y=\"%.0f\" text-anchor=\"middle\" font-size=\"11\" fill=\"%s\">%s</text>\n",
+                  CENTRE, CENTRE - 50, dim, clockwise ? "keys go to the next point" : "keys go to the nearest point");
+    if (clockwise)
+        buffer_printf(
+            out,
+            "<path d=\"M%.0f %.0fq34 -16 68 0m-7 -9l7 9l-11 1\" fill=\"none\" stroke=\"%s\" stroke-width=\"1.5\"/>\n",
+            CENTRE - 34, CENTRE - 68, dim);
+}
+
 /* ---- one ring ---- */
 
 /* Nodes beyond the hues get them again, paler. */
@@ -68,6 +88,23 @@ static void cells_print(struct buffer *out, const struct ring *r) {
     for (uint32_t i = 0; i < PICTURE_SAMPLES; i++) {
         arc_begin(out, RADIUS, (double)i / PICTURE_SAMPLES, 1.0 / PICTURE_SAMPLES);
         stroke_print(out, ring_owner(r, sample_position(i)));
+    }
+}
+
+/* A point has its node's name inside the circle, if there is room after the previous name. */
+static void points_print(struct buffer *out, const struct ring *r) {
+    double named = -1;
+    for (const struct ring_point *p = r->winners; r->cell_count <= PICTURE_POINTS_MAX && p < r->winners + r->cell_count;
+         p++) {
+        double turn = (double)p->position * 0x1p-64, first = (double)r->winners->position * 0x1p-64;
+        struct spot at = spot_at(RADIUS - 32, turn);
+        point_begin(out, RADIUS, p);
+        buffer_printf(out, " stroke=\"%s\"/>\n", look_colour("fg"));
+        if (turn - named < 0.045 || first + 1 - turn < 0.045 || look_width(r->nodes[p->node].name) > 34) continue;
+        named = turn;
+        buffer_printf(out, "<text x=\"%.1f\" y=\"%.1f\" text-anchor=\"middle\" font-size=\"11\">", at.x, at.y + 4);
+        unicode_show_xml(out, r->nodes[p->node].name);
+        buffer_printf(out, "</text>\n");
     }
 }
 
@@ -100,6 +137,8 @@ qrt_status ring_picture(const struct ring *r, struct buffer *out, struct error *
                       CENTRE, CENTRE - 8, r->node_count, r->cell_count);
         buffer_printf(out, "<text x=\"%.0f\" y=\"%.0f\" text-anchor=\"middle\">σ/μ %.3f</text>\n", CENTRE, CENTRE + 10,
                       balance.sigma_over_mu);
+        points_print(out, r);
+        rule_print(out, r);
         names_print(out, r, shares);
         buffer_printf(out, "</svg>\n");
     }
@@ -198,6 +237,15 @@ static void change_circle_print(struct buffer *out, const struct ring_change *c,
                       stroke % 2 ? "" : " stroke-opacity=\".25\"");
     }
     buffer_printf(out, "</g>\n");
+}
+
+static void change_points_print(struct buffer *out, const struct ring_change *c, bool after) {
+    const struct ring *r = after ? c->after : c->before;
+    for (uint32_t i = 0; r->cell_count <= PICTURE_POINTS_MAX && i < r->cell_count; i++) {
+        uint32_t slot = r->winners[i].node;
+        point_begin(out, after ? OUTER : INNER, &r->winners[i]);
+        buffer_printf(out, " stroke=\"%s\"/>\n", look_hue(c->nodes[after ? c->node_of[slot] : slot].hue));
+    }
 }
 
 static void brief_append(struct buffer *out, const char *name, const char *then) {
@@ -302,8 +350,8 @@ static void change_caption_print(struct buffer *out, const struct ring_change *c
     else
         buffer_printf(out, "no keys move");
     buffer_printf(out, "</text>\n<g fill=\"%s\" font-size=\"12\">", look_colour("dim"));
-    const char *const lines[] = {"inner ring: before", "outer ring: after", "pale: keys stay"};
-    for (int i = 0; i < 3; i++)
+    const char *const lines[] = {"inner ring: before", "outer ring: after", "pale: keys stay", "black: keys move"};
+    for (int i = 0; i < 4; i++)
         buffer_printf(out, "<text x=\"%.0f\" y=\"%.0f\">%s</text>\n", CENTRE, CENTRE + 4 + 16 * i, lines[i]);
     if (keys > c->mark_count)
         buffer_printf(out, "<text x=\"%.0f\" y=\"14\">the first %zu of %zu keys</text>\n", CENTRE, c->mark_count, keys);
@@ -319,6 +367,8 @@ static void change_print(struct buffer *out, struct ring_change *c, size_t keys)
     change_circle_print(out, c, INNER);
     change_circle_print(out, c, BETWEEN);
     change_circle_print(out, c, OUTER);
+    for (int after = 0; after < 2; after++) change_points_print(out, c, after);
+    rule_print(out, c->after);
     for (size_t i = 0; i < c->mark_count; i++) mark_print(out, &c->marks[i]);
     change_caption_print(out, c, keys);
     buffer_printf(out, "%s</g>\n</svg>\n", buffer_text(&legend));

@@ -293,6 +293,9 @@ void rerun_frame(void *rerun, struct bytes frame) {
     if (own) s.variant = catalog_number(&t->types, bytes_text(s.type));
     char says[MESSAGE_SAYS_MAX];
     size_t used = text_format(says, sizeof says, "%s%s%s%s", s.name, *s.value ? " " : "", s.value, s.says);
+    struct face_text caption = {""};
+    if (t->caption) t->caption(&m, caption.text);
+    if (*caption.text) used = text_fit(says, sizeof says, "%s", caption.text);
     if (m.group) text_format(says + used, sizeof says - used, ", shard %u", m.group);
     struct rerun_message *told = add_message(t, m.id);
     *told = (struct rerun_message){

@@ -38,9 +38,10 @@ struct rerun_node {
 };
 
 struct rerun {
-    const struct trace *trace; /* the run's */
-    struct catalog texts;      /* the page's */
-    struct catalog types;      /* of a user's messages between nodes, in the order in which the run first sent them */
+    const struct trace *trace;                           /* the run's */
+    void (*caption)(const struct message *m, char *out); /* of a face; NULL: a message's fields name it */
+    struct catalog texts;                                /* the page's */
+    struct catalog types; /* of a user's messages between nodes, in the order in which the run first sent them */
     struct rerun_message *messages;
     size_t message_count, message_capacity;
     struct lookup places; /* of messages, by id */
