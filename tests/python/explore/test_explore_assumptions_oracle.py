@@ -174,6 +174,20 @@ class Network:
         first = World(((0, 2),) * self.case.nodes)
         return breadth_first(first, self.successors, lambda w: is_forbidden(self.case, w.nodes), self.follows)
 
+    def shortest_without_losses(self) -> int:
+        """The fewest steps to a violation, if a loss costs nothing."""
+        level, seen = {World(((0, 2),) * self.case.nodes)}, set()
+        for length in itertools.count():
+            if any(is_forbidden(self.case, w.nodes) for w in level):
+                return length
+            left, level = [w for w in level if is_admitted(self.case, w.nodes)], set()
+            while left:
+                if (w := left.pop()) not in seen:
+                    seen.add(w)
+                    level.update(self.successors(w))
+                    sent = w.messages
+                    left += [w._replace(messages=sent[:i] + sent[i + 1 :]) for i in range(len(sent))]
+
 
 def search(case: Case) -> tuple[q.Exploration, set]:
     """Also returns the states of the nodes that the invariant has seen."""
@@ -203,7 +217,12 @@ def compare(case: Case, network: Network, distance: dict, shortest: int | None) 
     assert result.verdict == ("ok" if shortest is None else "violated"), told
     if shortest is not None:
         merges = case.fifo and case.loss and case.duplicates is None
-        assert result.confirmed and (len(result.steps) == shortest or merges), told
+        if case.fifo and "partial order: on" in result.text:
+            losses = sum("never receives" in step["says"] for step in result.steps)
+            assert result.confirmed and len(result.steps) - losses == network.shortest_without_losses(), told
+            assert ("if lost messages do not count" in result.text) == bool(losses), told
+        else:
+            assert result.confirmed and (len(result.steps) == shortest or merges), told
         return "violated"
     assert seen == {w.nodes for w in distance if any(w.nodes)}, told
     assert result.complete != bool(result.cut) and not (network.cut and result.complete), told

@@ -21,16 +21,18 @@ def generate_rule(r: random.Random, phase: int, event: str, case: dict) -> str:
     actions = [action for action, chance in chances.items() if r.random() < chance]
     targets = ["sender", "all"] if case["symmetric"] else ["sender", "all", 1, 2]
     for _ in range({"ignore": 0, "answer": 1, "move": r.choice([0, 1, 1, 2])}[kind]):
-        actions.append(f"{r.choice(case['messages'])}>{r.choice(targets)}" + "!" * (r.random() < 0.05))
+        send = f"{r.choice(case['messages'])}>{r.choice(targets)}"
+        actions.append(send + "!" * (r.random() < case["hasty"]))
     return " ".join([str(phase), *actions])
 
 
-def generate(seed: int) -> dict:
+def generate(seed: int, links: str = "any") -> dict:
     """The bounds, and each node's rules by event and phase. "|" separates the outcomes of a choice."""
     r = random.Random(seed)
     nodes, crashes = r.choice([2, 2, 3]), r.choice([0, 0, 1, 1, 2])
     case = {"seed": seed, "symmetric": r.random() < 0.3, "messages": MESSAGES[: 5 - nodes]}
     case |= {"leading": r.choice([0, 0, 0.1]), "recovers": r.random() < 0.85}
+    case["hasty"] = 0.3 if links == "fifo" and seed % 2 else 0.05  # the share that is sent at once
 
     def outcomes(phase, event):
         return "|".join(generate_rule(r, phase, event, case) for _ in range(2 if r.random() < 0.1 else 1))
@@ -42,6 +44,8 @@ def generate(seed: int) -> dict:
     case["rules"] = [automaton()] * nodes if case["symmetric"] else [automaton() for _ in range(nodes)]
     bounds = {"nodes": nodes, "crashes": crashes, "timeouts": r.choice([0, 1, 2]), "proposals": ["a"]}
     bounds["disk_loss"] = bool(crashes) and case["recovers"] and r.random() < 0.2
+    if links == "fifo":
+        bounds |= {"links": links} | r.choice([{}, {}, {"duplicates": 0}, {"duplicates": 1}])
     return case | {"bounds": bounds | {"anywhere": case["symmetric"], "jobs": 1}}
 
 

@@ -150,6 +150,8 @@ void found_measure(json_t *report, const char *part, const struct buffer *text, 
 
 static const char *run_title(const struct wanted *w, const struct search *s, const struct stall *run) {
     if (w->eventually) return run->kind == STALL_UNSAFE ? "a run that does this" : "a fair run that does this";
+    bool has_free_losses = s->system.overtakes && path_losses(run->path, run->count);
+    if (!s->longer.path && has_free_losses) return "the shortest run that does this, if lost messages do not count";
     if (!s->longer.path) return "the shortest run that does this";
     if (s->longer.limit == SEARCH_TIME) return "a run that does this (it may not be the shortest; raise `seconds`)";
     if (s->longer.limit == SEARCH_MEMORY) return "a run that does this (it may not be the shortest; raise `memory`)";

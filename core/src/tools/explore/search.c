@@ -469,6 +469,7 @@ static bool prepare_next_walk(struct search *s) {
 void search_run(struct search *s) {
     if (!s->since) s->since = stopwatch_ns();
     if (!s->reductions) s->reductions = reduce_new(&s->system);
+    s->system.overtakes = s->reductions && s->system.bounds.fifo;
     s->pooled = !s->space && system_pools(&s->system);
     s->patience = s->effort_max ? SIZE_MAX : 0; /* the next turn begins again anyway */
     s->proved = 0;

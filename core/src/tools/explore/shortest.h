@@ -1,5 +1,6 @@
 /* A reduced search does not count its eager steps, and may have dropped a message too early. So its counterexample is
- * real, but a shorter one may exist. A second search within that length, without eager steps, finds a shortest one. */
+ * real, but a shorter one may exist. A second search within that length, without eager steps, finds a shortest one.
+ * On FIFO links, losses do not count (system.overtakes). */
 #pragma once
 
 #include "tools/explore/search.h"

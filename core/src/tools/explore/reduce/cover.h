@@ -1,5 +1,6 @@
-/* One state covers another if both have the same header (system.h), and the first has all messages of the second. A
- * message need never arrive, so the first state can do all that the second can, and the walk skips the second.
+/* One state covers another if both have the same header (system.h), and the first has all messages of the second, on
+ * FIFO links in the same order. A message need never arrive, so the first state can do all that the second can, and the
+ * walk skips the second.
  *
  * A state is never skipped for one of a deeper level. So each run keeps its length. Zero-initialise, then use. */
 #pragma once
