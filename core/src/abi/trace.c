@@ -311,10 +311,14 @@ static struct diagram_of chosen_by_user(bool slide) {
     return (struct diagram_of){.highlight = EXPLAIN_NONE, .note = "", .slide = slide};
 }
 
-/* Repeats a part of the run, with those acts of its mistake (NULL: all). `events` is the trace of that run. Returns
- * NULL if the run cannot be repeated; then only the events are available. */
+static void skip_state(void *rerun, uint64_t number, uint16_t node, const struct protocol *p, const void *state) {
+    (void)rerun, (void)number, (void)node, (void)p, (void)state;
+}
+
+/* Repeats a part of the run, with those acts of its mistake (NULL: all). `events` is the trace of that run. Without
+ * `states`, it formats no node's state. Returns NULL if the run cannot be repeated; then only the events are available. */
 static struct rerun *tell_part(const qrt_trace *t, const struct trace *events, uint64_t from, uint64_t to,
-                               struct acts *acts) {
+                               struct acts *acts, bool states) {
     if (!t->folder && (!t->rerun || !t->callable)) return NULL;
     struct rerun *rerun = mem_zero(1, sizeof *rerun);
     struct onlooker o = {.context = rerun,
@@ -323,7 +327,7 @@ static struct rerun *tell_part(const qrt_trace *t, const struct trace *events, u
                          .event = rerun_event,
                          .frame = rerun_frame,
                          .early_frame = t->run.own ? rerun_early_frame : NULL,
-                         .state = rerun_state,
+                         .state = states ? rerun_state : skip_state,
                          .acts = acts};
     rerun->trace = events;
     rerun->caption = t->store ? t->store->message : NULL;
@@ -344,7 +348,8 @@ static size_t draw_events(qrt_trace *t, const uint64_t *numbers, size_t count, s
     of.count = count;
     of.nodes = columns;
     of.node_count = columns_of(t, numbers, count, columns, sizeof columns / sizeof *columns);
-    if (count) run.rerun = tell_part(t, &t->trace, numbers[0], numbers[count - 1] + 1, NULL);
+    bool shows_states = run.own; /* see layout_words.c */
+    if (count) run.rerun = tell_part(t, &t->trace, numbers[0], numbers[count - 1] + 1, NULL, shows_states);
     buffer_clear(&t->svg);
     size_t room = diagram_svg(&of, &t->svg);
     rerun_free(run.rerun);
@@ -495,7 +500,7 @@ static struct rerun *tell_again(const qrt_trace *t, const struct trace *events, 
                                 uint64_t most, struct acts *acts) {
     uint64_t from, to;
     view_range(events, run, most, &from, &to);
-    return tell_part(t, events, from, to, acts);
+    return tell_part(t, events, from, to, acts, true);
 }
 
 static void begin_telling(const qrt_trace *t, uint64_t around, struct telling *p) {
@@ -648,7 +653,7 @@ QRT_API const char *qrt_trace_cause(qrt_trace *t, const char *property) {
         return handle_text(&t->handle, NULL);
     }
     struct view_run run = t->run;
-    run.rerun = tell_part(t, &t->trace, 0, t->trace.count, NULL);
+    run.rerun = tell_part(t, &t->trace, 0, t->trace.count, NULL, true);
     buffer_clear(&t->page);
     view_cause(&t->trace, &run, p, &t->page);
     rerun_free(run.rerun);
