@@ -347,7 +347,11 @@ QRT_API qrt_status qrt_cluster_shrink_next(qrt_cluster *c, qrt_cluster **out) {
     *out = NULL;
     ENTER(c);
     qrt_status s = shrink_begin(c, NULL);
-    struct runner *r = s ? NULL : shrinker_next(c->shrinker);
+    if (s) return handle_leave(&c->handle, s);
+    uint64_t number = shrinker_tries(c->shrinker) + 1;
+    own_script_compare(c->own.script, shrinker_met_mistake(c->shrinker) ? NULL : &number);
+    struct runner *r = shrinker_next(c->shrinker); /* a trial of steps runs in this call */
+    if (!r) own_script_compare(c->own.script, NULL);
     if (r) *out = abi_cluster_of_run(r, own_code_share(c->own));
     return handle_leave(&c->handle, s);
 }

@@ -69,7 +69,8 @@ bool own_script_is_timed(const struct own_script *s); /* its calls count towards
 /* Before a run: sets the time that the script's code may take in it, in ns; 0: no limit. After the run: why the limit
  * was exceeded; NULL if it was not. */
 void own_script_time(struct own_script *s, int64_t time_ns);
-/* Before a run of a campaign, with its seed: decides what qrt_reply_compares says in it. NULL: always true. */
+/* Before a run, with its seed in a campaign or its number in shrinking: decides what qrt_reply_compares says in it.
+ * NULL: always true. */
 void own_script_compare(struct own_script *s, const uint64_t *seed);
 struct reached;
 /* Where it records its calls, its timers, and that a node has read its clock; NULL: nowhere. */

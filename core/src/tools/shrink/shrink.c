@@ -39,7 +39,8 @@
 #define ROUNDS_MAX 4
 #define EVENTS_FEW 20
 #define STEPS_FEW 40
-#define PROGRAM_SEEDS 3
+#define EVENTS_CHEAP 250
+#define SEEDS_FEW 3
 #define PROGRAM_SECONDS 60
 #define BUDGET_MAX_SECONDS 1e9
 
@@ -287,11 +288,18 @@ static bool may_resize(const struct shrinker *s) {
     return !removed || !s->own || (scales(s->own) && removed % 2 == 0);
 }
 
+/* A violation at the end of a run comes when its timers and `settle` say, whatever the seed. Each trial takes the whole
+ * run, which is slow with a script's code. */
+static bool wastes_seeds(const struct shrinker *s) {
+    return s->own && s->keep.at_end && s->events > EVENTS_CHEAP;
+}
+
 static bool next_move(struct shrinker *s) {
     for (; s->move < simplify_moves(&s->spec); s->move++) {
         size_t seeds = simplify_other_seeds(s->move);
         bool bold = s->costly && s->rounds == 1 && simplify_saves_time(s->move);
-        if (s->costly && seeds > (bold ? PROGRAM_SEEDS : 0)) continue;
+        if (s->costly && seeds > (bold ? SEEDS_FEW : 0)) continue;
+        if (seeds > SEEDS_FEW && wastes_seeds(s)) continue;
         unsigned most = stride_most(&s->stride, bold && !seeds);
         spec_clone(&s->candidate, &s->spec);
         s->stride.taken = 0;
@@ -511,6 +519,13 @@ bool shrinker_step(struct shrinker *s, int64_t slice_ns) {
         runner_free(s->trial);
         s->trial = NULL;
     } while (!slice_ns || stopwatch_ns() < deadline);
+    return false;
+}
+
+bool shrinker_met_mistake(const struct shrinker *s) {
+    VERDICTS_EACH(p, &s->result.verdicts) {
+        if (p->failed) return true;
+    }
     return false;
 }
 

@@ -25,6 +25,8 @@ struct runner *shrinker_next(struct shrinker *s);
 qrt_status shrinker_enter(struct shrinker *s, const struct runner *trial, struct error *e);
 /* True when no smaller run is found. Otherwise it returns after about slice_ns of wall time (0: runs to the end). */
 bool shrinker_step(struct shrinker *s, int64_t slice_ns);
+/* Whether a function of the user's is wrong in the smallest run so far, as when a claim has changed a node. */
+bool shrinker_met_mistake(const struct shrinker *s);
 /* The results so far. */
 uint32_t shrinker_tries(const struct shrinker *s);
 size_t shrinker_directives(const struct shrinker *s);
