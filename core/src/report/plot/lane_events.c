@@ -29,7 +29,7 @@ struct doubt { /* of one peer */
 
 struct written { /* a state that outlives a crash */
     struct piece state;
-    uint64_t subject; /* its instance or transaction; 0: there is none */
+    uint64_t subject; /* its instance or transaction; 0: nothing is kept */
 };
 
 struct followed { /* a node, as far as its events have been read */

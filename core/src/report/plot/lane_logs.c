@@ -20,12 +20,12 @@ struct grid_entry {
     uint64_t index, term, hash;
     uint64_t proposal; /* the hash of its value; 0: not known */
     uint16_t before;   /* its predecessor; entry 0 is the empty log */
-    uint64_t commit;   /* the number of the event that has committed it first; 0: there is none */
+    uint64_t commit;   /* the number of the event that has committed it first; 0: uncommitted */
 };
 
 struct grid { /* all logs before one event */
     uint64_t number, term;
-    uint16_t leader; /* 0: there is none */
+    uint16_t leader; /* 0: no node leads */
     struct grid_row {
         uint16_t last;
         uint64_t checkpoint;
@@ -139,7 +139,7 @@ static int copies_of(const struct logs *l, const struct grid *g, uint16_t entry)
     return copies;
 }
 
-/* Of the entries that are gone in the end, the first with the most copies. 0: there is none. A new ballot replaces an
+/* Of the entries that are gone in the end, the first with the most copies. 0: all are left. A new ballot replaces an
  * entry also to keep its value, which is no loss. */
 static uint16_t entry_lost(const struct logs *l) {
     const struct protocol *p = l->source->cast.protocol;
