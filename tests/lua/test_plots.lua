@@ -46,5 +46,5 @@ local lanes = commit:plot()
 for _, label in ipairs { "n3", "collects votes", "down", "votes yes", "prepared", "blocked" } do
    assert(lanes:find(">" .. label .. "<", 1, true), label)
 end
-assert(lanes:find "magnified" and not lanes:find "latency")
+assert(lanes:find "order of events" and lanes:find ">prepare<" and not lanes:find "latency")
 assert(not commit:plot { between = { 0.5, 1 } }:find "prepared" and #commit:faults() == 1)

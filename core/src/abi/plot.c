@@ -8,6 +8,8 @@
 #include "cluster/json/directives.h"
 #include "cluster/json/faces.h"
 #include "cluster/json/values.h"
+#include "cluster/plot_violation.h"
+#include "cluster/plot_watch.h"
 #include "cluster/proposal_times.h"
 #include "protocol/rpc.h"
 #include "report/view/scene.h"
@@ -45,14 +47,21 @@ QRT_API const char *qrt_cluster_plot(qrt_cluster *c, int64_t from_ns, int64_t to
         source.missing = "crashes, pauses and leaders are missing: the nodes only count their events; use record=last";
     else
         source.cast = (struct plot_cast){source.protocol, k->protocol_options, (uint16_t)k->config.options.nodes};
-    json_t *values = plot_has_lanes(&source, from_ns, to_ns) ? cluster_proposed(k) : NULL;
+    bool lanes = plot_has_lanes(&source, from_ns, to_ns);
+    json_t *values = lanes ? cluster_proposed(k) : NULL;
+    struct watched_run watched = {0};
+    struct plot_violation violation;
     source.cast.values = values;
-    if (!values && plot_has_lanes(&source, from_ns, to_ns)) source.cast.commands = cluster_commands_proposed(k);
+    if (lanes && !values) source.cast.commands = cluster_commands_proposed(k);
+    source.cast.proposals = history.count - cluster_history(k)->count;
+    if (lanes && !c->own.script && !c->own.machine && cluster_watch(k, &watched)) source.cast.watched = &watched;
+    if (lanes && cluster_violation(k, source.trace, &violation)) source.cast.violation = &violation;
     const char *text = abi_plot(&source, from_ns, to_ns, &k->text, &c->handle.error);
     fault_log_free(&log);
     json_decref(source.directives);
     json_decref(values);
     json_decref(source.cast.commands);
+    watched_free(&watched);
     buffer_free(&room);
     return handle_text(&c->handle, text);
 }

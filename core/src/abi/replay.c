@@ -3,6 +3,7 @@
 
 #include "abi/cluster.h"
 #include "cluster/json/check.h"
+#include "cluster/plot_violation.h"
 #include "report/plot/plot.h"
 #include "tools/replay/replay.h"
 #include "tools/replay/second_run.h"
@@ -97,8 +98,10 @@ QRT_API const char *qrt_replay_plot(qrt_replay *r) {
     struct plot_source source = {title, capture_replay_history(r->replay), &r->replay->replay->kept,
                                  .missing =
                                      "of the faults, only crashes are shown: a capture has no record of the others"};
-    const struct cluster *k = r->replay->cluster;
+    struct cluster *k = r->replay->cluster;
+    struct plot_violation violation;
     source.cast = (struct plot_cast){k->config.protocol, k->protocol_options, (uint16_t)k->config.options.nodes};
+    if (cluster_violation(k, source.trace, &violation)) source.cast.violation = &violation;
     return handle_text(&r->handle, abi_plot(&source, 0, 0, &r->plot, &r->handle.error));
 }
 

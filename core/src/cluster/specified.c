@@ -496,6 +496,15 @@ void specified_put(struct cluster *c, struct verdicts *v) {
     }
 }
 
+const struct property *specified_violated(const struct cluster *c) {
+    const struct property *first = NULL;
+    for (uint64_t left = c->specified ? c->specified->ended : 0; left; left &= left - 1) {
+        const struct property *p = property_of(c, (size_t)__builtin_ctzll(left));
+        if (p->verdict == VERDICT_VIOLATED && (!first || p->event < first->event)) first = p;
+    }
+    return first;
+}
+
 size_t specified_violations(const struct cluster *c) {
     size_t count = 0;
     for (uint64_t left = c->specified ? c->specified->ended : 0; left; left &= left - 1)

@@ -49,6 +49,8 @@ void specified_end(struct cluster *c);
 void specified_recur(struct cluster *c, int64_t since);
 /* The goals that specified_recur has violated at that time become unknown. */
 void specified_excuse_recurrence(struct cluster *c, int64_t time, const char *why);
+/* The first violated claim so far, or NULL. It calls no code of the user. */
+const struct property *specified_violated(const struct cluster *c);
 size_t specified_violations(const struct cluster *c); /* that no later event can take back */
 struct claims_heard specified_heard(const struct cluster *c);
 

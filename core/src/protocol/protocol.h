@@ -598,6 +598,7 @@ struct protocol_store {
     void (*writes)(const void *state, struct buffer *out); /* appends a struct stored_write for each sibling */
     /* The value in this node's copy. QRT_ECONFLICT: it has several, which `out` lists in words. */
     qrt_status (*value)(const void *state, struct bytes key, struct buffer *out);
+    void (*values)(const void *state, struct bytes key, struct buffer *out); /* appends each of them as a string */
 };
 
 struct protocol {

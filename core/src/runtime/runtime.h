@@ -245,6 +245,10 @@ struct onlooker {
     /* A node's state after the step that has that event; at the beginning, every node's state. NULL: it is down. */
     void (*state)(void *context, uint64_t number, uint16_t node, const struct protocol *p, const void *state);
     struct step_hook *step_hook; /* may be NULL */
+    /* Both may be NULL. host: is called in place of `state`. call: a manual client begins that request, or has that
+     * answer. */
+    void (*host)(void *context, const struct host *h);
+    void (*call)(void *context, uint16_t client, int64_t now, struct bytes request, const struct answer *answer);
 };
 struct sim_rerun; /* all that is needed to repeat a run; independent of its cluster */
 

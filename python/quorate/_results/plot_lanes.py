@@ -14,13 +14,20 @@ from matplotlib import pyplot
 from matplotlib.collections import PolyCollection
 from matplotlib.colors import to_rgba
 from matplotlib.font_manager import FontProperties, findfont, get_font
+from matplotlib.patches import FancyArrowPatch
 from matplotlib.transforms import Affine2D, Bbox, TransformedBbox
 
 from quorate._results.look import colour
 from quorate._results.plot_axes import literal
 
 INCH, POINT = 100, 0.72  # pixels of an inch, and points of a pixel
-MARKERS = {"circle": ("o", 9), "diamond": ("D", 8.5), "up": ("^", 10.5), "down": ("v", 9.5)}
+MARKERS = {
+    "circle": ("o", 9),
+    "diamond": ("D", 8.5),
+    "up": ("^", 10.5),
+    "down": ("v", 9.5),
+    "badge": ("o", 18),
+}
 MARGIN = Bbox([[-0.01, 0], [1.01, 1]])  # a mark at either end of the axis stays whole
 
 
@@ -37,6 +44,18 @@ def _drawable(text: str) -> str:
         return text
     fonts = [get_font(findfont(FontProperties(family=[name]))) for name in pyplot.rcParams["font.family"]]
     return "".join(one if any(font.get_char_index(ord(one)) for font in fonts) else "?" for one in text)
+
+
+def _line(ax: Any, line: Mapping[str, Any], times: Any) -> None:
+    """Draws a message, or the wall of a partition."""
+    heights, look = (line["y"], line["to_y"]), {"color": line["fill"], "lw": 1.2 * POINT}
+    if line["style"] == "arrow":
+        head = {"arrowstyle": "-|>", "mutation_scale": 10, "shrinkA": 0, "shrinkB": 0}
+        ax.add_artist(FancyArrowPatch(*zip(times, heights, strict=True), **head, **look, zorder=2))
+    elif line["style"] == "lost":
+        ax.plot(times, heights, marker="x", markevery=[1], ms=8 * POINT, mew=2 * POINT, **look)
+    else:
+        ax.plot(times, heights, dashes=(6, 3), **look)
 
 
 class Sheet:
@@ -109,10 +128,13 @@ class Sheet:
             [[(left, y), (right, y), (right, low), (left, low)] for left, right, (y, low) in sides],
             facecolors=[to_rgba(bar["fill"], bar["opacity"]) for bar in bars],
             edgecolors=[bar["outline"] or "none" for bar in bars],
-            linewidths=POINT,
+            linewidths=[bar.get("stroke", 1) * POINT for bar in bars],
             **style,
         )
         ax.add_collection(collection, autolim=False)
+        for one in self.lanes["lines"]:
+            if top <= one["y"] < bottom:
+                _line(ax, one, x_of([one["x"], one["to_x"]]))
         alike: dict[tuple[str, str], list[Any]] = {}
         for mark in self.lanes["marks"]:
             if top <= mark["y"] < bottom:
@@ -126,4 +148,5 @@ class Sheet:
         for text in self.lanes["texts"]:
             if top <= text["y"] < bottom:
                 look = {"fontsize": text["size"] * POINT, "color": text["fill"]}
+                look["weight"] = "bold" if text.get("bold") else "normal"
                 ax.text(float(x_of(text["x"])), text["y"], literal(_drawable(text["text"])), **look, **style)

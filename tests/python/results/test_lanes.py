@@ -144,7 +144,8 @@ def test_elections_are_magnified():
     c = partitioned()
     picture = lanes(c)
     assert said(picture, 2) == ["follower", "pre-candidate", "candidate, term 2", "leader, term 2"]
-    assert marks(picture, 1) == ["votes for n3", "votes for n2"]
+    assert marks(picture, 1) == ["votes for n2"]
+    assert marks(lanes(c, (0, 1.5)), 1) == ["votes for n3", "votes for n2"]
     candidate = states(picture, 2)[2]
     assert candidate["end"] - candidate["start"] < 0.002 and candidate["width"] > 80
     assert {"1.86 ms from 684 ms, magnified", "partition n3 | n1 n2 n4 n5"} <= set(texts(c))
@@ -178,7 +179,7 @@ def test_a_checkpoint_a_restart_and_calls_are_marked():
         c.checkpoint()
         c.crash(2, "wiped", for_=1)
         c.run(2)
-        assert marks(lanes(c), 2)[1:3] == ["checkpoint up to 11", "restarts with an empty disk"]
+        assert marks(lanes(c), 2)[:2] == ["checkpoint up to 11", "restarts with an empty disk"]
         assert "propose: ok (10 times)" in texts(c)
 
 
@@ -444,7 +445,7 @@ def test_the_axes_keep_their_shape_and_count_seconds(pyplot):
     c = partitioned()
     axes = throughput, latency, faults, leaders = c.plot()
     assert [ax.get_visible() for ax in axes] == [False, False, True, True] and leaders is axes.lanes
-    assert throughput.get_xlim() == latency.get_xlim() == pytest.approx((0, 1.5))
+    assert throughput.get_xlim() == latency.get_xlim() == pytest.approx((c.leaders()[0]["start"], 1.5))
     assert [t.get_text() for t in faults.get_yticklabels()] == ["partition"]
     candidate = states(lanes(c), 2)[2]
     x = leaders.transData.transform((candidate["start"], 0))[0] * 100 / axes.figure.dpi

@@ -103,15 +103,20 @@ static qrt_status only_value(struct bytes values, struct buffer *out) {
 }
 
 /* Without a key, it reads the key that proposals write. */
-qrt_status versions_value(const void *state, struct bytes key, struct buffer *out) {
+void versions_values(const void *state, struct bytes key, struct buffer *out) {
     struct versions v = *(const struct versions *)state; /* shallow, with scratch buffers of its own */
-    v.name = v.value = v.text = (struct buffer){0};
+    v.name = v.value = (struct buffer){0};
     struct place p = place_of(&v, key.size ? key : asked_of(key, NULL).key);
     struct bytes set = copy_of(&v, &p).set;
-    if (version_count(set)) tell_values(v.options.merge, set, &v.value, &v.text);
-    qrt_status s = v.text.size ? only_value(bytes_in(&v.text), out) : QRT_ENOTFOUND;
+    if (version_count(set)) tell_values(v.options.merge, set, &v.value, out);
     buffer_free(&v.name);
     buffer_free(&v.value);
-    buffer_free(&v.text);
+}
+
+qrt_status versions_value(const void *state, struct bytes key, struct buffer *out) {
+    struct buffer all = {0};
+    versions_values(state, key, &all);
+    qrt_status s = all.size ? only_value(bytes_in(&all), out) : QRT_ENOTFOUND;
+    buffer_free(&all);
     return s;
 }

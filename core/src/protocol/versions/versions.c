@@ -435,5 +435,5 @@ const struct protocol protocol_versions = {
     .kept_bugs = kept_bugs,
     .campaign = &campaign,
     .pictures = &(const struct protocol_pictures){.words = words, .face = &versions_face},
-    .store = &(const struct protocol_store){versions_quorums, versions_writes, versions_value},
+    .store = &(const struct protocol_store){versions_quorums, versions_writes, versions_value, versions_values},
 };

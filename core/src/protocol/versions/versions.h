@@ -207,6 +207,7 @@ bool requests_write(const struct versions *v, struct bytes key);
 
 /* answer.c: into v->text. */
 struct bytes answer_of(struct versions *v, const struct place *p, struct bytes set);
+void versions_values(const void *state, struct bytes key, struct buffer *out);
 qrt_status versions_value(const void *state, struct bytes key, struct buffer *out);
 
 /* spread.c */

@@ -163,6 +163,7 @@ static void add_link_fault(const struct fault_log *log, const struct fault_recor
     else if (r->from || r->to)
         SAY(v, " %s %s%s", both ? "at" : r->from ? "from" : "to", from.text, to.text);
     if (*r->kind) say_arrival(v, r);
+    v->of_client = r->from > QRT_CLIENT || r->to > QRT_CLIENT;
     if (r->from && r->from < QRT_CLIENT) v->nodes[v->node_count++] = r->from;
     if (r->to && r->to < QRT_CLIENT) v->nodes[v->node_count++] = r->to;
 }
@@ -192,6 +193,8 @@ static void say_sides(struct interval *v, const char *names, const uint8_t *grou
         v->node_count = least = count;
         memcpy(v->nodes, side, count * sizeof *side);
     }
+    for (uint16_t n = 1; n <= r->nodes && r->nodes < INTERVAL_SIDES && !bridge; n++)
+        v->sides[n] = group_of[n] ? group_of[n] : (uint8_t)(UINT8_MAX - n);
     if (bridge) SAY(v, ", bridge %s", rpc_node_name(names, bridge).text);
 }
 

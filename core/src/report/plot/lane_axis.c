@@ -85,7 +85,8 @@ struct warp warp_of(const struct lane *lanes, size_t count, const struct axis *a
     struct burst bursts[BURSTS_FOUND_MAX + 1];
     double pixel = (a->to - a->from) / (right - left), wanted = 0, slow = a->to - a->from;
     size_t found = find_bursts(lanes, count, pixel, bursts);
-    struct warp w = {{a->from}, {left}, found < BURSTS_MAX ? found : BURSTS_MAX, 0};
+    struct warp w = {{a->from}, {left}, .bursts = found < BURSTS_MAX ? found : BURSTS_MAX};
+    w.knots = 2 * w.bursts + 2;
     w.hidden = found - w.bursts;
     sort_stable(bursts, found, sizeof *bursts, by_hidden);
     sort_stable(bursts, w.bursts, sizeof *bursts, by_moment);
@@ -111,12 +112,12 @@ struct warp warp_of(const struct lane *lanes, size_t count, const struct axis *a
 }
 
 double warp_place(const struct warp *w, double time) {
-    for (size_t k = 0; k <= 2 * w->bursts; k++) {
+    for (size_t k = 0; k + 1 < w->knots; k++) {
         if (time <= w->times[k]) return w->places[k];
         double part = (time - w->times[k]) / (w->times[k + 1] - w->times[k]);
         if (time < w->times[k + 1]) return w->places[k] + part * (w->places[k + 1] - w->places[k]);
     }
-    return w->places[2 * w->bursts + 1];
+    return w->places[w->knots - 1];
 }
 
 json_t *warp_ticks(const struct warp *w) {

@@ -523,6 +523,8 @@ static void lane_free(struct lane *l) {
     free(l->marks.items);
     free(l->heartbeats.items);
     free(l->suspicions.items);
+    free(l->leads.items);
+    free(l->siblings.items);
 }
 
 struct lanes lanes_read(const struct plot_source *s, const struct axis *a, const qrt_event *landmarks, size_t count) {

@@ -1,123 +1,20 @@
-/* Lays the lanes out. From the top: the captions of the bursts, faults, operations, the leaders of shards, the nodes,
- * the time axis, the legend and the notes. A label is the longest of its texts that fits. See lanes.h. */
+/* Lays the lanes out. From the top: a violation, the captions of the bursts, faults, operations, the leaders of shards,
+ * the clients, the nodes, the locks, the time axis, the legend and the notes. See lanes.h. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/json.h"
-#include "base/look.h"
 #include "base/order.h"
 #include "base/unicode.h"
 #include "protocol/face.h"
 #include "protocol/rpc.h"
-#include "report/plot/lanes.h"
+#include "report/plot/lane_sheet.h"
 #include "report/text/words.h"
 
-enum { SHEET_WIDTH = 950, SHEET_MARGIN = 30, SHEET_TOP = 34, NAMES_LEAST = 84, NAMES_MOST = 200, TAIL_MOST = 170 };
-enum { STATE_HEIGHT = 26, ROW_HEIGHT = 19, ROW_STEP = 22, LINE_STEP = 18, INSET = 5, THIN = 4, MARK_GAP = 9 };
-enum { LABEL_SIZE = 12, SMALL_SIZE = 10, MARK_SIZE = 11 };
+enum { TAIL_MOST = 170, ROW_HEIGHT = 19, ROW_STEP = 22, THIN = 4, MARK_GAP = 9, MARK_SHIFT = 90 };
 enum { FAULT_KINDS_MAX = 64, FEW = 6, STATES_MAX = 200, THIN_OF_MANY = 30 };
-enum { NODES_WHOLE = 20, NODES_CHOSEN = 14, ROWS_MAX = 4, ROW_PIECES_MAX = 100, LEGEND_MAX = 16, NAMED_MAX = 8 };
+enum { NODES_CHOSEN = 14, ROWS_MAX = 4, ROW_PIECES_MAX = 100, NAMED_MAX = 8 };
 #define MINOR_SIDE "cut off by a partition"
-
-struct sheet_of_lanes {
-    const struct plot_source *source;
-    const struct axis *axis;
-    struct lane_words *words;
-    struct warp warp;
-    double left, end, right; /* end: of the run; the last states continue from there to the right */
-    double y;                /* of the next row */
-    json_t *rows, *bars, *marks, *texts;
-    const struct piece_kind *legend[LEGEND_MAX];
-    size_t legend_count;
-    bool merged; /* some pieces */
-};
-
-/* ---- shapes and labels ---- */
-
-static double label_width(const char *text, int size) {
-    return look_width(text) * size / 10.0;
-}
-
-static void put_label(struct sheet_of_lanes *s, double x, double y, const char *text, int size, const char *colour) {
-    json_array_append_new(s->texts, json_pack("{s:f, s:f, s:o, s:i, s:s}", "x", x, "y", y, "text", words_value(text),
-                                              "size", size, "fill", look_colour(colour)));
-}
-
-static json_t *put_bar(struct sheet_of_lanes *s, double left, double right, double y, double height,
-                       const struct piece_kind *k) {
-    json_t *bar = json_pack("{s:f, s:f, s:f, s:f, s:s, s:f, s:s}", "x", left, "y", y, "width", right - left, "height",
-                            height, "fill", look_colour(k->fill), "opacity", k->opacity, "outline",
-                            k->outline ? look_colour(k->outline) : "");
-    json_array_append_new(s->bars, bar);
-    return bar;
-}
-
-static json_t *put_mark(struct sheet_of_lanes *s, double x, double y, const struct piece_kind *k) {
-    static const char *const shapes[] = {"", "circle", "diamond", "up", "down"};
-    json_t *mark =
-        json_pack("{s:f, s:f, s:s, s:s}", "x", x, "y", y, "shape", shapes[k->shape], "fill", look_colour(k->fill));
-    json_array_append_new(s->marks, mark);
-    return mark;
-}
-
-static void describe_shape(const struct sheet_of_lanes *s, json_t *shape, uint16_t node, const struct piece *p) {
-    if (!node) return;
-    put_int(shape, "node", node);
-    put_text(shape, "kind", p->kind->name);
-    put_text(shape, "says", p->says[0] ? p->says[0] : p->kind->name);
-    put_real(shape, "start", p->start);
-    put_real(shape, "end", p->end < s->axis->to ? p->end : s->axis->to);
-}
-
-static void put_row(struct sheet_of_lanes *s, double y, const char *name, bool bold) {
-    char brief[PIECE_TEXT_MAX];
-    size_t size = sizeof brief;
-    do text_fit(brief, size--, "%s", name);
-    while (label_width(brief, 15) > NAMES_MOST - 12);
-    json_array_append_new(s->rows, json_pack("[f, o, b]", y, words_value(brief), bold));
-}
-
-static void add_to_legend(struct sheet_of_lanes *s, const struct piece_kind *k) {
-    for (size_t i = 0; i < s->legend_count; i++)
-        if (s->legend[i] == k) return;
-    if (s->legend_count < LEGEND_MAX) s->legend[s->legend_count++] = k;
-}
-
-struct room { /* of a label: its bar, and the free part of the row around the bar */
-    double left, right, low, high;
-};
-
-/* Where a label of that width begins: in its bar, after it, before it, or across a pale bar. -1: it does not fit. */
-static double label_place(struct room r, double width, const struct piece_kind *k) {
-    if (r.left + INSET + width + 2 <= r.right) return r.left + INSET;
-    if (r.right + INSET + width + INSET <= r.high) return r.right + INSET;
-    if (r.left - INSET - width - INSET >= r.low) return r.left - INSET - width;
-    if (k->dark || k->opacity >= 1 || r.high - r.low < width + 2 * INSET) return -1;
-    return r.left + width + 2 * INSET <= r.high ? r.left + INSET : r.high - INSET - width;
-}
-
-/* Draws a bar with its label. Returns where they end. */
-static double put_piece(struct sheet_of_lanes *s, uint16_t node, const struct piece *p, struct room r, double y,
-                        double height) {
-    if (p->kind->opacity < 1 && s->warp.bursts) /* the shade of a burst must not change its colour */
-        put_bar(s, r.left, r.right, y, height, &(struct piece_kind){NULL, "bg", NULL, 1});
-    describe_shape(s, put_bar(s, r.left, r.right, y, height, p->kind), node, p);
-    for (int i = 0; i < 2 * PIECE_TEXTS; i++) {
-        const char *text = p->says[i / 2];
-        int size = i % 2 ? SMALL_SIZE : LABEL_SIZE;
-        double width = text ? label_width(text, size) : 0, x = text ? label_place(r, width, p->kind) : -1;
-        if (x < 0) continue;
-        bool on_dark = p->kind->dark && x > r.left && x < r.right;
-        put_label(s, x, y + height / 2 + 0.36 * size, text, size,
-                  on_dark                       ? "bg"
-                  : p->peer && p->kind->outline ? p->kind->outline
-                                                : "fg");
-        if (node && i / 2 == PIECE_TEXTS - 1) add_to_legend(s, p->kind);
-        return x + width > r.right ? x + width : r.right;
-    }
-    add_to_legend(s, p->kind);
-    return r.right;
-}
 
 /* ---- rows of bars that may overlap: faults, operations, suspicions ---- */
 
@@ -205,7 +102,8 @@ static void join_suspicions(struct sheet_of_lanes *s, uint16_t node, struct piec
     free(named);
 }
 
-/* The different labels of that length, as a list. NULL: there are too many. counted: it says if labels repeat. */
+/* The different labels of that length, as a list. NULL: there are too many. counted: a label that repeats says how
+ * often. */
 static const char *join_labels_of(struct sheet_of_lanes *s, const struct piece *first, size_t count, int length,
                                   bool counted) {
     const char *named[NAMED_MAX + 1], *list = "";
@@ -215,9 +113,13 @@ static const char *join_labels_of(struct sheet_of_lanes *s, const struct piece *
         for (named[different] = p->says[length]; named[i] != p->says[length];) i++;
         if (i < different) continue;
         if (different == NAMED_MAX) return NULL;
-        list = lane_text(s->words, "%s%s%s", list, different++ ? ", " : "", named[i]);
+        size_t times = 0;
+        for (const struct piece *same = p; counted && same < first + count; same++)
+            times += same->says[length] == named[i];
+        list = lane_text(s->words, "%s%s%s%s", list, different++ ? ", " : "", named[i],
+                         times > 1 ? lane_text(s->words, " (%zu times)", times) : "");
     }
-    return counted && different < count ? lane_text(s->words, "%s (%zu times)", list, count) : list;
+    return list;
 }
 
 static struct piece join_pieces(struct sheet_of_lanes *s, uint16_t node, const struct piece *first, size_t count) {
@@ -266,11 +168,6 @@ static void put_strip(struct sheet_of_lanes *s, const char *name, struct pieces 
     list->count = 0;
 }
 
-/* What is ongoing ends after the axis. */
-static struct piece piece_of(const struct axis *a, int64_t start, int64_t end, const struct piece_kind *k) {
-    return (struct piece){axis_place(a, start), end == ONGOING ? 2 * a->to : axis_place(a, end), k};
-}
-
 static void put_faults(struct sheet_of_lanes *s, const struct intervals *faults) {
     struct pieces list = {0};
     const char *kinds[FAULT_KINDS_MAX];
@@ -311,7 +208,7 @@ static void put_operations(struct sheet_of_lanes *s) {
         struct piece p = piece_of(s->axis, span.start, op->outcome == HISTORY_PENDING ? ONGOING : span.end,
                                   lane_kind(s->words, "operation", "operation", false));
         const char *name = op->function == HISTORY_PROPOSE ? proposal : history_function_name(op->function);
-        if (p.start > s->axis->to || p.end < s->axis->from) continue;
+        if (p.start > s->axis->to || p.end < s->axis->from || (s->story && story_has(op))) continue;
         p.says[0] = lane_text(s->words, "%s%s%s: %s", name, op->key.size ? " " : "", face_value(op->key).text,
                               ending_names[ending_of(op)]);
         p.says[1] = p.says[2] = lane_text(s->words, "%s: %s", name, ending_names[ending_of(op)]);
@@ -377,7 +274,7 @@ static bool state_is_thin(const struct sheet_of_lanes *s, const struct pieces *s
 }
 
 /* A short state takes pixels from the next one, so that it is seen. */
-static void put_states(struct sheet_of_lanes *s, const struct lane *l) {
+void put_states(struct sheet_of_lanes *s, const struct lane *l) {
     double taken = s->left;
     for (size_t first = 0, last = 0; first < l->states.count; first = ++last) {
         while (state_is_thin(s, &l->states, last) && state_is_thin(s, &l->states, last + 1)) last++;
@@ -388,7 +285,8 @@ static void put_states(struct sheet_of_lanes *s, const struct lane *l) {
         if (left > s->right - 3) left = s->right - 3;
         taken = right > left + 3 ? right : left + 3;
         right = last + 1 < l->states.count ? taken - 1 : taken;
-        put_piece(s, l->node, &p, (struct room){left, right, left, right}, s->y, STATE_HEIGHT);
+        struct room r = {left, right, left, right};
+        if (last > first || !put_siblings(s, l, p.start, r)) put_piece(s, l->node, &p, r, s->y, s->lane_height);
     }
 }
 
@@ -413,7 +311,11 @@ static void put_marks(struct sheet_of_lanes *s, const struct lane *l) {
             if (!label) continue;
             width = label_width(label, MARK_SIZE);
             x = right + 6 + width <= high ? right + 6 : left - 6 - width >= taken ? left - 6 - width : -1;
-            if (x >= 0) put_label(s, x, s->y - (l->heartbeats.count ? 8 : 6), label, MARK_SIZE, "fg");
+            if (x < 0) continue;
+            put_label(s, x, s->y - (l->heartbeats.count ? 8 : 6), label, MARK_SIZE, "fg")->limit =
+                x < right                       ? 0
+                : high < x + width + MARK_SHIFT ? high
+                                                : x + width + MARK_SHIFT;
         }
         for (size_t i = first; i < next && length > 1; i++) add_to_legend(s, marks[i].kind);
         taken = (x > right ? x + width : right) + 2 * MARK_GAP;
@@ -448,21 +350,22 @@ static void put_sides(struct sheet_of_lanes *s, uint16_t node, const struct inte
         struct piece p = piece_of(s->axis, v->start, v->end, lane_kind(s->words, MINOR_SIDE, "side", false));
         struct room r = room_of(s, &p);
         put_bar(s, r.left, r.right, s->y - 2, 2, p.kind);
-        put_bar(s, r.left, r.right, s->y + STATE_HEIGHT, 2, p.kind);
+        put_bar(s, r.left, r.right, s->y + s->lane_height, 2, p.kind);
         add_to_legend(s, p.kind);
     }
 }
 
 static void put_node(struct sheet_of_lanes *s, struct lane *l, const struct intervals *faults, size_t rows) {
-    put_row(s, s->y + STATE_HEIGHT / 2.0, rpc_node_name(s->source->names, l->node).text, true);
+    put_row(s, s->y + s->lane_height / 2, rpc_node_name(s->source->names, l->node).text, true);
+    note_lane(s, l->node, s->lane_height);
     put_states(s, l);
-    put_sides(s, l->node, faults);
+    if (!s->story || !story_has_walls(faults)) put_sides(s, l->node, faults);
     for (const struct piece *p = l->heartbeats.items; p < l->heartbeats.items + l->heartbeats.count; p++) {
         describe_shape(s, put_mark(s, warp_place(&s->warp, p->start), s->y, p->kind), l->node, p);
         add_to_legend(s, p->kind);
     }
     put_marks(s, l);
-    s->y += STATE_HEIGHT + 3;
+    s->y += s->lane_height + 3;
     put_suspicions(s, l, rows);
 }
 
@@ -509,14 +412,14 @@ static size_t choose_lanes(const struct lanes *all, struct lane *chosen) {
 
 /* ---- around the lanes ---- */
 
+static void fit_name(struct sheet_of_lanes *s, const char *name) {
+    double width = label_width(name, 15) + 12;
+    if (width > s->left) s->left = (int)(width < NAMES_MOST ? width : NAMES_MOST);
+}
+
 /* Sets the axis. If the run ends so soon after a change that its label has no room, the last states get a margin. */
 static void fit_axis(struct sheet_of_lanes *s, const struct lane *lanes, size_t count) {
     double tail = 0;
-    s->left = NAMES_LEAST;
-    for (size_t i = 0; i < count; i++) {
-        double width = label_width(rpc_node_name(s->source->names, lanes[i].node).text, 15) + 12;
-        if (width > s->left) s->left = (int)(width < NAMES_MOST ? width : NAMES_MOST);
-    }
     s->right = SHEET_WIDTH - SHEET_MARGIN;
     s->warp = warp_of(lanes, count, s->axis, s->left, s->right);
     for (size_t i = 0; i < count && s->axis->to >= axis_place(s->axis, s->axis->last); i++) {
@@ -532,19 +435,17 @@ static void fit_axis(struct sheet_of_lanes *s, const struct lane *lanes, size_t 
 
 /* Shades a part of the axis under all bars, and gives it the first of the captions that fits. */
 static void put_band(struct sheet_of_lanes *s, double left, double right, const char *fill, const char *const *texts) {
-    json_t *band = put_bar(s, left, right, SHEET_TOP, s->y - SHEET_TOP, &(struct piece_kind){NULL, fill, NULL, 0.2});
-    json_array_insert(s->bars, 0, band);
-    json_array_remove(s->bars, json_array_size(s->bars) - 1);
+    put_shade(s, left, right, fill, 0.2);
     while (*texts && label_width(*texts, MARK_SIZE) + 4 > right - left) texts++;
     if (*texts)
-        put_label(s, (left + right - label_width(*texts, MARK_SIZE)) / 2, SHEET_TOP + 14, *texts, MARK_SIZE, "dim");
+        put_label(s, (left + right - label_width(*texts, MARK_SIZE)) / 2, s->top + 14, *texts, MARK_SIZE, "dim");
 }
 
 /* Returns the knots of the axis. In the margin for the last states, time all but stands still. */
 static json_t *put_bands(struct sheet_of_lanes *s) {
     const struct warp *w = &s->warp;
     json_t *knots = json_array();
-    for (size_t k = 0; k < 2 * w->bursts + 2; k++) {
+    for (size_t k = 0; k < w->knots; k++) {
         if (!k || w->times[k] > w->times[k - 1])
             json_array_append_new(knots, json_pack("[f, f]", w->times[k], w->places[k]));
         if (k % 2 == 0 || k > 2 * w->bursts) continue;
@@ -583,21 +484,6 @@ static void put_legend(struct sheet_of_lanes *s) {
     }
 }
 
-/* Breaks a long note between its words. */
-static void put_note(struct sheet_of_lanes *s, const char *text, const char *colour) {
-    while (*text) {
-        char line[256];
-        size_t size = text_format(line, sizeof line, "%s", text);
-        for (char *gap; (text[size] && text[size] != ' ') || label_width(line, MARK_SIZE) > s->right - s->left;) {
-            if (!(gap = strrchr(line, ' '))) break;
-            *gap = 0;
-            size = (size_t)(gap - line);
-        }
-        put_label(s, s->left, s->y += LINE_STEP, line, MARK_SIZE, colour);
-        text += size + (text[size] == ' ');
-    }
-}
-
 /* Whether the nodes run a user's handlers, and these have reported nothing. */
 static bool shows_only_life(const struct sheet_of_lanes *s, const struct lanes *all) {
     const struct protocol *p = s->source->cast.protocol;
@@ -619,6 +505,8 @@ static void put_notes(struct sheet_of_lanes *s, const struct lanes *all, const s
     if (count < all->count)
         put_note(s, lane_text(s->words, "%zu of %zu nodes are shown, those with rare states first", count, all->count),
                  "dim");
+    if (s->story && s->story->omits) put_note(s, s->story->omits, "dim");
+    if (all->omits) put_note(s, all->omits, "dim");
     if (shards) put_note(s, lane_text(s->words, "the first %d shards are shown", NODES_CHOSEN), "dim");
     if (shows_only_life(s, all))
         put_note(s, "a handler names its node's state with become(\"waiting\"); the cluster's trace shows the messages",
@@ -635,33 +523,54 @@ static void put_notes(struct sheet_of_lanes *s, const struct lanes *all, const s
 
 json_t *lanes_value(const struct plot_source *source, const struct axis *a, struct lanes *all,
                     const struct intervals *faults, const struct intervals *leaders, const json_t *plot) {
-    struct sheet_of_lanes s = {source, a, &all->words};
+    struct story story;
+    struct sheet_of_lanes s = {
+        source,        a, &all->words, story_read(source, a, all, &story) ? &story : NULL, .left = NAMES_LEAST,
+        .y = SHEET_TOP};
     struct lane lanes[NODES_WHOLE];
     size_t count = choose_lanes(all, lanes);
     s.rows = json_array(), s.bars = json_array(), s.marks = json_array(), s.texts = json_array();
-    fit_axis(&s, lanes, count);
-    s.y = SHEET_TOP + (s.warp.bursts || s.end < s.right ? ROW_STEP : 4);
+    s.lines = json_array();
+    s.lane_height = story.siblings > 1 ? (double)story.siblings * SIBLING_HEIGHT : STATE_HEIGHT;
+    for (size_t i = 0; i < count; i++) fit_name(&s, rpc_node_name(source->names, lanes[i].node).text);
+    for (size_t i = 0; i < story.lock_count; i++) fit_name(&s, story.locks[i].name);
+    if (s.story)
+        order_axis(&s, lanes, count, faults);
+    else
+        fit_axis(&s, lanes, count);
+    put_violation(&s);
+    s.top = s.y;
+    s.y += s.warp.bursts || s.end < s.right ? ROW_STEP : 4;
     put_faults(&s, faults);
     double split = s.y - 1;
     put_operations(&s);
     size_t shards = put_shards(&s, leaders);
+    if (s.story) put_clients(&s);
     bool marked = false;
     for (size_t i = 0; i < count; i++) marked |= lanes[i].marks.count > 0;
     for (size_t i = 0; i < count; i++) {
-        s.y += lanes[i].marks.count || (marked && count <= NODES_WHOLE / 2) ? 18 : 7;
+        if (s.story && (i || story.call_count))
+            s.y += count <= 5 ? 38 : count <= NODES_WHOLE / 2 ? 26 : 18;
+        else
+            s.y += lanes[i].marks.count || (marked && count <= NODES_WHOLE / 2) ? 18 : 7;
         put_node(&s, &lanes[i], faults, count <= 5 ? ROWS_MAX : count <= NODES_WHOLE / 2 ? 2 : 1);
     }
+    if (s.story) put_locks(&s);
     double bottom = s.y += 7;
-    json_t *knots = put_bands(&s);
+    if (s.story) put_story(&s, lanes, count, faults);
+    json_t *knots = put_bands(&s), *ticks = s.story ? order_ticks(&s) : warp_ticks(&s.warp);
     s.y += LINE_STEP + 2;
     put_legend(&s);
+    mark_violation(&s);
     put_notes(&s, all, lanes, count, shards);
     put_note(&s, text_at(plot, "missing"), "dim");
     put_note(&s, text_at(plot, "warning"), "bad");
-    return json_pack("{s:i, s:i, s:f, s:f, s:i, s:f, s:f, s:o, s:o, s:o, s:o, s:o, s:o}", "width", SHEET_WIDTH,
-                     "height", (int)s.y + 12, "left", s.left, "right", s.right, "top", SHEET_TOP, "split", split,
-                     "bottom", bottom, "knots", knots, "ticks", warp_ticks(&s.warp), "rows", s.rows, "bars", s.bars,
-                     "marks", s.marks, "texts", s.texts);
+    story_free(&story);
+    free(s.labels);
+    return json_pack("{s:i, s:i, s:f, s:f, s:i, s:f, s:f, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "width",
+                     (int)s.right + SHEET_MARGIN, "height", (int)s.y + 12, "left", s.left, "right", s.right, "top",
+                     SHEET_TOP, "split", split, "bottom", bottom, "knots", knots, "ticks", ticks, "rows", s.rows,
+                     "bars", s.bars, "lines", s.lines, "marks", s.marks, "texts", s.texts);
 }
 
 #undef MINOR_SIDE

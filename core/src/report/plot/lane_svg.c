@@ -3,6 +3,7 @@
 
 #include "base/json.h"
 #include "base/look.h"
+#include "base/real.h"
 #include "base/unicode.h"
 #include "report/plot/lanes.h"
 
@@ -28,6 +29,7 @@ static void write_bar(struct buffer *out, const json_t *bar) {
     if (real_at(bar, "opacity") < 1) buffer_printf(out, " fill-opacity=\"%g\"", real_at(bar, "opacity"));
     write_colour(out, "fill", text_at(bar, "fill"));
     write_colour(out, "stroke", text_at(bar, "outline"));
+    if (has(bar, "stroke")) buffer_printf(out, " stroke-width=\"%g\"", real_at(bar, "stroke"));
     buffer_printf(out, "/>\n");
 }
 
@@ -36,10 +38,32 @@ static void write_mark(struct buffer *out, const json_t *mark) {
     buffer_printf(out, "<path d=\"M%.1f %g%sz\"", real_at(mark, "x"), real_at(mark, "y"),
                   !strcmp(shape, "diamond") ? "m0 -6l6 6l-6 6l-6 -6"
                   : !strcmp(shape, "up")    ? "m0 -5l5.5 10h-11"
+                  : !strcmp(shape, "badge") ? "m-9 0a9 9 0 1 0 18 0a9 9 0 1 0 -18 0"
                   : !strcmp(shape, "down")  ? "m0 5l5 -9h-10"
                                             : "m-4.5 0a4.5 4.5 0 1 0 9 0a4.5 4.5 0 1 0 -9 0");
     write_colour(out, "fill", text_at(mark, "fill"));
     write_colour(out, "stroke", look_colour("bg"));
+    buffer_printf(out, "/>\n");
+}
+
+/* An arrow's head is drawn along the x axis, and then turned. */
+static void write_stroke(struct buffer *out, const json_t *line) {
+    const char *style = text_at(line, "style");
+    double x = real_at(line, "to_x"), y = real_at(line, "to_y"), dx = x - real_at(line, "x"),
+           dy = y - real_at(line, "y");
+    double length = real_pow(dx * dx + dy * dy + 1e-9, 0.5);
+    buffer_printf(out, "<path d=\"M%.1f %.1fL%.1f %.1f\" stroke-width=\"1.2\"%s", x - dx, y - dy, x, y,
+                  strcmp(style, "wall") ? "" : " stroke-dasharray=\"7 4\"");
+    write_colour(out, "stroke", text_at(line, "fill"));
+    buffer_printf(out, " fill=\"none\"/>\n");
+    if (!strcmp(style, "wall")) return;
+    bool lost = !strcmp(style, "lost");
+    if (lost)
+        buffer_printf(out, "<path d=\"M%.1f %.1fm-4 -4l8 8m0 -8l-8 8\" stroke-width=\"2\"", x, y);
+    else
+        buffer_printf(out, "<path d=\"M0 0l-8 3.5v-7z\" transform=\"matrix(%.3f %.3f %.3f %.3f %.1f %.1f)\"",
+                      dx / length, dy / length, -dy / length, dx / length, x, y);
+    write_colour(out, lost ? "stroke" : "fill", text_at(line, "fill"));
     buffer_printf(out, "/>\n");
 }
 
@@ -65,10 +89,12 @@ void lanes_svg(const json_t *lanes, struct buffer *out) {
                     bold ? "" : look_colour("dim"), text_of(json_array_get(one, 1)));
     }
     json_array_foreach(json_object_get(lanes, "bars"), i, one) write_bar(out, one);
+    json_array_foreach(json_object_get(lanes, "lines"), i, one) write_stroke(out, one);
     json_array_foreach(json_object_get(lanes, "marks"), i, one) write_mark(out, one);
     json_array_foreach(json_object_get(lanes, "texts"), i, one) {
-        char size[40];
-        text_format(size, sizeof size, " font-size=\"%g\"", real_at(one, "size"));
+        char size[64];
+        text_format(size, sizeof size, " font-size=\"%g\"%s", real_at(one, "size"),
+                    has(one, "bold") ? " font-weight=\"bold\"" : "");
         write_label(out, real_at(one, "x"), real_at(one, "y"), size, text_at(one, "fill"), text_at(one, "text"));
     }
     buffer_printf(out, "</svg>\n");

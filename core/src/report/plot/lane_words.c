@@ -26,6 +26,9 @@ static const struct piece_kind bar_looks[] = {
     {"fault", "hue2", NULL, 0.27},
     {"side", "hue2", NULL, 1},
     {"operation", "hue1", NULL, 0.25},
+    {"blank", "soft", NULL, 1, .usual = true},
+    {"held", "term0", NULL, 1},
+    {"expired", "pale", NULL, 1},
     {0},
 };
 static const struct piece_kind mark_looks[] = {
@@ -70,6 +73,18 @@ const struct piece_kind *lane_kind(struct lane_words *w, const char *name, const
     json_object_set_new(w->numbers, key, json_integer((json_int_t)w->count));
     w->kinds = mem_grow(w->kinds, &w->capacity, w->count + 1, sizeof(struct piece_kind *));
     return w->kinds[w->count++] = mem_copy(&kind, sizeof kind);
+}
+
+const struct piece_kind *lane_value_kind(struct lane_words *w, const char *name) {
+    static const char *const fills[] = {"term1", "term2", "term3", "term4", "term5", "hue5", "hue2", "hue1", "hue6"};
+    enum { PALE = 5, FILLS = sizeof fills / sizeof *fills };
+    size_t count = w->count, number = lane_kind(w, name, "held", false)->number;
+    if (number == count) {
+        size_t i = w->values++ % FILLS;
+        w->kinds[number]->fill = fills[i];
+        w->kinds[number]->opacity = i < PALE ? 1 : 0.3;
+    }
+    return w->kinds[number];
 }
 
 const struct piece_kind *lane_suspicion(struct lane_words *w, enum suspicion which) {

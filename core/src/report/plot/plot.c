@@ -10,7 +10,7 @@
 #include "fault/idle.h"
 #include "protocol/face.h"
 #include "protocol/rpc.h"
-#include "report/plot/lanes.h"
+#include "report/plot/story.h"
 
 #define OPERATIONS_LEAST 20 /* for throughput and latency */
 
@@ -182,6 +182,36 @@ bool plot_has_lanes(const struct plot_source *s, int64_t from, int64_t to) {
            (from != PLOT_TABLES || to != PLOT_TABLES);
 }
 
+/* The time of the first election, if the run's subject follows it: no fault precedes it, and a call or fault follows.
+ * Otherwise 0. A proposal may be what causes the election, so only a client's call may have begun before it. */
+static double subject_begins(const struct plot_source *s, const struct axis *a, const struct intervals *faults,
+                             const struct intervals *leaders) {
+    const struct interval *first = leaders->count && !leaders->items->group ? leaders->items : NULL;
+    const struct plot_violation *v = s->cast.violation;
+    if (!first || first->start >= a->last || (v && v->count && v->events[0].time <= first->start)) return 0;
+    if (faults->count && faults->items->start < first->start) return 0;
+    bool follows = faults->count;
+    for (size_t i = 0; i < s->history->count; i++) {
+        const struct history_operation *op = &s->history->operations[i];
+        if (history_ended(op) < first->start) return 0;
+        follows |= op->invoke_ns >= first->start || story_has(op);
+    }
+    return follows || (s->cast.watched && s->cast.watched->call_count) ? axis_place(a, first->start) : 0;
+}
+
+/* A client's cuts only choose the node that it asks, which the arrows show. Returns whether there were any. */
+static bool drop_cuts_of_clients(const struct plot_source *s, struct intervals *faults) {
+    size_t count = faults->count;
+    bool calls = false;
+    for (size_t i = 0; i < s->history->count; i++) calls |= story_has(&s->history->operations[i]);
+    if (!calls || trace_first(s->trace)) return false;
+    faults->count = 0;
+    for (size_t i = 0; i < count; i++)
+        if (!faults->items[i].of_client || strcmp(faults->items[i].kind, "cut"))
+            faults->items[faults->count++] = faults->items[i];
+    return faults->count < count;
+}
+
 json_t *plot_value(const struct plot_source *s, int64_t from, int64_t to, struct error *e) {
     size_t count = 0;
     qrt_event *landmarks = s->trace ? trace_landmarks(s->trace, &count) : NULL;
@@ -202,7 +232,14 @@ json_t *plot_value(const struct plot_source *s, int64_t from, int64_t to, struct
     if (s->warning) json_object_set_new(plot, "warning", json_string(s->warning));
     series_add(plot, s->history, &a);
     if (plot_has_lanes(s, from, to)) {
+        bool cuts = drop_cuts_of_clients(s, &faults);
+        double begins = from || to ? 0 : subject_begins(s, &a, &faults, &leaders);
+        if (begins > 0) a.from = begins;
         struct lanes lanes = lanes_read(s, &a, landmarks, count);
+        if (cuts || begins > 0)
+            lanes.omits = lane_text(&lanes.words, "not shown: %s%s%s", cuts ? "the cuts between clients and nodes" : "",
+                                    cuts && begins > 0 ? ", and " : "",
+                                    begins > 0 ? "the first election (see it with between)" : "");
         json_t *picture = lanes_value(s, &a, &lanes, &faults, &leaders, plot);
         lanes_add_logs(picture, s, &a, &lanes.words);
         json_object_set_new(picture, "title", title_value(s, false));

@@ -24,12 +24,25 @@
 
 #define PLOT_TABLES (-1) /* as both times: the whole run, without lanes */
 
-struct plot_cast {                   /* what the lanes need to know about the nodes */
-    const struct protocol *protocol; /* NULL: the events of the nodes are not known, so there are no lanes */
-    const void *options;             /* of the protocol */
-    uint16_t members;                /* at the start */
-    const json_t *values;            /* that were proposed, by their hashes; may be NULL */
-    json_t *commands;                /* likewise, of a protocol with a log */
+struct plot_violation {
+    char says[320];
+    struct {
+        int64_t time;
+        uint16_t node; /* or a client */
+        char says[256];
+    } events[2]; /* the earlier one first */
+    size_t count;
+};
+
+struct plot_cast {                          /* what the lanes need to know about the nodes */
+    const struct protocol *protocol;        /* NULL: the events of the nodes are not known, so there are no lanes */
+    const void *options;                    /* of the protocol */
+    uint16_t members;                       /* at the start */
+    const json_t *values;                   /* that were proposed, by their hashes; may be NULL */
+    json_t *commands;                       /* likewise, of a protocol with a log */
+    size_t proposals;                       /* the first operations of the history are no calls of clients */
+    const struct watched_run *watched;      /* watched.h; NULL: the run was not repeated */
+    const struct plot_violation *violation; /* NULL: nothing is violated */
 };
 
 struct plot_source {
@@ -73,6 +86,7 @@ static inline double axis_place(const struct axis *a, int64_t time) {
 
 #define ONGOING INT64_MAX
 #define INTERVAL_NODES 16
+#define INTERVAL_SIDES 21
 
 struct interval {
     int64_t start, end;
@@ -85,6 +99,8 @@ struct interval {
     uint16_t by;                    /* of a crash that a message has triggered: the node that sent or received it */
     uint8_t remark;                 /* the length of the end of `says` that a short label leaves out */
     uint64_t apart[SIM_NODE_WORDS]; /* of a partition: the nodes of each side that is no majority */
+    uint8_t sides[INTERVAL_SIDES];  /* likewise, by node: equal numbers for the nodes of a side; all 0: not known */
+    bool of_client;                 /* it hits only the links of a client */
 };
 
 struct intervals {

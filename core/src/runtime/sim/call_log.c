@@ -211,13 +211,21 @@ static void look(struct sim_rerun *r, struct sim *s) {
         if (!first && r->begun) continue;
         if (!first || first <= r->onlooker->from) first = r->onlooker->from + 1;
         const struct instance *in = h->up ? &h->instances[0] : NULL;
-        r->onlooker->state(r->onlooker->context, first - 1, i, in ? in->protocol : NULL, in ? in->state : NULL);
+        if (r->onlooker->host)
+            r->onlooker->host(r->onlooker->context, h);
+        else
+            r->onlooker->state(r->onlooker->context, first - 1, i, in ? in->protocol : NULL, in ? in->state : NULL);
     }
     r->begun = true;
 }
 
 void sim_rerun_look(struct sim *s) {
     if (s->rerun->begun) look(s->rerun, s);
+}
+
+void sim_rerun_call(struct sim *s, uint16_t client, struct bytes request, const struct answer *answer) {
+    const struct onlooker *o = s->rerun ? s->rerun->onlooker : NULL;
+    if (o && o->call) o->call(o->context, client, s->now, request, answer);
 }
 
 /* Clients' frames are shown to the onlooker when they arrive. */

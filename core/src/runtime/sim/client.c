@@ -2,6 +2,7 @@
 #include "runtime/sim/client.h"
 
 #include "runtime/clients.h"
+#include "runtime/sim/call_log.h"
 #include "runtime/sim/rpc.h"
 
 static struct sim_client *client_of(struct sim *s, uint16_t id) {
@@ -49,7 +50,10 @@ static void carry_out(struct sim *s, struct sim_client *c) {
         }
     }
     outbox_clear(&c->out);
-    if (clients_answer(c->client, &c->ticket, &a)) tickets_answer(&s->tickets, &a, s->now);
+    if (clients_answer(c->client, &c->ticket, &a)) {
+        tickets_answer(&s->tickets, &a, s->now);
+        sim_rerun_call(s, p.id, (struct bytes){0}, &a);
+    }
     look_at(s, c);
 }
 
@@ -110,6 +114,7 @@ qrt_status sim_client_submit(struct sim *s, uint16_t id, uint8_t operation, stru
     qrt_status status = client_submit(c->client, &io, operation, command, s->now + s->config.options.timeout);
     if (status) return status;
     *ticket = c->ticket = tickets_add(&s->tickets, id, s->now);
+    sim_rerun_call(s, id, command, NULL);
     carry_out(s, c);
     return QRT_OK;
 }

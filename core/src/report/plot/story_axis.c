@@ -1,0 +1,166 @@
+/* The time axis of a story keeps the order of its events, but not their distances. Each drawn event gets a small step,
+ * a long wait a little more, and each label the room that it needs. If the sheet would become too wide, the steps
+ * shrink, and then the labels. See story.h. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/order.h"
+#include "base/real.h"
+#include "report/plot/lane_sheet.h"
+
+enum {
+    SHEET_WIDEST = 1300,
+    NEEDS_MAX = KNOTS_MAX / 2 - 1,
+    ORDER_TICK_GAP = 100,
+    ARROW_WIDTH = 10,
+    NAMED_ARROW_WIDTH = 36
+};
+enum { LABELLED_STATES_MAX = 40, LABELLED_MARKS_MAX = 6, PLACED_MAX = 40 }; /* of one list; more get no room */
+#define ORDER_CAPTION "in the order of events, not to scale"
+
+struct need {
+    double start, end, widths[2]; /* for long labels, and for short ones */
+    size_t first, last;           /* its knots */
+};
+
+struct needs {
+    const struct axis *axis;
+    struct need items[NEEDS_MAX];
+    size_t count;
+};
+
+static double within_axis(const struct axis *a, double time) {
+    return time < a->from ? a->from : time > a->to * STORY_TAIL ? a->to * STORY_TAIL : time;
+}
+
+static void add_need(struct needs *n, double start, double end, double wide, double narrow) {
+    if (n->count < NEEDS_MAX)
+        n->items[n->count++] = (struct need){within_axis(n->axis, start), within_axis(n->axis, end), {wide, narrow}};
+}
+
+static double padded_width(const char *text, int size) {
+    return text ? label_width(text, size) + 2 * INSET + 4 : 0;
+}
+
+/* A lane's first state is mostly what it has when nothing has happened. */
+static void need_states(struct needs *n, const struct pieces *states, const struct pieces *siblings) {
+    for (size_t i = 0; i < states->count && states->count <= LABELLED_STATES_MAX; i++) {
+        const struct piece *p = &states->items[i];
+        bool stacked = false;
+        for (size_t k = 0; siblings && k < siblings->count; k++) stacked |= siblings->items[k].start == p->start;
+        bool quiet = stacked || (!i && p->kind->usual);
+        add_need(n, p->start, siblings && i + 1 == states->count ? 2 * n->axis->to : p->end,
+                 quiet ? 0 : padded_width(p->says[0], LABEL_SIZE), quiet ? 0 : padded_width(p->says[1], SMALL_SIZE));
+    }
+}
+
+static void need_lane(struct needs *n, const struct lane *l) {
+    need_states(n, &l->states, &l->siblings);
+    need_states(n, &l->siblings, NULL);
+    for (size_t i = 0; i < l->leads.count && l->leads.count <= PLACED_MAX; i++) {
+        const struct piece *p = &l->leads.items[i];
+        add_need(n, p->start, p->end < n->axis->to ? p->end : 2 * n->axis->to, padded_width(p->kind->name, MARK_SIZE),
+                 0);
+    }
+    for (size_t i = 0; i < l->marks.count && l->marks.count <= LABELLED_MARKS_MAX; i++) {
+        const struct piece *p = &l->marks.items[i];
+        add_need(n, p->start, i + 1 < l->marks.count ? p[1].start : 2 * n->axis->to,
+                 padded_width(p->says[0], MARK_SIZE) + 2 * INSET, 0);
+    }
+    for (size_t i = 0; i < l->suspicions.count && l->suspicions.count <= LABELLED_MARKS_MAX; i++)
+        add_need(n, l->suspicions.items[i].start, l->suspicions.items[i].end, 0, 0);
+}
+
+static void need_story(struct needs *n, const struct story *t, const struct intervals *faults) {
+    for (const struct story_call *c = t->calls; c < t->calls + t->call_count; c++)
+        add_need(n, c->start, c->end, call_width(c, 0), call_width(c, 1) * SMALL_SIZE / LABEL_SIZE + INSET);
+    for (const struct story_arrow *a = t->arrows; a < t->arrows + t->arrow_count; a++)
+        add_need(n, a->start, a->end, t->ranks ? ARROW_WIDTH : NAMED_ARROW_WIDTH, 0);
+    for (size_t i = 0; i < t->lock_count; i++) need_lane(n, &t->locks[i].lane);
+    for (size_t i = 0; i < faults->count && faults->count <= PLACED_MAX; i++) {
+        struct piece p = piece_of(n->axis, faults->items[i].start, faults->items[i].end, NULL);
+        add_need(n, p.start, p.end, 0, 0);
+    }
+}
+
+static int by_knot_time(const void *a, const void *b) {
+    double x = *(const double *)a, y = *(const double *)b;
+    return (x > y) - (x < y);
+}
+
+static int by_knots_spanned(const void *a, const void *b) {
+    const struct need *x = a, *y = b;
+    return (x->last - x->first > y->last - y->first) - (x->last - x->first < y->last - y->first);
+}
+
+/* Sets the times of the knots, and sorts the needs: those that span the fewest knots first. */
+static void find_knots(struct warp *w, struct needs *n) {
+    size_t count = 0;
+    w->times[count++] = n->axis->from;
+    w->times[count++] = n->axis->to * STORY_TAIL;
+    for (size_t i = 0; i < n->count; i++) w->times[count++] = n->items[i].start, w->times[count++] = n->items[i].end;
+    sort_stable(w->times, count, sizeof *w->times, by_knot_time);
+    for (size_t i = 0; i < count; i++)
+        if (!i || w->times[i] > w->times[w->knots - 1]) w->times[w->knots++] = w->times[i];
+    for (struct need *d = n->items; d < n->items + n->count; d++) {
+        while (w->times[d->first] < d->start) d->first++;
+        for (d->last = d->first; w->times[d->last] < d->end;) d->last++;
+    }
+    sort_stable(n->items, n->count, sizeof *n->items, by_knots_spanned);
+}
+
+/* Sets each place to its distance from the knot before. Returns their sum. */
+static double find_gaps(struct warp *w, const struct needs *n, double step, bool narrow) {
+    double sum = 0;
+    for (size_t k = 1; k < w->knots; k++) {
+        double wait = w->times[k] - w->times[k - 1];
+        w->places[k] = step * (5 + 3 * real_log(1 + 100 * (wait < 0.3 ? wait : 0.3)));
+    }
+    for (const struct need *d = n->items; d < n->items + n->count; d++) {
+        double lacks = d->widths[narrow];
+        for (size_t k = d->first + 1; k <= d->last; k++) lacks -= w->places[k];
+        for (size_t k = d->first + 1; k <= d->last && lacks > 0; k++)
+            w->places[k] += lacks / (double)(d->last - d->first);
+    }
+    for (size_t k = 1; k < w->knots; k++) sum += w->places[k];
+    return sum;
+}
+
+void order_axis(struct sheet_of_lanes *s, const struct lane *lanes, size_t count, const struct intervals *faults) {
+    struct needs *n = mem_zero(1, sizeof *n);
+    struct warp *w = &s->warp;
+    double least = SHEET_WIDTH - SHEET_MARGIN - s->left, most = SHEET_WIDEST - SHEET_MARGIN - s->left;
+    n->axis = s->axis;
+    need_story(n, s->story, faults);
+    for (size_t i = 0; i < count; i++) need_lane(n, &lanes[i]);
+    find_knots(w, n);
+    double sum = find_gaps(w, n, 1, false);
+    if (sum > most) sum = find_gaps(w, n, 0.4, false);
+    if (sum > most) sum = find_gaps(w, n, 0.4, true);
+    if (sum > most) sum = find_gaps(w, n, 0.1, true);
+    double width = sum < least ? least : sum < most ? (int)sum + 1 : most;
+    w->places[0] = s->left;
+    for (size_t k = 1; k < w->knots; k++) w->places[k] = w->places[k - 1] + w->places[k] * width / sum;
+    s->end = s->right = w->places[w->knots - 1] = s->left + width;
+    free(n);
+}
+
+json_t *order_ticks(struct sheet_of_lanes *s) {
+    const struct warp *w = &s->warp;
+    double caption = s->right - label_width(ORDER_CAPTION, MARK_SIZE), taken = 0;
+    const char *shown = NULL;
+    json_t *ticks = json_array();
+    for (size_t k = 0; k < w->knots; k++) {
+        double time = w->times[k];
+        const char *label = time >= 10
+                                ? lane_text(s->words, "%.3f s", time)
+                                : lane_text(s->words, time > 0 && time < 0.01 ? "%.1f ms" : "%.0f ms", time * 1e3);
+        if (w->places[k] < taken || label == shown || w->places[k] + label_width(label, LABEL_SIZE) > caption) continue;
+        json_array_append_new(ticks, json_pack("[f, s]", w->places[k], shown = label));
+        taken = w->places[k] + ORDER_TICK_GAP;
+    }
+    put_label(s, caption, s->y + LINE_STEP, ORDER_CAPTION, MARK_SIZE, "dim");
+    return ticks;
+}
+
+#undef ORDER_CAPTION
