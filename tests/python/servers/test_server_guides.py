@@ -55,6 +55,25 @@ def test_the_client_and_the_nemesis_find_the_leader(nemesis, verdict, tmp_path, 
     assert result.verdict == result.verdicts["linearizability"] == verdict and not result.idle, result
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("command", "check", "disk", "bad"),
+    [
+        ("echo new > t; mv t f", "[ ! -e f ] || grep new f", "lost", ["rename to f", "open(O_TRUNC) of end"]),
+        ("echo new > t; sync t; mv t f", "[ ! -e f ] || grep new f", "lost", []),
+        ("echo new > t; mv t f", "[ ! -e f ] || grep new f", "kept", []),
+        ("mkdir d", "false; true", "kept", ["mkdir of d", "open(O_TRUNC) of end"]),
+    ],
+    ids=["rename", "synced", "kill", "sh-e"],
+)
+def test_every_point_finds_a_rename_without_a_sync(command, check, disk, bad):
+    names = {}
+    exec(blocks("power.md", "python")[-1].partition("\njob = ")[0], names)
+    inside = "cd /var/lib/quorate; "
+    found = names["bad_calls"](inside + command, inside + check, disk, seconds=5)
+    assert [call.removeprefix("right after ") for _, call in found] == bad
+
+
 def test_the_guide_shows_the_files_of_the_job_queue():
     (_, definition), (_, test) = blocks("services.md", "toml"), blocks("services.md", "py")
     assert definition in (RECIPES / "jobs.toml").read_text()
