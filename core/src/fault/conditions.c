@@ -238,3 +238,8 @@ bool faults_fail_call(struct faults *f, uint16_t node, enum failing_calls call) 
     fault_log_message(f, c->record);
     return true;
 }
+
+void faults_count_refusal(struct faults *f, uint16_t node) {
+    for (const struct condition *c = f->standing; c && c < f->standing + f->standing_count; c++)
+        if (f->items[c->item].d.verb == FAULT_FILL && concerns(f, c, node)) fault_log_message(f, c->record);
+}

@@ -127,11 +127,12 @@ int64_t faults_disk_slowness(const struct faults *f, uint16_t node);         /* 
 int64_t faults_strain(const struct faults *f, uint8_t verb, uint16_t node, int64_t now);
 bool faults_has_io_errors(const struct faults *f, uint16_t node);
 bool faults_fail_call(struct faults *f, uint16_t node,
-                      enum failing_calls call);          /* whether it gets EIO, which is counted */
-bool faults_full(const struct faults *f, uint16_t node); /* its disk has no room */
-struct fault_standing {                                  /* an active fault, which the user may have forgotten */
-    const struct directive *directive;                   /* until the engine changes */
-    int64_t since, end;                                  /* end INT64_MAX: active until it is undone */
+                      enum failing_calls call);             /* whether it gets EIO, which is counted */
+void faults_count_refusal(struct faults *f, uint16_t node); /* of a program's call, by its full disk */
+bool faults_full(const struct faults *f, uint16_t node);    /* its disk has no room */
+struct fault_standing {                                     /* an active fault, which the user may have forgotten */
+    const struct directive *directive;                      /* until the engine changes */
+    int64_t since, end;                                     /* end INT64_MAX: active until it is undone */
 };
 /* Iterates over the active faults that concern the node. *at starts at 0. Returns false at the end. */
 bool faults_standing(const struct faults *f, uint16_t node, size_t *at, struct fault_standing *out);

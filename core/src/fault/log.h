@@ -28,7 +28,7 @@ struct fault_record {     /* one firing; most fields are those of its directive 
     char signal[12], ending[FAULT_ENDING_MAX]; /* of that stop, in words. Without a stop, `ending` is a crash point */
     int64_t offset_ns;
     double drift_ppm;
-    uint64_t messages; /* that it has hit; with eio, the calls */
+    uint64_t messages; /* that it has hit; of eio or a full disk, a program's calls */
     int exit_code;     /* of a crash with eio: the node has exited after such an error */
     uint32_t outcome;
     uint16_t by;            /* of an aimed fault: the node that had the moment, which is then in `kind` */

@@ -21,7 +21,8 @@ struct disk_means { /* the own disks of programs; guest/disk/disk.h describes th
     void (*free)(struct node_disk *d);
     uint64_t (*syncing)(const struct node_disk *d);
     void (*sync)(struct node_disk *d);
-    void (*inject)(struct node_disk *d, bool (*fails)(void *context, uint16_t node, bool sync), void *context);
+    void (*inject)(struct node_disk *d, bool (*fails)(void *context, uint16_t node, bool sync),
+                   void (*refuses)(void *context, uint16_t node), void *context);
     void (*slow)(struct node_disk *d, int64_t (*slowness)(void *context, uint16_t node), void *context);
     void (*watch)(struct node_disk *d, bool (*halts)(void *context, uint16_t node, const struct crash_point *point),
                   void *context);

@@ -79,3 +79,22 @@ def test_tcp_hides_copies_and_disorder_from_a_client():
 @pytest.mark.parametrize("ends, revision", [({}, 3), ({"from": 1, "both": True}, 3), ({"to": "c1"}, 2)])
 def test_other_faults_spare_clients(ends, revision):
     assert checked({"do": "loss", "probability": 1, **ends}, revision=revision).workload["availability"] == 1
+
+
+@pytest.mark.parametrize(
+    ("call", "refused"),
+    [("echo x >> log", 0), ("echo x > new", 1), ("mkdir a b", 2), ("fallocate -l 9999 log", 1)],
+)
+def test_a_full_disk_says_how_many_calls_it_refused(call, refused):
+    """The line is there even after more faults than a verdict lists."""
+    command = f"cd {{folder}}; echo x > log; sleep 1.5; {call} || :; sleep 99"
+    test = "bash -c ': </dev/tcp/{address}/1' 2>/dev/null || :; sleep 2"
+    pauses = [{"at": i / 50, "for": 0.01, "do": "pause", "node": 1} for i in range(0 if refused else 11)]
+    plan = q.Plan([*pauses, {"at": 0.5, "for": 1, "do": "fill", "node": 1}])
+    with q.Cluster(q.Server(command=command, ready="true", test=test), nodes=1, time_limit=2) as c:
+        c.run(0.7)
+        c.apply(plan)
+        c.load()
+        result = c.check()
+    assert f"fill n0; the disk refused {refused} call" in str(result)
+    assert result.verdict == "ok" and not result.idle

@@ -351,7 +351,9 @@ int contents_write(struct node_disk *d, struct inode *file, int64_t offset, int6
     begin_change(d, file);
     if (offset < 0) offset = file->size;
     if (d->config.counts_blocks && offset > SIZE_MAX_BYTES) return -EFBIG;
-    *size = fit_write(d, file, offset, *size);
+    int64_t wanted = *size;
+    *size = fit_write(d, file, offset, wanted);
+    if (*size < wanted) room_refuse(d);
     if (!*size) return -ENOSPC;
     file->appended |= *size > file->size - offset;
     redirty(d, file, offset, least(offset, SIZE_MAX_BYTES) + *size);
@@ -390,7 +392,7 @@ static int allocate_blocks(struct node_disk *d, struct inode *file, int mode, in
     if (mode & FALLOC_FL_ZERO_RANGE && (offset | size) % BLOCK_BYTES == 0) clear_range(d, file, offset, offset + fits);
     bool grows = fits && offset + fits > file->size && !(mode & FALLOC_FL_KEEP_SIZE);
     int error = grows ? contents_resize(d, file, offset + fits) : 0;
-    return error ? error : -ENOSPC;
+    return error ? error : room_refuse(d);
 }
 
 /* ext4 punches nothing past the end. A hole that reaches the end takes the last block whole. */
@@ -406,7 +408,7 @@ int contents_allocate(struct node_disk *d, struct inode *file, int mode, int64_t
     if (size > SIZE_MAX_BYTES - offset) return -EFBIG;
     begin_change(d, file);
     int64_t end = offset + size, more = least(size, end - file->space);
-    if (!punches && !d->config.counts_blocks && more > room_left(d, file)) return -ENOSPC;
+    if (!punches && !d->config.counts_blocks && more > room_left(d, file)) return room_refuse(d);
     int error = !punches && d->config.counts_blocks ? allocate_blocks(d, file, mode, offset, size) : 0;
     if (error) return error;
     file->layout_entry = ext4_new_entry(d);

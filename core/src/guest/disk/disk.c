@@ -57,8 +57,10 @@ void node_disk_fill(struct node_disk *d, bool full) {
     d->full = full;
 }
 
-void node_disk_inject(struct node_disk *d, bool (*fails)(void *context, uint16_t node, bool sync), void *context) {
+void node_disk_inject(struct node_disk *d, bool (*fails)(void *context, uint16_t node, bool sync),
+                      void (*refuses)(void *context, uint16_t node), void *context) {
     d->fails = fails;
+    d->refuses = refuses;
     d->fails_context = context;
 }
 

@@ -99,8 +99,10 @@ void node_disk_slow(struct node_disk *d, int64_t (*slowness)(void *context, uint
 /* From now on, changes have an age, and ext4 writes old ones back. *now: the time of the run. */
 void node_disk_clock(struct node_disk *d, const int64_t *now);
 void node_disk_fill(struct node_disk *d, bool full);
-/* From now on, `fails` says for each write or sync of the program whether it gets EIO. */
-void node_disk_inject(struct node_disk *d, bool (*fails)(void *context, uint16_t node, bool sync), void *context);
+/* From now on, `fails` says for each write or sync of the program whether it gets EIO, and `refuses` hears of each
+ * call that the full disk cuts short or refuses. */
+void node_disk_inject(struct node_disk *d, bool (*fails)(void *context, uint16_t node, bool sync),
+                      void (*refuses)(void *context, uint16_t node), void *context);
 /* From now on, `halts` gets each crash point. If it returns true before or after a change, the program's step ends there. */
 struct crash_point;
 void node_disk_watch(struct node_disk *d, bool (*halts)(void *context, uint16_t node, const struct crash_point *point),

@@ -120,6 +120,7 @@ struct node_disk {
     int64_t period;       /* when the current one of write_back.c began */
     bool full;
     bool (*fails)(void *context, uint16_t node, bool sync); /* may be NULL */
+    void (*refuses)(void *context, uint16_t node);          /* likewise */
     void *fails_context;
     bool (*halts)(void *context, uint16_t node, const struct crash_point *point); /* may be NULL */
     void *halts_context;
@@ -286,7 +287,8 @@ void mapped_resize(struct node_disk *d, struct inode *file, int64_t size); /* be
 void mapped_end(struct inode *file);
 
 /* room.c. Ranges are in bytes. */
-int64_t room_left(const struct node_disk *d, const struct inode *inode);                    /* on its file system */
+int64_t room_left(const struct node_disk *d, const struct inode *inode); /* on its file system */
+int room_refuse(const struct node_disk *d); /* counts a call that lacks room, and returns -ENOSPC */
 int64_t room_fit(struct node_disk *d, struct inode *file, int64_t offset, int64_t size);    /* how many of them fit */
 void room_take(struct node_disk *d, struct inode *file, int64_t from, int64_t to);          /* even from a full disk */
 void room_free(struct node_disk *d, struct inode *file, int64_t from, int64_t to);          /* only whole blocks */

@@ -206,7 +206,7 @@ static int check_new(const struct node_disk *d, const struct place *at, bool fol
     if (at->inode) return -EEXIST;
     if (!at->folder->links || (at->slash && !folder)) return -ENOENT;
     bool needs_block = folder || (target && strlen(target) > INLINE_TARGET_MAX) || !d->config.counts_blocks;
-    return needs_block && !room_left(d, at->folder) ? -ENOSPC : 0;
+    return needs_block && !room_left(d, at->folder) ? room_refuse(d) : 0;
 }
 
 int names_make(struct node_disk *d, struct place *at, mode_t mode, const char *target) {

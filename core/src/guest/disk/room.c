@@ -13,6 +13,7 @@
  *
  * `.ci/soak ext4` runs 1,000 generated sequences of calls here and on a real, full ext4 without large folios. On
  * Linux 7.3, the results agree, except for stores into holes of mapped files. */
+#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
@@ -35,6 +36,11 @@ static void block_set_add(struct block_set *set, int64_t block) {
 int64_t room_left(const struct node_disk *d, const struct inode *inode) {
     bool filled = d->full && !(d->config.counts_blocks && inode_is_in_memory(inode));
     return filled || d->used > DISK_CAPACITY ? 0 : DISK_CAPACITY - d->used;
+}
+
+int room_refuse(const struct node_disk *d) {
+    if (d->refuses) d->refuses(d->fails_context, d->config.node);
+    return -ENOSPC;
 }
 
 void room_take(struct node_disk *d, struct inode *file, int64_t from, int64_t to) {

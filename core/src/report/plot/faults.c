@@ -119,6 +119,9 @@ static void add_node_fault(const struct fault_log *log, const struct fault_recor
     for (uint16_t i = 0; i < count; i++) {
         struct interval *v = intervals_add(out, r->since, fault_verb_name(r->verb), who[i]);
         v->end = end_of(log, r, who[i]);
+        if (r->verb == FAULT_FILL && out->own_disks)
+            text_format(v->effect, sizeof v->effect, "%s refused %llu call(s)", count > 1 ? "the disks" : "the disk",
+                        (unsigned long long)r->messages);
         if (r->slows_disk) SAY(v, " disk");
         if (r->verb == FAULT_SLOW) say_delay(v, &r->delay);
         if (r->verb == FAULT_SKEW) say_skew(v, r);

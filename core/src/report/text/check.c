@@ -111,10 +111,15 @@ static void write_faults_met(struct sheet *s, const json_t *faults) {
     json_object_foreach(counts, kind, f)
         buffer_printf(&kinds, "%s%s (%lld)", kinds.size ? ", " : "", kind, json_integer_value(f));
     sheet_line(s, "faults: %s", kinds.size ? buffer_text(&kinds) : "none");
-    json_array_foreach(faults, i, f) if (i < FAULTS_LISTED)
+    size_t listed = 0, idle_disks = 0; /* the first full disk that has refused nothing is always listed */
+    json_array_foreach(faults, i, f) {
+        bool first_idle = strstr(text_at(f, "effect"), " refused 0 ") && !idle_disks++;
+        if (i >= FAULTS_LISTED && !first_idle) continue;
+        listed++;
         sheet_line(s, "  %.3f s to %.3f s: %s%s%s", real_at(f, "start"), real_at(f, "end"), text_at(f, "says"),
                    has(f, "effect") ? "; " : "", text_at(f, "effect"));
-    if (i > FAULTS_LISTED) sheet_line(s, "  and %zu more, which the plot shows", i - FAULTS_LISTED);
+    }
+    if (i > listed) sheet_line(s, "  and %zu more, which the plot shows", i - listed);
     json_decref(counts);
     buffer_free(&kinds);
 }

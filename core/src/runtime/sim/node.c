@@ -176,6 +176,10 @@ static bool fails_call(void *sim, uint16_t node, bool sync) {
     return fails;
 }
 
+static void count_refusal(void *sim, uint16_t node) {
+    faults_count_refusal(((struct sim *)sim)->faults, node);
+}
+
 static int64_t sync_slowness(void *sim, uint16_t node) {
     const struct sim *s = sim;
     if (!revision_has(s->config.options.revision, BEHAVIOUR_WORN_SYNCS)) return faults_disk_slowness(s->faults, node);
@@ -213,7 +217,7 @@ qrt_status sim_node_boot(struct sim *s, uint16_t node, struct error *e) {
     const struct host_port *port = s->rerun ? &s->rerun->port : s->heard ? &sim_heard_port : &sim_port;
     const struct protocol_user *user = config.protocol->user;
     if (user && user->disks) config.disk = user->disks->make(&s->config, node);
-    if (user && config.disk) user->disks->inject(config.disk, fails_call, s);
+    if (user && config.disk) user->disks->inject(config.disk, fails_call, count_refusal, s);
     if (user && config.disk) user->disks->slow(config.disk, sync_slowness, s);
     if (user && config.disk && runtime_has(&s->config, BEHAVIOUR_CRASH_POINTS))
         user->disks->watch(config.disk, halts_at, s);
