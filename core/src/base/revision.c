@@ -88,6 +88,8 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_PROTOCOL_FIXES] = 8,
     [BEHAVIOUR_SERVICE_FIXES] = 8,
     [BEHAVIOUR_ENDLESS_STOPS] = 8,
+    [BEHAVIOUR_HASHED_NAMES] = 8,
+    [BEHAVIOUR_MORE_POINTS] = 8,
 };
 /* clang-format on */
 

@@ -44,6 +44,7 @@ enum behaviour {
     BEHAVIOUR_CRASH_POINTS,       /* a fault can follow each call that changes a file */
     BEHAVIOUR_POINTS_BEFORE,      /* it can also precede such a call, after a send or a receive */
     BEHAVIOUR_FAIR_POINTS,        /* generated names are one kind of crash point, and no kind is hit again early */
+    BEHAVIOUR_HASHED_NAMES,       /* short or hexadecimal names count as generated even if they return */
     BEHAVIOUR_WRITE_BACK,         /* old changes become durable without a sync */
     BEHAVIOUR_STANDSTILL_ENDS,    /* a run ends if a program takes steps while no time passes */
     BEHAVIOUR_LAST_CLOSE,         /* ext4 begins to write a rewritten file when an open file ends, not a descriptor */
@@ -68,6 +69,7 @@ enum behaviour {
     BEHAVIOUR_HIDDEN_FAILURES,      /* a failing `pytest | tee log` has a caveat, as has a suite that only skips */
     BEHAVIOUR_POLICY_AFTER_LEAK,    /* a restart policy also applies to a node that has run out of memory */
     BEHAVIOUR_NO_TEST_PASSED,       /* more styles of a runner's output show that no test has passed */
+    BEHAVIOUR_MORE_POINTS,          /* the nemesis `stop` aims at crash points, and `kill` also at the first start */
 
     /* Built-in protocols. */
     BEHAVIOUR_DROPS_DUPLICATES, /* two election protocols recognise a duplicated message */

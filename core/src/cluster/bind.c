@@ -35,6 +35,7 @@ static bool lacks_roles(const struct protocol *p) {
 
 static bool lacks_moment(const struct protocol *p, const char *moment) {
     if (text_lists(ROLE_MOMENTS, moment)) return lacks_roles(p);
+    if (!strcmp(moment, "first-start")) return !protocol_server(p);
     if (protocol_is_program(p))
         return text_lists(LOG_MOMENTS " " VALUE_MOMENTS " vote state apply checkpoint restore", moment);
     if (!protocol_kinds(p)) return false;

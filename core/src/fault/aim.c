@@ -35,7 +35,7 @@ static const struct moment_word {
     {"restore", QRT_KIND_RESTORE}, {"ballot", QRT_KIND_BALLOT},
     {"decide", QRT_KIND_DECIDE},   {"first-decision", STEP_FIRST_DECISION},
     {"state", QRT_KIND_STATE},     {"rare", RARE_KIND},
-    {"rare-order", RARE_ORDER},
+    {"rare-order", RARE_ORDER},    {"first-start", STEP_FIRST_START},
 };
 #define WORDS (sizeof aim_words / sizeof *aim_words)
 

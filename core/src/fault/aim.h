@@ -25,8 +25,9 @@ enum step_mark {
     STEP_LEADER = 58,
     STEP_CANDIDATE = 59,
     STEP_FOLLOWER = 60,
-    STEP_REPLY = 61,     /* it tells a client that its request is done */
-    STEP_BROADCAST = 62, /* it sends to several nodes because of a node's message, as after a quorum has answered */
+    STEP_REPLY = 61,       /* it tells a client that its request is done */
+    STEP_BROADCAST = 62,   /* it sends to several nodes because of a node's message, as after a quorum has answered */
+    STEP_FIRST_START = 63, /* a server is at the chosen crash point of its first start */
 };
 
 struct step_labels { /* different values of aim_label */

@@ -29,9 +29,9 @@ struct rpc_options {
     double rate;
     char concurrency[RPC_WORD_MAX], availability[RPC_WORD_MAX], replies[RPC_WORD_MAX];
     char nemesis[4 * RPC_LIST_MAX], consistency_models[2 * RPC_LIST_MAX];
-    /* These four are no options: rpc_options_revise sets them. A class's run file overrides the last two. */
+    /* These five are no options: rpc_options_revise sets them. A class's run file overrides the last two. */
     int64_t revision;
-    bool program;
+    bool program, server;
     bool skips_audit;    /* it lacks BEHAVIOUR_FINAL_READS */
     bool short_recovery; /* it lacks BEHAVIOUR_FULL_RECOVERY */
     /* Only programs have these options. */
@@ -79,6 +79,7 @@ static inline const struct rpc_options *rpc_options_of(const struct protocol *p,
 static inline void rpc_options_revise(struct rpc_options *o, const struct protocol *p, int64_t revision) {
     o->revision = revision;
     o->program = protocol_is_program(p);
+    o->server = protocol_server(p);
     o->skips_audit = !revision_has(revision, BEHAVIOUR_FINAL_READS);
     o->short_recovery = !revision_has(revision, BEHAVIOUR_FULL_RECOVERY);
 }

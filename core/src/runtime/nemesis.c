@@ -71,15 +71,15 @@ static void print_fault(int kind, uint16_t nodes, struct random *r, struct buffe
     }
 }
 
-/* A further kill, at a crash point. It begins and ends between two other kills, so no more nodes are down at a time. Some
- * wait from the restart on, and may hit the recovery. */
+/* A further kill or stop, at a crash point. It begins and ends between two others, so no more nodes are down at a time.
+ * Some wait from the restart on, and may hit the recovery. */
 static void print_kill_in_gap(int kind, int64_t from, int64_t to, uint64_t seed, struct buffer *out) {
     int64_t part = (to - from) / GAP_PARTS;
     if (part <= 0) return;
     int64_t at = from + part * (int64_t)random_scale(random_keyed(seed, (uint64_t)from, 0), 3);
     buffer_printf(out, ", {\"at\": \"%lldns\", \"until\": \"%lldns\", \"for\": \"%lldns\", ", (long long)at,
                   (long long)(to - 2 * part), (long long)part);
-    buffer_printf(out, "\"do\": \"crash\", \"disk\": \"kept\", \"on\": \"unsynced\"%s}",
+    buffer_printf(out, "\"do\": %s, \"disk\": \"kept\", \"on\": \"unsynced\"%s}", at_role[kind == STOP ? STOP : KILL],
                   kind == KILL_ALL ? ", \"node\": \"all\"" : "");
 }
 
@@ -90,6 +90,7 @@ static void print_kind(int kind, int aim, const struct rpc_options *o, uint16_t 
     int64_t calm = 0; /* since then */
     bool kills = kind == KILL || kind == KILL_ALL;
     bool has_points = !aim && rpc_program_has(o, BEHAVIOUR_CRASH_POINTS);
+    bool fills_gaps = has_points && (kills || (kind == STOP && rpc_program_has(o, BEHAVIOUR_MORE_POINTS)));
     /* A program that seldom syncs may never restart after cuts at its writes, which would hide the writes that it loses. */
     bool syncs_only = has_points && kind == POWER_IN_SYNC && seed % 2 == 0;
     struct buffer in_gaps = {0};
@@ -105,14 +106,14 @@ static void print_kind(int kind, int aim, const struct rpc_options *o, uint16_t 
         else
             print_fault(kind, nodes, &r, out);
         if (kills && rpc_program_has(o, BEHAVIOUR_PRIVATE_DISKS)) buffer_printf(out, ", \"disk\": \"kept\"");
-        if (kills && has_points) print_kill_in_gap(kind, calm, at, seed, &in_gaps);
+        if (fills_gaps) print_kill_in_gap(kind, calm, at, seed, &in_gaps);
         calm = at + length;
         at = calm + random_between(&r, 1, 2 * mean);
         if (kind == POWER_IN_SYNC && has_points)
             buffer_printf(out, ", \"until\": \"%lldns\"", (long long)(at < end ? at : end));
         buffer_printf(out, "}");
     }
-    if (kills && has_points) print_kill_in_gap(kind, calm, end, seed, &in_gaps);
+    if (fills_gaps) print_kill_in_gap(kind, calm, end, seed, &in_gaps);
     buffer_printf(out, "%s", buffer_text(&in_gaps));
     buffer_free(&in_gaps);
 }
@@ -178,6 +179,31 @@ static qrt_status add_service_faults(struct plan *plan, struct service_fault f, 
     return s;
 }
 
+/* Every second seed kills one node of a server in its first start, and restarts it at once. The directive comes last, so
+ * the others keep their ids. It waits no longer once the test has begun. */
+static qrt_status add_first_start_kill(struct plan *plan, const struct rpc_options *o, bool any, uint16_t nodes,
+                                       uint64_t seed, struct error *e) {
+    static const char text[] =
+        "[{\"at\": 0, \"until\": \"1ns\", \"for\": 0, \"do\": \"crash\", \"disk\": \"kept\", \"on\": \"first-start\"}]";
+    struct random r = random_stream(seed, KINDS, RANDOM_PLAN);
+    const char *list = o->nemesis;
+    uint16_t by = 0;
+    uint64_t replicas = 0;
+    struct plan kill;
+    for (char word[RPC_LIST_MAX]; !any && rpc_word(&list, word);) {
+        struct service_fault f = read_service_fault(o, word);
+        for (uint16_t i = 0; f.first && (f.kind == KILL || f.kind == KILL_ALL) && i < f.count; i++)
+            if (!random_below(&r, ++replicas)) by = (uint16_t)(f.first + i);
+    }
+    if (seed % 2 || (!any && !by)) return QRT_OK;
+    if (plan_parse(&kill, bytes_text(text), nodes, e)) return e->status;
+    kill.directives->id = 0;
+    kill.directives->by = by;
+    plan_add(plan, kill.directives);
+    plan_free(&kill);
+    return QRT_OK;
+}
+
 static bool read_kind(const struct rpc_options *o, const char *word, bool wanted[KINDS][AIMS]) {
     struct service_fault f = read_service_fault(o, word); /* first, because a host may be named "all" */
     if (f.first) return wanted[f.kind][AT_SERVICE] = true;
@@ -193,15 +219,20 @@ static bool read_kind(const struct rpc_options *o, const char *word, bool wanted
 
 static qrt_status read_kinds(const struct rpc_options *o, bool wanted[KINDS][AIMS], struct error *e) {
     const char *list = o->nemesis;
-    for (char word[RPC_LIST_MAX]; rpc_word(&list, word);)
-        if (!read_kind(o, word, wanted))
-            return error_set(e, QRT_ENOTFOUND, "nemesis has no fault '%s'%s%s%.200s", word,
-                             option_hint(word, names, KINDS,
-                                         "; it has partition, kill, power, pause, stop, loss, duplicate, reorder, "
-                                         "skew, jump, eio and kill-all. "
-                                         "The first five also take a role, as in kill-leader or pause-follower"),
-                             *o->node_names ? ". Each takes a service or a host, as in kill-NAME; the hosts are " : "",
-                             o->node_names);
+    for (char word[RPC_LIST_MAX]; rpc_word(&list, word);) {
+        if (read_kind(o, word, wanted)) continue;
+        if (!strcmp(word, "fill"))
+            return error_set(e, QRT_ENOTFOUND,
+                             "nemesis has no fault 'fill', but a plan has: use --plan with a step such as "
+                             "{\"at\": 1, \"do\": \"fill\", \"node\": 1, \"for\": 5}");
+        return error_set(e, QRT_ENOTFOUND, "nemesis has no fault '%s'%s%s%.200s", word,
+                         option_hint(word, names, KINDS,
+                                     "; it has partition, kill, power, pause, stop, loss, duplicate, reorder, "
+                                     "skew, jump, eio and kill-all. "
+                                     "The first five also take a role, as in kill-leader or pause-follower"),
+                         *o->node_names ? ". Each takes a service or a host, as in kill-NAME; the hosts are " : "",
+                         o->node_names);
+    }
     return QRT_OK;
 }
 
@@ -254,6 +285,8 @@ qrt_status nemesis_plan(struct plan *plan, const struct rpc_options *o, uint16_t
         struct service_fault f = read_service_fault(o, word);
         if (f.first) s = add_service_faults(plan, f, o, nodes, seed, e);
     }
+    if (!s && o->server && rpc_program_has(o, BEHAVIOUR_MORE_POINTS))
+        s = add_first_start_kill(plan, o, wanted[KILL][AT_ANY] || wanted[KILL_ALL][AT_ANY], nodes, seed, e);
     buffer_free(&text);
     return s;
 }

@@ -263,6 +263,36 @@ for turn in range(1, 10**6):
     assert result.workload["crash_points"]["met"] == 6, result
 
 
+@pytest.mark.parametrize(
+    ("directory", "levels"),
+    [("name[:1]", 1), ("name[:2]", 1), ("name[:3]", 1), ("name[:2] + '/' + name[2:4]", 2)],
+)
+def test_hashed_directories_are_one_kind(directory, levels, tmp_path):
+    """Each level has a mkdir, and a file has its creation."""
+    code = f"""
+while True:
+    time.sleep(0.04)
+    name = os.urandom(16).hex()
+    os.makedirs({directory}, exist_ok=True)
+    os.close(os.open({directory} + "/" + name, os.O_CREAT))
+"""
+    server = script(tmp_path, code, test="sleep 1")
+    met = [
+        aimed(server, [], time_limit=1, seed=1, revision=r).workload["crash_points"]["met"] for r in (8, 7)
+    ]
+    assert met[0] == levels + 1 < met[1]
+
+
+def test_a_pass_lists_all_missed_kinds_with_truncations_and_renames_first():
+    calls = "mkdir dir; echo > index; sync index; mv index state; rmdir dir"
+    server = q.Server(command=f"cd {{folder}}; sleep 1; {calls}; sleep 99", ready="true", test="sleep 1")
+    result = aimed(server, [], time_limit=1)
+    missed = ["right after open(O_TRUNC) of index", "right after rename to state", "during a sync of index"]
+    missed += ["right after mkdir of dir", "right after rmdir of dir", "right after write to index"]
+    assert list(result.workload["crash_points"]["all_missed"]) == missed
+    assert "none fell " + "\n  nor ".join(missed[:4]) + "\n  and 2 more" in str(result)
+
+
 def test_random_names_do_not_hide_a_bad_compaction(tmp_path):
     code = f"""
 import random
@@ -280,6 +310,35 @@ for turn in range(1, 10**6):
     server = script(tmp_path, code, setup="echo state > {folder}/snapshot", test="sleep 20")
     options = {"nemesis": "kill", "nemesis_interval": 1, "time_limit": 20, "recovery": 0}
     assert len(q.campaign(server, seeds=6, nodes=1, jobs=1, **options).violations) >= 4
+
+
+SAVES = """
+import signal
+stops = []
+%s
+assert open("state").read(), "the state is empty"
+while not stops:
+    time.sleep(0.05)
+    with open("state", "w") as state:
+        state.write("saved")
+"""
+STOPS = {"nemesis": "stop", "nemesis_interval": 1, "time_limit": 5, "recovery": 0, "nodes": 1, "jobs": 1}
+
+
+def test_a_stop_falls_between_two_calls_unless_the_server_handles_it(tmp_path):
+    fields = {"setup": "echo saved > {folder}/state", "test": "sleep 5"}
+    server = script(tmp_path, SAVES % "", **fields)
+    found = q.campaign(server, seeds=3, **STOPS).violations
+    assert len(found) == 3 and "It had crashed right after open(O_TRUNC) of state" in str(found[0])
+    with q.replay(q.shrink(found[0].run)) as c:
+        effects = [fault["effect"] for fault in c.check().workload["faults"]]
+    assert sorted(effects) == ["it died of SIGTERM", "right after open(O_TRUNC) of state"]
+    assert not q.campaign(server, seeds=3, revision=7, **STOPS).violations
+
+    handler = "signal.signal(signal.SIGTERM, lambda *_: stops.append(1))"
+    passed = q.campaign(script(tmp_path, SAVES % handler, **fields), seeds=3, **STOPS)
+    assert not passed.violations  # and it has always gone on to its write
+    assert list(passed.crash_points["all_missed"]) == ["right after open(O_TRUNC) of state"]
 
 
 def test_a_pass_counts_the_kinds_that_its_faults_name():

@@ -278,3 +278,8 @@ void node_disk_crash(struct node_disk *d, qrt_disk_fate fate, int64_t time) {
     clear_memory(d);
     if (fate == QRT_DISK_DAMAGED) flip_bit(d, &cut);
 }
+
+void node_disk_erase(struct node_disk *d) {
+    node_disk_crash(d, QRT_DISK_WIPED, d->last_cut);
+    d->account.cuts--;
+}

@@ -93,7 +93,8 @@ int node_disk_real(struct node_disk *d, const char *path, char real[DISK_PATH_MA
 
 /* No process runs. time: for the account. */
 void node_disk_crash(struct node_disk *d, qrt_disk_fate fate, int64_t time);
-void node_disk_sync(struct node_disk *d); /* everything, at once */
+void node_disk_erase(struct node_disk *d); /* likewise. It loses all changes, but not in a power cut */
+void node_disk_sync(struct node_disk *d);  /* everything, at once */
 /* From now on, `slowness` says for each sync how many ns longer it takes. */
 void node_disk_slow(struct node_disk *d, int64_t (*slowness)(void *context, uint16_t node), void *context);
 /* From now on, changes have an age, and ext4 writes old ones back. *now: the time of the run. */

@@ -8,10 +8,13 @@
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/lookup.h"
+#include "base/order.h"
 #include "base/text.h"
 
 #define PASSING_NAMES 4   /* so many names of one shape are generated, if they do not return */
 #define RETURNING_NAMES 8 /* likewise, if they do */
+#define SHORT_NAME 2      /* bytes */
+#define HEX_DIGITS "0123456789abcdef"
 
 struct point_entry { /* a shape, a name or a kind */
     uint64_t key;
@@ -27,7 +30,7 @@ struct points_met {
     size_t count, capacity;
     struct lookup by_key;
     char *mapping; /* the first one; may be NULL */
-    bool crashed, shared;
+    bool hashed_names, crashed, shared;
 };
 
 struct point_keys {
@@ -35,8 +38,8 @@ struct point_keys {
     uint64_t shape; /* the same, as if all names were generated */
 };
 
-struct points_met *points_new(void) {
-    return mem_zero(1, sizeof(struct points_met));
+struct points_met *points_new(bool hashed_names) {
+    return mem_copy(&(struct points_met){.hashed_names = hashed_names}, sizeof(struct points_met));
 }
 
 void points_free(struct points_met *all) {
@@ -60,7 +63,7 @@ static struct point_entry *point_entry_at(struct points_met *all, uint64_t key) 
 
 /* A hash of the name's length, of the places of its dots, and of whether it is a hexadecimal number. */
 static uint64_t shape_of_name(const char *name, size_t length) {
-    uint64_t shape = hash_fold(length, strspn(name, "0123456789abcdef") == length);
+    uint64_t shape = hash_fold(length, strspn(name, HEX_DIGITS) == length);
     for (size_t i = 0; i < length; i++)
         if (name[i] == '.') shape = hash_fold(shape, i);
     return shape;
@@ -85,11 +88,12 @@ static void count_use_of_name(struct point_entry *shape, struct point_entry *nam
 }
 
 /* A constant name also counts as generated at its first use, if generated names in its directory have its shape. */
-static bool is_generated_name(struct points_met *all, uint64_t shape_key, uint64_t letters, bool used) {
+static bool is_generated_name(struct points_met *all, uint64_t shape_key, uint64_t letters, bool hashed, bool used) {
     point_entry_at(all, shape_key); /* so that the second look moves nothing */
     struct point_entry *name = point_entry_at(all, hash_fold(shape_key, letters));
     struct point_entry *shape = point_entry_at(all, shape_key);
     if (used) count_use_of_name(shape, name);
+    if (hashed) return shape->passing + shape->returning >= PASSING_NAMES;
     return shape->returning >= RETURNING_NAMES || (!name->returning && shape->passing >= PASSING_NAMES);
 }
 
@@ -99,7 +103,8 @@ static struct point_keys keys_of_point(struct points_met *all, const char *words
     for (const char *name = words + path_at; *name; name += *name == '/') {
         size_t length = strcspn(name, "/");
         uint64_t shape = shape_of_name(name, length), letters = hash_without_digits(name, length);
-        bool generated = is_generated_name(all, hash_fold(keys.kind, shape), letters, used);
+        bool hashed = all->hashed_names && (length <= SHORT_NAME || strspn(name, HEX_DIGITS "ABCDEF") == length);
+        bool generated = is_generated_name(all, hash_fold(keys.kind, shape), letters, hashed, used);
         keys = (struct point_keys){hash_fold(keys.kind, generated ? shape : letters), hash_fold(keys.shape, shape)};
         name += length;
     }
@@ -176,13 +181,41 @@ void points_add(json_t **sum, const json_t *tally) {
         put_text(*sum, "mapping", mapping);
 }
 
+/* A crash right after a truncation or a rename exposes the most bugs. */
+static size_t rank_of_point(const char *words) {
+    static const char *const first[] = {"right after open(O_TRUNC) ", "right after truncate ",
+                                        "right after rename ",        "right before open(O_TRUNC) ",
+                                        "right before truncate ",     "right before rename "};
+    size_t rank = 0;
+    while (rank < sizeof first / sizeof *first && !text_skip(&words, first[rank])) rank++;
+    return rank;
+}
+
+static int by_rank_of_point(const void *a, const void *b) {
+    const char *x = *(const char *const *)a;
+    const char *y = *(const char *const *)b;
+    return rank_of_point(x) == rank_of_point(y) ? strcmp(x, y) : rank_of_point(x) < rank_of_point(y) ? -1 : 1;
+}
+
+static json_t *missed_points(json_t *groups) {
+    const char **points = mem_zero(json_object_size(groups) + 1, sizeof *points);
+    const char *name;
+    json_t *list = json_array();
+    json_t *group;
+    size_t count = 0;
+    json_object_foreach(groups, name, group) if (!has(group, "hit")) points[count++] = text_at(group, "words");
+    sort_stable(points, count, sizeof *points, by_rank_of_point);
+    for (size_t i = 0; i < count; i++) json_array_append_new(list, json_string(points[i]));
+    free(points);
+    return list;
+}
+
 /* A program may generate only one name in a run. So the kinds that occur in a single seed are grouped by shape. */
 json_t *points_summary(const json_t *tally) {
     json_t *kinds = json_object_get(tally, "kinds"), *one;
     if (!json_object_size(kinds) && !has(tally, "mapping") && !has(tally, "shared")) return NULL;
     json_t *singles = json_object(), *groups = json_object();
-    const char *kind, *missed = "";
-    int hit = 0;
+    const char *kind;
     json_object_foreach(kinds, kind, one) {
         const char *shape = text_at(one, "shape");
         if (whole_at(one, "seeds") == 1 && whole_at(tally, "seeds") > 1)
@@ -190,19 +223,15 @@ json_t *points_summary(const json_t *tally) {
     }
     json_object_foreach(kinds, kind, one) {
         bool generated = whole_at(one, "seeds") == 1 && whole_at(singles, text_at(one, "shape")) >= PASSING_NAMES;
-        const char *group = generated ? text_at(one, "shape") : kind;
-        hit += has(one, "hit") && !has(groups, group);
-        put_bool(groups, group, has(one, "hit") || has(groups, group));
+        tally_kind(groups, generated ? text_at(one, "shape") : kind, "", text_at(one, "words"), has(one, "hit"), 0);
     }
-    json_object_foreach(kinds, kind, one) {
-        const json_t *group = json_object_get(groups, kind);
-        if (group ? json_is_false(group) : !has(groups, text_at(one, "shape")))
-            missed = first_words(missed, text_at(one, "words"));
-    }
+    json_t *missed = missed_points(groups);
+    int hit = (int)(json_object_size(groups) - json_array_size(missed));
     json_t *summary =
         json_pack("{s:I, s:i, s:i, s:O?, s:b}", "seeds", whole_at(tally, "seeds"), "met", (int)json_object_size(groups),
                   "hit", hit, "mapping", json_object_get(tally, "mapping"), "shared", has(tally, "shared"));
-    if (*missed) put_text(summary, "missed", missed);
+    if (json_array_size(missed)) json_object_set(summary, "missed", json_array_get(missed, 0));
+    json_object_set_new(summary, "all_missed", missed);
     json_decref(singles);
     json_decref(groups);
     return summary;

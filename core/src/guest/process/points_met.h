@@ -2,7 +2,8 @@
  *
  * Points are of one kind if they have the same call and the same path, apart from digits and generated names. A name
  * counts as generated if its directory has had several names of its shape. A name that returns after another one of
- * its shape is compared only with such names, so a fixed name keeps its kind among temporary ones. */
+ * its shape is compared only with such names, so a fixed name keeps its kind among temporary ones. That does not apply to
+ * short or hexadecimal names, as in objects/ab/, which return by chance. */
 #pragma once
 
 #include <jansson.h>
@@ -24,8 +25,8 @@ struct crash_point {
 
 struct points_met;
 
-struct points_met *points_new(void);
-void points_free(struct points_met *all); /* NULL is allowed */
+struct points_met *points_new(bool hashed_names); /* BEHAVIOUR_HASHED_NAMES */
+void points_free(struct points_met *all);         /* NULL is allowed */
 
 /* Returns a hash of the point's kind. It may change when further names have been seen. */
 uint64_t points_classify(struct points_met *all, const struct crash_point *point);
@@ -37,6 +38,6 @@ void points_note_crash(struct points_met *all, uint64_t kind, bool shared);
 /* A tally is JSON, and that of several runs does not depend on their order. A run without `all` has none: NULL. */
 json_t *points_tally(struct points_met *all);
 void points_add(json_t **sum, const json_t *tally);
-/* {"seeds", "met", "hit", "mapping": a path or null, "shared"}, or NULL if there is nothing to say. Its "missed", if any,
- * is a point of a kind that was not hit. */
+/* {"seeds", "met", "hit", "mapping": a path or null, "shared"}, or NULL if there is nothing to say. Its "all_missed" has
+ * a point of each kind that was not hit, truncations and renames first. "missed" is the first of these, if any. */
 json_t *points_summary(const json_t *tally);

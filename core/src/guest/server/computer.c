@@ -62,6 +62,14 @@ void computer_stop(struct computer *c) {
     *c->last_line = *c->last_error = 0;
 }
 
+void computer_erase(struct computer *c) {
+    c->first_changes = c->starts = c->restarts = 0;
+    c->past_setup = false;
+#ifdef __linux__
+    node_disk_erase(c->disk);
+#endif
+}
+
 /* The end of the log stays, because it explains a node that never becomes ready. */
 int64_t computer_restart(struct computer *c, int64_t mono) {
     const struct server_service *s = computer_service(c);

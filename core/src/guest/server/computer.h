@@ -31,13 +31,16 @@ struct computer {
     struct limits_met *limits; /* likewise */
     struct child *child;       /* NULL: nothing runs */
     unsigned starts;
-    uint32_t shuffled_at;             /* how many connections it had opened when its host names got their order */
-    unsigned restarts;                /* by the restart policy of its service */
-    int64_t started, restart_delay;   /* of the latest start, by its own clock; of the latest such restart */
-    int64_t booted;                   /* that start as a time of the run; the caller sets it */
-    int exit_code;                    /* of the process that has ended since the start; -1: all run */
-    struct task task;                 /* of a node: init. A client's computer runs it in place of the client */
-    bool in_setup;                    /* its setup has begun and not ended, perhaps before a crash */
+    uint32_t shuffled_at;           /* how many connections it had opened when its host names got their order */
+    unsigned restarts;              /* by the restart policy of its service */
+    int64_t started, restart_delay; /* of the latest start, by its own clock; of the latest such restart */
+    int64_t booted;                 /* that start as a time of the run; the caller sets it */
+    int exit_code;                  /* of the process that has ended since the start; -1: all run */
+    struct task task;               /* of a node: init. A client's computer runs it in place of the client */
+    bool in_setup;                  /* its setup has begun and not ended, perhaps before a crash */
+    bool past_setup;
+    uint64_t first_changes;           /* of files in its first start, after the setup; the caller counts them */
+    bool stops_at_point;              /* the stop signal came at a crash point, and no other point has followed */
     bool stopping, restart_waits;     /* its commands have got the stop signal; a restart has come since */
     bool revived;                     /* its policy has answered a leak, so a test's restart need do nothing */
     struct child_ending ending;       /* of that stop */
@@ -60,7 +63,8 @@ void computer_free(struct computer *c);
  * rest of a sentence about the computer. */
 enum computer_trouble computer_step(struct computer *c, int64_t mono, int64_t wall, const struct computer_port *port,
                                     int64_t *due, struct error *e);
-void computer_stop(struct computer *c); /* kills its processes, and forgets its task */
+void computer_stop(struct computer *c);  /* kills its processes, and forgets its task */
+void computer_erase(struct computer *c); /* after a stop: it gets an empty disk, and its next start is its first */
 /* After trouble: stops its processes if its restart policy applies, and returns the time until they start again; else 0. */
 int64_t computer_restart(struct computer *c, int64_t mono);
 const struct server_service *computer_service(const struct computer *c); /* the fields that apply to it */

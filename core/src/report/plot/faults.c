@@ -218,7 +218,7 @@ static void add_partition(const struct fault_log *log, const struct fault_record
 
 static void say_effect(struct interval *v, const struct fault_record *r, const char *names) {
     size_t at = 0;
-    if (*v->effect && strcmp(r->kind, "unsynced") == 0) return; /* it names the crash point, which says more */
+    if (*v->effect && *r->kind && text_lists("unsynced first-start", r->kind)) return; /* its crash point says more */
     if (*r->ending && !r->grace) at = text_format(v->effect, sizeof v->effect, "%s", r->ending);
     if (r->by)
         at = text_format(v->effect, sizeof v->effect, "on \"%s\" by %s%s", r->kind, rpc_node_name(names, r->by).text,

@@ -159,12 +159,19 @@ static void write_disks(struct sheet *s, const json_t *d) {
                    text_at(d, "mapped"));
 }
 
+#define POINTS_LISTED 4
+
 void write_crash_points(struct sheet *s, const json_t *points) {
+    const json_t *missed = json_object_get(points, "all_missed");
     char seeds[40] = "";
     if (whole_at(points, "seeds") > 1) text_format(seeds, sizeof seeds, " in %lld seeds", whole_at(points, "seeds"));
     if (has(points, "met"))
         sheet_line(s, "crash points%s: %lld kind(s) met, %lld hit by a crash%s%s", seeds, whole_at(points, "met"),
                    whole_at(points, "hit"), has(points, "missed") ? "; none fell " : "", text_at(points, "missed"));
+    for (size_t i = 1; i < json_array_size(missed) && i < POINTS_LISTED; i++)
+        sheet_line(s, "  nor %s", text_of(json_array_get(missed, i)));
+    if (json_array_size(missed) > POINTS_LISTED)
+        sheet_line(s, "  and %zu more, which crash_points.all_missed lists", json_array_size(missed) - POINTS_LISTED);
     if (has(points, "mapping"))
         sheet_line(s, "no kill could fall between two writes to a mapped file (mmap), such as %s",
                    text_at(points, "mapping"));

@@ -193,9 +193,10 @@ static bool halts_at(void *sim, uint16_t node, const struct crash_point *point) 
     if (point->place == POINT_MAPPING) return points_note_mapping(s->counts.points, point->path), false;
     uint64_t *left = &n->host.crash_after, kind = points_classify(s->counts.points, point);
     bool counts = s->servers && point->place == POINT_AFTER && *left && *left != HOST_NO_CRASH;
-    bool halts = counts && --*left == 0;
+    enum point_use use = s->servers ? sim_servers_see_point(s, node, point) : POINT_OPEN;
+    bool halts = (counts && --*left == 0) || use == POINT_HALTS;
     if (!halts && s->watch) halts = sim_watch_point(s, node, point, kind);
-    if (halts || !s->servers || sim_servers_have_begun(s)) points_meet(s->counts.points, point, kind);
+    if (halts || use == POINT_OPEN) points_meet(s->counts.points, point, kind);
     n->last_point = kind;
     if (halts || (point->place == POINT_IN_SYNC && n->point_at != s->now)) n->point = kind, n->point_at = s->now;
     if (halts) faults_log_point(s->faults, node, point->words, s->now);
@@ -224,7 +225,7 @@ qrt_status sim_node_boot(struct sim *s, uint16_t node, struct error *e) {
     if (user && config.disk && runtime_has(&s->config, BEHAVIOUR_WRITE_BACK)) user->disks->clock(config.disk, &s->now);
     if (user && user->disks && !s->counts.limits) s->counts.limits = mem_zero(1, sizeof *s->counts.limits);
     if (user && user->disks && !s->counts.points && runtime_has(&s->config, BEHAVIOUR_CRASH_POINTS))
-        s->counts.points = points_new();
+        s->counts.points = points_new(runtime_has(&s->config, BEHAVIOUR_HASHED_NAMES));
     config.limits = s->counts.limits;
     host_init(&n->host, &config, store, port, s, &s->trace);
     n->host.step_hook = s->config.step_hook;

@@ -211,8 +211,10 @@ static void on_reply(void *sim, uint16_t id, struct bytes line) {
     if (*complaint) servers_fail(s, c, strchr(complaint, ' ') + 1, false); /* without the node's name */
 }
 
-bool sim_servers_have_begun(const struct sim *s) {
-    return s->servers->begun;
+enum point_use sim_servers_see_point(struct sim *s, uint16_t node, const struct crash_point *point) {
+    struct computer *c = servers_computer(s, node);
+    c->stops_at_point = false;
+    return s->servers->begun ? POINT_OPEN : first_start_see(s, c, point);
 }
 
 void sim_servers_note_point(struct sim *s, uint16_t node, const char *point) {
@@ -221,10 +223,11 @@ void sim_servers_note_point(struct sim *s, uint16_t node, const char *point) {
 
 static void tell_trouble(struct sim *s, struct computer *c, enum computer_trouble trouble, const char *what) {
     bool ended = trouble == TROUBLE_ENDED && c->id < QRT_CLIENT;
-    const char *when = !ended               ? ""
-                       : c->starts > 1      ? ", after a restart"
-                       : !s->servers->begun ? ", before the test began; correct its description"
-                                            : "";
+    const char *when = !ended                        ? ""
+                       : c->starts > 1               ? ", after a restart"
+                       : s->servers->begun           ? ""
+                       : servers_is_under_test(s, c) ? ", after another node had crashed in its first start"
+                                                     : ", before the test began; correct its description";
     const char *point = ended && c->starts > 1 ? c->crash_point : "";
     char *text = mem_format("%s%s%s%s", what, when, *point ? ". It had crashed " : "", point);
     servers_fail(s, c, text, ended && servers_is_under_test(s, c));
@@ -294,6 +297,14 @@ void sim_servers_ended(struct sim *s, uint16_t node) {
     transmit(s, c);
 }
 
+void servers_start_afresh(struct sim *s, uint16_t node) {
+    sim_servers_ended(s, node);
+    computer_erase(servers_computer(s, node));
+    s->servers->restarts[node] = 0;
+    on_log(s, node, bytes_text("quorate: the first start begins again on an empty disk, now with a fault"));
+    sim_servers_wake(s, node);
+}
+
 /* ---- tasks on the computers of clients ---- */
 
 void servers_run_task(struct sim *s, uint16_t id, uint16_t node, const char *name, const char *command) {
@@ -327,6 +338,7 @@ bool sim_servers_timer(struct sim *s, uint32_t event_id, uint64_t order) {
     if (a->group == ALARM_STEP) step(s, c);
     if (a->group == ALARM_STOP) servers_continue_stop(s, c, false);
     transmit(s, c);
+    first_start_strike(s, c);
     if (c->calls.size) test_calls_take(s, &c->calls);
     if (c->id > QRT_CLIENT && c->task.name && (c->task.ended || overdue)) end_task(s, c);
     return true;
@@ -348,6 +360,7 @@ void sim_servers_begin(struct sim *s) {
     if (servers_description(s)->leader) faults_wait_for_leaders(s->faults);
     if (runtime_workload(&s->config) && runtime_workload(&s->config)->workload == RPC_TEST)
         s->own_test = &s->servers->own.result;
+    first_start_begin(s);
     sim_servers_await(s);
 }
 

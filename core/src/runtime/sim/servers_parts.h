@@ -23,6 +23,13 @@ struct sim_servers {
         int64_t init_deadline; /* 0: init was not due yet */
     } starts[SERVER_SERVICES_MAX];
 
+    struct first_start {
+        struct directive *fault; /* in the waiting plan; NULL: there is none, or no longer */
+        uint16_t node;           /* 0: the first round is not over */
+        uint64_t change;         /* of that node, from 1 */
+        bool struck;
+    } first_start;
+
     struct leader_search {
         bool runs, asked[SIM_NODES_MAX + 1];
     } search;
@@ -57,6 +64,7 @@ static inline bool servers_node_runs(const struct sim *s, uint16_t node) {
 /* servers.c */
 struct computer *servers_computer(struct sim *s, uint16_t id);
 void servers_alarm(struct sim *s, uint16_t kind, uint16_t id, int64_t due);
+void servers_start_afresh(struct sim *s, uint16_t node); /* as if it had never run */
 /* Ends the run. finding: the server is to blame, and not its description, its client or a limit of ours. */
 void servers_fail(struct sim *s, const struct computer *c, const char *what, bool finding);
 void servers_fail_task(struct sim *s, const struct task *t, const char *remark); /* which is no finding */
@@ -69,6 +77,12 @@ bool servers_may_start(const struct sim *s, const struct server_service *v); /* 
 void servers_say_unready(const struct computer *c, struct buffer *out);      /* the reason */
 /* Whether a failure of this node is that of its server. */
 bool servers_is_under_test(const struct sim *s, const struct computer *c);
+
+/* servers_first_start.c */
+void first_start_begin(struct sim *s);
+enum point_use first_start_see(struct sim *s, struct computer *c, const struct crash_point *point);
+bool first_start_repeat(struct sim *s); /* when all are ready for the first time. True: they start again */
+void first_start_strike(struct sim *s, struct computer *c); /* after each step */
 
 /* servers_stop.c */
 bool servers_excuse_exit(struct sim *s, struct computer *c);                /* false: its exit is a failure */

@@ -6,7 +6,7 @@
 #define LOOK_NS (QRT_SECOND / 20)
 
 bool servers_is_under_test(const struct sim *s, const struct computer *c) {
-    return s->servers->begun && c->was_ready && !c->in_setup;
+    return (s->servers->begun || s->servers->first_start.struck) && c->was_ready && !c->in_setup;
 }
 
 void sim_servers_await(struct sim *s) {
@@ -38,10 +38,14 @@ void servers_say_unready(const struct computer *c, struct buffer *out) {
 
 static void give_up(struct sim *s, const struct computer *c) {
     struct buffer what = {0};
+    bool struck = s->servers->first_start.struck;
     buffer_printf(&what, "is not ready %g s after %s: ", (double)computer_service(c)->start_timeout / 1e9,
-                  s->servers->begun ? "all faults were healed" : "its start");
+                  s->servers->begun ? "all faults were healed"
+                  : struck          ? "a crash in the first start"
+                                    : "its start");
     servers_say_unready(c, &what);
-    if (!s->servers->begun) buffer_printf(&what, "; correct its description, or raise start_timeout");
+    if (!s->servers->begun && !struck) buffer_printf(&what, "; correct its description, or raise start_timeout");
+    if (!s->servers->begun && *c->crash_point) buffer_printf(&what, ". It had crashed %s", c->crash_point);
     servers_fail(s, c, buffer_text(&what), servers_is_under_test(s, c));
     buffer_free(&what);
 }
@@ -123,6 +127,7 @@ static void open_accounts(struct sim *s) {
 
 static void begin_test(struct sim *s) {
     s->servers->begun = true;
+    s->servers->first_start.fault = NULL;
     for (uint16_t node = 1; node <= s->config.options.nodes; node++)
         if (computer_service(servers_computer(s, node))->init)
             s->config.protocol->user->disks->sync(servers_computer(s, node)->disk);
@@ -135,7 +140,8 @@ void servers_look_at_readiness(struct sim *s) {
     struct sim_servers *v = s->servers;
     int64_t waited = s->now - v->awaited_since;
     if (s->counts.raised) return;
-    if (!await_services(s)) return servers_alarm(s, ALARM_READY, 0, s->now + LOOK_NS);
+    if (!await_services(s) || (!v->begun && first_start_repeat(s)))
+        return servers_alarm(s, ALARM_READY, 0, s->now + LOOK_NS);
     v->awaited_since = ALARM_NEVER;
     if (s->rpc) sim_rpc_go_on(s, waited);
     if (!v->begun) begin_test(s);

@@ -27,6 +27,7 @@ bool sim_servers_hit(struct sim *s, const struct directive *d, uint16_t node, ui
     faults_note(s->faults, d, d->verb == FAULT_CRASH && c->stopping ? MISS_UNCHANGED : MISS_NONE);
     if (c->stopping) return true;
     c->stopping = true;
+    c->stops_at_point = s->nodes[node].point_at == s->now && runtime_has(&s->config, BEHAVIOUR_MORE_POINTS);
     s->nodes[node].life.fate = fate;
     s->nodes[node].life.guarded = d->guarded;
     faults_log_stop(s->faults, d, node, computer_service(c)->stop_signal.name);
@@ -69,7 +70,14 @@ static void note_ending(struct sim *s, const struct computer *c, bool exited) {
     free(words);
 }
 
+/* The server has changed no file since the signal, so its files are those of a kill at that point. */
+static void note_stop_at_point(struct sim *s, const struct computer *c) {
+    s->nodes[c->id].point_at = s->now;
+    if (*c->crash_point) faults_log_point(s->faults, c->id, c->crash_point, s->now);
+}
+
 void servers_continue_stop(struct sim *s, struct computer *c, bool exited) {
+    if (c->stopping && c->stops_at_point) note_stop_at_point(s, c);
     if (c->stopping) note_ending(s, c, exited);
     if (c->stopping) take_down(s, c, s->nodes[c->id].life.fate);
     bool waits = c->awaits_disk && faults_has_io_errors(s->faults, c->id);

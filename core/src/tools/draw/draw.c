@@ -802,7 +802,11 @@ static void draw_served(struct run_spec *spec, const struct draw_request *reques
     if (request->plan) {
         plan_clone(&spec->plan, request->plan);
     } else if (*o->nemesis) {
-        nemesis_plan(&spec->plan, o, spec->nodes, seed, &(struct error){0}); /* the cluster names a wrong fault */
+        struct rpc_options own = *o; /* all earlier releases and revisions have the nemesis of 0.10 */
+        bool earlier = request->draws != DRAWS_LATEST && request->draws <= DRAWS_0_10;
+        if (earlier || !revision_has(number_of(spec, "revision", 0), BEHAVIOUR_MORE_POINTS))
+            own.revision = strtoll(REVISION_OF_0_10, NULL, 10);
+        nemesis_plan(&spec->plan, &own, spec->nodes, seed, &(struct error){0}); /* the cluster names a wrong fault */
     } else {
         if (storm_chosen(request, seed))
             storm_draw(spec, request, o->time_limit);
