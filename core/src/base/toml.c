@@ -240,7 +240,7 @@ static qrt_status read_number(struct toml *t, uint8_t *type) {
         if (!read_digits(t)) return fail(t, sense);
     }
     if (t->at < t->end && (is_bare(*t->at) || *t->at == ':'))
-        return fail(t, "dates, times and numbers that are not decimal are not supported");
+        return fail(t, "dates, times and numbers that are not decimal are not supported: put the value in quotes");
     if (*type == TOML_INTEGER && whole > 18) return fail(t, "the number is too large");
     return QRT_OK;
 }
@@ -307,6 +307,8 @@ static qrt_status read_table_head(struct toml *t) {
 static qrt_status read_pair(struct toml *t, uint8_t *type) {
     if (read_name(t, t->key, false)) return QRT_EPARSE;
     skip_blanks(t);
+    if (t->at < t->end && *t->at == '.')
+        return fail(t, "dotted keys are not supported: for a.b, write b below the header [a]");
     if (t->at == t->end || *t->at != '=') return fail(t, "expected = and a value after the key");
     t->at++;
     if (read_value(t, type) || line_end(t)) return QRT_EPARSE;

@@ -109,6 +109,21 @@ const char *server_edited(const json_t *saved) {
 
 /* ---- completing ---- */
 
+/* In TOML, a line at the end of a file belongs to the last table. Returns a remark on such a command, or NULL. */
+static const char *stray_command(const json_t *value, const json_t *part) {
+#define STRAY(name) \
+    { name, "'" name "' is a variable of [environment], so it does not run: write it above that table" }
+    static const char *const commands[][2] = {STRAY("command"), STRAY("check"), STRAY("test"),  STRAY("client"),
+                                              STRAY("setup"),   STRAY("init"),  STRAY("ready"), STRAY("leader")};
+#undef STRAY
+    for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
+        const char *name = commands[i][0];
+        if (has(json_object_get(part, "environment"), name) && !has(part, name) && !has(value, name))
+            return commands[i][1];
+    }
+    return NULL;
+}
+
 /* NULL: the command has no such placeholder. */
 static const char *find_arguments(const char *command) {
     const char *at = strstr(command, ARGUMENTS);
@@ -141,7 +156,10 @@ static qrt_status add_arguments(json_t *value, const json_t *arguments, struct e
     qrt_status s = quote_arguments(arguments, &words, e);
     buffer_printf(&given, "%s", text_at(value, "command"));
     while (given.size && strchr(BLANKS, given.data[given.size - 1])) given.size--;
-    if (!given.size) s = error_set(e, QRT_EINVAL, "a server needs a 'command', which starts it");
+    const char *stray = stray_command(value, value);
+    if (!given.size)
+        s = error_set(e, QRT_EINVAL, "a server needs a 'command', which starts it%s%s", stray ? ". " : "",
+                      stray ? stray : "");
     if (words.size && !find_arguments(buffer_text(&given))) {
         if (!is_plain(buffer_text(&given)))
             s = error_set(e, QRT_EINVAL,
@@ -321,6 +339,9 @@ void server_read(json_t *value, struct server *out) {
     server_read_fields(value, out, &(struct error){0});
     read_environment(value, &out->common);
     for (size_t i = 0; i < out->service_count; i++) read_environment(value, &out->services[i]);
+    out->remark = stray_command(value, value);
+    for (size_t i = 0; server_has_services(out) && i < out->service_count && !out->remark; i++)
+        out->remark = stray_command(value, json_object_get(json_object_get(value, "services"), out->services[i].name));
 }
 
 json_t *server_complete(json_t *given, bool saved, struct error *e) {

@@ -127,6 +127,9 @@ static qrt_status read_node(const struct field *f, const struct reading *r, cons
                                  f->choices[i]);
     if (is_one_node(value) && !is_choice(f, value))
         return d->target = FAULT_NODE, read_id(r, f->name, value, d, &d->node);
+    double real = json_real_value(value);
+    if (real >= 1 && real <= UINT16_MAX && real <= (uint16_t)real)
+        text_format(wanted, sizeof wanted, "a node's number without a decimal point");
     if (!json_is_string(value) || !f->choices || text_is_digit(*json_string_value(value)))
         return refuse_value(r, QRT_ETYPE, f->name, wanted, value);
     return read_choice(f, r, value, &d->target);

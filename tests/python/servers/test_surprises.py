@@ -180,3 +180,41 @@ def test_a_suite_that_only_skips_has_a_caveat(runner, skips):
         subprocess.run([*command, file], stdout=output, stderr=output, check=True)
     result = checked(q.Server(**IDLE, test=CALL + "cat output"), nodes=1)
     assert result.ok and ("all tests were skipped" in str(result)) == skips
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("service", ["", "services.db."])
+def test_a_check_below_the_environment_gets_a_line(service, tmp_path):
+    head = f"[{service[:-1]}]\n" if service else ""
+    text = (
+        f'test = "true"\n{head}command = "sleep 9"\nready = "true"\n[{service}environment]\ncheck = "false"\n'
+    )
+    line = "'check' is a variable of [environment], so it does not run"
+    for definition, says in [(text, True), (f'check = "true"\n{text}', False)]:
+        (tmp_path / "app.toml").write_text(definition)
+        server = q.Server(tmp_path / "app.toml")
+        with q.Cluster(server, nodes=1, time_limit=1) as c:
+            assert (line in str(c.check())) == says
+        assert (line in str(q.campaign(server, seeds=1, nodes=1, time_limit=1))) == says
+
+
+@pytest.mark.parametrize(
+    ("text", "says"),
+    [
+        ('[environment]\ncommand = "x"', "needs a 'command'.* is a variable of"),
+        ('environment.A = "x"', "dotted keys are not supported: .* below the header"),
+        ("date = 2027-03-01", "put the value in quotes"),
+        ('start_timeout = "2m"', "ns, us, ms, s, min or h"),
+    ],
+)
+def test_a_refused_definition_names_the_remedy(text, says, tmp_path):
+    (tmp_path / "app.toml").write_text(text)
+    with pytest.raises(q.QuorateError, match=says):
+        q.Server(tmp_path / "app.toml")
+
+
+def test_a_refused_fault_names_the_remedy():
+    with pytest.raises(q.QuorateError, match="no fault 'fill', but a plan has"):
+        q.Cluster(q.Server(command="x", test="x"), nemesis="fill")
+    with pytest.raises(q.QuorateError, match=r"without a decimal point, not 2\.0"):
+        q.Plan([{"at": 1, "do": "crash", "node": 2.0}])

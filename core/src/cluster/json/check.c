@@ -23,6 +23,7 @@
 #include "cluster/versioned.h"
 #include "guest/process/limits_met.h"
 #include "guest/server/run_log.h"
+#include "guest/server/server.h"
 
 #define CHECK_SECONDS 60
 #define BYZANTINE_NAMED 10 /* in a note; more are counted */
@@ -180,6 +181,8 @@ static void add_notes(struct cluster *c, const struct runtime_counts *counts, js
     if (c->steps && *c->steps->note) json_array_append_new(notes, json_string(c->steps->note));
     if (c->judged.note) json_array_append_new(notes, json_string(c->judged.note));
     if (counts->log && counts->log->warning) json_array_append_new(notes, words_value(counts->log->warning));
+    const struct server *server = protocol_server(c->config.protocol);
+    if (server && server->remark) json_array_append_new(notes, json_string(server->remark));
     if (c->differs) json_array_append_new(notes, json_pack("s+", "warning: ", c->differs));
     if (program_in_real_time(c))
         json_array_append_new(notes, json_string("the programs ran in real time, so this run cannot be repeated"));

@@ -58,6 +58,7 @@ struct server {
     const char *leader;                /* of the one service that has this command, or NULL */
     bool shared_localhost;             /* a loopback port leads to the one node that listens on it */
     int64_t date;                      /* where the wall clocks begin, in ns since 1970 */
+    const char *remark;                /* on the definition, for each report; may be NULL */
     /* Reads a call of the test as a plan. *timeout is -1 for a fault. Otherwise the call waits that long for the nodes of
      * the plan to be ready; 0 means start_timeout. */
     qrt_status (*read_call)(const struct runtime_config *c, const char *words, struct plan *out, int64_t *timeout,

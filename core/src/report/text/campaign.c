@@ -150,6 +150,7 @@ void write_campaign(struct sheet *s, const json_t *r) {
     write_caveats(s, outcome, "property-unknown history-unknown never-reached timer-not-outlasted");
     json_decref(outcome);
     write_remarks(s, r, "warnings");
+    if (has(r, "remark")) sheet_line(s, "%s", text_at(r, "remark"));
     if (!has(r, "violations") && !has(r, "stuck")) write_crash_points(s, json_object_get(r, "crash_points"));
     write_remarks(s, r, "saved");
     if (has(r, "unsaved")) sheet_line(s, "a failing run is not saved: %s", text_at(r, "unsaved"));

@@ -804,6 +804,8 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     warn_of_timeouts(c, has(root, "stuck"), root);
     json_object_set(root, "limits", c->limits);
     json_object_set_new(root, "crash_points", points_summary(c->points));
+    const struct server *server = protocol_server(c->asked.request.protocol);
+    if (server && server->remark) put_text(root, "remark", server->remark);
     directives_report(idle_rows(c->directives), root, "warnings");
     put_int(root, "events", events);
     put_int(root, "events_least", events_least);
