@@ -141,6 +141,8 @@ static void describe(qrt_trace *t, const struct cluster *c) {
     t->store = p->versioned ? face_of(p) : NULL;
     if (answers || (order->prefix && c->runtime)) history_clone(&t->history, h);
     if (answers) t->run.clients = &t->history;
+    for (size_t i = 0; t->store && !order->prefix && i < t->history.count; i++)
+        t->history.operations[i].result = (struct bytes){0}; /* it is one sibling; the answer's message has all */
     if (order->prefix && c->runtime) {
         size_t *prefix = mem_copy(order->prefix, order->count * sizeof *prefix);
         t->unfit = (struct view_history){&t->history, prefix, order->count, order->unfit};

@@ -179,6 +179,9 @@ def test_the_diagram_of_a_versioned_store_shows_what_replicas_find():
         (client := c.client()).put("x", "old")
         client.get("x")
         assert "found old" in c.trace.svg()
+        c.client().put("x", "new")
+        client.get("x")
+        assert c.trace.svg().count("answer: new | old") == 2 and "&quot;new" not in c.trace.svg()
 
 
 @pytest.mark.parametrize(("rule", "says"), [("clockwise", "next point"), ("nearest", "nearest point")])

@@ -202,6 +202,15 @@ static void say_client_message(struct sentence *s, const struct message *m) {
                     o.id.attempt);
 }
 
+/* The answer of a versioned store: its context, and then its values. */
+static void say_siblings(struct bytes answer, struct face_text *out) {
+    struct reader in = reader_of(answer);
+    size_t used = 0;
+    for (read_bytes(&in); !in.failed && reader_left(&in);)
+        used += text_fit(out->text + used, sizeof out->text - used, "%s%s",
+                         used ? " | " : "answer: ", face_value(read_bytes(&in)).text);
+}
+
 static void say_fields(struct sentence *s, const struct message *m) {
     switch ((enum wire_kind)m->kind) {
 #define F(type, name) say_number(s, #name, (uint64_t)from->name, sizeof(type));
@@ -295,6 +304,8 @@ void rerun_frame(void *rerun, struct bytes frame) {
     size_t used = text_format(says, sizeof says, "%s%s%s%s", s.name, *s.value ? " " : "", s.value, s.says);
     struct face_text caption = {""};
     if (t->caption) t->caption(&m, caption.text);
+    if (t->caption && m.kind == WIRE_CLIENT_REPLY && !m.as.client_reply.status)
+        say_siblings(m.as.client_reply.data, &caption);
     if (*caption.text) used = text_fit(says, sizeof says, "%s", caption.text);
     if (m.group) text_format(says + used, sizeof says - used, ", shard %u", m.group);
     struct rerun_message *told = add_message(t, m.id);

@@ -39,7 +39,7 @@ struct rerun_node {
 
 struct rerun {
     const struct trace *trace;                           /* the run's */
-    void (*caption)(const struct message *m, char *out); /* of a face; NULL: a message's fields name it */
+    void (*caption)(const struct message *m, char *out); /* of a versioned store's face, or NULL */
     struct catalog texts;                                /* the page's */
     struct catalog types; /* of a user's messages between nodes, in the order in which the run first sent them */
     struct rerun_message *messages;
