@@ -58,11 +58,11 @@ assert(c:plot(file))
 -- Change one thing: give the cluster election_timeout = 1. Lesson: course/06-primary-and-backup.ipynb
 file = experiment("6. A fail-over", "6-failover.svg")
 c = assert(q.cluster { protocol = "primary-backup", nodes = 3 })
-local client = c:client()
-assert(client:put("balance", "100"))
+assert(c:client():put("balance", "100"))
+c:run(0.1)
 c:crash("primary")
 local crashed = c.now
-print(("%s after %.2f s"):format(assert(client:get("balance")), c.now - crashed))
+print(("%s after %.2f s"):format(assert(c:client():get("balance")), c.now - crashed))
 assert(c:plot(file))
 
 -- A checkpoint saves a node's state, so after a restart it replays only the later entries of its log.

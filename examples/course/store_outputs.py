@@ -79,6 +79,12 @@ def numbers_of(figure: Any) -> str:
     return " ".join(f"{x:.3g}" for array in arrays for x in np.asarray(array, float).ravel().round(6) + 0.0)
 
 
+def labels_of(figure: Any) -> str:
+    """The labels in a plot of lanes, which has hidden axes. Its numbers say little."""
+    lanes = not all(axes.get_visible() for axes in figure.axes)
+    return "".join(text.get_text() for axes in figure.axes if lanes for text in axes.texts)
+
+
 def words_of(figure: Any) -> str:
     """The titles and labels of a figure."""
     shown = [axes for axes in figure.axes if axes.get_visible()]
@@ -148,7 +154,8 @@ class Lesson:
         if not html and value is not None and not isinstance(value, Axes) and not source.endswith(";"):
             yield display({"text/plain": repr(value)})
         for figure in map(plt.figure, plt.get_fignums()):
-            yield picture(words_of(figure), self.code + numbers_of(figure), partial(image_of_figure, figure))
+            content = self.code + numbers_of(figure) + labels_of(figure)
+            yield picture(words_of(figure), content, partial(image_of_figure, figure))
         plt.close("all")
 
     def evaluate(self, source: str, name: str) -> Any:
