@@ -144,6 +144,13 @@ DIAGRAMS = {
 }
 
 
+def gallery(folder: Path) -> None:
+    """The scenes of examples/gallery.py."""
+    folder.mkdir(exist_ok=True)
+    for name, picture in runpy.run_path(str(FOLDER.parents[1] / "examples/gallery.py"))["pictures"]():
+        (folder / name).write_text(picture, encoding="utf-8")
+
+
 def readme_plot(path: Path) -> None:
     """What `c.plot()` draws for the README's script. A test compares the trace hash in the file."""
     with runpy.run_path(str(FOLDER.parents[1] / "examples/readme.py"))["c"] as c:
@@ -184,6 +191,7 @@ def main(folder: Path = FOLDER) -> None:
     folder.mkdir(parents=True, exist_ok=True)
     for name, draw in DIAGRAMS.items():
         (folder / f"{name}.svg").write_text(draw(), encoding="utf-8")
+    gallery(folder / "gallery")
     readme_plot(folder / "readme.png")
     play_page(folder / "play.png")
     notebook_page(folder / "notebook.png")

@@ -156,6 +156,7 @@ def tutorial(here: Installation) -> None:
     here.has("first-hour.ipynb", b"course/13-paxos.ipynb")
     here.has("course/13-paxos.ipynb", b"Paxos")
     here.has("tutorial.ipynb", b"class Register")
+    here.has("gallery.py", b"def lost_write")
 
 
 def failing_run(here: Installation) -> None:

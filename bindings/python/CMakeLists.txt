@@ -46,8 +46,8 @@ install(TARGETS _quorate LIBRARY DESTINATION quorate COMPONENT python EXCLUDE_FR
 if(for_wheel)
   # What `quorate tutorial` writes.
   set(examples ${PROJECT_SOURCE_DIR}/examples)
-  install(FILES ${examples}/first-hour.ipynb ${examples}/first-hour.lua DESTINATION quorate/_examples
-          COMPONENT python EXCLUDE_FROM_ALL)
+  install(FILES ${examples}/first-hour.ipynb ${examples}/first-hour.lua ${examples}/gallery.py ${examples}/gallery.lua
+          DESTINATION quorate/_examples COMPONENT python EXCLUDE_FROM_ALL)
   install(DIRECTORY ${examples}/tutorial ${examples}/course DESTINATION quorate/_examples COMPONENT python EXCLUDE_FROM_ALL
           FILES_MATCHING PATTERN *.ipynb PATTERN *.lua PATTERN .* EXCLUDE PATTERN __pycache__ EXCLUDE)
 endif()

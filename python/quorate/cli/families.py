@@ -16,7 +16,7 @@ from quorate.cli.command import CODES, Command, Parser, Version
 FAMILIES = {
     "start": ("get started", {
         "demo": "load a text into a replicated store while leaders crash and links fail",
-        "tutorial": "write the tour, the tutorial and the lessons into the current directory",
+        "tutorial": "write the tour, tutorial, gallery and lessons into the current directory",
         "play": "control a cluster in the browser: crash nodes, lose messages, go back",
         "run": "run a Python or Lua script",
     }),

@@ -32,7 +32,7 @@ from quorate.errors import (
     ArgumentError,
 )
 
-_TUTORIAL = ("first-hour.*", "tutorial/tutorial.*")
+_TUTORIAL = ("first-hour.*", "tutorial/tutorial.*", "gallery.*")
 _TRY_A_PROTOCOL = "this command runs a script; to run a protocol, use `quorate campaign {} --seeds 10`"
 
 
@@ -70,7 +70,7 @@ def demo(arguments: argparse.Namespace) -> int:
 
 
 def tutorial(arguments: argparse.Namespace) -> int:
-    """Copies the tour, the tutorial and the lessons. It keeps a file that exists, with the user's work."""
+    """Copies the tour, the tutorial, the gallery and the lessons. It keeps a file that exists."""
     package = Path(q.__file__).resolve().parent
     source = package / "_examples"
     if not source.is_dir():  # the package is imported from a checkout

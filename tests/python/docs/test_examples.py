@@ -29,6 +29,11 @@ def test_example(script: Path, tmp_path: Path):
     assert done.returncode == 0, done.stderr
     if script.stem == "live_counter":  # a counter decides no values
         assert "nothing to judge" in done.stdout
+    elif script.stem == "gallery":  # it draws the pictures of its page, in both languages
+        drawn, stored = (sorted(folder.iterdir()) for folder in (tmp_path, ROOT / "docs/diagrams/gallery"))
+        assert [(p.name, p.read_bytes()) for p in drawn] == [(p.name, p.read_bytes()) for p in stored]
+        page = (ROOT / "docs/start/gallery.md").read_text(encoding="utf-8")
+        assert all(f"gallery/{picture.name})" in page for picture in drawn)
     elif script.stem == "heartbeat":  # it has no property to check
         assert "suspects the paused n2" in done.stdout and "trusts the paused n2" in done.stdout
     else:
