@@ -1,5 +1,6 @@
 /* Results that are only data, such as lists, share one metatable, so that they print their contents. results.lua gives
- * it its __tostring. For messages, states and snapshots such a table counts as one without a metatable. */
+ * it its __tostring. For messages, states and snapshots such a table counts as one without a metatable, as does a
+ * table whose metatable has that one as a key. */
 #include "face.h"
 
 #define PRINTABLE "quorate.printable"
@@ -26,7 +27,7 @@ void printable_mark(lua_State *L, int index) {
 bool printable_other_metatable(lua_State *L, int index) {
     if (!lua_getmetatable(L, index)) return false;
     luaL_getmetatable(L, PRINTABLE);
-    bool other = !lua_rawequal(L, -1, -2);
+    bool other = !lua_rawequal(L, -1, -2) && lua_rawget(L, -2) == LUA_TNIL;
     lua_pop(L, other ? 1 : 2);
     return other;
 }

@@ -139,6 +139,7 @@ local Moves = results.printed("moves", function(moves) -- the user may have adde
    end
    return rows
 end)
+Moves[core.Printable] = true -- a list of moves is plain data
 local rings_of = setmetatable({}, { __mode = "k" }) -- by list of moves: the two results of `remembered`
 
 --- A function that makes the ring again as it is now. The user's ring may change, and a copy would be large.
