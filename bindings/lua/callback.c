@@ -29,12 +29,13 @@
 #include "face.h"
 
 #define TRACEBACKS_MAX 100
+#define NESTING_MAX 16 /* callbacks within callbacks; Lua guards the C stack only within each Lua state */
 #define INSTRUCTIONS_MAX 10000000
 #define INSTRUCTIONS_PART 100000
 
 static const char OWN;        /* key in the driver: the context that its callbacks receive */
 static const char ARGV;       /* key in the driver: the command that starts an interpreter */
-static const char DRIVERS;    /* key in the registry: struct own -> its driver, weak */
+static const char DRIVERS;    /* key in the registry: the state of a driver, weak -> that driver */
 static const char COROUTINES; /* key in the registry: coroutine, weak -> the last step that counted a part of it */
 
 struct own {
@@ -67,10 +68,10 @@ static _Thread_local struct {
     lua_Integer number, instructions;
 } step;
 
-/* Per thread: the node whose handler is running (NULL between handlers), and the driver whose callback is running. */
+/* Per thread: the node whose handler is running (NULL between handlers), and how many callbacks are running. */
 static _Thread_local qrt_ctx *now;
-static _Thread_local const struct own *caller;
-static _Thread_local qrt_reply *replying; /* of that callback, or NULL */
+static _Thread_local int nesting;
+static _Thread_local qrt_reply *replying; /* of the innermost one, or NULL */
 static _Thread_local const char *calling; /* its name */
 
 qrt_ctx *callback_context(lua_State *L) {
@@ -97,13 +98,13 @@ int callback_is_known(lua_State *L) {
     return 1;
 }
 
-/* Pushes a table of the registry whose keys ("k") or values ("v") are weak. */
-static void push_weak(lua_State *L, const void *key, const char *mode) {
+/* Pushes a table of the registry whose keys are weak. */
+static void push_weak(lua_State *L, const void *key) {
     if (lua_rawgetp(L, LUA_REGISTRYINDEX, key) == LUA_TTABLE) return;
     lua_pop(L, 1);
     lua_newtable(L);
     lua_createtable(L, 0, 1);
-    lua_pushstring(L, mode);
+    lua_pushliteral(L, "k");
     lua_setfield(L, -2, "__mode");
     lua_setmetatable(L, -2);
     lua_pushvalue(L, -1);
@@ -114,7 +115,7 @@ static void push_weak(lua_State *L, const void *key, const char *mode) {
 
 /* Whether this step has already counted a part of this coroutine. Marks the coroutine as counted. */
 static bool counted_before(lua_State *L) {
-    push_weak(L, &COROUTINES, "k");
+    push_weak(L, &COROUTINES);
     lua_pushthread(L);
     lua_rawget(L, -2);
     bool before = lua_tointeger(L, -1) == step.number;
@@ -155,10 +156,11 @@ int callback_limit(lua_State *L) {
 
 /* ---- calls ---- */
 
-/* Pushes the driver and returns its type. It is nil while the garbage collector frees it with its last cluster. */
-static int push_driver(lua_State *L, const void *own) {
-    push_weak(L, &DRIVERS, "v");
-    return lua_rawgetp(L, -1, own);
+/* Pushes the driver of this state, and returns its type. A weak value would be gone before finalizers run. */
+static int push_driver(lua_State *L) {
+    push_weak(L, &DRIVERS);
+    lua_pushthread(L);
+    return lua_rawget(L, -2);
 }
 
 /* Gives the core the parts of its notice, with the hint of slips.lua. The error's own text stays as it is, because the
@@ -184,7 +186,7 @@ static int explain(lua_State *L) {
     const char *text = luaL_tolstring(L, 1, NULL);
     luaL_traceback(L, L, text, 1);
     qrt_node_traceback(lua_tostring(L, -1));
-    if (push_driver(L, caller) == LUA_TTABLE && lua_getfield(L, -1, "tracebacks") == LUA_TTABLE) {
+    if (push_driver(L) == LUA_TTABLE && lua_getfield(L, -1, "tracebacks") == LUA_TTABLE) {
         lua_Integer count = (lua_Integer)lua_rawlen(L, -1);
         lua_pushvalue(L, 3);
         if (count < TRACEBACKS_MAX) lua_rawseti(L, -2, count + 1);
@@ -242,7 +244,7 @@ static int call_driver(lua_State *L) {
     struct call *call = lua_touserdata(L, 1);
     size_t size;
     luaL_checkstack(L, 16, "a callback");
-    if (push_driver(L, call->own) != LUA_TTABLE) return 0;
+    if (push_driver(L) != LUA_TTABLE) return 0;
     int method = lua_getfield(L, -1, call->name) == LUA_TNIL;
     if (method) { /* a method of the node, whose number is the first value */
         lua_rawgeti(L, -2, va_arg(call->values, lua_Integer));
@@ -280,6 +282,7 @@ static bool hooked(lua_State *main, lua_State *L) {
 /* Returns the error, or NULL. The error stays on the stack until the caller resets the top. */
 static const char *perform(struct call *call) {
     lua_State *L = call->own->state;
+    if (nesting > NESTING_MAX) return "clusters run each other's handlers too deeply: does a handler create a cluster?";
     if (!lua_checkstack(L, 16)) return "out of Lua's stack";
     bool limited = !step.main && !hooked(call->own->main, L) && call->own->steps;
     lua_pushcfunction(L, explain);
@@ -306,18 +309,17 @@ uint64_t callback_call(void *context, const char *name, qrt_ctx *x, qrt_reply *r
     struct call call = {.own = own, .name = name, .types = types, .reply = reply};
     int top = lua_gettop(own->state);
     qrt_ctx *before = now;
-    const struct own *outer = caller;
     qrt_reply *outer_reply = replying;
     const char *outer_name = calling;
     replying = reply;
     calling = name;
     if (x) now = x;
-    caller = own;
+    nesting++;
     va_start(call.values, types);
     const char *failure = perform(&call);
     va_end(call.values);
     now = before;
-    caller = outer;
+    nesting--;
     replying = outer_reply;
     calling = outer_name;
     if (failure) {
@@ -344,15 +346,17 @@ static struct own *own_of(lua_State *L, int driver, bool steps) {
     if (own) return own;
     own = memset(lua_newuserdatauv(L, sizeof *own, 1), 0, sizeof *own);
     own->steps = steps;
+    push_weak(L, &DRIVERS);
     own->state = lua_newthread(L);
-    lua_setiuservalue(L, -2, 1);
+    lua_pushvalue(L, -1);
+    lua_setiuservalue(L, -4, 1);
+    lua_pushvalue(L, driver);
+    lua_rawset(L, -3);
+    lua_pop(L, 1);
     lua_rawsetp(L, driver, &OWN);
     lua_rawgeti(L, LUA_REGISTRYINDEX, LUA_RIDX_MAINTHREAD);
     own->main = lua_tothread(L, -1);
-    push_weak(L, &DRIVERS, "v");
-    lua_pushvalue(L, driver);
-    lua_rawsetp(L, -2, own);
-    lua_pop(L, 2);
+    lua_pop(L, 1);
     return own;
 }
 
@@ -391,9 +395,10 @@ static void snapshot(void *context, uint64_t machine, qrt_reply *reply) {
 }
 
 static void save(void *context, uint64_t machine, qrt_reply *reply) {
+    const qrt_reply *outer = saving;
     saving = reply;
     if (!left_to_child(context, reply)) exact_callbacks.save(context, machine, reply);
-    saving = NULL;
+    saving = outer;
 }
 
 static uint64_t inventory(void *context, uint64_t machine, qrt_reply *reply) {

@@ -38,8 +38,8 @@ static int trace_column(lua_State *L) {
     };
     for (size_t i = 0; i < sizeof columns / sizeof *columns; i++) {
         if (strcmp(columns[i].name, name)) continue;
-        struct column *column = lua_newuserdatauv(L, sizeof *column, 1);
-        *column = (struct column){columns[i].data, c->count, columns[i].size};
+        struct column column = {columns[i].data, c->count, columns[i].size};
+        *(struct column *)lua_newuserdatauv(L, sizeof column, 1) = column;
         luaL_setmetatable(L, FACE_COLUMN);
         lua_pushvalue(L, 1);
         lua_setiuservalue(L, -2, 1);
@@ -69,8 +69,16 @@ static lua_Integer column_value(const struct column *c, size_t i) {
     }
 }
 
+/* Raises if the trace of the column at stack index 1 is closed. */
+static void check_trace(lua_State *L) {
+    lua_getiuservalue(L, 1, 1);
+    if (!*(void **)lua_touserdata(L, -1)) face_raise(L, "the trace of this column is closed");
+    lua_pop(L, 1);
+}
+
 static int column_index(lua_State *L) {
     const struct column *c = luaL_checkudata(L, 1, FACE_COLUMN);
+    check_trace(L);
     int exact;
     lua_Integer i = lua_tointegerx(L, 2, &exact);
     if (!exact || i < 1 || (size_t)i > c->count) return 0;
@@ -95,6 +103,7 @@ static int column_table(lua_State *L) {
     const struct column *c = luaL_checkudata(L, 1, FACE_COLUMN);
     if (c->count > INT32_MAX) face_raise(L, "%zu events are too many for a table", c->count);
     lua_createtable(L, (int)c->count, 0);
+    check_trace(L);
     for (size_t i = 0; i < c->count; i++) {
         lua_pushinteger(L, column_value(c, i));
         lua_rawseti(L, -2, (lua_Integer)i + 1);
@@ -112,6 +121,7 @@ static int sweep_column(lua_State *L) {
     const double *values = qrt_sweep_values(s, &rows, &columns, &hashes);
     if (!values) return face_fail(L, qrt_last_status(s), s);
     lua_createtable(L, (int)rows, 0);
+    values = qrt_sweep_values(face_handle(L, 1, "quorate.sweep"), &rows, &columns, &hashes); /* after finalizers */
     for (size_t i = 0; i < rows; i++) {
         lua_pushnumber(L, hashes[i] ? values[i * columns + at] : NAN);
         lua_rawseti(L, -2, (lua_Integer)i + 1);

@@ -15,7 +15,6 @@
 #include "face.h"
 
 #define DEPTH_MAX 64
-#define PAIRS_FEW 16 /* a table with more pairs needs memory to be sorted */
 #define MIB_MAX 512
 #define SIZE_KEPT ((size_t)1 << 20) /* the largest buffer kept between uses */
 
@@ -31,8 +30,9 @@ struct pair {
 
 enum form { PLAIN, SNAPSHOT, JSON }; /* a state machine's snapshot: its strings are bytes, UTF-8 or not */
 
-/* The output. It is kept between uses, so that a Lua error leaks nothing. */
-static _Thread_local struct buffer out;
+/* The output, and the pairs of its open maps. They are kept between uses, so that a Lua error leaks nothing. The encoder
+ * creates no Lua object until it ends or raises: the collector could run a finalizer then, which may encode too. */
+static _Thread_local struct buffer out, open_pairs;
 static _Thread_local enum form form;
 
 /* ---- out ---- */
@@ -172,24 +172,30 @@ static void put_key(lua_State *L, const struct place *p, struct place *item) {
 }
 
 static void put_map(lua_State *L, int index, size_t count, const struct place *p, int depth) {
-    struct pair few[PAIRS_FEW], *pairs = count <= PAIRS_FEW ? few : lua_newuserdatauv(L, count * sizeof *pairs, 0);
     if (form == JSON)
         put("{");
     else
         put_head(5, count);
-    size_t start = out.size, i = 0;
-    for (lua_pushnil(L); lua_next(L, index); lua_pop(L, 1), i++) {
+    size_t start = out.size, outer = open_pairs.size;
+    for (lua_pushnil(L); lua_next(L, index); lua_pop(L, 1)) {
         struct place item = {p, NULL, 0};
-        pairs[i].start = out.size;
+        struct pair pair = {.start = out.size};
         put_key(L, p, &item);
-        pairs[i].key_end = out.size;
+        pair.key_end = out.size;
         put_value(L, lua_gettop(L), &item, depth + 1);
         if (form == JSON) put(", ");
-        pairs[i].end = out.size;
+        pair.end = out.size;
+        buffer_append(&open_pairs, &pair, sizeof pair);
     }
-    if (count > 1) sort_pairs(pairs, count, start);
+    if (count > 1) sort_pairs((void *)(open_pairs.data + outer), count, start);
+    open_pairs.size = outer;
     put_end(count, "}");
-    if (pairs != few) lua_pop(L, 1);
+}
+
+/* Whether the pair on top is the name of a client, which stands for the client in JSON. */
+static bool is_client_name(lua_State *L) {
+    return lua_type(L, -2) == LUA_TSTRING && lua_type(L, -1) == LUA_TSTRING &&
+           !strcmp(lua_tostring(L, -2), "_directive_id");
 }
 
 static void put_table(lua_State *L, int index, const struct place *p, int depth) {
@@ -201,16 +207,15 @@ static void put_table(lua_State *L, int index, const struct place *p, int depth)
         lua_pushfstring(L, "has a metatable, which is not plain data; use a table without one%s", other_way());
         refuse(L, p, lua_tostring(L, -1));
     }
-    if (form == JSON) {
-        lua_pushliteral(L, "_directive_id");
-        bool client = lua_rawget(L, index) == LUA_TSTRING;
-        if (client) put_string(L, -1); /* its name */
-        lua_pop(L, 1);
-        if (client) return;
-    }
     bool list = true; /* the length alone does not say so: { 1, nil, 3, x = 4 } has the length 3 */
-    for (lua_pushnil(L); lua_next(L, index); lua_pop(L, 1), count++)
+    for (lua_pushnil(L); lua_next(L, index); lua_pop(L, 1), count++) {
+        if (form == JSON && is_client_name(L)) {
+            put_string(L, -1);
+            lua_pop(L, 2);
+            return;
+        }
         list = list && lua_isinteger(L, -2) && (lua_Unsigned)lua_tointeger(L, -2) - 1 < length;
+    }
     list = list && count == length;
     if (form == JSON && length && !list) face_raise(L, "a table for JSON is a list or has names, not both");
     if (list)
@@ -246,11 +251,12 @@ static void put_value(lua_State *L, int index, const struct place *p, int depth)
 /* Pushes the value at that index as bytes. If a part cannot be encoded, raises an error with its path. */
 static const char *encode(lua_State *L, int index, const char *place, enum form as) {
     struct place root = {NULL, place, 0};
-    out.size = 0;
+    out.size = open_pairs.size = 0;
     form = as;
     put_value(L, lua_absindex(L, index), &root, 0);
     const char *bytes = lua_pushlstring(L, (const char *)out.data, out.size);
     if (out.size > SIZE_KEPT) buffer_free(&out);
+    if (open_pairs.capacity > SIZE_KEPT) buffer_free(&open_pairs);
     return bytes;
 }
 

@@ -66,8 +66,10 @@ static void push_example(lua_State *L) {
 }
 
 void face_raise_text(lua_State *L, const char *text, bool with_example) {
+    lua_pushstring(L, qrt_shown(text)); /* first, because a finalizer may overwrite the core's last error */
+    int shown = lua_gettop(L);
     push_where(L);
-    lua_pushstring(L, qrt_shown(text));
+    lua_pushvalue(L, shown);
     if (with_example)
         push_example(L);
     else

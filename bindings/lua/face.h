@@ -43,6 +43,8 @@ int face_home(lua_State *L); /* core.home(prefix): errors skip positions in file
 void **face_new(lua_State *L, const char *type);
 /* The pointer of the userdata at that index. Raises if it has another type or is closed. */
 void *face_handle(lua_State *L, int index, const char *type);
+/* The same for a userdata whose type is checked: a metamethod or a finalizer may have closed it since. */
+void *face_still(lua_State *L, int index, const char *type);
 /* The address of the userdata's pointer, even if it is closed. Raises if it has another type. */
 void **face_place(lua_State *L, int index, const char *type);
 /* Stores a new handle in the userdata at `index`. The userdata gets the driver at `from`, or the driver of the userdata
@@ -84,6 +86,8 @@ enum face_element { FACE_DOUBLE, FACE_INT64, FACE_UINT64, FACE_UINT32, FACE_UINT
 #define FACE_ANY SIZE_MAX
 
 void *face_array(lua_State *L, size_t count, size_t size); /* pushed; a zero follows it */
+/* Pushes a copy of a handle's memory. Each new Lua object may start a finalizer, which may call or close that handle. */
+const void *face_keep(lua_State *L, const void *data, size_t size);
 /* A table as an array of *count elements. If *count is FACE_ANY, it is set to the length. nil gives NULL. */
 void *face_list(lua_State *L, int index, const char *name, enum face_element of, size_t *count);
 /* Allocates one struct for each element of a table. */
@@ -92,7 +96,7 @@ void face_push_list(lua_State *L, const void *values, enum face_element of, size
 /* Times in the unit of the detector at stack index 1. */
 int64_t face_time(lua_State *L, int index);
 int64_t *face_times(lua_State *L, int index, size_t *count);
-size_t face_rows(lua_State *L, size_t numbers, qrt_mixture *m); /* the number of samples in that many numbers */
+size_t face_rows(lua_State *L, size_t numbers); /* how many samples of the mixture at stack index 1 they are */
 
 struct face_options {
     qrt_option *all;

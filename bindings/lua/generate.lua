@@ -390,8 +390,7 @@ function Wrapper:list(p)
       self:read('const $type *$inner$name = face_list(L, $at, "$what", FACE_$element, &$size);', p)
       self.doubtful = true
       if p.name == "samples" then -- one number per dimension of the mixture
-         p.mixture = self.handles[1]
-         self:read("$size = face_rows(L, $size, $mixture);", p)
+         self:read("$size = face_rows(L, $size);", p)
       end
    else
       fail(self.f.name, p)
@@ -418,6 +417,7 @@ function Wrapper:input(p, i)
       self:read("$type *$name = " .. (p.at > 1 and "lua_isnil(L, $at) ? NULL : " or "")
          .. 'face_handle(L, $at, "quorate.$kind");', p)
       self.handles[#self.handles + 1] = p.name
+      self.checks[#self.checks + 1] = fill('face_still(L, $at, "quorate.$kind");', p)
    elseif p.type == "qrt_option" then
       self:read("struct face_options $name = face_options(L, $at);", self:argument(p))
       self.sizes[p.size], self.doubtful = p.name .. ".count", true
@@ -448,6 +448,8 @@ function Wrapper:input(p, i)
    return p.name
 end
 
+local KEEP = "$name = face_keep(L, $name, $size * sizeof *$name);"
+
 --- Statements that push so many structs.
 local function listing(p)
    p.pusher = struct("push", p.type)
@@ -466,6 +468,7 @@ function Wrapper:output(p, i)
    if p.stars == 2 and p.size and (p.type == "uint8_t" or header.structs[p.type]) then
       self:room("const $type *$name = NULL;\n    size_t $size = 0;", p)
       self.sizes[p.size] = "&" .. p.size
+      self.keep = p.type ~= "uint8_t" and fill(KEEP, p) or self.keep
       self:give(p.type == "uint8_t" and "lua_pushlstring(L, (const char *)$name, $size);" or listing(p), p)
    elseif p.stars == 2 and header.handles[p.type] then
       self:room([[void **place = face_new(L, "quorate.$kind");
@@ -476,6 +479,7 @@ function Wrapper:output(p, i)
    elseif p.stars == 1 and header.structs[p.type] then
       p.pusher = struct("push", p.type)
       self:room("$type $name = {0};", p)
+      self.keep = p.type == "qrt_result" and fill("$name.data = face_keep(L, $name.data, $name.size);", p) or self.keep
       self:give("$pusher(L, &$name, $handle);", p)
    elseif p.stars == 1 and p.element and length and length ~= "" then
       p.length = length
@@ -527,7 +531,7 @@ function Wrapper:answer(call)
          or JSON[f.name] and "face_give_json(L, returned, $handle);" or "face_give_text(L, returned, $handle);"
       return fill("const char *returned = $call;\n    return " .. give, g)
    elseif g.stars == 1 and header.structs[g.type] and g.size then
-      return fill("const $type *returned = $call;\n    " .. listing(g) .. "\n    return 1;", g)
+      return fill("const $type *returned = $call;\n    " .. KEEP .. "\n    " .. listing(g) .. "\n    return 1;", g)
    elseif g.stars > 0 then
       fail(f.name, g)
    elseif g.type == "int64_t" and self.handles[1] then -- or a status
@@ -557,6 +561,7 @@ function Wrapper:status(call)
    elseif whole then
       line "if (returned) return -1;"
    end
+   line(self.keep)
    for _, given in ipairs(#self.given > 0 and self.given or { "lua_pushboolean(L, true);" }) do
       line(given)
    end
@@ -570,7 +575,7 @@ end
 
 local function write_function(f)
    local w = setmetatable({ f = f, arguments = 0, reads = {}, rooms = {}, given = {}, handles = {}, sizes = {},
-      kept = {} }, Wrapper)
+      kept = {}, checks = {} }, Wrapper)
    local call = {}
    for i, p in ipairs(f) do
       call[i] = w:parameter(p, i)
@@ -580,7 +585,7 @@ local function write_function(f)
    local sliced = w:sliced()
    emit("static int $kind_$name(lua_State *L) {\n    lua_settop(L, $count);",
       { kind = sliced and "slice" or "w", name = f.name, count = w.arguments })
-   for _, lines in ipairs { w.reads, w.rooms, { body } } do
+   for _, lines in ipairs { w.reads, w.rooms, #w.reads + #w.rooms > 1 and w.checks or {}, { body } } do
       out[#out + 1] = #lines > 0 and "    " .. table.concat(lines, "\n    ") or nil
    end
    emit "}\n"

@@ -22,6 +22,11 @@ void *face_handle(lua_State *L, int index, const char *type) {
     face_raise(L, "the %s is closed%s", type + sizeof "quorate." - 1, cause);
 }
 
+void *face_still(lua_State *L, int index, const char *type) {
+    void **place = lua_touserdata(L, index);
+    return !place ? NULL : *place ? *place : face_handle(L, index, type);
+}
+
 int face_closed(lua_State *L, void **place, void *left) {
     if (left && qrt_last_status(left) == QRT_EBUSY) return face_fail(L, QRT_EBUSY, left);
     *place = NULL;

@@ -8,12 +8,19 @@
 #include "base/order.h"
 #include "face.h"
 
+#define DEPTH_MAX 64 /* of rows within rows */
+
 static const uint8_t sizes[] = {8, 8, 8, 4, 2, 1, sizeof(char *)}; /* of enum face_element */
 
 void *face_array(lua_State *L, size_t count, size_t size) {
-    uint8_t *array = lua_newuserdatauv(L, (count + 1) * size, 0);
+    if (count >= PTRDIFF_MAX / size) face_raise(L, "a list of %zu items is too long", count);
+    uint8_t *array = lua_newuserdatauv(L, (count + 1) * size, 1);
     memset(array + count * size, 0, size);
     return array;
+}
+
+const void *face_keep(lua_State *L, const void *data, size_t size) {
+    return data ? lua_pushlstring(L, data, size) : NULL;
 }
 
 static int order_names(const void *a, const void *b) {
@@ -96,6 +103,7 @@ struct face_options face_options(lua_State *L, int index) {
     for (lua_pushnil(L); lua_next(L, index); lua_pop(L, 1)) count++;
     o.all = face_array(L, count, sizeof *o.all);
     for (lua_pushnil(L); lua_next(L, index); lua_pop(L, 1)) {
+        if (o.count == count) face_raise(L, "the options have changed while they were read");
         if (lua_type(L, -2) != LUA_TSTRING)
             face_raise(L, "options are named: { nodes = 5 }, not %s", face_printed(L, -1));
         const char *name = face_text(L, -2, "the name of an option");
@@ -128,20 +136,26 @@ static void put(lua_State *L, const char *what, enum face_element of, void *plac
     }
 }
 
-/* Copies a table, flattening nested rows. If out is NULL, only counts. */
-static size_t copy(lua_State *L, int index, const char *what, enum face_element of, uint8_t *out) {
-    size_t count = 0;
+struct copying {
+    const char *what;
+    enum face_element of;
+    uint8_t *out;
+    size_t count, room; /* items beyond the room are only counted */
+    int keeper;         /* the stack index of a table that keeps strings alive, which __index may have made */
+};
+
+/* Copies a table, flattening nested rows. */
+static void copy(lua_State *L, int index, struct copying *c, int depth) {
+    if (depth > DEPTH_MAX) face_raise(L, "%s are nested deeper than %d, or hold themselves", c->what, DEPTH_MAX);
+    luaL_checkstack(L, LUA_MINSTACK, "rows within rows");
     lua_Integer length = luaL_len(L, index);
     for (lua_Integer i = 1; i <= length; i++) {
-        if (lua_geti(L, index, i) == LUA_TTABLE && of == FACE_DOUBLE)
-            count += copy(L, lua_gettop(L), what, of, out ? out + count * sizes[of] : NULL);
-        else if (out)
-            put(L, what, of, out + count++ * sizes[of]);
-        else
-            count++;
-        lua_pop(L, 1);
+        if (lua_geti(L, index, i) == LUA_TTABLE && c->of == FACE_DOUBLE)
+            copy(L, lua_gettop(L), c, depth + 1);
+        else if (c->count++ < c->room)
+            put(L, c->what, c->of, c->out + (c->count - 1) * sizes[c->of]);
+        c->keeper ? lua_rawseti(L, c->keeper, i) : lua_pop(L, 1);
     }
-    return count;
 }
 
 void *face_list(lua_State *L, int index, const char *what, enum face_element of, size_t *count) {
@@ -150,14 +164,18 @@ void *face_list(lua_State *L, int index, const char *what, enum face_element of,
         return NULL;
     }
     if (!lua_istable(L, index)) face_raise(L, "%s are a table, not a %s", what, luaL_typename(L, index));
-    luaL_checkstack(L, 130, "rows within rows");
-    size_t found = copy(L, index, what, of, NULL);
+    struct copying c = {what, of};
+    copy(L, index, &c, 0);
+    size_t found = c.count;
     if (*count != FACE_ANY && found != *count)
         face_raise(L, "there are %zu %s; %zu are needed, as many as of the others", found, what, *count);
     *count = found;
-    uint8_t *out = face_array(L, found, sizes[of]);
-    copy(L, index, what, of, out);
-    return out;
+    c = (struct copying){what, of, face_array(L, found, sizes[of]), .room = found};
+    if (of == FACE_TEXT) lua_newtable(L), c.keeper = lua_gettop(L);
+    copy(L, index, &c, 0);
+    if (c.keeper) lua_setiuservalue(L, -2, 1);
+    if (c.count != found) face_raise(L, "%s have changed while they were read", what);
+    return c.out;
 }
 
 void *face_structs(lua_State *L, int index, const char *what, size_t size, size_t *count) {

@@ -77,12 +77,25 @@ static void end_pair(struct walk *w) {
     w->pair = w->out.size;
 }
 
-/* Writes the name of the value on top, if it is a constant. */
+static void walk_free(struct walk *w) {
+    buffer_free(&w->out);
+    lookup_free(&w->objects_by);
+    free(w->objects);
+    *w = (struct walk){0};
+}
+
+/* Writes the name of the value on top, if it is a constant. The walk steps aside for the call, in which a finalizer
+ * may begin another walk. */
 static bool try_constant(lua_State *L, struct walk *w) {
     if (lua_isnil(L, NAME_OF)) return false;
     lua_pushvalue(L, NAME_OF);
     lua_pushvalue(L, -2);
-    lua_call(L, 1, 1);
+    struct walk aside = *w;
+    *w = (struct walk){0};
+    int status = lua_pcall(L, 1, 1, 0);
+    walk_free(w);
+    *w = aside;
+    if (status) lua_error(L);
     bool named = lua_toboolean(L, -1);
     if (named) put_string(L, w, TAG_CONSTANT, -1);
     lua_pop(L, 1);
@@ -193,27 +206,22 @@ static struct walk *walk(lua_State *L, bool is_digest) {
 
 /* Returns the number of results for Lua. */
 static int walk_end(struct walk *w, int results) {
-    if (w->failed) results = 0;
-    if (w->out.size > SIZE_KEPT) {
-        buffer_free(&w->out);
-        lookup_free(&w->objects_by);
-        free(w->objects);
-        *w = (struct walk){0};
-    }
+    if (w->out.size > SIZE_KEPT) walk_free(w);
     return results;
 }
 
 int state_key(lua_State *L) {
     struct walk *w = walk(L, false);
+    int results = w->failed ? 0 : 1; /* the string may start a finalizer */
     lua_pushlstring(L, (const char *)w->out.data, w->out.size);
-    return walk_end(w, 1);
+    return walk_end(w, results);
 }
 
 int state_digest(lua_State *L) {
     struct walk *w = walk(L, true);
     lua_pushinteger(L, (lua_Integer)w->digest);
     lua_pushinteger(L, (lua_Integer)w->out.size);
-    return walk_end(w, 2);
+    return walk_end(w, w->failed ? 0 : 2);
 }
 
 static uint64_t fold_identity(lua_State *L, uint64_t hash, int index) {

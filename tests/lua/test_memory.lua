@@ -137,4 +137,106 @@ TestMemory.test_errors_do_not_grow = slow(function()
    lu.assertTrue(fail_often() < before + 64)
 end)
 
+--- Runs `work` while the collector calls `finalizer` as often as it can.
+local function amid_finalizers(finalizer, work)
+   local goes_on, metatable = true, {}
+   function metatable.__gc()
+      if goes_on then
+         setmetatable({}, metatable)
+         finalizer()
+      end
+   end
+   collectgarbage("generational", 1, 100)
+   setmetatable({}, metatable)
+   local done, why = pcall(work)
+   goes_on = false
+   collectgarbage "incremental"
+   assert(done, why)
+end
+
+TestMemory.test_a_finalizer_damages_no_encoding_and_no_error = slow(function()
+   local core, value = require "quorate.core", {}
+   for i = 1, 40 do
+      value["field" .. i] = { i }
+   end
+   local function name_of() return not { ("x"):rep(500) } end
+   local function texts()
+      return { core.plain_encode(value), core.json_encode(value), core.state_key(value, name_of),
+         (select(2, pcall(core.options, "nonesuch"))) }
+   end
+   local expected, calls = {}, 0
+   for i = 1, 2 do
+      amid_finalizers(i == 1 and os.clock or function()
+         calls = calls + 1
+         core.plain_encode { a = 1, b = 2 }
+         core.state_key({ {} }, name_of)
+         pcall(core.options, "another")
+      end, function()
+         for _ = 1, 500 do
+            local found = texts()
+            expected = expected[1] and expected or found
+            lu.assertEquals(found, expected)
+         end
+      end)
+   end
+   lu.assertTrue(calls > 100)
+end)
+
+function TestMemory:test_lists_that_hold_themselves_or_change()
+   local mixture, cycle, length = assert(q.mixture(1, 1)), { 1, 2, 3 }, 0
+   cycle[4] = cycle
+   lu.assertErrorMsgContains("or hold themselves", mixture.fit, mixture, cycle)
+   local grows = setmetatable({}, { __index = function() return 1 end, __len = function()
+      length = length + 5000
+      return length
+   end })
+   lu.assertErrorMsgContains("have changed while they were read", mixture.fit, mixture, grows)
+   local closes = setmetatable({ 1, 2, 3 }, { __len = function() return mixture:close() or 3 end })
+   lu.assertErrorMsgContains("the mixture is closed", mixture.fit, mixture, closes)
+   local ring = q.hash_ring { nodes = { "a", "b" } }
+   closes = setmetatable({ "x" }, { __len = function() return ring:close() or 1 end })
+   lu.assertErrorMsgContains("the ring is closed", ring.lookup_many, ring, closes)
+end
+
+function TestMemory:test_a_column_of_a_closed_trace()
+   local c <close> = q.cluster {}
+   local trace = c.trace
+   local kinds = trace.kind
+   trace:close()
+   lu.assertErrorMsgContains("is closed", kinds)
+   lu.assertErrorMsgContains("is closed", function() return kinds[1] end)
+end
+
+function TestMemory:test_a_finalizer_runs_the_handlers_of_its_cluster()
+   local ticks = 0
+   local function leave()
+      local Ticks = { on_start = function(node) node:set_timer("t", 0.1) end }
+      function Ticks.on_timer() ticks = ticks + 1 end
+      setmetatable({ assert(q.cluster { protocol = Ticks, nodes = 2 }) }, { __gc = function(it) it[1]:run(1) end })
+   end
+   leave()
+   collect()
+   lu.assertEquals(ticks, 2)
+end
+
+function TestMemory:test_handlers_that_create_clusters_without_end()
+   local Nests = {}
+   function Nests.on_start() assert(q.cluster { protocol = Nests, nodes = 3 }) end
+   local made, c, why = pcall(q.cluster, { protocol = Nests, nodes = 3 })
+   lu.assertStrContains(made and why or c, "start() raised")
+end
+
+function TestMemory:test_moves_are_plain_data()
+   local moves = q.hash_ring { nodes = { "a" } }:moves(q.hash_ring { nodes = { "a", "b" } })
+   local Planner = { on_message = function(node, _, message) node.state = message end }
+   function Planner.on_start(node)
+      node:persist(moves)
+      node:send_all(moves)
+   end
+   local c <close> = assert(q.cluster { protocol = Planner, nodes = 2 })
+   c:run(1)
+   lu.assertTrue(#moves > 0)
+   lu.assertEquals(c:state(2), { table.unpack(moves) })
+end
+
 os.exit(lu.LuaUnit.run(), true) -- closes the state, so that what leaks is seen
