@@ -13,8 +13,8 @@ void net_init(struct net *n, const struct cluster_options *o, int64_t epoch) {
 }
 
 /* A ROUTER gives anonymous peers routing ids that count up from rand(), and also accepts such an id from a peer. If the
- * count reaches an id in use, the process aborts. The context has seeded rand() from the clock, which is predictable,
- * so it is reseeded. */
+ * count reaches an id in use, the process aborts. Without a seed, or with one from the clock, rand() is
+ * predictable. */
 static void reseed(void) {
     unsigned seed;
     if (os_random(&seed, sizeof seed)) srand(seed);
