@@ -228,6 +228,41 @@ def test_a_cell_that_matters_is_read_or_refused(columns, rows, expected):
     assert re.match(expected, reading(f"client,key,start,end,op,value,{columns}", lines, model))
 
 
+@pytest.mark.parametrize("model", ["kv", "sequential", "causal"])
+@pytest.mark.parametrize("word", ["NIL", "⊥"])
+@pytest.mark.parametrize(
+    "rows, initial, expected",
+    [
+        ("write,A read,@", None, "violated"),
+        ("read,@ write,A read,A", None, "ok"),
+        ("read,@ read,0 write,1", 0, "ok"),
+        ("write,1 read,@", 0, "violated"),
+        ("put,@ get,", None, "violated"),
+        ("get, put,@ get,@", None, "ok"),
+        ("get,@ put,A put,@", None, "violated"),
+    ],
+)
+def test_nil_is_the_initial_value_unless_it_is_written(model, word, rows, initial, expected):
+    lines = [f"1,x,{i}.1,{i}.2,{row}" for i, row in enumerate(rows.replace("@", word).split())]
+    history = q.History.parse("\n".join(["client,key,start,end,op,value", "", *lines]))
+    for one in history, q.History.parse(history.to_json()):
+        result = one.check(model, initial)
+        assert (result.verdict, result.caveats) == (expected, ())
+
+
+def test_nil_in_events_pairs_and_counters():
+    def events(*rows, model="kv"):
+        return reading("process;type;f;value", [f"1;{row}" for row in rows], model)
+
+    write = "invoke;write;[7 1]", "ok;write;[7 1]"
+    assert events(*write, "invoke;read;[7 NIL]", "ok;read;[7 NIL]") == "violated"
+    assert events(*write, "invoke;read;[8 NIL]", "ok;read;[8 NIL]") == "ok"
+    assert events("invoke;write;1", "ok;write;1", "invoke;read;NIL", "ok;read;") == "ok"
+    assert events("invoke;cas;[NIL 1]", "ok;cas;[NIL 1]", "invoke;read;", "ok;read;NIL") == "violated"
+    read, add = ("invoke;read;", "ok;read;NIL"), ("invoke;add;1", "ok;add;1")
+    assert [events(*read, *add, model="counter"), events(*add, *read, model="counter")] == ["ok", "violated"]
+
+
 @pytest.mark.parametrize("answer", ["False", "FALSE", "0", "no", "mismatch"])
 def test_a_cas_that_ends_ok_does_not_deny_it(answer):
     assert "swap" in reading("process,type,f,value", ["a,invoke,cas,[2 3]", f"a,ok,cas,{answer}"])

@@ -266,6 +266,9 @@ bool partition_read(struct partition *p, const struct history *h, const struct p
     else if (room)
         p->state = model_initial(&p->model, options->initial);
     room = room && p->state != STATE_FULL;
+    for (size_t i = 0; room && !options->any && i < p->call_count; i++)
+        if (h->operations[p->calls[i].number].flags & HISTORY_INITIAL)
+            p->calls[i].step = model_step_to_see(&p->model, p->state);
     if (!room) p->call_count = 0;
     if (!joins) empty_resolve(p);
     return room;

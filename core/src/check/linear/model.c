@@ -373,6 +373,11 @@ enum step_use model_step_of(struct model *m, const struct history_operation *op,
     return step->a == STATE_FULL || step->b == STATE_FULL ? STEP_NO_ROOM : STEP_USED;
 }
 
+struct step model_step_to_see(const struct model *m, uint32_t state) {
+    if (m->kind != LINEAR_COUNTER) return (struct step){.kind = STEP_OBSERVE, .pure = true, .a = state};
+    return (struct step){.kind = STEP_SUM, .pure = true, .number = (int64_t)m->words.items[state]};
+}
+
 static uint32_t step_counter(struct model *m, const struct step *step, uint32_t state) {
     int64_t sum = (int64_t)m->words.items[state];
     if (step->kind == STEP_SUM) return sum == step->number ? state : STATE_ILLEGAL;

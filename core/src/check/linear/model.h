@@ -95,6 +95,7 @@ uint32_t model_value(struct model *m, struct bytes text, bool form);
 /* May be STATE_FULL. Call it after making the steps: if a step has a form with this text, the form is meant, not the
  * string. */
 uint32_t model_initial(struct model *m, struct bytes initial);
+struct step model_step_to_see(const struct model *m, uint32_t state); /* a read that finds this state */
 
 bool model_knows(enum linear_model kind, uint8_t function);
 

@@ -24,7 +24,9 @@ static void versions_take(struct programs *p, struct trial *t, struct program_st
     const struct history_operation *op = trial_operation(t, s->operation);
     struct bytes nil = {0};
     bool answered = op->outcome == HISTORY_OK;
-    if (answered && op->status == QRT_ENOTFOUND) {
+    if (op->flags & HISTORY_INITIAL) {
+        s->needs = p->initial[s->key];
+    } else if (answered && op->status == QRT_ENOTFOUND) {
         s->needs = version_of(p, t, s->key, nil, false);
     } else if (is_reading(op) || (answered && op->status == QRT_ECAS && op->result.size)) {
         s->needs = version_of(p, t, s->key, op->result, op->flags & HISTORY_RESULT);

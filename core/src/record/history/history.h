@@ -60,7 +60,8 @@ enum history_flag {
     HISTORY_STALE = 64,      /* a read that promises nothing about order */
     HISTORY_UNINVOKED = 128, /* a transaction of which only the completion is known; it begins where it ends */
     HISTORY_FINAL = 256,     /* a read after all faults were healed, and the nodes had time to recover */
-    HISTORY_UNTOLD = 512,    /* during parsing: the value that this operation writes is still missing */
+    HISTORY_INITIAL = 512,   /* a read that has returned the initial value, whatever that is; else as QRT_ENOTFOUND */
+    HISTORY_UNTOLD = 1024,   /* during parsing: the value that this operation writes is still missing */
 };
 
 /* Clients from here on have names: history_client gives them their numbers. */

@@ -212,13 +212,14 @@ static uint64_t dropped_read(struct bytes text) {
 }
 
 qrt_status history_parse_columns(struct history *h, struct bytes text, struct columns *unread, struct error *e) {
-    struct buffer room = {0}, json = {0}, lines = {0};
+    struct buffer room = {0}, json = {0}, lines = {0}, initials = {0};
+    size_t first = h->count;
     bool table = false;
     qrt_status status = packed_refuse(text, e);
     if (status == QRT_OK) status = unicode_decode(text, &room, &text, e);
     if (status == QRT_OK) status = python_refuse(text, e);
     struct bytes source = text;
-    if (status == QRT_OK) status = table_decode(&text, &json, &table, e);
+    if (status == QRT_OK) status = table_decode(&text, &json, &initials, &table, e);
     if (status == QRT_OK) {
         status = form_parse(h, text, table, unread, e);
         if (status != QRT_OK && table && e) table_error_move(source, text, e);
@@ -227,10 +228,12 @@ qrt_status history_parse_columns(struct history *h, struct bytes text, struct co
             status = form_parse(h, text, false, unread, e);
         }
     }
+    if (status == QRT_OK && table) table_mark_initials(h, first, &initials);
     if (status == QRT_OK) h->dropped.count += dropped_read(source);
     buffer_free(&room);
     buffer_free(&json);
     buffer_free(&lines);
+    buffer_free(&initials);
     return status;
 }
 

@@ -33,7 +33,9 @@ struct row {
     bool decimal[2], plain;    /* a time shows that the mark is a decimal mark; a time has no mark */
     size_t count;
     bool text[GROUPS], numbers[GROUPS]; /* the group has a text; has a cell that is a number: so all are text */
-    bool again;                         /* a group has just turned out to be text: start again */
+    bool again;                         /* a group or a word has just turned out to be text: start again */
+    unsigned written, argument;         /* as bits of textbook_nil: what the table writes; this row's last value */
+    struct buffer initials;             /* see table_decode */
     const char *refuse;                 /* why a row cannot be read */
     size_t sought;                      /* an offset in the JSON, */
     const uint8_t *origin;              /* and the cell that it was made from */
@@ -80,6 +82,7 @@ static bool heading_take(void *row, struct csv *csv) {
 static void row_free(struct row *r) {
     csv_close(&r->csv);
     buffer_free(&r->heading);
+    buffer_free(&r->initials);
 }
 
 /* A number as JSON has it; one with a decimal comma gets a point. Between commas, "1,2" is text. */
@@ -133,9 +136,9 @@ static bool is_nil(struct bytes text) {
     return false;
 }
 
-/* As textbooks write an initial value. A key of such a name is a string. */
-static bool is_textbook_nil(struct bytes text) {
-    return bytes_equal(text, bytes_text("NIL")) || bytes_equal(text, bytes_text("\xe2\x8a\xa5")); /* U+22A5, bottom */
+/* A bit for each word with which textbooks write an initial value; else 0. A key of such a name is a string. */
+static unsigned textbook_nil(struct bytes text) {
+    return bytes_equal(text, bytes_text("NIL")) ? 1 : bytes_equal(text, bytes_text("\xe2\x8a\xa5")) ? 2 : 0;
 }
 
 /* alone: it is the whole cell. */
@@ -145,7 +148,10 @@ static void cell_value_print(struct row *r, size_t column, struct bytes text, bo
     bool before = r->text[group] && r->numbers[group];
     enum digits digits = quoted ? DIGITS_NONE : digits_of(text);
     bool name = group == GROUP_KEYS && bytes_equal(text, bytes_text("NA")); /* such as a region */
-    if (!quoted && !digits && !name && (is_nil(text) || (group == GROUP_VALUES && is_textbook_nil(text)))) {
+    unsigned initial = group == GROUP_VALUES && !quoted ? textbook_nil(text) & ~r->written : 0;
+    if (r->roles[column] == ROLE_VALUE) r->argument = quoted ? textbook_nil(text) & ~r->written : initial;
+    if (initial) r->initials.data[r->initials.size - 1] = true;
+    if (!quoted && !digits && !name && (is_nil(text) || initial)) {
         buffer_append(out, "null", 4);
         return;
     }
@@ -302,10 +308,17 @@ static void cell_print(struct row *r, size_t column, struct buffer *out) {
         unicode_quote(out, text);
 }
 
+static bool names_write(const struct buffer *cell) {
+    uint8_t function = event_function(&(struct edn_form){EDN_ATOM, bytes_of(cell->data, cell->size)});
+    return function == HISTORY_PUT || function == HISTORY_WRITE || function == HISTORY_APPEND ||
+           function == HISTORY_CAS;
+}
+
 /* Prints a row as one event on its line; prints nothing for an empty row. */
 static void row_print(struct row *r, struct buffer *out) {
-    bool any = false;
+    bool any = false, writes = false;
     const uint8_t *cell = r->csv.at;
+    r->argument = 0;
     for (size_t i = 0; csv_cell(&r->csv); i++, cell = r->csv.at) {
         if (i >= r->count && r->csv.cell.size)
             r->refuse = "this row has more cells than the heading: quote a cell that has the separator in it";
@@ -314,6 +327,7 @@ static void row_print(struct row *r, struct buffer *out) {
         if (r->lossy && i == r->function && text_lists("cas acquire release", buffer_text(&r->csv.cell)))
             r->refuse = "the table of to_pandas() does not say whether this operation was refused: save the history "
                         "with save(), and read that file";
+        if (r->roles[i] == ROLE_FUNCTION || r->roles[i] == ROLE_TYPE) writes |= names_write(&r->csv.cell);
         if (r->timed[i] && r->csv.cell.size) mark_note(r, cell);
         if (out->size <= r->sought) r->origin = cell;
         buffer_append(out, any ? ", " : "{", any ? 2 : 1);
@@ -326,11 +340,17 @@ static void row_print(struct row *r, struct buffer *out) {
         any = true;
     }
     if (any) buffer_append(out, "}", 1);
+    if (!writes || !r->argument) return;
+    r->written |= r->argument;
+    r->again = true;
 }
 
-static void lines_print(const uint8_t *from, const uint8_t *to, struct buffer *out) {
-    for (; from < to; from++)
-        if (*from == '\n') buffer_append(out, "\n", 1);
+static void lines_print(struct row *r, const uint8_t *from, const uint8_t *to, struct buffer *out) {
+    for (; from < to; from++) {
+        if (*from != '\n') continue;
+        buffer_append(out, "\n", 1);
+        buffer_append(&r->initials, "", 1);
+    }
 }
 
 /* What begins with a bracket is EDN or JSON, whatever its strings contain. */
@@ -361,14 +381,16 @@ static qrt_status rows_print(struct row *r, struct buffer *out, struct error *e)
         r->again = false;
         r->csv.at = first;
         buffer_clear(out);
-        lines_print(lines.data, first, out);
+        buffer_clear(&r->initials);
+        buffer_append(&r->initials, "", 1);
+        lines_print(r, lines.data, first, out);
         while (!r->again && csv_row(&r->csv)) {
             const uint8_t *line = r->csv.at;
             row_print(r, out);
             if (r->text[GROUP_VALUES] && !first_text) first_text = line;
             if (r->csv.unclosed) r->refuse = "a quotation mark opens a cell in this row, and is never closed";
             if (r->refuse && !r->again) return history_error(e, lines, line, "%s", r->refuse);
-            lines_print(line, r->csv.at, out);
+            lines_print(r, line, r->csv.at, out);
         }
     } while (r->again);
     if (spellings_differ(r))
@@ -381,13 +403,15 @@ static qrt_status rows_print(struct row *r, struct buffer *out, struct error *e)
                          "separators of thousands, or give every time the same number of decimals");
 }
 
-qrt_status table_decode(struct bytes *text, struct buffer *room, bool *found, struct error *e) {
+qrt_status table_decode(struct bytes *text, struct buffer *room, struct buffer *initials, bool *found,
+                        struct error *e) {
     *found = false;
     if (is_bracketed(*text)) return QRT_OK;
     struct row r = {0};
     struct buffer out = {0};
     *found = csv_open(&r.csv, *text, heading_take, &r);
     qrt_status status = *found ? rows_print(&r, &out, e) : QRT_OK;
+    *initials = buffer_copy(&r.initials);
     row_free(&r);
     if (!*found || status != QRT_OK) {
         buffer_free(&out);
@@ -397,6 +421,16 @@ qrt_status table_decode(struct bytes *text, struct buffer *room, bool *found, st
     *room = out;
     *text = bytes_of(buffer_text(room), room->size);
     return QRT_OK;
+}
+
+void table_mark_initials(struct history *h, size_t first, const struct buffer *initials) {
+    for (size_t i = first; i < h->count; i++) {
+        struct history_operation *op = &h->operations[i];
+        if (!is_read(op) || op->outcome != HISTORY_OK || op->status != QRT_OK || op->result.data) continue;
+        if (op->line - 1 >= initials->size || !initials->data[op->line - 1]) continue;
+        op->status = QRT_ENOTFOUND;
+        op->flags |= HISTORY_INITIAL;
+    }
 }
 
 /* Converts the table again, and notes on the way which cell reaches the error's place. */

@@ -8,7 +8,7 @@
 
 const char *const outcome_words[OUTCOMES] = {"pending", "ok", "failed", "unknown"};
 const char *const flag_words[FLAGS] = {"key",   "value", "expected",  "result", "blind",
-                                       "after", "stale", "uninvoked", "final"};
+                                       "after", "stale", "uninvoked", "final",  "initial"};
 
 qrt_status history_error(struct error *e, struct bytes text, const uint8_t *at, const char *format, ...) {
     size_t line = 1, column = 1;

@@ -44,7 +44,7 @@ static inline bool returns_value(const struct history_operation *op) {
            op->function == HISTORY_CALL;
 }
 /* The names of enum history_outcome, and of the bits of enum history_flag, in our own JSON. */
-enum { OUTCOMES = 4, FLAGS = 9 };
+enum { OUTCOMES = 4, FLAGS = 10 };
 extern const char *const outcome_words[OUTCOMES], *const flag_words[FLAGS];
 
 /* Some tools write OK, Invoke, and Process. */
