@@ -5,7 +5,8 @@
  * whose node dies is simply never answered, and the client finds out by its own timer.
  *
  * A custom protocol sees its tokens as tickets, and may send or persist them. So they must not repeat after a restart.
- * Within a process the generations go on. A later process has a new table, and XORs its tokens with random bits.
+ * Within a process the generations go on. A later process has a new table, and XORs its tokens with random bits. It
+ * first closes the gap between generation and index, so that its tickets are short enough for the name of a timer.
  *
  * A snapshot of an instance is the session table and the machine: u32 size, sessions, machine. */
 #include "node/skip.h"
@@ -28,7 +29,8 @@
 
 #define PENDING_MAX 65536u /* requests that wait in one instance; beyond: QRT_EFULL */
 #define NO_INDEX UINT32_MAX
-#define MASKED_BITS UINT64_C(0x1ffffffffe0000) /* of a token: above its index, and within what a double holds */
+#define MASKED_BITS ((UINT64_C(1) << 39) - 1) /* 12 digits, as many as the first process has after 24 requests */
+#define MASKED_BITS_OF_0_10 UINT64_C(0x1ffffffffe0000)                                /* captures have these tickets */
 #define ANSWER_MAX (WIRE_FRAME_MAX - WIRE_HEADER - WIRE_CLIENT_REPLY_FIXED_SIZE - 4u) /* bytes that a reply holds */
 
 static uint32_t pending_take(const struct host *h, struct instance *in) {
@@ -56,6 +58,11 @@ bool service_has_room(const struct host *h, const struct instance *in) {
     return !in->protocol->leaderless && st.role != QRT_ROLE_LEADER;
 }
 
+/* The lowest bit of the mask says that generation and index have no gap. */
+static bool is_packed(const struct instance *in) {
+    return in->token_mask & 1;
+}
+
 uint64_t service_pend(const struct host *h, struct instance *in, uint8_t operation, uint16_t client, uint64_t number,
                       struct bytes command) {
     uint32_t index = pending_take(h, in);
@@ -68,6 +75,7 @@ uint64_t service_pend(const struct host *h, struct instance *in, uint8_t operati
     p->arrived = h->time;
     buffer_clear(&p->command);
     buffer_append(&p->command, command.data, command.size);
+    if (is_packed(in)) return (((uint64_t)p->generation * PENDING_MAX + index) ^ in->token_mask) + 1;
     return ((uint64_t)p->generation << 32 | (index + 1)) ^ in->token_mask;
 }
 
@@ -78,7 +86,8 @@ size_t service_waiting(const struct instance *in, int64_t before) {
 }
 
 static struct pending *pending_find(struct instance *in, uint64_t token) {
-    token ^= in->token_mask;
+    token = (token - is_packed(in)) ^ in->token_mask;
+    if (is_packed(in)) token = token / PENDING_MAX << 32 | (token % PENDING_MAX + 1);
     uint32_t index = (uint32_t)token - 1;
     if (index >= in->pending_count) return NULL;
     struct pending *p = &in->pending[index];
@@ -758,7 +767,9 @@ void service_checkpointed(struct host *h, struct instance *in) {
 }
 
 void service_begin(const struct host *h, struct instance *in) {
-    in->token_mask = h->config.entropy && h->config.protocol->user ? h->config.entropy & MASKED_BITS : 0;
+    uint64_t bits = h->config.entropy && h->config.protocol->user ? h->config.entropy : 0;
+    bool packs = bits && revision_has(h->config.revision, BEHAVIOUR_SERVICE_FIXES);
+    in->token_mask = packs ? (bits & MASKED_BITS) | 1 : bits & MASKED_BITS_OF_0_10;
     in->machine = h->config.machine;
     in->machine_state = in->machine->create(in->machine->context);
     in->sessions = sessions_new(h->config.sessions_limit);

@@ -236,4 +236,4 @@ def test_no_ticket_comes_twice(tmp_path: Path):
                 tickets += [int(c.propose("ticket", node=1).answer) for _ in range(3)]
                 c.crash(1, disk=disk)
                 c.restart(1)
-    assert len(set(tickets)) == 18 and max(tickets) < 2**53
+    assert len(set(tickets)) == 18 and max(tickets) < 10**12
