@@ -168,6 +168,12 @@ void sim_follow_renaming(const struct sim *s, struct directive *d) {
     if (d->verb == FAULT_EXPIRE) follow_timer(s, d);
 }
 
+/* A bare string may be a value, which another run need not have. So it has a content, but no kind. */
+static bool cbor_kind(struct bytes data, struct bytes *kind) {
+    enum { MAJOR_SHIFT = 5, TEXT = 3 };
+    return cbor_type(data, kind) && *data.data >> MAJOR_SHIFT != TEXT;
+}
+
 void directive_name_message(struct directive *d, struct bytes frame) {
     struct message m;
     struct bytes kind = {0};
@@ -178,7 +184,7 @@ void directive_name_message(struct directive *d, struct bytes frame) {
     say_content(frame, d->like);
     if (m.kind != WIRE_SCRIPT)
         text_format(d->name, sizeof d->name, "%s", rpc_is(&m) ? "" : wire_kind_name(m.kind));
-    else if (cbor_type(m.as.script.data, &kind) && kind.size < sizeof d->name && unicode_is_utf8(kind))
+    else if (cbor_kind(m.as.script.data, &kind) && kind.size < sizeof d->name && unicode_is_utf8(kind))
         text_format(d->name, sizeof d->name, "%.*s", (int)kind.size, (const char *)kind.data);
     else
         *d->name = 0;

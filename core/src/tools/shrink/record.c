@@ -1,6 +1,7 @@
 /* Reads a run's steps from its trace. See schedule.h. Partitions, losses, delays and most pauses need no step: they only
  * decide which messages and timers come, and when. */
 #include "base/hash.h"
+#include "base/json.h"
 #include "base/text.h"
 #include "components/machine/command.h"
 #include "runtime/sim/matcher.h"
@@ -22,6 +23,7 @@ struct recorder {
     struct heard_frame *frames;
     size_t count, capacity;
     struct lookup by_id;
+    json_t *values;                      /* its keys are the hashes of the requests' values */
     int64_t time;                        /* of the last step */
     uint64_t writing[SIM_NODES_MAX + 1]; /* by node: the ticket of its last write; 0: that is durable */
 };
@@ -59,6 +61,11 @@ static struct directive *add_step(struct recorder *r, uint8_t verb, uint16_t nod
     return &r->schedule->steps[r->schedule->count - 1].d;
 }
 
+static const char *hash_word(struct bytes value, char word[WORD_MAX]) {
+    text_format(word, WORD_MAX, "%08x", (unsigned)hash_bytes(value.data, value.size, 0));
+    return word;
+}
+
 /* A plan's values are short words. A hash stands for any other value. */
 static void append_word(struct directive *d, struct bytes value) {
     char *end = d->value + strlen(d->value);
@@ -68,19 +75,24 @@ static void append_word(struct directive *d, struct bytes value) {
     if (fits)
         memcpy(end, value.data, value.size);
     else
-        text_format(end, WORD_MAX, "%08x", (unsigned)hash_bytes(value.data, value.size, 0));
+        hash_word(value, end);
+}
+
+static void append_value(struct recorder *r, struct directive *d, struct bytes value) {
+    put_bool(r->values, hash_word(value, (char[WORD_MAX]){0}), true);
+    append_word(d, value);
 }
 
 static void record_request(struct recorder *r, const qrt_event *e, const struct wire_client_request *request) {
     struct command c;
     if (request->operation == CLIENT_RAW)
-        return append_word(add_step(r, FAULT_PROPOSE, e->node, e->time), request->data);
+        return append_value(r, add_step(r, FAULT_PROPOSE, e->node, e->time), request->data);
     if (!command_decode(request->data, &c)) return;
     struct directive *d = add_step(r, FAULT_PROPOSE, e->node, e->time);
     d->from = e->peer;
     append_word(d, bytes_text(command_name(c.operation)));
     if (c.operation == COMMAND_CAS) append_word(d, c.has_expected ? c.expected : bytes_text("nil"));
-    if (c.operation != COMMAND_READ) append_word(d, c.value);
+    if (c.operation != COMMAND_READ) append_value(r, d, c.value);
 }
 
 static void record_message(struct recorder *r, const qrt_event *e) {
@@ -90,7 +102,9 @@ static void record_message(struct recorder *r, const qrt_event *e) {
     if (m.kind == WIRE_CLIENT_REQUEST) record_request(r, e, &m.as.client_request);
     if (m.kind != WIRE_SCRIPT) return;
     if (f->delivery) r->schedule->steps[f->delivery - 1].d.copy = true;
-    directive_name_message(add_step(r, FAULT_DELIVER, 0, e->time), bytes_of(f->bytes.data, f->bytes.size));
+    struct directive *d = add_step(r, FAULT_DELIVER, 0, e->time);
+    directive_name_message(d, bytes_of(f->bytes.data, f->bytes.size));
+    if (has(r->values, hash_word(bytes_text(d->name), (char[WORD_MAX]){0}))) *d->name = 0; /* values will be replaced */
     f->delivery = r->schedule->count;
     r->schedule->steps[f->delivery - 1].origin = f->origin;
 }
@@ -144,7 +158,8 @@ static void record_events(struct recorder *r, const struct trace *t, int64_t unt
         if (e->kind == QRT_KIND_RECEIVE || blocks_link) record_message(r, e);
         if (e->kind == QRT_KIND_SEND) record_send(r, e);
         if (e->kind == QRT_KIND_TIMER) add_step(r, FAULT_EXPIRE, e->node, e->time)->timer = (int64_t)e->index;
-        if (by_call) append_word(add_step(r, FAULT_PROPOSE, e->node, e->time), bytes_of(&e->value, sizeof e->value));
+        if (by_call)
+            append_value(r, add_step(r, FAULT_PROPOSE, e->node, e->time), bytes_of(&e->value, sizeof e->value));
         if (e->kind == QRT_KIND_START && e->detail != QRT_START_FORMAT) add_step(r, FAULT_RESTART, e->node, e->time);
         if (e->kind == QRT_KIND_CRASH && e != armed && before->kind != QRT_KIND_RAISE)
             record_crash(r, e, e->link && e->time > r->time ? e->time - 1 : e->time);
@@ -171,10 +186,11 @@ static void keep_setting(struct run_spec *spec, const struct run_spec *of, int64
 
 void schedule_record(struct schedule *s, const struct runner *run, int64_t until) {
     const struct trace *t = cluster_trace(run->cluster);
-    struct recorder r = {.schedule = s, .model = run->own->model};
+    struct recorder r = {.schedule = s, .model = run->own->model, .values = json_object()};
     keep_setting(&s->spec, &run->spec, until);
     if (sim_overhear(run->cluster->runtime, t->count, keep_frame, &r) && !trace_first(t)) record_events(&r, t, until);
     for (size_t i = 0; i < r.count; i++) buffer_free(&r.frames[i].bytes);
     free(r.frames);
     lookup_free(&r.by_id);
+    json_decref(r.values);
 }

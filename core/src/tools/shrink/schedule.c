@@ -77,7 +77,9 @@ static bool find_message(const struct sim *sim, const struct schedule *taken, st
     const struct queued_event *at = sent_by_origin(sim, taken, step);
     if (!at && substitutes) at = sim_match_in(sim, &step->d, (struct match_range){.newest = true});
     if (!at) return false;
+    bool has_kind = *step->d.name;
     directive_name_message(&step->d, queued_event_bytes(at));
+    if (!has_kind) *step->d.name = 0;
     step->origin = schedule_origin(taken, at->from, at->sent);
     return sim->nodes[at->to].host.up || !sim->config.protocol->model->tolerates_loss;
 }
