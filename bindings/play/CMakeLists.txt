@@ -24,7 +24,7 @@ list(FILTER core_sources EXCLUDE REGEX "/(sim/servers.*\\.c|cluster/(hosts|serve
 list(FILTER core_sources EXCLUDE REGEX "/memory_budget\\.c$") # the page limits the events of a run itself
 list(FILTER core_sources EXCLUDE REGEX "/view/page\\.c$") # it writes pages
 list(FILTER core_sources EXCLUDE REGEX "/md5\\.c$") # the page's rings have Quorate's own hash
-list(FILTER core_sources EXCLUDE REGEX "/steps/(list|log)\\.c$|/sim/scenes/|/(returned|specified)\\.c$") # only for the protocols of users
+list(FILTER core_sources EXCLUDE REGEX "/steps/(list|log)\\.c$|/sim/scenes/|/(returned|specified|user_script)\\.c$") # only for the protocols of users
 # The linker would drop these.
 list(FILTER core_sources EXCLUDE REGEX "/core/src/report/(plot|text)/|/base/(csv|toml)\\.c$|/fault/plan_draw\\.c$")
 list(FILTER core_sources EXCLUDE REGEX "/abi/(bench|campaign|deploy|detect|explore|history|placement|replay|report|sweep|tell|trace)\\.c$")

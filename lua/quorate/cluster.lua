@@ -26,7 +26,7 @@ local primitives = metatable.__index
 local step = primitives._step
 
 local Cluster = {
-   history = primitives._history, play = steer.play, script = steer.script,
+   history = primitives._history, play = steer.play, script = steer.script, changes_since = steer.changes_since,
    inspect = primitives._inspect, under_way = primitives._under_way, timers = primitives._timers,
    plot = plot.plot, faults = plot.faults, leaders = plot.leaders,
    apply = function(self, given) return self:_plan(plan.text(given)) end,

@@ -18,6 +18,7 @@ local recorded = setmetatable({}, { __mode = "k" }) -- the file, module and hash
 
 local things = setmetatable({}, { __mode = "k" }) -- the object at each place that was made or found
 local loads = 0 -- of files, for replays
+local told -- the files of which this replay has said that they have a copy
 
 local named_at = setmetatable({}, { __mode = "k" }) -- the file and the name by which a command line gave an object
 
@@ -29,6 +30,10 @@ local function absolute(path)
       path = folder .. "/" .. path:gsub("^%./", "")
    end
    return path
+end
+
+local function absolute_folder(folder)
+   return system.is_absolute(folder) and folder or ((core.current_folder() or ".") .. "/" .. folder):gsub("/%.$", "")
 end
 
 --- A table does not know its file. That is a file that has returned it, or else the file of its functions or its base.
@@ -169,6 +174,25 @@ function owncode.code_of_sweep(entries)
    return code
 end
 
+--- The record for a regression test, which gets its code in another way and place than the run did.
+function owncode.code_of_test(driver)
+   local roots, hashes = { protocol = driver.written }, {}
+   for id, liar in pairs(driver.class and driver.class.byzantine or {}) do
+      roots["n" .. id] = liar
+   end
+   for _, kind in ipairs(specification.KINDS) do
+      for name, claim in pairs((specification.given[driver.class] or {})[kind] or {}) do
+         roots[kind .. "." .. name] = claim
+      end
+   end
+   local code = owncode.code_of_sweep(roots)
+   for i, root in ipairs(arguments.names(roots)) do
+      hashes[i] = code[root].functions .. (place_of(driver.name, roots[root]).sources or "")
+   end
+   local protocol = { name = driver.name, sources = project.hash_of_text(table.concat(hashes)) }
+   return { language = "lua", protocol = protocol, settings = code.settings }
+end
+
 --- The object at a place, which gets the hashes of that object's code.
 local function find(place, beside)
    arguments.need(type(place) == "table" and type(place.name) == "string" and type(place.file or "") == "string",
@@ -186,13 +210,20 @@ local function find(place, beside)
    local text = read(path)
    place.sources = text and project.hash(path, place.module) or thing and recorded[thing].sources
    place.hash = text and project.hash_of_text(text) or place.hash
+   local here = package.searchpath(tostring(place.module), "./?.lua;./?/init.lua") or "./" .. path:match "[^/\\]*$"
+   local differs_here = (project.hash(here, place.module) or place.sources) ~= place.sources
+   local copy = text and beside and not differs_here and project.copy_near(path, place.module, absolute_folder(beside))
+   if copy and not told[path] then
+      told[path] = true
+      io.stderr:write(core.shown(("quorate: the replay has loaded %s, and not %s, which has other code")
+         :format(path, copy)), "\n")
+   end
    if thing and recorded[thing].sources == place.sources then
       return thing
    end
    arguments.need(text, "the run needs %s in %s, and that file is gone: put it back, or beside the run's file",
       place.name, place.file)
-   local here = package.searchpath(tostring(place.module), "./?.lua;./?/init.lua") or "./" .. path:match "[^/\\]*$"
-   if (project.hash(here, place.module) or place.sources) ~= place.sources then
+   if differs_here then
       core.warn(("the replay loads %s, and not %s, which has other code: to judge that code, write its path as "
          .. "\"file\" in the run's file"):format(path, absolute(here)))
    end
@@ -255,6 +286,7 @@ function owncode.recall(text, code, given, beside)
    arguments.need((code.language or "lua") == "lua",
       "the run needs code in %s: replay it from that language, or by `quorate replay`", code.language)
    local before = loads
+   told = {}
    local variables
    local class, properties, machine = find_all(code, given, beside)
    local found = { code = code, given = { settle = given.settle and core.to_ns(given.settle, "settle") .. "ns" } }

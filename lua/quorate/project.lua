@@ -12,6 +12,7 @@ local FORMS <const> = { ".lua", "/init.lua" }
 local read = arguments.read_file
 local known = {} -- each loaded module of yours, by name: its value, file and source when Quorate first saw it
 local returned = setmetatable({}, { __mode = "v" }) -- by the files that project.loadfile has loaded, by path
+local required_as = {} -- the names of those files as modules
 
 --- The folder from which `require(module)` finds that file, or nil.
 local function root_by(path, module)
@@ -123,7 +124,7 @@ function project.loadfile(path, module)
    local chunk, why = loadfile(path)
    return chunk and function(...)
       local value = chunk(...)
-      returned[path] = value
+      returned[path], required_as[path] = value, module
       project.record()
       return value
    end, why
@@ -145,16 +146,33 @@ function project.files_with(name, thing)
    return paths
 end
 
---- An expression that loads this table again, or nil.
-function project.expression_of(name, thing)
-   local path = project.files_with(name, thing)[1]
-   if not path then
-      return nil
+--- The same file with other code, in a copy of its project that has this folder; or nil. Both paths are absolute.
+function project.copy_near(path, module, folder)
+   while folder do
+      for at in path:gmatch "()[/\\]" do
+         local hash = project.hash(folder .. path:sub(at), module)
+         if hash then
+            return hash ~= project.hash(path, module) and folder .. path:sub(at) or nil
+         end
+      end
+      folder = path:sub(1, #folder + 1) ~= folder .. "/" and system.split(folder) or nil
    end
-   local module = not returned[path] and project.module_of(path)
-   local whole = module and package.loaded[module] or returned[path]
-   local load = module and ("require(%q)"):format(module) or ("dofile(%q)"):format(path)
-   return rawequal(whole, thing) and load or ("%s[%q]"):format(load, name)
+end
+
+--- How a script loads what a file returns, or its field `name`: see struct script_wish in the core.
+function project.loading(file, name)
+   local root = root_of(file, required_as[file])
+   local has_modules = #arguments.names(sources_of(read(file) or "", root)) > 1
+   return { file = file, source = name and ("[%q]"):format(name), path = has_modules and root .. "/?.lua" or nil }
+end
+
+--- The same for a table that is loaded, or nil.
+function project.loading_of(name, thing)
+   local path = project.files_with(name, thing)[1]
+   local module = path and not returned[path] and project.module_of(path)
+   local field = not rawequal(module and package.loaded[module] or returned[path], thing) and name or nil
+   return module and { source = (field and "require(%q)[%q]" or "require(%q)"):format(module, field) }
+      or path and project.loading(path, field)
 end
 
 return project

@@ -94,6 +94,11 @@ local function repeated(given, what, own, scope)
          scope.undo = settings.restore(code.variables, code.restore)
       end
       runs = ownruns.new(code.class, code.properties, nil, code.machine)
+      if restores and runs.driver then -- for an exported script
+         runs.driver.with_settings = function()
+            return finally(settings.restore(code.variables, code.restore))
+         end
+      end
       local replayer = code.machine and core.cluster_replay_machine or core.cluster_replay_script
       local message, name
       made, message, name = replayer(runs.driver, code.run)

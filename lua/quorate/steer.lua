@@ -7,7 +7,7 @@ local project = require "quorate.project"
 local steer = {}
 
 local mark -- nil: that command has not started this interpreter
-local source -- the expression with which an exported script gets the protocol
+local loading -- how an exported script gets the protocol
 local has_played = false
 
 local function reply(line)
@@ -18,16 +18,46 @@ local function ask(cluster, request)
    return core.json_decode(cluster:_play(core.json_encode(request)))
 end
 
+--- Until its result is closed, the code of a replay has the settings with which it ran.
+local function with_settings(cluster)
+   local driver = debug.getuservalue(cluster) or {}
+   return driver.with_settings and driver.with_settings()
+end
+
+local function code_of(cluster)
+   local driver = debug.getuservalue(cluster) or {}
+   return driver.written and require "quorate.owncode".code_of_test(driver)
+end
+
 local function open(cluster)
    local driver = debug.getuservalue(cluster) or {}
-   return ask(cluster, {
-      ask = "open", language = "lua", arguments = driver.claims and driver.claims.given,
-      source = source or driver.written and project.expression_of(driver.name, driver.written),
-   })
+   local request = arguments.copy(loading or driver.written and project.loading_of(driver.name, driver.written) or {})
+   request.ask, request.language, request.arguments = "open", "lua", driver.claims and driver.claims.given
+   request.code = code_of(cluster)
+   return ask(cluster, request)
+end
+
+--- A field that is gone counts as empty.
+local function difference(saved, now, entry)
+   local fields = arguments.copy(now[entry] or {})
+   for name in pairs(saved[entry] or {}) do
+      fields[name] = fields[name] or ""
+   end
+   local text = core.code_difference({ language = "lua", [entry] = saved[entry] },
+      { language = "lua", [entry] = fields })
+   return text ~= "" and text or nil
+end
+
+function steer.changes_since(cluster, record)
+   local _ <close> = with_settings(cluster)
+   local saved, now = core.json_decode(record), code_of(cluster) or {}
+   arguments.is(saved, "table", "changes_since takes the record of an exported test, not a")
+   return difference(saved, now, "protocol") ~= nil, difference(saved, now, "settings")
 end
 
 function steer.script(cluster, named)
    local regression = arguments.named(named, "script", "regression").regression and true or nil
+   local _ <close> = with_settings(cluster)
    local answer = open(cluster)
    answer = answer.error and answer or ask(cluster, { ask = "script", regression = regression })
    if answer.error then
@@ -40,6 +70,7 @@ function steer.play(cluster)
    arguments.need(mark, "this interpreter cannot serve the page, because Lua has no sockets: run `quorate play %s`",
       arg and arg[0] or "FILE.lua")
    has_played = true
+   local _ <close> = with_settings(cluster)
    local opened = open(cluster)
    arguments.need(not opened.error, "%s", opened.error)
    reply ""
@@ -60,9 +91,9 @@ local function play_file(given)
    end
    arguments.need(type(found) == "table", "%s neither returns a protocol nor calls c:play(): add one of them",
       given.file)
-   source = ("dofile(%q)"):format(given.file)
+   loading = project.loading(given.file)
    if given.name and found.name ~= given.name then
-      found, source = found[given.name], ("%s[%q]"):format(source, given.name)
+      found, loading = found[given.name], project.loading(given.file, given.name)
       arguments.need(type(found) == "table", "the table that %s returns has no table named %s", given.file, given.name)
    end
    given.options.protocol = found

@@ -16,30 +16,21 @@
 #include "play/cursor.h"
 #include "play/named.h"
 #include "play/recorded.h"
+#include "play/script.h"
 #include "play/touch.h"
 #include "protocol/specification.h"
 #include "runtime/sim/call_log.h"
 
 #define LUA_LOCALS_MAX 100 /* Lua allows 200 in a function */
 #define REST_SCALES 7      /* time scales for a healed cluster to recover */
-#define KIND_SHOWN_MAX 39  /* bytes that `tell` gives of a kind */
 #define FIRST_INSTANT_NS 1
-#define TAKEN_NAMES /* by the script, or by Lua */                                                                 \
-    "c q run step seen assert and break do else elseif end false for function goto if in local nil not or repeat " \
+#define TAKEN_NAMES /* by the script, or by Lua */                                               \
+    "c q run step seen kinds timers first named expect edited settings "                         \
+    "assert and break do else elseif end false for function goto if in local nil not or repeat " \
     "return then true until while"
 
 /* A cut replay has only the first instant of its run. The rest follows as calls, so it may differ from the saved run. */
 enum script_start { FROM_NEW_CLUSTER, FROM_REPLAY, FROM_CUT_REPLAY, STARTS };
-
-struct exporter {
-    struct cluster *cluster; /* which does what the script does */
-    bool lua;
-    struct buffer *out;
-    const struct script_wish *wish;
-    json_t *file;        /* of the replay with which it begins; else NULL */
-    json_t *names;       /* its keys are the kinds and the timers that the steps name */
-    const char *excused; /* the kind of caveat that does not fail a regression test; NULL: all do */
-};
 
 /* ---- values ---- */
 
@@ -67,8 +58,12 @@ static void write_string(const struct exporter *w, struct bytes text) {
     buffer_printf(w->out, "%c", quote);
 }
 
+void script_text(const struct exporter *w, const char *text) {
+    write_string(w, bytes_text(text));
+}
+
 /* A long string with a line for each directive. The characters that could end it occur only in JSON's strings. */
-static void write_json(const struct exporter *w, const json_t *value) {
+void script_json(const struct exporter *w, const json_t *value) {
     char *text = text_of_json(value, JSON_ENSURE_ASCII | JSON_REAL_PRECISION(DBL_DIG));
     json_t *rounded = text_to_json(text, strlen(text), 0, NULL);
     if (!json_equal(rounded, value)) {
@@ -91,7 +86,7 @@ static void write_data(const struct exporter *w, const json_t *value) {
     buffer_free(&room);
 }
 
-static void write_value(const struct exporter *w, json_t *value) {
+void script_value(const struct exporter *w, json_t *value) {
     bool list = json_is_array(value);
     const char *name, *comma = "";
     json_t *member;
@@ -103,13 +98,13 @@ static void write_value(const struct exporter *w, json_t *value) {
     buffer_printf(w->out, list && !w->lua ? "[" : "{");
     for (size_t i = 0; i < json_array_size(value); i++) {
         if (i) buffer_printf(w->out, ", ");
-        write_value(w, json_array_get(value, i));
+        script_value(w, json_array_get(value, i));
     }
     json_object_foreach(value, name, member) {
         buffer_printf(w->out, w->lua ? "%s[" : "%s", comma);
         write_string(w, bytes_text(name));
         buffer_printf(w->out, w->lua ? "] = " : ": ");
-        write_value(w, member);
+        script_value(w, member);
         comma = ", ";
     }
     buffer_printf(w->out, list && !w->lua ? "]" : "}");
@@ -126,7 +121,7 @@ static void write_keywords(const struct exporter *w, json_t *named) {
         bool reserved = text_lists(w->lua ? "for until" : "for from", name);
         write_comma(w);
         buffer_printf(w->out, w->lua ? (reserved ? "[\"%s\"] = " : "%s = ") : reserved ? "%s_=" : "%s=", name);
-        write_value(w, value);
+        script_value(w, value);
     }
 }
 
@@ -180,7 +175,7 @@ static json_t *write_fault(const struct exporter *w, const json_t *directive) {
         json_decref(rest);
     }
     if (text_lists("node message groups link", first) && has(named, first)) {
-        write_value(w, json_object_get(named, first));
+        script_value(w, json_object_get(named, first));
         json_object_del(named, first);
     }
     return named;
@@ -251,7 +246,7 @@ static json_t *write_plain(const struct exporter *w, long long client, const cha
 
 static json_t *write_plan(const struct exporter *w, const json_t *plan) {
     begin_call(w, 0, "apply");
-    write_json(w, json_object_get(plan, "directives"));
+    script_json(w, json_object_get(plan, "directives"));
     return NULL;
 }
 
@@ -290,15 +285,6 @@ static void write_way(const struct exporter *w, const struct call *position) {
     json_decref(time);
 }
 
-static void note_names(const struct exporter *w, const json_t *step) {
-    const json_t *steps = json_object_get(step, "directives");
-    for (size_t i = 0; i < json_array_size(steps); i++) note_names(w, json_array_get(steps, i));
-    bool between_nodes = !*text_at(step, "from") && !*text_at(step, "to");
-    const char *name = text_at(step, has(step, "kind") ? "kind" : "timer");
-    bool is_shown = *name && strlen(name) <= KIND_SHOWN_MAX;
-    if (is_shown && between_nodes && w->cluster->config.protocol->user) put_bool(w->names, name, true);
-}
-
 /* A call of a regression test that may no longer be possible. */
 static qrt_status write_step(const struct exporter *w, json_t *x, struct error *e) {
     int64_t before = cluster_now(w->cluster);
@@ -307,7 +293,8 @@ static qrt_status write_step(const struct exporter *w, json_t *x, struct error *
     touch_name_messages(x, w->cluster, true);
     json_t *wait = duration_value(cluster_now(w->cluster) - before), *parsed = touch_parsed(x);
     touch_apply(w->cluster, x, &(uint64_t){0}, &(struct error){0});
-    if (text_lists("fault plan", text_at(x, "is"))) note_names(w, parsed);
+    if (w->cluster->config.protocol->user)
+        user_script_note(w, text_lists("fault plan", text_at(x, "is")) ? parsed : NULL);
     buffer_printf(w->out, w->lua ? "step(\"%s\", function() return " : "    step(\"%s\", lambda: ", text_of(wait));
     end_call(w, write_call(w, x, parsed));
     buffer_printf(w->out, w->lua ? " end)\n" : ")\n");
@@ -357,17 +344,6 @@ static bool is_idle_hardware(const struct cluster *c, const char *name) {
     return option_used(&cluster_option_table, (void *[]){&options}, 1, name, &(struct error){0}) != OPTION_USED;
 }
 
-static void write_import(const struct exporter *w, const char *own) {
-    const char *name = w->cluster->config.protocol->name;
-    if (*w->wish->path) {
-        buffer_printf(w->out, "import sys\nsys.path.insert(0, ");
-        write_string(w, bytes_text(w->wish->path));
-        buffer_printf(w->out, ")\n");
-    }
-    buffer_printf(w->out, "from %s import %s", w->wish->source, name);
-    buffer_printf(w->out, strcmp(name, own) ? " as %s\n" : "\n", own);
-}
-
 /* A run file names its Byzantine nodes itself, but only for its own language. */
 static const char *argument_at(const struct exporter *w, size_t i) {
     const char *name = text_of(json_array_get(w->wish->arguments, i));
@@ -376,12 +352,7 @@ static const char *argument_at(const struct exporter *w, size_t i) {
 
 static void write_source(const struct exporter *w, const char *own) {
     const char *comment = w->lua ? "--" : "#";
-    if (!*w->wish->source)
-        buffer_printf(w->out, "%s Define or import %s here.\n", comment, own);
-    else if (w->lua)
-        buffer_printf(w->out, "local %s = %s\n", own, w->wish->source);
-    else
-        write_import(w, own);
+    user_script_load(w, own);
     for (size_t i = 0; i < json_array_size(w->wish->arguments); i++)
         if (argument_at(w, i))
             buffer_printf(w->out, "%s Define %s here, as you gave it to the cluster.\n", comment, argument_at(w, i));
@@ -389,7 +360,7 @@ static void write_source(const struct exporter *w, const char *own) {
 
 static void write_replay(const struct exporter *w) {
     buffer_printf(w->out, w->lua ? "\nlocal run = " : "\nrun = ");
-    write_json(w, w->file);
+    script_json(w, w->file);
     buffer_printf(w->out, w->lua ? "\nlocal c <close> = assert(q.replay(run, { " : "\nwith q.replay(run");
 }
 
@@ -412,7 +383,7 @@ static void write_head(const struct exporter *w, json_t *options) {
         write_replay(w);
     } else {
         buffer_printf(w->out, w->lua ? "\nlocal c <close> = q.cluster { protocol = " : "\nwith q.Cluster(");
-        const char *variable = w->lua && !*w->wish->source ? "assert(%s)" : "%s"; /* nil would mean the default */
+        const char *variable = w->lua && !script_has_source(w) ? "assert(%s)" : "%s"; /* nil would mean the default */
         buffer_printf(w->out, p->user ? variable : "\"%s\"", p->user ? own : p->name);
         json_object_foreach(options, name, value) {
             if (!is_idle_hardware(c, name)) json_object_set_new(named, name, readable_option(value));
@@ -440,39 +411,25 @@ static void write_end(const struct exporter *w, const struct trace *t) {
 /* ---- the frame of a regression test: each text in Python, and in Lua ---- */
 
 /* clang-format off */
-static const char *const STEP_FUNCTION[] = {
-    "    seen, first = set(), len(c.tell())  # from now on, the cluster keeps its messages for tell()\n\n"
-    "    def step(wait, call):\n"
-    "        if wait != \"0s\":\n"
-    "            c.run(wait)\n"
-    "        seen.update([t[\"name\"] for t in c.timers()], [m[\"says\"] for m in c.under_way()])\n"
-    "        try:\n"
-    "            call()\n"
-    "        except q.QuorateError as why:\n"
-    "            print(f\"line {call.__code__.co_firstlineno} is skipped: {why}\")\n\n",
+static const char *const STEP_FUNCTION[][2] = { /* before and after its look at a user's names */
+    {"    def step(wait, call):\n"
+     "        if wait != \"0s\":\n"
+     "            c.run(wait)\n",
+     "        try:\n"
+     "            call()\n"
+     "        except q.QuorateError as why:\n"
+     "            print(f\"line {call.__code__.co_firstlineno} is skipped: {why}\")\n\n"},
 
-    "local seen, first = {}, #c:tell() -- from now on, the cluster keeps its messages for tell()\n\n"
-    "local function step(wait, call)\n"
-    "   if wait ~= \"0s\" then c:run(wait) end\n"
-    "   for _, timer in ipairs(c:timers()) do seen[timer.name or \"\"] = true end\n"
-    "   for _, message in ipairs(c:under_way()) do seen[message.says] = true end\n"
-    "   local returned, result, message = pcall(call)\n"
-    "   local why = not returned and result or not result and message\n"
-    "   if why then print((\"line %d is skipped: %s\"):format(debug.getinfo(call).linedefined, why)) end\n"
-    "end\n\n"};
-static const char *const NAMES_CHECK[] = {
-    "\n    seen.update(event.get(\"type\") for event in c.tell(first))\n"
-    "    for name in named if not (result.violations or c.tracebacks) else []:\n"
-    "        assert name in seen, f\"no node has sent or set {name!r}: rename it in this test, or export a new test\"\n",
-
-    "\nfor _, event in ipairs(c:tell(first)) do seen[event.type or \"\"] = true end\n"
-    "for _, name in ipairs(#result.violations == 0 and named or {}) do\n"
-    "   assert(seen[name], \"no node has sent or set '\" .. name .. \"': rename it in this test, or export a new test\")\n"
-    "end\n"};
+    {"local function step(wait, call)\n"
+     "   if wait ~= \"0s\" then c:run(wait) end\n",
+     "   local returned, result, message = pcall(call)\n"
+     "   local why = not returned and result or not result and message\n"
+     "   if why then print((\"line %d is skipped: %s\"):format(debug.getinfo(call).linedefined, why)) end\n"
+     "end\n\n"}};
 static const char *const ASSERT_EXCEPT[][2] = { /* before and after the kind of a caveat that a fix may cause */
     {"    if not result.ok or any(one.kind != \"", "\" for one in result.caveats):\n    "},
     {"local passed = result.ok\nfor _, one in ipairs(result.caveats) do passed = passed and one.kind == \"",
-     "\" end\nif passed then return end\n"}};
+     "\" end\n"}};
 /* clang-format on */
 
 static void write_line(const struct exporter *w, const char *call) {
@@ -480,12 +437,13 @@ static void write_line(const struct exporter *w, const char *call) {
 }
 
 /* The requests give the checkers something to check, even if most steps were skipped. */
-static void write_healing(const struct exporter *w) {
+static void write_healing(const struct exporter *w, json_t *options) {
     const struct protocol *p = w->cluster->config.protocol;
     const struct specification *claims = protocol_specification(p);
     int64_t rest = p->model->time_scale ? REST_SCALES * p->model->time_scale : QRT_SECOND;
     if (claims && claims_of_progress(claims)) rest += claims->settle;
     json_t *time = duration_value(rest);
+    if (p->user) user_script_doubt(w, options, rest);
     buffer_printf(w->out, "\n");
     if (w->cluster->endless) write_line(w, "stop_load()");
     write_line(w, "heal()");
@@ -499,18 +457,12 @@ static void write_healing(const struct exporter *w) {
 }
 
 static void write_check(const struct exporter *w) {
-    json_t *names = json_array(), *value;
-    const char *name;
-    json_object_foreach(w->names, name, value) json_array_append_new(names, json_string(name));
     buffer_printf(w->out, w->lua ? "local result = c:check()\n" : "    result = c.check()\n");
-    if (json_array_size(names)) {
-        buffer_printf(w->out, w->lua ? "local named = " : "    named = ");
-        write_value(w, names);
-        buffer_printf(w->out, "%s", NAMES_CHECK[w->lua]);
-    }
+    if (w->cluster->config.protocol->user) user_script_check_names(w);
     if (w->excused) buffer_printf(w->out, "%s%s%s", ASSERT_EXCEPT[w->lua][0], w->excused, ASSERT_EXCEPT[w->lua][1]);
-    buffer_printf(w->out, w->lua ? "result:assert_ok()\n" : "    result.assert_ok()\n");
-    json_decref(names);
+    const char *in_lua = w->excused ? "if not passed then result:assert_ok() end\n" : "result:assert_ok()\n";
+    buffer_printf(w->out, "%s", w->lua ? in_lua : "    result.assert_ok()\n");
+    if (has(w->wish->binding, "code") && cluster_has_failed(w->cluster)) user_script_check_change(w);
 }
 
 /* pytest collects only functions. */
@@ -562,19 +514,26 @@ static void name_in_file(const struct exporter *w, json_t *options, json_t *plan
     if (c) touch_name_messages(plan, c, true);
     json_object_del(w->file, "whole_plan"); /* a skipped step is no caveat here */
     json_object_set_new(w->file, "plan", touch_parsed(plan));
-    if (cluster_now(w->cluster) <= FIRST_INSTANT_NS)
-        note_names(w, json_object_get(w->file, "plan")); /* or tell misses them */
+    if (cluster_now(w->cluster) <= FIRST_INSTANT_NS && w->cluster->config.protocol->user)
+        user_script_note(w, json_object_get(w->file, "plan")); /* or tell misses them */
     cluster_free(c);
 }
 
-static void write_body(const struct exporter *w, const json_t *touches, struct error *e) {
+static void write_step_function(const struct exporter *w) {
+    if (w->cluster->config.protocol->user) user_script_begin(w);
+    buffer_printf(w->out, "%s", STEP_FUNCTION[w->lua][0]);
+    if (w->cluster->config.protocol->user) user_script_look(w);
+    buffer_printf(w->out, "%s", STEP_FUNCTION[w->lua][1]);
+}
+
+static void write_body(const struct exporter *w, json_t *options, const json_t *touches, struct error *e) {
     size_t done = touches_done(w->cluster, e);
     bool has_healed = w->file && !has(w->file, "until") && done + 1 == json_array_size(touches);
-    if (w->wish->regression && !has_healed) buffer_printf(w->out, "%s", STEP_FUNCTION[w->lua]);
+    if (w->wish->regression && !has_healed) write_step_function(w);
     for (size_t i = done; i < json_array_size(touches) && !e->status; i++)
         write_touch(w, json_array_get(touches, i), e);
     if (!w->wish->regression) return write_end(w, cluster_trace(w->cluster));
-    if (!has_healed) write_healing(w);
+    if (!has_healed) write_healing(w, options);
     write_check(w);
     if (!w->lua) wrap_in_function(w->out);
 }
@@ -608,7 +567,7 @@ static void write_run(struct cluster *c, const struct sim_rerun *r, struct expor
         if (renames && !w->file && proposes(plan)) w->excused = "fault-never-happened";       /* a skipped step */
         if (has(json_object_get(w->file, "code"), "settings")) w->excused = "other-settings"; /* they may be the fix */
         write_head(w, options);
-        write_body(w, touches, e);
+        write_body(w, options, touches, e);
         bool same = trace_hash(cluster_trace(w->cluster)) == trace_hash(cluster_trace(c));
         if (!same && w->wish->regression && start != FROM_REPLAY)
             same = cluster_has_failed(w->cluster) == cluster_has_failed(c);
@@ -617,7 +576,7 @@ static void write_run(struct cluster *c, const struct sim_rerun *r, struct expor
     }
     cluster_free(w->cluster);
     json_decref(w->file);
-    json_decref(w->names);
+    for (int i = 0; i < NAME_SORTS; i++) json_decref(w->named[i]), json_decref(w->known[i]);
     json_decref(touches);
     json_decref(options);
 }
@@ -631,7 +590,8 @@ static void write_script(struct cluster *c, const struct sim_rerun *r, const str
     const enum script_start *order = !wish->regression ? exact : dictates_steps(r->config.plan) ? of_steps : of_faults;
     for (size_t i = 0; i < STARTS; i++) {
         if (order[i] != FROM_NEW_CLUSTER && !wish->replay.run) continue;
-        struct exporter w = {.lua = wish->lua, .out = out, .wish = wish, .names = json_object()};
+        struct exporter w = {.lua = wish->lua, .out = out, .wish = wish};
+        for (int k = 0; k < NAME_SORTS; k++) w.named[k] = json_object(), w.known[k] = json_object();
         buffer_clear(out);
         *e = (struct error){0};
         write_run(c, r, &w, order[i], e);

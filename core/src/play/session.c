@@ -238,8 +238,7 @@ static void on_script(struct request *r) {
     const char *language = has(r->given, "language") ? text_at(r->given, "language") : own;
     struct script_wish wish = {.lua = !strcmp(language, "lua"),
                                .regression = has(r->given, "regression"),
-                               .source = strcmp(language, own) ? "" : text_at(binding, "source"),
-                               .path = text_at(binding, "path"),
+                               .binding = strcmp(language, own) ? NULL : binding,
                                .arguments = json_object_get(binding, "arguments"),
                                .replay = r->user->replay};
     struct buffer script = {0};

@@ -44,8 +44,11 @@ void play_answer(struct play_session *s, struct play_user *user, const char *req
 
 struct script_wish {
     bool lua, regression;
-    const char *source; /* of the user's code: the name of a Python module, or a Lua expression; "": unknown */
-    const char *path;   /* the directory from which that module is imported; "": Python finds it */
+    /* What a binding of the script's language knows of the user's code; else NULL. Each field may be missing.
+     *   source   the name of a Python module, or a Lua expression, which follows dofile(file) if there is a `file`
+     *   path     what Python's or Lua's search path needs for that code
+     *   code     its record, for `changes_since` */
+    const struct json_t *binding;
     const struct json_t *arguments; /* the names of the cluster's arguments that are claims, and `byzantine` */
     struct play_replay replay;
 };

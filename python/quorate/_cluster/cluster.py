@@ -375,6 +375,12 @@ class Cluster(Faults, Led, ClusterSlips):
 
         return play(self)
 
+    def changes_since(self, record: str) -> tuple[bool, str | None]:
+        """Returns whether your code differs from an exported test's `record`, and which settings do."""
+        from quorate._play.session import changes_since
+
+        return changes_since(self, record)
+
     # --- time ---
 
     @property
@@ -968,7 +974,8 @@ class Cluster(Faults, Led, ClusterSlips):
 
         Returns:
             One row for each message. The columns are `message` (its id, such as "#10000000005"), `from`,
-            `to`, `sent`, `arrives`, `says` (a short description) and `all` (every field).
+            `to`, `sent`, `arrives`, `says` (a short description), `all` (every field), and a custom
+            protocol's `type`.
         """
         shown = ("message", "from", "to", "arrives", "says")
         return Table(self._handle.json(lib.qrt_cluster_under_way), shown)

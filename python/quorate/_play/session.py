@@ -5,11 +5,12 @@ from __future__ import annotations
 import json
 import sys
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.extras import need, need_processes
-from quorate._bridge.ffi import c_text, lib
+from quorate._bridge.ffi import c_text, lib, library_text
 from quorate._bridge.page import with_page
 from quorate._system import relative_path
 from quorate._user.calls.debuggers import breakpoints_skipped
@@ -17,6 +18,7 @@ from quorate._user.calls.interpreter import silenced
 from quorate._user.objects.contents import is_installed
 from quorate._user.protocols.derived import as_written, given_to
 from quorate._user.source.project import home_of
+from quorate._user.source.record import code_of_test
 from quorate.errors import QuorateError, error_from
 
 if TYPE_CHECKING:
@@ -47,9 +49,19 @@ class PlaySession:
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        kind = getattr(cluster._user_code, "kind", None)
-        given = sorted(given_to(kind))
-        ask(self._answer, "open", language="python", arguments=given, **_import_of(as_written(kind)))
+        self._open()
+
+    def _open(self) -> None:
+        kind = getattr(self._cluster._user_code, "kind", None)
+        code, given = _code_of(self._cluster), sorted(given_to(kind))
+        ask(
+            self._answer,
+            "open",
+            language="python",
+            arguments=given,
+            code=code,
+            **_import_of(as_written(kind)),
+        )
 
     def script(self, language: str = "python", *, regression: bool = False) -> str:
         """Returns a script that repeats the cluster's run so far, and asserts its trace hash.
@@ -65,6 +77,7 @@ class PlaySession:
         Raises:
             UnsupportedError: No script repeats this run, for example because the cluster is live.
         """
+        self._open()  # a setting may have changed
         return str(ask(self._answer, "script", language=str(language), regression=bool(regression))["script"])
 
     def _answer(self, request: str) -> str:
@@ -104,6 +117,26 @@ class PlaySession:
 
 
 PlaySession.__module__ = "quorate"  # reprs and pickles name no private module
+
+
+def _code_of(cluster: Cluster) -> dict[str, Any] | None:
+    if (code := cluster._user_code) is None:
+        return None
+    with code.settings():
+        return code_of_test(getattr(code, "kind", None), getattr(code, "_factory", None))
+
+
+def changes_since(cluster: Cluster, record: str) -> tuple[bool, str | None]:
+    """See Cluster.changes_since."""
+    difference = partial(_difference, json.loads(record), _code_of(cluster) or {})
+    return bool(difference("protocol")), difference("settings") or None
+
+
+def _difference(saved: dict[str, Any], now: dict[str, Any], entry: str) -> str:
+    """A field that is gone counts as empty."""
+    before = saved.get(entry, {})
+    records = {entry: before}, {entry: dict.fromkeys(before, "") | now.get(entry, {})}
+    return library_text(lib.qrt_code_difference(*(json.dumps(one).encode() for one in records)))
 
 
 def _import_of(kind: type | None) -> dict[str, str]:

@@ -27,6 +27,7 @@ NOT_GENERATED = {
     "Cluster.close": "the laws of forks call it",
     "Cluster.rollback": "the laws of rollbacks, replays and Lua call it",
     "Cluster.play": "clicks_equal_their_script makes its requests",
+    "Cluster.changes_since": "the tests that test_exported_tests.py exports call it",
     "Cluster.lie": "no built-in protocol tolerates it, so their invariants need not hold",
     "Cluster.plot": "it needs matplotlib; plot_svg draws the same data",
     "VersionedClient.transaction": "it needs a `with` block; transact runs one",

@@ -94,7 +94,12 @@ void view_under_way(void *under_way, struct bytes frame, uint16_t from, uint16_t
     else
         buffer_printf(out, "\"arrives\":null");
     put_message(out, wire_id(frame.data));
-    put_words(out, u->rerun, rerun_message(u->rerun, wire_id(frame.data)), wire_kind_label(frame.data[9]),
-              wire_kind_name(frame.data[9]));
+    const struct rerun_message *told = rerun_message(u->rerun, wire_id(frame.data));
+    put_words(out, u->rerun, told, wire_kind_label(frame.data[9]), wire_kind_name(frame.data[9]));
+    if (told && told->own) {
+        char type[MESSAGE_TEXT_MAX];
+        texts_copy(&u->rerun->texts, told->type, type, sizeof type);
+        write_text(out, "type", type);
+    }
     buffer_printf(out, "}");
 }

@@ -7,7 +7,7 @@ import inspect
 import os
 import sys
 import warnings
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path, PureWindowsPath
 from types import ModuleType
@@ -18,6 +18,7 @@ from quorate._system import split_place
 from quorate._user.protocols.node import Node
 from quorate._user.source.project import (
     Home,
+    copy_near,
     enter,
     execute,
     held_at,
@@ -74,6 +75,18 @@ def found_at(place: Place, beside: Path | None = None) -> Any:
     if found is None:
         raise NotFoundError(f"the run needs {name} in {home.file}, and that file no longer has it")
     return found
+
+
+def tell_of_copies(places: Iterable[Place], beside: Path) -> None:
+    """A run names its files by absolute paths, so its replay in a copy of a project loads the original."""
+    for file, module in dict.fromkeys((one["file"], one["module"]) for one in places if "file" in one):
+        home = home_of_file(file, module)
+        is_warned = _is_name(module) and other_version(home)
+        if not is_warned and (copy := copy_near(home, beside)):
+            print(
+                f"quorate: the replay has loaded {file}, and not {copy}, which has other code",
+                file=sys.stderr,
+            )
 
 
 def warn_of_other_version(file: Path, other: Path) -> None:

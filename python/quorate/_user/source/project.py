@@ -92,6 +92,18 @@ def other_version(home: Home) -> Home | None:
     return next((one for one in found if one and one.file != home.file and one.hash() != home.hash()), None)
 
 
+def copy_near(home: Home, folder: Path) -> Path | None:
+    """The same file with other code, in a copy of its project that has this folder."""
+    for top in (folder, *folder.parents):
+        for depth in range(1, len(home.file.parts)):
+            file = top.joinpath(*home.file.parts[depth:])
+            if os.path.isfile(file) and (other := home_of_file(file, home.module)).module == home.module:
+                return file if other.hash() != home.hash() else None
+        if home.file.is_relative_to(top):
+            break
+    return None
+
+
 def _root_of(file: Path) -> Path:
     """The first folder upwards without __init__.py, unless the file's imports need another root: that of
     src/raft.py is src if it imports `util`, and above src if it imports `src.util` or `.util`.

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -11,7 +11,7 @@ from quorate._bridge.ffi import c_text, lib, library_text, to_ns, warn
 from quorate._user.properties.specification import KINDS, regrouped, specified
 from quorate._user.protocols.byzantine import mixed
 from quorate._user.source.code_hash import hash_of_bytes, read_source
-from quorate._user.source.locate import found_at
+from quorate._user.source.locate import found_at, tell_of_copies
 from quorate._user.source.record import Place, met, place_of, places_of, reached_by
 from quorate._user.source.saved_settings import Change, present
 from quorate.errors import ArgumentError, ParseError
@@ -41,6 +41,8 @@ def recalled(text: str, beside: Path | None, arguments: Mapping[str, Any]) -> Re
     if not code and not given:
         return Recalled(text)
     parts, now = _find_all(run, code, beside, dict(given))
+    if beside:
+        tell_of_copies(_loaded(now, given), beside)
     now["settings"], changes = (
         present(code["settings"], reached_by(*parts)) if "settings" in code else ({}, {})
     )
@@ -78,6 +80,15 @@ def _find_all(
     judges = [found_at(place, beside) for place in places] if judges is None else list(judges)
     parts = None if isinstance(kind, str) else kind, judges, machine
     return parts, {"hand_in": hand_in} if hand_in else _with_file_hashes(places_of(*parts))
+
+
+def _loaded(code: Mapping[str, Any], given: Mapping[str, Any]) -> Iterator[Place]:
+    """The places of a record that no argument has given."""
+    for entry in ("protocol", "machine", "byzantine", "properties", "specification"):
+        places = code.get(entry) or []
+        for place in places if isinstance(places, list) else [places]:
+            if place.get("kind", entry) not in given:
+                yield place
 
 
 def _with_file_hashes(code: dict[str, Any]) -> dict[str, Any]:

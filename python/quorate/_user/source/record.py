@@ -9,6 +9,7 @@ from typing import Any
 from quorate._user.properties.specification import KINDS, claims_of
 from quorate._user.protocols.derived import as_written, given_to
 from quorate._user.sharing.shared_code import Shared
+from quorate._user.source.code_hash import hash_of_bytes
 from quorate._user.source.project import home_of
 from quorate._user.source.saved_settings import to_save
 from quorate._user.source.syntax import hash_of_functions, is_unrecorded
@@ -53,6 +54,22 @@ def code_of_sweep(**entries: list[Any]) -> dict[str, Any]:
     places = {entry: [*map(_by_functions, code)] for entry, code in entries.items()}
     shared = Shared(entries.values())
     return {"language": "python", **places, "settings": to_save(shared, local=True)}
+
+
+def code_of_test(kind: type | None, machine: Any) -> dict[str, Any]:
+    """The record for a regression test, which gets its code in another way and place than the run did."""
+    claims = [one.function for one in claims_of(kind)] if kind else []
+    parts = [as_written(kind) or machine, *given_to(kind).get("byzantine", {}).values(), *claims]
+    shared, place = Shared(parts), place_of(parts[0])
+    sources = "".join(place_of(one).get("sources", "") for one in parts) + hash_of_functions(
+        shared.functions()
+    )
+    home = f"{place.get('module', '__main__')}:"
+    settings = {path.removeprefix(home): text for path, text in to_save(shared, local=True).items()}
+    return {
+        "protocol": {"name": place["name"], "sources": hash_of_bytes(sources.encode())},
+        "settings": settings,
+    }
 
 
 def reached_by(kind: type | None, properties: Iterable[Any], machine: Any) -> Shared:
