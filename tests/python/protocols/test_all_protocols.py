@@ -19,6 +19,15 @@ def test_a_comparison_of_every_protocol():
     assert list(q.compare(NAMES, nodes=3)) == NAMES
 
 
+@pytest.mark.slow
+def test_a_sweep_with_a_workload_over_every_protocol():
+    found = q.sweep(
+        over={"protocol": NAMES}, seeds=1, time=2, workload={"operations": 3}, measure=["operations"]
+    )
+    operations = dict(zip(NAMES, found["operations"].flat, strict=True))
+    assert (operations["raft"], operations["heartbeat"]) == (3, 0)
+
+
 def test_a_protocol_without_clients_is_compared_by_its_messages():
     found = q.compare(["heartbeat"], nodes=3, plan=q.Plan().crash(1, at=0.5))
     assert found["heartbeat"]["operations"] == 0 and found["heartbeat"]["messages"] > 0

@@ -166,7 +166,8 @@ struct cluster *sweep_begin_row(const struct sweep *s, uint64_t row, struct cens
         status = apply_plan(s, sweep_plan_at(s, row / s->seeds, i), c, number, e);
     struct workload load;
     if (!status && s->loaded) status = sweep_load_of(s, row / s->seeds, &load, e);
-    if (!status && s->loaded) status = cluster_load(c, &load, e);
+    bool is_for_others = c->config.protocol->watches && sweep_axis_named(s, "protocol") < s->axis_count;
+    if (!status && s->loaded && !is_for_others) status = cluster_load(c, &load, e);
     if (!status) return c;
     cluster_free(c);
     return NULL;
