@@ -112,12 +112,13 @@
 ---@field diagnose fun(self): quorate.Diagnosis?, string?, string? faults that the nodes observe
 ---@field node fun(self, node: quorate.Node): quorate.NodeStatus with the protocol's own fields
 ---@field tell fun(self, first: integer?): table[] the events from number `first` on in words, to follow a run: `number`, `time`, `node`, `kind`, `says`, `all` (every field of a message), `message` ("#10000000005"), and others that `quorate.h` lists
----@field under_way fun(self): table[] the messages of a simulated cluster that are in flight: `message`, `from`, `to`, `sent`, `arrives`, `says`, `all`
+---@field under_way fun(self): table[] the messages of a simulated cluster that are in flight: `message`, `from`, `to`, `sent`, `arrives`, `says`, `all`, `type`
 ---@field value fun(self, node: quorate.Node, key: any?): string?, string?, string? the value in the node's own state machine; or its decision for instance `key`
 ---@field log fun(self, node: quorate.Node, first: integer?, last: integer?): table[]?, string?, string? index, term, committed, kind, says, operation, key, value
 ---@field state fun(self, node: quorate.Node): any a copy of `self.state` of a custom protocol
 ---@field fork fun(self): quorate.Cluster a copy of a simulation
 ---@field play fun(self): true serves a page that steers the cluster until Ctrl-C; run the script with `quorate play`
+---@field changes_since fun(self, text: string): boolean, string?, string?, string? for an exported test, whether the code and which settings have changed
 ---@field script fun(self, named: { regression: boolean? }?): string?, string?, string? a script that repeats the run, or a regression test
 ---@field rollback fun(self, fork: quorate.Cluster): true returns to the state of a fork
 ---@field close fun(self) traces and histories stay valid
