@@ -52,11 +52,13 @@ def numbers(data: object) -> Iterator[float]:
 def test_picture_has_every_message_that_fits(protocol: str) -> None:
     """One line for each message that is not folded away: to its receipt, to its loss, or open-ended."""
     trace = short_run(protocol)
-    sent = sum(kind == 1 for kind in trace.column("kind"))
-    picture = trace.svg()
+    picture, events = trace.svg(), [str(event).split()[2:4] for event in trace]
+    skips = "after the first election" in picture
+    later = range(events.index(["role", "leader"]) if skips else 0, len(events))
+    sent = len({trace["link"][i] for i in later if events[i][0] in ("send", "receive", "drop")})
     folded = sum(map(int, re.findall(r"(\d+) routine messages? folded away", picture)))
     assert 0 < sent - folded == len(re.findall(r'class="qrt-(?:send|lost)', picture))
-    assert "messages are drawn" not in picture
+    assert ("messages are drawn" in picture) == skips
 
 
 def test_picture_says_what_it_leaves_out() -> None:
