@@ -37,11 +37,11 @@ class Plotted:
     def plot(self, path: str | os.PathLike[str] | None = None, *, between: Between | None = None) -> PlotAxes:
         """Plots the run with matplotlib: its faults, and what its nodes did or what its clients saw.
 
-        A run of fewer than 20 operations has a lane for each node, with its roles, states, votes and
-        suspicions. Other runs, and histories, have throughput and latency over time, and the leaders. The
-        operations of the whole run count, also with `between`: to get lanes, make fewer; `trace` draws the
-        nodes of any run. A notebook without matplotlib shows the picture of :meth:`plot_svg`, which has no
-        Axes and is saved only as .svg.
+        A run of fewer than 20 operations has a lane for each client and node. A node's lane shows its
+        value if the clients use one key, and else its roles and states. Other runs, and histories, have
+        throughput and latency over time, and the leaders. The operations of the whole run count, also with
+        `between`: to get lanes, make fewer; `trace` draws the nodes of any run. A notebook without matplotlib
+        shows the picture of :meth:`plot_svg`, which has no Axes and is saved only as .svg.
 
         Args:
             path: A .png, .svg or .pdf file in which to save the figure. None saves nothing.
