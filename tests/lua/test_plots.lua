@@ -47,4 +47,8 @@ for _, label in ipairs { "n3", "collects votes", "down", "votes yes", "prepared"
    assert(lanes:find(">" .. label .. "<", 1, true), label)
 end
 assert(lanes:find "order of events" and lanes:find ">prepare<" and not lanes:find "latency")
+local store <close> = q.cluster { protocol = "versions" }
+local client = store:client()
+assert(client:put("x", "a") and client:put("x", "b") and client:get "x")
+assert(store:plot():find(">x = a<", 1, true) and store:plot():find(" b | a<", 1, true))
 assert(not commit:plot { between = { 0.5, 1 } }:find "prepared" and #commit:faults() == 1)

@@ -8,9 +8,9 @@
 #include "protocol/codec.h"
 
 struct watched_replica {
-    uint64_t event; /* its last */
-    size_t change;  /* 1 + its last; 0: it has none */
-    bool paused;
+    uint64_t event;       /* its last */
+    size_t change;        /* 1 + its last; 0: it has none */
+    bool paused, stirred; /* stirred: its state machine or its life may have changed */
 };
 
 struct watched_client {
@@ -114,6 +114,8 @@ static bool watch_event(void *watcher, const qrt_event *e, uint64_t number) {
     if (e->node >= QRT_CLIENT || e->kind == QRT_KIND_DROP) return true;
     struct watched_replica *n = node_watched(w, e->node);
     n->event = number;
+    n->stirred |= w->versioned || kind_in(e->kind, KIND(APPLY) | KIND(RESTORE) | KIND(START) | KIND(CRASH) |
+                                                       KIND(PAUSE) | KIND(RESUME));
     if (kind_in(e->kind, KIND(PAUSE) | KIND(RESUME) | KIND(CRASH))) n->paused = e->kind == QRT_KIND_PAUSE;
     if (e->kind == QRT_KIND_APPLY && (e->term > w->term || (e->term == w->term && e->index > w->index)))
         w->term = e->term, w->index = e->index, w->front = e->node;
@@ -125,6 +127,7 @@ static void watch_value(struct watcher *w, const struct host *h) {
     struct watched_replica *n = node_watched(w, h->config.node);
     const struct instance *in = h->up ? h->instances : NULL;
     enum watched_life life = !in ? WATCHED_DOWN : n->paused ? WATCHED_PAUSED : WATCHED_UP;
+    n->stirred = false;
     buffer_clear(&w->values);
     buffer_clear(&w->value);
     if (in && in->protocol->store)
@@ -188,7 +191,7 @@ static void watch_locks(struct watcher *w, const struct instance *in, uint64_t e
 
 static void watch_host(void *watcher, const struct host *h) {
     struct watcher *w = watcher;
-    if (w->out->has_values) watch_value(w, h);
+    if (w->out->has_values && node_watched(w, h->config.node)->stirred) watch_value(w, h);
     if (h->config.node != w->front || !h->up || h->config.shards.count) return;
     if (h->instances->machine->locks && h->instances->machine_state)
         watch_locks(w, h->instances, node_watched(w, w->front)->event);

@@ -48,10 +48,11 @@ def _drawable(text: str) -> str:
 
 def _line(ax: Any, line: Mapping[str, Any], times: Any) -> None:
     """Draws a message, or the wall of a partition."""
-    heights, look = (line["y"], line["to_y"]), {"color": line["fill"], "lw": 1.2 * POINT}
+    heights = line["y"], line["to_y"]
+    look: dict[str, Any] = {"color": line["fill"], "lw": 1.2 * POINT}
     if line["style"] == "arrow":
-        head = {"arrowstyle": "-|>", "mutation_scale": 10, "shrinkA": 0, "shrinkB": 0}
-        ax.add_artist(FancyArrowPatch(*zip(times, heights, strict=True), **head, **look, zorder=2))
+        look |= {"arrowstyle": "-|>", "mutation_scale": 10, "shrinkA": 0, "shrinkB": 0}
+        ax.add_artist(FancyArrowPatch(*zip(times, heights, strict=True), **look, zorder=2))
     elif line["style"] == "lost":
         ax.plot(times, heights, marker="x", markevery=[1], ms=8 * POINT, mew=2 * POINT, **look)
     else:

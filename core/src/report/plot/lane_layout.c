@@ -312,10 +312,12 @@ static void put_marks(struct sheet_of_lanes *s, const struct lane *l) {
             width = label_width(label, MARK_SIZE);
             x = right + 6 + width <= high ? right + 6 : left - 6 - width >= taken ? left - 6 - width : -1;
             if (x < 0) continue;
-            put_label(s, x, s->y - (l->heartbeats.count ? 8 : 6), label, MARK_SIZE, "fg")->limit =
-                x < right                       ? 0
-                : high < x + width + MARK_SHIFT ? high
-                                                : x + width + MARK_SHIFT;
+            struct label *put = put_label(s, x, s->y - (l->heartbeats.count ? 8 : 6), label, MARK_SIZE, "fg");
+            const char *word = strrchr(label, ' '); /* of "votes yes" */
+            if (word && first + 1 == next && s->story && s->story->transacts &&
+                !strcmp(marks[first].kind->name, "vote"))
+                put->brief = word + 1;
+            put->limit = x < right ? 0 : high < x + width + MARK_SHIFT ? high : x + width + MARK_SHIFT;
         }
         for (size_t i = first; i < next && length > 1; i++) add_to_legend(s, marks[i].kind);
         taken = (x > right ? x + width : right) + 2 * MARK_GAP;

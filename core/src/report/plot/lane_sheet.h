@@ -13,6 +13,7 @@ struct label {
     double x, width, top, bottom;
     double limit; /* to avoid an arrow, it may move right until it ends here */
     json_t *value;
+    const char *brief; /* it has this text if that is not enough; may be NULL */
 };
 
 struct stroke {

@@ -75,12 +75,14 @@ const struct piece_kind *lane_kind(struct lane_words *w, const char *name, const
     return w->kinds[w->count++] = mem_copy(&kind, sizeof kind);
 }
 
-const struct piece_kind *lane_value_kind(struct lane_words *w, const char *name) {
+const struct piece_kind *lane_value_kind(struct lane_words *w, uint64_t hash, const char *name) {
     static const char *const fills[] = {"term1", "term2", "term3", "term4", "term5", "hue5", "hue2", "hue1", "hue6"};
     enum { PALE = 5, FILLS = sizeof fills / sizeof *fills };
-    size_t count = w->count, number = lane_kind(w, name, "held", false)->number;
+    size_t count = w->count,
+           number = lane_kind(w, lane_text(w, "%llx %s", (unsigned long long)hash, name), "held", false)->number;
     if (number == count) {
         size_t i = w->values++ % FILLS;
+        w->kinds[number]->name = name;
         w->kinds[number]->fill = fills[i];
         w->kinds[number]->opacity = i < PALE ? 1 : 0.3;
     }

@@ -80,7 +80,8 @@ static inline struct piece piece_of(const struct axis *a, int64_t start, int64_t
 const char *lane_text(struct lane_words *w, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* The kind of that name. It looks like the kind `like` of lane_words.c, or else takes the next colour. */
 const struct piece_kind *lane_kind(struct lane_words *w, const char *name, const char *like, bool mark);
-const struct piece_kind *lane_value_kind(struct lane_words *w, const char *name); /* it takes the next pale colour */
+/* The kind of the value with that hash. A new one takes the next pale colour. name: a result of lane_text. */
+const struct piece_kind *lane_value_kind(struct lane_words *w, uint64_t hash, const char *name);
 const struct piece_kind *lane_suspicion(struct lane_words *w, enum suspicion which);
 void lane_words_free(struct lane_words *w);
 

@@ -40,7 +40,7 @@ struct story {
     struct lane_words *words;
     struct bytes key;
     bool one_key, has_values; /* has_values: the states of the lanes are values */
-    bool ranks;               /* see story_time */
+    bool transacts;           /* the run is one of a commit protocol */
     struct story_call calls[CALLS_MAX];
     struct story_arrow arrows[ARROWS_MAX];
     struct story_lock {
@@ -63,7 +63,7 @@ static inline bool story_has(const struct history_operation *op) {
 bool story_read(const struct plot_source *s, const struct axis *a, struct lanes *all, struct story *out);
 void story_free(struct story *t);
 /* The time of a recorded event. Messages that are delivered by hand arrive in one instant, so each further arrival of
- * an instant counts as a little later. */
+ * an instant counts as a little later. That does not hold for transactions, whose lanes have the plain times. */
 double story_time(const struct story *t, uint64_t event);
 const char *story_text(const struct story *t, struct bytes text);                /* short, and safe to display */
 const struct piece_kind *story_value(const struct story *t, struct bytes value); /* its name is "x = old" */

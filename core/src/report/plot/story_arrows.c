@@ -5,11 +5,13 @@
  *  3. On each link, the first message that was lost during a write or a transaction, if it could have changed a lane.
  *  4. Each message whose arrival changed a lane.
  *
- * If there are too many, only those of the first rule are drawn. */
+ * If there are too many, only those of the first rule are drawn, and with many clients not even these. */
+#include "base/version_events.h"
 #include "protocol/message.h"
 #include "report/plot/story.h"
 
 enum { WAITED_DEPTH = 8, SEARCH_MAX = 20000 }; /* messages in a chain; events between a send and its end */
+enum { CROSSED_MAX = 3 };                      /* lanes of clients, which their arrows cross */
 
 struct chooser {
     struct story *story;
@@ -133,7 +135,7 @@ static void choose_transactions(struct chooser *c) {
 static bool is_during_write(const struct story *t, uint64_t event) {
     for (size_t i = 0; i < t->call_count; i++)
         if (t->calls[i].writes && t->calls[i].first <= event && event <= t->calls[i].last) return true;
-    return !t->ranks;
+    return t->transacts;
 }
 
 static bool has_lost_before(const struct story *t, const qrt_event *drop) {
@@ -170,22 +172,46 @@ static const char *name_of_message(const struct chooser *c, uint64_t sent) {
     return wire_kind_label(at->detail);
 }
 
+/* The note of a versioned store in the step of that event, after it (way 1) or before it (way -1); NULL: no such note. */
+static const qrt_event *version_note(const struct chooser *c, uint64_t event, int way, uint8_t detail, uint16_t peer) {
+    const qrt_event *at = event_of(c, event), *e;
+    for (uint64_t i = event + (uint64_t)way; at && (e = event_of(c, i)) && e->time == at->time; i += (uint64_t)way) {
+        if (e->kind == QRT_KIND_RECEIVE) break;
+        if (e->kind == QRT_KIND_VERSION && e->node == at->node && e->detail == detail && e->peer == peer) return e;
+    }
+    return NULL;
+}
+
+/* Names a copy of a versioned store that is not simply part of a write. */
+static const char *name_of_copy(const struct chooser *c, const struct story_arrow *a) {
+    if (a->lost || !version_note(c, a->ended, 1, VERSION_HELD, 0)) return NULL;
+    if (version_note(c, a->ended, 1, VERSION_HINT, 0)) return "hint";
+    if (version_note(c, a->sent, -1, VERSION_REPAIRED, a->to) ||
+        version_note(c, send_of(c, cause_of(c, a->sent)), -1, VERSION_REPAIRED, a->to))
+        return "read repair";
+    for (const struct story_arrow *b = c->story->arrows; b < c->story->arrows + c->story->arrow_count; b++)
+        if (b->to == a->from && b->ended < a->sent && version_note(c, b->ended, 1, VERSION_HINT, 0)) return "hand-off";
+    return NULL;
+}
+
 void story_read_arrows(struct story *t) {
     const struct watched_run *w = t->source->cast.watched;
     struct chooser c = {t, t->source->trace};
     for (size_t i = 0; i < t->call_count; i++) choose_call(&c, &t->calls[i], t->has_values);
     for (size_t i = 0; t->has_values && i < w->change_count; i++)
         if (w->changes[i].life == WATCHED_UP) choose_change(&c, w->changes[i].event);
-    if (!t->ranks) choose_transactions(&c);
+    if (t->transacts) choose_transactions(&c);
     if (t->has_values) choose_losses(&c, true);
-    if (t->has_values || !t->ranks) choose_losses(&c, false);
+    if (t->has_values || t->transacts) choose_losses(&c, false);
     if (c.full) {
-        story_omit(t, "the messages between nodes");
+        size_t clients = 0;
+        for (size_t i = 0; i < t->call_count; i++) clients += !i || t->calls[i].client != t->calls[i - 1].client;
+        story_omit(t, clients > CROSSED_MAX ? "the messages" : "the messages between nodes");
         c.full = false;
         t->arrow_count = 0;
-        for (size_t i = 0; i < t->call_count; i++) choose_call(&c, &t->calls[i], false);
+        for (size_t i = 0; i < t->call_count && clients <= CROSSED_MAX; i++) choose_call(&c, &t->calls[i], false);
     }
-    for (size_t i = 0; !t->ranks && i < t->arrow_count; i++)
-        if (t->arrows[i].from < QRT_CLIENT && t->arrows[i].to < QRT_CLIENT)
-            t->arrows[i].name = name_of_message(&c, t->arrows[i].sent);
+    for (struct story_arrow *a = t->arrows; a < t->arrows + t->arrow_count; a++)
+        if (a->from < QRT_CLIENT && a->to < QRT_CLIENT)
+            a->name = t->transacts ? name_of_message(&c, a->sent) : name_of_copy(&c, a);
 }

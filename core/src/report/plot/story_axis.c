@@ -15,7 +15,7 @@ enum {
     ARROW_WIDTH = 10,
     NAMED_ARROW_WIDTH = 36
 };
-enum { LABELLED_STATES_MAX = 40, LABELLED_MARKS_MAX = 6, PLACED_MAX = 40 }; /* of one list; more get no room */
+enum { LABELLED_STATES_MAX = 40, LABELLED_MARKS_MAX = 14, PLACED_MAX = 40 }; /* of one list; more get no room */
 #define ORDER_CAPTION "in the order of events, not to scale"
 
 struct need {
@@ -75,7 +75,7 @@ static void need_story(struct needs *n, const struct story *t, const struct inte
     for (const struct story_call *c = t->calls; c < t->calls + t->call_count; c++)
         add_need(n, c->start, c->end, call_width(c, 0), call_width(c, 1) * SMALL_SIZE / LABEL_SIZE + INSET);
     for (const struct story_arrow *a = t->arrows; a < t->arrows + t->arrow_count; a++)
-        add_need(n, a->start, a->end, t->ranks ? ARROW_WIDTH : NAMED_ARROW_WIDTH, 0);
+        add_need(n, a->start, a->end, t->transacts || a->name ? NAMED_ARROW_WIDTH : ARROW_WIDTH, 0);
     for (size_t i = 0; i < t->lock_count; i++) need_lane(n, &t->locks[i].lane);
     for (size_t i = 0; i < faults->count && faults->count <= PLACED_MAX; i++) {
         struct piece p = piece_of(n->axis, faults->items[i].start, faults->items[i].end, NULL);

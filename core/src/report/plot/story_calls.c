@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "base/order.h"
+#include "protocol/protocol.h"
+#include "record/history/edn.h"
 #include "report/plot/story.h"
 
 static const char *token_words(const struct story *t, const char *before, uint64_t token) {
@@ -26,6 +28,31 @@ static void say_request(const struct story *t, const struct history_operation *o
     c->asks[2] = lane_text(t->words, "%s", verb);
     c->writes = f != HISTORY_GET && f != HISTORY_READ && f != HISTORY_SCAN;
     if (sets && !c->fails) c->values[c->value_count++] = story_value(t, op->value);
+}
+
+static const char *form_words(const struct story *t, const struct edn_form *f) {
+    bool quoted = f->text.size >= 2 && f->text.data[0] == '"';
+    return story_text(t, quoted ? bytes_of(f->text.data + 1, f->text.size - 2) : f->text);
+}
+
+/* "transaction: get a, put b = 1", and then "ok: a = 0". */
+static void say_transaction(const struct story *t, const struct history_operation *op, struct story_call *c) {
+    struct edn_form action[3];
+    const char *asks = "", *found = "";
+    for (struct edn_reader r = history_actions(history_told(op)); history_action_next(&r, action);) {
+        bool reads = edn_is(action, ":r"), appends = edn_is(action, ":append"), deletes = edn_is(action, ":d");
+        const char *key = form_words(t, &action[1]),
+                   *value = is_there(&action[2]) ? form_words(t, &action[2]) : "nothing";
+        asks = reads || deletes
+                   ? lane_text(t->words, "%s, %s %s", asks, reads ? "get" : "delete", key)
+                   : lane_text(t->words, appends ? "%s, append %s + %s" : "%s, put %s = %s", asks, key, value);
+        if (reads) found = lane_text(t->words, "%s, %s = %s", found, key, value);
+    }
+    c->asks[0] = lane_text(t->words, "transaction%s%s", *asks ? ":" : "", asks + !!*asks);
+    c->asks[1] = "transaction";
+    if (ending_of(op) != ENDING_OK) return;
+    c->answer[0] = lane_text(t->words, "ok%s%s", *found ? ":" : "", found + !!*found);
+    c->answer[1] = c->answer[2] = "ok";
 }
 
 /* "n1.b522362082be:3" becomes "n1:3". */
@@ -53,7 +80,7 @@ static void say_versions(const struct story *t, struct bytes reply, struct story
         all = lane_text(t->words, "%s%s%s", all, count ? " | " : "", story_text(t, value));
         if (count < SIBLINGS_MAX) c->values[c->value_count++] = story_value(t, value);
     }
-    if (count) c->answer[0] = c->answer[1] = c->answer[2] = all;
+    if (count) c->answer[0] = c->answer[1] = all;
     if (count > SIBLINGS_MAX) c->answer[0] = lane_text(t->words, "%zu siblings: %s", count, all);
     if (count > 1) c->answer[2] = lane_text(t->words, "%zu siblings", count);
 }
@@ -79,7 +106,8 @@ static void say_outcome(const struct story *t, const struct history_operation *o
         if (t->source->cast.protocol->versioned) whole = brief = lane_text(t->words, "latest: %s", result);
     }
     c->answer[0] = whole;
-    c->answer[1] = c->answer[2] = brief;
+    c->answer[1] = brief;
+    c->answer[2] = c->value_count && reads ? "ok" : brief;
 }
 
 static struct story_call call_of(const struct story *t, size_t number, const struct history_operation *op) {
@@ -92,6 +120,7 @@ static struct story_call call_of(const struct story *t, size_t number, const str
     c.fails = ending == ENDING_OK ? op->status == QRT_ECAS : ending < ENDING_UNKNOWN;
     say_request(t, op, more ? more->token : 0, &c);
     say_outcome(t, op, &c);
+    if (op->function == HISTORY_TRANSACTION) say_transaction(t, op, &c);
     if (more && more->reply.size && ending == ENDING_OK)
         say_versions(t, bytes_of(more->reply.data, more->reply.size), &c);
     return c;

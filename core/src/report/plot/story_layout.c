@@ -28,7 +28,6 @@ static void put_call_line(struct sheet_of_lanes *s, struct room r, const struct 
         struct label *l =
             put_label(s, r.left + INSET, s->y + (answer ? 32 : 15), text, size, answer && c->fails ? "bad" : "fg");
         if (answer) label_embolden(l);
-        l->limit = r.right - 2;
         return;
     }
 }
@@ -158,8 +157,9 @@ static void name_arrows(struct sheet_of_lanes *s, const struct stroke *drawn) {
                (b->from != a->from || b->start != a->start || b->name != a->name || (!a->name && b->lost != a->lost)))
             b++;
         if (b < a || k->y <= 0 || (!a->name && !a->lost)) continue;
+        bool below = k->to_y < k->y && k->to_y < lane_place_of(s, a->to)->bottom + 12; /* its receiver is in the way */
         double x = (a->name ? k->x : k->to_x) + INSET + 3,
-               y = a->name ? k->y + (k->to_y > k->y ? 13 : -6) : k->to_y + (k->to_y > k->y ? -4 : 12);
+               y = a->name ? k->y + (k->to_y > k->y ? 13 : -6) : k->to_y + (below ? 12 : -4);
         double limit = x + (a->name ? 170 : 60);
         struct room r = {x, limit < s->right ? limit : s->right};
         put_loose_label(s, r, y, a->name ? a->name : "lost", a->lost ? "bad" : "dim");
@@ -178,14 +178,22 @@ static void put_leads(struct sheet_of_lanes *s, const struct lane *l) {
     }
 }
 
+static void avoid_arrows(struct sheet_of_lanes *s, struct label *l) {
+    double x = label_free_place(s, l, true), width = l->width;
+    if (x < 0 && l->brief && l->limit > 0) {
+        l->width = label_width(l->brief, MARK_SIZE);
+        x = label_free_place(s, l, true);
+        if (x >= 0) put_text(l->value, "text", l->brief);
+        if (x < 0) l->width = width;
+    }
+    if (x >= 0) put_real(l->value, "x", l->x = x);
+}
+
 void put_story(struct sheet_of_lanes *s, const struct lane *lanes, size_t count, const struct intervals *faults) {
     struct stroke drawn[ARROWS_MAX] = {0};
     put_walls(s, faults);
     put_arrows(s, faults, drawn);
-    for (size_t i = 0; i < s->label_count && s->stroke_count; i++) {
-        double x = label_free_place(s, &s->labels[i], true);
-        if (x >= 0) put_real(s->labels[i].value, "x", s->labels[i].x = x);
-    }
+    for (size_t i = 0; i < s->label_count && s->stroke_count; i++) avoid_arrows(s, &s->labels[i]);
     for (size_t i = 0; i < count; i++) put_leads(s, &lanes[i]);
     name_arrows(s, drawn);
 }
