@@ -103,6 +103,7 @@ enum behaviour {
     BEHAVIOUR_WRITES_PROPOSE,  /* a value that a client writes to a register counts as proposed */
     BEHAVIOUR_DURABLE_NOTES,   /* a custom protocol's notes for checkers wait for the writes before them */
     BEHAVIOUR_CLAIM_CLOCKS,    /* a function of a specification can read a node's clock */
+    BEHAVIOUR_SURVIVING_NOTES, /* a crash keeps the notes that have waited for a write that it keeps */
 
     /* Calls of a script. */
     BEHAVIOUR_ROUTES_PROPOSALS, /* a proposal finds its leader while any call runs the cluster */

@@ -234,6 +234,11 @@ static void release(struct host *h, struct instance *in) {
     if (!h->dying) compact_held(in);
 }
 
+void driver_release_notes(struct host *h, struct instance *in, uint64_t ticket) {
+    for (size_t i = in->held_head; i < in->held_count && in->held[i].barrier <= ticket; i++)
+        if (in->held[i].effect.kind == FX_NOTE) note(h, in, &in->held[i].effect);
+}
+
 static __attribute__((noinline)) void step_hooked(struct host *h, struct instance *in, const struct event *event) {
     struct hooked_step step = {h->config.node, h->time, h->trace->count, in->state, event, &in->out};
     h->step_hook->step(h->step_hook, &step);

@@ -290,6 +290,8 @@ static inline bool host_wants_flush(const struct host *h, const struct instance 
 HOT void driver_step(struct host *h, struct instance *in, const struct event *event);
 HOT void driver_durable(struct host *h, struct instance *in);
 HOT void driver_carry_out(struct host *h, struct instance *in, struct outbox *out);
+/* For a crash: emits the held notes that wait for no later record than that ticket's. */
+void driver_release_notes(struct host *h, struct instance *in, uint64_t ticket);
 void driver_init(struct host *h, struct instance *in);
 void driver_clear(struct instance *in);
 /* Carries out an effect that needs the state machine: FX_APPLY, FX_READ_READY or FX_CHECKPOINT. */

@@ -660,6 +660,12 @@ static inline const void *protocol_class(const struct protocol *p) {
 static inline bool protocol_is_program(const struct protocol *p) {
     return p->user && p->user->serves == RPC_PROGRAM;
 }
+/* Whether a crash keeps the notes that wait for a write that it keeps. A node that never restarts has no use for that
+ * write, and its notes may rely on the messages before them. */
+static inline bool protocol_keeps_notes(const struct protocol *p, int64_t revision) {
+    return p->user && !protocol_is_program(p) && p->model->crash_recovers &&
+           revision_has(revision, BEHAVIOUR_SURVIVING_NOTES);
+}
 static inline const struct server *protocol_server(const struct protocol *p) {
     return p->user ? p->user->server : NULL;
 }

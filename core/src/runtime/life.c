@@ -108,6 +108,15 @@ bool life_few(const struct runtime_config *c, unsigned voters, const struct lagg
     return quorum_rule_met(&c->quorum, QUORUM_READ, others) && quorum_rule_met(&c->quorum, QUORUM_WRITE, others);
 }
 
+/* After a restart the node acts on the writes that have survived, so the checkers must know their notes. */
+static void keep_notes(struct life *n, uint8_t fate) {
+    struct host *h = n->host;
+    const struct instance *in = h->instances;
+    if (!protocol_keeps_notes(h->config.protocol, h->config.revision) || in->held_head == in->held_count) return;
+    bool flushed = in->flushing > in->durable && n->means->keeps_flush && n->means->keeps_flush(h->runtime, h, fate);
+    driver_release_notes(h, h->instances, flushed ? in->flushing : in->durable);
+}
+
 void life_crash(struct life *n, uint8_t fate, bool guarded) {
     struct host *h = n->host;
     if (!h->up) return crash_again(n, guarded && disk_forgets(fate) ? QRT_DISK_UNSYNCED_LOST : fate);
@@ -117,6 +126,7 @@ void life_crash(struct life *n, uint8_t fate, bool guarded) {
     bool lags = life_lags(n); /* must be asked while the node is up */
     n->counts->crashes++;
     if (n->death == QRT_OK) effective_note(n->counts, EFFECTIVE_CRASH);
+    keep_notes(n, fate);
     host_emit(h, 0, QRT_KIND_CRASH, fate, 0, 0, h->dying ? h->effects_done : 0, h->dying, 0);
     host_stop(h);
     n->paused = false;

@@ -135,11 +135,31 @@ static bool may_forget(void *runtime, uint16_t node) {
     return life_few(&s->config, voters, &laggards);
 }
 
-static const struct life_means means = {ended, may_forget};
-
 static struct store_identity identity_of(const struct sim *s, uint16_t node) {
     return (struct store_identity){sim_cluster_id(s), node};
 }
+
+static void see_record(void *last, const struct store_record *r) {
+    *(uint64_t *)last = r->index;
+}
+
+/* A copy of the disk has the same random numbers, so its crash loses the same sectors. A user's protocol numbers its
+ * records, and has no checkpoints. */
+static bool keeps_flush(void *runtime, struct host *h, uint8_t fate) {
+    const struct instance *in = h->instances;
+    struct disk *disk = store_disk(h->store), *copy = disk->class->clone(disk);
+    struct store *store = NULL;
+    struct error e = {0};
+    uint64_t last = 0;
+    copy->class->crash(copy, (qrt_disk_fate)fate);
+    copy->class->fill(copy, false);
+    bool read = !store_open(&store, copy, identity_of(runtime, h->config.node), false, &(bool){false}, &e) &&
+                !store_recover(store, &(struct store_visitor){.record = see_record, .context = &last}, &e);
+    store_free(&store);
+    return read && fate != QRT_DISK_GONE && last >= in->cookies[in->flushing & (in->cookies_capacity - 1)].index;
+}
+
+static const struct life_means means = {ended, may_forget, keeps_flush};
 
 static struct disk *fresh_disk(const struct sim *s, uint16_t node) {
     const struct cluster_options *o = &s->config.options;
