@@ -49,6 +49,23 @@ end
 local campaign = q.campaign { protocol = flooding("reliable-broadcast", true), seeds = 2, events = 200, nodes = 3 }
 assert(campaign.ok and campaign.judged["no-duplication"] > 0, tostring(campaign))
 
+-- Each node keeps the last value that it was given, and only the campaign's probe is replicated.
+local Apart = { name = "Apart", judged_by = "convergence" }
+function Apart:on_start() self:note_replica(self.stored or "") end
+function Apart:on_message(_, value)
+   self:persist(value)
+   self:note_replica(value)
+end
+function Apart:on_propose(value, ticket)
+   self:on_message(self.id, value)
+   if value == "progress" then
+      self:send_all(value)
+   end
+   self:reply(ticket)
+end
+has(q.campaign { protocol = Apart, seeds = 1, events = 200, nodes = 3 }, "have different values")
+assert(q.campaign { protocol = Apart, seeds = 1, events = 200, nodes = 3, draws = "0.10" }.ok)
+
 for leaves, verdict in pairs { [true] = "ok", [false] = "violated" } do
    local Lock = { judged_by = "mutual-exclusion" }
    function Lock:on_propose(_, ticket)

@@ -91,6 +91,7 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_HASHED_NAMES] = 8,
     [BEHAVIOUR_MORE_POINTS] = 8,
     [BEHAVIOUR_SURVIVING_NOTES] = 8,
+    [BEHAVIOUR_CONVERGES_FIRST] = 8,
 };
 /* clang-format on */
 

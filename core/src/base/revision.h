@@ -104,6 +104,7 @@ enum behaviour {
     BEHAVIOUR_DURABLE_NOTES,   /* a custom protocol's notes for checkers wait for the writes before them */
     BEHAVIOUR_CLAIM_CLOCKS,    /* a function of a specification can read a node's clock */
     BEHAVIOUR_SURVIVING_NOTES, /* a crash keeps the notes that have waited for a write that it keeps */
+    BEHAVIOUR_CONVERGES_FIRST, /* replicas must agree before the probe, which is a write and may repair them */
 
     /* Calls of a script. */
     BEHAVIOUR_ROUTES_PROPOSALS, /* a proposal finds its leader while any call runs the cluster */

@@ -234,6 +234,24 @@ bool checkers_ended(const struct checkers *c, int64_t now) {
     return c->debts != DEBTS_OPEN && c->ended == now;
 }
 
+static void debt_violate(const struct debt *d, int64_t time, const char *advice, struct property *p) {
+    p->verdict = VERDICT_VIOLATED;
+    p->event = d->event;
+    p->node = d->node;
+    p->time = time;
+    text_format(p->text, sizeof p->text, "at the end, %s%s", d->text, advice);
+}
+
+void checkers_demand(struct checkers *c, const struct checker *checker, int64_t now, const char *advice) {
+    struct debt d;
+    for (size_t i = 0; i < CHECKERS; i++)
+        for (size_t k = 0; registry[i] == checker && k < checker->property_count; k++) {
+            if (!owes(c, i, k, &d)) continue;
+            debt_violate(&d, now, advice, &c->judges[i].properties[k]);
+            c->judges[i].violated = true;
+        }
+}
+
 static void debt_report(const struct checkers *c, const struct debt *d, struct property *p) {
     if (c->debts == DEBTS_WAIVED) {
         p->evidence = EVIDENCE_CUT_SHORT;
@@ -241,11 +259,7 @@ static void debt_report(const struct checkers *c, const struct debt *d, struct p
         p->verdict = VERDICT_UNKNOWN;
         text_format(p->text, sizeof p->text, "%s; that may still change, so let the cluster run on", d->text);
     } else {
-        p->verdict = VERDICT_VIOLATED;
-        p->event = d->event;
-        p->node = d->node;
-        p->time = c->ended;
-        text_format(p->text, sizeof p->text, "at the end, %s", d->text);
+        debt_violate(d, c->ended, "", p);
     }
 }
 

@@ -99,6 +99,9 @@ extern const struct checker leaders_checker;
 extern const struct checker reliable_checker, fifo_checker, causal_checker, total_checker;
 extern const struct checker exclusion_checker;
 extern const struct checker convergence_checker;
+bool replicas_differ(const struct checkers *checkers); /* two nodes have noted different values; NULL is allowed */
+/* Makes that checker's debts violations at the time `now`, whatever happens later. advice: ends their texts. */
+void checkers_demand(struct checkers *c, const struct checker *checker, int64_t now, const char *advice);
 
 /* For what the clients of a store note when they coordinate. */
 extern const struct checker waits_checker, locks_checker;

@@ -69,6 +69,17 @@ static void convergence_event(void *state, struct judge *j, const qrt_event *e) 
     if (e->link) judge_strong(c, j, e);
 }
 
+bool replicas_differ(const struct checkers *checkers) {
+    const struct convergence *c = checkers ? checkers_state(checkers, &convergence_checker) : NULL;
+    const struct replica *first = NULL;
+    for (size_t i = 0; c && i < c->config->member_count; i++) {
+        const struct replica *r = &c->replicas[i];
+        if (r->noted && !first) first = r;
+        if (r->noted && r->value != first->value) return true;
+    }
+    return false;
+}
+
 static bool convergence_owes(const void *state, size_t property, struct debt *d) {
     const struct convergence *c = state;
     unsigned first = 0, silent = 0;

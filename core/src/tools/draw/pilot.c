@@ -220,7 +220,9 @@ static struct time_scales observe(const struct draw_request *request, struct pil
 /* A given plan is never scaled, but the default of `settle` must still fit the timers. */
 static bool needs_settle(const struct draw_request *request) {
     const struct specification *claims = protocol_specification(request->protocol);
-    return request->plan && claims && claims_of_progress(claims) && !claims->settle_given;
+    bool converges =
+        text_lists(request->protocol->judged_by, "convergence") && release_has(request, PART_SLOW_REPLICAS);
+    return request->plan && (converges || (claims && claims_of_progress(claims))) && !(claims && claims->settle_given);
 }
 
 struct time_scales pilot_scales(const struct draw_request *request, struct pilot_log log) {

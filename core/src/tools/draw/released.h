@@ -15,9 +15,11 @@ enum draw_part {
     PART_TIME_SCALES,
     PART_REGISTER_STORMS,
     PART_MESSAGE_STORMS,
-    PART_GENERAL,     /* of a class: scenes, and faults that are adapted to it */
-    PART_WHOLE_MODEL, /* of a class: any node may crash, and scenes have more sizes and groups */
-    PART_LIKE_STEPS,  /* of a class: see like_steps.h */
+    PART_GENERAL,       /* of a class: scenes, and faults that are adapted to it */
+    PART_WHOLE_MODEL,   /* of a class: any node may crash, and scenes have more sizes and groups */
+    PART_LIKE_STEPS,    /* of a class: see like_steps.h */
+    PART_EXTRA_SEED,    /* of a class: see like_steps_extra */
+    PART_SLOW_REPLICAS, /* of a class: with a given plan, the deadline of `convergence` fits the timers too */
 };
 
 /* A plain campaign tests a built-in protocol with the latest draws, and without a bug, a plan, a machine or any code of

@@ -1,6 +1,6 @@
 /* The liveness test of a run. Its times are multiples of the patience: run_spec.patience units of recovery.
  *
- *   heal --> stop the load --> drain --> take the tolerated nodes down --> probe
+ *   heal --> stop the load --> drain --> converge --> take the tolerated nodes down --> probe
  *
  * After the healing, a user's `eventually` and `leads_to` get twice `settle`, and a pending `leads_to` runs on to its
  * deadline. An `eventually` that missed its deadline before the test stays violated. A longer `settle` also extends the
@@ -8,8 +8,10 @@
  *
  * 1. The backlog is what the load has left unanswered at the nodes. While it shrinks, the run is not stuck. If it
  *    still shrinks after DRAIN_PATIENCES, the test ends with a caveat.
- * 2. Some node must serve a probe.
- * 3. Under mutual exclusion, every running node must serve or refuse a probe. The followers of other protocols may
+ * 2. Replicas that the checker `convergence` sees must agree before the probe, because a write may repair them. If they
+ *    miss their deadline, the run ends without a probe.
+ * 3. Some node must serve a probe.
+ * 4. Under mutual exclusion, every running node must serve or refuse a probe. The followers of other protocols may
  *    ignore requests, so there a silent node is a caveat.
  *
  * Built-in protocols bound their queues, so they are probed at once and under load. So is every run without
@@ -20,7 +22,8 @@
 
 #include "runtime/runtime.h"
 
-#define LASTING_NODES_MAX 63 /* a set of nodes is one word */
+#define LASTING_NODES_MAX 63          /* a set of nodes is one word */
+#define DEBTS_NS INT64_C(10000000000) /* the least time for what the nodes owe, such as a delivery */
 
 struct runner;
 struct liveness;

@@ -25,7 +25,6 @@
 #define CHUNK_EVENTS 512 /* how often a run looks at its verdicts and at the clock */
 #define SILENCE_NS (3600 * QRT_SECOND)
 #define SLICE_NS 20000000
-#define DEBTS_NS INT64_C(10000000000)
 #define MOVES_NS INT64_C(60000000000) /* a mover that has met silence waits seconds before it resends */
 #define SWEEP_ROUNDS 30               /* rounds of the sweeper after which no transaction may be open */
 #define SETTLES_MAX 10 /* times `settle`: nodes that keep crashing end the wait for `eventually` no later */

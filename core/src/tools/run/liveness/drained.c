@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/unicode.h"
+#include "check/checker.h"
 #include "check/outcome.h"
 #include "cluster/specified.h"
 #include "tools/run/liveness/parts.h"
@@ -17,11 +18,12 @@ struct probed_node {
 };
 
 struct liveness {
-    enum { STOPPING, DRAINING, PROBING } stage;
+    enum { STOPPING, DRAINING, CONVERGING, PROBING } stage;
     int64_t stopped;  /* when the last request of the load had arrived */
     int64_t reloaded; /* when the load began again, or NEVER */
     int64_t moved;    /* when the backlog last shrank, or a probe was served */
     int64_t served;   /* the latency of the last probe that was served, or NEVER */
+    int64_t agree_by; /* the deadline of CONVERGING */
     size_t backlog;
     uint64_t *open; /* the tickets of the probes without an answer */
     size_t open_count, open_capacity;
@@ -55,6 +57,23 @@ static void await_clients(struct runner *r) {
     l->stage = DRAINING;
 }
 
+static void begin_probes(struct runner *r) {
+    struct liveness *l = r->liveness;
+    liveness_take_down(r);
+    for (uint16_t i = 1; i <= r->result.nodes; i++) {
+        bool honest = !node_list_has(protocol_byzantine(r->own), i);
+        l->nodes[i] = (struct probed_node){.runs = honest && !runner_is_down(r, i), .asked = NEVER};
+    }
+    r->probe_began = l->moved = runner_now(r);
+    l->stage = PROBING;
+}
+
+/* A node that has noted no value since its start may have the right one, so only the end of the run demands its note. */
+static bool must_converge(struct runner *r) {
+    return runtime_has(&r->cluster->config, BEHAVIOUR_CONVERGES_FIRST) && replicas_differ(r->cluster->checkers) &&
+           checkers_owed(r->cluster->checkers);
+}
+
 /* Ignored requests never drain, so a quiet time is enough. Nodes that have just restarted get that time to rejoin
  * before others go down. It grows with the protocol's timers, and must not hide that `settle` has passed. */
 static void drain(struct runner *r) {
@@ -65,13 +84,21 @@ static void drain(struct runner *r) {
     if (overdue < quiet && checkers_owed(r->cluster->checkers)) quiet = overdue;
     if (waits && runner_now(r) < quiet) return run_to(r, quiet, NULL);
     if (runner_now(r) - l->moved > r->spec.settle) specified_keep_missed(r->cluster);
-    liveness_take_down(r);
-    for (uint16_t i = 1; i <= r->result.nodes; i++) {
-        bool honest = !node_list_has(protocol_byzantine(r->own), i);
-        l->nodes[i] = (struct probed_node){.runs = honest && !runner_is_down(r, i), .asked = NEVER};
-    }
-    r->probe_began = l->moved = runner_now(r);
-    l->stage = PROBING;
+    l->agree_by = time_add(runner_now(r), r->spec.settle > DEBTS_NS ? r->spec.settle : DEBTS_NS);
+    if (must_converge(r))
+        l->stage = CONVERGING;
+    else
+        begin_probes(r);
+}
+
+static void converge(struct runner *r) {
+    struct condition next_event = {CONDITION_EVENTS, 0, cluster_trace(r->cluster)->count + 1};
+    if (!must_converge(r)) return begin_probes(r);
+    if (runner_now(r) < r->liveness->agree_by) return run_to(r, r->liveness->agree_by, &next_event);
+    checkers_demand(r->cluster->checkers, &convergence_checker, runner_now(r),
+                    "; if they only need more time, raise `settle`");
+    r->result.probed = false;
+    r->phase = RUN_CHECK;
 }
 
 static bool drains_too_long(struct runner *r) {
@@ -277,6 +304,7 @@ bool drained_step(struct runner *r) {
     switch (r->liveness->stage) {
     case STOPPING: await_clients(r); break;
     case DRAINING: drain(r); break;
+    case CONVERGING: converge(r); break;
     case PROBING: return step_probes(r);
     }
     return false;
