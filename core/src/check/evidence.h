@@ -20,7 +20,11 @@ struct evidence {
     uint8_t silent;         /* enum evidence_silence */
     bool cut_short;         /* it is checked at the end, as liveness is, but the run stopped early */
     uint32_t stale, scans;  /* stale reads and scans that it left out */
+    /* Sets of kinds of operation. lacks is not empty if the property is unknown only because these never succeeded. */
+    uint64_t lacks, succeeded;
 };
+
+#define SOME_OPERATION UINT64_C(1) /* in these sets, for a property that does not tell kinds apart */
 
 #define EVIDENCE_CUT_SHORT ((struct evidence){.unit = "", .cut_short = true})
 

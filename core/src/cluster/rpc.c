@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/unicode.h"
 #include "check/histories/judge.h"
 #include "client/rpc/clients.h"
@@ -221,10 +222,19 @@ static bool is_answered(const struct history_operation *op) {
 
 struct kind {
     struct bytes name;
+    uint64_t bit; /* for evidence.lacks */
     size_t ended, answered, ok;
     bool reads;
     const char *error; /* the last; may be NULL */
 };
+
+#define COMMITS_BIT (UINT64_C(2) << HISTORY_LAST)
+
+/* The calls of a user's model share the upper half of the bits. */
+static uint64_t kind_bit(const struct history_operation *op) {
+    return UINT64_C(1) << (op->function == HISTORY_CALL ? 32 + hash_bytes(op->key.data, op->key.size, 0) % 32
+                                                        : op->function);
+}
 
 static size_t count_kinds(const struct history *h, bool omits_cas, struct kind kinds[KINDS_MAX], struct kind *all) {
     size_t count = 0;
@@ -238,7 +248,7 @@ static size_t count_kinds(const struct history *h, bool omits_cas, struct kind k
         while (i < count && !bytes_equal(kinds[i].name, name)) i++;
         if (i == KINDS_MAX) continue;
         bool reads = op->function == HISTORY_READ || op->function == HISTORY_POLL || op->function == HISTORY_ASSIGN;
-        if (i == count) kinds[count++] = (struct kind){name, .reads = reads};
+        if (i == count) kinds[count++] = (struct kind){name, kind_bit(op), .reads = reads};
         kinds[i].ended++;
         if (op->error) kinds[i].error = op->error;
         kinds[i].ok += op->outcome == HISTORY_OK;
@@ -264,6 +274,11 @@ bool rpc_say_thin(struct cluster *c, char *out, size_t size) {
     return THIN_SHARE * writes.answered < writes.ended;
 }
 
+static void property_lacks(struct property *p, const char *why) {
+    property_set(p, VERDICT_UNKNOWN, why);
+    p->evidence.lacks = SOME_OPERATION;
+}
+
 /* A kind of operation that never succeeds is not judged. A fault may be the cause, but it is no evidence. */
 static void judge_availability(struct cluster *c, const struct rpc_summary *s, struct rpc_verdicts *v) {
     struct kind kinds[KINDS_MAX], all = {0};
@@ -279,19 +294,23 @@ static void judge_availability(struct cluster *c, const struct rpc_summary *s, s
                              evidence_of_operations(all.ended));
     for (size_t i = 0; i < count; i++) changes += kinds[i].reads ? 0 : kinds[i].ok;
     for (const struct kind *k = kinds; k < kinds + count; k++) {
+        if (k->answered) p->evidence.succeeded |= k->bit;
         if (k->answered || (changes && k->ended < KIND_TRIES)) continue;
+        p->evidence.lacks |= k->bit;
         p->verdict = VERDICT_UNKNOWN;
         text_fit(p->text, sizeof p->text, "no %.*s succeeded, of %zu, so these are not judged%s%s", (int)k->name.size,
                  (const char *)k->name.data, k->ended, k->error ? ". The last error: " : "", k->error ? k->error : "");
     }
+    if (s->commits_ok) p->evidence.succeeded |= COMMITS_BIT;
     if (s->commits && !s->commits_ok) {
+        p->evidence.lacks |= COMMITS_BIT;
         p->verdict = VERDICT_UNKNOWN;
         text_format(p->text, sizeof p->text, "no commit_offsets succeeded, of %zu, so these are not judged",
                     s->commits);
     }
     if (lists_no_commit(s) && protocol_is_program(c->config.protocol))
         property_set(p, VERDICT_UNKNOWN, NO_COMMIT_LISTED);
-    if (!all.ended) property_set(p, VERDICT_UNKNOWN, "no operation has ended");
+    if (!all.ended) property_lacks(p, "no operation has ended");
     if (!all.ended || share >= numbers.availability || (!s->done && numbers.availability < 1)) return;
     const struct history *h = cluster_history(c);
     for (size_t i = h->count; i-- > 0;)
@@ -321,7 +340,7 @@ static void judge_progress(struct cluster *c, const struct rpc_summary *s, struc
         add(v, PROGRESS, each ? "after the healing, every node answers a read" : "after the healing, a node answers",
             (struct evidence){s->owed, "final request(s)"});
     if (s->given && !json_integer_value(json_object_get(v->figures, "ok")))
-        return property_set(p, VERDICT_UNKNOWN, "no operation succeeded, so an error shows no progress");
+        return property_lacks(p, "no operation succeeded, so an error shows no progress");
     if (s->given && (!each || s->given == s->owed)) {
         if (s->unchanged)
             property_set(p, VERDICT_UNKNOWN,
@@ -334,7 +353,7 @@ static void judge_progress(struct cluster *c, const struct rpc_summary *s, struc
         return property_set(p, VERDICT_UNKNOWN,
                             "no node answered, but so many hosts are gone that no majority is left");
     if (protocol_is_program(c->config.protocol) && json_real_value(json_object_get(v->figures, "availability")) <= 0)
-        return property_set(p, VERDICT_UNKNOWN, "no operation succeeded, so nothing was judged: read the nodes' logs");
+        return property_lacks(p, "no operation succeeded, so nothing was judged: read the nodes' logs");
     if (protocol_server(c->config.protocol) && s->refuser && !last_kind_has_succeeded(cluster_history(c)))
         return property_set(p, VERDICT_UNKNOWN,
                             "no request like the final one ever succeeded, so the client may be wrong: read its log");

@@ -25,6 +25,7 @@ void judgement_set(struct judgement *j, enum verdict verdict, size_t bad, size_t
     free(r->text);
     r->text = mem_string(text);
     r->verdict = verdict;
+    r->idle = false;
     r->bad = bad;
     r->judged = judged;
 }
@@ -35,7 +36,9 @@ void judgement_doubt(struct judgement *j, const struct history *h, const char *i
     const char *why = workloads_unproven(h, initial);
     if (!why && !r->judged && r->verdict == VERDICT_OK) why = "no answer tells anything, so there is nothing to judge";
     if (!why) return;
+    bool idle = r->idle || r->verdict == VERDICT_OK;
     judgement_set(j, VERDICT_UNKNOWN, SIZE_MAX, r->judged, why);
+    j->result.idle = idle;
     j->remark = NULL;
 }
 
@@ -144,6 +147,12 @@ static uint32_t stale_reads_answered(const struct history *h) {
     return count;
 }
 
+static bool none_succeeded(const struct history *h) {
+    for (size_t i = 0; i < h->count; i++)
+        if (h->operations[i].outcome == HISTORY_OK) return false;
+    return !h->dropped.count;
+}
+
 static void property_add(const struct history *h, const struct judgement *j, struct verdicts *all) {
     const struct history_model *m = j->model;
     const struct workloads_result *r = &j->result;
@@ -157,6 +166,7 @@ static void property_add(const struct history *h, const struct judgement *j, str
     if (j->unit) p.evidence.unit = j->unit;
     property_set(&p, r->verdict, r->verdict == VERDICT_OK ? "" : r->text);
     if (m->checker == by_store && !h->dropped.count) store_tell(h, &j->transactions, &p);
+    if (p.verdict == VERDICT_UNKNOWN && (r->idle || none_succeeded(h))) p.evidence.lacks = SOME_OPERATION;
     if (m->linear || m->checker == by_store) {
         p.evidence.stale = m->traits & ALL_READS ? 0 : stale_reads_answered(h);
         p.evidence.scans = h->unrecorded_scans;

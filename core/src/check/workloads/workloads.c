@@ -87,7 +87,8 @@ static void verdict_tell(struct trial *t, const struct workloads_checker *m, siz
     for (size_t i = 0; i < r->anomaly_count; i++) anomaly_print(&r->anomalies[i], &text);
     if (r->verdict == VERDICT_OK) buffer_printf(&text, "%s", buffer_text(&t->remark));
     if (r->verdict == VERDICT_UNKNOWN && t->unknown.size) buffer_printf(&text, "%s", buffer_text(&t->unknown));
-    if (r->verdict == VERDICT_UNKNOWN && !text.size) buffer_printf(&text, "%s, so there is nothing to judge", m->idle);
+    r->idle = r->verdict == VERDICT_UNKNOWN && !text.size;
+    if (r->idle) buffer_printf(&text, "%s, so there is nothing to judge", m->idle);
     r->text = buffer_text(&text);
 }
 

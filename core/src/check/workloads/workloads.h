@@ -57,6 +57,7 @@ struct workloads_count {
 
 struct workloads_result {
     enum verdict verdict;
+    bool idle;          /* unknown only because too few operations have succeeded */
     size_t judged;      /* operations */
     char evidence[200]; /* "87 elements in 113 reads, 5 of them final" */
     char *text;         /* violated: a line for each anomaly; unknown: why; otherwise a remark, or "" */

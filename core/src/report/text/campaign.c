@@ -115,7 +115,8 @@ static void write_fault_kinds(struct sheet *s, const json_t *counts) {
 static void write_campaign_headline(struct sheet *s, const json_t *r, const json_t *outcome) {
     long long violated = (long long)json_array_size(json_object_get(r, "violations"));
     long long stuck = (long long)json_array_size(json_object_get(r, "stuck")), seeds = whole_at(r, "seeds");
-    long long bad = violated ? violated : stuck ? stuck : whole_at(r, "unknown");
+    long long unknown = strcmp(text_at(outcome, "verdict"), "ok") ? whole_at(r, "unknown") : 0;
+    long long bad = violated ? violated : stuck ? stuck : unknown;
     struct buffer line = {0};
     buffer_printf(&line, "%s", text_at(outcome, bad ? "verdict" : "headline"));
     if (bad)

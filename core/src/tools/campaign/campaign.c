@@ -841,16 +841,23 @@ static void add_totals(const struct campaign *c, json_t *root) {
     json_object_set_new(root, "why_unknown", why_unknown);
 }
 
-/* Each property as if all seeds were one run. Violations are left to the rows, which tell stuck seeds from others. */
+/* Each property as if all seeds were one run. Violations are left to the rows, which tell stuck seeds from others.
+ * The campaign's own faults may let no operation succeed in a seed. With programs, the faults are the user's choice. */
 static void add_properties(const struct campaign *c, const json_t *root, struct outcome *o) {
     struct verdicts all = {0};
+    bool none_known = (uint64_t)whole_at(root, "unknown") == c->seeds, only_lacks = true, always_lacks = false;
+    bool excuses = !none_known && !protocol_is_program(c->asked.request.protocol);
     for (size_t i = 0; i < c->property_count; i++) {
         const char *name = c->properties[i].name, *why = text_at(json_object_get(root, "why_unknown"), name);
-        struct property p = {name, .evidence = {c->properties[i].total.judged},
+        const struct total *t = &c->properties[i].total;
+        struct property p = {name, .evidence = {t->judged, .silent = t->silent},
                              .judge = checkers_acts(name) || is_claim(c, name) ? BY_CHECKER : BY_HISTORY};
-        if (*why) property_set(&p, VERDICT_UNKNOWN, why);
+        if (*why && !(excuses && total_has_evidence(t))) property_set(&p, VERDICT_UNKNOWN, why);
         verdicts_put(&all, &p);
+        only_lacks = only_lacks && t->lacking == t->unknown;
+        always_lacks = always_lacks || t->lacking == c->seeds;
     }
+    if (c->seeds && none_known && (only_lacks || always_lacks)) outcome_found(o, QRT_VERDICT_UNKNOWN);
     if (!c->asked.grade) outcome_properties(o, &all); /* a grade counts its properties itself */
     verdicts_free(&all);
 }

@@ -32,22 +32,33 @@ void total_count(struct total *t, struct evidence e) {
 
 void total_enter(struct total *t, const struct property *p, uint64_t seed) {
     total_count(t, p->evidence);
-    if (p->verdict == VERDICT_UNKNOWN) add_unknown(t, 1, seed, p->text);
+    t->succeeded |= p->evidence.succeeded | (p->verdict == VERDICT_OK ? SOME_OPERATION : 0);
+    if (p->verdict != VERDICT_UNKNOWN) return;
+    add_unknown(t, 1, seed, p->text);
+    t->lacking += p->evidence.lacks != 0;
+    t->lacks |= p->evidence.lacks;
+}
+
+bool total_has_evidence(const struct total *t) {
+    return t->lacking == t->unknown && !(t->lacks & ~t->succeeded);
 }
 
 json_t *total_part(const struct total *t) {
-    return json_pack("[I, I, s, I, I, o, b, b, i]", (json_int_t)t->judged, (json_int_t)t->seeds, t->unit,
+    return json_pack("[I, I, s, I, I, o, b, b, i, I, I, I]", (json_int_t)t->judged, (json_int_t)t->seeds, t->unit,
                      (json_int_t)t->unknown, (json_int_t)t->first_unknown, words_value(t->why), t->cut_short,
-                     t->of_runs, t->silent);
+                     t->of_runs, t->silent, (json_int_t)t->lacking, (json_int_t)t->lacks, (json_int_t)t->succeeded);
 }
 
 bool total_add(struct total *t, json_t *part) {
-    json_int_t judged, seeds, unknown, first;
+    json_int_t judged, seeds, unknown, first, lacking, lacks, succeeded;
     const char *unit, *why;
     int cut_short, of_runs, silent;
-    if (json_unpack(part, "[I, I, s, I, I, s, b, b, i]", &judged, &seeds, &unit, &unknown, &first, &why, &cut_short,
-                    &of_runs, &silent))
+    if (json_unpack(part, "[I, I, s, I, I, s, b, b, i, I, I, I]", &judged, &seeds, &unit, &unknown, &first, &why,
+                    &cut_short, &of_runs, &silent, &lacking, &lacks, &succeeded))
         return false;
+    t->lacking += (uint64_t)lacking;
+    t->lacks |= (uint64_t)lacks;
+    t->succeeded |= (uint64_t)succeeded;
     t->cut_short = t->cut_short || cut_short;
     add_judged(t, (struct evidence){(uint64_t)judged, unit, .of_runs = of_runs, .silent = (uint8_t)silent},
                (uint64_t)seeds);

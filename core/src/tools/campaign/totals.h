@@ -16,12 +16,16 @@ struct total {
     bool cut_short;                  /* some seed stopped before it was judged */
     uint64_t unknown, first_unknown; /* how many seeds; the lowest of them */
     char why[PROPERTY_TEXT_MAX];     /* in that seed */
+    uint64_t lacking;                /* those of the unknown seeds in which too few operations have succeeded */
+    uint64_t lacks, succeeded;       /* as in struct evidence, of all seeds */
 };
 
 /* Adds the evidence of one seed. */
 void total_count(struct total *t, struct evidence e);
 /* Adds the verdict of one seed. */
 void total_enter(struct total *t, const struct property *p, uint64_t seed);
+/* Whether it was unknown only in seeds that lacked operations which have succeeded in other seeds. */
+bool total_has_evidence(const struct total *t);
 /* For totals that another process has made. False: this is not such a part. */
 json_t *total_part(const struct total *t);
 bool total_add(struct total *t, json_t *part);
