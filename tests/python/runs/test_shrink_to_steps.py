@@ -18,7 +18,7 @@ def verbs(run):
 @pytest.mark.parametrize("nodes", [3, 9])
 def test_two_proposals_are_left(nodes):
     small = q.shrink(failure_of(Hasty, nodes=nodes), "agreement")
-    assert verbs(small) == ["hold", "propose", "propose", "heal"] and small["options"]["nodes"] == "3"
+    assert verbs(small) == ["hold", "propose", "propose", "heal"] and small["options"]["nodes"] == str(nodes)
     assert small["shrunk"]["steps"] == 2 and "advice" not in small["shrunk"]
     with q.replay(small) as c:
         assert c.hash == small["hash"] and c.check()["agreement"].verdict == "violated" and c.now < 0.01
@@ -168,15 +168,27 @@ def test_unchanged_code_takes_every_step():
 
 
 @pytest.mark.parametrize(("nodes", "left"), [(3, 3), (4, 4), (5, 3), (6, 4)])
-def test_nodes_go_in_pairs_and_the_result_says_so(nodes, left):
-    small = q.shrink(failure_of(Hasty, nodes=nodes), "agreement")
+def test_given_nodes_stay_and_others_go_in_pairs(nodes, left):
+    run = failure_of(Hasty, nodes=nodes)
+    assert q.shrink(run, "agreement")["options"]["nodes"] == str(nodes)
+    run.pop("keep_nodes", None)  # as if the campaign had chosen the number
+    small = q.shrink(run, "agreement")
     note = f"shrinking has removed nodes: the run has {left} nodes, not {nodes}" if left < nodes else None
     assert (small["options"]["nodes"], small["shrunk"].get("note")) == (str(left), note)
     assert [one for one in q.replay(small).check().notes if "removed" in one] == [note] * bool(note)
 
 
+def test_only_a_given_number_of_nodes_is_kept():
+    drawn = [one.run for one in q.campaign(Hasty, 8, events=100).violations]
+    assert any(int(run["options"]["nodes"]) > 3 for run in drawn)
+    assert not any("keep_nodes" in run for run in drawn)
+    searched = q.explore(Hasty, nodes=5, proposals=["a", "b"]).violations[0].run
+    assert q.shrink(searched)["options"]["nodes"] == "5"
+
+
 def test_the_parity_stays_without_steps():
-    assert q.shrink(failure_of(Synchronous, nodes=4, events=50), "agreement")["options"]["nodes"] == "4"
+    run = failure_of(Synchronous, nodes=4, events=50) | {"keep_nodes": False}
+    assert q.shrink(run, "agreement")["options"]["nodes"] == "4"
 
 
 def test_only_a_custom_protocol_keeps_its_parity():
@@ -221,7 +233,7 @@ def test_a_run_that_is_shrunk_after_an_edit_belongs_to_the_edited_code(tmp_path,
     quorate("campaign", file.name, "--seeds", 1, "--nodes", 5, "--save", "runs")
     file.write_text(LIMITED[language].replace("LIMIT = 1", "LIMIT = 2"))
     said = quorate("shrink", *tmp_path.glob("runs/*.json"), "--keep=no-exception", "--out=small.run.json")
-    assert "has changed" in said and "the run has 3 nodes, not 5" in said
+    assert "has changed" in said and "removed nodes" not in said
     said = quorate("replay", "small.run.json")
     assert "on_propose() raised" in said and "changed" not in said, said
     file.write_text(LIMITED[language].replace("LIMIT = 1", "LIMIT = 3"))

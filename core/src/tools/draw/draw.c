@@ -825,6 +825,7 @@ static void draw_served(struct run_spec *spec, const struct draw_request *reques
 static void draw_once(struct run_spec *spec, const struct draw_request *request, uint64_t seed, uint64_t source) {
     *spec = (struct run_spec){.seed = source,
                               .events_min = request->events_min,
+                              .keeps_nodes = nodes_are_kept(request->protocol, request->nodes),
                               .whole_plan = request->plan && !like_steps_given(request),
                               .patience = RUN_PATIENCE,
                               .grace = RUN_GRACE,

@@ -300,6 +300,7 @@ static void describe(const struct wanted *w, unsigned seed, struct run_spec *spe
     *spec = (struct run_spec){.seed = seed,
                               .patience = RUN_PATIENCE_ELECTING,
                               .nodes = (uint16_t)w->nodes,
+                              .keeps_nodes = nodes_are_kept(w->protocol, w->nodes),
                               .election_timeout = RUN_TIME_SCALE_NS};
     text_format(spec->protocol, sizeof spec->protocol, "%s", w->protocol->name);
     workload_standard(&spec->workload, "kv");

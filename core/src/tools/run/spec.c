@@ -118,6 +118,7 @@ void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, st
     if (spec->workload.ttl_ns && !spec->workload.unqueued) put_bool(root, "lock_queue", true);
     if (spec->exact_guard) put_bool(root, "exact_guard", true);
     if (spec->lasting) put_bool(root, "lasting", true);
+    if (spec->keeps_nodes) put_bool(root, "keep_nodes", true);
     if (spec->slow_link) put_bool(root, "slow_link", true);
     if (spec->snapshots ? spec->snapshots == 2 : spec->machine && spec->machine->inexact)
         json_object_set_new(root, "snapshots", json_integer(2));
@@ -226,6 +227,7 @@ static const struct option_spec fields[] = {
     {"exact_guard", OPTION_BOOL, AT(exact_guard), .help = "guarded crashes and changes of members keep a majority of every set of voters intact"},
     {"slow_link", OPTION_BOOL, AT(slow_link), .help = "before that, one member must catch up over a slow link"},
     {"lasting", OPTION_BOOL, AT(lasting), .help = "before the healing, a connected quorum must make progress while the other faults last"},
+    {"keep_nodes", OPTION_BOOL, AT(keeps_nodes), .help = "shrinking removes no nodes, because the user gave their number"},
     {"snapshots", OPTION_INTEGER, AT(snapshots), 1, 2, .help = "the format of the snapshots of the user's state machine"},
     {"workload", OPTION_OBJECT, AT(workload), .read = read_workload, .required = true, .help = "the load of the clients"},
     {"clients_race", OPTION_BOOL, AT(workload.race), .help = "all clients begin their first operation at the same time"},

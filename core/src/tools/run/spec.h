@@ -45,6 +45,7 @@ struct run_spec {
     bool slow_link;       /* before that, one member must catch up over a slow link, under load */
     bool exact_guard;     /* see runtime/sim/voter_sets.h */
     bool lasting;         /* before the healing, progress is tested while faults last (tools/run/liveness.h) */
+    bool keeps_nodes;     /* the user gave the number of nodes of a custom protocol, which may be correct only for it */
     bool other_settings;  /* recall.h sets it for one replay; it is never saved */
     bool unprobed;        /* the run is judged where it would be healed and probed for progress */
     bool whole_plan;      /* the faults are healed only after every `for` and `until` of the plan */
@@ -103,6 +104,10 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
 void spec_draw_once(struct run_spec *spec, const struct draw_request *request, uint64_t seed);
 /* The spec's cluster, without a runtime and checkers. NULL: its options are refused. */
 struct cluster *spec_configured(const struct run_spec *spec, const struct protocol *protocol);
+/* For run_spec.keeps_nodes. Shrinking never goes below three nodes. */
+static inline bool nodes_are_kept(const struct protocol *p, uint64_t given) {
+    return given > 3 && p->user && !protocol_is_program(p);
+}
 /* With disk=memory each crash loses the node's data, and nothing guards against losing a majority's. So all crashes hit
  * the same minority, or are left out. They are also left out if an option says that no node crashes. Only for a
  * drawn plan. */

@@ -26,6 +26,10 @@ static void recount_group(struct directive *d, uint16_t nodes) {
     for (uint16_t node = 1; node <= nodes; node++) d->group_count |= d->group_of[node] != 0;
 }
 
+static bool may_remove_node(const struct run_spec *spec) {
+    return spec->nodes > 3 && !spec->keeps_nodes;
+}
+
 /* The last node takes its number, and another member of a group may take its place as the focus. */
 static bool remove_node(struct run_spec *spec, uint16_t node) {
     uint16_t last = spec->nodes--;
@@ -46,7 +50,7 @@ static bool remove_node(struct run_spec *spec, uint16_t node) {
 static bool reduce(struct run_spec *spec, struct random *r) {
     struct directive *d = any_scene(&spec->plan, r);
     uint16_t node = (uint16_t)random_between(r, 1, spec->nodes);
-    if (spec->nodes > 3 && random_chance(r, 0.15)) return remove_node(spec, node);
+    if (may_remove_node(spec) && random_chance(r, 0.15)) return remove_node(spec, node);
     if (!d->group_of[node] || random_chance(r, 0.6)) return remove_scene(&spec->plan, d);
     d->group_of[node] = 0;
     recount_group(d, spec->nodes);
@@ -72,7 +76,8 @@ static void begin_anew(struct run_spec *spec, struct random *r) {
         if (p->directives[i].scene.upsets > manner.upsets) manner.upsets = p->directives[i].scene.upsets;
     }
     while (p->count > count) remove_scene(p, any_scene(p, r));
-    while (spec->nodes > 3 && random_chance(r, 0.8)) remove_node(spec, (uint16_t)random_between(r, 1, spec->nodes));
+    while (may_remove_node(spec) && random_chance(r, 0.8))
+        remove_node(spec, (uint16_t)random_between(r, 1, spec->nodes));
     for (size_t i = 0; i < count; i++) {
         p->directives[i].scene = manner;
         p->directives[i].id = (uint32_t)(20 * i + 1 + random_below(r, 20));

@@ -276,16 +276,17 @@ static bool next_plan(struct shrinker *s) {
 }
 
 /* A protocol that tolerates a fixed number of faulty nodes may fail on fewer nodes without any mistake. */
-static bool scales(const struct protocol *own) {
+static bool scales(const struct shrinker *s) {
+    const struct protocol *own = s->own;
     const char *crashes = own->model->crashes;
-    if (protocol_byzantine(own).count || own->model->never_fail.count) return false;
+    if (s->spec.keeps_nodes || protocol_byzantine(own).count || own->model->never_fail.count) return false;
     return (strchr(crashes, 'n') || !strcmp(crashes, "0"));
 }
 
 /* A custom protocol may be correct only at odd sizes. */
 static bool may_resize(const struct shrinker *s) {
     int removed = s->spec.nodes - s->candidate.nodes;
-    return !removed || !s->own || (scales(s->own) && removed % 2 == 0);
+    return !removed || !s->own || (scales(s) && removed % 2 == 0);
 }
 
 /* A violation at the end of a run comes when its timers and `settle` say, whatever the seed. Each trial takes the whole
@@ -466,7 +467,7 @@ static void begin_trial(struct shrinker *s) {
 static bool begin_steps(struct shrinker *s) {
     if (!s->step_attempts || is_spent(s)) return false;
     s->step_attempts--;
-    s->steps = step_shrinker_new(&s->spec, s->own, s->violated_at, scales(s->own));
+    s->steps = step_shrinker_new(&s->spec, s->own, s->violated_at, scales(s));
     return true;
 }
 
