@@ -37,7 +37,8 @@ function workers.main(cargo, out, first, seeds, generation)
    local done, part, message, name = pcall(function()
       local given = carry.unpack(assert(arguments.read_file(cargo)))
       given.first, given.seeds, given.jobs, given.save, given.seconds = first, seeds, nil, nil, nil
-      given.learned = core.plain_decode(generation).learned
+      local ready = core.plain_decode(generation)
+      given.learned, given.part = ready.learned, ready.part
       return require("quorate.campaign").part(given)
    end)
    local result = done and { part = part, message = message, name = name, warning = warning }
@@ -84,7 +85,7 @@ function workers.run(made, cargo, spec, progress)
       while #running < spec.jobs and begun < done + ready.seeds do
          local worker = { out = os.tmpname(), seeds = math.min(size, done + ready.seeds - begun) }
          worker.pipe, worker.wait = workers.start(string.format("require('quorate.workers').main(%q, %q, %d, %d, %q)",
-            path, worker.out, (spec.first or 1) + begun, worker.seeds, core.plain_encode(ready)), "w")
+            path, worker.out, ready.first + begun - done, worker.seeds, core.plain_encode(ready)), "w")
          table.insert(running, worker)
          begun = begun + worker.seeds
       end

@@ -187,6 +187,20 @@ TestOwnRuns.test_jobs_give_the_result_of_one_process = slow(function()
    })
 end)
 
+TestOwnRuns.test_a_campaign_runs_its_steps_whatever_its_seeds = slow(function()
+   local Dislikes = { name = "Dislikes", judged_by = "" }
+   function Dislikes:on_propose(value, ticket)
+      assert(value ~= "a")
+      self:reply(ticket)
+   end
+   local plan = q.plan():at(0, "hold", { in_model = true }):at(0.001, "propose", { node = 2, value = "a" })
+   for jobs = 1, 2 do
+      local given = { protocol = Dislikes, first = 2, seeds = 2, events = 100, plan = plan, jobs = jobs }
+      local result = assert(q.campaign(given))
+      lu.assertEquals({ result.seeds, #result.violations, result.violations[1].seed }, { 3, 1, 5 })
+   end
+end)
+
 TestOwnRuns.test_a_campaign_learns_the_same_in_workers = slow(function()
    local Echo = { name = "Echo" }
    function Echo:on_propose(value, ticket)

@@ -17,6 +17,7 @@ struct campaign_arguments {
     uint64_t seeds, first;
     int64_t time_ns; /* no seed begins after it; 0: no limit */
     bool fail_fast, learn;
+    bool part;           /* of another campaign, which has chosen its seeds */
     uint32_t jobs;       /* 0: one for each core */
     struct grade *grade; /* NULL: the protocol is not graded */
     struct save save;

@@ -26,6 +26,7 @@
 #include "tools/campaign/fault_tally.h"
 #include "tools/campaign/totals.h"
 #include "tools/draw/learn.h"
+#include "tools/draw/like_steps.h"
 #include "tools/draw/pilot.h"
 #include "tools/draw/storm.h"
 
@@ -61,6 +62,7 @@ struct campaign {
     bool again;                      /* the next run is the second one of its seed */
     struct run_result first_run;     /* of that seed */
     uint64_t seeds, first;
+    uint64_t extra;         /* the seed of one more row, after the given seeds: like_steps_extra */
     qrt_campaign_row *rows; /* for all seeds; pages are committed as seeds finish */
     uint64_t row_count;
     int64_t started, ended; /* stopwatch_ns */
@@ -94,6 +96,14 @@ struct campaign {
 };
 
 static void work(void *context, uint64_t i);
+
+static uint64_t seed_of_row(const struct campaign *c, uint64_t i) {
+    return c->extra && i == c->asked.seeds ? c->extra : c->first + i;
+}
+
+static uint64_t row_of_seed(const struct campaign *c, uint64_t seed) {
+    return c->extra && seed == c->extra ? c->asked.seeds : seed - c->first;
+}
 
 /* How many seeds can run before the campaign must learn from them. */
 static uint64_t seeds_ready(const struct campaign *c) {
@@ -130,7 +140,8 @@ static struct campaign *make(struct bytes text, const struct protocol *own, cons
     if (c->asked.jobs) c->pool.jobs = c->asked.jobs;
     c->own = own;
     c->first = c->asked.first;
-    c->row_count = c->seeds = c->asked.seeds;
+    if (!c->asked.part && !c->asked.grade) c->extra = like_steps_extra(&c->asked.request, c->first, c->asked.seeds);
+    c->row_count = c->seeds = c->asked.seeds + (c->extra != 0);
     c->pool.tasks = seeds_ready(c);
     c->rows = os_reserve(c->seeds * sizeof *c->rows);
     c->started = stopwatch_ns();
@@ -347,8 +358,8 @@ static void enter_causes(struct campaign *c, uint64_t seed, const struct run_res
 /* Records a finished seed. Called with the lock held. text: what its failure is listed with. */
 static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *r, const char *text, double seconds) {
     qrt_campaign_row *row = &c->rows[i];
-    *row = (qrt_campaign_row){c->first + i, r->hash,  r->events,  r->faults,          0,
-                              seconds,      r->nodes, r->clients, (uint8_t)r->verdict};
+    *row = (qrt_campaign_row){seed_of_row(c, i), r->hash,  r->events,  r->faults,          0,
+                              seconds,           r->nodes, r->clients, (uint8_t)r->verdict};
     for (size_t k = 0; !c->asked.grade && k < r->verdicts.count; k++) {
         const struct property *p = &r->verdicts.all[k];
         size_t slot = property_slot(c, p->name);
@@ -377,7 +388,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
 static void enter_outcome(struct campaign *c, uint64_t i, struct run_result *result, const struct error *e,
                           double seconds) {
     if (e->status == QRT_ENOMEM || (e->status && c->asked.options)) { /* not the protocol's fault */
-        error_set(&c->refused, e->status, "seed %llu: %.400s", (unsigned long long)(c->first + i), e->text);
+        error_set(&c->refused, e->status, "seed %llu: %.400s", (unsigned long long)seed_of_row(c, i), e->text);
         c->pool.stop = true;
     } else if (e->status) { /* a seed that cannot be set up is our bug, and must not pass */
         snprintf(c->error, sizeof c->error, "%s", e->text);
@@ -393,7 +404,7 @@ static void work(void *context, uint64_t i) {
     struct run_result result = {0}, second = {0};
     struct error e = {0};
     int64_t begin = stopwatch_ns();
-    uint64_t seed = c->first + i, hash = run_once(c, seed, false, &result, &e);
+    uint64_t seed = seed_of_row(c, i), hash = run_once(c, seed, false, &result, &e);
     if (!c->closing && runs_twice(c, seed, &result) && run_once(c, seed, true, &second, &e) != hash)
         note_difference(c, &result, &second);
     result_free(&second);
@@ -478,13 +489,13 @@ void campaign_stop(struct campaign *c) {
 
 /* The seed of the next run. */
 static uint64_t next_seed(const struct campaign *c) {
-    uint64_t place = c->first + c->pool.done;
+    uint64_t place = seed_of_row(c, c->pool.done);
     return c->asked.grade ? grade_seed(c->asked.grade, place) : place;
 }
 
 /* Whether the seed must run a second time. It need not if the caller has judged determinism in other processes. */
 static bool repeats(const struct campaign *c, const struct run_result *r) {
-    uint64_t place = c->first + c->pool.done;
+    uint64_t place = seed_of_row(c, c->pool.done);
     if (!c->asked.grade) return runs_twice(c, place, r);
     bool wanted = grade_repeats(place) || grade_lacks_repeat(c->asked.grade, r);
     return wanted && !r->real_time && !verdicts_find(&r->verdicts, DETERMINISM) && !r->late;
@@ -527,7 +538,7 @@ struct runner *campaign_next(struct campaign *c, struct error *e) {
 }
 
 qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct error *e) {
-    uint64_t place = c->first + c->pool.done;
+    uint64_t place = seed_of_row(c, c->pool.done);
     if (!r || r != c->given || r->phase != RUN_DONE)
         return error_set(e, QRT_EINVAL,
                          "only the last run that the campaign returned can be entered, and only after its end");
@@ -613,7 +624,9 @@ const char *campaign_generation(struct campaign *c) {
     os_lock(&c->pool.lock);
     uint64_t seeds = is_over(c) ? 0 : seeds_ready(c) - c->entered, most = GENERATION + c->entered / 4;
     if (c->asked.time_ns && seeds > most) seeds = most; /* the time is looked at only between parts */
-    json_t *root = json_pack("{s:I, s:I}", "first", (json_int_t)(c->first + c->entered), "seeds", (json_int_t)seeds);
+    if (c->extra && seeds > 1) seeds--;                 /* the extra seed need not follow the others */
+    json_t *root = json_pack("{s:I, s:I}", "first", (json_int_t)seed_of_row(c, c->entered), "seeds", (json_int_t)seeds);
+    if (like_steps_given(&c->asked.request)) put_bool(root, "part", true);
     if (c->learner) json_object_set_new(root, "learned", learner_chosen(c->learner));
     if (json_object_size(c->running)) json_object_set_new(root, "running", json_deep_copy(c->running));
     os_unlock(&c->pool.lock);
@@ -667,7 +680,7 @@ static bool add_row(struct campaign *c, json_t *given, const uint64_t bits[ROW_B
     if (json_unpack(given, "[I, I, I, I, I, F, i, i, i]", &seed, &hash, &events, &faults, &violated, &seconds, &nodes,
                     &clients, &verdict))
         return false;
-    uint64_t i = (uint64_t)seed - c->first;
+    uint64_t i = row_of_seed(c, (uint64_t)seed);
     if (i >= c->seeds || c->rows[i].events) return false;
     c->rows[i] = (qrt_campaign_row){(uint64_t)seed, (uint64_t)hash,  (uint64_t)events,  (uint64_t)faults, 0,
                                     seconds,        (uint16_t)nodes, (uint16_t)clients, (uint8_t)verdict};
@@ -678,10 +691,10 @@ static bool add_row(struct campaign *c, json_t *given, const uint64_t bits[ROW_B
 static bool add_failure(struct campaign *c, json_t *given) {
     json_int_t seed;
     const char *text;
-    if (json_unpack(given, "{s:I, s:[*], s:s}", "seed", &seed, "properties", "text", &text) ||
-        (uint64_t)seed - c->first >= c->seeds || c->rows[(uint64_t)seed - c->first].seed != (uint64_t)seed)
-        return false;
-    note_failure(c, &c->rows[(uint64_t)seed - c->first], json_incref(given), true);
+    if (json_unpack(given, "{s:I, s:[*], s:s}", "seed", &seed, "properties", "text", &text)) return false;
+    uint64_t i = row_of_seed(c, (uint64_t)seed);
+    if (i >= c->seeds || c->rows[i].seed != (uint64_t)seed) return false;
+    note_failure(c, &c->rows[i], json_incref(given), true);
     return true;
 }
 

@@ -15,6 +15,12 @@ bool like_steps_chosen(const struct draw_request *request, uint64_t seed) {
     return like_steps_given(request) && seed % STEPS_EVERY != 1;
 }
 
+uint64_t like_steps_extra(const struct draw_request *request, uint64_t first, uint64_t seeds) {
+    uint64_t seed = first;
+    while (like_steps_chosen(request, seed)) seed++;
+    return seed >= first + seeds && release_has(request, PART_EXTRA_SEED) ? seed : 0;
+}
+
 void like_steps_unload(struct run_spec *spec) {
     spec->workload.clients = 0;
     spec->events_min = 0;
