@@ -95,6 +95,7 @@ enum behaviour {
     BEHAVIOUR_MESSAGE_SCENES,      /* scenes also hold or lose single messages, and kinds of messages */
     BEHAVIOUR_EARLY_ENDS,          /* after a restart or resume, the earlier fault's duration no longer counts */
     BEHAVIOUR_ENDLESS_STOPS,       /* a crash or pause without an end outlasts one that has an end */
+    BEHAVIOUR_WHOLE_ROLES,         /* a fault compares the whole name of a custom role */
 
     /* Waiting and checking. */
     BEHAVIOUR_UNHASHED_ERRORS, /* the trace's hash does not cover the text of a handler's error */

@@ -42,7 +42,7 @@ struct face_name {
 struct face_row {
     char role[24];       /* "": the node has sent no row */
     uint64_t subject;    /* the instance or transaction that the row is about; 0: none */
-    uint64_t numbers[4]; /* the face's own */
+    uint64_t numbers[4]; /* the face's own; for a custom protocol, the first is name_number of its role */
     char value[40];      /* the beginning of the subject's value */
     union {
         uint32_t digest;   /* tells apart values that begin alike */

@@ -62,7 +62,10 @@ static bool shows(const struct target_view *v, uint16_t node, const char *role) 
     if (!custom && !strcmp(role, "witness")) return runtime_is_witness(v->config, node);
     if (!custom && !strcmp(role, "master")) return is_overseer(v, node);
     struct face_row row = v->row(v->context, node);
-    return custom ? !strncmp(row.role, role, sizeof row.role - 1) : text_lists(row.role, role);
+    if (!custom) return text_lists(row.role, role);
+    if (strncmp(row.role, role, sizeof row.role - 1)) return false;
+    bool numbered = row.numbers[0] && runtime_has(v->config, BEHAVIOUR_WHOLE_ROLES); /* older nodes send no number */
+    return !numbered || row.numbers[0] == name_number(role);
 }
 
 static bool any_shows(const struct target_view *v, const char *role) {

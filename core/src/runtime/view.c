@@ -77,7 +77,8 @@ struct face_row view_row(const struct host *h) {
     if (!h->up) return row;
     if (face_of(in->protocol)->row) face_of(in->protocol)->row(in->state, &row);
     if (!user || !user->node || node_list_has(user->byzantine, h->config.node)) return row;
-    name_text(user->node(in->state).role, name);
+    row.numbers[0] = user->node(in->state).role;
+    name_text(row.numbers[0], name);
     face_row_role(&row, name);
     return row;
 }

@@ -280,3 +280,27 @@ def test_only_effect_without_a_trigger_cuts_a_broadcast():
         c.crash(on="send:ask", effect=2)
     with pytest.raises(q.QuorateError, match="give 'nth'"):
         c.crash(on="send:ask", count=3)
+
+
+class LongRoles(q.Node):
+    judged_by, roles = "", ("transaction-coordinator-backup", "transaction-coordinator", "participant")
+
+    def on_start(self):
+        self.become(self.roles[self.id - 1])
+
+
+def crashed_as(role, revision):
+    """The nodes that a plan's crash of that role hits in some seed."""
+    hit = set()
+    for seed in range(1, 9):
+        with q.Cluster(LongRoles, seed=seed, revision=revision) as c:
+            c.apply(q.Plan().at(0.1, "crash", node=role))
+            c.run(0.2)
+            hit |= {event.node for event in c.trace if event.kind == "crash"}
+    return hit
+
+
+def test_a_fault_compares_the_whole_name_of_a_role():
+    assert [crashed_as(role, 8) for role in LongRoles.roles] == [{1}, {2}, {3}]
+    assert crashed_as("transaction-coordinator-bakcup", 8) == set()
+    assert crashed_as("transaction-coordinator", 7) == {1, 2}
