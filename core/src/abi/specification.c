@@ -68,6 +68,7 @@ static const struct option_spec fields[] = {
     {"places", OPTION_OBJECT, .help = "the file and line of each function, by its name"},
     {"lenient", OPTION_LIST, .help = "the invariants for which nothing is always true"},
     {"affirms", OPTION_LIST, .help = "the functions that are known to return true"},
+    {"stripped", OPTION_LIST, .internal = true, .help = "the functions whose assertions were removed"},
     {"settle", OPTION_DURATION, AT(settle), 1e-9, SETTLE_MAX_NS / 1e9, .help = "the time that `eventually` and `leads_to` have"},
     {"deadlock", OPTION_BOOL, AT(deadlock), .help = "a search reports a state in which nothing can happen"},
     {0},
@@ -83,6 +84,7 @@ qrt_status specification_read(struct specification *s, const char *text, struct 
     s->settle_given = json_object_get(root, "settle");
     s->lenient = claims_named(s, json_object_get(root, "lenient"));
     s->affirms = claims_named(s, json_object_get(root, "affirms"));
+    s->stripped = claims_named(s, json_object_get(root, "stripped"));
     for (struct claim *c = s->claims; c < s->claims + s->count; c++)
         text_format(c->place, sizeof c->place, "%s", text_at(json_object_get(root, "places"), c->name));
     json_decref(root);

@@ -7,8 +7,9 @@
 
 #define EVIDENCE_TEXT_MAX 120
 
-/* Whether a user's function has only ever returned nothing. INFERRED: its source says what that means. */
-enum evidence_silence { SILENCE_NONE, SILENCE_INFERRED, SILENCE_UNEXPLAINED };
+/* Whether a user's function has only ever returned nothing. INFERRED: its source says what that means.
+ * STRIPPED: whatever it has returned, the interpreter has removed its assertions. */
+enum evidence_silence { SILENCE_NONE, SILENCE_INFERRED, SILENCE_UNEXPLAINED, SILENCE_STRIPPED };
 
 /* A unit is written for any number, as in "append(s) by a leader". It lives as long as the process. */
 struct evidence {

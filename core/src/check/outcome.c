@@ -95,6 +95,11 @@ void outcome_properties(struct outcome *o, const struct verdicts *v) {
         if (p->verdict == VERDICT_UNKNOWN)
             outcome_caveat(o, of_history ? CAVEAT_HISTORY_UNKNOWN : CAVEAT_PROPERTY_UNKNOWN,
                            "%s could not be checked\n  %s", p->name, p->text);
+        if (p->verdict == VERDICT_OK && p->evidence.silent == SILENCE_STRIPPED)
+            outcome_caveat(o, CAVEAT_PARTLY_CHECKED,
+                           "the assertions of %s were skipped\n  python -O removes assertions: run without -O and "
+                           "PYTHONOPTIMIZE, or let the function return False",
+                           p->name);
         if (!has_others) decisions = p->evidence.unit && !strcmp(p->evidence.unit, "decision(s)"); /* of the first */
         has_others |= !is_of_every_run(p);
         checked |= p->verdict != VERDICT_OK || (p->evidence.judged && !is_of_every_run(p));

@@ -186,7 +186,8 @@ uint64_t returned_only_nothing(const struct claims_heard *h) {
     return h->silent & ~h->valued & ~h->worded;
 }
 
-enum evidence_silence returned_silence(const struct claims_heard *h, size_t i) {
+enum evidence_silence returned_silence(const struct specification *s, const struct claims_heard *h, size_t i) {
+    if (s->stripped & claim_bit(i)) return SILENCE_STRIPPED;
     if (returned_only_nothing(h) & claim_bit(i)) return SILENCE_UNEXPLAINED;
     return h->inferred & ~h->valued & ~h->worded & claim_bit(i) ? SILENCE_INFERRED : SILENCE_NONE;
 }

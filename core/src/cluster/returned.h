@@ -40,7 +40,7 @@ enum claim_answer returned_constraint(qrt_returned what, struct buffer *why);
 /* The claims for which nothing has counted as true, although they return truth values too. */
 uint64_t returned_wavering(const struct specification *s, const struct claims_heard *h);
 uint64_t returned_only_nothing(const struct claims_heard *h);
-enum evidence_silence returned_silence(const struct claims_heard *h, size_t claim);
+enum evidence_silence returned_silence(const struct specification *s, const struct claims_heard *h, size_t claim);
 /* The goals for which nothing may have counted as true by mistake. */
 uint64_t returned_unsure(const struct specification *s, const struct claims_heard *h);
 const char *returned_why_unsure(const struct claim *c);

@@ -490,7 +490,7 @@ void specified_put(struct cluster *c, struct verdicts *v) {
     look(c);
     for (size_t i = 0; s && i < s->of->count; i++) {
         struct property *p = property_of(c, i);
-        p->evidence.silent = (uint8_t)returned_silence(&s->heard, i);
+        p->evidence.silent = (uint8_t)returned_silence(s->of, &s->heard, i);
         p->evidence.unit = s->of->claims[i].kind == CLAIM_STEP ? "step(s)" : "state(s)";
         if ((claims_of_safety(s->of) | claims_of_progress(s->of)) & claim_bit(i) || p->failed) verdicts_put(v, p);
     }

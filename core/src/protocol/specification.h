@@ -29,6 +29,7 @@ struct specification {
     uint64_t required;        /* the `sometimes` that a test must reach: must_reach */
     uint64_t lenient;         /* invariants for which nothing is always true */
     uint64_t affirms;         /* claims that are known to return truth values */
+    uint64_t stripped;        /* claims whose assertions the interpreter has removed */
     int64_t settle;           /* ns */
     bool settle_given;        /* else it is the default, which a campaign may scale */
     bool deadlock;            /* a search looks for one */

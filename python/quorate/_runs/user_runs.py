@@ -15,6 +15,7 @@ from quorate._system import BROWSER
 from quorate._user.calls.interpreter import silenced
 from quorate._user.machines.machine import MachineFactory, Machines
 from quorate._user.properties.returns import meaning_for_property, unwrapped
+from quorate._user.properties.stripped import is_stripped
 from quorate._user.protocols.node import Node
 from quorate._user.protocols.reachable import reachable
 from quorate._user.protocols.scripts import Scripts
@@ -66,7 +67,10 @@ class OwnRuns:
 
     def fields(self) -> dict[str, Any]:
         """The fields that describe the user's code in a campaign's specification."""
-        code = {"code": code_of(self.kind, self.properties, self.machine)}
+        code: dict[str, Any] = {"code": code_of(self.kind, self.properties, self.machine)}
+        named = zip(names_of(self.properties), self.properties, strict=True)
+        if stripped := [name for name, function in named if is_stripped(function, self.kind or Node)]:
+            code["stripped"] = stripped
         return {"protocol": self.kind.__name__, **code} if self.kind else code
 
     def reach(self) -> dict[str, Any]:

@@ -836,6 +836,13 @@ static bool is_claim(const struct campaign *c, const char *property) {
     return false;
 }
 
+static bool is_stripped(const struct campaign *c, const char *property) {
+    const json_t *names = json_object_get(c->asked.root, "stripped");
+    for (size_t i = 0; i < json_array_size(names); i++)
+        if (!strcmp(text_of(json_array_get(names, i)), property)) return true;
+    return false;
+}
+
 /* Adds what each property has judged. */
 static void add_totals(const struct campaign *c, json_t *root) {
     json_t *judged = json_object(), *evidence = json_object(), *why_unknown = json_object();
@@ -865,6 +872,7 @@ static void add_properties(const struct campaign *c, const json_t *root, struct 
         const struct total *t = &c->properties[i].total;
         struct property p = {name, .evidence = {t->judged, .silent = t->silent},
                              .judge = checkers_acts(name) || is_claim(c, name) ? BY_CHECKER : BY_HISTORY};
+        if (is_stripped(c, name)) p.evidence.silent = SILENCE_STRIPPED;
         if (*why && !(excuses && total_has_evidence(t))) property_set(&p, VERDICT_UNKNOWN, why);
         verdicts_put(&all, &p);
         only_lacks = only_lacks && t->lacking == t->unknown;

@@ -236,7 +236,7 @@ bool invariants_need_order(struct invariants *v, bool (*goes_on)(void *context),
 static struct evidence evidence_of(const struct invariants *v, size_t i) {
     uint8_t kind = v->of->claims[i].kind;
     uint64_t count = v->evidence[i - (kind == CLAIM_THEN)];
-    uint8_t silent = (uint8_t)returned_silence(&v->heard, i);
+    uint8_t silent = (uint8_t)returned_silence(v->of, &v->heard, i);
     return (struct evidence){count, kind == CLAIM_STEP ? "different step(s)" : "different state(s)", .silent = silent};
 }
 

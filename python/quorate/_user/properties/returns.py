@@ -143,7 +143,7 @@ def _drops_an_answer(
 ) -> bool:
     """Whether its last statement only computes a truth value, whatever it has asserted before."""
     match last:
-        case ast.Expr(ast.Call(ast.Name(name))) if tree := tree_of(helper := _outer(function).get(name)):
+        case ast.Expr(ast.Call(ast.Name(name))) if tree := tree_of(helper := outer_names(function).get(name)):
             return all(map(_is_condition, _results(tree.body, last=True))) and not _may_object(
                 helper, kind, set(), is_answer
             )
@@ -173,7 +173,7 @@ def _is_flag(result: ast.expr) -> bool:
 def _is_opaque(function: FunctionType, seen: set[FunctionType]) -> bool:
     """Whether its bytecode, or that of a function that it names, may reach code that `_raises` misses."""
     seen.add(function)
-    code, outer = function.__code__, _outer(function)
+    code, outer = function.__code__, outer_names(function)
     calls_a_method = any(
         step.opname == "LOAD_METHOD" or "NULL|self" in step.argrepr for step in dis.get_instructions(code)
     )
@@ -206,10 +206,15 @@ def _only_objects(function: FunctionType, kind: type) -> bool:
     return values is not None and _raises(function, kind, set())
 
 
+def returns_nothing(function: FunctionType, kind: type) -> bool:
+    """Whether its bytecode has no way to object."""
+    return _returned_constants(function) == [] and not _raises(function, kind, set())
+
+
 def _raises(function: FunctionType, kind: type, seen: set[FunctionType]) -> bool:
     """Whether it asserts or raises, or a function or method that it names does."""
     seen.add(function)
-    names, outer = function.__code__.co_names + function.__code__.co_freevars, _outer(function)
+    names, outer = function.__code__.co_names + function.__code__.co_freevars, outer_names(function)
     if any(step.opname == "RAISE_VARARGS" for step in dis.get_instructions(function)):
         return True
     named = [outer.get(name, getattr(kind, name, None)) for name in names]
@@ -265,7 +270,7 @@ def _results(code: Any, last: bool) -> Iterator[ast.expr]:
             yield ast.Constant(None)
 
 
-def _outer(function: FunctionType) -> dict[str, Any]:
+def outer_names(function: FunctionType) -> dict[str, Any]:
     """The variables around a function."""
     outer = dict(function.__globals__)
     for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
@@ -292,7 +297,7 @@ def _may_object(function: Any, kind: type, seen: set[int], is_answer: _ResultTes
     if id(function) in seen or (tree := tree_of(function)) is None:
         return id(function) not in seen
     seen.add(id(function))
-    outer = _outer(function)
+    outer = outer_names(function)
     named, used = [], {"__init__", *(one.attr for one in ast.walk(tree) if isinstance(one, ast.Attribute))}
     for one in ast.walk(tree):
         match one:

@@ -39,6 +39,7 @@ from quorate._user.properties.returns import (
     meaning_of_none,
     place_of,
 )
+from quorate._user.properties.stripped import is_stripped
 from quorate._user.protocols.derived import as_written, derive, given_to
 from quorate._user.protocols.node import Node
 from quorate._user.source.lines import line_of_attribute
@@ -280,6 +281,7 @@ class Specification:
         invariants = [c for c in self.claims if c.kind == KINDS[0]]
         excused = [c for c in invariants if (searched and c.given) or may_be_guarded(c.function)]
         self.fields["lenient"] = [c.name for c in excused]
+        self.fields["stripped"] = [c.name for c in self.claims if is_stripped(c.function, kind)]
         readers = dict.fromkeys(("invariants", "steps"), meaning_for_safety)
         self._none_means = [readers.get(c.kind, meaning_of_none)(c.function, kind) for c in self.claims]
         self._each = _COMPARED_IN_SEARCH if searched else _COMPARED_EACH
