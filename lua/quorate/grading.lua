@@ -146,9 +146,16 @@ local function compare_runs(request)
    return true
 end
 
---- Checks that the protocol which a Lua file returns is deterministic.
+--- Checks that the protocol which a Lua file returns is deterministic. Each seed has two processes of its own.
 function grading.twice(path, named)
-   return compare_runs { path = path, seed = arguments.named(named, "twice", "seed").seed or 1 }
+   local given = arguments.named(named, "twice", "seed").seed
+   for _, seed in ipairs(given and { given } or { 1, 2, 3, 4, 5 }) do
+      local same, event, first, second = compare_runs { path = path, seed = seed }
+      if not same then
+         return false, event, first, second, seed
+      end
+   end
+   return true
 end
 
 --- A function that says how a seed differs in fresh processes; nil if it does not. It warns if they cannot run it.

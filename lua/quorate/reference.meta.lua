@@ -29,7 +29,7 @@
 ---@field bench fun(name: string?): table[]?, string?, string? speed, compared with a baseline
 ---@field grade fun(class: any, named: { seeds: integer?, properties: table?, points: table?, evidence: table?, secret: string?, nodes: integer?, events: integer?, outside: boolean?, plan: quorate.Plan|string|table?, workload: quorate.Workload|table? }?): quorate.Grade points for a protocol, or for the file of a submission
 ---@field play fun(options: quorate.Options?): string?, string?, string? the path of a page to play with, written as `html`, or else opened in the browser
----@field twice fun(path: string, named: { seed: integer? }?): boolean whether the protocol in a file is deterministic; if not, also the first event that differs, in both runs
+---@field twice fun(path: string, named: { seed: integer? }?): boolean whether the protocol in a file is deterministic; if not, also the first event that differs, in both runs, and the seed. Without `seed`, it tries five
 ---@field plan quorate.plan
 ---@field workload fun(fields: table?): quorate.Workload simulated clients, for `c:load`
 ---@field history quorate.history

@@ -213,8 +213,8 @@ async def soak(
     return replace(done, replay=await replay(capture)) if capture else done
 
 
-async def twice(kind: type[Node], seed: int = 1, *, spec: Mapping[str, Any] | None = None) -> Twice:
-    """Checks determinism like :func:`quorate.twice`, but waits for the two runs on another thread."""
+async def twice(kind: type[Node], seed: int | None = None, *, spec: Mapping[str, Any] | None = None) -> Twice:
+    """Checks determinism like :func:`quorate.twice`, but waits for the runs on another thread."""
     return await in_thread(lambda: run_twice(kind, seed, spec=spec))
 
 

@@ -370,6 +370,7 @@ TestScript.test_twice = slow(function()
    local same, event, first, second = q.twice(wild, { seed = 2 })
    lu.assertFalse(same)
    lu.assertTrue(event >= 0 and first ~= second)
+   lu.assertEquals(select(5, q.twice(wild)), 1)
    lu.assertErrorMsgContains("must return the protocol", q.twice, write "return nil")
 end)
 

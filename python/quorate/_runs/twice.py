@@ -1,9 +1,9 @@
-"""Checks that a script is deterministic: runs one seed of it twice, in fresh processes that hash differently.
+"""Checks that a script is deterministic: runs seeds of it in fresh processes that hash differently.
 
 The runs differ if the script depends on the order of a set, on ``id()``, ``hash()``, the time of day, or on
 ``random`` itself. The first event that differs is reported.
 
-Both processes take the caller's settings, except those that they compute differently on import. Both get the
+The processes take the caller's settings, except those that they compute differently on import. All get the
 values that a notebook's cells have computed, so randomness in these is not found.
 """
 
@@ -16,7 +16,7 @@ import pickle
 import subprocess
 import sys
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -37,6 +37,7 @@ from quorate._user.source.unguarded import Loaded
 from quorate.errors import ArgumentError, ScriptError
 
 _IN_CHILD = "QUORATE_TWICE"
+_SEEDS, _ORDERS = range(1, 6), 6  # a set of two strings has the same order in six processes once in 32 times
 
 
 @dataclass(frozen=True)
@@ -48,12 +49,14 @@ class Twice(Result):
         hashes: The trace hashes of the two runs.
         event: The number of the first event that differs, or None if no event differs.
         lines: The description of the first differing event in each run.
+        seed: The seed of the two runs.
     """
 
     same: bool
     hashes: tuple[str, str]
     event: int | None = None
     lines: tuple[str, str] = ("", "")
+    seed: int = 1
 
     @property
     def text(self) -> str:
@@ -72,12 +75,12 @@ def importable(kind: type[Node]) -> bool:
     return not BROWSER and in_file and _IN_CHILD not in os.environ
 
 
-def twice(kind: type[Node], seed: int = 1, *, spec: Mapping[str, Any] | None = None) -> Twice:
-    """Checks that a custom protocol is deterministic, by running one seed in two fresh processes.
+def twice(kind: type[Node], seed: int | None = None, *, spec: Mapping[str, Any] | None = None) -> Twice:
+    """Checks that a custom protocol is deterministic, by running the same seeds in fresh processes.
 
     Args:
         kind: A subclass of :class:`~quorate.Node` that is defined at the top level of a file or a notebook.
-        seed: The seed from which the run is generated, as in a campaign.
+        seed: A seed, as in a campaign, to run in two processes. None runs five seeds in six processes.
         spec: A dict that may set the arguments `events`, `nodes` and `plan` of :func:`~quorate.campaign`.
 
     Raises:
@@ -112,29 +115,39 @@ def packed(kind: type[Node]) -> Parcel:
     return parcel
 
 
-def twice_of(parcel: Parcel, name: str, seed: int, spec: Mapping[str, Any]) -> Twice:
+def twice_of(parcel: Parcel, name: str, seed: int | None, spec: Mapping[str, Any]) -> Twice:
     """The processes get the parcel's settings, except those in which they differ from each other. Such a
     value, as of ``SALT = random.random()``, is what the runs must expose."""
-    request = {"parcel": parcel, "name": name, "seed": seed, "spec": dict(spec)}
+    seeds, orders = (_SEEDS, _ORDERS) if seed is None else ([seed], 2)
+    request = {"parcel": parcel, "name": name, "seeds": seeds, "spec": dict(spec)}
     with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
-        paths = [Path(folder, name) for name in ("first", "second")]
-        first, second = (_run_child(request, path, i) for i, path in enumerate(paths, 1))
+        paths = [Path(folder, str(number)) for number in range(1, orders + 1)]
+        first, second = (_run_child(request, path) for path in paths[:2])
         if first["own"] or second["own"]:
-            request["adopted"] = [path for path, _ in first["own"].items() & second["own"].items()]
-            first, second = (_run_child(request, path, i) for i, path in enumerate(paths, 1))
+            later = [_run_child(request, path)["own"].items() for path in paths[2:]]
+            agreed = first["own"].items() & second["own"].items()
+            request["adopted"] = [one[0] for one in agreed if all(one in own for own in later)]
+            first, second = (_run_child(request, path) for path in paths[:2])
         for function in first["replaced"]:
             warn(f"{function} was replaced at run time, and determinism was tested with the original")
-        hashes = first["hash"], second["hash"]
-        return (
-            Twice(True, hashes)
-            if hashes[0] == hashes[1]
-            else Twice(False, hashes, *_first_difference(*paths))
-        )
+        request = {"adopted": [], **request, "expected": first["hashes"]}
+        for path in paths[1:]:
+            other = second if path == paths[1] else _run_child(request, path)
+            for one, *hashes in zip(seeds, first["hashes"], other["hashes"], strict=True):
+                if hashes[0] != hashes[1]:
+                    files = (_events_file(out, one) for out in (paths[0], path))
+                    return Twice(False, tuple(hashes), *_first_difference(*files), one)
+        return Twice(True, (first["hashes"][0],) * 2, seed=seeds[0])
 
 
-def _run_child(given: Mapping[str, Any], out: Path, number: int) -> Any:
+def _events_file(out: Path, seed: int) -> Path:
+    return out.with_name(f"{out.name}-{seed}")
+
+
+def _run_child(given: Mapping[str, Any], out: Path) -> Any:
+    """The name of `out` is the process's hash seed."""
     request = pickle.dumps({**given, "out": str(out)})
-    environment = {**os.environ, _IN_CHILD: "1", "PYTHONHASHSEED": str(number), "PYTHONIOENCODING": "utf-8"}
+    environment = {**os.environ, _IN_CHILD: "1", "PYTHONHASHSEED": out.name, "PYTHONIOENCODING": "utf-8"}
     environment["PYTHONBREAKPOINT"] = "0"  # its prompt would be hidden
     done = subprocess.run(
         interpreter("quorate._runs.twice"), env=environment, input=request, capture_output=True
@@ -159,19 +172,25 @@ def enough() -> None:
         raise Loaded
 
 
-def _run(kind: type[Node], request: Mapping[str, Any]) -> str:
-    run = SeedRun(kind, request["spec"], request["seed"])
-    with Path(request["out"]).open("w", encoding="utf-8", newline="\n") as out:
-        out.writelines(line + "\n" for line in run.trace.lines())
+def _run(kind: type[Node], request: Mapping[str, Any], seed: int, out: Path, expected: str = "") -> str:
+    run = SeedRun(kind, request["spec"], seed)
+    if run.hash != expected:
+        with out.open("w", encoding="utf-8", newline="\n") as file:
+            file.writelines(line + "\n" for line in run.trace.lines())
     return run.hash
 
 
+def _run_all(kind: type[Node], request: Mapping[str, Any]) -> Sequence[str]:
+    pairs = itertools.zip_longest(request["seeds"], request.get("expected", ()), fillvalue="")
+    return [_run(kind, request, seed, _events_file(Path(request["out"]), seed), one) for seed, one in pairs]
+
+
 def main() -> None:
-    """The child process: makes one run, unless it must first report that its settings differ."""
+    """The child process: makes its runs, unless it must first report that its settings differ."""
     if sys.argv[1:]:  # ``python -m quorate.twice REQUEST``, as released in 0.3.0
         request = json.loads(sys.argv[1])
         module = loaded(request.get("file") or request["module"], request["module"])
-        print(_run(member(module, request["name"]), request))
+        print(_run(member(module, request["name"]), request, request["seed"], Path(request["out"])))
         return
     request = pickle.load(sys.stdin.buffer)
     kind = request["parcel"].open(request.get("adopted", ()))
@@ -179,7 +198,7 @@ def main() -> None:
     answer = {
         "own": own,
         "replaced": request["parcel"].replaced(),
-        "hash": "" if own else _run(kind, request),
+        "hashes": [] if own else _run_all(kind, request),
     }
     Path(request["out"]).with_suffix(".json").write_bytes(json.dumps(answer).encode())
 

@@ -303,7 +303,7 @@ def _points(given: str) -> tuple[str, float]:
 
 def twice_arguments(sub: Parser) -> None:
     sub.add_argument("file", metavar="FILE", help="the Python file; FILE:CLASS if it has several classes")
-    sub.add_argument("--seed", metavar="S", type=int, default=1, help="the random seed (default: 1)")
+    sub.add_argument("--seed", metavar="S", type=int, help="run only this seed (default: 1 to 5)")
 
 
 def twice(arguments: argparse.Namespace) -> int:
@@ -312,5 +312,6 @@ def twice(arguments: argparse.Namespace) -> int:
 
     result = q.twice(class_of(arguments.file), arguments.seed)
     data = {"same": result.same, "hashes": result.hashes, "event": result.event, "lines": result.lines}
-    show(arguments, data, f"the same: {result.hashes[0]}" if result else f"not the same: {result.text}")
+    text = f"the same: {result.hashes[0]}" if result else f"not the same: {result.text} (seed {result.seed})"
+    show(arguments, {**data, "seed": result.seed}, text)
     return EXIT["ok" if result else "violated"]
