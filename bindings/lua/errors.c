@@ -158,7 +158,7 @@ void face_at_most(lua_State *L, int most, const char *name, const char *example)
 }
 
 void face_set_status(lua_State *L, qrt_status s, const void *handle) {
-    push_status(L, s, handle);
+    push_status(L, s, handle ? *(void **)lua_touserdata(L, 1) : NULL); /* a finalizer may have closed it */
     lua_setfield(L, -3, "status");
     if (s >= 0) lua_pushnil(L), lua_replace(L, -2);
     lua_setfield(L, -2, "message");

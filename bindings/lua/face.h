@@ -32,7 +32,8 @@ void face_warn(void);
 void face_warn_here(lua_State *L, const char *warning);
 /* Warns if the function `name` has received more than `most` arguments, not counting nil at the end. */
 void face_at_most(lua_State *L, int most, const char *name, const char *example);
-/* Sets the field `status` of the table on top, and also `message` if the status is an error. */
+/* Sets the field `status` of the table on top, and also `message` if the status is an error. handle: NULL, or
+ * that of the userdata at stack index 1. */
 void face_set_status(lua_State *L, qrt_status status, const void *handle);
 void face_push_real(lua_State *L, double value); /* nan is nil */
 int face_home(lua_State *L); /* core.home(prefix): errors skip positions in files with this prefix */
