@@ -58,14 +58,19 @@ local function file_of(name, thing)
    return absolute(paths[1]) or likely or nil
 end
 
+local function record_of(name, thing)
+   if recorded[thing] then
+      return recorded[thing]
+   end
+   local path = (named_at[thing] or {}).file or file_of(name, thing)
+   local module = path and project.module_of(path)
+   local sources = path and project.hash(path, module, true)
+   return sources and { file = path, module = module, sources = sources } or {}
+end
+
 local function place_of(name, thing)
    local named = named_at[thing] or {}
-   if not recorded[thing] then
-      local path = named.file or file_of(name, thing)
-      local module = path and project.module_of(path)
-      local sources = path and project.hash(path, module, true)
-      recorded[thing] = sources and { file = path, module = module, sources = sources } or {}
-   end
+   recorded[thing] = record_of(name, thing)
    local place = arguments.copy(recorded[thing])
    place.name = named.name or name
    met[(place.file or "") .. ":" .. place.name], things[place] = thing, thing
@@ -187,7 +192,7 @@ function owncode.code_of_test(driver)
    end
    local code = owncode.code_of_sweep(roots)
    for i, root in ipairs(arguments.names(roots)) do
-      hashes[i] = code[root].functions .. (place_of(driver.name, roots[root]).sources or "")
+      hashes[i] = code[root].functions .. (record_of(driver.name, roots[root]).sources or "")
    end
    local protocol = { name = driver.name, sources = project.hash_of_text(table.concat(hashes)) }
    return { language = "lua", protocol = protocol, settings = code.settings }

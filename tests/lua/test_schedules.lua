@@ -98,4 +98,16 @@ function TestScript:test_a_regression_test_asks_for_the_code_that_no_file_return
    lu.assertStrContains(script, "-- Define invariants here")
 end
 
+function TestScript:test_an_export_leaves_the_code_of_a_replay_alone()
+   local Counts = { name = "Counts", judged_by = "", on_propose = function(node) node.state = 1 end }
+   local invariants = { never = function(nodes) return not nodes[1].state end }
+   local found = q.explore { protocol = Counts, nodes = 1, proposals = { "a" }, invariants = invariants }
+   for _ = 1, 2 do
+      local c <close> = assert(q.replay(found.violations[1].run))
+      local record = assert(c:script { regression = true }):match "changes_since%(%[=%[(.-)%]=%]"
+      lu.assertEquals({ c:changes_since(record) }, { false })
+      lu.assertEquals({ c:changes_since((record:gsub('"sources": "', "%0x"))) }, { true })
+   end
+end
+
 os.exit(lu.LuaUnit.run(), true)

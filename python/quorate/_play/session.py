@@ -19,7 +19,7 @@ from quorate._user.objects.contents import is_installed
 from quorate._user.protocols.derived import as_written, given_to
 from quorate._user.source.project import home_of
 from quorate._user.source.record import code_of_test
-from quorate.errors import QuorateError, error_from
+from quorate.errors import ArgumentError, QuorateError, error_from
 
 if TYPE_CHECKING:
     from quorate._cluster.cluster import Cluster
@@ -128,7 +128,9 @@ def _code_of(cluster: Cluster) -> dict[str, Any] | None:
 
 def changes_since(cluster: Cluster, record: str) -> tuple[bool, str | None]:
     """See Cluster.changes_since."""
-    difference = partial(_difference, json.loads(record), _code_of(cluster) or {})
+    if not isinstance(saved := json.loads(record), dict):
+        raise ArgumentError("changes_since takes the record of an exported test")
+    difference = partial(_difference, saved, _code_of(cluster) or {})
     return bool(difference("protocol")), difference("settings") or None
 
 
