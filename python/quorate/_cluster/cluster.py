@@ -376,7 +376,11 @@ class Cluster(Faults, Led, ClusterSlips):
         return play(self)
 
     def changes_since(self, record: str) -> tuple[bool, str | None]:
-        """Returns whether your code differs from an exported test's `record`, and which settings do."""
+        """Returns whether your code has changed since a test was exported, and which settings have.
+
+        Args:
+            record: That test's record of the code.
+        """
         from quorate._play.session import changes_since
 
         return changes_since(self, record)
