@@ -8,6 +8,7 @@ from contextlib import closing
 
 import pytest
 import quorate as q
+from coded_nodes import Coded, python
 from commands import said
 from live_support import ByHand, eventually
 from lua_support import lua_environment
@@ -115,3 +116,10 @@ def test_a_node_that_has_repaired_itself_stops_without_an_error(tmp_path):
         assert eventually(lambda: r.value(3, "k") == "after the repair")
         assert hand.kill(3, signal.SIGTERM) == 0
         assert hand.said(3).rstrip().endswith("stopped")
+
+
+def test_the_largest_answer_passes_an_encrypted_connection(tmp_path):
+    with Coded(tmp_path, python("pass", "return 'x' * int(command)", "1")) as nodes:
+        assert len(nodes.call(1_048_518)) == 1_048_518
+        with pytest.raises(q.TooLargeError):
+            nodes.call(1_048_519)

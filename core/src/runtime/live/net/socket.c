@@ -45,6 +45,7 @@
 #define PEER_ANSWERS 8 /* queued from a standalone peer; more than arrive between two looks (deploy/live/join.c) */
 #define KEEPALIVE_S 2  /* idle, and between two probes */
 #define KEEPALIVE_COUNT 3
+#define CURVE_OVERHEAD 33      /* bytes; ZMQ_MAXMSGSIZE limits the encrypted frame */
 #define CONNECT_MS 2000        /* for one attempt, if a host does not answer */
 #define HOST_GONE_MS 5000      /* for unacknowledged data; by hand, a pause does not stop the process */
 #ifndef ZMQ_ZAP_ENFORCE_DOMAIN /* in libzmq since 4.3.0, but declared only in its draft API */
@@ -67,7 +68,7 @@ static bool set_text(void *socket, int option, const char *value) {
 }
 
 static bool set_apart(const struct net *n, void *socket) {
-    int64_t largest = WIRE_FRAME_MAX + (int64_t)sizeof(struct envelope);
+    int64_t largest = WIRE_FRAME_MAX + (int64_t)sizeof(struct envelope) + (n->peers.curve ? CURVE_OVERHEAD : 0);
     if (n->spread && !set_number(socket, ZMQ_IPV6, 1)) return false;
     return set_number(socket, ZMQ_HANDSHAKE_IVL, HANDSHAKE_MS) &&
            zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &largest, sizeof largest) == 0;
