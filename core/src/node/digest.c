@@ -133,9 +133,21 @@ void digests_note(const struct host *h, const struct instance *in, const struct 
     if (entry->index % apart == 0) record_digest(h, entry, purpose, digests_place(&h->digests->taken, entry->index));
 }
 
+/* A node that owes a digest has the majority's log. */
 void digests_loaded(const struct host *h) {
-    struct own_digests *d = h->digests;
-    if (d && d->awaited && d->awaited == h->instances->applied) take_loaded(h);
+    const struct own_digests *d = h->digests;
+    if (!d || !d->awaited || d->awaited != h->instances->applied) return;
+    const struct digest *owed = h->instances->skipping->owed;
+    if (owed)
+        take_awaited(h, &(struct entry){.index = owed->index, .term = owed->term, .hash = owed->log});
+    else
+        take_loaded(h);
+}
+
+/* False: there is none, or the log does not fit a peer's snapshot yet. */
+static bool find_last_applied(const struct instance *in, struct entry *entry) {
+    const struct protocol_log *log = in->protocol->log;
+    return (log->saves ? log->prefix : log->entry)(in->state, in->applied, entry);
 }
 
 void digests_look(const struct host *h) {
@@ -143,16 +155,15 @@ void digests_look(const struct host *h) {
     struct entry entry;
     if (!h->digests || !h->up) return;
     struct digest *latest = &h->digests->taken.at[DIGEST_LATEST];
-    if (latest->index == in->applied || !in->protocol->log->entry(in->state, in->applied, &entry)) return;
+    if (latest->index == in->applied || !find_last_applied(in, &entry)) return;
     record_digest(h, &entry, QRT_SAVE_COMPARED | SAVE_LASTING, latest);
     if (!h->digests->skips) h->digests->lasting = h->digests->inventory.lasting;
 }
 
 void digests_look_fully(const struct host *h, bool wide) {
-    const struct instance *in = h->instances;
     struct digest *latest = &h->digests->taken.at[DIGEST_LATEST];
     struct entry entry;
-    if (!in->protocol->log->entry(in->state, in->applied, &entry)) return;
+    if (!find_last_applied(h->instances, &entry)) return;
     *latest = take_digest(h, &entry, SAVE_FOR_STOP | (wide ? FULLY : QRT_SAVE_KEPT), 0);
     h->digests->lasting = h->digests->inventory.lasting;
 }

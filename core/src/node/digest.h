@@ -83,7 +83,8 @@ bool digests_compare_fields(const struct digests *a, const struct digests *b, co
 /* Call after an entry was applied at a multiple of DIGEST_EVERY, or at any index for a user's machine. Does
  * nothing if host.digests is NULL. */
 void digests_note(const struct host *h, const struct instance *in, const struct entry *entry);
-/* Call when the host has loaded its own snapshot. If that has the awaited index, `arrived` gets only the fields. */
+/* Call when the host has loaded its own snapshot. If that has the awaited index, `arrived` gets only the fields,
+ * unless the node owes a digest. */
 void digests_loaded(const struct host *h);
 /* Records the digest of the host's current index. Call between inputs. */
 void digests_look(const struct host *h);

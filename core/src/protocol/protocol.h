@@ -453,6 +453,8 @@ struct protocol_log {
      * NULL. */
     bool (*entry)(const void *state, uint64_t index, struct entry *entry);
     bool saves; /* it takes checkpoints of its machine, also on request */
+    /* With `saves`: the index, term and hash of an applied entry, also of the last one that a checkpoint has replaced. */
+    bool (*prefix)(const void *state, uint64_t index, struct entry *entry);
     /* Returns the checkers, in place of judged_by, if the guarantees depend on the options. The list includes
      * "linearizability" if that is guaranteed. NULL: histories are checked whenever there is a machine. */
     const char *(*judged_as)(const void *options);

@@ -11,11 +11,13 @@ import tarfile
 import threading
 import time
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
+from contextlib import closing, suppress
 from pathlib import Path
 
+import coded_nodes
 import pytest
 import quorate as q
+import rolling
 from checkout import ROOT
 from live_support import PATIENCE, ByHand, by_hand, eventually, ports
 from quorate.remote import node_command
@@ -231,6 +233,26 @@ def test_an_upgrade_node_by_node_and_back(mixed: Mixed) -> None:
         assert not any("its data differs" in mixed.said(node) for node in (1, 2, 3))
         assert r.get("count") == str(len(written))
         assert len(r.get("all") or "") >= len(written)
+
+
+@pytest.mark.slow
+@rolling.loads
+@pytest.mark.parametrize("machine", [None, *rolling.MACHINES], ids=lambda one: getattr(one, "__name__", "kv"))
+def test_wait_passes_each_step_of_an_upgrade_and_back(tmp_path, monkeypatch, machine, busy) -> None:
+    """A node of 0.10.0 has no digest of a snapshot that it has just loaded, and `wait` then says so."""
+    source = os.environ.get("QUORATE_EARLIER_SOURCE")
+    if not source or earlier_release() < (0, 10):
+        pytest.skip("QUORATE_EARLIER_SOURCE names no checkout of 0.10.0 or later")
+    monkeypatch.setattr(coded_nodes, "EARLIER", f"{source}/python")
+    if machine:
+        code = rolling.source_of(machine)
+        nodes = coded_nodes.Coded(tmp_path, code, nodes=3, options=rolling.OPTIONS, old=(1, 2, 3))
+    else:
+        nodes = Mixed(tmp_path, more=("[options]", *rolling.OPTIONS))
+    with closing(nodes):
+        texts = rolling.roll(nodes, machine, busy, 2, lambda n: nodes.old.symmetric_difference_update({n}))
+    assert not any("; but" in text for text in texts[:3]), texts
+    assert all(text.count("; but") == text.count("runs an older release") for text in texts), texts
 
 
 @pytest.mark.slow

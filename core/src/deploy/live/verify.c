@@ -31,7 +31,6 @@ struct verify {
     struct own_digests shown; /* `taken` is zeroed while the host is down, or on probation */
     uint64_t shown_at;        /* the applied index then; 0: the main thread has seen it */
     struct lineage applied;
-    bool stopped;
     struct lineage *heard[FAULT_NODES_MAX + 1]; /* each peer's latest; may be NULL */
     /* Used only by the main thread. */
     char folder[DEPLOY_FOLDER_MAX];
@@ -44,7 +43,6 @@ struct verify {
     struct audit audit;                     /* zeroed for a built-in machine */
     struct replicas_verdict verdict;
     int64_t since;                /* since when the verdict has held */
-    bool looks_wide;              /* for look_fully, for which the main thread waits */
     bool told;                    /* the verdict has been logged */
     char why[ERROR_TEXT_MAX / 2]; /* why the node was stopped */
 };
@@ -75,7 +73,6 @@ static void stop_host(struct actor *a, struct order *o) {
     a->live->nodes[a->id].barred = true;
     life_crash(&a->live->nodes[a->id].life, QRT_DISK_KEPT, false);
     pthread_mutex_lock(&h->mutex);
-    h->verify->stopped = true;
     h->verify->shown.taken = (struct digests){0};
     pthread_mutex_unlock(&h->mutex);
 }
@@ -122,9 +119,13 @@ static uint64_t saved_index(struct live *l) {
     return v.status.saved;
 }
 
-/* Other code may give the majority's data from the same log, unless a snapshot has the wrong data already. */
+/* Whether a restart comes to that index, so that other code may give the majority's data there. */
+static bool restart_meets(uint64_t index, uint64_t saved) {
+    return saved <= index;
+}
+
 static void stop_for_code(struct live *l, struct digest majority, const char *why) {
-    bool may_return = saved_index(l) < majority.index;
+    bool may_return = restart_meets(majority.index, saved_index(l));
     CHECK(majority.index);
     verify_stop(l, why);
     audit_store(&deploy_of(l)->verify->audit, &majority, may_return);
@@ -133,7 +134,7 @@ static void stop_for_code(struct live *l, struct digest majority, const char *wh
 static void act(struct live *l, struct replicas_verdict *v) {
     struct verify *c = deploy_of(l)->verify;
     char text[ERROR_TEXT_MAX / 2];
-    v->saved = saved_index(l) >= v->index;
+    v->saved = !restart_meets(v->index, saved_index(l));
     say(l, *v, text, sizeof text);
     if (v->step != REPLICAS_SELF)
         log_line(l->log, LOG_WARN, deploy_of(l)->self, "%s", text);
@@ -258,13 +259,13 @@ void verify_refresh(struct live *l) {
 
 static void look_fully(struct actor *a, struct order *o) {
     const struct host *h = &a->live->nodes[a->id].host;
-    if (h->up) digests_look_fully(h, deploy_of(a->live)->verify->looks_wide);
+    if (h->up) digests_look_fully(h, o->detail);
     publish_now(a, o);
 }
 
 static void refresh_fully(struct live *l, bool wide) {
-    deploy_of(l)->verify->looks_wide = wide;
-    if (!deploy_order(l, &(struct order){.kind = ORDER_CALL, .call = look_fully}, NULL)) verify_audit(l);
+    if (!deploy_order(l, &(struct order){.kind = ORDER_CALL, .detail = wide, .call = look_fully}, NULL))
+        verify_audit(l);
 }
 
 bool verify_is_idle(struct live *l) {
@@ -312,12 +313,11 @@ static void skip_record(void *index, const struct store_record *r) {
     (void)index, (void)r;
 }
 
-/* Whether the node's replay passes that index. A snapshot that was being saved when the node was contradicted may have
- * become durable afterwards. */
+/* A snapshot that was being saved when the node was contradicted may have become durable afterwards. */
 static bool replays(struct live *l, uint64_t index) {
     uint64_t saved = 0;
     struct store_visitor visitor = {see_checkpoint, skip_record, &saved};
-    return !store_visit(l->nodes[deploy_of(l)->self].host.store, &visitor, NULL) && saved < index;
+    return !store_visit(l->nodes[deploy_of(l)->self].host.store, &visitor, NULL) && restart_meets(index, saved);
 }
 
 void verify_load(struct live *l, const char *folder, uint64_t last) {
@@ -387,9 +387,9 @@ void verify_show(const struct live *l, struct node_view *v) {
     const struct verify *c = h->verify;
     if (!c) return;
     pthread_mutex_lock(&h->mutex);
-    bool stopped = c->stopped, skips = c->shown.skips;
+    bool skips = c->shown.skips;
     pthread_mutex_unlock(&h->mutex);
-    if (stopped && !v->up) text_format(v->why_down, sizeof v->why_down, "%s", c->why);
+    if (*c->why && !v->up) text_format(v->why_down, sizeof v->why_down, "%s", c->why);
     if (v->up && skips)
         text_format(v->differs, sizeof v->differs,
                     VIEW_UNCOMPARED
@@ -478,7 +478,6 @@ int64_t verify_tick(struct actor *a) {
     c->shown = c->own;
     c->shown_at = host->up ? host->instances->applied : 0;
     if (!host->up || c->restrained) c->shown.taken = (struct digests){0};
-    c->stopped = c->stopped && !host->up;
     pthread_mutex_unlock(&h->mutex);
     return c->next = now + LOOK_NS + SHARE * (live_now(a->live) - now);
 }
@@ -486,10 +485,12 @@ int64_t verify_tick(struct actor *a) {
 /* ---- start and stop ---- */
 
 /* The checker "replicated-log" promises that all nodes apply the same entry at each index. */
+bool verify_compares(const struct runtime_config *c) {
+    return text_lists(protocol_judged_by(c->protocol, c->protocol_options), "replicated-log");
+}
+
 struct verify *verify_new(const struct live *l) {
-    const struct protocol *p = l->config.protocol;
-    const char *judged = protocol_judged_by(p, l->config.protocol_options);
-    return text_lists(judged, "replicated-log") ? mem_zero(1, sizeof(struct verify)) : NULL;
+    return verify_compares(&l->config) ? mem_zero(1, sizeof(struct verify)) : NULL;
 }
 
 void verify_free(struct deploy *h) {

@@ -23,8 +23,8 @@
 
 struct verify;
 
-/* Returns NULL, which disables these checks, if the protocol does not promise identical replicas. */
-struct verify *verify_new(const struct live *l);
+bool verify_compares(const struct runtime_config *c); /* the protocol promises identical replicas */
+struct verify *verify_new(const struct live *l);      /* NULL, which disables these checks, if it does not */
 void verify_free(struct deploy *h);
 
 /* ---- the main thread ---- */

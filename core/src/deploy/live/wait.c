@@ -1,5 +1,7 @@
 /* quorate wait: for rolling restarts. The next node may be restarted once every member is back and has all committed
- * entries. Then a majority keeps serving without that node, and no entry is on fewer disks than it should be. */
+ * entries. Then a majority keeps serving without that node, and no entry is on fewer disks than it should be.
+ *
+ * The members must also have the same digest at one index. A member that cannot give one is named, and approved. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,23 +9,28 @@
 #include "cluster/json/values.h"
 #include "deploy/deploy.h"
 #include "deploy/digest_text.h"
-#include "deploy/live/node.h"
+#include "deploy/live/verify.h"
 #include "deploy/replicas.h"
 
 #define LOOK_NS INT64_C(20000000)
 #define COMPARE_NS INT64_C(1000000000) /* between two comparisons, because each makes the nodes hash their data */
+#define AGAIN_NS (COMPARE_NS / 4)      /* the same while the digests have no index in common */
+#define COMMON_NS (10 * COMPARE_NS)    /* how long that may last: large data is hashed at few indices */
 
 struct waiting {
     struct cluster *cluster;
     uint64_t target;  /* the commit index when the cluster was first seen serving; 0: not seen yet */
     int64_t compares; /* the earliest time of the next comparison */
+    int64_t apart;    /* since when the digests have no index in common; 0: they have */
+    int64_t until;    /* the timeout */
+    bool asked_twice; /* for a digest that only some members had */
     uint16_t members;
-    bool fields_differ;            /* in a way that stops no node */
-    bool uncompared;               /* a node's data is too large to hash */
-    bool rewritten;                /* a node's replay of its log has given other data */
-    char reset[FIELD_LIST_MAX];    /* the fields in which loading a snapshot may have undone writes */
-    char restored[256];            /* a node's text about the fields that restore() has changed */
-    char why[ERROR_TEXT_MAX - 64]; /* why it is still waiting */
+    bool fields_differ;                  /* in a way that stops no node */
+    bool rewritten[FAULT_NODES_MAX + 1]; /* by place: the replay of its log has given other data */
+    char uncompared[128];                /* why not all data was compared */
+    char reset[FIELD_LIST_MAX];          /* the fields in which loading a snapshot may have undone writes */
+    char restored[256];                  /* a node's text about the fields that restore() has changed */
+    char why[ERROR_TEXT_MAX - 64];       /* why it is still waiting */
 };
 
 static bool serves(struct waiting *w) {
@@ -92,7 +99,7 @@ static bool ask_digests(struct waiting *w, uint16_t place, struct digests *out) 
     if (earlier) error_clear(&e);
     if (earlier) answer = deploy_asked(c->runtime, node, json_pack("{s:s}", "ask", "digests"), &e);
     digests_read(json_object_get(answer, earlier ? DIGESTS_1 : DIGESTS_2), out);
-    w->rewritten |= has(answer, "rewritten");
+    w->rewritten[place] = has(answer, "rewritten");
     if (!*w->reset) text_format(w->reset, sizeof w->reset, "%s", text_at(answer, "reset"));
     if (!e.status && has(answer, "unmigrated") && all_run_machine_of(c, place))
         error_set(&e, QRT_EDOWN, "n%u has not migrated its state yet", node);
@@ -120,7 +127,86 @@ static bool fields_differ(const struct digests *all, uint16_t last) {
     return false;
 }
 
-/* The nodes compare their digests only once a second. Nodes without digests at a common index count as equal. */
+/* From 0.11.0 on, a node always has a digest of its last applied entry, unless hashing takes too long. */
+static bool is_current(const struct waiting *w, const struct digests *d) {
+    for (int i = 0; i < DIGESTS; i++)
+        if (d->at[i].index >= w->target) return true;
+    return false;
+}
+
+enum match { MATCH_NO_INDEX, MATCH_OTHER_KIND, MATCH_EQUAL };
+
+/* Compares one digest with those of the members that have current digests. None conflicts with it. */
+static enum match match_at(const struct waiting *w, const struct digests *all, uint16_t last, const struct digest *d) {
+    enum match match = MATCH_EQUAL;
+    for (uint16_t i = 1; i <= last; i++) {
+        const struct digest *other = digests_find(&all[i], d->index);
+        if (!is_current(w, &all[i])) continue;
+        if (!other) return MATCH_NO_INDEX;
+        if (!digest_same(d, other)) match = MATCH_OTHER_KIND;
+    }
+    return match;
+}
+
+/* False: such an index may still come. one: the digests of any current member. */
+static bool have_common_index(struct waiting *w, const struct digests *all, uint16_t last, const struct digests *one) {
+    enum match best = MATCH_NO_INDEX;
+    for (int i = 0; i < DIGESTS; i++) {
+        enum match match = match_at(w, all, last, &one->at[i]);
+        if (match > best) best = match;
+    }
+    int64_t now = cluster_now(w->cluster);
+    w->apart = best != MATCH_NO_INDEX ? 0 : w->apart ? w->apart : now;
+    if (best == MATCH_EQUAL) return true;
+    text_format(w->uncompared, sizeof w->uncompared,
+                w->apart ? "under these writes, the nodes have hashed it at no common index"
+                         : "only some nodes have a custom snapshot()");
+    text_format(w->why, sizeof w->why, "the data is not compared yet: %s", w->uncompared);
+    return !w->apart || now - w->apart >= COMMON_NS;
+}
+
+/* If all members have replayed their logs with the same new code, they may well agree. */
+static bool is_rewritten_alone(struct waiting *w, uint16_t last, uint16_t place) {
+    struct cluster *c = w->cluster;
+    for (uint16_t i = 1; w->rewritten[place] && i <= last; i++) {
+        if (!*cluster_part(c, i) || w->rewritten[i]) continue;
+        text_format(w->why, sizeof w->why,
+                    "the replay of the log has changed the data of n%u, which cannot be compared, and n%u reports no "
+                    "such change: start n%u with the old code, or on an empty folder with --lost-data",
+                    cluster_number(c, place), cluster_number(c, i), cluster_number(c, place));
+        return true;
+    }
+    return false;
+}
+
+/* A node whose hashing was slow once tries again after a second. */
+static bool asks_twice(struct waiting *w) {
+    if (w->asked_twice || cluster_now(w->cluster) + 2 * COMPARE_NS > w->until) return false;
+    text_format(w->why, sizeof w->why, "the data is not compared yet: %s", w->uncompared);
+    return w->asked_twice = true;
+}
+
+/* For digests without a conflict: whether they show that the members agree, as far as digests can. */
+static bool are_compared(struct waiting *w, const struct digests *all, uint16_t last) {
+    struct cluster *c = w->cluster;
+    uint16_t current = 0, one = 0;
+    *w->uncompared = 0;
+    if (!w->target || !verify_compares(&c->config)) return true;
+    for (uint16_t i = 1; i <= last; i++)
+        if (is_current(w, &all[i])) current++, one = i;
+    if (current > 1 && !have_common_index(w, all, last, &all[one])) return false;
+    bool matched = current > 1 && !*w->uncompared;
+    for (uint16_t i = 1; i <= last; i++) {
+        if (!*cluster_part(c, i)) continue;
+        if (!(matched && is_current(w, &all[i])) && is_rewritten_alone(w, last, i)) return false;
+        if (!is_current(w, &all[i]))
+            text_format(w->uncompared, sizeof w->uncompared,
+                        "n%u runs an older release, or its data is too large to hash", cluster_number(c, i));
+    }
+    return !current || !*w->uncompared || !asks_twice(w);
+}
+
+/* The nodes compare their digests only once a second. */
 static bool all_agree(struct waiting *w) {
     struct cluster *c = w->cluster;
     if (cluster_now(c) < w->compares) return false;
@@ -129,9 +215,11 @@ static bool all_agree(struct waiting *w) {
     bool agree = true;
     for (uint16_t i = 1; agree && i <= last; i++) agree = !*cluster_part(c, i) || ask_digests(w, i, &all[i]);
     for (uint16_t i = 1; agree && i <= last; i++) agree = agrees(w, all, last, i);
+    if (!agree) w->apart = 0;
+    agree = agree && are_compared(w, all, last);
     w->fields_differ = fields_differ(all, last);
     free(all);
-    w->compares = cluster_now(c) + COMPARE_NS;
+    w->compares = cluster_now(c) + (w->apart ? AGAIN_NS : COMPARE_NS);
     return agree;
 }
 
@@ -142,15 +230,13 @@ static bool all_are_back(struct waiting *w) {
     uint16_t nodes = (uint16_t)c->config.options.nodes;
     if (!w->target) w->target = committed(c);
     w->members = 0;
-    w->uncompared = false;
     for (uint16_t i = 1; i <= nodes; i++) {
         struct node_view v = cluster_view(c, i);
         if (!*cluster_part(c, i)) continue;
         if (!is_back(w, i, &v)) return false;
         w->members++;
-        w->uncompared |= strstr(v.differs, VIEW_UNCOMPARED) != NULL;
     }
-    return all_agree(w);
+    return all_agree(w) && c->class->size(c->runtime) == nodes; /* else it has just learned of another member */
 }
 
 /* Whether every member refuses this client's key. Then waiting does not help. */
@@ -181,13 +267,14 @@ static void tell(const struct waiting *w, struct buffer *out) {
     uint16_t leader = cluster_number(c, c->class->leader(c->runtime));
     char who[32] = "the cluster serves", text[1024];
     if (leader) snprintf(who, sizeof who, "n%u leads", leader);
-    const char *caveat = w->rewritten       ? "; but the replay of a log has changed data: see `quorate status`"
+    const char *caveat = memchr(w->rewritten, true, sizeof w->rewritten)
+                             ? "; but the replay of a log has changed data: see `quorate status`"
                          : w->fields_differ ? "; but their machines have different values: see `quorate status`"
-                         : w->uncompared    ? "; but not all their data was compared: see `quorate status`"
                                             : "";
-    snprintf(text, sizeof text, "%s, and all %u members have caught up: the next node can be restarted%s%s%s%s%s", who,
-             w->members, caveat, *w->reset ? "; but loading a snapshot may have undone writes to " : "", w->reset,
-             *w->restored ? "; " : "", w->restored);
+    snprintf(text, sizeof text, "%s, and all %u members have caught up: the next node can be restarted%s%s%s%s%s%s%s",
+             who, w->members, caveat, *w->uncompared ? "; but not all their data was compared: " : "", w->uncompared,
+             *w->reset ? "; but loading a snapshot may have undone writes to " : "", w->reset, *w->restored ? "; " : "",
+             w->restored);
     print_value(json_pack("{s:i, s:i, s:I, s:s}", "leader", leader, "members", w->members, "applied",
                           (json_int_t)w->target, "text", text),
                 JSON_INDENT(1), out);
@@ -199,9 +286,9 @@ qrt_status deploy_wait(const char *path, const char *key, int64_t patience, stru
     if (!deploy_file_read(f, path, true, e) && !deploy_identity(f, path, 0, key, e)) w.cluster = deploy_cluster(f, e);
     free(f);
     if (!w.cluster) return e->status;
-    int64_t until = cluster_now(w.cluster) + patience;
+    w.until = cluster_now(w.cluster) + patience;
     bool back = false;
-    while (!(back = all_are_back(&w)) && cluster_now(w.cluster) < until && !is_refused(w.cluster))
+    while (!(back = all_are_back(&w)) && cluster_now(w.cluster) < w.until && !is_refused(w.cluster))
         cluster_run(w.cluster, cluster_now(w.cluster) + LOOK_NS, NULL, 0, e);
     if (back && w.fields_differ) /* until the nodes have compared themselves, and their status says so */
         cluster_run(w.cluster, cluster_now(w.cluster) + 2 * COMPARE_NS, NULL, 0, e);

@@ -420,9 +420,15 @@ static const struct protocol_members members = {
     .vote = true,
 };
 
+static bool multi_prefix(const void *state, uint64_t index, struct entry *entry) {
+    const struct multi *p = state;
+    return index <= p->applied && log_prefix(&p->log, index, entry);
+}
+
 static const struct protocol_log entries = {
     .entry = multi_entry,
     .saves = true,
+    .prefix = multi_prefix,
 };
 
 static const struct protocol_deployment deployment = {

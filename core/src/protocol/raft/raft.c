@@ -513,9 +513,15 @@ static const struct protocol_members raft_member_calls = {
     .quorum_needs = QUORUM_READS_MEET,
 };
 
+static bool raft_prefix(const void *state, uint64_t index, struct entry *entry) {
+    const struct raft *r = state;
+    return index <= r->applied && log_prefix(&r->log, index, entry);
+}
+
 static const struct protocol_log entries = {
     .entry = raft_entry,
     .saves = true,
+    .prefix = raft_prefix,
 };
 
 static const struct protocol_reads raft_read_calls = {

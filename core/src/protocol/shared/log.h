@@ -90,6 +90,12 @@ void log_truncate(struct log *l, uint64_t from);
 void log_compact(struct log *l, uint64_t to);
 /* False when index is not in the log. entry->data points into the log and lives until it changes. */
 HOT bool log_entry(const struct log *l, uint64_t index, struct entry *entry);
+/* Only the index, term and hash. False unless log_knows the index. */
+static inline bool log_prefix(const struct log *l, uint64_t index, struct entry *entry) {
+    if (!index || !log_knows(l, index)) return false;
+    *entry = (struct entry){.index = index, .term = log_term(l, index), .hash = log_hash(l, index)};
+    return true;
+}
 /* The last index of a run of entries that begins at `from`, takes at most `limit` encoded bytes, and at least
  * one entry. */
 HOT uint64_t log_run(const struct log *l, uint64_t from, uint64_t limit);
