@@ -1,11 +1,14 @@
 """`quorate wait` approves a rolling restart if the data agrees, or says what it could not compare."""
 
+import json
+import shutil
+import signal
 from contextlib import closing
 
 import pytest
 from coded_nodes import Coded, lua, python
-from live_support import PATIENCE, ByHand, eventually
-from rolling import OPTIONS, loads, machines, roll, source_of, wait
+from live_support import PATIENCE, ByHand, eventually, ports
+from rolling import OPTIONS, loads, machines, roll, source_of, tool, wait
 
 pytestmark = pytest.mark.slow
 APPROVED = "the next node can be restarted\n"
@@ -110,3 +113,17 @@ def test_wait_says_that_two_kinds_of_snapshots_are_not_compared(tmp_path):
         nodes.call(1)
         nodes.restart(follower_of(nodes), code=tickets("python", 1))
         assert f"{UNCOMPARED}: only some nodes have a custom snapshot()" in nodes.tool("wait")
+
+
+def test_commands_with_an_earlier_cluster_file_see_an_added_member(tmp_path):
+    with closing(ByHand(tmp_path)) as hand:
+        old = shutil.copy(hand.file, tmp_path / "old.toml")
+        assert tool(hand.file, "member", "add", f"tcp://127.0.0.1:{ports(1)[0]}")[0] == 0
+        hand.start(4)
+        assert "all 4 members" in wait(hand)[1]
+        for _ in range(20):
+            members = json.loads(tool(old, "member", "list", "--json")[1])
+            assert [member["up"] for member in members] == [True] * 4
+        hand.kill(4, signal.SIGKILL)
+        for _ in range(20):
+            assert tool(old, "wait", "--timeout", "0.01")[0] == 4

@@ -32,9 +32,9 @@
 #define RESTORED_NUMBER INT32_MIN /* of the request "restored" that goes with polls; no question has it */
 
 struct remote {
-    struct deploy_config *config;      /* owned by the clients' thread once that runs */
-    bool awaited[FAULT_NODES_MAX + 1]; /* connecting waits for these nodes */
-    int64_t polled, pause;             /* the next poll is at polled + POLL_NS; pause: the growing interval */
+    struct deploy_config *config;             /* owned by the clients' thread once that runs */
+    atomic_bool awaited[FAULT_NODES_MAX + 1]; /* connecting waits for these nodes */
+    int64_t polled, pause;                    /* the next poll is at polled + POLL_NS; pause: the growing interval */
     int64_t heard[FAULT_NODES_MAX + 1];
     /* By place: the enum reach_state that the view shows; REACH_OPEN: it has answered. */
     atomic_uchar shown[FAULT_NODES_MAX + 1];
@@ -68,6 +68,15 @@ static struct remote *remote_of(const struct live *l) {
 
 struct taking **deploy_taking(struct live *l) {
     return &remote_of(l)->taking;
+}
+
+/* The number of the node in that place according to the view; 0: the place was never used. */
+static uint16_t number_of(struct live *l, uint16_t place) {
+    struct shown *shown = l->nodes[place].shown;
+    robust_lock(&shown->mutex);
+    uint16_t node = shown->view.node;
+    os_unlock(&shown->mutex);
+    return node;
 }
 
 /* ---- sending ---- */
@@ -153,6 +162,20 @@ static uint64_t places_left(const struct deploy_config *c) {
     return left;
 }
 
+/* A new member gets its view before other threads can count it, so that none takes it for an unused place. */
+static void show_members(struct actor *a) {
+    struct remote *r = remote_of(a->live);
+    for (uint16_t i = 1; i <= r->config->last; i++) {
+        atomic_store(&r->awaited[i], deploy_is_member(r->config, i));
+        bool is_new = number_of(a->live, i) != r->config->nodes[i].node;
+        if (is_new || !a->sockets.out[i]) show_silent(a, i);
+        if (!is_new) continue;
+        r->heard[i] = 0;
+        r->polled = -POLL_NS;
+        r->pause = FIRST_PAUSE_NS;
+    }
+}
+
 /* Applies membership changes since the cluster file was written, or since the last answer. */
 static void hear_members(struct actor *a, const json_t *answer) {
     struct live *l = a->live;
@@ -163,14 +186,13 @@ static void hear_members(struct actor *a, const json_t *answer) {
     if (room && roster_read(json_object_get(answer, "roster"), r) && r->since > c->since) {
         deploy_merge(c, r);
         deploy_connect(a, c, &e);
+        show_members(a);
         if (c->last > live_there(l)) live_fault_grow(l, c->last);
         l->config.left = places_left(c);
         for (size_t i = 0; i < l->clients.count; i++) {
             client_grow(l->clients.clients[i].client, live_there(l), l->config.left);
             client_meet(l->clients.clients[i].client, l->members);
         }
-        for (uint16_t i = 1; i <= c->last; i++)
-            if (!a->sockets.out[i]) show_silent(a, i);
     }
     free(r);
 }
@@ -277,15 +299,6 @@ static size_t arrivals(struct actor *a, void (*each)(void *self, const struct ar
 }
 
 /* ---- the handle's thread: questions ---- */
-
-/* The number of the node in that place according to the view; 0: the place was never used. */
-static uint16_t number_of(struct live *l, uint16_t place) {
-    struct shown *shown = l->nodes[place].shown;
-    robust_lock(&shown->mutex);
-    uint16_t node = shown->view.node;
-    os_unlock(&shown->mutex);
-    return node;
-}
 
 static qrt_status silent(struct live *l, uint16_t node, struct error *e) {
     char why[ERROR_TEXT_MAX - 16];
