@@ -124,6 +124,24 @@ static void test_divergence_ends_a_firm_objection_only_by_vouching(void **state)
     }
 }
 
+/* n2 objects with another entry 2. Then it answers with a directory of the same number, which ends at entry 1. */
+static void test_divergence_ends_a_weak_objection_with_the_conflict(void **state) {
+    (void)state;
+    const struct lineage own = peer.lineage;
+    for (unsigned i = 0; i < 4; i++) {
+        bool runs = i & 1, forgets = i & 2;
+        struct peer_answer peers[4] = {[2] = {.node = 2}};
+        peer.lineage = own;
+        peer.runs = runs;
+        apply(&peer, 3);
+        divergence_hear(&peers[2], &node, &peer, 7);
+        assert_int_equal(objector(peers, false, 0), 2);
+        peer.lineage = forgets ? (struct lineage){0} : own;
+        divergence_hear(&peers[2], &node, &peer, 7);
+        assert_int_equal(objector(peers, false, 0), runs || forgets ? 2 : 0);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_divergence_of_a_peer_that_only_lags, set_up),
@@ -133,6 +151,7 @@ int main(void) {
         cmocka_unit_test_setup(test_divergence_needs_a_named_reign_to_vouch, set_up),
         cmocka_unit_test_setup(test_divergence_vouches_for_nothing_uncompared, set_up),
         cmocka_unit_test(test_divergence_ends_a_firm_objection_only_by_vouching),
+        cmocka_unit_test_setup(test_divergence_ends_a_weak_objection_with_the_conflict, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -25,9 +25,12 @@ void divergence_hear(struct peer_answer *p, const struct provenance *node, const
                      uint64_t directory) {
     p->directory = directory;
     p->testimony = peer ? divergence_testimony(node, peer) : TESTIMONY_NONE;
+    p->compared = 0;
     if (!peer) return;
     uint64_t conflict = lineage_parts(&node->lineage, &peer->lineage), applied = peer->lineage.to;
     p->entry = conflict ? conflict : applied + (applied < UINT64_MAX);
+    uint64_t from = node->lineage.from > peer->lineage.from ? node->lineage.from : peer->lineage.from;
+    if (!conflict && node->lineage.count && peer->lineage.count) p->compared = from + 1;
     p->runs = peer->runs;
     p->moved = peer->moved;
 }
@@ -75,7 +78,8 @@ struct admission divergence_decide(struct peer_answer *peers, const struct join_
         struct objection *o = &p->objection;
         bool was_firm = o->entry && o->firm, member = !(facts->gone[(i - 1) / 64] >> (i - 1) % 64 & 1);
         bool replaced = !member || o->node != p->node || (p->directory && p->directory != o->directory);
-        if (replaced && !o->firm) o->entry = 0;
+        bool withdrawn = p->compared && p->compared <= o->entry;
+        if ((replaced || withdrawn) && !o->firm) o->entry = 0;
         if (member && (p->testimony == TESTIMONY_CONTRADICTS || (!may_have_term(p) && !electable)))
             objection_raise(p, moved);
         if (vouches(p) || has_quorum_with(peers, facts, o->at_home && moved ? vouches_at_home : vouches)) o->entry = 0;

@@ -20,7 +20,8 @@
  *     they are.
  *  5. An objection is firm if the peer was running, or if only the node came from another address. Otherwise nothing
  *     favours either directory, and the operator decides: such an objection also ends when the peer's directory is
- *     replaced, or the peer is removed.
+ *     replaced, or the peer is removed. A copy has the number of its original. So a directory also counts as replaced if
+ *     the conflict is gone, although neither lineage has forgotten that entry.
  *  6. A node whose data is in doubt takes no part, and its peers ignore its answers. The doubt is durable, because the
  *     evidence of 3 is lost when the peer restarts.
  *  7. Data that no peer contradicts takes part, even if no peer vouches for it.
@@ -65,6 +66,7 @@ struct peer_answer { /* what a starting node knows of one peer */
     /* From its last answer; zeroed before the first. */
     enum testimony testimony;
     uint64_t entry;     /* the first in which the two may differ */
+    uint64_t compared;  /* both lineages have all their reigns from this entry on, without a conflict; else 0 */
     uint64_t directory; /* its number */
     bool runs, moved;
     struct objection objection; /* it outlasts the process */
