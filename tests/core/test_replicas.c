@@ -63,6 +63,16 @@ static void test_a_minority_accuses_nobody(void **state) {
     expect(5, 5, REPLICAS_PEER, 1, "");
 }
 
+/* n1 and n2 agree against n3 at first, and then part. */
+static void test_three_logs_convict_nobody(void **state) {
+    (void)state;
+    memset(all, 0, sizeof all);
+    for (uint16_t i = 1; i <= 3; i++) is(i, 256, i == 3, i == 3);
+    expect(3, 3, REPLICAS_SELF, 1, "--lost-data");
+    for (uint16_t i = 1; i <= 3; i++) is(i, 512, i, i);
+    for (uint16_t i = 1; i <= 3; i++) expect(3, i, REPLICAS_SPLIT, i == 3 ? 1 : 3, "`quorate rebuild`");
+}
+
 static void apply_to(struct digests *d, uint64_t *applied, uint64_t to) {
     for (uint64_t i = *applied / DIGEST_EVERY + 1; i * DIGEST_EVERY <= to; i++)
         digests_place(d, i * DIGEST_EVERY)->index = i * DIGEST_EVERY;
@@ -94,6 +104,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_majority_is_right),
         cmocka_unit_test(test_a_minority_accuses_nobody),
+        cmocka_unit_test(test_three_logs_convict_nobody),
         cmocka_unit_test(test_places_in_common),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,25 +5,36 @@
 
 #include "base/memory.h"
 
-/* How many members have the same digest at that index. */
-static uint16_t count_same(const struct digests *all, uint16_t last, const struct digest *as) {
+static bool logs_differ(const struct digests *a, const struct digests *b) {
+    for (int i = 0; i < DIGESTS; i++) {
+        const struct digest *one = &a->at[i], *other = digests_find(b, one->index);
+        if (other && (one->term != other->term || one->log != other->log)) return true;
+    }
+    return false;
+}
+
+/* How many members have the same digest `as` as the node `of`, and do not part from its log later. */
+static uint16_t count_same(const struct digests *all, uint16_t last, const struct digests *of,
+                           const struct digest *as) {
     uint16_t count = 0;
     for (uint16_t i = 1; i <= last; i++) {
         const struct digest *d = digests_find(&all[i], as->index);
-        count = (uint16_t)(count + (d && digest_same(d, as)));
+        count = (uint16_t)(count + (d && digest_same(d, as) && !logs_differ(&all[i], of)));
     }
     return count;
 }
 
-static struct replicas_verdict judge_at(const struct digests *all, uint16_t last, uint16_t members,
+static struct replicas_verdict judge_at(const struct digests *all, uint16_t last, uint16_t members, uint16_t self,
                                         const struct digest *own) {
     struct replicas_verdict v = {.index = own->index};
     for (uint16_t i = 1; i <= last && v.step != REPLICAS_SELF; i++) {
         const struct digest *d = digests_find(&all[i], own->index);
         if (!d || !digests_conflict(d, own)) continue;
-        bool right = 2 * count_same(all, last, d) > members;
+        bool right = 2 * count_same(all, last, &all[i], d) > members;
         if (v.step && !right) continue;
-        v.step = right ? REPLICAS_SELF : 2 * count_same(all, last, own) > members ? REPLICAS_PEER : REPLICAS_SPLIT;
+        v.step = right                                                  ? REPLICAS_SELF
+                 : 2 * count_same(all, last, &all[self], own) > members ? REPLICAS_PEER
+                                                                        : REPLICAS_SPLIT;
         v.who = i;
         v.log = d->term != own->term || d->log != own->log;
     }
@@ -34,7 +45,7 @@ struct replicas_verdict replicas_judge(const struct digests *all, uint16_t last,
     struct replicas_verdict worst = {0};
     for (int i = 0; i < DIGESTS; i++) {
         const struct digest *own = &all[self].at[i];
-        struct replicas_verdict v = own->index ? judge_at(all, last, members, own) : worst;
+        struct replicas_verdict v = own->index ? judge_at(all, last, members, self, own) : worst;
         if (v.step > worst.step) worst = v;
     }
     return worst;
@@ -67,8 +78,10 @@ void replicas_text(const struct replicas_verdict *v, const char *machine, char *
     case REPLICAS_SPLIT:
         snprintf(out, size,
                  "its %s up to index %llu differs from n%u, and no majority decides which is right: start all nodes; "
-                 "if they are up, start the wrong one on an empty folder with --lost-data",
-                 what, index, v->who);
+                 "if they are up, %s",
+                 what, index, v->who,
+                 v->log ? "stop them, and run `quorate rebuild` with the right directory"
+                        : "start the wrong one on an empty folder with --lost-data");
         break;
     case REPLICAS_PEER:
         snprintf(out, size, "the %s of n%u up to index %llu differs from the majority: that node stops", what, v->who,

@@ -4,7 +4,7 @@
  * Up to a given index, all replicas apply the same entries and reach the same state. A difference is caused by a bug,
  * faulty memory, a swapped folder or another version, and only a vote can tell which replica is right: the state of
  * more than half of all members counts. So one peer alone cannot convict a node, and in a cluster of two neither node
- * is convicted. */
+ * is convicted. Members whose logs differ at any index are not counted together. */
 #pragma once
 
 #include <stddef.h>
@@ -23,7 +23,7 @@ struct replicas_verdict {
     uint16_t who;
     uint64_t index;
     bool log;   /* the logs differ, not only the states */
-    bool saved; /* for replicas_text: this node's snapshot has reached the index, so no replay can correct it */
+    bool saved; /* for replicas_text: this node's snapshot is past the index, so no replay can correct it */
 };
 
 /* all[1..last]: the digests of each place, zeroed if unknown. members: how many of the places are members. */

@@ -259,6 +259,51 @@ def test_a_doubt_outlasts_the_directories_of_its_objectors(make: Make, stack: Ex
     assert (data(hand, 3) / "doubted").exists()
 
 
+@PROTOCOLS
+def test_a_doubt_ends_when_the_objector_has_its_own_directory_again(
+    make: Make, stack: ExitStack, protocol: str
+) -> None:
+    """n3 has missed a start of n1 and a write, so it cannot vouch for n1. n2 stays down."""
+    hand = make(protocol)
+    staging = run_briefly(hand, stack)
+    restart(hand, 1, 2, 3)
+    restart(hand, 1, 2)
+    write(hand, "after", 1)
+    stop(hand)
+    own = shutil.copytree(data(hand, 3), hand.folder / "own")
+    put_in(hand, 3, data(staging, 3))
+    hand.start(3)
+    assert is_refused(hand, 1)
+    stop(hand)
+    put_in(hand, 3, own)
+    restart(hand, 1, 3)
+    assert read(hand) == "after" and not (data(hand, 1) / "doubted").exists()
+
+
+def test_running_nodes_say_that_they_conflict(make: Make, stack: ExitStack) -> None:
+    """n2 is paused while the copy starts as n3, and n1 knows too little to object."""
+    hand = make()
+    stop(hand)
+    staging = copy(hand, stack)
+    for cluster, value in ((staging, "staging"), (hand, "after")):
+        restart(cluster, 2, 3)
+        write(cluster, value, 1)
+        stop(cluster)
+    start_quietly(hand, 2, 3)
+    hand.pause(2)
+    stop(hand, 3)
+    put_in(hand, 3, data(staging, 3))
+    start_quietly(hand, 1, 3)
+    hand.running[2].send_signal(signal.SIGCONT)
+    with hand.connect() as r:
+        for node, peer in ((2, 3), (3, 2)):
+            words = f"its data differs from n{peer} since entry"
+            assert eventually(lambda node=node, words=words: words in r.node(node).warning), r.status()
+        assert "--lost-data" in r.node(2).warning
+        stop(hand, 3)
+        assert eventually(lambda: "differs" not in r.node(2).warning)
+
+
 def test_a_refused_copy_stays_out_of_later_terms(make: Make, stack: ExitStack) -> None:
     hand = make()
     refuse(hand, stack)

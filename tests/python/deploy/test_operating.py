@@ -164,6 +164,56 @@ def test_a_folder_of_another_cluster_is_noticed(tmp_path: Path) -> None:
         hand.close()
 
 
+def handed_over(folder: Path, value: str) -> ByHand:
+    """As `written`, but n2 and n3 also have the first entry of term 2."""
+    for _ in range(10):
+        with closing(written(folder, value)) as hand:
+            hand.start(2)
+            hand.start(3)
+            with hand.connect() as r:
+                assert eventually(lambda: all(node.commit >= 4 for node in r.status().nodes[1:]))
+                ends = {(node.term, node.last) for node in r.status().nodes[1:]}
+        if ends == {(2, 4)}:
+            return hand
+        shutil.rmtree(folder)
+    pytest.fail(f"the logs end at {ends}")
+
+
+@pytest.mark.slow
+def test_no_node_stops_for_three_histories(tmp_path: Path) -> None:
+    """The nodes were stopped in the order 1, 2, 3, and the leader n1 has handed over. The foreign n3 leads
+    next, and gives n1 its own entry 4. That has the name of its reign, so it differs from that of n2.
+    """
+    hand, other = handed_over(tmp_path / "ours", "1"), handed_over(tmp_path / "other", "2")
+    data, usual = hand.folder / "data", hand.file.read_text("utf-8")
+    shutil.rmtree(data / "n3")
+    shutil.copytree(other.folder / "data" / "n3", data / "n3")
+    for name in ("member", "lineage"):
+        for node in (1, 2, 3):
+            (data / f"n{node}" / name).unlink()
+    hand.file.write_text(f'{usual}[options]\nelection_timeout = "1h"\n', "utf-8")
+    with closing(hand), hand.connect() as r:
+        hand.start(1)
+        hand.start(2)
+        assert eventually(lambda: all(node.up for node in r.status().nodes[:2]))
+        hand.file = hand.file.with_name("usual.toml")
+        hand.file.write_text(usual, "utf-8")
+        hand.start(3)
+        advice = "no majority has the same data, so stop all nodes, and run `quorate rebuild`"
+        assert eventually(lambda: all(advice in node.warning for node in r.status().nodes)), r.status()
+        for node in (1, 2, 3):
+            assert hand.kill(node, signal.SIGTERM) == 0 and "stops: " not in hand.said(node)
+        shutil.rmtree(data / "n3")
+        for node in (1, 2, 3):
+            hand.start(node, *["--lost-data"] * (node == 3))
+        assert eventually(lambda: all(advice in node.why_down for node in r.status().nodes[:2])), r.status()
+        rebuild(hand, 2)
+        for node in (1, 2, 3):
+            hand.start(node)
+        with hand.connect() as new:
+            assert new.get("x") == "1"
+
+
 def rebuild(hand: ByHand, *nodes: int) -> str:
     """Stops all nodes, and builds a new cluster from the data of these. Returns the command's output."""
     for node in list(hand.running):

@@ -51,8 +51,8 @@ static void ask_status(struct question *q) {
     v.shut = atomic_load(&q->live->net.shut);
     v.unaccepted = atomic_load(&q->live->net.unaccepted);
     v.life = deploy_of(q->live)->locks.life;
-    join_show(q->live, &v);
     verify_show(q->live, &v);
+    join_show(q->live, &v);
     skips_show(q->live, &v);
     text_format(v.machine, sizeof v.machine, "%s", q->live->config.machine->name);
     members_show(q->live, &v);

@@ -778,6 +778,8 @@ qrt_status join_tick(struct live *l, struct error *e) {
 void join_show(const struct live *l, struct node_view *v) {
     const struct join *j = deploy_of(l)->join;
     if (j->phase != TAKES_PART && !v->up) text_format(v->why_down, sizeof v->why_down, "%s", j->why);
+    for (uint16_t i = deploy_of(l)->config->last; v->up && i >= 1; i--)
+        if (j->answered[i] && live_now(l) - j->answered[i] < 3 * TELL_NS) quarantine_show(j->quarantine, i, v);
 }
 
 /* ---- start and stop ---------------------------------------------------------------------- */

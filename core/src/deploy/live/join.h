@@ -23,7 +23,7 @@ bool join_met(const struct live *l, uint16_t node);
 /* Another node has that place now. Forgets what is known of the previous node. */
 void join_meet(struct live *l, uint16_t place, uint16_t node);
 void join_tell(struct live *l); /* this node's state has changed: tell all peers */
-/* Fills in the status of a node that does not take part yet. */
+/* Fills in the status of a node that does not take part yet, or that conflicts with a running peer. */
 void join_show(const struct live *l, struct node_view *v);
 
 /* ---- the node's thread ---- */

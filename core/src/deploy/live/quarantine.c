@@ -24,6 +24,7 @@ struct peer_data {
     atomic_uint_fast64_t conflict; /* the first entry at which the lineages differ, or 0 */
     uint64_t caught_up;            /* see struct member */
     bool doubted;                  /* its own data */
+    bool empty;                    /* it has lost its data, and has applied nothing since */
     struct provenance said;        /* before its next answer, if `has_said` */
     bool has_said, said_doubted;
 };
@@ -191,6 +192,7 @@ void quarantine_hear(struct quarantine *q, uint16_t peer, const json_t *message)
     if (theirs || whole || hash_at(message, "caught_up") != p->caught_up) /* the last: it may have a new directory */
         atomic_store(&p->conflict, theirs ? lineage_parts(&own->lineage, &theirs->lineage) : 0);
     p->caught_up = hash_at(message, "caught_up");
+    if (theirs) p->empty = !theirs->lineage.to && (p->caught_up || !has(message, "begun"));
     if (theirs)
         verify_hear_lineage(q->live, peer, theirs->runs && !quarantine_conflicts(q, peer) ? &theirs->lineage : NULL);
     if (answer && whole) {
@@ -206,7 +208,43 @@ void quarantine_forget(struct quarantine *q, uint16_t place) {
     struct peer_data *p = &q->peers[place];
     atomic_store(&p->conflict, 0);
     q->answers[place] = (struct peer_answer){.objection = q->answers[place].objection};
-    p->doubted = p->has_said = false;
+    p->doubted = p->empty = p->has_said = false;
+    p->said = (struct provenance){0};
+}
+
+/* ---- who agrees with whom ---- */
+
+static const struct provenance *latest_of(const struct quarantine *q, uint16_t place) {
+    return place == deploy_of(q->live)->self ? &q->own : &q->peers[place].said;
+}
+
+static bool histories_conflict(const struct quarantine *q, uint16_t a, uint16_t b) {
+    uint16_t self = deploy_of(q->live)->self;
+    if (a == self || b == self) return quarantine_conflicts(q, a == self ? b : a);
+    return lineage_parts(&latest_of(q, a)->lineage, &latest_of(q, b)->lineage) != 0;
+}
+
+/* against: 0, or a place. Without one, a member that has not answered may have any history. */
+static bool counts_against(const struct quarantine *q, uint16_t place, uint16_t against) {
+    const struct provenance *p = latest_of(q, place);
+    if (!deploy_is_member(deploy_of(q->live)->config, place)) return false;
+    return against ? p->runs && histories_conflict(q, place, against) : !q->peers[place].empty;
+}
+
+/* A member whose history begins with those of a majority, which therefore agree with each other; or 0. */
+static uint16_t majority_history(const struct quarantine *q, uint16_t against) {
+    const struct deploy_config *c = deploy_of(q->live)->config;
+    for (uint16_t longest = c->last; longest >= 1; longest--) {
+        uint16_t members = 0, agreeing = 0;
+        if (!counts_against(q, longest, against)) continue;
+        for (uint16_t i = 1; i <= c->last; i++) {
+            if (deploy_is_member(c, i)) members++;
+            bool shorter = latest_of(q, i)->lineage.to <= latest_of(q, longest)->lineage.to;
+            if (shorter && counts_against(q, i, against) && !histories_conflict(q, i, longest)) agreeing++;
+        }
+        if (2 * agreeing > members) return longest;
+    }
+    return 0;
 }
 
 /* ---- decisions ---- */
@@ -232,23 +270,29 @@ void quarantine_release(struct quarantine *q) {
                  "--lost-data");
 }
 
-static bool say_diverged(uint16_t node, uint64_t entry, char why[ERROR_TEXT_MAX]) {
-    text_format(
-        why, ERROR_TEXT_MAX,
-        "its data differs from that of n%u since entry %llu, because a copy of the cluster ran on its own, or disks "
-        "lost writes: decide which data is right, move the other folder away, and start that node with --lost-data",
-        node, (unsigned long long)entry);
+/* A node with --lost-data gets its data from a leader, and only a majority can elect one. */
+static const char *advice_for(const struct quarantine *q) {
+    return majority_history(q, 0)
+               ? "decide which data is right, move the other folder away, and start that node with --lost-data"
+               : "no majority has the same data, so stop all nodes, and run `quorate rebuild` with the right directory";
+}
+
+#define SINCE_ENTRY "n%u since entry %llu, because a copy of the cluster ran on its own, or disks lost writes: %s"
+
+static bool say_diverged(const struct quarantine *q, uint16_t node, uint64_t entry, char why[ERROR_TEXT_MAX]) {
+    text_format(why, ERROR_TEXT_MAX, "its data differs from that of " SINCE_ENTRY, node, (unsigned long long)entry,
+                advice_for(q));
     return true;
 }
 
 bool quarantine_holds_self(const struct quarantine *q, char why[ERROR_TEXT_MAX]) {
     const struct objection *o = &q->answers[q->objector].objection;
-    return q->objector && say_diverged(o->node, o->entry, why);
+    return q->objector && say_diverged(q, o->node, o->entry, why);
 }
 
 bool quarantine_holds_peer(const struct quarantine *q, uint16_t peer, char why[ERROR_TEXT_MAX]) {
     uint16_t node = deploy_of(q->live)->config->nodes[peer].node;
-    if (quarantine_conflicts(q, peer)) return say_diverged(node, atomic_load(&q->peers[peer].conflict), why);
+    if (quarantine_conflicts(q, peer)) return say_diverged(q, node, atomic_load(&q->peers[peer].conflict), why);
     if (!q->peers[peer].doubted) return false;
     text_format(why, ERROR_TEXT_MAX,
                 "the data of n%u has diverged, so its answer does not count: start the other nodes", node);
@@ -256,14 +300,16 @@ bool quarantine_holds_peer(const struct quarantine *q, uint16_t peer, char why[E
 }
 
 bool quarantine_outvoted(const struct quarantine *q, char why[ERROR_TEXT_MAX]) {
-    const struct deploy_config *c = deploy_of(q->live)->config;
-    uint16_t members = 0, against = 0, who = 0;
-    for (uint16_t i = 1; i <= c->last; i++) {
-        if (!deploy_is_member(c, i)) continue;
-        members++;
-        if (quarantine_conflicts(q, i) && q->peers[i].said.runs) against++, who = i;
-    }
-    return 2 * against > members && quarantine_holds_peer(q, who, why);
+    uint16_t who = majority_history(q, deploy_of(q->live)->self);
+    return who && quarantine_holds_peer(q, who, why);
+}
+
+/* An outvoted peer stops by itself. The words are those of view_diverged. */
+void quarantine_show(const struct quarantine *q, uint16_t peer, struct node_view *v) {
+    if (!counts_against(q, peer, deploy_of(q->live)->self) || majority_history(q, peer)) return;
+    text_format(v->differs, sizeof v->differs, "its data differs from " SINCE_ENTRY,
+                deploy_of(q->live)->config->nodes[peer].node, (unsigned long long)atomic_load(&q->peers[peer].conflict),
+                advice_for(q));
 }
 
 bool quarantine_conflicts(const struct quarantine *q, uint16_t peer) {

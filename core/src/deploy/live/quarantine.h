@@ -29,7 +29,10 @@ void quarantine_save_again(struct quarantine *q); /* if that has failed */
 /* These write the reason for the operator, if they return true. */
 bool quarantine_holds_self(const struct quarantine *q, char why[ERROR_TEXT_MAX]);
 bool quarantine_holds_peer(const struct quarantine *q, uint16_t peer, char why[ERROR_TEXT_MAX]);
-bool quarantine_outvoted(const struct quarantine *q, char why[ERROR_TEXT_MAX]); /* most members conflict with it */
+/* Most members conflict with this node, and agree with each other. */
+bool quarantine_outvoted(const struct quarantine *q, char why[ERROR_TEXT_MAX]);
+/* Warns if this node and that peer both run, and reject each other's messages. */
+void quarantine_show(const struct quarantine *q, uint16_t peer, struct node_view *v);
 
 /* Any thread: whether the peer's lineage conflicts with this node's. */
 bool quarantine_conflicts(const struct quarantine *q, uint16_t peer);
