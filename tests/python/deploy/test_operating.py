@@ -146,8 +146,9 @@ def test_a_folder_of_another_cluster_is_noticed(tmp_path: Path) -> None:
             r.put("y", "1", timeout=PATIENCE)
             assert eventually(lambda: not r.status().nodes[2].up)
             why = r.status().nodes[2].why_down
-            assert why.startswith("its log up to index ")
-            assert why.endswith("stop it, move its data folder away, and start it with --lost-data")
+            # Digests and lineages both show it, and either may be compared first.
+            assert why.startswith(("its log up to index ", "its data differs from that of n"))
+            assert "folder away, and start " in why and why.endswith(" with --lost-data")
             assert f"error n3 stops: {why}" in hand.said(3)
             assert r.get("x", timeout=PATIENCE) == "1"
             hand.kill(3)
