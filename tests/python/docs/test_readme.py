@@ -72,15 +72,18 @@ def test_the_script_of_the_readme_runs_on_processes():
 @pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("redis-server"), reason="this machine has no Redis")
 def test_the_server_of_the_readme(tmp_path: Path):
-    """Redis loses a write, in the words of the README. The numbers may differ with its version."""
+    """Redis loses a write, as the README shows. Only the recipe's version must give the same numbers."""
     pytest.importorskip("redis")
     shutil.copytree(ROOT / "examples/servers", tmp_path / "examples/servers")
     typed = blocks(README, "sh")[1].replace("\\\n", "").partition(".venv/bin/quorate")[2]
     command = [sys.executable, "-m", "quorate", *shlex.split(typed)]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
     assert done.returncode == 1, done.stdout + done.stderr
+    [version] = re.findall(r"\[Redis ([\d.]+)\]", (ROOT / "examples/servers/README.md").read_text("utf-8"))
+    exact = f"version={version}," in (tmp_path / "store/g-set/n0.log").read_text()
     for line in blocks(README, "text")[-1].splitlines():
-        pattern = re.sub(r"\d+", r"\\d+", ".*".join(map(re.escape, line.split("..."))))
+        pattern = ".*".join(map(re.escape, line.split("...")))
+        pattern = pattern if exact else re.sub(r"\d+", r"\\d+", pattern)
         assert re.search(f"^{pattern}$", done.stdout, re.M), done.stdout
 
 
