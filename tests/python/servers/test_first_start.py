@@ -94,12 +94,12 @@ def test_a_server_that_hangs_after_the_kill_is_a_finding():
 
 
 def test_the_load_waits_and_each_start_has_the_whole_timeout():
-    """The files appear after 1.5 s, in each of the three starts."""
-    slow = server(f"sleep 1.5; {ROBUST}", ready="[ -e {folder}/db/count ]", start_timeout=2.2)
+    """The files appear after 50 s, in each of the three starts."""
+    slow = server(f"sleep 50; {ROBUST}", ready="sleep 25; [ -e {folder}/db/count ]")
     result = checked(slow, nodes=3)
     first, *later = result.workload["faults"]
-    assert result.verdict == "ok" and "right after" in first["effect"] and first["start"] > 3
-    assert later and all(fault["start"] > first["start"] + 0.5 for fault in later)
+    assert result.verdict == "ok" and "right after" in first["effect"] and first["start"] > 100
+    assert later and all(fault["start"] > first["start"] + 50 for fault in later)
     assert result.workload["disks"]["cuts"] == 0
 
 

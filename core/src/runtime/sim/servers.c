@@ -223,11 +223,11 @@ void sim_servers_note_point(struct sim *s, uint16_t node, const char *point) {
 
 static void tell_trouble(struct sim *s, struct computer *c, enum computer_trouble trouble, const char *what) {
     bool ended = trouble == TROUBLE_ENDED && c->id < QRT_CLIENT;
-    const char *when = !ended                        ? ""
-                       : c->starts > 1               ? ", after a restart"
-                       : s->servers->begun           ? ""
-                       : servers_is_under_test(s, c) ? ", after another node had crashed in its first start"
-                                                     : ", before the test began; correct its description";
+    const char *when = !ended                           ? ""
+                       : c->starts > 1                  ? ", after a restart"
+                       : s->servers->begun              ? ""
+                       : s->servers->first_start.struck ? ", after another node had crashed in its first start"
+                                                        : ", before the test began; correct its description";
     const char *point = ended && c->starts > 1 ? c->crash_point : "";
     char *text = mem_format("%s%s%s%s", what, when, *point ? ". It had crashed " : "", point);
     servers_fail(s, c, text, ended && servers_is_under_test(s, c));

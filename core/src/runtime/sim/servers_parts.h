@@ -24,7 +24,7 @@ struct sim_servers {
     } starts[SERVER_SERVICES_MAX];
 
     struct first_start {
-        struct directive *fault; /* in the waiting plan; NULL: there is none, or no longer */
+        struct directive *fault; /* in the waiting plan; NULL: no such fault waits */
         uint16_t node;           /* 0: the first round is not over */
         uint64_t change;         /* of that node, from 1 */
         bool struck;
