@@ -121,13 +121,12 @@ local AlternatingBit = {
 textbook.AlternatingBit = AlternatingBit
 
 --- The receiver has all that was acknowledged, and at most the message that is not acknowledged yet.
+--- Both lists only grow, and each state is checked, so it is enough to compare the last delivered value.
 function AlternatingBit.invariants.once_and_in_order(nodes)
    local sender, delivered = nodes[SENDER], nodes[RECEIVER].delivered
    local lags = sender.ticket and #delivered == #sender.sent - 1
    assert(lags or #delivered == #sender.sent, "n2 has another number of messages than n1 has sent")
-   for i, value in ipairs(delivered) do
-      assert(value == sender.sent[i], "n2 has other messages than n1 has sent")
-   end
+   assert(delivered[#delivered] == sender.sent[#delivered], "n2 has other messages than n1 has sent")
 end
 
 function AlternatingBit:on_start()

@@ -45,6 +45,23 @@ function TestTextbook:test_alternating_bit()
    only_the_mistake_fails(textbook.AlternatingBit, textbook.AlternatingBitWithoutAckBit)
 end
 
+function TestTextbook:test_the_invariant_of_the_alternating_bit_reads_only_the_last_value()
+   local reads = 0
+   local function list(length, last)
+      return setmetatable({}, { __len = function() return length end, __index = function(_, i)
+         reads = reads + 1
+         return i == length and last or i <= length and i or nil
+      end })
+   end
+   local function holds(sent, ticket, delivered, last)
+      local nodes = { { sent = list(sent), ticket = ticket }, { delivered = list(delivered, last) } }
+      return (pcall(textbook.AlternatingBit.invariants.once_and_in_order, nodes))
+   end
+   assert(holds(1000, nil, 1000) and holds(1000, 7, 999) and holds(0, nil, 0) and holds(1, 7, 0))
+   assert(not (holds(1000, nil, 999) or holds(1000, 7, 998) or holds(1000, 7, 1001) or holds(1000, 7, 999, "x")))
+   assert(reads <= 16)
+end
+
 if os.getenv "QUORATE_LONG" then
    local mistake = textbook.RicartAgrawalaWithoutTieBreak
    local found = q.campaign { protocol = mistake, seeds = 1 }

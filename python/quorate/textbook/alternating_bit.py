@@ -15,10 +15,14 @@ SENDER, RECEIVER = 1, 2
 
 
 def once_and_in_order(nodes: Mapping[int, AlternatingBit]) -> None:
-    """The receiver has all that was acknowledged, and at most the message that is not acknowledged yet."""
+    """The receiver has all that was acknowledged, and at most the message that is not acknowledged yet.
+    Both lists only grow, and each state is checked, so it is enough to compare the last delivered value.
+    """
     sender, delivered = nodes[SENDER], nodes[RECEIVER].delivered
-    lags = sender.ticket is not None and delivered == sender.sent[:-1]
-    if not lags and delivered != sender.sent:  # pytest would add to the text of an `assert` in a wheel
+    count = len(delivered)
+    is_level = len(sender.sent) in (count, count + (sender.ticket is not None))
+    if not is_level or (delivered and delivered[-1] != sender.sent[count - 1]):
+        # pytest would add to the text of an `assert` in a wheel
         raise AssertionError(f"n1 sent ..{sender.sent[-2:]}, and n2 has ..{delivered[-2:]}")
 
 

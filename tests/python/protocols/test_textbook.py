@@ -8,6 +8,7 @@ import runpy
 import shutil
 import subprocess
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 import quorate as q
@@ -100,3 +101,29 @@ def test_lua_has_the_same_trace_and_as_many_states(name):
         str(q.explore(classic, **classic.bounds).distinct),
     ]
     assert done.stdout.split() == expected, done.stderr
+
+
+def test_the_invariant_of_the_alternating_bit_compares_only_the_last_value():
+    compared = []
+
+    class Value(int):
+        __hash__ = int.__hash__
+
+        def __eq__(self, other):
+            compared.append(self)
+            return int(self) == int(other)
+
+        def __ne__(self, other):
+            return not self == other
+
+    def check(sent, ticket, delivered):
+        sender = SimpleNamespace(sent=[*map(Value, sent)], ticket=ticket)
+        [invariant] = textbook.AlternatingBit.invariants
+        invariant({1: sender, 2: SimpleNamespace(delivered=[*map(Value, delivered)])})
+
+    for sent, ticket, delivered in (1000, None, 1000), (1000, 7, 999), (0, None, 0), (1, 7, 0):
+        check(range(sent), ticket, range(delivered))
+    assert len(compared) == 2
+    for ticket, delivered in (None, [0, 1]), (7, [0]), (7, [0, 1, 2, 2]), (7, [0, 2]), (None, [0, 1, 1]):
+        with pytest.raises(AssertionError, match="n1 sent"):
+            check(range(3), ticket, delivered)
