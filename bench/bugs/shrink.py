@@ -118,7 +118,7 @@ def summary(rows: list[dict[str, Any]]) -> str:
     steps, seconds = (median(row[key] for row in stepped) for key in ("steps", "seconds"))
     return (
         f"{short} of {len(rows)} have at most {FEW_STEPS} steps within {FEW_SECONDS} s; "
-        f"median {steps:.0f} steps, {seconds:.1f} s\n"
+        f"median {steps:.0f} steps, {seconds:.1f} s; {sum(row['steps'] for row in stepped)} steps in all\n"
         f"shrunk runs that violate the correct protocol: {sum(row['accuses'] for row in rows)}\n"
         f"regression tests that fail on the bug: {failing}\n"
         f"regression tests that pass on the correct protocol: {sum(r['correct'] == 'passes' for r in rows)}"

@@ -16,6 +16,8 @@ FIXED = {"anywhere": False}
 ROWS: dict[str, tuple[str, dict[str, Any]]] = {
     "raft-1": ("raft_mistakes.py:Raft", {"proposals": ["a"], "timeouts": 2}),
     "raft-2": ("raft_mistakes.py:Raft", {"proposals": ["a", "b"], "timeouts": 2}),
+    "raft-fifo": ("raft_mistakes.py:Raft", {"proposals": ["a"], "timeouts": 2, "links": "fifo"}),
+    "zab": ("zab.py:Zab", {"proposals": ["a"], "timeouts": 2}),
     "caspaxos": ("caspaxos.py:CasPaxos", {}),
     "vote": ("raft.py:ForgetsVote", {"clients": ["write a", "read"], "timeouts": 2, "crashes": 1, **FIXED}),
     "promise": ("caspaxos.py:NoRaise", {"clients": ["read", "write a", "read"], **FIXED}),
@@ -31,4 +33,5 @@ if __name__ == "__main__":
         name, bounds = ROWS[row]
         result, seconds = explore(load(name).protocol, SECONDS, **bounds)
         found = "unknown" if result is None else f"{result.verdict}, {result.distinct:,} states"
+        found += ", complete" if result is not None and result.complete else ""
         print(f"{row:10}{seconds:5.1f} s  {found}", flush=True)

@@ -10,8 +10,12 @@ done
 [[ -d $folder/python ]] || "$python" -m pip install -q --disable-pip-version-check --target "$folder/python" simpy==4.1.1
 
 mkdir -p "$folder/spin"
-cp paxos.pml "$folder/spin"
-(cd "$folder/spin" && spin -a paxos.pml && cc -O2 -w -DSAFETY -o pan pan.c)
+for model in paxos lamport; do
+    cp $model.pml "$folder/spin"
+    (cd "$folder/spin" && spin -a $model.pml && cc -O2 -w -DSAFETY -o $model pan.c)
+done
+
+cc -O2 -o "$folder/bare-loop" bare_loop.c
 
 go build -C etcd -buildvcs=false -o "$folder/etcd-raft"
 

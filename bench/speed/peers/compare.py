@@ -89,15 +89,16 @@ def etcd(*load: object) -> float:
         return float(nodes[0].communicate(timeout=120)[0])
 
 
-def raft(window: int, count: int, synced: bool = False) -> Row:
-    """Live Raft with `window` proposals outstanding."""
+def raft(window: int, count: int, synced: bool = False, bare: bool = False) -> Row:
+    """Live Raft with `window` proposals outstanding, beside etcd's or beside bare_loop.c."""
 
     def measure(side: Callable[..., float]) -> float:
         with tempfile.TemporaryDirectory(dir=".") as folder:  # /tmp may be in memory
             return side(window, count, folder) if synced else side(window, count)
 
     ours = partial(printed, QUORATE, QUORATE_NODE="cmake/quorate-node")
-    return Row("commits/s", partial(measure, ours), "etcd's Raft", partial(measure, etcd))
+    peer, theirs = ("bare loop", partial(printed, "./bare-loop")) if bare else ("etcd's Raft", etcd)
+    return Row("commits/s", partial(measure, ours), peer, partial(measure, theirs))
 
 
 def alone(build: str, window: int, count: int) -> float:
@@ -129,14 +130,14 @@ def search(model: str, size: int, states: int) -> Row:
     return Row("states/s", partial(printed, QUORATE, model), "Stateright", theirs)
 
 
-def beside_spin(states: int) -> Row:
-    """Complete checks of Paxos in an hour of CPU time, without compiling."""
+def beside_spin(model: str, states: int) -> Row:
+    """Model checks in an hour of CPU time, without compiling."""
 
     def ours() -> float:
-        return 3600 / printed(sys.executable, "-S", HERE / "paxos.py", PYTHONPATH="site")
+        return 3600 / printed(sys.executable, "-S", HERE / f"{model}.py", PYTHONPATH="site")
 
     def theirs() -> float:
-        before, text, after = os.times(), subprocess.check_output(["spin/pan"], text=True), os.times()
+        before, text, after = os.times(), subprocess.check_output([f"spin/{model}"], text=True), os.times()
         if f" {states} states, stored" not in text or "errors: 0" not in text:
             sys.exit(f"spin did not count {states} states without an error")
         user = after.children_user - before.children_user
@@ -198,7 +199,8 @@ def rows(commit: str | None) -> dict[str, Row]:
         "class": Row("messages/s", partial(python, "messages"), "SimPy", partial(python, "simpy_messages")),
         "search/2pc": search("2pc", 7, 296_448),
         "search/paxos": search("paxos", 3, 1_194_428),
-        "search/class": beside_spin(1_182_553),
+        "search/class": beside_spin("paxos", 1_182_553),
+        "search/lamport": beside_spin("lamport", 922_956),
         "check/etcd": check(partial(published, "jepsen/*.log")),
         "check/kv": check(partial(published, "kv/*.txt")),
         "check/50-keys": check(partial(simulated, 200_000, keys=50, clients=20)),
@@ -209,6 +211,9 @@ def rows(commit: str | None) -> dict[str, Row]:
         "synced/1": raft(1, 3000, synced=True),
         "synced/64": raft(64, 150_000, synced=True),
         "synced/512": raft(512, 500_000, synced=True),
+        "bare/1": raft(1, 3000, synced=True, bare=True),
+        "bare/64": raft(64, 150_000, synced=True, bare=True),
+        "bare/512": raft(512, 500_000, synced=True, bare=True),
     }
     if commit:
         site = f"commits/{commit}/site"

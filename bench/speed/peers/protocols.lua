@@ -18,7 +18,7 @@ local CASES = {
       assert(q.explore { protocol = register(), clients = { "write a", { "read" } }, jobs = 1 }.complete)
       return 3600 -- checks in an hour
    end,
-   specification = function() return campaign(require "quorate.textbook".AlternatingBit, 5) end,
+   specification = function() return campaign(require "quorate.textbook".RicartAgrawala, 5) end,
    register = function() return campaign(register(), 10) end,
 }
 
