@@ -85,6 +85,13 @@ static int core_current_folder(lua_State *L) {
     return 1;
 }
 
+/* Whether standard error is a device, such as a terminal, and no file or pipe. */
+static int core_errors_to_device(lua_State *L) {
+    struct os_about about;
+    lua_pushboolean(L, os_about_open(2, &about) && about.kind == OS_DEVICE);
+    return 1;
+}
+
 /* string.format, independent of the script's locale: files of numbers and option strings must not depend on it. */
 static int core_format(lua_State *L) {
     luaL_getsubtable(L, LUA_REGISTRYINDEX, LUA_LOADED_TABLE);
@@ -108,6 +115,7 @@ __attribute__((visibility("default")))
         {"home", face_home},
         {"format", core_format},
         {"current_folder", core_current_folder},
+        {"errors_to_device", core_errors_to_device},
         {"raise", core_raise},
         {"warn", core_warn},
         {"last_warning", core_last_warning},

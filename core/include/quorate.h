@@ -1339,6 +1339,10 @@ QRT_API qrt_status qrt_cluster_shrink_budget(qrt_cluster *c, double seconds);
  * Run it and judge it as in a campaign, then enter it. */
 QRT_API qrt_status qrt_cluster_shrink_next(qrt_cluster *c, qrt_cluster **out);
 QRT_API qrt_status qrt_cluster_shrink_enter(qrt_cluster *c, qrt_cluster *run);
+/* Ends shrinking early, as after Ctrl-C. Go on calling as before: at most two more runs follow. */
+QRT_API qrt_status qrt_cluster_shrink_stop(qrt_cluster *c);
+/* One line for people that says how far shrinking is. Thread-local. */
+QRT_API const char *qrt_cluster_shrink_progress(qrt_cluster *c);
 /* The smallest run so far, as the text of a run file. Thread-local. NULL before qrt_cluster_shrink.
  *   It also has "shrunk":{"from","to","tries","kept","events":[from,to]}: faults before and after, runs, the property,
  *   events up to its violation. If nodes were removed, its "note" says so. */

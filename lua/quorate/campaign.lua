@@ -9,6 +9,7 @@ local ownruns = require "quorate.ownruns"
 local plan = require "quorate.plan"
 local reachable = require "quorate.reachable"
 local results = require "quorate.results"
+local terminal = require "quorate.terminal"
 local workers = require "quorate.workers"
 
 --- Without the rows and runs, of which there may be very many.
@@ -199,7 +200,7 @@ function campaign.for_command(path)
    local spec, own = prepare(given)
    local made <close> = assert(start(spec, own))
    local ran, done, why = pcall(run_seeds, made, given, spec, own)
-   if not ran and tostring(done):find "interrupted!$" then -- the interpreter's own words
+   if not ran and terminal.is_interrupt(done) then
       made:_stop()
    elseif not (ran and done) then
       error(why or done, 0)

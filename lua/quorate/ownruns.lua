@@ -7,6 +7,7 @@ local node = require "quorate.node"
 local shared = require "quorate.shared"
 local running = require "quorate.running"
 local specification = require "quorate.specification"
+local terminal = require "quorate.terminal"
 
 -- A finished run, as properties see it: first with faults, then healed with a demand for progress, then drained.
 
@@ -166,6 +167,9 @@ function Runs:finish(made)
             property)
       end
       local what, text = specification.answer(property, self.functions[property], run)
+      if (what == core.returned.error or what == core.returned.assertion) and terminal.is_interrupt(text) then
+         error(text, 0) -- Ctrl-C is no verdict
+      end
       made:_judge_returned(property, what, text)
    end
    local difference = asked.determinism and self.differs and self.differs(run.seed, self.graded)

@@ -9,6 +9,7 @@ local settings = require "quorate.settings"
 local slips = require "quorate.slips"
 local specification = require "quorate.specification"
 local system = require "quorate.system"
+local terminal = require "quorate.terminal"
 
 local captured = slips.answering { -- the metatable of a replay of a capture
    __tostring = function(replay) return replay.text end,
@@ -154,7 +155,22 @@ function replays.replay(given, bug, record, named)
    return made
 end
 
---- progress(tries, directives): how many runs were tried, and how many faults are left.
+--- Runs all trials of shrinking. True; or nil, message, name.
+local function try_all(c, runs, progress)
+   if runs then -- each trial runs here, because it calls the user's code
+      return ownruns.all(c, "_shrink_next", "_shrink_enter", runs, progress)
+   end
+   debug.setuservalue(c, progress, 2)
+   local tries, directives, name = c:_shrink()
+   if not tries then
+      return nil, directives, name
+   end
+   progress(tries, directives)
+   return true
+end
+
+--- progress(tries, directives): how many runs were tried, and how many faults are left. Without it, a terminal shows
+--- that. After Ctrl-C, the error's `result` is the smallest run so far.
 function replays.shrink(given, progress, named)
    named = arguments.named(named, "shrink", "keep", "machine", "properties", "protocol", "seconds",
       specification.arguments "settle")
@@ -165,25 +181,27 @@ function replays.shrink(given, progress, named)
    if not c then
       return nil, runs, what
    end
-   progress = progress or function() end
-   local done, why = true, nil
-   if named.keep then
-      done, why, what = c:_shrink_keep(named.keep)
-   end
+   local done, why
+   done, why, what = c:_shrink_keep(named.keep)
    if done and named.seconds then
       done, why, what = c:_shrink_budget(named.seconds)
    end
-   if done and runs then -- each trial runs here, because it calls the user's code
-      done, why, what = ownruns.all(c, "_shrink_next", "_shrink_enter", runs, function(tries)
-         progress(tries, 0)
-      end)
-   elseif done then
-      debug.setuservalue(c, progress, 2)
-      done, why, what = c:_shrink()
-      if done then
-         progress(done, why)
-      end
+   if not done then
+      return nil, why, what
    end
+   local line <close> = not progress and terminal.line()
+   local _ <close> = finally(function(_, raised)
+      if terminal.is_interrupt(raised) and c:_shrink_stop() and try_all(c, runs, function() end) then
+         error(terminal.interrupt(raised, c:_shrunk()))
+      end
+   end)
+   done, why, what = try_all(c, runs, function(tries, directives)
+      if progress then
+         progress(tries, directives or core.json_decode(c:_shrunk()).shrunk.to)
+      elseif line then
+         line:show(c:_shrink_progress())
+      end
+   end)
    if not done then
       return nil, why, what
    end

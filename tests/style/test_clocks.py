@@ -39,6 +39,7 @@ ALLOWED = {
     "tests/python/live/test_live.py": "a live run takes at least its time, which no load can change",
     "tests/python/deploy/test_overload.py": "its long form runs for a given time",
     "tests/python/laws/__main__.py": "it searches for ten minutes",
+    "tests/python/runs/test_shrink_interrupt.py": "it replaces the clock of Lua by a counter",
     "tests/python/user/test_impure.py": "its handlers must be reported for that",
     "tests/lua/test_impure.lua": "its handlers must be reported for that",
     "tests/released/opens.py": "the limit that ends a hang",

@@ -365,6 +365,23 @@ QRT_API qrt_status qrt_cluster_shrink_enter(qrt_cluster *c, qrt_cluster *run) {
     return handle_leave(&c->handle, s);
 }
 
+QRT_API qrt_status qrt_cluster_shrink_stop(qrt_cluster *c) {
+    ENTER(c);
+    qrt_status s = shrink_begin(c, NULL);
+    if (!s) shrinker_stop(c->shrinker);
+    return handle_leave(&c->handle, s);
+}
+
+QRT_API const char *qrt_cluster_shrink_progress(qrt_cluster *c) {
+    ENTER_OR_NULL(c);
+    buffer_clear(&text);
+    if (c->shrinker)
+        shrinker_say_progress(c->shrinker, &text);
+    else
+        buffer_printf(&text, "shrinking: the failing run is repeated first");
+    return handle_text(&c->handle, buffer_text(&text));
+}
+
 QRT_API const char *qrt_cluster_shrunk(qrt_cluster *c) {
     ENTER_OR_NULL(c);
     bool begun = c->shrinker;

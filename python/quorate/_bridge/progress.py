@@ -1,5 +1,5 @@
-"""Shows the progress of long calls. A terminal gets tqdm's bar, if tqdm is installed. A notebook gets one
-line, which keeps its final state, so that an exported notebook reads well.
+"""Shows the progress of long calls. A terminal gets the call's own line, or else tqdm's bar, if tqdm is
+installed. A notebook gets one line, which keeps its final state, so that an exported notebook reads well.
 """
 
 from __future__ import annotations
@@ -8,7 +8,7 @@ import os
 import sys
 import time
 import warnings
-from collections.abc import Generator
+from collections.abc import Callable, Generator
 from contextlib import closing
 from typing import Any, TypeVar, cast
 
@@ -69,15 +69,39 @@ class Line:
         self._display.update(self._data(), raw=True)
 
 
+class Redrawn:
+    """One line of a terminal, redrawn a few times a second and erased at the end."""
+
+    def __init__(self, text: Callable[[], str]) -> None:
+        self.n = 0.0
+        self._text, self._width, self._due = text, 0, time.monotonic()
+
+    def _draw(self, text: str) -> None:
+        self._width = max(self._width, len(text))
+        print(f"\r{text.ljust(self._width)}\r", end="", file=sys.stderr, flush=True)
+
+    def update(self, more: float) -> None:
+        """Shows the current text."""
+        if time.monotonic() >= self._due:
+            self._due = time.monotonic() + Line.PAUSE
+            self._draw(self._text())
+
+    def close(self) -> None:
+        """Erases the line."""
+        self._draw("")
+
+
 class Progress:
     """Reports progress: ``with Progress("run", total, "s") as p: p.update(done)``.
 
-    Nothing is shown in the first half second. `total` and `done` are in `unit`; a total of 0 means unknown.
+    If `patient`, nothing is shown in the first half second. `total` and `done` are in `unit`; a total of 0
+    means unknown. If `text` is set, a terminal shows it in place of a bar.
     """
 
-    def __init__(self, what: str, total: float = 0, unit: str = "s") -> None:
+    def __init__(self, what: str, total: float = 0, unit: str = "s", patient: bool = True) -> None:
+        self.text = ""
         self._what, self._total, self._unit = what, total, unit
-        self._due = time.monotonic() + PATIENCE
+        self._due = time.monotonic() + PATIENCE * patient
         self._bar: Any = None
         self._disabled = not _watched()
 
@@ -101,21 +125,26 @@ class Progress:
 
     def through(self, steps: Generator[int | None, None, T]) -> T:
         """Runs a generator to its end, and returns its result. It yields how much is done, or None after each
-        slice. Ctrl-C stops it.
+        slice. Ctrl-C stops it, and the generator sees that wherever it strikes.
         """
         with self, closing(steps):
-            slices = 0
-            while True:
-                try:
+            try:
+                slices = 0
+                while True:
                     done = next(steps)
-                except StopIteration as ended:
-                    return cast(T, ended.value)
-                slices += 1
-                self.update(slices * SLICE if done is None else done)
+                    slices += 1
+                    self.update(slices * SLICE if done is None else done)
+            except StopIteration as ended:
+                return cast(T, ended.value)
+            except KeyboardInterrupt as stop:
+                steps.throw(stop)
+                raise
 
     def _open(self) -> Any:
         if _notebook():
             return Line(self._what, self._total, self._unit)
+        if self.text:
+            return Redrawn(lambda: self.text)
         try:
             with warnings.catch_warnings():
                 warnings.simplefilter("ignore")  # tqdm warns if widgets are missing; a text bar is fine

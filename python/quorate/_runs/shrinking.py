@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Iterable, Iterator
+from contextlib import closing, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -17,8 +18,12 @@ from quorate.errors import ArgumentError
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
+    from quorate._bridge.ffi import Handle
+    from quorate._runs.user_runs import OwnRuns
+
 
 __all__ = ["shrink"]
+Watch = Callable[[int, str], None]  # gets the number of runs so far, and a line about the progress
 
 
 @spelled_out(OwnCode)
@@ -71,8 +76,28 @@ def shrink(
 
     Raises:
         ArgumentError: The run does not violate the property `keep`.
+        KeyboardInterrupt: After Ctrl-C. Its `result` is the smallest run so far, once trials have begun.
     """
-    return Progress("shrink", unit=" runs").through(shrink_steps(run, keep, seconds=seconds, **own))
+    return shrink_watched(run, keep, seconds=seconds, **own)
+
+
+def shrink_watched(
+    run: str | Path | Run,
+    keep: str | None,
+    log: Watch | None = None,
+    *,
+    seconds: Seconds | None,
+    **own: Unpack[OwnCode],
+) -> Run:
+    """Like :func:`shrink`. With `log`, progress shows at once, and `log` gets it too."""
+    progress = Progress("shrink", unit=" runs", patient=not log)
+
+    def watch(runs: int, line: str) -> None:
+        progress.text = line
+        if log:
+            log(runs, line)
+
+    return progress.through(shrink_steps(run, keep, seconds=seconds, watch=watch, **own))
 
 
 def shrink_steps(
@@ -81,32 +106,53 @@ def shrink_steps(
     slice_ns: int = -1,
     *,
     seconds: Seconds | None = None,
-    watch: Callable[[int, int], None] = lambda runs, faults: None,
+    watch: Watch = lambda runs, line: None,
     **given: Unpack[OwnCode],
 ) -> Generator[int, None, Run]:
-    """Like :func:`shrink`, in slices of `slice_ns`. After each slice it yields the number of runs so far.
-    Unless the runs call your own code, `watch` also gets the number of faults that are left.
-    """
+    """Like :func:`shrink`, in slices of `slice_ns`. After each slice it yields the number of runs so far."""
     if is_capture(run):
         raise ArgumentError("a capture cannot be shrunk: a live run cannot be repeated with a smaller plan")
     handle, own = replay_begun(run, **given)
     handle.call(lib.qrt_slice, slice_ns)
+
+    def watched(slices: Iterable[int]) -> Iterator[int]:
+        for runs in slices:
+            watch(runs, handle.text(lib.qrt_cluster_shrink_progress))
+            yield runs
+
     with handle.held():
-        for _ in replay_steps(handle, own):
-            yield 0
-        if keep is not None:
-            handle.call(lib.qrt_cluster_shrink_keep, c_text(keep))
+        yield from watched(0 for _ in replay_steps(handle, own))
+        handle.call(lib.qrt_cluster_shrink_keep, ffi.NULL if keep is None else c_text(keep))
         if seconds is not None:
             handle.call(lib.qrt_cluster_shrink_budget, to_seconds(seconds))
-        tries, faults = ffi.new("uint64_t *"), ffi.new("uint64_t *")
-        while own and (trial := own.next(handle, lib.qrt_cluster_shrink_next)):
+        try:
+            yield from watched(_trials(handle, own))
+        except KeyboardInterrupt as stop:
+            vars(stop)["result"] = _stopped(handle, own)
+            stop.args = ("shrinking was interrupted; this exception's `result` is the smallest run so far",)
+            raise
+        small: Run = handle.json(lib.qrt_cluster_shrunk)
+    return small
+
+
+def _trials(handle: Handle, own: OwnRuns | None) -> Iterator[int]:
+    """Runs all trials. After each slice it yields their number so far."""
+    tries = ffi.new("uint64_t *")
+    while own and (trial := own.next(handle, lib.qrt_cluster_shrink_next)):
+        with closing(trial):
             for _ in own.steps(trial):
                 yield int(tries[0])
             handle.call(lib.qrt_cluster_shrink_enter, trial.pointer)
-            trial.close()
-            tries[0] += 1
-        while not own and handle.more(lib.qrt_cluster_shrink, tries, faults):
-            watch(tries[0], faults[0])
-            yield int(tries[0])
-        small: Run = handle.json(lib.qrt_cluster_shrunk)
+        tries[0] += 1
+    while not own and handle.more(lib.qrt_cluster_shrink, tries, ffi.NULL):
+        yield int(tries[0])
+
+
+def _stopped(handle: Handle, own: OwnRuns | None) -> Run:
+    """The smallest run so far. It may need two more trials, which a second Ctrl-C skips."""
+    with suppress(KeyboardInterrupt):
+        handle.call(lib.qrt_cluster_shrink_stop)
+        for _ in _trials(handle, own):
+            pass
+    small: Run = handle.json(lib.qrt_cluster_shrunk)
     return small

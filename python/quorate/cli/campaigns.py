@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import argparse
 import json
-import sys
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -20,7 +18,7 @@ from quorate._results.display import counted
 from quorate._runs import campaigns
 from quorate._runs.captures import is_capture, replay_capture
 from quorate._runs.divergence import replay_anyway
-from quorate._runs.shrinking import shrink_steps
+from quorate._runs.shrinking import shrink_watched
 from quorate._system import split_place
 from quorate.cli import flags
 from quorate.cli.command import Parser
@@ -381,33 +379,24 @@ def _is_program(path: Path) -> bool:
         return False  # the core says what is wrong with the file
 
 
-def _shrink_aloud(path: Path, arguments: argparse.Namespace) -> q.Run:
-    """The runs of a program are slow. A terminal gets one line that is redrawn, and a log a few lines."""
-    began, told, drawn = time.monotonic(), 0, ""
+def _shrunk(path: Path, arguments: argparse.Namespace) -> q.Run:
+    told = -1
 
-    def watch(runs: int, faults: int) -> None:
-        nonlocal told, drawn
-        left = counted(faults, "directive")
-        line = f"shrinking: run {runs}, {left} left, after {time.monotonic() - began:.0f} s"
-        if redraws():
-            if line != drawn:
-                print(f"\r{line.ljust(len(drawn))}", end="", file=sys.stderr, flush=True)
-            drawn = line
-        elif runs > 2 * told or runs >= told + 20:
+    def log(runs: int, line: str) -> None:
+        """The runs of a program are slow, so a log gets a few lines too."""
+        nonlocal told
+        if not redraws() and (runs > 2 * told or runs >= told + 20):
             told = runs
             tell(line)
 
-    tell("shrinking: the failing run is repeated first")
-    steps = shrink_steps(path, arguments.keep, seconds=arguments.seconds, watch=watch)
-    try:
-        while True:
-            next(steps)
-    except StopIteration as ended:
-        small: q.Run = ended.value
-        return small
-    finally:
-        if drawn:
-            tell("")
+    if not is_lua(path):
+        return shrink_watched(
+            path, arguments.keep, log if _is_program(path) else None, seconds=arguments.seconds
+        )
+    if arguments.seconds is not None:
+        raise UnsupportedError("--seconds cannot limit a run of Lua code: call q.shrink in a Lua script")
+    small: q.Run = json.loads(repeated(arguments, "shrink", arguments.keep)[0])
+    return small
 
 
 def _explained(arguments: argparse.Namespace, file: Path, name: str) -> str:
@@ -424,14 +413,17 @@ def shrink(arguments: argparse.Namespace) -> int:
     _check_save(arguments)
     name = f"{path.name.removesuffix('.json').removesuffix('.run').removesuffix('.small')}.small.run.json"
     out = Path(arguments.out) if arguments.out else path.with_name(name)
-    if is_lua(path):
-        if arguments.seconds is not None:
-            raise UnsupportedError("--seconds cannot limit a run of Lua code: call q.shrink in a Lua script")
-        run = json.loads(repeated(arguments, "shrink", arguments.keep)[0])
-    elif _is_program(path):
-        run = _shrink_aloud(path, arguments)
-    else:
-        run = q.shrink(path, arguments.keep, seconds=arguments.seconds)
+    try:
+        run = _shrunk(path, arguments)
+    except KeyboardInterrupt as stop:
+        if so_far := getattr(stop, "result", None):
+            save_run(so_far, out, keep=not arguments.out)
+            show(
+                arguments,
+                {**so_far, "file": str(out)},
+                f"saved the smallest run so far; to go on: quorate shrink {typed(out)}",
+            )
+        raise
     file = None
     with saving():
         save_run(run, out, keep=not arguments.out)

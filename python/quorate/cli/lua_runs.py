@@ -6,6 +6,7 @@ import argparse
 import json
 import sys
 import tempfile
+from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
     from quorate._runs.exploration import Exploration
 
 _DIFFERS = 3  # the exit code of a first replay whose hash, its answer, is not that of the file
+_INTERRUPTED = 130  # the exit code after Ctrl-C; the answer is the smallest run so far
 
 # Runs a script as the interpreter does, and adds a hint to its error. Its arguments: the script and its own.
 # A script may tell by the depth of the stack that it is the main program. So there is no xpcall: the script
@@ -84,7 +86,12 @@ _WORK = {
     "campaign": 'return require "quorate.campaign".for_command(run)',
     "explore": 'return require "quorate.explore".for_command(run)',
     "plot": "return assert(assert(replay(run)):_plot(0, 0))",
-    "shrink": "return assert(q.shrink(run, nil, { keep = more }))",
+    "shrink": """local ended, small, why = pcall(q.shrink, run, nil, { keep = more })
+   if not ended and type(small) == "table" and small.result then
+      answer:write(small.result):close()
+      os.exit(130)
+   end
+   return ended and small or error(why or small, 0)""",
 }
 
 
@@ -109,7 +116,14 @@ def repeated(
         program, answer = Path(folder, "again.lua"), Path(folder, "answer")
         program.write_text(_PROGRAM % _WORK[what], encoding="utf-8", newline="\n")
         given = [str(word) for word in (answer, arguments.file, first, more) if word is not None]
-        code, report = run_lua(program, given, arguments.json)
+        try:
+            code, report = run_lua(program, given, arguments.json)
+            if code == _INTERRUPTED:
+                raise KeyboardInterrupt
+        except KeyboardInterrupt as stop:
+            with suppress(OSError, ValueError):  # Lua may have had no run, or no time to write it
+                vars(stop)["result"] = json.loads(answer.read_bytes())
+            raise
         text = answer.read_text(encoding="utf-8") if answer.exists() else ""
     if code == _DIFFERS and text and not first:
         return repeated(arguments, what, more, text)

@@ -80,7 +80,8 @@ struct shrinker {
     enum last_trial last;
     bool costly;      /* its runs start programs */
     int64_t deadline; /* stopwatch_ns; 0: no budget */
-    bool spent;
+    bool spent, stopped;
+    int64_t began; /* stopwatch_ns */
     int64_t violated_at;
     struct step_shrinker *steps; /* only during STEPS */
     unsigned step_attempts;      /* that are left */
@@ -217,6 +218,7 @@ struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct 
     spec_clone(&s->spec, &of->spec);
     s->keep = *kept;
     s->own = of->own;
+    s->began = stopwatch_ns();
     s->shortens = of->own || of->spec.machine || kept->at_end;
     take_result(s, of);
     s->before = of->spec.plan.count;
@@ -233,6 +235,17 @@ struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct 
 
 void shrinker_budget(struct shrinker *s, double seconds) {
     s->deadline = seconds > 0 && seconds < BUDGET_MAX_SECONDS ? stopwatch_ns() + (int64_t)(seconds * 1e9) : 0;
+}
+
+void shrinker_stop(struct shrinker *s) {
+    if (s->trial) runner_free(s->trial);
+    s->trial = NULL;
+    s->given = NULL;
+    s->stopped = true;
+    s->step_attempts = 0;
+    if (s->steps && step_shrinker_length(s->steps)) return;
+    step_shrinker_free(s->steps);
+    s->steps = NULL;
 }
 
 void shrinker_free(struct shrinker *s) {
@@ -472,7 +485,7 @@ static bool begin_steps(struct shrinker *s) {
 }
 
 static void begin_trial_of_steps(struct shrinker *s) {
-    s->trial = step_shrinker_next(s->steps, is_spent(s));
+    s->trial = step_shrinker_next(s->steps, s->stopped || is_spent(s));
     s->tries += s->trial != NULL;
     if (s->trial) return;
     step_shrinker_free(s->steps);
@@ -485,7 +498,7 @@ static bool go_on(struct shrinker *s) {
     s->candidate = (struct run_spec){0};
     s->given = NULL;
     if (s->steps || (!s->tries && begin_steps(s))) return begin_trial_of_steps(s), true;
-    if (s->stepped.count >= 0 && s->stepped.count <= STEPS_FEW) return false;
+    if (s->stopped || (s->stepped.count >= 0 && s->stepped.count <= STEPS_FEW)) return false;
     if (next_candidate(s)) return begin_trial(s), true;
     if (begin_steps(s)) return true;
     if (next_end(s)) return begin_trial(s), true;
@@ -544,6 +557,14 @@ uint64_t shrinker_events(const struct shrinker *s) {
 
 const char *shrinker_kept(const struct shrinker *s) {
     return s->keep.name;
+}
+
+void shrinker_say_progress(const struct shrinker *s, struct buffer *out) {
+    size_t steps = s->steps ? step_shrinker_length(s->steps) : 0;
+    if (s->stepped.count >= 0 && (!steps || steps > (size_t)s->stepped.count)) steps = (size_t)s->stepped.count;
+    size_t left = steps ? steps : shrinker_directives(s);
+    buffer_printf(out, "shrinking: run %u, %zu %s%s left, after %lld s", s->tries, left, steps ? "step" : "directive",
+                  left == 1 ? "" : "s", (long long)((stopwatch_ns() - s->began) / QRT_SECOND));
 }
 
 static void put_steps(const struct shrinker *s, json_t *shrunk) {

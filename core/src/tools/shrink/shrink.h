@@ -17,6 +17,8 @@ struct shrinker;
 struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct error *e);
 /* Only the last two trials begin after that many seconds from now; 0: no limit. Default: no limit, but a minute for programs. */
 void shrinker_budget(struct shrinker *s, double seconds);
+/* Drops the current trial. At most two more follow, which make a run of the fewest steps so far. */
+void shrinker_stop(struct shrinker *s);
 void shrinker_free(struct shrinker *s);
 /* The next trial. The caller runs it to its end, judges it, passes it to shrinker_enter, and frees it. NULL: no smaller
  * run is found. */
@@ -32,6 +34,7 @@ uint32_t shrinker_tries(const struct shrinker *s);
 size_t shrinker_directives(const struct shrinker *s);
 uint64_t shrinker_events(const struct shrinker *s);  /* up to the violation */
 const char *shrinker_kept(const struct shrinker *s); /* the property; "progress" of a run that is stuck */
+void shrinker_say_progress(const struct shrinker *s, struct buffer *out);
 /* The file of the smallest run so far, as spec_print writes it, with "shrunk": {"from", "to", "tries"}: directives, and
  * runs; "kept": the property; "events": [from, to], up to its violation; "spent", if the budget ended it; "steps", if
  * its plan dictates them (steps.h); "advice", if a custom protocol's run stays long; "note", if nodes were removed. */

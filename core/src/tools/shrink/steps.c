@@ -33,6 +33,7 @@ struct step_shrinker {
     size_t parts;     /* the most of this round */
     size_t work;
     bool changed; /* in this round */
+    bool hurried; /* its last edit is over, or under way */
 };
 
 /* ---- Edits of one step. False: the edit does not suit it. ---- */
@@ -257,6 +258,17 @@ static bool repeats_a_proposal(const struct schedule *s) {
     return false;
 }
 
+/* In a hurry, only the last pass is left, and only if the result needs it: it gives each proposal its own value. */
+static bool may_edit(struct step_shrinker *s, bool hurried) {
+    if (!hurried) return s->work < WORK_MAX;
+    if (s->hurried || !repeats_a_proposal(&s->best)) return false;
+    s->hurried = true;
+    s->pass = PASSES - 1;
+    s->at = s->size = 0;
+    s->substitutes = false;
+    return true;
+}
+
 /* ---- the interface ---- */
 
 struct step_shrinker *step_shrinker_new(const struct run_spec *of, const struct protocol *own, int64_t until,
@@ -277,7 +289,7 @@ void step_shrinker_free(struct step_shrinker *s) {
 
 struct runner *step_shrinker_next(struct step_shrinker *s, bool hurried) {
     struct run_spec spec;
-    while (s->stage == STEPS_EDIT && !hurried && s->work < WORK_MAX && next_edit(s)) {
+    while (s->stage == STEPS_EDIT && may_edit(s, hurried) && next_edit(s)) {
         struct runner *r = schedule_follow(&s->candidate, s->own, s->substitutes);
         s->work += TRIAL_WORK + s->candidate.length;
         if (r) return r;
@@ -294,6 +306,10 @@ struct runner *step_shrinker_next(struct step_shrinker *s, bool hurried) {
     struct runner *r = runner_new_with(&spec, s->own, true, NULL, &(struct error){0});
     if (r && s->stage == STEPS_RECORD) schedule_listen(r);
     return r;
+}
+
+size_t step_shrinker_length(const struct step_shrinker *s) {
+    return s->stage == STEPS_EDIT || s->stage == STEPS_CONFIRM ? s->best.length : 0;
 }
 
 int64_t step_shrinker_report(struct step_shrinker *s, const struct runner *trial, bool fails) {

@@ -16,7 +16,9 @@ struct step_shrinker;
 struct step_shrinker *step_shrinker_new(const struct run_spec *of, const struct protocol *own, int64_t until,
                                         bool scales);
 void step_shrinker_free(struct step_shrinker *s);
-/* The next trial, or NULL at the end. hurried: no more edits are tried. */
+/* The next trial, or NULL at the end. hurried: at most one more edit is tried. */
 struct runner *step_shrinker_next(struct step_shrinker *s, bool hurried);
+/* The fewest steps that have failed so far; 0 before EDIT, and when it is over. */
+size_t step_shrinker_length(const struct step_shrinker *s);
 /* Returns the number of steps if that trial is the result, and has failed. Otherwise it returns -1. */
 int64_t step_shrinker_report(struct step_shrinker *s, const struct runner *trial, bool fails);
