@@ -75,7 +75,7 @@ def test_the_server_of_the_readme(tmp_path: Path):
     """Redis loses a write, as the README shows. Only the recipe's version must give the same numbers."""
     pytest.importorskip("redis")
     shutil.copytree(ROOT / "examples/servers", tmp_path / "examples/servers")
-    typed = blocks(README, "sh")[1].replace("\\\n", "").partition(".venv/bin/quorate")[2]
+    typed = blocks(README, "sh")[-1].replace("\\\n", "").partition(".venv/bin/quorate")[2]
     command = [sys.executable, "-m", "quorate", *shlex.split(typed)]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
     assert done.returncode == 1, done.stdout + done.stderr
