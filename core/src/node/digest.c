@@ -144,7 +144,7 @@ void digests_loaded(const struct host *h) {
         take_loaded(h);
 }
 
-/* False: there is none, or the log does not fit a peer's snapshot yet. */
+/* False: no entry was applied, or the log does not fit a peer's snapshot yet. */
 static bool find_last_applied(const struct instance *in, struct entry *entry) {
     const struct protocol_log *log = in->protocol->log;
     return (log->saves ? log->prefix : log->entry)(in->state, in->applied, entry);

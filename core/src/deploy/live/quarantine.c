@@ -212,7 +212,7 @@ void quarantine_forget(struct quarantine *q, uint16_t place) {
     p->said = (struct provenance){0};
 }
 
-/* ---- who agrees with whom ---- */
+/* ---- majorities ---- */
 
 static const struct provenance *latest_of(const struct quarantine *q, uint16_t place) {
     return place == deploy_of(q->live)->self ? &q->own : &q->peers[place].said;
