@@ -229,6 +229,18 @@ def test_a_transaction_has_arrows_and_its_violation_has_numbers():
     assert "atomicity is violated: n3 aborted transaction n1:1, which n1 had committed" in texts(c)
 
 
+@pytest.mark.parametrize("lost", [False, True])
+def test_an_arrow_is_not_named_by_a_decision_that_a_crash_has_lost(lost):
+    with q.Cluster("2pc", nodes=4) as c:
+        c.crash(1, on="receive:vote", nth=3, for_=1)
+        if lost:
+            c.lose(on="send:decision")
+        c.transaction([2, 3, 4], coordinator=1, timeout=1)
+        c.run(1)
+        assert said(lanes(c), 2)[-1] == "aborted"
+        assert "abort" in texts(c) and "commit" not in texts(c)
+
+
 def test_a_stale_read_is_marked_without_a_check():
     with q.Cluster("raft", bug="read-before-confirm", check_quorum=False) as c:
         a, b = c.client(), c.client()

@@ -160,16 +160,27 @@ static void choose_losses(struct chooser *c, bool only_asked) {
     }
 }
 
-/* A decision is named by its outcome, which its sender has noted before. A vote is a mark of its lane. */
-static const char *name_of_message(const struct chooser *c, uint64_t sent) {
-    const qrt_event *at = event_of(c, sent), *e;
-    if (at->detail == WIRE_COMMIT_VOTE) return NULL;
-    for (uint64_t i = sent; at->detail == WIRE_COMMIT_DECISION && sent - i < SEARCH_MAX && (e = event_of(c, i)); i--) {
-        if (e->node != at->node || e->index != at->index || e->kind != QRT_KIND_STATE) continue;
-        if (e->detail == QRT_TRANSACTION_COMMITTED) return "commit";
-        if (e->detail == QRT_TRANSACTION_ABORTED) return "abort";
+/* The outcome of that transaction, if the event notes it. */
+static const char *outcome_noted(const qrt_event *e, uint64_t transaction) {
+    if (e->kind != QRT_KIND_STATE || e->index != transaction) return NULL;
+    return e->detail == QRT_TRANSACTION_COMMITTED ? "commit" : e->detail == QRT_TRANSACTION_ABORTED ? "abort" : NULL;
+}
+
+/* A decision is named by the outcome that its receiver takes from it, or else by what its sender has noted since its
+ * start: a crash may have lost an earlier outcome. A vote is a mark of its lane. */
+static const char *name_of_message(const struct chooser *c, const struct story_arrow *a) {
+    const qrt_event *at = event_of(c, a->sent), *e;
+    const char *outcome = NULL;
+    if (at->detail != WIRE_COMMIT_DECISION) return at->detail == WIRE_COMMIT_VOTE ? NULL : wire_kind_label(at->detail);
+    for (uint64_t i = a->ended + 1; !a->lost && !outcome && (e = event_of(c, i)); i++) {
+        if (e->node != a->to || e->kind == QRT_KIND_RECEIVE || e->kind == QRT_KIND_TIMER) break;
+        outcome = outcome_noted(e, at->index);
     }
-    return wire_kind_label(at->detail);
+    for (uint64_t i = a->sent; !outcome && a->sent - i < SEARCH_MAX && (e = event_of(c, i)); i--) {
+        if (e->node == a->from && e->kind == QRT_KIND_START) break;
+        if (e->node == a->from) outcome = outcome_noted(e, at->index);
+    }
+    return outcome ? outcome : wire_kind_label(at->detail);
 }
 
 /* The note of a versioned store in the step of that event, after it (way 1) or before it (way -1); NULL: no such note. */
@@ -213,5 +224,5 @@ void story_read_arrows(struct story *t) {
     }
     for (struct story_arrow *a = t->arrows; a < t->arrows + t->arrow_count; a++)
         if (a->from < QRT_CLIENT && a->to < QRT_CLIENT)
-            a->name = t->transacts ? name_of_message(&c, a->sent) : name_of_copy(&c, a);
+            a->name = t->transacts ? name_of_message(&c, a) : name_of_copy(&c, a);
 }
