@@ -15,10 +15,10 @@
 struct sent_message {
     uint64_t id;
     uint16_t from, to;
-    struct bytes kind;
-    uint64_t label; /* aim_label of the kind */
-    uint64_t name;  /* the same of its name as users see it; 0: it does not count */
-    uint64_t alias; /* the same of its second name */
+    struct bytes kind; /* in the words of the diagrams */
+    uint64_t label;    /* aim_label of its kind on the wire */
+    uint64_t name;     /* the same of its name as users see it; 0: it does not count */
+    uint64_t alias;    /* the same of its second name */
 };
 
 struct trap {

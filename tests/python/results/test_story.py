@@ -241,6 +241,22 @@ def test_an_arrow_is_not_named_by_a_decision_that_a_crash_has_lost(lost):
         assert "abort" in texts(c) and "commit" not in texts(c)
 
 
+@pytest.mark.parametrize(
+    "fault, says",
+    [
+        (lambda c: c.lose(on="send:commit_vote"), "lose vote from n2 to n1"),
+        (lambda c: c.postpone(on="send:commit", delay="5ms"), "postpone decision from n1 to n2, 5 ms later"),
+        (lambda c: c.cut(1, 3, on="send:commit"), "cut between n1 and n3"),
+    ],
+)
+def test_a_fault_names_its_message_as_the_diagrams_do(fault, says):
+    with q.Cluster("2pc", nodes=3) as c:
+        fault(c)
+        c.transaction([2, 3], coordinator=1)
+        c.run(0.5)
+        assert [row["says"] for row in c.faults()] == [says] and says in texts(c)
+
+
 def test_a_stale_read_is_marked_without_a_check():
     with q.Cluster("raft", bug="read-before-confirm", check_quorum=False) as c:
         a, b = c.client(), c.client()

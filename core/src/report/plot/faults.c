@@ -152,8 +152,9 @@ static void add_link_fault(const struct fault_log *log, const struct fault_recor
     struct interval *v = intervals_add(out, r->since, fault_verb_name(r->verb), 0);
     struct words from = end_words(out, r->from), to = end_words(out, r->to);
     bool both = r->verb == FAULT_CUT ? !r->one_way : r->both;
+    bool caught = r->single && *r->kind; /* any other kind is the trigger */
     v->end = end_of(log, r, 0);
-    if (*r->kind)
+    if (caught)
         SAY(v, " %s", r->kind);
     else if (r->verb == FAULT_DELAY || r->verb == FAULT_POSTPONE)
         say_delay(v, &r->delay);
@@ -165,7 +166,7 @@ static void add_link_fault(const struct fault_log *log, const struct fault_recor
         SAY(v, both ? " between %s and %s" : " from %s to %s", from.text, to.text);
     else if (r->from || r->to)
         SAY(v, " %s %s%s", both ? "at" : r->from ? "from" : "to", from.text, to.text);
-    if (*r->kind) say_arrival(v, r);
+    if (caught) say_arrival(v, r);
     v->of_client = r->from > QRT_CLIENT || r->to > QRT_CLIENT;
     if (r->from && r->from < QRT_CLIENT) v->nodes[v->node_count++] = r->from;
     if (r->to && r->to < QRT_CLIENT) v->nodes[v->node_count++] = r->to;

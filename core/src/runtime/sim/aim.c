@@ -184,8 +184,11 @@ void sim_watch_send(struct sim *s, uint16_t from, uint16_t to, struct bytes fram
         w->told = to;
     if (!s->watch) sim_release_kept(s, &outside.step);
     if (s->rpc && to >= RPC_SERVICES) return;
+    char words[MESSAGE_NAME_MAX];
+    struct bytes shown =
+        faults_have_traps(s->faults) && !s->config.protocol->user ? bytes_text(message_name(&m, words)) : kind;
     sim_trap(s,
-             &(struct sent_message){wire_id(frame.data), from, to, kind, aim_label(QRT_KIND_SEND, kind), name, alias});
+             &(struct sent_message){wire_id(frame.data), from, to, shown, aim_label(QRT_KIND_SEND, kind), name, alias});
 }
 
 void sim_watch_reply(struct sim *s, uint16_t node, const struct message *m) {
