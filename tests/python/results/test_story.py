@@ -257,6 +257,20 @@ def test_a_fault_names_its_message_as_the_diagrams_do(fault, says):
         assert [row["says"] for row in c.faults()] == [says] and says in texts(c)
 
 
+@pytest.mark.slow
+def test_a_number_that_a_label_pushes_aside_points_to_its_event():
+    found = q.campaign("raft", seeds=5, bug="step-down-clears-vote")
+    with q.replay(q.shrink(found.violations[0].run)) as c:
+        picture = lanes(c)
+        times = [float(text.split()[2]) / 1000 for text in texts(c) if text.startswith(("(1) at", "(2) at"))]
+    places = [next(x for at, x in picture["knots"] if abs(at - time) < 5e-5) for time in times]
+    badges = [mark for mark in picture["marks"] if mark["shape"] == "badge"]
+    ticks = [
+        bar["x"] + 1 for bar in picture["bars"] if bar["fill"] == badges[0]["fill"] and bar["height"] == 8
+    ]
+    assert badges[0]["x"] > places[1] > places[0] and ticks == pytest.approx(places)
+
+
 def test_a_stale_read_is_marked_without_a_check():
     with q.Cluster("raft", bug="read-before-confirm", check_quorum=False) as c:
         a, b = c.client(), c.client()

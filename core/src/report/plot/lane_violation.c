@@ -28,6 +28,14 @@ static const json_t *frame_bars(const struct sheet_of_lanes *s, const struct lan
     return found;
 }
 
+/* A tick on the lane's lower edge at the time of an event, and a line to its number, which a label has pushed aside. */
+static void put_pointer(struct sheet_of_lanes *s, double event, double badge, double y) {
+    static const struct piece_kind line = {NULL, "bad", NULL, 1};
+    if (badge - event <= BADGE_RADIUS) return;
+    put_bar(s, event - 1, event + 1, y - 3, 8, &line);
+    put_bar(s, event, badge, y + 4, 1, &line);
+}
+
 /* The number stands at the end of the event's bar, or else on the lane's lower edge at the time of the event. */
 static void put_badge(struct sheet_of_lanes *s, const struct lane_place *p, double time, const char *number) {
     const json_t *bar = frame_bars(s, p, time);
@@ -39,6 +47,7 @@ static void put_badge(struct sheet_of_lanes *s, const struct lane_place *p, doub
                                           : x;
         struct label room = {x - 5, 10, y - 5, y + 7, at_edge ? s->right - 4 : x + 5};
         if ((x = label_free_place(s, &room, false)) < 0 || (!at_edge && x < real_at(bar, "x"))) continue;
+        if (at_edge) put_pointer(s, warp_place(&s->warp, time), x + 5, y);
         put_mark(s, x + 5, y, &(struct piece_kind){NULL, "bad", NULL, 1, .shape = SHAPE_BADGE});
         label_embolden(put_label(s, x + 1.2, y + 4, number, MARK_SIZE, "bg"));
         return;

@@ -72,10 +72,15 @@ static void need_lane(struct needs *n, const struct lane *l) {
 }
 
 static void need_story(struct needs *n, const struct story *t, const struct intervals *faults) {
+    const struct plot_violation *v = t->source->cast.violation;
     for (const struct story_call *c = t->calls; c < t->calls + t->call_count; c++)
         add_need(n, c->start, c->end, call_width(c, 0), call_width(c, 1) * SMALL_SIZE / LABEL_SIZE + INSET);
     for (const struct story_arrow *a = t->arrows; a < t->arrows + t->arrow_count; a++)
         add_need(n, a->start, a->end, t->transacts || a->name ? NAMED_ARROW_WIDTH : ARROW_WIDTH, 0);
+    for (size_t i = 0; v && i < v->count; i++) {
+        double time = axis_place(n->axis, v->events[i].time);
+        add_need(n, time, time, 0, 0);
+    }
     for (size_t i = 0; i < t->lock_count; i++) need_lane(n, &t->locks[i].lane);
     for (size_t i = 0; i < faults->count && faults->count <= PLACED_MAX; i++) {
         struct piece p = piece_of(n->axis, faults->items[i].start, faults->items[i].end, NULL);
