@@ -147,8 +147,8 @@ static const struct {
 #ifndef __wasi__
     {"cluster", "at after every during", "a fault takes its time: c.crash(1, at=3); or use c.apply(q.Plan().at(..))",
      "a fault takes its time: c:crash(1, { at = 3 }); or use c:apply(q.plan():at(..))"},
-    {"cluster", "save", "save its parts: c.history().save(path), c.plot(path)",
-     "save its parts: c:history():save(path), c:plot(path)"},
+    {"cluster", "save", "save its parts: c.history().save(path), c.plot(path); q.PlaySession(c).script() repeats a simulated run",
+     "save its parts: c:history():save(path), c:plot(path); c:script() repeats a simulated run"},
     {"cluster", "timeline", "c.plot() draws the run, c.faults() and c.leaders() list it, and c.trace has its events",
      "c:plot() draws the run, and c:faults() and c:leaders() list it"},
     {"cluster", "network links", "faults change the network: c.delay(\"50ms\"), c.loss(0.1); the option network= has regions",

@@ -19,6 +19,7 @@ def small_sweep(**over):
     [
         ("c.at", "at=3"),
         ("c.save", "c.history().save"),
+        ("c.save", "q.PlaySession(c).script()"),
         ("c.timeline", "c.plot()"),
         ("c.faults().to_csv", "to_pandas().to_csv"),
         ("pickle.dumps(c)", "c.fork()"),
