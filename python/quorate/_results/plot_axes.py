@@ -75,6 +75,8 @@ def draw(plot: Mapping[str, Any]) -> PlotAxes:
         return _draw_lanes(plot)
     from matplotlib import pyplot
 
+    from quorate._results.plot_panels import OWN_TITLE, Panel, Strip
+
     strips = {name: plot["strips"][name] for name in ("faults", "leaders") if plot["strips"][name]["lanes"]}
     heights = {name: LANE * len(strip["lanes"]) for name, strip in strips.items()}
     heights |= {"throughput": THROUGHPUT, "latency": LATENCY}
@@ -85,7 +87,8 @@ def draw(plot: Mapping[str, Any]) -> PlotAxes:
     top = height - TOP
     for name, tall in heights.items():
         place = (LEFT / width, (top - tall) / height, WIDTH / width, tall / height)
-        named[name] = ax = figure.add_axes(place, sharex=next(iter(named.values()), None))
+        kind = Panel if named and name not in strips else Strip
+        named[name] = ax = figure.add_axes(place, sharex=next(iter(named.values()), None), axes_class=kind)
         ax.tick_params(labelsize=FONT, labelbottom=name == "latency", length=0, which="both")
         ax.grid(color=colour("soft"), axis="x" if name in strips else "both")
         ax.set_axisbelow(True)
@@ -99,7 +102,9 @@ def draw(plot: Mapping[str, Any]) -> PlotAxes:
         _panel(named[name], plot, name)
     named["latency"].set_xlim(plot["from"], plot["to"])
     named["latency"].set_xlabel(plot["labels"]["time"], fontsize=FONT + 1)
-    next(iter(named.values())).set_title(literal(plot["title"]), loc="left", fontsize=FONT + 2)
+    next(iter(named.values())).set_title(literal(plot["title"]), loc="left", fontsize=FONT + 2).set_gid(
+        OWN_TITLE
+    )
     if remarks := [literal(plot[name]) for name in ("warning", "missing") if plot.get(name)]:
         tone = colour("bad" if "warning" in plot else "dim")
         figure.text(LEFT / width, 0.06 / height, "\n".join(remarks), fontsize=FONT, color=tone)

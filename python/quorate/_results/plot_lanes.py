@@ -19,6 +19,7 @@ from matplotlib.transforms import Affine2D, Bbox, TransformedBbox
 
 from quorate._results.look import colour
 from quorate._results.plot_axes import literal
+from quorate._results.plot_panels import OWN_TITLE, Strip
 
 INCH, POINT = 100, 0.72  # pixels of an inch, and points of a pixel
 MARKERS = {
@@ -71,7 +72,7 @@ class Sheet:
         self.place, self.time = partial(_through, self.times, places), partial(_through, places, self.times)
         self.edges: dict[Any, tuple[float, float]] = {}
 
-    def add_axes(self, upper: str, lower: str, kind: Any = None) -> Any:
+    def add_axes(self, upper: str, lower: str, kind: Any = Strip) -> Any:
         """Adds Axes between two edges of the layout."""
         lanes = self.lanes
         top, bottom, width, height = lanes[upper], lanes[lower], lanes["width"], lanes["height"]
@@ -102,7 +103,8 @@ class Sheet:
         pixels = Affine2D().scale(1 / lanes["width"], -1 / lanes["height"]).translate(0, 1)
         below = {"transform": pixels + self.figure.transFigure, "clip_on": False}
         self._shapes(last, lanes["bottom"], lanes["height"], numpy.asarray, **below)
-        shown[0].set_title(literal(lanes["title"]), loc="left", fontsize=14 * POINT, pad=10 * POINT)
+        title = shown[0].set_title(literal(lanes["title"]), loc="left", fontsize=14 * POINT, pad=10 * POINT)
+        title.set_gid(OWN_TITLE)
 
     def _frame(self, ax: Any, last: bool) -> None:
         top, bottom = self.edges[ax]

@@ -1,4 +1,4 @@
-"""A plot of lanes shows its throughput or latency when a program draws on that panel."""
+"""A plot finds room for a program's title, and for the hidden panel that it draws on."""
 
 import pytest
 import quorate as q
@@ -39,3 +39,26 @@ def test_a_panel_gets_room_of_its_own(drawing):
     lowest = min(one.get_window_extent().y0 for one in others)
     assert 0 < axes.throughput.bbox.y0 < axes.throughput.bbox.y1 < axes.latency.bbox.y0
     assert axes.latency.bbox.y1 < lowest and axes.latency.get_xlim() == axes.lanes.get_xlim()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("operations", [3, 30])
+@pytest.mark.parametrize("name", ["throughput", "latency", "faults", "leaders"])
+def test_a_title_covers_nothing(operations, name):
+    pytest.importorskip("matplotlib").use("agg")
+    from matplotlib import pyplot
+    from matplotlib.text import Text
+
+    with q.Cluster() as c:
+        c.crash(3)
+        c.propose_many(range(operations))
+        axes = c.plot()
+    pyplot.close(axes.figure)
+    (own,) = (text for text in axes.figure.findobj(Text) if text.get_text().startswith("raft, 3 nodes"))
+    for label, replaces in (("A", False), ("A long title " * 5, name in ("faults", "leaders"))):
+        title = getattr(axes, name).set_title(label)
+        axes.figure.draw_without_rendering()
+        box = title.get_window_extent()
+        assert title.axes.get_visible() and box.y1 <= axes.figure.bbox.y1
+        assert not any(ax.get_visible() and ax.bbox.overlaps(box) for ax in axes.figure.axes)
+        assert bool(own.get_text()) != replaces
