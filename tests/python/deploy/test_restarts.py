@@ -218,8 +218,8 @@ NODE = os.getpid()"""
 
 
 def test_a_stop_during_the_first_snapshot_takes_another(tmp_path):
-    """Else new code would execute only the last commands again."""
-    code = python("self.n = 0", "self.n += 1; self.slow = Slow()", "self.n", SLOW)
+    """Else new code would execute only the last commands again. The state is large enough for a child."""
+    code = python("self.n = 0", "self.n += 1; self.slow = Slow(), 'x' * 2**20", "self.n", SLOW)
     with Coded(tmp_path, code, options=["snapshot_threshold = 10"]) as nodes:
         calls = 0
         while "writing" not in nodes.said(1):
