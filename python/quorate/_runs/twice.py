@@ -181,7 +181,7 @@ def _run(kind: type[Node], request: Mapping[str, Any], seed: int, out: Path, exp
 
 
 def _run_all(kind: type[Node], request: Mapping[str, Any]) -> Sequence[str]:
-    pairs = itertools.zip_longest(request["seeds"], request.get("expected", ()), fillvalue="")
+    pairs = zip(request["seeds"], request.get("expected") or itertools.repeat(""), strict=False)
     return [_run(kind, request, seed, _events_file(Path(request["out"]), seed), one) for seed, one in pairs]
 
 
