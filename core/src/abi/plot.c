@@ -54,6 +54,7 @@ QRT_API const char *qrt_cluster_plot(qrt_cluster *c, int64_t from_ns, int64_t to
     source.cast.values = values;
     if (lanes && !values) source.cast.commands = cluster_commands_proposed(k);
     source.cast.proposals = history.count - cluster_history(k)->count;
+    source.cast.own_machine = c->own.machine;
     if (lanes && !c->own.script && !c->own.machine && cluster_watch(k, &watched)) source.cast.watched = &watched;
     if (lanes && cluster_violation(k, source.trace, &violation)) source.cast.violation = &violation;
     const char *text = abi_plot(&source, from_ns, to_ns, &k->text, &c->handle.error);

@@ -133,6 +133,10 @@ def test_a_custom_state_machine_does_not_run_again(capsys):
         c.client().call("note")
         assert "applies" in capsys.readouterr().out
         assert "follower" in texts(c) and not capsys.readouterr().out
+        assert "not shown: the calls of the custom state machine" in texts(c)
+    with q.Cluster(machine=Notes) as c:
+        c.propose("note")
+        assert not any("not shown" in text for text in texts(c))
 
 
 def test_with_several_keys_only_the_calls_show_values():

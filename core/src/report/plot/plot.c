@@ -212,6 +212,18 @@ static bool drop_cuts_of_clients(const struct plot_source *s, struct intervals *
     return faults->count < count;
 }
 
+/* The history has no calls of a user's machine, unless a workload has made them. */
+static bool hides_calls(const struct plot_source *s) {
+    if (!s->cast.own_machine || s->history->count > s->cast.proposals) return false;
+    for (uint64_t i = trace_first(s->trace); i < s->trace->count; i++)
+        if (trace_at(s->trace, i)->node > QRT_CLIENT) return true;
+    return false;
+}
+
+static void omit(struct lanes *l, const char *what) {
+    l->omits = lane_text(&l->words, "%s %s", l->omits ? lane_text(&l->words, "%s;", l->omits) : "not shown:", what);
+}
+
 json_t *plot_value(const struct plot_source *s, int64_t from, int64_t to, struct error *e) {
     size_t count = 0;
     qrt_event *landmarks = s->trace ? trace_landmarks(s->trace, &count) : NULL;
@@ -236,10 +248,9 @@ json_t *plot_value(const struct plot_source *s, int64_t from, int64_t to, struct
         double begins = from || to ? 0 : subject_begins(s, &a, &faults, &leaders);
         if (begins > 0) a.from = begins;
         struct lanes lanes = lanes_read(s, &a, landmarks, count);
-        if (cuts || begins > 0)
-            lanes.omits = lane_text(&lanes.words, "not shown: %s%s%s", cuts ? "the cuts between clients and nodes" : "",
-                                    cuts && begins > 0 ? ", and " : "",
-                                    begins > 0 ? "the first election (see it with between)" : "");
+        if (hides_calls(s)) omit(&lanes, "the calls of the custom state machine");
+        if (cuts) omit(&lanes, "the cut links of clients");
+        if (begins > 0) omit(&lanes, "the first election (to see it, pass `between`)");
         json_t *picture = lanes_value(s, &a, &lanes, &faults, &leaders, plot);
         lanes_add_logs(picture, s, &a, &lanes.words);
         json_object_set_new(picture, "title", title_value(s, false));

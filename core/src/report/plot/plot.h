@@ -41,6 +41,7 @@ struct plot_cast {                          /* what the lanes need to know about
     const json_t *values;                   /* that were proposed, by their hashes; may be NULL */
     json_t *commands;                       /* likewise, of a protocol with a log */
     size_t proposals;                       /* the first operations of the history are no calls of clients */
+    bool own_machine;                       /* the state machine is the user's */
     const struct watched_run *watched;      /* watched.h; NULL: the run was not repeated */
     const struct plot_violation *violation; /* NULL: nothing is violated */
 };
