@@ -21,14 +21,44 @@ void cluster_note_assumptions(struct cluster *c, const struct plan *plan) {
         const struct plan one = {.directives = d, .count = 1};
         struct broken_assumption b = (p->user ? assumption_broken_links : assumption_broken)(&one, &c->config);
         if (b.at < cluster_now(c)) b.at = cluster_now(c);
-        if (b.assumes && (!c->broken.assumes || b.at < c->broken.at)) c->broken = b;
+        bool loses_one = p->user && !p->model->bound && d->verb == FAULT_LOSE && !d->moment_count;
+        struct broken_assumption *first = loses_one ? &c->lost : &c->broken;
+        if (b.assumes && (!first->assumes || b.at < first->at)) *first = b;
     }
 }
 
+/* Whether the sender or the receiver of a dropped message was down while it was in flight. */
+static bool met_crash(const struct trace *t, uint64_t number) {
+    const qrt_event *drop = trace_at(t, number);
+    for (bool in_flight = true; number--;) {
+        const qrt_event *e = trace_at(t, number);
+        if (e->kind == QRT_KIND_CRASH && (e->node == drop->node || (in_flight && e->node == drop->peer))) return true;
+        if (e->kind == QRT_KIND_START && e->node == drop->node && !in_flight) break;
+        if (e->kind == QRT_KIND_SEND && e->link == drop->link) in_flight = false;
+    }
+    return false;
+}
+
+/* A reliable link promises delivery only between running nodes, and a counterexample loses the other messages by
+ * `lose`. Without the whole trace, every `lose` counts. */
+static struct broken_assumption unexcused_loss(const struct cluster *c) {
+    struct broken_assumption b = c->lost;
+    const struct trace *t = b.assumes ? cluster_trace(c) : NULL;
+    if (!t || !trace_at(t, 0)) return b;
+    for (uint64_t i = 0; i < t->count; i++) {
+        const qrt_event *e = trace_at(t, i);
+        if (e->kind == QRT_KIND_DROP && e->detail == QRT_DROP_LOSS && e->time >= b.at && !met_crash(t, i))
+            return (struct broken_assumption){b.assumes, b.verb, e->time};
+    }
+    return (struct broken_assumption){0};
+}
+
 struct breach cluster_planned_breach(const struct cluster *c) {
-    struct breach b = {.at = c->broken.at, .assumes = c->broken.assumes};
+    struct broken_assumption first = unexcused_loss(c);
+    if (c->broken.assumes && (!first.assumes || c->broken.at <= first.at)) first = c->broken;
+    struct breach b = {.at = first.at, .assumes = first.assumes};
     if (!b.assumes || b.at > cluster_now(c)) return (struct breach){0};
-    text_format(b.how, sizeof b.how, "a fault of the plan: %s", fault_verb_name(c->broken.verb));
+    text_format(b.how, sizeof b.how, "a fault of the plan: %s", fault_verb_name(first.verb));
     return b;
 }
 

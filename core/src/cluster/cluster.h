@@ -83,6 +83,7 @@ struct cluster {
     void *runtime;
     struct checkers *checkers;
     struct broken_assumption broken; /* see cluster_note_assumptions */
+    struct broken_assumption lost;   /* likewise: the first `lose` of a single message, which a crash may excuse */
     struct bounds *bounds;           /* of protocols that need a bound on delays (breach.h); else NULL */
     struct ledger proposals;         /* by ticket */
     uint64_t skipped_tickets;        /* by rollbacks */
