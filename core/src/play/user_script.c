@@ -60,8 +60,12 @@ void user_script_load(const struct exporter *w, const char *own) {
     json_t *entry;
     json_object_foreach(json_object_get(w->file, "code"), name, entry) relocate(entry);
     if (!script_has_source(w)) return buffer_printf(w->out, "%s Define or import %s here.\n", w->lua ? "--" : "#", own);
-    if (*path) write_path(w, w->lua ? "package.path = " : "import sys\nsys.path.insert(0, ", path, "");
-    if (*path) buffer_printf(w->out, w->lua ? " .. \";\" .. package.path\n" : ")\n");
+    if (!w->lua && !strcmp(path, ".")) { /* last, so that a module beside the script still comes first */
+        if (w->wish->regression) buffer_printf(w->out, "import sys\nsys.path.append(\".\")\n");
+    } else if (*path) {
+        write_path(w, w->lua ? "package.path = " : "import sys\nsys.path.insert(0, ", path, "");
+        buffer_printf(w->out, w->lua ? " .. \";\" .. package.path\n" : ")\n");
+    }
     if (w->lua) {
         buffer_printf(w->out, "local %s = ", own);
         if (has(binding, "file")) write_path(w, "dofile(", text_at(binding, "file"), ")");
@@ -148,7 +152,7 @@ static void write_names(const struct exporter *w, const char *before, json_t *se
 #define RENAME_IT "rename it in this test, or delete it from the first list of `expect` if your fix has removed it"
 #define UNCHANGED "the failure did not recur, but neither your code nor a setting has changed. " \
     "It may depend on the order of a set, or on an object that was changed at run time. " \
-    "If your fix is in a library, delete this assertion"
+    "If your fix is in a library, delete this check"
 static const char *const BEGINNING[] = {
     "    kinds, timers, first = set(), set(), len(c.tell())  # from now on, the cluster keeps its messages for tell()\n\n",
     "local kinds, timers, first = {}, {}, #c:tell() -- from now on, the cluster keeps its messages for tell()\n\n"};
@@ -175,7 +179,8 @@ static const char *const DOUBT[] = {
 static const char *const NAMES_CHECK[] = {
     "    seen = kinds | timers | {event.get(\"type\") for event in c.tell(first)}\n"
     "    for name in named if not (result.violations or c.tracebacks) else []:\n"
-    "        assert name in seen, f\"no node has sent or set {name!r}: " RENAME_IT "\"\n",
+    "        if name not in seen:\n" /* python -O would remove an `assert` */
+    "            raise AssertionError(f\"no node has sent or set {name!r}: " RENAME_IT "\")\n",
 
     "for _, event in ipairs(c:tell(first)) do kinds[event.type or \"\"] = true end\n"
     "for _, name in ipairs(#result.violations == 0 and named or {}) do\n"
@@ -185,7 +190,8 @@ static const char *const CHANGE_CHECK[][2] = { /* before and after the record */
     {"\n    edited, settings = c.changes_since(", ")\n"
      "    if settings:\n"
      "        print(f\"settings differ from those of the failure: {settings}\")\n"
-     "    assert edited or settings, \"" UNCHANGED "\"\n"},
+     "    elif not edited:\n"
+     "        raise AssertionError(\"" UNCHANGED "\")\n"},
 
     {"\nlocal edited, settings = c:changes_since(", ")\n"
      "if settings then print(\"settings differ from those of the failure: \" .. settings) end\n"

@@ -142,19 +142,14 @@ def _difference(saved: dict[str, Any], now: dict[str, Any], entry: str) -> str:
 
 
 def _import_of(kind: type | None) -> dict[str, str]:
-    """The module from which a script imports a protocol, and its directory if Python would not find it."""
+    """The module from which a script imports a protocol, and its directory unless it is installed."""
     if kind is None or kind.__module__ == "__main__":
         return {}
     module, names = sys.modules.get(kind.__module__), [*kind.__module__.split("."), kind.__name__]
     if getattr(module, kind.__name__, None) is not kind or not all(map(str.isidentifier, names)):
         return {}
     home = home_of(module)
-    if (
-        not home
-        or names[0] == "quorate"
-        or home.root == Path.cwd()
-        or is_installed(str(home.root / names[0]))
-    ):
+    if not home or names[0] == "quorate" or is_installed(str(home.root / names[0])):
         return {"source": kind.__module__}
     return {"source": kind.__module__, "path": relative_path(home.root, Path.cwd())}
 

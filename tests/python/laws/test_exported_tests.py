@@ -301,6 +301,7 @@ def commit(request, tmp_path):
 def test_it_tells_a_removed_kind_from_a_renamed_one(commit):
     commit.edit('"prepare"', '"get-ready"')
     commit.fails("no node has sent or set 'prepare'")
+    assert commit.end == "lua" or "no node has sent" in commit.run("-O", "test_bug.py")[1]
     commit.edit('"get-ready"', '"prepare"')
     commit.fix()
     assert "settings differ from those of the failure: " in commit.passes()
@@ -309,6 +310,19 @@ def test_it_tells_a_removed_kind_from_a_renamed_one(commit):
 def test_it_fails_if_nothing_has_changed_but_the_outcome(commit):
     commit.edit("crash(1", "crash(2", f"test_bug.{commit.end}")
     commit.fails("If your fix is in a library")
+    assert commit.end == "lua" or "If your fix is in a library" in commit.run("-O", "test_bug.py")[1]
+
+
+def test_it_runs_from_a_directory_of_tests(tmp_path):
+    project = Project(tmp_path, "py")
+    project.write("commit")
+    project.file = shutil.move(tmp_path / project.file, tmp_path)
+    project.export(COMMIT)
+    (tmp_path / "tests").mkdir()
+    shutil.move(tmp_path / "test_bug.py", tmp_path / "tests")
+    assert "the verdict is violated" in project.run("tests/test_bug.py")[1]
+    project.fix()
+    assert project.run("tests/test_bug.py")[0] == 0
 
 
 def test_a_copy_tests_itself_and_its_replay_names_the_original(commit, tmp_path):
