@@ -116,14 +116,6 @@ static bool violated_by_step(const struct property *p) {
     return p->judge == BY_CLAIM && p->node;
 }
 
-static uint64_t last_event_of(struct cluster *c, const struct property *p) {
-    const struct trace *t = cluster_trace(c);
-    bool raised = !strcmp(p->name, NO_EXCEPTION);
-    for (uint64_t i = 0; raised && i < t->count; i++)
-        if (trace_at(t, i)->kind == QRT_KIND_RAISE) return i;
-    return p->event < t->count ? p->event : t->count - 1;
-}
-
 static size_t steps_between(const struct trace *t, uint64_t from, uint64_t until) {
     size_t count = 0;
     for (uint64_t i = from; i < until; i++) count += step_begins_with(trace_at(t, i));
@@ -133,6 +125,17 @@ static size_t steps_between(const struct trace *t, uint64_t from, uint64_t until
 static bool is_short_run(struct cluster *c, uint64_t last) {
     size_t most = c->steps->held || c->steps->shrunk ? STEP_LOG_MAX : FREE_STEPS_MAX;
     return steps_between(cluster_trace(c), 0, last + 1) <= most;
+}
+
+/* A property of the end names an early event, such as a broadcast. A later crash may be why it is violated. */
+static uint64_t last_event_of(struct cluster *c, const struct property *p) {
+    const struct trace *t = cluster_trace(c);
+    bool raised = !strcmp(p->name, NO_EXCEPTION);
+    for (uint64_t i = 0; raised && i < t->count; i++)
+        if (trace_at(t, i)->kind == QRT_KIND_RAISE) return i;
+    for (uint64_t i = t->count - 1; p->judge == BY_CHECKER && p->at_end && i > p->event; i--)
+        if (trace_at(t, i)->kind == QRT_KIND_CRASH) return is_short_run(c, i) ? i : p->event;
+    return p->event < t->count ? p->event : t->count - 1;
 }
 
 /* The log that has the most steps before that event, or NULL. */

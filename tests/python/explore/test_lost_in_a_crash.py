@@ -36,6 +36,7 @@ def test_a_counterexample_keeps_the_assumptions_and_its_test_passes_on_the_fix(m
     monkeypatch.setattr(Broadcast, "fault_model", {"links": links, "crash_recovers": False})
     c = q.replay(q.explore(Broadcast, proposals=["a"], crashes=1).violations[0].run)
     assert c.check()["broadcast-agreement"].verdict == "violated" and not is_broken(c)
+    assert "n1 crashes" in str(c.check().explain()).partition("the steps:")[2]
     script = {"__name__": "exported"}
     exec(q.PlaySession(c).script(regression=True), script)
     with pytest.raises(AssertionError, match="broadcast-agreement"):
