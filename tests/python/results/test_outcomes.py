@@ -588,7 +588,7 @@ RUNS = ["check", "campaign", "exploration", "history", "capture", "test", "scrip
 CELLS = {
     "": ("ok", True, 0),
     "exit code 3": ("ok", True, 3),
-    "fails, but `ok` is true": ("unknown", True, 3),
+    "fails; `ok` is true unless all seeds lack operations": ("unknown", True, 3),
     "fails": ("unknown", False, 3),
     "exit code 4": ("unknown", False, 4),
 }
