@@ -53,6 +53,7 @@ def test_in_python(fail, where):
         {} if where == "handler" else {where: [{"properties": of_run, "steps": of_step}.get(where, of_nodes)]}
     )
     run = q.campaign(Idle, 1, nodes=6, events=20, plan=q.Plan(), **own).violations[0].run
+    run["keep_nodes"] = False  # as if the campaign had chosen their number
     run |= {"until": "10ms", "hash": "0"} if where in ("properties", "invariants") else {}  # it saves time
     with q.replay(q.shrink(run, protocol=Idle, **own), protocol=Idle, **own) as c:
         assert "wanted 4" in str(c.check())
@@ -73,7 +74,9 @@ def test_in_lua():
            { protocol = Idle, properties = { b = function(run) fail(run.report.nodes) end } },
         } do
            given.seeds, given.nodes, given.events = 1, 6, 20
-           local small = assert(q.shrink(q.campaign(given).violations[1].run))
+           local run = q.campaign(given).violations[1].run
+           run.keep_nodes = false
+           local small = assert(q.shrink(run))
            print(tostring(q.replay(small):check()):match "wanted (%d)")
         end
     """
