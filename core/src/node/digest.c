@@ -130,7 +130,9 @@ void digests_note(const struct host *h, const struct instance *in, const struct 
     uint64_t apart = DIGEST_OFTEN, reads = 8 * (uint64_t)sessions_count(in->sessions) + weight_of(in) / 1024;
     while (apart < reads) apart *= 2;
     uint32_t purpose = entry->index % (apart * DIGEST_WIDE) ? 0 : QRT_SAVE_COMPARED;
-    if (entry->index % apart == 0) record_digest(h, entry, purpose, digests_place(&h->digests->taken, entry->index));
+    if (entry->index % apart == 0 || h->digests->asked)
+        record_digest(h, entry, purpose, digests_place(&h->digests->taken, entry->index));
+    h->digests->asked = false;
 }
 
 /* A node that owes a digest has the majority's log. */

@@ -14,6 +14,9 @@
  * while the machine is small, multiples of DIGEST_OFTEN are recorded too. They use the highest levels, which no log
  * is long enough to need.
  *
+ * With many sessions and few writes, the next common index can be minutes away. So a node that a client has asked for
+ * its digests also records the next index that a small state would record.
+ *
  * The digest of a user's machine also has a hash of each field (components/machine/inventory.h). Objects are slow to
  * hash, so only a wide digest has them: one in DIGEST_WIDE, and that of the current index.
  *
@@ -59,6 +62,7 @@ struct own_digests {
     int64_t limit_ns;            /* for one digest */
     int64_t resumes;             /* of stopwatch_ns: digests are skipped until then */
     bool skips;                  /* the latest digest was skipped */
+    bool asked;                  /* by a client, since the last index that may be recorded */
     struct inventory inventory;  /* of the latest wide digest, or of digests_look_fully */
     struct field_hashes lasting; /* of taken.at[DIGEST_LATEST] */
     struct error failure;        /* why the machine could not write its snapshot for the latest digest */

@@ -88,6 +88,22 @@ def test_a_wrong_restore_ends_the_loop_at_the_first_node(tmp_path, protocol, lan
             assert r.value(follower) == "20"
 
 
+def test_after_a_question_nodes_with_many_sessions_hash_at_the_next_common_index(tmp_path):
+    """With 100 sessions, they would otherwise have none in common before index 1,024."""
+    code = python("self.at = 0", "self.at = index", "self.at", top="import os")
+    code += "\n def snapshot(self): os.write(2, b'hashed %d;' % self.at); return str(self.at)"
+    code += "\n def restore(self, data): self.at = int(data)"
+    with Coded(tmp_path, code, nodes=3, options=OPTIONS[1:]) as nodes, nodes.connect() as r:
+        for _ in range(100):
+            client = r.client()
+            client.call("")
+        nodes.tool("wait")
+        common = int(client.call("", read=True)) // 16 * 16 + 16
+        for _ in range(20):
+            client.call("")
+        assert eventually(lambda: all(f"hashed {common};" in nodes.said(node) for node in (1, 2, 3)))
+
+
 def large(fee):
     return python("self.n = 0", f"self.n += {fee}; self.ballast = 'x' * 5_000_000", "self.n")
 

@@ -239,10 +239,15 @@ static void publish_now(struct actor *a, struct order *o) {
     verify_tick(a);
 }
 
+static void publish_for_client(struct actor *a, struct order *o) {
+    deploy_of(a->live)->verify->own.asked = true;
+    publish_now(a, o);
+}
+
 void verify_answer(struct live *l, bool fields, json_t *answer, struct error *e) {
     struct verify *c = deploy_of(l)->verify;
     char text[ERROR_TEXT_MAX / 2];
-    if (!c || deploy_order(l, &(struct order){.kind = ORDER_CALL, .call = publish_now}, e)) return;
+    if (!c || deploy_order(l, &(struct order){.kind = ORDER_CALL, .call = publish_for_client}, e)) return;
     judge(l);
     say(l, c->verdict, text, sizeof text);
     if (*c->why || *text)
