@@ -63,6 +63,26 @@ static void test_a_minority_accuses_nobody(void **state) {
     expect(5, 5, REPLICAS_PEER, 1, "");
 }
 
+static bool advises_erasing(uint16_t members, uint16_t self) {
+    struct replicas_verdict v = replicas_judge(all, members, members, self);
+    char text[512];
+    replicas_text(&v, "Bank", text, sizeof text);
+    assert_int_equal(v.step, REPLICAS_SPLIT);
+    return strstr(text, "--lost-data") != NULL;
+}
+
+/* n1 may run wrong code. To erase the others then would destroy the right data. */
+static void test_nothing_is_erased_while_a_majority_may_come(void **state) {
+    (void)state;
+    memset(all, 0, sizeof all);
+    for (uint16_t i = 1; i <= 2; i++) is(i, 256, 1, i);
+    assert_false(advises_erasing(3, 1));
+    assert_true(advises_erasing(2, 1));
+    for (uint16_t i = 1; i <= 3; i++) is(i, 512, 2, i);
+    assert_true(advises_erasing(3, 1));
+    assert_false(advises_erasing(5, 1));
+}
+
 /* n1 and n2 agree against n3 at first, and then part. */
 static void test_three_logs_convict_nobody(void **state) {
     (void)state;
@@ -104,6 +124,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_majority_is_right),
         cmocka_unit_test(test_a_minority_accuses_nobody),
+        cmocka_unit_test(test_nothing_is_erased_while_a_majority_may_come),
         cmocka_unit_test(test_three_logs_convict_nobody),
         cmocka_unit_test(test_places_in_common),
     };

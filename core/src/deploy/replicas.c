@@ -24,6 +24,17 @@ static uint16_t count_same(const struct digests *all, uint16_t last, const struc
     return count;
 }
 
+static bool may_get_majority(const struct digests *all, uint16_t last, uint16_t members, uint64_t index) {
+    int missing = members, most = 0;
+    for (uint16_t i = 1; i <= last; i++) {
+        const struct digest *d = digests_find(&all[i], index);
+        int same = d ? count_same(all, last, &all[i], d) : 0;
+        missing -= d != NULL;
+        if (same > most) most = same;
+    }
+    return 2 * (most + missing) > members;
+}
+
 static struct replicas_verdict judge_at(const struct digests *all, uint16_t last, uint16_t members, uint16_t self,
                                         const struct digest *own) {
     struct replicas_verdict v = {.index = own->index};
@@ -38,6 +49,7 @@ static struct replicas_verdict judge_at(const struct digests *all, uint16_t last
         v.who = i;
         v.log = d->term != own->term || d->log != own->log;
     }
+    v.open = v.step == REPLICAS_SPLIT && may_get_majority(all, last, members, own->index);
     return v;
 }
 
@@ -46,7 +58,7 @@ struct replicas_verdict replicas_judge(const struct digests *all, uint16_t last,
     for (int i = 0; i < DIGESTS; i++) {
         const struct digest *own = &all[self].at[i];
         struct replicas_verdict v = own->index ? judge_at(all, last, members, self, own) : worst;
-        if (v.step > worst.step) worst = v;
+        if (v.step > worst.step || (v.step == worst.step && worst.open && !v.open)) worst = v;
     }
     return worst;
 }
@@ -61,6 +73,7 @@ static void say_machine(const struct replicas_verdict *v, const char *machine, c
                      machine);
     text_format(out + n, size - n,
                 peer                       ? "that node stops"
+                : v->open                  ? "erase nothing: start all nodes, and let the majority decide"
                 : v->step != REPLICAS_SELF ? "correct it; start the others one by one on empty folders with --lost-data"
                 : v->saved                 ? "correct it, and start on an empty folder with --lost-data"
                                            : "start the old code, or on an empty folder with --lost-data");

@@ -23,6 +23,7 @@ struct replicas_verdict {
     uint16_t who;
     uint64_t index;
     bool log;   /* the logs differ, not only the states */
+    bool open;  /* of a split: the members without a digest at the index could still make a majority */
     bool saved; /* for replicas_text: this node's snapshot is past the index, so no replay can correct it */
 };
 
