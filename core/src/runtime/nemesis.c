@@ -263,6 +263,16 @@ bool nemesis_needs_leader(const struct rpc_options *o) {
     return needs;
 }
 
+bool nemesis_kills_first_start(const struct rpc_options *o, uint16_t node) {
+    const char *list = o->nemesis;
+    for (char word[RPC_LIST_MAX]; rpc_program_has(o, BEHAVIOUR_MORE_POINTS) && rpc_word(&list, word);) {
+        struct service_fault f = read_service_fault(o, word);
+        bool named = (f.kind == KILL || f.kind == KILL_ALL) && node >= f.first && node < f.first + f.count;
+        if (f.first ? named : text_lists("kill kill-all", word)) return true;
+    }
+    return false;
+}
+
 qrt_status nemesis_plan(struct plan *plan, const struct rpc_options *o, uint16_t nodes, uint64_t seed,
                         struct error *e) {
     bool wanted[KINDS][AIMS] = {{false}};

@@ -11,5 +11,6 @@ bool nemesis_cuts_power(const struct rpc_options *o);
 bool nemesis_fails_calls(const struct rpc_options *o);  /* with EIO */
 bool nemesis_splits_nodes(const struct rpc_options *o); /* which needs several; partition-SERVICE does not */
 bool nemesis_needs_leader(const struct rpc_options *o);
+bool nemesis_kills_first_start(const struct rpc_options *o, uint16_t node); /* with some seeds */
 /* `plan` is empty before. An error names a fault that does not exist. */
 qrt_status nemesis_plan(struct plan *plan, const struct rpc_options *o, uint16_t nodes, uint64_t seed, struct error *e);

@@ -50,6 +50,13 @@ def test_a_correct_server_passes_and_the_points_count():
     assert (found.crash_points["met"], found.crash_points["hit"]) == (4, 4)
 
 
+@pytest.mark.parametrize("nemesis", ["kill", "kill-all"])
+def test_a_pass_with_an_odd_seed_lists_the_points_that_it_has_not_tried(nemesis):
+    result = checked(server(), seed=1, nemesis=nemesis)
+    assert result.verdict == "ok"
+    assert set(result.workload["crash_points"]["all_missed"]) == {f"right after {point}" for point in POINTS}
+
+
 def test_the_run_shrinks_to_that_kill_and_replays():
     small = q.shrink(campaign(server(), fail_fast=True).violations[0].run)
     assert ["first-start" in json.dumps(step) for step in small["plan"]["directives"]] == [True]

@@ -10,6 +10,7 @@
 #include "base/unicode.h"
 #include "fault/aim.h"
 #include "guest/process/points_met.h"
+#include "runtime/nemesis.h"
 #include "runtime/sim/servers_parts.h"
 
 #define GOLDEN_RATIO \
@@ -22,12 +23,15 @@ void first_start_begin(struct sim *s) {
     }
 }
 
-/* Once a service has started, others may rely on it. */
+/* Once a service has started, others may rely on it. Points that only another seed would hit count as missed. */
 static bool is_in_first_start(const struct sim *s, const struct computer *c) {
     const struct directive *fault = s->servers->first_start.fault;
     const struct server_service *v = computer_service(c);
     bool started = s->servers->started >> (v - servers_description(s)->services) & 1;
-    return fault && (!fault->by || fault->by == c->id) && !v->init && !started;
+    if (v->init || started) return false;
+    if (fault) return !fault->by || fault->by == c->id;
+    const struct rpc_options *o = runtime_workload(&s->config);
+    return o && !s->servers->first_start.struck && nemesis_kills_first_start(o, c->id);
 }
 
 enum point_use first_start_see(struct sim *s, struct computer *c, const struct crash_point *point) {
@@ -50,7 +54,7 @@ bool first_start_repeat(struct sim *s) {
     uint16_t nodes = (uint16_t)s->config.options.nodes;
     uint64_t changes = 0;
     for (uint16_t node = 1; node <= nodes; node++) changes += servers_computer(s, node)->first_changes;
-    if (f->node || !changes || s->counts.faults) return false;
+    if (!f->fault || f->node || !changes || s->counts.faults) return false;
     f->change = 1 + random_scale((uint64_t)s->config.options.seed * GOLDEN_RATIO, changes);
     for (f->node = 1; f->change > servers_computer(s, f->node)->first_changes; f->node++)
         f->change -= servers_computer(s, f->node)->first_changes;
