@@ -34,11 +34,11 @@ static int number_of(void *socket, int option) {
     return value;
 }
 
-static void assert_common(void *socket) {
+static void assert_common(void *socket, bool curve) {
     int64_t largest;
     size_t size = sizeof largest;
     assert_int_equal(zmq_getsockopt(socket, ZMQ_MAXMSGSIZE, &largest, &size), 0);
-    assert_int_equal(largest, WIRE_FRAME_MAX + sizeof(struct envelope));
+    assert_int_equal(largest, WIRE_FRAME_MAX + sizeof(struct envelope) + (curve ? 33 : 0)); /* CURVE adds 33 bytes */
     assert_int_equal(number_of(socket, ZMQ_LINGER), 0);
     assert_in_range(number_of(socket, ZMQ_HANDSHAKE_IVL), 1000, 2000);
 }
@@ -46,7 +46,7 @@ static void assert_common(void *socket) {
 static void assert_inbox(void *socket, bool curve) {
     char domain[64];
     size_t size = sizeof domain;
-    assert_common(socket);
+    assert_common(socket, curve);
     assert_int_equal(number_of(socket, ZMQ_TYPE), ZMQ_ROUTER);
     assert_int_equal(number_of(socket, ZMQ_RCVHWM), curve ? 0 : LIVE_HIGH_WATER); /* runtime/live/net/socket.c: why */
     assert_int_equal(number_of(socket, ZMQ_MECHANISM), curve ? ZMQ_CURVE : ZMQ_NULL);
@@ -58,7 +58,7 @@ static void assert_inbox(void *socket, bool curve) {
 }
 
 static void assert_outbox(void *socket, bool curve) {
-    assert_common(socket);
+    assert_common(socket, curve);
     assert_int_equal(number_of(socket, ZMQ_TYPE), ZMQ_DEALER);
     assert_int_equal(number_of(socket, ZMQ_SNDHWM), LIVE_HIGH_WATER);
     assert_int_equal(number_of(socket, ZMQ_IMMEDIATE), 1);
