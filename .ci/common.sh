@@ -124,7 +124,7 @@ upgrade() {
     0.2.0) only='not elected_by_earlier_nodes and not test_locks' ;;
     0.[34].0) only='not test_locks' ;;
     esac
-    [[ $1 != 0.[1-9].0 ]] || only="${only:+$only and }not test_other_protocols"
+    [[ $1 != 0.[1-9].0 ]] || only="${only:+$only and }not test_other_protocols and not test_wait_passes"
     python_tests tests/python/deploy/test_released.py -k "$only" -n 6
     case $1 in
     0.4.0) # the last release with snapshots of format 1
