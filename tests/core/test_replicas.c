@@ -45,6 +45,15 @@ static void test_the_majority_is_right(void **state) {
     expect(3, 2, REPLICAS_SELF, 1, "its log up to index 256");
 }
 
+static void test_a_replica_does_not_contradict_itself(void **state) {
+    (void)state;
+    memset(all, 0, sizeof all);
+    is(1, 16, 7, 70);
+    all[1].at[DIGEST_LATEST] = (struct digest){.index = 16, .term = 1, .log = 7, .state = 71};
+    expect(1, 1, REPLICAS_ALIKE, 0, "");
+    expect(3, 1, REPLICAS_ALIKE, 0, "");
+}
+
 /* Two replicas that agree are no majority of four or five. Without a majority that agrees, no replica is accused. */
 static void test_a_minority_accuses_nobody(void **state) {
     (void)state;
@@ -123,6 +132,7 @@ static void test_places_in_common(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_majority_is_right),
+        cmocka_unit_test(test_a_replica_does_not_contradict_itself),
         cmocka_unit_test(test_a_minority_accuses_nobody),
         cmocka_unit_test(test_nothing_is_erased_while_a_majority_may_come),
         cmocka_unit_test(test_three_logs_convict_nobody),

@@ -40,7 +40,8 @@ static struct replicas_verdict judge_at(const struct digests *all, uint16_t last
     struct replicas_verdict v = {.index = own->index};
     for (uint16_t i = 1; i <= last && v.step != REPLICAS_SELF; i++) {
         const struct digest *d = digests_find(&all[i], own->index);
-        if (!d || !digests_conflict(d, own)) continue;
+        /* Its own two digests of one index differ if a query has changed a field between them. */
+        if (i == self || !d || !digests_conflict(d, own)) continue;
         bool right = 2 * count_same(all, last, &all[i], d) > members;
         if (v.step && !right) continue;
         v.step = right                                                  ? REPLICAS_SELF

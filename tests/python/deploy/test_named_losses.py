@@ -277,6 +277,18 @@ def test_a_right_machine_gets_no_warning(tmp_path, case):
         assert "Traceback" not in nodes.said(1)
 
 
+@pytest.mark.slow
+def test_a_node_does_not_contradict_itself(tmp_path):
+    """At some indexes a node has two digests, and a query may have filled the memo between them."""
+    code = python("self.n, self.memo = 0, {}", "self.n += 1", "self.memo.setdefault(str(self.n), 1)")
+    with started(tmp_path, code) as nodes, nodes.connect() as r:
+        client = r.client()
+        for _ in range(36):
+            client.call("1")
+            assert client.call("", read=True) == b"1"
+            nodes.tool("wait")
+
+
 @each(
     python=(
         own("self.n = 0", "self.n += 1", "self.n", restore="self.items, self.n = json.loads(data), 0"),
