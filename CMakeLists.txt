@@ -99,7 +99,7 @@ set_property(SOURCE core/src/base/hash.c core/src/base/hash_long.c APPEND PROPER
 # Tests spend little time in these folders: less than the compiler would need to optimise them.
 set(cold ${core_sources})
 if(QUORATE_SANITIZE) # optimising its checks takes three times as long as compiling them
-  list(FILTER cold EXCLUDE REGEX "/core/src/(base|check|node|protocol(/raft|/shared)?|runtime/sim|components/store|record/trace)/[^/]*$")
+  list(FILTER cold EXCLUDE REGEX "/core/src/(base|check|node|protocol(/raft|/shared)?|runtime/sim|store|record/trace)/[^/]*$")
 else()
   list(FILTER cold INCLUDE REGEX "/core/src/(abi|cluster|deploy|client/r[a-z]+|guest/(disk|process|ptrace)|\
 report/(plot|text|view)|tools/(campaign|draw|run|shrink|sweep|replay))/")

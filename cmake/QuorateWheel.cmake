@@ -18,12 +18,12 @@ endif()
 set(warm ${core_sources})
 list(REMOVE_ITEM warm ${cold})
 list(FILTER warm EXCLUDE REGEX "/core/src/(base/hash|record/trace|node/[^/]*$|runtime/sim|protocol/(shared|raft|[^/]*$)|\
-(abi|components)/placement|components/detect)")
+(abi/)?placement|detect)")
 set_property(SOURCE ${warm} APPEND PROPERTY COMPILE_OPTIONS -O2)
 
 # A lookup in a ring is little more than a hash, so only that code has its own copies of xxHash.
 set(calls_hash ${core_sources})
-list(FILTER calls_hash EXCLUDE REGEX "/core/src/(abi|components)/placement")
+list(FILTER calls_hash EXCLUDE REGEX "/core/src/(abi/)?placement")
 set_property(SOURCE ${calls_hash} APPEND PROPERTY COMPILE_DEFINITIONS QRT_HASH_ONCE)
 
 if(QUORATE_PLAY)

@@ -1,7 +1,7 @@
 --- What a standalone node tells the core about a machine's fields (docs/reference/c-api.md).
 local inventory = {}
 
---- As in core/src/components/machine/inventory.h.
+--- As in core/src/machine/inventory.h.
 inventory.Kind = {
    PLAIN = "p", WRITTEN = "w", VARIABLE = "v", INITIAL = "i", MEMO = "q", CUSTOM = "c",
    OMITTED = "o", UNSURE = "u", RESET = "r", STALE = "d",

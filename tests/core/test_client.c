@@ -12,9 +12,9 @@
 #include "base/random.h"
 #include "check/linear/linear.h"
 #include "client/client.h"
-#include "components/machine/coordination.h"
-#include "components/machine/machine.h"
-#include "components/machine/session.h"
+#include "machine/coordination.h"
+#include "machine/machine.h"
+#include "machine/session.h"
 
 #define MS INT64_C(1000000)
 #define SECOND (1000 * MS)

@@ -10,9 +10,9 @@
 
 #include "base/random.h"
 #include "base/real.h"
-#include "components/detect/configure.h"
-#include "components/detect/meter.h"
-#include "components/detect/phi.h"
+#include "detect/configure.h"
+#include "detect/meter.h"
+#include "detect/phi.h"
 #include "support/slow.h"
 
 #define MS INT64_C(1000000)

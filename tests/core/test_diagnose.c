@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "components/detect/diagnose.h"
+#include "detect/diagnose.h"
 
 #define INTERVAL 20000000
 

@@ -18,7 +18,7 @@
 
 #include "base/file.h"
 #include "base/os/linux.h"
-#include "components/store/store.h"
+#include "store/store.h"
 #include "support/folder.h"
 #include "support/slow.h"
 

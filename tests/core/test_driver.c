@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "node/host.h"
 #include "support/folder.h"
 

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "support/campaigns.h"
 #include "support/captures.h"
 #include "support/scenario.h"

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "record/history/history.h"
 #include "support/campaigns.h"
 #include "support/data.h"

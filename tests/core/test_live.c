@@ -16,8 +16,8 @@
 
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
-#include "components/machine/command.h"
 #include "fault/faults.h"
+#include "machine/command.h"
 #include "support/campaigns.h"
 #include "support/patience.h"
 #include "support/slow.h"

@@ -13,10 +13,10 @@
 #include <zmq.h>
 #include <cmocka.h>
 
-#include "components/machine/command.h"
 #include "deploy/deploy.h"
 #include "deploy/live/node.h"
 #include "deploy/live/view.h"
+#include "machine/command.h"
 #include "runtime/live/net/guard.h"
 #include "support/patience.h"
 #include "support/raw_peer.h"

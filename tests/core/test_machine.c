@@ -9,9 +9,9 @@
 #include <cmocka.h>
 
 #include "base/random.h"
-#include "components/machine/command.h"
-#include "components/machine/machine.h"
-#include "components/machine/tree.h"
+#include "machine/command.h"
+#include "machine/machine.h"
+#include "machine/tree.h"
 
 #define KEYS 40
 

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
-#include "components/detect/detector.h"
+#include "detect/detector.h"
 
 enum { SAMPLES = 600 };
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "support/campaigns.h"
 #include "support/scenario.h"
 #include "support/slow.h"

@@ -10,11 +10,11 @@
 
 #include "base/hash.h"
 #include "base/random.h"
-#include "components/placement/jump.h"
-#include "components/placement/maglev.h"
-#include "components/placement/md5.h"
-#include "components/placement/rendezvous.h"
-#include "components/placement/ring.h"
+#include "placement/jump.h"
+#include "placement/maglev.h"
+#include "placement/md5.h"
+#include "placement/rendezvous.h"
+#include "placement/ring.h"
 #include "support/data.h"
 #include "support/slow.h"
 

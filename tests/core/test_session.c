@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
-#include "components/machine/session.h"
+#include "machine/session.h"
 
 static struct bytes reply_for(uint64_t session, uint64_t sequence, uint8_t scratch[6000]) {
     size_t size = (size_t)(random_keyed(session, sequence, 0) % (sequence % 7 ? 40 : 6000));

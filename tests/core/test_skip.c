@@ -11,9 +11,9 @@
 #include <cmocka.h>
 
 #include "base/random.h"
-#include "components/store/disk.h"
 #include "node/skip.h"
 #include "protocol/list.h"
+#include "store/disk.h"
 #include "support/folder.h"
 
 #define ODD 13

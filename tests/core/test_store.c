@@ -9,7 +9,7 @@
 
 #include "base/hash.h"
 #include "base/random.h"
-#include "components/store/store.h"
+#include "store/store.h"
 #include "support/slow.h"
 #include "support/store_model.h"
 

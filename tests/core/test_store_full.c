@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
-#include "components/store/store.h"
+#include "store/store.h"
 #include "support/store_model.h"
 
 static void append_flush(struct store *s, uint64_t index) {

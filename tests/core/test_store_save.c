@@ -14,7 +14,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-#include "components/store/store.h"
+#include "store/store.h"
 #include "support/folder.h"
 #include "support/slow.h"
 

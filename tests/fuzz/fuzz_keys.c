@@ -1,7 +1,7 @@
 /* A node applies arbitrary entries to its key-value store, and answers arbitrary reads. A refused entry changes nothing,
  * and the state survives a snapshot. A snapshot with a changed byte is refused, or gives the same state. */
 #include "base/check.h"
-#include "components/machine/machines.h"
+#include "machine/machines.h"
 #include "node/expiry.h"
 #include "node/keys.h"
 #include "node/shard/txn_commands.h"

@@ -16,37 +16,37 @@ PROTOCOL = "protocol/NAME"  # the row of every folder protocol/raft, protocol/pa
 TABLE: dict[str, str] = {
     "base": "",
     "fault": "base",
-    "components/machine": "base",
-    "components/store": "base",
-    "components/detect": "base",
-    "components/placement": "base",
+    "machine": "base",
+    "store": "base",
+    "detect": "base",
+    "placement": "base",
     "protocol": "base",
     "protocol/shared": "base protocol",
     PROTOCOL: "base protocol protocol/shared",
-    "protocol/versions": "and protocol/shared: components/machine components/placement",
+    "protocol/versions": "and protocol/shared: machine placement",
     "record/trace": "base protocol",
     "record/history": "base",
-    "record/capture": "base components/store record/trace record/history",
+    "record/capture": "base store record/trace record/history",
     "guest/tcp": "base",
     "guest/disk": "base guest/process",
     "guest/process": "base guest/tcp guest/disk",
     "guest/ptrace": "base guest/tcp guest/disk guest/process",
     "guest/server": "and guest/process: protocol protocol/program",
-    "node/shard": "base components/machine components/placement protocol record/history",
-    "node": "base components/machine components/store components/detect protocol record/trace record/capture"
+    "node/shard": "base machine placement protocol record/history",
+    "node": "base machine store detect protocol record/trace record/capture"
     " node/shard",
-    "client": "base components/machine protocol record/history node/shard",
+    "client": "base machine protocol record/history node/shard",
     "check": "base record/trace",
     "check/linear": "base record/history check",
     "check/transactions": "base record/history check",
     "check/workloads": "and check/linear: check/transactions",
-    "check/histories": "and check/workloads: components/machine",
+    "check/histories": "and check/workloads: machine",
     "report/text": "base fault protocol record/trace check",
     "report/plot": "base fault protocol record/trace record/history report/text",
     "report/explain": "and check/linear: protocol record/trace",
-    "report/steps": "and report/explain: components/machine protocol/script",
+    "report/steps": "and report/explain: machine protocol/script",
     "report/view": "and report/steps: fault node/shard check/transactions",
-    "runtime": "and node: fault components/placement record/history client",
+    "runtime": "and node: fault placement record/history client",
     "runtime/sim": "and runtime: guest/process guest/server protocol/program",
     "runtime/live/net": "base protocol runtime",
     "runtime/live": "and runtime: runtime/live/net",
@@ -99,7 +99,7 @@ IMPURE = re.compile(
     r"|(sys|arpa|netinet|net|sodium)/"
 )
 PURE_FOLDERS = re.compile(
-    r"(components/(detect|machine)|protocol|record/(trace|history)|node/shard|check|report/explain)/"
+    r"(detect|machine|protocol|record/(trace|history)|node/shard|check|report/explain)/"
 )
 
 # The simulator, live clusters of threads and the client run on Linux, macOS and Windows. They may include the
@@ -108,7 +108,7 @@ PURE_FOLDERS = re.compile(
 LINUX_ONLY = re.compile(
     r"(abi|tools/bench)/live/|deploy/(?!(cluster|file|keys|roster|live/(client|peers|view))\.c)"
     r"|runtime/live/(process/|(folder_settings|log_rotation|metrics|net/(auth|epoll|guard|ports))\.c)"
-    r"|components/store/posix/|guest/(ptrace/|process/(?!child\.h)|disk/(?!disk\.h))"
+    r"|store/posix/|guest/(ptrace/|process/(?!child\.h)|disk/(?!disk\.h))"
 )
 SYSTEM = "base/os/"
 LIBRARIES = ("jansson", "sodium", "xxhash", "zlib")

@@ -1,5 +1,5 @@
-/* Waits, locks and prefixes across the ABI (components/machine/coordination.h). */
-#include "components/machine/coordination.h"
+/* Waits, locks and prefixes across the ABI (machine/coordination.h). */
+#include "machine/coordination.h"
 
 #include "abi/cluster.h"
 #include "cluster/wait_index.h"

@@ -2,9 +2,9 @@
 #include <string.h>
 
 #include "abi/handle.h"
-#include "components/detect/configure.h"
-#include "components/detect/meter.h"
-#include "components/detect/phi.h"
+#include "detect/configure.h"
+#include "detect/meter.h"
+#include "detect/phi.h"
 
 struct qrt_detector {
     struct handle handle;

@@ -14,8 +14,8 @@
 #include "base/os/os.h"
 #include "base/stopwatch.h"
 #include "base/unicode.h"
-#include "components/machine/inventory.h"
-#include "components/machine/snapshot_hash.h"
+#include "machine/inventory.h"
+#include "machine/snapshot_hash.h"
 #ifdef QRT_HAVE_PROCESSES
 #include "runtime/live/process/share.h"
 #endif

@@ -6,11 +6,11 @@
 #include "base/hash.h"
 #include "base/memory.h"
 #include "base/order.h"
-#include "components/placement/jump.h"
-#include "components/placement/maglev.h"
-#include "components/placement/picture.h"
-#include "components/placement/rendezvous.h"
-#include "components/placement/ring.h"
+#include "placement/jump.h"
+#include "placement/maglev.h"
+#include "placement/picture.h"
+#include "placement/rendezvous.h"
+#include "placement/ring.h"
 #include "protocol/quorum_rules.h"
 
 struct qrt_ring {

@@ -9,7 +9,7 @@
  * With shards, the next attempt follows without a pause. */
 #pragma once
 
-#include "components/machine/tree.h"
+#include "machine/tree.h"
 #include "node/shard/txn_commands.h"
 
 struct attempt_set {

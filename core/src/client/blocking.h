@@ -1,4 +1,4 @@
-/* Operations that may block: those of components/machine/coordination.h. This file says which request follows an answer; answers.c
+/* Operations that may block: those of machine/coordination.h. This file says which request follows an answer; answers.c
  * sends it, and finds the node.
  *
  *   wait:  WAIT --parked--> WAIT ...

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/hash.h"
-#include "components/machine/tree.h"
+#include "machine/tree.h"
 
 #define CACHE_BYTES_MAX (16u << 20) /* a cache that would hold more is emptied */
 #define CACHE_OVERHEAD 128u         /* the approximate bytes that an answer takes beside its key and value */

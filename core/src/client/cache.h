@@ -7,7 +7,7 @@
  *  3. An answer is not kept if its call-back has overtaken it. */
 #pragma once
 
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "protocol/caches.h"
 
 #define CACHE_LOOKUP_NS 1000 /* the duration of a lookup, so that virtual time passes while a client only reads */

@@ -10,7 +10,7 @@
 #pragma once
 
 #include "client/client.h"
-#include "components/machine/coordination.h"
+#include "machine/coordination.h"
 
 #define HOLDS_TIMER 4
 #define HOLDS_NUMBER (UINT64_C(1) << 63) /* in the numbers of renewals */

@@ -1,6 +1,6 @@
 #include "client/reply.h"
 
-#include "components/machine/command.h"
+#include "machine/command.h"
 
 bool reply_refuses(const struct wire_client_reply *r) {
     if (r->index) return false;

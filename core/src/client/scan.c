@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "base/text.h"
-#include "components/machine/command.h"
+#include "machine/command.h"
 
 /* Counts the pairs of an answer, and finds the last key. False: malformed. */
 static bool scan_pairs(struct bytes data, uint64_t *count, struct bytes *last) {

@@ -13,7 +13,7 @@
 #include "client/own_commands.h"
 #include "client/reading.h"
 #include "client/roles/txn_workload.h"
-#include "components/machine/coordination.h"
+#include "machine/coordination.h"
 #include "protocol/message.h"
 
 #define RETRY_STANDARD_NS 200000000 /* 0.2 s, but at most a quarter of the timeout */

@@ -11,8 +11,8 @@
 #include "base/memory.h"
 #include "base/random.h"
 #include "base/status.h"
-#include "components/machine/coordination.h"
-#include "components/machine/tree.h"
+#include "machine/coordination.h"
+#include "machine/tree.h"
 
 #define WORKLOAD_MIX_MAX 12
 #define WORKLOAD_READS_MAX 5

@@ -37,7 +37,7 @@ static void time_failover(struct census *t, const qrt_event *e, int group) {
     *lost = t->gone[e->node] ? e->time : -1;
 }
 
-/* T_D of components/detect/meter.h, for the slowest node that has run since the crash. */
+/* T_D of detect/meter.h, for the slowest node that has run since the crash. */
 static void time_detection(struct census *t, const qrt_event *e) {
     if (!e->detail || e->peer > SIM_NODES_MAX || !t->down[e->peer]) return;
     int64_t crash = t->changed[e->peer];

@@ -13,7 +13,7 @@
  *     ALIAS_OPENING_NS. With a fixed time, slower clients would evict each other's sessions without end. */
 #pragma once
 
-#include "components/machine/tree.h"
+#include "machine/tree.h"
 
 #define ALIAS_SILENT_NS INT64_C(30000000000)
 #define ALIAS_OPENING_NS INT64_C(1000000000)

@@ -11,8 +11,8 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "cluster/json/values.h"
-#include "components/machine/session.h"
 #include "deploy/founding.h"
+#include "machine/session.h"
 #include "node/addresses.h"
 #include "node/recall.h"
 

@@ -1,15 +1,15 @@
 /* A backup holds the data of a running cluster by hand in one file. A new cluster can be started from it.
  *
  *   0       8         12     16      24
- *   | magic | version | size | check | metadata: JSON of `size` bytes | a node's checkpoint file (components/store/checkpoint.h) |
+ *   | magic | version | size | check | metadata: JSON of `size` bytes | a node's checkpoint file (store/checkpoint.h) |
  *
  * The check covers the JSON; the checkpoint has its own checksums. The backup contains every write that was
  * acknowledged before it was requested. */
 #pragma once
 
-#include "components/machine/inventory.h"
-#include "components/store/checkpoint.h"
 #include "deploy/deploy.h"
+#include "machine/inventory.h"
+#include "store/checkpoint.h"
 
 struct backup { /* the metadata; about 10 KiB, so allocate it on the heap */
     char cluster[DEPLOY_NAME_MAX], made_by[24];

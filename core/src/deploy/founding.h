@@ -6,10 +6,10 @@
 #pragma once
 
 #include "cluster/cluster.h"
-#include "components/store/store.h"
 #include "deploy/config.h"
 #include "deploy/member.h"
 #include "node/recall.h"
+#include "store/store.h"
 
 struct founding;
 

@@ -21,11 +21,11 @@
 
 #include "base/check.h"
 #include "base/file.h"
-#include "components/store/root.h"
 #include "deploy/divergence.h"
 #include "deploy/founding.h"
 #include "deploy/lineage_file.h"
 #include "node/recall.h"
+#include "store/root.h"
 
 struct source {
     const char *path;

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/blob.h"
-#include "components/machine/machine.h"
+#include "machine/machine.h"
 
 #define ADDRESSES_TEXT_MAX 256
 /* Used in place of a node's number: the text names the user's state machine that this state belongs to. Without such

@@ -5,9 +5,9 @@
  * observes the replies. A peer that was never heard is suspected as if it had fallen silent when this node started. */
 #pragma once
 
-#include "components/detect/detector.h"
-#include "components/detect/diagnose.h"
-#include "components/detect/health.h"
+#include "detect/detector.h"
+#include "detect/diagnose.h"
+#include "detect/health.h"
 #include "protocol/message.h"
 
 #define DETECTORS_GROUP UINT16_MAX /* the group of the detectors' timers */

@@ -17,7 +17,7 @@
  * With many sessions and few writes, the next common index can be minutes away. So a node that a client has asked for
  * its digests also records the next index that a small state would record.
  *
- * The digest of a user's machine also has a hash of each field (components/machine/inventory.h). Objects are slow to
+ * The digest of a user's machine also has a hash of each field (machine/inventory.h). Objects are slow to
  * hash, so only a wide digest has them: one in DIGEST_WIDE, and that of the current index.
  *
  * A node does nothing else while it hashes, so a digest has a limit of processor time. A digest that passes the limit
@@ -29,7 +29,7 @@
 #include <stdint.h>
 
 #include "base/status.h"
-#include "components/machine/inventory.h"
+#include "machine/inventory.h"
 
 struct host;
 struct instance;

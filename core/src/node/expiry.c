@@ -1,4 +1,4 @@
-/* Locks that expire, the nodes' side. The locks are replicated (components/machine/lock_table.h). Every node counts their
+/* Locks that expire, the nodes' side. The locks are replicated (machine/lock_table.h). Every node counts their
  * time, and the leader proposes their expiry.
  *
  *   log     ... 7: lock -> token 3 ... 12: renew 3 ... 20: renew 3   21: expire 3, renewed at 12  <- void

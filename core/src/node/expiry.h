@@ -4,7 +4,7 @@
  * Snapshots do not store the owners of locks, so the owner of a loaded lock is unknown until its next renewal. */
 #pragma once
 
-#include "components/machine/lock_table.h"
+#include "machine/lock_table.h"
 #include "node/host.h"
 
 #define EXPIRY_TIMER (LEASES_TIMER + 1)

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "components/machine/command.h"
-#include "components/machine/snapshot_hash.h"
+#include "machine/command.h"
+#include "machine/snapshot_hash.h"
 
 static void put(struct buffer *out, const void *data, size_t size) {
     buffer_append(out, data, size);

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "node/expiry.h"
 #include "node/lineage.h"
 #include "node/replicas.h"

@@ -18,9 +18,8 @@
 
 #include "base/hash.h"
 #include "base/hot.h"
-#include "components/machine/machine.h"
-#include "components/machine/session.h"
-#include "components/store/store.h"
+#include "machine/machine.h"
+#include "machine/session.h"
 #include "node/addresses.h"
 #include "node/detectors.h"
 #include "node/digest.h"
@@ -29,6 +28,7 @@
 #include "protocol/caches.h"
 #include "protocol/protocol.h"
 #include "record/trace/trace.h"
+#include "store/store.h"
 
 struct host;
 struct capture;

@@ -6,7 +6,7 @@
  *  3. An entry that is refused changes nothing. */
 #include "node/keys.h"
 
-#include "components/machine/machines.h"
+#include "machine/machines.h"
 #include "node/shard/txn_steps.h"
 #include "node/waits.h"
 #include "protocol/coordination.h"

@@ -2,7 +2,7 @@
  * The functions that take an instance need waits_served. */
 #pragma once
 
-#include "components/machine/lock_table.h"
+#include "machine/lock_table.h"
 #include "node/host.h"
 
 /* The level that a store needs for this write. Below it, the machine refuses the bytes, as earlier releases do. */

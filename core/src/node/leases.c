@@ -30,7 +30,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "components/machine/lock_table.h"
+#include "machine/lock_table.h"
 #include "node/expiry.h"
 #include "node/host.h"
 #include "node/keys.h"

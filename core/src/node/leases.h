@@ -1,7 +1,7 @@
 /* The leases that a leader has granted to the caches of clients, and the writes that wait for them. See leases.c. */
 #pragma once
 
-#include "components/machine/tree.h"
+#include "machine/tree.h"
 #include "protocol/protocol.h"
 
 #define LEASES_TIMER 100 /* of the instance's group; protocols that suit caches have no timer of that number */

@@ -4,7 +4,7 @@
  * end. */
 #pragma once
 
-#include "components/machine/lock_table.h"
+#include "machine/lock_table.h"
 #include "node/host.h"
 
 struct lock_waiter;

@@ -2,7 +2,7 @@
  * operator decides. */
 #include "node/opening.h"
 
-#include "components/store/root.h"
+#include "store/root.h"
 
 bool opening_repairs(const struct protocol *protocol, uint16_t members) {
     return members > 1 && protocol->model && protocol->model->crash_wipes;

@@ -1,8 +1,8 @@
 /* The restart of a node: its store is opened, and the store's contents decide how the node starts. */
 #pragma once
 
-#include "components/store/store.h"
 #include "protocol/protocol.h"
+#include "store/store.h"
 
 /* Whether a node can fetch damaged data from its peers. */
 bool opening_repairs(const struct protocol *protocol, uint16_t members);

@@ -8,7 +8,7 @@
  * checker `consensus`, its value counts as a proposal. */
 #pragma once
 
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "node/host.h"
 
 #define OPERATIONS_CLIENTS_MAX 8 /* that a plan may name */

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "components/machine/command.h"
-#include "components/machine/session.h"
+#include "machine/command.h"
+#include "machine/session.h"
 #include "node/host.h"
 
 struct reading {

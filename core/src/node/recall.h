@@ -2,9 +2,9 @@
  * remember of it. */
 #pragma once
 
-#include "components/machine/machine.h"
-#include "components/store/store.h"
+#include "machine/machine.h"
 #include "protocol/protocol.h"
+#include "store/store.h"
 
 struct recall {                 /* zeroed: nothing */
     uint64_t term, first, last; /* of the log */

@@ -18,7 +18,7 @@
 #include "base/hash.h"
 #include "base/noted.h"
 #include "base/table_limit.h"
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "node/expiry.h"
 #include "node/keys.h"
 #include "node/lineage.h"

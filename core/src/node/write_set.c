@@ -1,7 +1,7 @@
 /* See write_set.h. */
 #include "node/write_set.h"
 
-#include "components/machine/coordination.h"
+#include "machine/coordination.h"
 #include "node/shard/txn_commands.h"
 
 bool write_set_of(struct bytes command, struct write_set *set) {

@@ -1,7 +1,7 @@
 /* The keys that a command may write, as far as the command itself tells. The end of a lock tells none. */
 #pragma once
 
-#include "components/machine/tree.h"
+#include "machine/tree.h"
 
 struct write_set {
     enum { WRITES_KEY, WRITES_PREFIX, WRITES_STEPS } form;

@@ -5,7 +5,7 @@
 
 #include "base/hash.h"
 #include "base/unicode.h"
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "node/shard/txn_commands.h"
 #include "protocol/shard_bugs.h"
 #include "runtime/sim/sim.h"

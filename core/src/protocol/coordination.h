@@ -1,4 +1,4 @@
-/* Which protocols let clients coordinate (components/machine/coordination.h). A protocol needs no code for that. It confirms its
+/* Which protocols let clients coordinate (machine/coordination.h). A protocol needs no code for that. It confirms its
  * reads as caches need it, and lists COORDINATION_BUGS among its bugs. */
 #pragma once
 

@@ -57,7 +57,7 @@
     M(4, heartbeat, HEARTBEAT, "heartbeat", \
       F(uint64_t, number) F(uint64_t, term) F(uint64_t, applied) F(uint64_t, load) F(uint8_t, role) F(uint8_t, asks)) \
     /* Health metrics of the sender's host. Sent after the heartbeat with the same number, if a detector needs them.
-     * In millionths; all bits set means unknown (components/detect/health.h). */ \
+     * In millionths; all bits set means unknown (detect/health.h). */ \
     M(5, sample, SAMPLE, "sample", \
       F(uint64_t, number) F(uint64_t, processor) F(uint64_t, memory) F(uint64_t, queue) F(uint64_t, disk)) \
     /* The leader of a shard to every node: the shard's members as of that commit index; bit i - 1 is node i. */ \

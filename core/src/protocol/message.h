@@ -57,7 +57,7 @@ enum client_operation {
     CLIENT_CACHED = 8, /* a term in the reply grants a lease */
     /* Does not query the machine. The reply's index covers every operation that was answered before. */
     CLIENT_CONFIRM = 16,
-    /* Not sent: a client is to carry out a command of components/machine/coordination.h, with as many requests as that takes. */
+    /* Not sent: a client is to carry out a command of machine/coordination.h, with as many requests as that takes. */
     CLIENT_COORDINATE = 17,
 };
 

@@ -555,7 +555,7 @@ struct specification;
 struct protocol_user {
     const void *class;                                   /* handed to create, as protocol_config.context */
     bool (*save)(const void *state, struct buffer *out); /* the whole state as plain data, appended; false: it cannot */
-    /* Bit i: its nodes execute command i of a register (components/machine/command.h). Each comes as a proposal of the kind
+    /* Bit i: its nodes execute command i of a register (machine/command.h). Each comes as a proposal of the kind
      * ENTRY_COMMAND. */
     uint32_t operations;
     struct node_list byzantine; /* Byzantine nodes, which checkers do not judge */

@@ -20,7 +20,7 @@
  * repaired node, from bit 0 for node 1. */
 #pragma once
 
-#include "components/detect/diagnose.h"
+#include "detect/diagnose.h"
 #include "runtime/runtime.h"
 
 struct repair_port {

@@ -1,7 +1,7 @@
 /* How faults affect a node's metrics (processor, memory, disk), in every runtime. */
 #pragma once
 
-#include "components/detect/health.h"
+#include "detect/health.h"
 #include "fault/faults.h"
 
 /* Adds the processor time of a hog and the memory of a leak to the measured use. */

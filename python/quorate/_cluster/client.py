@@ -577,7 +577,7 @@ def _token_of(lock: object, token: int | None) -> int:
     return lock._token()
 
 
-# --- conversions of answers; see components/machine/command.h ---
+# --- conversions of answers; see machine/command.h ---
 
 
 def _answer(result: Any, error: QuorateError | None) -> bytes:

@@ -2,7 +2,7 @@
  * index, so that a wrong record is always detected. A helper that fails ends the test. */
 #pragma once
 
-#include "components/store/store.h"
+#include "store/store.h"
 
 enum { GROUPS = 3, PAYLOAD_MAX = 3000 };
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "check/histories/models.h"
-#include "components/machine/accounts.h"
+#include "machine/accounts.h"
 #include "record/history/edn.h"
 
 static struct bytes unquoted(const struct edn_form *form) {

@@ -1,11 +1,11 @@
-/* See txn_workload.h. `seen` has the accounts of the next transfer (components/machine/accounts.h), with their values. A list is
+/* See txn_workload.h. `seen` has the accounts of the next transfer (machine/accounts.h), with their values. A list is
  * its elements, each followed by a space. */
 #include "client/roles/txn_workload.h"
 
 #include <inttypes.h>
 
 #include "client/roles/role.h"
-#include "components/machine/accounts.h"
+#include "machine/accounts.h"
 #include "node/shard/txn_commands.h"
 #include "protocol/message.h"
 

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "client/roles/role.h"
-#include "components/machine/coordination.h"
+#include "machine/coordination.h"
 #include "protocol/message.h"
 
 static void begin(struct role_state *s) {

@@ -8,7 +8,7 @@
 
 #include "base/random.h"
 #include "client/rpc/json.h"
-#include "components/machine/tree.h"
+#include "machine/tree.h"
 
 #define SEQ_KV_STATES 32 /* that it remembers */
 

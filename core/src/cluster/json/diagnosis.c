@@ -5,7 +5,7 @@
 
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
-#include "components/detect/diagnose.h"
+#include "detect/diagnose.h"
 #include "record/trace/named.h"
 
 #define FINDINGS_MAX 256

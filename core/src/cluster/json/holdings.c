@@ -10,7 +10,7 @@
 #include "cluster/cluster.h"
 #include "cluster/json/faces.h"
 #include "cluster/json/values.h"
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "node/holdings.h"
 #include "node/keys.h"
 #include "node/shard/txn_commands.h"

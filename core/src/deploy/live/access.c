@@ -16,9 +16,9 @@
 
 #include "base/text.h"
 #include "cluster/json/values.h"
-#include "components/machine/coordination.h"
 #include "deploy/live/admission.h"
 #include "deploy/live/join.h"
+#include "machine/coordination.h"
 #include "node/skip.h"
 #include "protocol/message.h"
 #include "runtime/live/net/auth.h"

@@ -20,8 +20,8 @@
 #include "base/file.h"
 #include "base/os/linux.h"
 #include "base/text.h"
-#include "components/machine/machine.h"
 #include "deploy/live/node.h"
+#include "machine/machine.h"
 #include "node/opening.h"
 #include "runtime/live/log.h"
 

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-#include "components/machine/session.h"
+#include "machine/session.h"
 #include "runtime/live/log.h"
 
 static uint32_t wanted_by(const struct deploy_config *c) {

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/unicode.h"
-#include "components/machine/machine.h"
 #include "deploy/live/join.h"
+#include "machine/machine.h"
 #include "node/skip.h"
 #include "protocol/places.h"
 #include "runtime/live/log.h"

@@ -1,7 +1,7 @@
 /* See locks.h. txn_commands.h describes the steps of a transaction. */
 #include "node/shard/locks.h"
 
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "node/shard/slots.h"
 #include "node/shard/txn_steps.h"
 

@@ -7,11 +7,11 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "components/placement/jump.h"
-#include "components/placement/maglev.h"
-#include "components/placement/rendezvous.h"
-#include "components/placement/ring.h"
 #include "node/shard/layout.h"
+#include "placement/jump.h"
+#include "placement/maglev.h"
+#include "placement/rendezvous.h"
+#include "placement/ring.h"
 
 enum placement { MODULO, RING, JUMP, MAGLEV, RENDEZVOUS, PLACEMENTS };
 

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "components/machine/command.h"
-#include "components/machine/tree.h"
+#include "machine/command.h"
+#include "machine/tree.h"
 #include "node/shard/locks.h"
 #include "node/shard/sessions.h"
 

@@ -4,7 +4,7 @@
  * An instance of a cluster without shards has no such state. The functions that say so accept NULL for that case. */
 #pragma once
 
-#include "components/machine/machine.h"
+#include "machine/machine.h"
 #include "node/shard/layout.h"
 #include "protocol/acts.h"
 #include "protocol/protocol.h"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/blob.h"
-#include "components/machine/tree.h"
+#include "machine/tree.h"
 #include "node/shard/state.h"
 #include "protocol/shard_bugs.h"
 

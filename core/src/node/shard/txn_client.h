@@ -6,7 +6,7 @@
  * have the transaction's number as `index`, and the try as `term`. */
 #pragma once
 
-#include "components/machine/tree.h"
+#include "machine/tree.h"
 #include "node/shard/routes.h"
 #include "node/shard/txn_commands.h"
 #include "record/history/history.h"

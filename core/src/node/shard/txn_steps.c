@@ -1,7 +1,7 @@
 /* See txn_steps.h. */
 #include "node/shard/txn_steps.h"
 
-#include "components/machine/command.h"
+#include "machine/command.h"
 
 size_t txn_steps_conflicts(struct bytes steps, const struct tree *pairs) {
     struct transaction_step s;

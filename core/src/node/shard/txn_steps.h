@@ -1,7 +1,7 @@
 /* What the steps of a transaction do to a tree of keys, with shards and without. Nothing here changes that tree. */
 #pragma once
 
-#include "components/machine/tree.h"
+#include "machine/tree.h"
 #include "node/shard/txn_commands.h"
 
 /* Counts the comparisons that fail. They see none of the transaction's writes. */

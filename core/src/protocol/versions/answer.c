@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "base/order.h"
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "protocol/face.h"
 #include "protocol/versions/versions.h"
 

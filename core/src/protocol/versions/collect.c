@@ -16,7 +16,7 @@
  * this needs the disk.
  *
  * A replica that misses the last wave keeps the tombstone. Anti-entropy spreads it again, and it is collected again. */
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "protocol/versions/versions.h"
 
 #define BATCH_MAX 64      /* the bits of `agreed` */

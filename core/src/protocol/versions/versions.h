@@ -18,8 +18,8 @@
 #pragma once
 
 #include "base/version_events.h"
-#include "components/machine/tree.h"
-#include "components/placement/ring.h"
+#include "machine/tree.h"
+#include "placement/ring.h"
 #include "protocol/shared/members.h"
 #include "protocol/version_request.h"
 #include "protocol/version_set.h"

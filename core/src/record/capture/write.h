@@ -23,8 +23,8 @@
 #pragma once
 
 #include "base/option.h"
-#include "components/store/store.h"
 #include "record/trace/trace.h"
+#include "store/store.h"
 
 #define CAPTURE_FORMAT 2 /* 1: of version 0.1.0; its checks and fingerprints are made in another way */
 #define CAPTURE_FILE "capture.json"

@@ -6,7 +6,7 @@
 #include "base/cbor.h"
 #include "base/text.h"
 #include "base/unicode.h"
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "report/steps/values.h"
 
 #define ERROR_SHOWN_MAX 300 /* characters */

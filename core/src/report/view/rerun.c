@@ -8,7 +8,7 @@
 #include "base/look.h"
 #include "base/text.h"
 #include "base/unicode.h"
-#include "components/machine/coordination.h"
+#include "machine/coordination.h"
 #include "node/shard/move_commands.h"
 #include "node/shard/txn_commands.h"
 #include "protocol/codec.h"

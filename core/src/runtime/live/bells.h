@@ -2,7 +2,7 @@
  * cluster's notice_mutex. */
 #pragma once
 
-#include "components/machine/tree.h"
+#include "machine/tree.h"
 
 void bells_add(struct tree *bells, uint64_t ticket, int pipe, uint64_t message);
 void bells_ring(struct tree *bells, uint64_t ticket); /* 0: all */

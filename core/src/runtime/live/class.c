@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "components/machine/coordination.h"
+#include "machine/coordination.h"
 #include "runtime/live/hosting.h"
 #include "runtime/live/load.h"
 

@@ -22,11 +22,11 @@
 
 #include "base/file.h"
 #include "base/os/linux.h"
-#include "components/store/survey.h"
 #include "node/opening.h"
 #include "node/recall.h"
 #include "runtime/fixed_options.h"
 #include "runtime/live/hosting.h"
+#include "store/survey.h"
 
 #define SETTINGS_FILE "made-with"
 #define FOUNDERS "founders" /* a file, and a key */

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/file.h"
-#include "components/machine/tree.h"
+#include "machine/tree.h"
 #include "node/opening.h"
 #include "node/replicas.h"
 #include "runtime/live/hosting.h"

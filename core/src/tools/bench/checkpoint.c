@@ -11,7 +11,7 @@
 #include "base/check.h"
 #include "base/interrupt.h"
 #include "base/os/os.h"
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "node/host.h"
 #include "tools/bench/case.h"
 #include "tools/bench/store.h"

@@ -7,10 +7,10 @@
 #include "base/hash.h"
 #include "base/random.h"
 #include "base/real.h"
-#include "components/detect/detector.h"
-#include "components/detect/phi.h"
-#include "components/placement/jump.h"
-#include "components/placement/ring.h"
+#include "detect/detector.h"
+#include "detect/phi.h"
+#include "placement/jump.h"
+#include "placement/ring.h"
 #include "tools/bench/case.h"
 
 #define KEYS 1000000u

@@ -5,7 +5,7 @@
  * checkpoints (which are timed with it) supersede old files, which are then overwritten. */
 #pragma once
 
-#include "components/store/store.h"
+#include "store/store.h"
 
 struct store_bench;
 

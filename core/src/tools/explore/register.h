@@ -8,7 +8,7 @@
  * An operation that is refused, fails or is lost in a crash stays open, and its client makes no further operation. */
 #pragma once
 
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "tools/explore/nodes.h"
 
 struct wanted;

@@ -5,8 +5,8 @@
 
 #include "base/hash.h"
 #include "client/reply.h"
-#include "components/machine/command.h"
-#include "components/machine/coordination.h"
+#include "machine/command.h"
+#include "machine/coordination.h"
 #include "node/keys.h"
 
 #define NONE UINT64_MAX /* an answer completes no operation: it has already ended, or is ambiguous */

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/stopwatch.h"
-#include "components/machine/coordination.h"
+#include "machine/coordination.h"
 #include "protocol/codec.h"
 #include "record/trace/message_names.h"
 #include "runtime/life.h"

@@ -3,7 +3,7 @@
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/text.h"
-#include "components/machine/command.h"
+#include "machine/command.h"
 #include "runtime/sim/matcher.h"
 #include "tools/shrink/schedule.h"
 

@@ -6,7 +6,7 @@ UNKNOWN = "any data"  # the name of what cannot be examined
 
 
 class Kind:
-    """As in core/src/components/machine/inventory.h."""
+    """As in core/src/machine/inventory.h."""
 
     PLAIN, WRITTEN, VARIABLE, INITIAL, MEMO, CUSTOM, LOOSE = "p", "w", "v", "i", "q", "c", "b"
     OMITTED, UNSURE, RESET, STALE = "o", "u", "r", "d"
