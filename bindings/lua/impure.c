@@ -1,4 +1,4 @@
-/* Notices a handler's calls of the real clock and of math.random (core/src/base/impure.h). The hook of a watched step
+/* Notices a handler's calls of the real clock and of math.random (core/src/user/impure.h). The hook of a watched step
  * sees each call of a C function, under whatever name the handler knows it. Nothing is patched. */
 #include <stdio.h>
 #include <string.h>

@@ -14,11 +14,11 @@
 #include "base/bytes.h"
 #include "base/heap.h"
 #include "base/ledger.h"
-#include "base/option.h"
 #include "base/percentile.h"
 #include "base/random.h"
 #include "base/real.h"
 #include "base/status.h"
+#include "option/option.h"
 
 /* ---- status ---- */
 

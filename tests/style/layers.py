@@ -13,8 +13,12 @@ from pathlib import PurePosixPath
 PROTOCOL = "protocol/NAME"  # the row of every folder protocol/raft, protocol/paxos, ...
 
 # For each folder of core/src, the folders it may include beside itself; "and x:" adds x and its row.
+# Whoever comes after the folders of GROUND may include all of them.
+GROUND = {"base", "option", "user"}
 TABLE: dict[str, str] = {
     "base": "",
+    "option": "base",
+    "user": "base",
     "fault": "base",
     "machine": "base",
     "store": "base",
@@ -41,11 +45,12 @@ TABLE: dict[str, str] = {
     "check/transactions": "base record/history check",
     "check/workloads": "and check/linear: check/transactions",
     "check/histories": "and check/workloads: machine",
-    "report/text": "base fault protocol record/trace check",
-    "report/plot": "base fault protocol record/trace record/history report/text",
+    "report": "base",
+    "report/text": "base report fault protocol record/trace check",
+    "report/plot": "base report fault placement protocol record/trace record/history report/text",
     "report/explain": "and check/linear: protocol record/trace",
     "report/steps": "and report/explain: machine protocol/script",
-    "report/view": "and report/steps: fault node/shard check/transactions",
+    "report/view": "and report/steps: report fault node/shard check/transactions",
     "runtime": "and node: fault placement record/history client",
     "runtime/sim": "and runtime: guest/process guest/server protocol/program",
     "runtime/live/net": "base protocol runtime",
@@ -74,6 +79,8 @@ def _allowed(folder: str) -> frozenset[str]:
     if row == "all":
         return frozenset(TABLE) - {"abi"} | {folder}
     found = {folder, *re.sub(r"and \S+:", "", row).split()}
+    if folder not in GROUND:
+        found |= GROUND
     for other in re.findall(r"and (\S+):", row):
         found |= _allowed(other)
     return frozenset(found)

@@ -1,4 +1,4 @@
-/* The tables of all JSON arguments (base/option_json.h), for the front ends. */
+/* The tables of all JSON arguments (option/option_json.h), for the front ends. */
 #include "tools/campaign/arguments.h"
 #include "abi/cluster.h"
 #include "cluster/program_command.h"

@@ -10,12 +10,12 @@
 #include "abi/apart.h"
 #include "abi/cluster.h"
 #include "base/hash.h"
-#include "base/noted.h"
 #include "base/os/os.h"
 #include "base/stopwatch.h"
 #include "base/unicode.h"
 #include "machine/inventory.h"
 #include "machine/snapshot_hash.h"
+#include "user/noted.h"
 #ifdef QRT_HAVE_PROCESSES
 #include "runtime/live/process/share.h"
 #endif

@@ -8,10 +8,10 @@
 #include "base/order.h"
 #include "placement/jump.h"
 #include "placement/maglev.h"
-#include "placement/picture.h"
 #include "placement/rendezvous.h"
 #include "placement/ring.h"
 #include "protocol/quorum_rules.h"
+#include "report/plot/ring.h"
 
 struct qrt_ring {
     struct handle handle;

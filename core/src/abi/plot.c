@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "abi/cluster.h"
-#include "base/impure.h"
 #include "cluster/json/directives.h"
 #include "cluster/json/faces.h"
 #include "cluster/json/values.h"
@@ -13,6 +12,7 @@
 #include "cluster/proposal_times.h"
 #include "protocol/rpc.h"
 #include "report/view/scene.h"
+#include "user/impure.h"
 
 const char *abi_plot(const struct plot_source *source, int64_t from, int64_t to, struct buffer *out, struct error *e) {
     json_t *plot = plot_value(source, from, to, e);

@@ -1,9 +1,9 @@
 /* Programs and servers as protocols, across the ABI. */
 #include "cluster/program.h"
 #include "abi/handle.h"
-#include "base/option_json.h"
 #include "cluster/program_command.h"
 #include "cluster/server.h"
+#include "option/option_json.h"
 
 static const char *name_of_defined(const char *json, const struct option_table *table,
                                    const struct protocol *(*define)(json_t *given, struct error *e)) {

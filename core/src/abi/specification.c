@@ -4,8 +4,8 @@
 
 #include "abi/cluster.h"
 #include "base/json.h"
-#include "base/option_json.h"
 #include "cluster/returned.h"
+#include "option/option_json.h"
 
 static const char *const KINDS[CLAIM_KINDS] = {"invariants", "eventually", "sometimes",
                                                "steps",      "leads_to",   "leads_to"};

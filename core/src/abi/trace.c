@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "abi/cluster.h"
-#include "base/impure.h"
 #include "check/ballots.h"
 #include "cluster/caveats.h"
 #include "play/recorded.h"
@@ -16,6 +15,7 @@
 #include "report/view/rerun.h"
 #include "report/view/view.h"
 #include "tools/replay/replay.h"
+#include "user/impure.h"
 
 #define BEGIN_MAX 60    /* events of a run without a notable event: one slide's height */
 #define DRAWN_MAX 150   /* a diagram holds 300 events, but this many still read well */

@@ -3,11 +3,11 @@
 #pragma once
 
 #include "base/memory.h"
-#include "base/origin.h"
-#include "base/terms.h"
 #include "check/evidence.h"
+#include "check/terms.h"
 #include "check/verdict.h"
 #include "record/trace/trace.h"
+#include "user/origin.h"
 
 #define PROPERTY_TEXT_MAX 512
 #define PROPERTY_NAME_MAX 64 /* for a property that a caller defines */

@@ -36,11 +36,11 @@
 
 #include "base/hash.h"
 #include "base/memory.h"
-#include "base/noted.h"
 #include "check/agreement.h"
 #include "check/checker.h"
 #include "check/log_tree.h"
 #include "check/replicated_log.h"
+#include "user/noted.h"
 
 enum property_number {
     ELECTION_SAFETY,

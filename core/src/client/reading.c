@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/option.h"
+#include "option/option.h"
 #include "protocol/message.h"
 
 #define READINGS 5

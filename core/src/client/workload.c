@@ -7,13 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/option_json.h"
 #include "base/real.h"
 #include "base/text.h"
 #include "client/own_commands.h"
 #include "client/reading.h"
 #include "client/roles/txn_workload.h"
 #include "machine/coordination.h"
+#include "option/option_json.h"
 #include "protocol/message.h"
 
 #define RETRY_STANDARD_NS 200000000 /* 0.2 s, but at most a quarter of the timeout */

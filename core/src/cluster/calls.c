@@ -3,11 +3,11 @@
 
 #include <string.h>
 
-#include "base/concepts.h"
-#include "base/option.h"
-#include "base/synonyms.h"
 #include "cluster/cluster.h"
 #include "fault/verbs.h"
+#include "option/concepts.h"
+#include "option/option.h"
+#include "option/synonyms.h"
 
 enum owner { CLUSTER, CLIENT, MODULE, PLAN, OWNERS };
 

@@ -1,10 +1,10 @@
 /* Checks that options, each valid alone, fit each other and the protocol. */
 #include <string.h>
 
-#include "base/option_json.h"
 #include "cluster/rpc.h"
 #include "cluster/versioned.h"
 #include "guest/server/server.h"
+#include "option/option_json.h"
 
 #define SPARES_NODES 64 /* a trace event has so many bits for who votes */
 

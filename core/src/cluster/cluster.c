@@ -4,9 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/concepts.h"
-#include "base/option_json.h"
-#include "base/synonyms.h"
 #include "cluster/bind.h"
 #include "cluster/calls.h"
 #include "cluster/measure.h"
@@ -17,6 +14,9 @@
 #include "cluster/steps.h"
 #include "cluster/versioned.h"
 #include "guest/server/server.h"
+#include "option/concepts.h"
+#include "option/option_json.h"
+#include "option/synonyms.h"
 #include "protocol/coordination.h"
 #include "runtime/nemesis.h"
 

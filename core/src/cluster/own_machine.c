@@ -3,11 +3,11 @@
 
 #include <string.h>
 
-#include "base/noted.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "check/replicated_log.h"
 #include "node/holdings.h"
+#include "user/noted.h"
 
 #define QUERIES 32 /* asked again in a comparison */
 

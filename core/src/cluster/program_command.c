@@ -7,11 +7,11 @@
 
 #include "base/file.h"
 #include "base/hash.h"
-#include "base/option_json.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "cluster/json/values.h"
 #include "guest/process/child.h"
+#include "option/option_json.h"
 
 #define FOLDER_MAX 4096
 #define HEAD_BYTES 256 /* that the kernel reads to learn how a file starts */

@@ -4,7 +4,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "base/option.h"
+#include "option/option.h"
 
 /* given: as for program_define. saved: its environment is complete. Returns {"command", "environment", "folder",
  * "hash"}, with absolute paths and the hash of the command's files; or NULL. *file: the word of the command that names

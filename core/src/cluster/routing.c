@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/option_json.h"
 #include "base/stopwatch.h"
 #include "cluster/cluster.h"
+#include "option/option_json.h"
 #include "runtime/repair.h"
 
 #define FULL_PAUSE_NS 50000000   /* before a proposal that met a full disk is sent again */

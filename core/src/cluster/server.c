@@ -7,12 +7,12 @@
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/json.h"
-#include "base/option_json.h"
 #include "base/text.h"
 #include "base/toml.h"
 #include "base/unicode.h"
 #include "cluster/program_command.h"
 #include "guest/process/child.h"
+#include "option/option_json.h"
 
 #define BETWEEN_WORDS " \t\r\n;&|()<>'\"\\=:"
 #define ARGUMENTS "{arguments}"

@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/option_json.h"
 #include "base/text.h"
 #include "cluster/bind.h"
 #include "cluster/hosts.h"
 #include "cluster/typed.h"
 #include "fault/verbs.h"
+#include "option/option_json.h"
 
 #define USAGE                                                                                                      \
     "write the fault, its target, and NAME=VALUE for the rest, as in `quorate-fault crash db disk=lost for=2` or " \

@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/option_json.h"
 #include "base/text.h"
 #include "cluster/program_command.h"
 #include "fault/plan.h"
+#include "option/option_json.h"
 #include "protocol/rpc.h"
 #include "record/history/moment.h"
 

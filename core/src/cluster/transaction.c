@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/option_json.h"
 #include "base/order.h"
 #include "base/stopwatch.h"
 #include "check/atomic.h"
 #include "cluster/json/values.h"
+#include "option/option_json.h"
 #include "protocol/message.h"
 #include "protocol/shared/faces.h"
 #include "protocol/shared/transaction.h"

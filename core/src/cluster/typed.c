@@ -7,14 +7,14 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/option_json.h"
-#include "base/synonyms.h"
 #include "base/text.h"
 #include "cluster/bind.h"
 #include "cluster/hosts.h"
 #include "cluster/transaction.h"
 #include "fault/fields.h"
 #include "fault/roles.h"
+#include "option/option_json.h"
+#include "option/synonyms.h"
 #include "runtime/targets.h"
 
 /* Unlike a runtime, a cluster also knows the roles in a transaction that has ended. */

@@ -3,8 +3,8 @@
  * builds without it. */
 #pragma once
 
-#include "base/option.h"
 #include "fault/plan.h"
+#include "option/option.h"
 #include "protocol/places.h"
 #include "runtime/fixed_options.h"
 

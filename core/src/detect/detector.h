@@ -27,9 +27,9 @@
 
 #include "base/bytes.h"
 #include "base/memory.h"
-#include "base/option.h"
 #include "detect/mixture.h"
 #include "detect/window.h"
+#include "option/option.h"
 
 /* Saved in files: never renumber. */
 enum detector_kind {

@@ -1,9 +1,9 @@
 /* Values of directives as JSON: how one of each type is read and written. */
 #pragma once
 
-#include "base/option_json.h"
 #include "fault/plan.h"
 #include "fault/verbs.h"
+#include "option/option_json.h"
 
 struct plan_nodes { /* the context of a directive's reading */
     uint16_t count;

@@ -118,7 +118,7 @@ enum fault_target {
 #define ROLE_WORDS_MAX 6
 enum { ID_OF_LEADER = SIM_NODES_MAX + 1, ID_OF_FOLLOWER, ID_OF_WORD, ID_OF_LAST = ID_OF_WORD + ROLE_WORDS_MAX - 1 };
 struct role_words {
-    uint64_t names[ROLE_WORDS_MAX]; /* base/names.h; 0: unused */
+    uint64_t names[ROLE_WORDS_MAX]; /* user/names.h; 0: unused */
 };
 
 /* Of a partition. */

@@ -6,9 +6,9 @@
 #include <jansson.h>
 #include <string.h>
 
-#include "base/option_json.h"
 #include "base/real.h"
 #include "fault/plan.h"
+#include "option/option_json.h"
 
 #define MEAN_MIN 1e-3 /* seconds; shorter than what a node needs to notice anything */
 #define TIME_MAX (FAULT_TIME_MAX_NS / 1e9)

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/option.h"
 #include "base/text.h"
 #include "fault/verbs.h"
+#include "option/option.h"
 
 const char *role_meant(const char *word) {
     if (word && text_lists("primary head coordinator", word)) return "leader";

@@ -2,8 +2,8 @@
  * the runtime finds their nodes (runtime/targets.h). The fault stays with these nodes until it ends. */
 #pragma once
 
-#include "base/names.h"
 #include "fault/plan.h"
+#include "user/names.h"
 
 #define ROLES_MAX (ID_OF_LAST - ID_OF_LEADER + 1)
 

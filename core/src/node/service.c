@@ -16,7 +16,6 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "base/noted.h"
 #include "base/table_limit.h"
 #include "machine/command.h"
 #include "node/expiry.h"
@@ -26,6 +25,7 @@
 #include "node/replicas.h"
 #include "node/waits.h"
 #include "protocol/codec.h"
+#include "user/noted.h"
 
 #define PENDING_MAX 65536u /* requests that wait in one instance; beyond: QRT_EFULL */
 #define NO_INDEX UINT32_MAX

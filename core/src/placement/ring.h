@@ -27,8 +27,8 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "base/option.h"
 #include "base/status.h"
+#include "option/option.h"
 #include "placement/hashes.h"
 
 /* Whose algorithm places the points and hashes the keys; by position in RING_DIALECTS. In the ketama dialects, node

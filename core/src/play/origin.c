@@ -1,6 +1,6 @@
 /* Where the runs of a session begin. See cursor.h. */
-#include "base/option_list.h"
 #include "cluster/breach.h"
+#include "option/option_list.h"
 #include "play/cursor.h"
 #include "play/faces.h"
 #include "play/touch.h"

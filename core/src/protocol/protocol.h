@@ -17,9 +17,9 @@
 #include "base/blob.h"
 #include "base/hot.h"
 #include "base/memory.h"
-#include "base/option.h"
 #include "base/random.h"
 #include "base/revision.h"
+#include "option/option.h"
 #include "protocol/acts.h"
 #include "protocol/crashes.h"
 #include "protocol/message.h"
@@ -544,7 +544,7 @@ enum { RPC_CLASS = 1, RPC_PROGRAM = 2 };
 struct user_node {
     uint64_t number;          /* by which the binding knows it */
     uint64_t steps, requests; /* that it has handled since it started */
-    uint64_t role;            /* the name that it gave its role (base/names.h); 0: its qrt_role says it */
+    uint64_t role;            /* the name that it gave its role (user/names.h); 0: its qrt_role says it */
     bool has_read_wall;       /* since it started */
     const char *(*timer_name)(const void *state, uint32_t timer); /* NULL: that timer has no name */
     struct node_list voters; /* as it has reported them since it started; valid until its next step */
@@ -575,10 +575,10 @@ struct protocol_user {
     /* As `inspect`, but only the user's own fields, and a large one in its parts. May be NULL. */
     void (*parts)(const void *state, inspect_fn *field, void *context);
     const struct disk_means *disks; /* of a program: its nodes may have their own files (runtime/life.h) */
-    struct json_t **timers;         /* of a class: where its nodes find their timer log (base/timer_log.h); else NULL */
+    struct json_t **timers;         /* of a class: where its nodes find their timer log (user/timer_log.h); else NULL */
     const struct json_t *defaults;  /* of a class: the options of a named workload that it sets; may be NULL */
-    struct noted *noted;            /* of a class: base/noted.h; else NULL */
-    struct impure *impure;          /* likewise: base/impure.h */
+    struct noted *noted;            /* of a class: user/noted.h; else NULL */
+    struct impure *impure;          /* likewise: user/impure.h */
 };
 
 #define KEY_REPLICAS_MAX 16

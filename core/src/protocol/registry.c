@@ -1,8 +1,8 @@
 /* The protocols of this build, in the order of protocol/list.h. The first is the default. */
 #include <string.h>
 
-#include "base/concepts.h"
-#include "base/synonyms.h"
+#include "option/concepts.h"
+#include "option/synonyms.h"
 #include "protocol/protocol.h"
 #include "protocol/shard_bugs.h"
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/option.h"
+#include "option/option.h"
 #include "runtime/network.h"
 
 static const struct {

@@ -7,8 +7,8 @@
 
 #include <jansson.h>
 
-#include "base/option.h"
 #include "base/toml.h"
+#include "option/option.h"
 
 enum { FIXED_OPTIONS_MAX = 24 };
 

@@ -6,9 +6,9 @@
 
 #include "base/csv.h"
 #include "base/file.h"
-#include "base/option.h"
 #include "base/text.h"
 #include "base/unicode.h"
+#include "option/option.h"
 #include "runtime/network.h"
 
 #define CSV_BYTES_MAX (UINT64_C(256) << 20)

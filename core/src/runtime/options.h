@@ -2,10 +2,10 @@
  * options. */
 #pragma once
 
-#include "base/option.h"
 #include "fault/plan.h"
 #include "node/detectors.h"
 #include "node/shard/layout.h"
+#include "option/option.h"
 
 enum runtime_kind { RUNTIME_SIM = 0, RUNTIME_LIVE = 1 };
 enum transport_kind { TRANSPORT_INPROC = 0, TRANSPORT_IPC = 1, TRANSPORT_TCP = 2 };

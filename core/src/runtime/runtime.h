@@ -3,8 +3,6 @@
 
 #include "base/blob.h"
 #include "base/ledger.h"
-#include "base/origin.h"
-#include "base/raised.h"
 #include "client/client.h"
 #include "fault/log.h"
 #include "node/host.h"
@@ -15,6 +13,8 @@
 #include "runtime/memory_budget.h"
 #include "runtime/network.h"
 #include "runtime/options.h"
+#include "user/origin.h"
+#include "user/raised.h"
 
 struct complaint;
 struct hosting;

@@ -2,10 +2,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/names.h"
 #include "node/clock.h"
 #include "protocol/message.h"
 #include "runtime/runtime.h"
+#include "user/names.h"
 
 bool view_full_text(const struct node_view *v, char *out, size_t size) {
     if (!v->up || !v->full) return false;

@@ -16,7 +16,7 @@ def look() -> Any:
 
 
 def colour(name: str) -> str:
-    """A colour by its name in core/src/base/look.c."""
+    """A colour by its name in core/src/report/look.c."""
     return str(look()["light"][name])
 
 

@@ -45,7 +45,7 @@ def test_so_it_does_in_lua():
 
 
 def test_advice_names_only_what_exists():
-    table = re.sub(r'"\s+"', "", (ROOT / "core/src/base/concepts.c").read_text(encoding="utf-8"))
+    table = re.sub(r'"\s+"', "", (ROOT / "core/src/option/concepts.c").read_text(encoding="utf-8"))
     advice = re.sub(r'\\".*?\\"|\(in Lua.*?\)', "", " ".join(re.findall(r'^     "(.*)"},$', table, re.M)))
     owners = (q.Cluster, q.Client, q.Plan, q.Trace, q.Lock, q.CheckResult)
     known = {name for owner in owners for name in dir(owner)} | {*inspect.signature(q.Client.get).parameters}

@@ -167,7 +167,7 @@ def test_spelling_leads_only_to_what_is_close_and_harmless():
 
 def test_every_name_in_the_table_of_synonyms_exists():
     """A row whose name was renamed would never apply."""
-    table = (ROOT / "core/src/base/synonyms.c").read_text(encoding="utf-8")
+    table = (ROOT / "core/src/option/synonyms.c").read_text(encoding="utf-8")
     owners = (q, q.Cluster, q.Remote, q.Client, q.Node, q.NodeStatus, q.CheckResult, q.Committed, q.Workload)
     known = {name for owner in owners for name in [*dir(owner), *getattr(owner, "__dataclass_fields__", ())]}
     known |= {*inspect.signature(q.Cluster).parameters, *inspect.signature(q.sweep).parameters}

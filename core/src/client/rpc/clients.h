@@ -61,7 +61,7 @@ struct rpc_command { /* what became of a server's command `test` or `check` */
     enum { COMMAND_OPEN, COMMAND_PASSED, COMMAND_FAILED, COMMAND_UNJUDGED } state;
     int64_t time;
     char text[RPC_COMPLAINT_MAX];
-    uint64_t origin;    /* of its failure: base/origin.h */
+    uint64_t origin;    /* of its failure: user/origin.h */
     bool overdue, hung; /* it has not ended in time; and has made no progress lately */
 };
 

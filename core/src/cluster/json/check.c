@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#include "base/impure.h"
 #include "base/text.h"
 #include "check/unjudged.h"
 #include "cluster/breach.h"
@@ -24,6 +23,7 @@
 #include "guest/process/limits_met.h"
 #include "guest/server/run_log.h"
 #include "guest/server/server.h"
+#include "user/impure.h"
 
 #define CHECK_SECONDS 60
 #define BYZANTINE_NAMED 10 /* in a note; more are counted */

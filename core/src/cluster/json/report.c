@@ -1,5 +1,4 @@
 /* What users read, as JSON: the table of nodes, one node's fields, a workload's figures. */
-#include "base/names.h"
 #include "base/revision.h"
 #include "base/text.h"
 #include "base/unicode.h"
@@ -9,6 +8,7 @@
 #include "cluster/json/values.h"
 #include "cluster/json/work.h"
 #include "cluster/rpc.h"
+#include "user/names.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/json.h"
-#include "base/option.h"
 #include "check/verdict.h"
+#include "option/option.h"
 
 /* Every option of a table for which `wanted` is true (NULL: of every one), as text that option_set reads back. */
 void add_options(json_t *out, const struct option_table *table, const void *values, bool (*wanted)(const char *name));

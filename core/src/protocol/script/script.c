@@ -1,11 +1,11 @@
 /* A user's own protocol: events to callbacks, requests to effects. See script.h for the invariants. */
 #include "protocol/script/script.h"
 #include "base/real.h"
-#include "base/timer_log.h"
 #include "protocol/script/deadlines.h"
 #include "protocol/shared/models.h"
 #include "protocol/shared/transaction.h"
 #include "protocol/shared/view.h"
+#include "user/timer_log.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -120,7 +120,7 @@ int64_t script_signature(uint16_t signer, struct bytes data);
 int64_t script_sign(const struct script *x, struct bytes data);
 int64_t script_sign_request(struct script *x, struct bytes data);
 void *script_context(const struct script *x); /* that of its class */
-bool *script_watched(struct script *x);       /* of this step: see base/impure.h */
+bool *script_watched(struct script *x);       /* of this step: see user/impure.h */
 void script_reject(struct script *x);         /* the current message is malformed */
 uint64_t script_random(struct script *x);
 uint64_t script_below(struct script *x, uint64_t count); /* of one draw; count 0: 2^64 */

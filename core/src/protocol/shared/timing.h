@@ -1,8 +1,8 @@
 /* Timing options shared by two protocols whose followers keep a leader as long as they hear from it. */
 #pragma once
 
-#include "base/option.h"
 #include "base/status.h"
+#include "option/option.h"
 
 /* Two rows of a protocol's options. */
 /* clang-format off */

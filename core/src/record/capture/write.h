@@ -22,7 +22,7 @@
  *     step other nodes may have seen. */
 #pragma once
 
-#include "base/option.h"
+#include "option/option.h"
 #include "record/trace/trace.h"
 #include "store/store.h"
 

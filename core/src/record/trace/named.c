@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "base/option.h"
 #include "base/text.h"
+#include "option/option.h"
 #include "record/trace/trace.h"
 
 #define WORDS_MAX 64

@@ -1,9 +1,9 @@
 /* Events by the names of their kinds and details, and events with names that a user has invented. */
 #pragma once
 
-#include "base/names.h"
 #include "base/status.h"
 #include "quorate.h"
+#include "user/names.h"
 
 /* Sets kind, detail and link; see qrt_note_numbers. */
 qrt_status trace_event_named(const char *kind, const char *detail, qrt_event *out, struct error *e);

@@ -5,10 +5,10 @@
 
 #include <jansson.h>
 
-#include "base/impure.h"
-#include "base/noted.h"
 #include "check/check.h"
 #include "check/linear/linear.h"
+#include "user/impure.h"
+#include "user/noted.h"
 
 #define EXPLAIN_NONE UINT64_MAX
 #define EXPLAIN_SAYS_MAX 256

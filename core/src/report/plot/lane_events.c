@@ -10,13 +10,13 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/noted.h"
 #include "base/unicode.h"
 #include "protocol/face.h"
 #include "protocol/message.h"
 #include "protocol/rpc.h"
 #include "record/trace/named.h"
 #include "report/plot/lanes.h"
+#include "user/noted.h"
 
 enum { MARKS_MAX = 120, HEARTBEATS_MAX = 40 }; /* of one lane */
 enum { VALUE_LETTERS = 16, UNDECIDED_MAX = 32 };

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 
 #include "base/json.h"
-#include "base/look.h"
 #include "base/unicode.h"
 #include "protocol/face.h"
+#include "report/look.h"
 #include "report/plot/lanes.h"
 #include "report/text/words.h"
 

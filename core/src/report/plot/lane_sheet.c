@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/look.h"
 #include "base/unicode.h"
+#include "report/look.h"
 
 enum { CLEARANCE = 4 }; /* pixels beside a label that avoids something */
 

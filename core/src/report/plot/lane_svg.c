@@ -2,9 +2,9 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/look.h"
 #include "base/real.h"
 #include "base/unicode.h"
+#include "report/look.h"
 #include "report/plot/lanes.h"
 
 static void write_colour(struct buffer *out, const char *attribute, const char *colour) {

@@ -1,6 +1,6 @@
 /* Says above the lanes what was violated, numbers its events in the lanes, and lists them below. See lanes.h. */
 #include "base/json.h"
-#include "base/look.h"
+#include "report/look.h"
 #include "report/plot/lane_sheet.h"
 #include "report/text/words.h"
 

@@ -20,7 +20,7 @@ enum piece_shape { SHAPE_BAR, SHAPE_CIRCLE, SHAPE_DIAMOND, SHAPE_UP, SHAPE_DOWN,
 
 struct piece_kind {      /* an entry of the legend */
     const char *name;    /* "leader" */
-    const char *fill;    /* a name of base/look.c, as is the next */
+    const char *fill;    /* a name of report/look.c, as is the next */
     const char *outline; /* may be NULL */
     double opacity;
     bool dark; /* a label on it is white */

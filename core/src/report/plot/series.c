@@ -6,9 +6,9 @@
 #include <stdlib.h>
 
 #include "base/json.h"
-#include "base/look.h"
 #include "base/percentile.h"
 #include "base/real.h"
+#include "report/look.h"
 #include "report/plot/plot.h"
 
 enum { STEPS_MIN = 20, STEPS_MAX = 150, PER_STEP = 25, COLUMNS = PLOT_PIXELS / 2, ROWS = 100 };

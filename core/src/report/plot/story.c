@@ -4,9 +4,9 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "base/look.h"
 #include "base/unicode.h"
 #include "protocol/face.h"
+#include "report/look.h"
 
 enum { TEXT_HEAD = 10, TEXT_TAIL = 8, TEXT_WHOLE = 22 }; /* bytes */
 enum { TEXT_WIDEST = 220 };                              /* pixels at font size 10 */

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/look.h"
 #include "base/order.h"
+#include "report/look.h"
 #include "report/plot/plot.h"
 
 enum { LANES_OF_KIND = 3, KINDS_MAX = 16, NODE_LANES_MAX = 9 };

@@ -1,10 +1,10 @@
 /* Draws the JSON of a plot as SVG. From the top: the title, faults, leaders, throughput, latency. */
 #include <string.h>
 
-#include "base/look.h"
 #include "base/real.h"
 #include "base/text.h"
 #include "base/unicode.h"
+#include "report/look.h"
 #include "report/plot/lanes.h"
 #include "report/text/words.h"
 

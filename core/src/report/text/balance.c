@@ -1,7 +1,7 @@
 /* How load and data are spread over shards and nodes: as tables, and as a picture of bars. */
 #include <jansson.h>
 
-#include "base/look.h"
+#include "report/look.h"
 #include "report/text/report.h"
 #include "report/text/words.h"
 

@@ -6,9 +6,9 @@
 #include <jansson.h>
 #include <string.h>
 
-#include "base/look.h"
 #include "base/text.h"
 #include "base/unicode.h"
+#include "report/look.h"
 #include "report/text/report.h"
 #include "report/text/words.h"
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/option.h"
+#include "option/option.h"
 #include "report/text/report.h"
 #include "report/text/words.h"
 

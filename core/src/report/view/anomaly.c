@@ -9,9 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/look.h"
 #include "base/order.h"
 #include "base/unicode.h"
+#include "report/look.h"
 
 enum {
     WIDTH = 720,

@@ -3,11 +3,11 @@
 
 #include <string.h>
 
-#include "base/look.h"
 #include "base/real.h"
 #include "base/unicode.h"
 #include "protocol/rpc.h"
 #include "record/trace/named.h"
+#include "report/look.h"
 #include "report/view/layout.h"
 
 #define ZOOM 15 /* tenths: font size 10 has 15 pixels */

@@ -1,6 +1,6 @@
 /* A space-time diagram: a lifeline for each node and client, time downward, an arrow for each message from its send to
  * its receipt, a cross where it was lost. Its words are those of the page (words.c, rerun.c). Self-contained SVG in the
- * look of base/look.h, with text of at least 14 pixels; a slide has 1280 by 720.
+ * look of report/look.h, with text of at least 14 pixels; a slide has 1280 by 720.
  *
  *   scene.h --> layout_words.c --> layout.c: rows, columns --> layout_labels.c: arrows, labels --> diagram.c: SVG
  *

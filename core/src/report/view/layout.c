@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/look.h"
 #include "base/unicode.h"
+#include "report/look.h"
 
 enum {
     GAP_MIN = 90,

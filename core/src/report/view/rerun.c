@@ -5,7 +5,6 @@
 
 #include "base/cbor.h"
 #include "base/hash.h"
-#include "base/look.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "machine/coordination.h"
@@ -15,6 +14,7 @@
 #include "protocol/face.h"
 #include "protocol/rpc.h"
 #include "record/trace/message_names.h"
+#include "report/look.h"
 #include "report/steps/values.h"
 #include "report/view/view.h"
 

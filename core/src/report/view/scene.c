@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "base/hash.h"
-#include "base/look.h"
 #include "protocol/message.h"
 #include "protocol/rpc.h"
+#include "report/look.h"
 
 #define INPUTS                                                                                            \
     (KIND(RECEIVE) | KIND(DROP) | KIND(TIMER) | KIND(PROPOSE) | KIND(START) | KIND(CRASH) | KIND(PAUSE) | \

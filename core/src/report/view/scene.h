@@ -8,7 +8,7 @@
  *  - A step is one input of one node with its effects: one point on that lifeline. Steps go downwards, in order.
  *  - Each event has a `part` in its step. A message is an arrow from the step that sent it to the step that hears or
  *    misses it. Its label and what the node did are written beside the point.
- *  - Each kind of message has a `hue` (base/look.h), by the rule of find_type.
+ *  - Each kind of message has a `hue` (report/look.h), by the rule of find_type.
  *
  * Each drawing chooses the events that are shown, and scales columns and steps to a page, a window or a clock. */
 #pragma once

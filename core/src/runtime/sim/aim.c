@@ -7,13 +7,13 @@
 
 #include "base/cbor.h"
 #include "base/hash.h"
-#include "base/names.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "guest/process/points_met.h"
 #include "protocol/rpc.h"
 #include "record/trace/message_names.h"
 #include "runtime/sim/scenes/scenes.h"
+#include "user/names.h"
 
 struct watch {
     struct step_done step;

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/option_json.h"
 #include "base/pool.h"
 #include "base/text.h"
 #include "cluster/bind.h"
@@ -13,6 +12,7 @@
 #include "cluster/results_folder.h"
 #include "cluster/rpc.h"
 #include "guest/server/server.h"
+#include "option/option_json.h"
 #include "tools/draw/pilot.h"
 #include "tools/draw/rpc_run.h"
 #include "tools/run/code.h"

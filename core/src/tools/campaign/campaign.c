@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/hash.h"
-#include "base/impure.h"
 #include "base/order.h"
 #include "base/pool.h"
 #include "base/stopwatch.h"
@@ -29,6 +28,7 @@
 #include "tools/draw/like_steps.h"
 #include "tools/draw/pilot.h"
 #include "tools/draw/storm.h"
+#include "user/impure.h"
 
 #define TWICE_EVERY 100   /* every such seed runs twice and must give the same hash */
 #define TWICE_PROGRAMS 10 /* the same for programs, where the first seed does so too */

@@ -25,7 +25,7 @@ struct runner *campaign_next(struct campaign *c, struct error *e);
 qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct error *e);
 /* Where the caller records what its protocol's runs have reached (reached.h). It lives as long as the campaign. */
 struct reached *campaign_reach(struct campaign *c);
-json_t *campaign_timers(struct campaign *c); /* the same for its timers (base/timer_log.h) */
+json_t *campaign_timers(struct campaign *c); /* the same for its timers (user/timer_log.h) */
 bool *campaign_clock_read(struct campaign *c);
 /* The time in ns that the caller's code may take in one run; 0: no limit. */
 int64_t campaign_time(const struct campaign *c);

@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "base/hash.h"
-#include "base/option_json.h"
 #include "check/outcome.h"
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
 #include "cluster/rpc.h"
+#include "option/option_json.h"
 #include "tools/campaign/marks.h"
 #include "tools/campaign/totals.h"
 #include "tools/run/together.h"

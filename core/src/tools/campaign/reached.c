@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "base/option_json.h"
 #include "base/text.h"
+#include "option/option_json.h"
 #include "record/trace/message_names.h"
 
 #define CALLED "on_start on_message on_timer on_propose on_opinion on_read on_write on_cas"

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/timer_log.h"
 #include "protocol/shared/models.h"
+#include "user/timer_log.h"
 
 void timing_init(struct timing *t) {
     *t = (struct timing){.piloted = {json_object(), json_array()}, .timers = json_object(), .seeds = json_object()};

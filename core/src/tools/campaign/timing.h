@@ -7,7 +7,7 @@
 struct timing {
     struct time_scales scales;
     struct pilot_log piloted;
-    json_t *timers;        /* of all seeds: see base/timer_log.h */
+    json_t *timers;        /* of all seeds: see user/timer_log.h */
     json_t *seeds;         /* how many have run at each scale; the key is the scale in ns */
     int64_t longest_fault; /* ns; 0: the campaign has not chosen the length of any fault */
     bool clock_read;       /* so the protocol may have timeouts that no timer shows */

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/cbor.h"
-#include "base/timer_log.h"
 #include "cluster/assumption.h"
 #include "fault/aim.h"
 #include "protocol/shared/models.h"
@@ -12,6 +11,7 @@
 #include "tools/draw/obey.h"
 #include "tools/draw/released.h"
 #include "tools/run/run.h"
+#include "user/timer_log.h"
 
 #define UNITS 10            /* of time: the length of a pilot */
 #define NODES 3             /* unless the request or the protocol asks for others */

@@ -17,7 +17,7 @@
 #define PILOT_TIMER_LONG_NS (3 * RUN_TIME_SCALE_NS) /* the usual scale fits shorter timers */
 
 struct pilot_log {
-    json_t *timers;     /* see base/timer_log.h */
+    json_t *timers;     /* see user/timer_log.h */
     json_t *broadcasts; /* an array: the kinds of the messages that a node has sent to several nodes at once */
 };
 

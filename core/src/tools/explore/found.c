@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/impure.h"
 #include "base/text.h"
 #include "check/unjudged.h"
 #include "cluster/json/values.h"
@@ -19,6 +18,7 @@
 #include "tools/explore/simulated.h"
 #include "tools/explore/step_words.h"
 #include "tools/explore/untried.h"
+#include "user/impure.h"
 
 static const char *request_noun(const struct wanted *w) {
     return w->clients ? "operation" : "proposal";

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/option_json.h"
 #include "base/pool.h"
 #include "base/text.h"
 #include "cluster/assumption.h"
 #include "cluster/json/values.h"
+#include "option/option_json.h"
 #include "protocol/crashes.h"
 #include "protocol/shard_bugs.h"
 #include "tools/explore/constraint.h"

@@ -7,13 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/option_list.h"
 #include "base/text.h"
 #include "check/checker.h"
 #include "cluster/breach.h"
 #include "cluster/caveats.h"
 #include "cluster/json/check.h"
 #include "cluster/json/values.h"
+#include "option/option_list.h"
 #include "report/text/report.h"
 #include "report/text/words.h"
 

@@ -1,8 +1,8 @@
 /* See second_run.h. */
 #include "tools/replay/second_run.h"
 
-#include "base/impure.h"
 #include "cluster/steps.h"
+#include "user/impure.h"
 
 struct comparison {
     const struct trace *first;

@@ -9,7 +9,7 @@
  * A literal is source text of that language; "#" and a hash for a large value; or `hidden` for a password. */
 #pragma once
 
-#include "base/option_json.h"
+#include "option/option_json.h"
 
 struct code_entry {
     const char *name, *words;

@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/option_json.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "cluster/json/values.h"
 #include "cluster/program.h"
+#include "option/option_json.h"
 #include "tools/run/code.h"
 #include "tools/run/run.h"
 

@@ -2,8 +2,8 @@
  * drawn from a seed (draw.c) or read from a failing run's file (spec.c). */
 #pragma once
 
-#include "base/option_list.h"
 #include "cluster/cluster.h"
+#include "option/option_list.h"
 
 #define RUN_TIME_SCALE_NS INT64_C(150000000) /* where a protocol has no election timeout */
 #define RUN_PATIENCE 10                      /* election timeouts within which a healed core must commit */

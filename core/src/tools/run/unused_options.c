@@ -1,7 +1,7 @@
 #include "tools/run/unused_options.h"
 
 #include "base/json.h"
-#include "base/option_json.h"
+#include "option/option_json.h"
 
 /* True, with the reason, if the option has no effect in any run. False if it has one, or is always at its default. */
 static bool is_unused(const struct unused_options *d, const char *option, struct error *why) {

@@ -1,6 +1,6 @@
 /* Shrinks a failing run. It tries smaller plans (fault/shrink.h), and fewer clients, nodes, operations and options, and
  * earlier faults (simplify.h). It keeps a change if the run fails in the same way: one property stays violated with
- * the same origin (base/origin.h), and the user's code raises no error that it did not raise before.
+ * the same origin (user/origin.h), and the user's code raises no error that it did not raise before.
  *
  * A run whose violation is in the history skips the liveness test ("unprobed"). "lasts" is a minimum duration, so
  * that a run without its last faults still reaches the violation. A run of programs is slow, so it is cut first,

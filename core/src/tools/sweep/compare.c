@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/option_json.h"
 #include "base/text.h"
 #include "client/own_commands.h"
 #include "client/roles/txn_workload.h"
@@ -16,6 +15,7 @@
 #include "cluster/measure.h"
 #include "cluster/timeout_advice.h"
 #include "node/shard/txn_commands.h"
+#include "option/option_json.h"
 #include "tools/run/run.h"
 #include "tools/run/unused_options.h"
 

@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/option_json.h"
 #include "base/text.h"
 #include "cluster/typed.h"
 #include "fault/verbs.h"
+#include "option/option_json.h"
 #include "runtime/runtime.h"
 
 #define DIRECTIVES_NAMED 2 /* in the label of a plan */

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "base/impure.h"
 #include "base/text.h"
+#include "user/impure.h"
 
 static bool shows(const struct column *columns, size_t count, enum measure first, enum measure last) {
     for (size_t i = 0; i < count; i++)

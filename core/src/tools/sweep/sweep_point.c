@@ -3,12 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/option_json.h"
 #include "base/text.h"
 #include "cluster/bind.h"
 #include "cluster/hosts.h"
 #include "cluster/measure.h"
 #include "fault/verbs.h"
+#include "option/option_json.h"
 #include "tools/run/spec.h"
 #include "tools/run/unused_options.h"
 #include "tools/sweep/sweep_state.h"

@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/option_json.h"
 #include "cluster/measure.h"
 #include "fault/verbs.h"
+#include "option/option_json.h"
 #include "tools/draw/rpc_run.h"
 #include "tools/run/code.h"
 #include "tools/sweep/sweep_state.h"

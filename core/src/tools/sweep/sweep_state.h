@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/json.h"
-#include "base/option_list.h"
 #include "base/pool.h"
+#include "option/option_list.h"
 #include "tools/sweep/sweep.h"
 #include "tools/sweep/sweep_axis.h"
 #include "tools/sweep/sweep_caveats.h"

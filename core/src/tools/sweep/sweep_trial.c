@@ -1,13 +1,13 @@
 /* Sets up each point before a sweep runs: refuses invalid ones, warns, and notes which saved files they may continue. */
 #include <string.h>
 
-#include "base/option_json.h"
 #include "cluster/bind.h"
 #include "cluster/hosts.h"
 #include "cluster/measure.h"
 #include "fault/at_start.h"
 #include "fault/roles.h"
 #include "fault/verbs.h"
+#include "option/option_json.h"
 #include "tools/draw/rpc_run.h"
 #include "tools/run/unused_options.h"
 #include "tools/sweep/sweep_fixes.h"

@@ -1,4 +1,4 @@
-"""Notices a handler's calls of the real clock and of global random generators (core/src/base/impure.h).
+"""Notices a handler's calls of the real clock and of global random generators (core/src/user/impure.h).
 
 A profile function sees each call of a C function, under whatever name it was imported. Nothing is patched.
 """

@@ -3,9 +3,9 @@
  * All of this is decided from the running cluster, and not from what was drawn. So a run that shrinking or a user has
  * changed is tested only as far as the promise still covers it. */
 #include "base/check.h"
-#include "base/option_json.h"
 #include "check/atomic.h"
 #include "fault/faults.h"
+#include "option/option_json.h"
 #include "protocol/shared/models.h"
 #include "tools/run/liveness/parts.h"
 

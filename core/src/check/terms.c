@@ -1,5 +1,5 @@
 /* See terms.h. */
-#include "base/terms.h"
+#include "check/terms.h"
 
 #include <string.h>
 

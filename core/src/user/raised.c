@@ -1,5 +1,5 @@
 /* See raised.h. */
-#include "base/raised.h"
+#include "user/raised.h"
 
 #include <stdlib.h>
 #include <string.h>

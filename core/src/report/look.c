@@ -1,5 +1,5 @@
 /* See look.h. */
-#include "base/look.h"
+#include "report/look.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* See impure.h. */
-#include "base/impure.h"
+#include "user/impure.h"
 
 #include "base/cbor.h"
 #include "base/hash.h"

@@ -1,5 +1,5 @@
 /* See names.h. */
-#include "base/names.h"
+#include "user/names.h"
 
 #include <string.h>
 

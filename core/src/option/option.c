@@ -1,4 +1,4 @@
-#include "base/option.h"
+#include "option/option.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -8,11 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/concepts.h"
 #include "base/real.h"
-#include "base/synonyms.h"
 #include "base/text.h"
 #include "base/unicode.h"
+#include "option/concepts.h"
+#include "option/synonyms.h"
 
 static const char *const type_names[] = {"",       "bool", "integer", "real", "duration", "size",
                                          "choice", "text", "text",    "list", "object",   "any"};

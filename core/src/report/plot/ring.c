@@ -1,14 +1,14 @@
 /* Rings as pictures. One ring is a circle with each cell in its owner's colour, and the shares beside it. A change is
  * two circles, one inside the other, which are pale where keys stay. A ring with few points shows them. */
-#include "placement/picture.h"
+#include "report/plot/ring.h"
 
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "base/look.h"
 #include "base/order.h"
 #include "base/real.h"
 #include "base/unicode.h"
+#include "report/look.h"
 
 enum { PICTURE_SIZE = 420, PICTURE_CELLS_MAX = 4000, PICTURE_NAMES_MAX = 24, PICTURE_POINTS_MAX = 64 };
 enum { PICTURE_SAMPLES = 1440 }; /* each is narrower than a pixel */

@@ -106,7 +106,7 @@ qrt_status option_parse_least(const char *text, int64_t *ns, struct error *e);
 bool option_parse_quantity(const char *text, double *number, const char **unit);
 /* Sets a warning if a number without a unit, given for a time that is usually short, probably means milliseconds. */
 void option_warn_of_seconds(const char *name, double seconds);
-/* The known name that `name` is a synonym of (base/synonyms.h), a typo of, or the beginning of; or NULL. Spelling alone
+/* The known name that `name` is a synonym of (option/synonyms.h), a typo of, or the beginning of; or NULL. Spelling alone
  * never leads to a name whose effect cannot be undone. */
 const char *option_nearest(const char *name, const char *const *known, size_t count);
 size_t option_edits(const char *a, const char *b); /* how many typos lie between two words */

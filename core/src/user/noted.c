@@ -1,5 +1,5 @@
 /* See noted.h. There are two generations. When the young one is full, it replaces the old one. */
-#include "base/noted.h"
+#include "user/noted.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* One table serves methods, verbs, options, fields, flags and commands, in every language. A row applies wherever its
  * name is among the known ones, and the first such row wins. So "duration" leads to `time` in a sweep, and to `for` in
  * a fault. Other names of a protocol are in its own table. */
-#include "base/synonyms.h"
+#include "option/synonyms.h"
 
 #include <string.h>
 

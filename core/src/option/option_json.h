@@ -12,8 +12,8 @@
 #include <jansson.h>
 
 #include "base/bytes.h"
-#include "base/option.h"
-#include "base/option_list.h"
+#include "option/option.h"
+#include "option/option_list.h"
 
 /* In a row, in place of the offset: the member that gets the value. A whole number or a choice may have any width. A
  * row with neither a member nor a reader is only checked. */

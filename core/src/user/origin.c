@@ -1,5 +1,5 @@
 /* See origin.h. */
-#include "base/origin.h"
+#include "user/origin.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* See timer_log.h. */
-#include "base/timer_log.h"
+#include "user/timer_log.h"
 
 #define TIMER_NAMES_MAX 1024 /* further names are not recorded */
 

@@ -1,4 +1,4 @@
-#include "base/option_list.h"
+#include "option/option_list.h"
 
 #include <stdint.h>
 #include <stdlib.h>

@@ -1,14 +1,14 @@
-#include "base/option_json.h"
+#include "option/option_json.h"
 #include "base/json.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/concepts.h"
 #include "base/real.h"
-#include "base/synonyms.h"
 #include "base/text.h"
 #include "base/unicode.h"
+#include "option/concepts.h"
+#include "option/synonyms.h"
 
 #define NAMES_MAX 64 /* that a hint chooses from */
 #define AN_OBJECT "an object with named fields"

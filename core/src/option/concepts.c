@@ -1,8 +1,8 @@
 /* See concepts.h. The first row that fits wins. A Lua program may keep fields of its own in a client, and a hint makes
  * reading an absent field an error. So only verbs have GUESS_CLIENT. */
-#include "base/concepts.h"
+#include "option/concepts.h"
 
-#include "base/synonyms.h"
+#include "option/synonyms.h"
 
 #define ANYWHERE (GUESS_PROTOCOL | GUESS_OPTION | GUESS_CLUSTER | GUESS_MODULE)
 
