@@ -67,7 +67,7 @@ def test_a_replay_is_explained_in_the_terminal(tmp_path):
     path.write_text(json.dumps(run_file({"bug": "late-heartbeat-truncates"}, 3)))
     said = quorate("replay", path)
     assert "\ncommitted-never-truncated is violated: " in said
-    culprit = re.search(r"\n +[\d.]+ s  n(\d) removes its log", said)
+    culprit = re.search(r"\n +[\d.]+ s  n(\d) cuts its log", said)
     assert culprit
     data = json.loads(quorate("replay", "--json", path))["explained"]
     assert {e["event"]["node"] for e in data} == {int(culprit[1])} and data[0]["against"]["says"]

@@ -8,6 +8,7 @@
 #include "base/wait_notes.h"
 #include "protocol/message.h"
 #include "record/trace/named.h"
+#include "report/events.h"
 #include "report/explain/explain.h"
 
 #define HASH_DIGITS 8
@@ -139,6 +140,17 @@ static const char *message_label(const qrt_event *e) {
     return e->detail == WIRE_SCRIPT || e->detail == WIRE_PROGRAM ? "a message" : wire_kind_label(e->detail);
 }
 
+static void say_phrase(const qrt_event *e, char *out, size_t size) {
+    const struct event_phrase *p = event_phrase(e);
+    char peer[16];
+    if (!p || p->object == EVENT_ALONE)
+        text_format(out, size, "%s", p ? p->does : trace_kind_name(e->kind));
+    else if (p->object == EVENT_OF_INDEX)
+        say_index(p->does, e, out, size);
+    else
+        text_format(out, size, "%s %s", p->does, name_of(e->peer, peer));
+}
+
 static void say_kind(const qrt_event *e, char *out, size_t size) {
     char peer[16], index[40], value[EXPLAIN_VALUE_MAX];
     switch (e->kind) {
@@ -146,12 +158,6 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
         text_format(out, size, "receives %s from %s", message_label(e), name_of(e->peer, peer));
         break;
     case QRT_KIND_SEND: text_format(out, size, "sends %s to %s", message_label(e), name_of(e->peer, peer)); break;
-    case QRT_KIND_TIMER: text_format(out, size, "is woken by a timer"); break;
-    case QRT_KIND_STORED: text_format(out, size, "learns that a write is durable"); break;
-    case QRT_KIND_PROPOSE: text_format(out, size, "receives a proposal"); break;
-    case QRT_KIND_OPINION:
-        text_format(out, size, "%s %s", e->detail ? "suspects" : "trusts", name_of(e->peer, peer));
-        break;
     case QRT_KIND_START: say_start(e, out, size); break;
     case QRT_KIND_CRASH: text_format(out, size, "crashes"); break;
     case QRT_KIND_TERM: text_format(out, size, "enters " TERM_WORD " %" PRIu64, e->term); break;
@@ -160,13 +166,9 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
     case QRT_KIND_APPEND:
         text_format(out, size, "appends an entry of " TERM_WORD " %" PRIu64 " at index %" PRIu64, e->term, e->index);
         break;
-    case QRT_KIND_TRUNCATE: text_format(out, size, "removes its log from index %" PRIu64 " on", e->index); break;
     case QRT_KIND_ACK: say_ack(e, out, size); break;
     case QRT_KIND_COMMIT: say_index("commits up to", e, out, size); break;
     case QRT_KIND_APPLY: text_format(out, size, "applies index %" PRIu64, e->index); break;
-    case QRT_KIND_CHECKPOINT: say_index("takes a snapshot up to", e, out, size); break;
-    case QRT_KIND_RESTORE: say_index("restores a snapshot up to", e, out, size); break;
-    case QRT_KIND_MEMBERS: say_index("counts other voters from", e, out, size); break;
     case QRT_KIND_REPAIR:
         text_format(out, size, "is repaired (%s), as index %" PRIu64 " decided", trace_repair_name(e->detail),
                     e->index);
@@ -176,9 +178,6 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
     case QRT_KIND_BROADCAST: text_format(out, size, "broadcasts the message %04x", (unsigned)(e->value >> 48)); break;
     case QRT_KIND_DELIVER: text_format(out, size, "delivers the message %04x", (unsigned)(e->value >> 48)); break;
     case QRT_KIND_REPLICA: text_format(out, size, "has the value %04x", (unsigned)(e->value >> 48)); break;
-    case QRT_KIND_CRITICAL:
-        text_format(out, size, "%s the critical section", e->detail == QRT_CRITICAL_ENTER ? "enters" : "leaves");
-        break;
     case QRT_KIND_WAIT:
         text_format(out, size, "learns that a %s is %s after index %" PRIu64 ", up to %" PRIu64,
                     e->term & WAIT_NOTE_PREFIX ? "prefix" : "key", trace_detail_name(e), e->link, e->index);
@@ -196,7 +195,7 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
         else
             text_format(out, size, "changes its state");
         break;
-    default: text_format(out, size, "%s", trace_kind_name(e->kind)); break;
+    default: say_phrase(e, out, size); break;
     }
 }
 

@@ -8,6 +8,7 @@
 #include "protocol/message.h"
 #include "protocol/rpc.h"
 #include "record/trace/named.h"
+#include "report/events.h"
 #include "report/view/view.h"
 
 #define VALUE_MAX 20 /* characters of a value */
@@ -150,11 +151,17 @@ static void say_fault(const qrt_event *e, const char *peer, struct event_words *
         text_format(w->says, sizeof w->says, "links are %s", cut ? "cut" : "reconnected");
 }
 
+static void say_phrase(const qrt_event *e, const char *peer, const char *index, struct event_words *w) {
+    const struct event_phrase *p = event_phrase(e);
+    const char *const objects[] = {[EVENT_ALONE] = "", [EVENT_OF_INDEX] = index, [EVENT_OF_PEER] = peer};
+    if (!p) return; /* its message or the node's state says it */
+    say(w, p->bad ? LOOK_BAD : LOOK_PLAIN, p->label ? p->label : p->does, objects[p->object]);
+}
+
 static void say_other(const struct view_run *run, const qrt_event *e, const char *peer, const char *index,
                       struct event_words *w) {
     switch (e->kind) {
     case QRT_KIND_VOTE: say(w, LOOK_PLAIN, "votes for", peer); break;
-    case QRT_KIND_TRUNCATE: say(w, LOOK_BAD, "cuts its log from", index); break;
     case QRT_KIND_COMMIT: say(w, e->detail ? LOOK_GOOD : LOOK_PLAIN, e->detail ? "commits" : "commit is", index); break;
     case QRT_KIND_DECIDE:
         if (run->elects)
@@ -166,35 +173,17 @@ static void say_other(const struct view_run *run, const qrt_event *e, const char
     case QRT_KIND_BROADCAST: say_value(run, e, "broadcasts", "", w); break;
     case QRT_KIND_DELIVER: say_value(run, e, "delivers", "", w); break;
     case QRT_KIND_REPLICA: say_value(run, e, "notes its value", "", w); break;
-    case QRT_KIND_CRITICAL:
-        say(w, LOOK_PLAIN, e->detail == QRT_CRITICAL_ENTER ? "enters" : "leaves", "the critical section");
-        break;
     case QRT_KIND_WAIT:
         say(w, LOOK_PLAIN, e->term & WAIT_NOTE_PREFIX ? "prefix is" : "key is", trace_detail_name(e));
         break;
     case QRT_KIND_LOCK: say(w, LOOK_PLAIN, "lock:", trace_detail_name(e)); break;
-    case QRT_KIND_CHECKPOINT: say(w, LOOK_PLAIN, "has a snapshot to", index); break;
-    case QRT_KIND_RESTORE: say(w, LOOK_PLAIN, "takes a snapshot to", index); break;
     case QRT_KIND_CAUGHT_UP: say(w, LOOK_GOOD, "has caught up", ""); break;
-    case QRT_KIND_PAUSE: say(w, LOOK_BAD, "is paused", ""); break;
-    case QRT_KIND_RESUME: say(w, LOOK_PLAIN, "resumes", ""); break;
-    case QRT_KIND_RAISE: say(w, LOOK_BAD, "raises an error", ""); break;
-    case QRT_KIND_REJECT: say(w, LOOK_BAD, "rejects bytes of", peer); break;
-    case QRT_KIND_LIE: say(w, LOOK_BAD, "sends false data to", peer); break;
-    case QRT_KIND_OPINION: say(w, LOOK_PLAIN, e->detail ? "suspects" : "trusts", peer); break;
-    case QRT_KIND_ROOM:
-        say(w, e->detail ? LOOK_BAD : LOOK_PLAIN, e->detail ? "disk is full" : "disk has room", "");
-        break;
-    case QRT_KIND_MEMBERS: say(w, LOOK_PLAIN, "has other voters from", index); break;
     case QRT_KIND_REPAIR: say(w, LOOK_GOOD, "repair:", trace_repair_name(e->detail)); break;
-    case QRT_KIND_PROPOSE: say_value(run, e, "receives a proposal", "", w); break;
+    case QRT_KIND_PROPOSE: say_value(run, e, event_phrase(e)->does, "", w); break;
     case QRT_KIND_INVOKE:
     case QRT_KIND_RETURN: say_client(run, e, w); break;
-    case QRT_KIND_TIMER: say(w, LOOK_PLAIN, "timer rings", ""); break;
-    case QRT_KIND_PERSIST: say(w, LOOK_PLAIN, "writes", ""); break;
-    case QRT_KIND_STORED: say(w, LOOK_PLAIN, "written", ""); break;
     case QRT_KIND_FAULT: say_fault(e, peer, w); break;
-    default: break; /* its message or the node's state says it */
+    default: say_phrase(e, peer, index, w); break;
     }
 }
 
