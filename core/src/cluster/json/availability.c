@@ -52,7 +52,8 @@ json_t *availability_value(struct cluster *c, char *text, size_t size) {
         if (fail_over > 0) at = add(text, size, at, "; elections took ", 100 * fail_over, " %");
         at = add(text, size, at, "; ", 100 * operations, " % of operations succeeded");
         double shown = m.failures < PREDICTS_FROM ? -1 : 100 * predicted;
-        at = add(text, size, at, "\npredicted availability, if nodes failed independently: ", shown, " %");
+        at = add(text, size, at, "\npredicted availability, if nodes failed independently: ", shown,
+                 " %, from their uptime in this run");
     }
     if (at || m.detect >= 0) {
         if (at && m.detect >= 0) at += text_format(text + at, size - at, "\n");
