@@ -159,7 +159,7 @@ static void episode_begin(struct step *s) {
 
 static void on_begun(struct step *s) {
     const qrt_event *e = s->event;
-    s->atomic->counts.begun += s->seen->begun < 0;
+    s->atomic->counts.begun += s->seen->begun < 0 && !s->seen->outcome;
     s->seen->begun = e->time;
     s->seen->number = s->judge->number;
     s->seen->digest = e->value;
@@ -348,6 +348,7 @@ static void on_decide(struct step *s) {
     if (!s->seen->outcome) {
         s->seen->outcome = e->detail;
         s->seen->first = e->node;
+        a->counts.begun += s->seen->begun < 0; /* a user's protocol need not note the beginning */
         a->counts.committed += e->detail == 1;
         a->counts.aborted += e->detail == 2;
     }

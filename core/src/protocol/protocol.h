@@ -545,6 +545,7 @@ struct user_node {
     uint64_t number;          /* by which the binding knows it */
     uint64_t steps, requests; /* that it has handled since it started */
     uint64_t role;            /* the name that it gave its role (user/names.h); 0: its qrt_role says it */
+    bool follows;             /* it has said that it is a follower */
     bool has_read_wall;       /* since it started */
     const char *(*timer_name)(const void *state, uint32_t timer); /* NULL: that timer has no name */
     struct node_list voters; /* as it has reported them since it started; valid until its next step */

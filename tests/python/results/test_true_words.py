@@ -26,6 +26,19 @@ def test_evidence_does_not_deny_a_commit():
     with q.Cluster(Commits) as c:
         c.run(0.1)
         assert c.check()["commit-validity"].evidence == "no commits with noted votes"
+        assert "1 transaction: 1 committed, 0 aborted" in str(c.check())
+
+
+def test_a_node_is_a_follower_once_it_says_so():
+    class Roles(Answers):
+        def on_start(self):
+            if self.id < 3:
+                self.become("leader" if self.id == 1 else "follower", term=1, leader=1)
+
+    with q.Cluster(Roles, nodes=3) as c:
+        c.run(0.1)
+        assert [node.role for node in c.status().nodes] == ["leader", "follower", "up"]
+        assert "\nn2    follower" in str(c.status())
 
 
 @pytest.mark.parametrize(

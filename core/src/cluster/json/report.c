@@ -39,10 +39,10 @@ static const char *role_word(const struct cluster *c, const struct node_view *v,
 static void add_own_role(const struct cluster *c, const struct node_view *v, json_t *node) {
     const struct protocol_user *user = c->config.protocol->user;
     char name[NAME_TEXT_MAX];
-    if (!v->state || !user || !user->node || !user->node(v->state).role || node_list_has(user->byzantine, v->node))
-        return;
-    name_text(user->node(v->state).role, name);
-    put_text(node, "role", name);
+    if (!v->state || !user || !user->node || node_list_has(user->byzantine, v->node)) return;
+    struct user_node own = user->node(v->state);
+    name_text(own.role, name);
+    if (own.role || own.follows) put_text(node, "role", own.role ? name : trace_role_name(QRT_ROLE_FOLLOWER));
 }
 
 /* Null: not known. */

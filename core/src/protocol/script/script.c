@@ -35,6 +35,7 @@ struct script {
     struct buffer stored;
     uint64_t persists; /* records so far, of which the last is stored */
     uint8_t role;
+    bool has_become; /* until then, it is a follower only to the checkers */
     uint16_t leader;
     uint64_t term, commit;
     uint64_t named_role, steps, requests; /* see struct user_node */
@@ -285,7 +286,7 @@ void script_note(struct script *x, uint8_t kind, uint8_t detail, uint16_t peer, 
         if (x->role != QRT_ROLE_FOLLOWER) script_note(x, QRT_KIND_ROLE, QRT_ROLE_FOLLOWER, peer, term, 0, 0, 0);
         x->named_role = link, x->leader = peer, x->term = term;
     }
-    if (kind == QRT_KIND_ROLE) x->named_role = 0;
+    if (kind == QRT_KIND_ROLE) x->named_role = 0, x->has_become = true;
     if (kind == QRT_KIND_ROLE) x->role = detail <= QRT_ROLE_RECOVERING ? detail : QRT_ROLE_FOLLOWER;
     if (kind == QRT_KIND_ROLE) x->leader = peer;
     if (kind == QRT_KIND_ROLE || kind == QRT_KIND_TERM) x->term = term;
@@ -555,8 +556,9 @@ static const char *name_of_timer(const void *state, uint32_t timer) {
 
 static struct user_node script_node(const void *state) {
     const struct script *s = state;
-    return (struct user_node){
-        s->own, s->steps, s->requests, s->named_role, s->has_read_wall, name_of_timer, {s->voters, s->voter_count}};
+    bool follows = s->has_become && !s->named_role && s->role == QRT_ROLE_FOLLOWER;
+    return (struct user_node){s->own,  s->steps,         s->requests,   s->named_role,
+                              follows, s->has_read_wall, name_of_timer, {s->voters, s->voter_count}};
 }
 
 static double script_now_at(const void *state, int64_t mono) {
