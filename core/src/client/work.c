@@ -78,7 +78,10 @@ void work_expire(struct client *c, struct client_io *io) {
     work_note_wait(c, io);
     uint8_t kind = c->role->next(&c->work, &draw, &c->operation.request);
     work_take_time(c, io);
+    int64_t late = c->operation.late;
+    if (late < io->now - since) c->operation.late = io->now - since; /* the wait is its latency in the history */
     operation_begin(c, io, kind, &draw.command, io->now + c->work.timeout_ns);
+    c->operation.late = late;
     c->operation.invoked = since;
     operation_expire(c, io);
 }

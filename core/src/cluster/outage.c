@@ -38,12 +38,14 @@ bool outage_note(struct cluster *c, char *text, size_t size) {
     struct buffer room = {0};
     struct history h = history_with_proposals(c, &room);
     int64_t answered = last_answer(&h), first = INT64_MAX, last = 0, first_end = INT64_MAX, last_end = 0;
+    int64_t due = INT64_MAX; /* before `first` if a client has waited for a session */
     size_t count = 0;
     for (size_t i = 0; i < h.count; i++) {
         int64_t begun = h.operations[i].invoke_ns, end = given_up_at(c, &h.operations[i]);
         if (begun < answered || end == INT64_MAX || end <= answered) continue;
         count++;
         if (begun < first) first = begun;
+        if (begun - h.operations[i].late_ns < due) due = begun - h.operations[i].late_ns;
         if (begun > last) last = begun;
         if (end < first_end) first_end = end;
         if (end > last_end) last_end = end;
@@ -51,8 +53,8 @@ bool outage_note(struct cluster *c, char *text, size_t size) {
     buffer_free(&room);
     if (count < OUTAGE_LEAST || last < first_end || last == first) return false;
     if (c->config.protocol->user && answered < 0) return false;
+    if (due < answered) due = answered;
     text_format(text, size, "the cluster %s: the last %zu operations failed or timed out, from %.4g s to %.4g s",
-                answered < 0 ? "served nothing" : "stopped serving", count, (double)first / 1e9,
-                (double)last_end / 1e9);
+                answered < 0 ? "served nothing" : "stopped serving", count, (double)due / 1e9, (double)last_end / 1e9);
     return true;
 }

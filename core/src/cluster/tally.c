@@ -185,9 +185,6 @@ static int64_t tried_until(const struct history_tally *t, const struct history *
 static int64_t tried_since(const struct history_tally *t, const struct history *h) {
     int64_t due = h->count ? h->operations[0].invoke_ns - h->operations[0].late_ns : 0; /* a backlog built up since */
     if (h->dropped.count) due = h->dropped.first_ns;
-    if (h->count && h->operations[0].outcome == HISTORY_FAILED && h->operations[0].return_ns == due &&
-        due <= h->waiting_ns)
-        return t->from;
     return due < t->from || (h->unsent_count && h->unsent[0] <= due) ? t->from : due;
 }
 

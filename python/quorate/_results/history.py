@@ -215,8 +215,9 @@ class History(Plotted, Hinted, metaclass=HintedClass):
         import pandas
 
         names = ["process", "f", "key", "value", "expected", "result", "outcome", "invoke_ns", "return_ns"]
-        frame: pandas.DataFrame = pandas.DataFrame(self.operations).reindex(columns=names)
-        frame["latency"] = (frame["return_ns"] - frame["invoke_ns"]) / 1e9
+        frame: pandas.DataFrame = pandas.DataFrame(self.operations).reindex(columns=[*names, "late_ns"])
+        took, waited = frame["return_ns"] - frame["invoke_ns"], frame.pop("late_ns").fillna(0)
+        frame["latency"] = took.mask((took == 0) & (frame["outcome"] == "failed"), waited) / 1e9  # never sent
         return frame
 
     def check(

@@ -27,6 +27,16 @@ def test_failures_in_a_row_get_one_line_and_no_caveat(how):
     assert str(result).splitlines()[1].startswith("the cluster stopped serving: the last 4 operations")
 
 
+def test_the_wait_for_a_session_belongs_to_the_outage_and_to_the_latency():
+    c = q.Cluster("raft", nodes=4)
+    c.wait_leader()
+    c.partition([[1, 2], [3, 4]])
+    began = c.now
+    c.load(duration=3, think="50ms")
+    assert f"timed out, from {began:.4g} s to " in c.check().notes[0]
+    assert min(c.history().to_pandas().latency) == pytest.approx(1, abs=0.1)
+
+
 def test_a_single_failure_gets_no_line():
     c, client = without_quorum()
     fail(lambda: client.put("k", 2), 1)

@@ -76,7 +76,7 @@ struct history_operation {
     uint8_t outcome;
     uint16_t flags;                      /* enum history_flag, together */
     int64_t invoke_ns, return_ns;        /* INT64_MAX: open to the end */
-    int64_t late_ns;                     /* how long after its scheduled time the busy client began it */
+    int64_t late_ns;                     /* how long it was due while its client was busy, or lacked a session */
     int64_t waited_ns;                   /* how long the client waited before an unknown outcome; 0: not known */
     uint64_t invoke_order, return_order; /* positions in the file or run; UINT64_MAX: open */
     struct bytes key;                    /* empty for a plain register */
