@@ -60,3 +60,9 @@ def test_each_detector_keeps_its_promises(detector):
 def test_unusual_options_raise_no_false_alarm(options):
     found = q.campaign("heartbeat", seeds=4, jobs=1, **options)
     assert not found.violations and not found.stuck
+
+
+@pytest.mark.parametrize("protocol", ["bully", "ring"])
+@pytest.mark.parametrize("slow", [{"detector_interval": "2s"}, {"detector_timeout": "10s"}])
+def test_an_election_may_wait_for_a_slow_detector(protocol, slow):
+    assert q.campaign(protocol, [140, 188], jobs=1, detector="timeout", **slow).ok

@@ -33,6 +33,12 @@ static void count_nodes(struct runner *r) {
     r->result.nodes = (uint16_t)r->cluster->config.options.nodes;
 }
 
+/* A slow failure detector is no fault of the protocol. Its default timeout is an interval for each node. */
+static int64_t detection_time(const struct runner *r) {
+    const struct runtime_config *c = &r->cluster->config;
+    return c->watch.on ? 2 * (c->options.detector_timeout + (r->result.nodes + 1) * c->watch.interval_ns) : 0;
+}
+
 static void begin_wait(struct runner *r, enum lasting_stage stage) {
     struct lasting *l = r->lasting;
     struct runtime_counts counts;
@@ -41,7 +47,7 @@ static void begin_wait(struct runner *r, enum lasting_stage stage) {
     if (r->spec.settle > SETTLE_DEFAULT_NS) from = time_add(from, r->spec.settle);
     l->stage = stage;
     l->since = runner_now(r);
-    l->deadline = time_add(from, (1 + r->spec.grace) * runner_patience(r));
+    l->deadline = time_add(from, detection_time(r) + (1 + r->spec.grace) * runner_patience(r));
 }
 
 static void load_again(struct runner *r) {
