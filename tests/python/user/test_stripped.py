@@ -25,8 +25,15 @@ def by_helper(nodes):
 def by_method(nodes):
     return all(node.is_sound() for node in nodes.values())
 
+def majority(count):
+    assert count > 0
+    return count // 2 + 1
+
+def id(cluster):
+    assert cluster.now >= 0
+
 def returns(nodes):
-    return statistics.mean([1, 2]) > 0
+    return statistics.mean(node.id for node in nodes.values()) * majority(len(nodes)) > 0
 
 def of_run(run):
     assert run.seed < 0

@@ -206,6 +206,10 @@ def _only_objects(function: FunctionType, kind: type) -> bool:
     return values is not None and _raises(function, kind, set())
 
 
+def computes_result(function: FunctionType) -> bool:
+    return _returned_constants(function) is None
+
+
 def returns_nothing(function: FunctionType, kind: type) -> bool:
     """Whether its bytecode has no way to object."""
     return _returned_constants(function) == [] and not _raises(function, kind, set())
