@@ -28,7 +28,7 @@ list(FILTER core_sources EXCLUDE REGEX "/steps/(list|log)\\.c$|/sim/scenes/|/(re
 # The linker would drop these.
 list(FILTER core_sources EXCLUDE REGEX "/core/src/report/(plot|text)/|/base/(csv|toml)\\.c$|/fault/plan_draw\\.c$")
 list(FILTER core_sources EXCLUDE REGEX "/abi/(bench|campaign|deploy|detect|explore|history|placement|replay|report|sweep|tell|trace)\\.c$")
-list(FILTER core_sources EXCLUDE REGEX "/history/(cells|columns|events|lines|moment|order|pairs|parse|parse_ours|print_.*|table|whole)\\.c$")
+list(FILTER core_sources EXCLUDE REGEX "/history/(cells|columns|events|initials|lines|moment|order|pairs|parse|parse_ours|print_.*|table|whole)\\.c$")
 list(FILTER core_sources EXCLUDE REGEX "/view/(anomaly|cause|diagram|history|layout.*|other|standstill|story|tell)\\.c$")
 include(QuorateUnity)
 quorate_unite(core_sources)

@@ -239,7 +239,6 @@ def test_a_cell_that_matters_is_read_or_refused(columns, rows, expected):
         ("write,1 read,@", 0, "violated"),
         ("put,@ get,", None, "violated"),
         ("get, put,@ get,@", None, "ok"),
-        ("get,@ put,A put,@", None, "violated"),
     ],
 )
 def test_nil_is_the_initial_value_unless_it_is_written(model, word, rows, initial, expected):
@@ -261,6 +260,23 @@ def test_nil_in_events_pairs_and_counters():
     assert events("invoke;cas;[NIL 1]", "ok;cas;[NIL 1]", "invoke;read;", "ok;read;NIL") == "violated"
     read, add = ("invoke;read;", "ok;read;NIL"), ("invoke;add;1", "ok;add;1")
     assert [events(*read, *add, model="counter"), events(*add, *read, model="counter")] == ["ok", "violated"]
+
+
+@pytest.mark.parametrize(
+    "rows, model, initial, expected",
+    [
+        ("cas,x,[NIL A]; cas,x,[A NIL]; cas,x,[NIL B]", "register", None, "ok"),
+        ("cas,x,[NIL A]; cas,x,[NIL B]; cas,x,[A NIL]", "register", None, "violated"),
+        ("read,x,NIL; write,x,A; write,x,NIL; read,x,NIL", "kv", None, "ok"),
+        ("read,x,NIL; write,x,NIL; write,x,A; read,x,NIL", "kv", None, "violated"),
+        ("write,x,NIL; read,y,NIL; read,x,NIL", "kv", None, "ok"),
+        ("read,x,NIL; write,x,A; delete,x,; read,x,NIL", "kv", 0, "ok"),
+    ],
+)
+def test_a_table_may_return_to_nil(rows, model, initial, expected):
+    lines = [f"1,{i}.1,{i}.2,ok,{row}" for i, row in enumerate(rows.split("; "))]
+    history = q.History.parse("\n".join(["client,start,end,outcome,op,key,value", *lines]))
+    assert history.check(model, initial).verdict == expected
 
 
 @pytest.mark.parametrize("answer", ["False", "FALSE", "0", "no", "mismatch"])

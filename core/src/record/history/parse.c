@@ -2,6 +2,7 @@
 #include "base/memory.h"
 #include "base/unicode.h"
 #include "record/history/events.h"
+#include "record/history/initials.h"
 #include "record/history/lines.h"
 #include "record/history/table.h"
 #include "record/history/text.h"
@@ -211,8 +212,18 @@ static uint64_t dropped_read(struct bytes text) {
     return count;
 }
 
+/* json: of a table that writes NIL. */
+static bool begins_with_nil(struct bytes json) {
+    struct history trial;
+    history_init(&trial);
+    bool begins = !form_parse(&trial, json, true, NULL, &(struct error){0}) && initials_found_unwritten(&trial);
+    history_free(&trial);
+    return begins;
+}
+
 qrt_status history_parse_columns(struct history *h, struct bytes text, struct columns *unread, struct error *e) {
-    struct buffer room = {0}, json = {0}, lines = {0}, initials = {0};
+    struct buffer room = {0}, json = {0}, lines = {0};
+    struct table_initials initials = {0};
     size_t first = h->count;
     bool table = false;
     qrt_status status = packed_refuse(text, e);
@@ -220,6 +231,11 @@ qrt_status history_parse_columns(struct history *h, struct bytes text, struct co
     if (status == QRT_OK) status = python_refuse(text, e);
     struct bytes source = text;
     if (status == QRT_OK) status = table_decode(&text, &json, &initials, &table, e);
+    if (status == QRT_OK && initials.written && begins_with_nil(text)) {
+        initials.as_nil = true;
+        text = source;
+        status = table_decode(&text, &json, &initials, &table, e);
+    }
     if (status == QRT_OK) {
         status = form_parse(h, text, table, unread, e);
         if (status != QRT_OK && table && e) table_error_move(source, text, e);
@@ -228,12 +244,12 @@ qrt_status history_parse_columns(struct history *h, struct bytes text, struct co
             status = form_parse(h, text, false, unread, e);
         }
     }
-    if (status == QRT_OK && table) table_mark_initials(h, first, &initials);
+    if (status == QRT_OK && table) initials_mark(h, first, &initials.lines);
     if (status == QRT_OK) h->dropped.count += dropped_read(source);
     buffer_free(&room);
     buffer_free(&json);
     buffer_free(&lines);
-    buffer_free(&initials);
+    buffer_free(&initials.lines);
     return status;
 }
 

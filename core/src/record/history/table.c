@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "record/history/events.h"
+#include "record/history/initials.h"
 #include "record/history/text.h"
 
 enum { COLUMNS = 32 };
@@ -34,8 +35,9 @@ struct row {
     size_t count;
     bool text[GROUPS], numbers[GROUPS]; /* the group has a text; has a cell that is a number: so all are text */
     bool again;                         /* a group or a word has just turned out to be text: start again */
-    unsigned written, argument;         /* as bits of textbook_nil: what the table writes; this row's last value */
-    struct buffer initials;             /* see table_decode */
+    unsigned written, argument;         /* as bits of initials_word: what the table writes; this row's last value */
+    bool as_nil;                        /* see struct table_initials */
+    struct buffer initials;             /* its `lines` */
     const char *refuse;                 /* why a row cannot be read */
     size_t sought;                      /* an offset in the JSON, */
     const uint8_t *origin;              /* and the cell that it was made from */
@@ -136,11 +138,6 @@ static bool is_nil(struct bytes text) {
     return false;
 }
 
-/* A bit for each word with which textbooks write an initial value; else 0. A key of such a name is a string. */
-static unsigned textbook_nil(struct bytes text) {
-    return bytes_equal(text, bytes_text("NIL")) ? 1 : bytes_equal(text, bytes_text("\xe2\x8a\xa5")) ? 2 : 0;
-}
-
 /* alone: it is the whole cell. */
 static void cell_value_print(struct row *r, size_t column, struct bytes text, bool quoted, bool alone,
                              struct buffer *out) {
@@ -148,8 +145,8 @@ static void cell_value_print(struct row *r, size_t column, struct bytes text, bo
     bool before = r->text[group] && r->numbers[group];
     enum digits digits = quoted ? DIGITS_NONE : digits_of(text);
     bool name = group == GROUP_KEYS && bytes_equal(text, bytes_text("NA")); /* such as a region */
-    unsigned initial = group == GROUP_VALUES && !quoted ? textbook_nil(text) & ~r->written : 0;
-    if (r->roles[column] == ROLE_VALUE) r->argument = quoted ? textbook_nil(text) & ~r->written : initial;
+    unsigned initial = group == GROUP_VALUES && !quoted ? initials_word(text) & ~r->written : 0;
+    if (r->roles[column] == ROLE_VALUE) r->argument = quoted ? initials_word(text) & ~r->written : initial;
     if (initial) r->initials.data[r->initials.size - 1] = true;
     if (!quoted && !digits && !name && (is_nil(text) || initial)) {
         buffer_append(out, "null", 4);
@@ -340,7 +337,7 @@ static void row_print(struct row *r, struct buffer *out) {
         any = true;
     }
     if (any) buffer_append(out, "}", 1);
-    if (!writes || !r->argument) return;
+    if (!writes || !r->argument || r->as_nil) return;
     r->written |= r->argument;
     r->again = true;
 }
@@ -403,15 +400,17 @@ static qrt_status rows_print(struct row *r, struct buffer *out, struct error *e)
                          "separators of thousands, or give every time the same number of decimals");
 }
 
-qrt_status table_decode(struct bytes *text, struct buffer *room, struct buffer *initials, bool *found,
+qrt_status table_decode(struct bytes *text, struct buffer *room, struct table_initials *initials, bool *found,
                         struct error *e) {
     *found = false;
     if (is_bracketed(*text)) return QRT_OK;
-    struct row r = {0};
+    struct row r = {.as_nil = initials->as_nil};
     struct buffer out = {0};
     *found = csv_open(&r.csv, *text, heading_take, &r);
     qrt_status status = *found ? rows_print(&r, &out, e) : QRT_OK;
-    *initials = buffer_copy(&r.initials);
+    buffer_free(&initials->lines);
+    initials->lines = buffer_copy(&r.initials);
+    initials->written = r.written;
     row_free(&r);
     if (!*found || status != QRT_OK) {
         buffer_free(&out);
@@ -421,16 +420,6 @@ qrt_status table_decode(struct bytes *text, struct buffer *room, struct buffer *
     *room = out;
     *text = bytes_of(buffer_text(room), room->size);
     return QRT_OK;
-}
-
-void table_mark_initials(struct history *h, size_t first, const struct buffer *initials) {
-    for (size_t i = first; i < h->count; i++) {
-        struct history_operation *op = &h->operations[i];
-        if (!is_read(op) || op->outcome != HISTORY_OK || op->status != QRT_OK || op->result.data) continue;
-        if (op->line - 1 >= initials->size || !initials->data[op->line - 1]) continue;
-        op->status = QRT_ENOTFOUND;
-        op->flags |= HISTORY_INITIAL;
-    }
 }
 
 /* Converts the table again, and notes on the way which cell reaches the error's place. */

@@ -9,18 +9,22 @@
  * A table does not say what is text. Keys are numbers where all of them are, as a program prints numbers: 1.10 and 007
  * are text, and then so is every other key. The same holds for what is written, expected and returned, together.
  *
- * NA is nil, except in the column of keys. NIL and U+22A5 are the initial value, unless the table writes them. */
+ * NA is nil, except in the column of keys. For NIL, see initials.h. */
 #pragma once
 
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "base/status.h"
-#include "record/history/history.h"
+
+struct table_initials {  /* the words of initials.h */
+    bool as_nil;         /* given: they are nil even if the table writes them */
+    bool written;        /* it writes one, which is therefore a string */
+    struct buffer lines; /* a byte for each line, which says whether the line has one that is nil */
+};
 
 /* found: the table as JSON is in `room`, and *text is that. Not found: the text is not a table, and nothing is
- * changed. initials: gets a byte for each line, which says whether the line has an initial value. */
-qrt_status table_decode(struct bytes *text, struct buffer *room, struct buffer *initials, bool *found, struct error *e);
-/* Marks the reads of those lines, from the operation `first` on. A read of any other nil fits every value. */
-void table_mark_initials(struct history *h, size_t first, const struct buffer *initials);
+ * changed. */
+qrt_status table_decode(struct bytes *text, struct buffer *room, struct table_initials *initials, bool *found,
+                        struct error *e);
 /* An error about the JSON that table_decode made names a column of that JSON. Makes it name the table's cell. */
 void table_error_move(struct bytes table, struct bytes json, struct error *e);
