@@ -293,6 +293,10 @@ class SlowStart(Answers):
         self.ready = True
 
 
+def test_slow_replicas_converge_with_a_stated_time_scale():
+    assert campaign(type("Stated", (SlowReplicas,), {"fault_model": {"time_scale": 0.1}}), 4).ok
+
+
 @pytest.mark.slow(but=["SlowStart-50-ready"])
 @pytest.mark.parametrize(
     ("protocol", "too_short", "missed"),

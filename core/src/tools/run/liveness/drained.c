@@ -8,7 +8,9 @@
 #include "tools/run/liveness/parts.h"
 
 #define DRAIN_PATIENCES 100
-#define QUIET_PARTS 5 /* a backlog that has not shrunk for one such part of the patience has drained */
+#define QUIET_PARTS 5             /* a backlog that has not shrunk for one such part of the patience has drained */
+#define SYNC_ROUNDS 3             /* of the slowest timer, in which replicas may converge */
+#define SYNC_MOST (10 * DEBTS_NS) /* a slower timer counts as this slow */
 #define NEVER (-1)
 
 struct probed_node {
@@ -74,6 +76,21 @@ static bool must_converge(struct runner *r) {
            checkers_owed(r->cluster->checkers);
 }
 
+static void keep_latest(void *latest, uint16_t node, uint32_t timer, const char *name, int64_t due) {
+    (void)node, (void)timer, (void)name;
+    if (due > *(int64_t *)latest) *(int64_t *)latest = due;
+}
+
+/* With a stated time scale, no pilot has fitted `settle` to the timers. Any that is set may be that of anti-entropy. */
+static int64_t time_to_converge(struct runner *r) {
+    const struct specification *claims = protocol_specification(r->own);
+    int64_t latest = runner_now(r);
+    if (r->own->model->time_scale && !(claims && claims->settle_given) && r->cluster->class->timers)
+        r->cluster->class->timers(r->cluster->runtime, keep_latest, &latest);
+    int64_t slowest = latest - runner_now(r) < SYNC_MOST ? latest - runner_now(r) : SYNC_MOST;
+    return time_add(r->spec.settle > DEBTS_NS ? r->spec.settle : DEBTS_NS, SYNC_ROUNDS * slowest);
+}
+
 /* Ignored requests never drain, so a quiet time is enough. Nodes that have just restarted get that time to rejoin
  * before others go down. It grows with the protocol's timers, and must not hide that `settle` has passed. */
 static void drain(struct runner *r) {
@@ -84,7 +101,7 @@ static void drain(struct runner *r) {
     if (overdue < quiet && checkers_owed(r->cluster->checkers)) quiet = overdue;
     if (waits && runner_now(r) < quiet) return run_to(r, quiet, NULL);
     if (runner_now(r) - l->moved > r->spec.settle) specified_keep_missed(r->cluster);
-    l->agree_by = time_add(runner_now(r), r->spec.settle > DEBTS_NS ? r->spec.settle : DEBTS_NS);
+    l->agree_by = time_add(runner_now(r), time_to_converge(r));
     if (must_converge(r))
         l->stage = CONVERGING;
     else
