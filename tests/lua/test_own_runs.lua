@@ -53,6 +53,15 @@ function TestOwnRuns.test_a_replay_warns_of_changed_code()
    lu.assertEquals(warnings, { "the protocol has changed since this run was saved: the replay may differ" })
 end
 
+function TestOwnRuns.test_a_script_loads_its_protocol_from_any_directory()
+   local path = os.tmpname()
+   write(path, SOURCE)
+   local run = q.campaign { protocol = dofile(path).FirstWins, seeds = 8, events = 100, jobs = 1 }.violations[1].run
+   local c <close> = q.replay(run)
+   lu.assertStrContains(c:script(), ("dofile(%q)"):format(path))
+   os.remove(path)
+end
+
 TestOwnRuns.test_a_protocol_of_a_file_is_found_again = slow(function()
    local path = os.tmpname()
    write(path, SOURCE)

@@ -40,8 +40,9 @@ static json_t *relative_path(const char *path) {
     return relative;
 }
 
+/* A script that is no test repeats its run from any directory. */
 static void write_path(const struct exporter *w, const char *before, const char *path, const char *after) {
-    json_t *relative = relative_path(path);
+    json_t *relative = w->wish->regression ? relative_path(path) : json_string_nocheck(path);
     buffer_printf(w->out, "%s", before);
     script_text(w, text_of(relative));
     buffer_printf(w->out, "%s", after);
@@ -58,7 +59,7 @@ void user_script_load(const struct exporter *w, const char *own) {
     const json_t *binding = w->wish->binding;
     const char *name, *source = text_at(binding, "source"), *path = text_at(binding, "path");
     json_t *entry;
-    json_object_foreach(json_object_get(w->file, "code"), name, entry) relocate(entry);
+    json_object_foreach(w->wish->regression ? json_object_get(w->file, "code") : NULL, name, entry) relocate(entry);
     if (!script_has_source(w)) return buffer_printf(w->out, "%s Define or import %s here.\n", w->lua ? "--" : "#", own);
     if (!w->lua && !strcmp(path, ".")) { /* last, so that a module beside the script still comes first */
         if (w->wish->regression) buffer_printf(w->out, "import sys\nsys.path.append(\".\")\n");
