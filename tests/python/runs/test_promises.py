@@ -65,4 +65,10 @@ def test_unusual_options_raise_no_false_alarm(options):
 @pytest.mark.parametrize("protocol", ["bully", "ring"])
 @pytest.mark.parametrize("slow", [{"detector_interval": "2s"}, {"detector_timeout": "10s"}])
 def test_an_election_may_wait_for_a_slow_detector(protocol, slow):
-    assert q.campaign(protocol, [140, 188], jobs=1, detector="timeout", **slow).ok
+    for seed in (140, 188):
+        assert q.campaign(protocol, range(seed, seed + 1), jobs=1, detector="timeout", **slow).ok
+
+
+def test_a_campaign_refuses_a_chain_without_a_server():
+    with pytest.raises(q.RangeError, match="nodes=2 or more"):
+        q.campaign("chain-replication", 1, nodes=1)

@@ -153,6 +153,10 @@ static qrt_status try_first(struct campaign_arguments *c, const struct protocol 
     c->request.protocol = protocol_named(*c->protocol ? c->protocol : protocol_at(0)->name, e);
     if (!c->request.protocol) return e->status;
     if (cluster_check_size(c->request.protocol, c->request.nodes, false, e)) return e->status;
+    unsigned fewest = protocol_overseers(c->request.protocol) + 1u;
+    if (c->request.nodes && c->request.nodes < fewest)
+        return error_set(e, QRT_ERANGE, "the last node of %s only oversees the others: use nodes=%u or more",
+                         c->request.protocol->name, fewest);
     if (c->request.damage && !c->request.outside && !c->request.protocol->model->crash_wipes)
         return error_set(e, QRT_ERANGE,
                          "%s does not tolerate a lost disk (%s): damage=true works only with outside=true",
