@@ -147,9 +147,12 @@ void digests_loaded(const struct host *h) {
 }
 
 /* False: no entry was applied, or the log does not fit a peer's snapshot yet. */
-static bool find_last_applied(const struct instance *in, struct entry *entry) {
+static bool find_last_applied(const struct host *h, struct entry *entry) {
+    const struct instance *in = h->instances;
     const struct protocol_log *log = in->protocol->log;
-    return (log->saves ? log->prefix : log->entry)(in->state, in->applied, entry);
+    if (log->entry(in->state, in->applied, entry)) return true;
+    if (h->digests->taken.at[DIGEST_LATEST].index != in->applied) h->digests->unlogged = in->applied;
+    return log->saves && log->prefix(in->state, in->applied, entry);
 }
 
 void digests_look(const struct host *h) {
@@ -157,7 +160,7 @@ void digests_look(const struct host *h) {
     struct entry entry;
     if (!h->digests || !h->up) return;
     struct digest *latest = &h->digests->taken.at[DIGEST_LATEST];
-    if (latest->index == in->applied || !find_last_applied(in, &entry)) return;
+    if (latest->index == in->applied || !find_last_applied(h, &entry)) return;
     record_digest(h, &entry, QRT_SAVE_COMPARED | SAVE_LASTING, latest);
     if (!h->digests->skips) h->digests->lasting = h->digests->inventory.lasting;
 }
@@ -165,9 +168,15 @@ void digests_look(const struct host *h) {
 void digests_look_fully(const struct host *h, bool wide) {
     struct digest *latest = &h->digests->taken.at[DIGEST_LATEST];
     struct entry entry;
-    if (!find_last_applied(h->instances, &entry)) return;
+    if (!find_last_applied(h, &entry)) return;
     *latest = take_digest(h, &entry, SAVE_FOR_STOP | (wide ? FULLY : QRT_SAVE_KEPT), 0);
     h->digests->lasting = h->digests->inventory.lasting;
+}
+
+struct digests digests_for_peers(const struct own_digests *own) {
+    struct digests d = own->taken;
+    if (d.at[DIGEST_LATEST].index == own->unlogged) d.at[DIGEST_LATEST] = (struct digest){0};
+    return d;
 }
 
 void digests_forget(const struct host *h) {

@@ -69,6 +69,7 @@ struct own_digests {
     uint64_t awaited;            /* an index whose digest is taken at any cost; 0: none */
     struct digest arrived;       /* that digest, once the entry has been applied */
     struct inventory at_arrival;
+    uint64_t unlogged;  /* the index of a digest that was taken when only a snapshot had that entry */
     uint64_t commanded; /* the last applied entry that may have changed the machine; 0: none since the start */
 };
 
@@ -94,5 +95,8 @@ void digests_loaded(const struct host *h);
 void digests_look(const struct host *h);
 /* The same before a stop: without any limit, and with all that a kept snapshot would find. */
 void digests_look_fully(const struct host *h, bool wide);
+/* Without that of a snapshot's index. Equal states may give other bytes after restore(), so a difference there fails
+ * `quorate wait`, and stops no node. */
+struct digests digests_for_peers(const struct own_digests *own);
 /* Drops all digests. Call when the applied state is replaced. */
 void digests_forget(const struct host *h);

@@ -80,12 +80,24 @@ def test_a_wrong_restore_ends_the_loop_at_the_first_node(tmp_path, protocol, lan
         nodes.restart(follower, code=tickets(language, 0))
         assert eventually(lambda: is_refused_for(nodes, "start the old code"))
         nodes.restart(follower)
-        assert eventually(lambda: is_refused_for(nodes, "still differs from the majority"))
+        assert eventually(lambda: is_refused_for(nodes, "start the old code"))
         nodes.restart(follower, code=tickets(language, 1))
         code, text = wait(nodes)
         assert code == 0 and text.endswith(APPROVED), text
         with nodes.connect() as r:
             assert r.value(follower) == "20"
+
+
+def test_other_bytes_for_equal_data_stop_no_node_of_a_quiet_cluster(tmp_path):
+    padded = tickets("python", 1).replace("str(self.n)\n def restore", "f' {self.n}'\n def restore")
+    with Coded(tmp_path, tickets("python", 1), nodes=3, options=OPTIONS) as nodes:
+        nodes.call(*range(20))
+        follower = follower_of(nodes)
+        nodes.restart(follower, code=padded)
+        assert eventually(lambda: is_refused_for(nodes, "its data differs"))
+        assert "stops" not in nodes.said(follower)
+        nodes.restart(code=padded)
+        assert nodes.tool("wait").endswith(APPROVED)
 
 
 def test_after_a_question_nodes_with_many_sessions_hash_at_the_next_common_index(tmp_path):
@@ -120,8 +132,13 @@ def test_a_large_node_is_refused_if_only_its_replay_has_changed_data(tmp_path):
         nodes.restart(follower, code=large(1))
         assert "replay" not in nodes.tool("wait")
         nodes.restart(code=large(2))
-        text = nodes.tool("wait")
-        assert UNCOMPARED in text and "the replay of a log has changed data" in text
+        assert "the replay of a log has changed data" in nodes.tool("wait")
+        nodes.call(1)
+        with nodes.connect() as r:
+            r.checkpoint()
+        for node in (1, 2, 3):  # each forgets its own replay
+            nodes.restart(node)
+            assert UNCOMPARED in nodes.tool("wait")
 
 
 def test_wait_says_that_two_kinds_of_snapshots_are_not_compared(tmp_path):

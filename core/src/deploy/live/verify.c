@@ -49,10 +49,10 @@ struct verify {
 
 /* ---- the main thread ---- */
 
-static json_t *own_digests(const struct live *l, bool fields) {
+static json_t *own_digests(const struct live *l, bool fields, bool for_peer) {
     struct deploy *h = deploy_of(l);
     pthread_mutex_lock(&h->mutex);
-    struct digests own = h->verify->shown.taken;
+    struct digests own = for_peer ? digests_for_peers(&h->verify->shown) : h->verify->shown.taken;
     pthread_mutex_unlock(&h->mutex);
     return digests_write(&own, fields);
 }
@@ -60,9 +60,9 @@ static json_t *own_digests(const struct live *l, bool fields) {
 void verify_say(struct live *l, const struct request *question, json_t *answer) {
     const struct verify *c = deploy_of(l)->verify;
     if (!c) return;
-    json_object_set_new(answer, DIGESTS_1, own_digests(l, false));
+    json_object_set_new(answer, DIGESTS_1, own_digests(l, false, true));
     if (!c->audit.live) return;
-    json_t *message = json_pack("[s, o]", DIGESTS_2, own_digests(l, true));
+    json_t *message = json_pack("[s, o]", DIGESTS_2, own_digests(l, true, true));
     deploy_reply_to(l, question, message);
     json_decref(message);
 }
@@ -195,7 +195,7 @@ static void judge(struct live *l) {
     struct deploy *h = deploy_of(l);
     struct verify *c = h->verify;
     pthread_mutex_lock(&h->mutex);
-    c->all[h->self] = c->shown.taken;
+    c->all[h->self] = digests_for_peers(&c->shown);
     pthread_mutex_unlock(&h->mutex);
     uint16_t members = 0, last = (uint16_t)(h->config->last - runtime_logless(&l->config));
     for (uint16_t i = 1; i <= last; i++) {
@@ -253,7 +253,7 @@ void verify_answer(struct live *l, bool fields, json_t *answer, struct error *e)
     if (*c->why || *text)
         error_set(e, QRT_ECORRUPT, "%s", *c->why ? c->why : text);
     else
-        json_object_set_new(answer, fields ? DIGESTS_2 : DIGESTS_1, own_digests(l, fields));
+        json_object_set_new(answer, fields ? DIGESTS_2 : DIGESTS_1, own_digests(l, fields, false));
 }
 
 void verify_refresh(struct live *l) {

@@ -162,14 +162,24 @@ static bool have_common_index(struct waiting *w, const struct digests *all, uint
                 w->apart ? "under these writes, the nodes have hashed it at no common index"
                          : "only some nodes have a custom snapshot()");
     text_format(w->why, sizeof w->why, "the data is not compared yet: %s", w->uncompared);
-    return !w->apart || now - w->apart >= COMMON_NS;
+    return !w->apart || now - w->apart >= COMMON_NS || now + COMPARE_NS > w->until;
+}
+
+static uint64_t started_from(const struct node_view *v) {
+    return v->status.applied > v->counts.applied ? v->status.applied - v->counts.applied : 0;
+}
+
+/* A member that has since restarted from a snapshot has forgotten what its own replay had changed. */
+static bool may_have_forgotten(struct cluster *c, uint16_t member, uint16_t rewritten) {
+    struct node_view other = cluster_view(c, member), own = cluster_view(c, rewritten);
+    return own.status.saved > started_from(&own) && started_from(&other) > started_from(&own);
 }
 
 /* If all members have replayed their logs with the same new code, they may well agree. */
 static bool is_rewritten_alone(struct waiting *w, uint16_t last, uint16_t place) {
     struct cluster *c = w->cluster;
     for (uint16_t i = 1; w->rewritten[place] && i <= last; i++) {
-        if (!*cluster_part(c, i) || w->rewritten[i]) continue;
+        if (!*cluster_part(c, i) || w->rewritten[i] || may_have_forgotten(c, i, place)) continue;
         text_format(w->why, sizeof w->why,
                     "the replay of the log has changed the data of n%u, which cannot be compared, and n%u reports no "
                     "such change: start n%u with the old code, or on an empty folder with --lost-data",
