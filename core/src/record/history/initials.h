@@ -5,7 +5,7 @@
 #include "record/history/history.h"
 
 unsigned initials_word(struct bytes text); /* a bit for each of these words; else 0 */
-/* Of a history in which they are strings: whether an operation has found one that nobody had begun to write. */
+/* Of a history in which they are strings: whether an operation has found one that no client had begun to write. */
 bool initials_found_unwritten(const struct history *h);
 /* Marks the reads of the lines that have such a word, from the operation `first` on. A read of any other nil fits every
  * value. lines: a byte for each line. */
