@@ -224,6 +224,23 @@ static void test_shrinker_is_for_replays(void **state) {
     assert_int_equal(qrt_cluster_new(&c, "raft", NULL, 0, NULL), QRT_OK);
     assert_int_equal(qrt_cluster_shrink(c, NULL, NULL), QRT_EUNSUPPORTED);
     assert_null(qrt_cluster_shrunk(c));
+    assert_int_equal(qrt_cluster_shrink_stop(c), QRT_EUNSUPPORTED);
+    assert_null(qrt_cluster_shrink_progress(c));
+    qrt_cluster_free(&c);
+}
+
+static void test_shrinker_stops_with_a_failing_run(void **state) {
+    (void)state;
+    qrt_cluster *c;
+    uint64_t seed, tries = 0;
+    runner_free(failing_run("vote-before-sync", &seed));
+    assert_int_equal(qrt_cluster_replay(&c, qrt_campaign_run_file("{\"bug\": \"vote-before-sync\"}", seed)), QRT_OK);
+    while (qrt_cluster_replay_run(c) == QRT_MORE) continue;
+    assert_int_equal(qrt_cluster_shrink_stop(c), QRT_OK);
+    while (qrt_cluster_shrink(c, &tries, NULL) == QRT_MORE) continue;
+    assert_true(tries <= 2);
+    assert_non_null(strstr(qrt_cluster_shrink_progress(c), "shrinking: "));
+    assert_non_null(strstr(qrt_cluster_shrunk(c), "\"kept\": \""));
     qrt_cluster_free(&c);
 }
 
@@ -235,6 +252,7 @@ int main(void) {
         slow(cmocka_unit_test(test_shrinker_keeps_the_harm)),
         cmocka_unit_test(test_shrinker_refuses_a_run_that_does_not_fail),
         slow(cmocka_unit_test(test_shrinker_in_slices_finds_the_same)),
+        slow(cmocka_unit_test(test_shrinker_stops_with_a_failing_run)),
         cmocka_unit_test(test_shrinker_is_for_replays),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -377,9 +377,10 @@ QRT_API const char *qrt_cluster_shrink_progress(qrt_cluster *c) {
     buffer_clear(&text);
     if (c->shrinker)
         shrinker_say_progress(c->shrinker, &text);
-    else
+    else if (c->runner)
         buffer_printf(&text, "shrinking: the failing run is repeated first");
-    return handle_text(&c->handle, buffer_text(&text));
+    bool refused = !c->runner && shrink_begin(c, NULL);
+    return handle_text(&c->handle, refused ? NULL : buffer_text(&text));
 }
 
 QRT_API const char *qrt_cluster_shrunk(qrt_cluster *c) {
