@@ -56,8 +56,7 @@ end
 function TestOwnRuns.test_a_script_loads_its_protocol_from_any_directory()
    local path = os.tmpname()
    write(path, SOURCE)
-   local run = q.campaign { protocol = dofile(path).FirstWins, seeds = 8, events = 100, jobs = 1 }.violations[1].run
-   local c <close> = q.replay(run)
+   local c <close> = q.cluster { protocol = require "quorate.project".loadfile(path)().FirstWins }
    lu.assertStrContains(c:script(), ("dofile(%q)"):format(path))
    os.remove(path)
 end
