@@ -21,7 +21,7 @@ class Copied(ByHand):
     """
 
     def __init__(self, of: ByHand, folder: Path, place: str, new: str) -> None:
-        shutil.copytree(of.folder, folder, ignore=shutil.ignore_patterns("*.err"))
+        shutil.copytree(of.folder, folder, ignore=shutil.ignore_patterns("*.err", "*.new"))
         self.folder, self.file, self.running = folder, folder / "cluster.toml", {}
         free = ports(3)
         text = re.sub(place, lambda found: new.format(free.pop()), self.file.read_text("utf-8"))
