@@ -72,3 +72,7 @@ def test_an_election_may_wait_for_a_slow_detector(protocol, slow):
 def test_a_campaign_refuses_a_chain_without_a_server():
     with pytest.raises(q.RangeError, match="nodes=2 or more"):
         q.campaign("chain-replication", 1, nodes=1)
+
+
+def test_a_former_leader_that_cannot_hear_its_successor_owes_no_answer():
+    assert q.campaign("multi-paxos", range(563, 564), workload={"ttl": "150ms"}, jobs=1).ok

@@ -81,7 +81,12 @@ bool lasting_is_connected(struct runner *r, uint16_t node) {
     return r->lasting->connected & lasting_bit(node);
 }
 
+/* A leader outside the quorum may reach another one. A former leader that cannot hear it never learns what became of
+ * its entries. The probe then tests the present leader. */
 static bool holds_open_request(struct runner *r, uint16_t node) {
+    uint16_t leader = r->cluster->class->leader(r->cluster->runtime);
+    if (leader && !lasting_is_connected(r, leader) && cluster_view(r->cluster, node).status.leader != leader)
+        return false;
     return lasting_is_connected(r, node) && runner_holds_requests(r, node);
 }
 
