@@ -58,18 +58,28 @@ static uint64_t input_of(const struct cause *c, uint64_t number) {
     return i == NONE ? NONE : last_of(c, node, inputs, i);
 }
 
+/* The sending of a corrupted message, or NONE. The flipped bit may be one of its id. */
+static uint64_t send_of_rejected(const struct cause *c, uint64_t number) {
+    const qrt_event *e = at(c, number);
+    uint64_t similar = NONE;
+    for (uint64_t i = number; e->kind == QRT_KIND_REJECT && i-- > 0;) {
+        uint64_t flipped = at(c, i)->link ^ e->link;
+        if (at(c, i)->kind != QRT_KIND_SEND || at(c, i)->peer != e->node) continue;
+        if (!flipped) return i;
+        if (similar == NONE && e->detail == QRT_DROP_CORRUPT && !(flipped & (flipped - 1))) similar = i;
+    }
+    return similar;
+}
+
 static const struct rerun_message *message_at(const struct cause *c, uint64_t number) {
-    return c->run->rerun ? rerun_message(c->run->rerun, at(c, number)->link) : NULL;
+    uint64_t send = send_of_rejected(c, number);
+    return c->run->rerun ? rerun_message(c->run->rerun, at(c, send == NONE ? number : send)->link) : NULL;
 }
 
 /* The receiver of a corrupted message does not know its sender. */
 static uint16_t message_sender(const struct cause *c, uint64_t number) {
-    const qrt_event *e = at(c, number);
-    if (e->kind != QRT_KIND_REJECT || !message_at(c, number)) return e->peer;
-    for (uint64_t i = number; i-- > 0;)
-        if (at(c, i)->kind == QRT_KIND_SEND && at(c, i)->link == e->link && at(c, i)->peer == e->node)
-            return at(c, i)->node;
-    return e->peer;
+    uint64_t send = send_of_rejected(c, number);
+    return send != NONE && message_at(c, number) ? at(c, send)->node : at(c, number)->peer;
 }
 
 /* "the message ["one more"] from n1". */
