@@ -56,7 +56,9 @@ end
 function TestOwnRuns.test_a_script_loads_its_protocol_from_any_directory()
    local path = os.tmpname()
    write(path, SOURCE)
-   local c <close> = q.cluster { protocol = require "quorate.project".loadfile(path)().FirstWins }
+   local loaded = require "quorate.project".loadfile(path)() -- as a replay does
+   local c <close> = q.cluster { protocol = loaded.FirstWins }
+   collectgarbage()
    lu.assertStrContains(c:script(), ("dofile(%q)"):format(path))
    os.remove(path)
 end
