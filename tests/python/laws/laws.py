@@ -40,7 +40,7 @@ def is_within_model(script, plain):
 
 @law
 def recording_decides_nothing(script, plain):
-    """Except that the reports and roles of atomic commit come from its checker, as does the comparison of versions."""
+    """Except that checkers give the reports and roles of atomic commit, and compare versions."""
     checks = script.protocol in ("2pc", "3pc", "versions")
     quiet = World(script.cluster.given(record="none", check=checks)).run(script.calls)
     same(*([row._replace(result=None) for row in world.log] for world in (plain, quiet)))
