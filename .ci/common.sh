@@ -93,7 +93,7 @@ public_data() {
     for name in etcd-raft hashing histories maelstrom transactions; do
         [[ -d ${QUORATE_DATA:-}/$name ]] || skip "QUORATE_DATA has no folder $name: see CONTRIBUTING.md"
     done
-    packages etcd-server
+    packages etcd-server redis-server
 }
 
 releases() { awk '!/^#/ { print $1 }' tests/released/releases.txt; } # their versions, oldest first
