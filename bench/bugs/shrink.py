@@ -86,7 +86,8 @@ def failure_of(subject: cases.Subject) -> Any:
 def measured(name: str, file: Path, late_timers: bool) -> Any:
     """A row of the table, or None if no campaign finds the bug."""
     if ".lua:" in name:
-        command = [sys.executable, "-m", "quorate", "run", str(cases.HERE / "shrink.lua"), name, str(file)]
+        python = [sys.executable, *["-S"] * sys.flags.no_site]
+        command = [*python, "-m", "quorate", "run", str(cases.HERE / "shrink.lua"), name, str(file)]
         done = subprocess.run(command, cwd=cases.PROTOCOLS, stdout=subprocess.PIPE)  # a violation gives 1
         return json.loads(done.stdout)
     subject = cases.load(name)
