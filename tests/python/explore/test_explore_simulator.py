@@ -56,6 +56,64 @@ def test_a_later_step_overtakes_a_message_that_waits_for_the_disk():
     assert result.confirmed and any("finishes a write" in step["says"] for step in result.steps)
 
 
+class Asks(q.Node):
+    """n1 serves the clients, and reads from n2. Its question can overtake only a write that has no answer yet."""
+
+    fault_model = {"links": "reliable fifo"}
+    value = None
+
+    def on_write(self, value, ticket):
+        if self.id != 1:
+            return self.refuse(ticket)
+        self.persist(value)
+        self.send(2, ["update", value])
+        self.reply(ticket)
+
+    def on_read(self, ticket):
+        if self.id != 1:
+            return self.refuse(ticket)
+        self.send(2, ["ask", ticket], at_once=True)
+
+    def on_message(self, sender, message):
+        if message[0] == "update":
+            self.value = message[1]
+        elif message[0] == "ask":
+            self.send(1, ["has", message[1], self.value])
+        else:
+            self.reply(*message[1:])
+
+
+@pytest.mark.parametrize("clients", [[["write a", "read"]], ["write a", "write b", "read"]])
+def test_an_answer_waits_for_a_slow_write(clients):
+    result = q.explore(Asks, nodes=2, crashes=0, clients=clients)
+    assert result.ok and result.complete, result
+
+
+def test_an_answer_arrives_after_a_slow_write():
+    class Forgets(Asks):
+        """n2 drops an update that a later message has overtaken."""
+
+        overtaken = False
+
+        def on_write(self, value, ticket):
+            super().on_write(value, ticket)
+            if self.id == 1:
+                self.set_timer("later", 0)
+
+        def on_timer(self, name):
+            self.send(2, ["later"], at_once=True)
+
+        def on_message(self, sender, message):
+            if message == ["later"]:
+                self.overtaken = True
+            elif not (message[0] == "update" and self.overtaken):
+                super().on_message(sender, message)
+
+    result = q.explore(Forgets, nodes=2, crashes=0, timeouts=1, clients=[["write a", "read"]])
+    assert result.verdict == "violated" and result.confirmed, result
+    assert "finishes a write\n       n1 answers c1's write" in result.text
+
+
 def test_a_crash_loses_the_write_of_an_earlier_step():
     def durable(nodes):
         return len(nodes) < 2 or not (2 in nodes[2].got and nodes[1].how == "recovered" and not nodes[1].disk)

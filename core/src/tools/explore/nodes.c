@@ -91,6 +91,7 @@ static uint32_t place_of(struct nodes *n, struct place *p) {
     buffer_append(&n->scratch, &p->down, sizeof p->down);
     buffer_append(&n->scratch, &p->damaged, sizeof p->damaged);
     buffer_append(&n->scratch, (uint8_t[]){p->how, p->flushes, p->stalled, p->recovering}, 4);
+    if (p->flushes) buffer_append(&n->scratch, p->answers, sizeof p->answers);
     n->protocol->untimed->save(p->live, &n->scratch);
     size_t before_disk = n->scratch.size;
     n->protocol->untimed->save(p->disk, &n->scratch);
@@ -201,12 +202,13 @@ static void add_cut(struct nodes *n, const struct effect *e, uint8_t crash, size
     n->cuts[n->cut_count++] = (struct cut){(uint16_t)(index + 1), crash};
 }
 
-/* An answer waits for all records of its step. */
-static void reply(struct nodes *n, const struct place *p, const struct effect *e) {
+/* An answer waits for all records of its step, and for earlier ones. */
+static void reply(struct nodes *n, struct place *p, const struct effect *e) {
     if (n->clients && e->a) {
         uint8_t answer = register_answer(n->clients, (uint32_t)e->a - 1, e, n->out.arena.data);
         n->now.refused = n->now.refused || !answer;
-        if (is_durable(n, p)) n->now.answers[e->a - 1] = answer;
+        uint8_t *answers = p->flushes ? p->answers[p->flushes - 1] : n->now.answers;
+        if (is_durable(n, p)) answers[e->a - 1] = answer;
     } else if (e->b != QRT_OK) {
         n->now.refused = true;
         if (nodes_retry(n) && !n->now.input.crash && !p->stalled) n->now.retried |= (uint8_t)(1u << (e->a - 1));
@@ -351,6 +353,13 @@ static void crash(struct nodes *n, struct place *p, enum disk_fault fault) {
     if (nodes_restart_at_once(n)) restart(n, p);
 }
 
+static void end_flush(struct nodes *n, struct place *p) {
+    memcpy(n->now.answers, p->answers[0], sizeof p->answers[0]);
+    memcpy(p->answers[0], p->answers[1], sizeof p->answers[0]);
+    memset(p->answers[1], 0, sizeof p->answers[1]);
+    p->flushes--;
+}
+
 static void take(struct nodes *n, struct place *p, struct input input) {
     if (p->down && input.kind != INPUT_RESTART) return;
     if (input.disk == DISK_BAD_SECTOR) p->damaged = true;
@@ -359,7 +368,7 @@ static void take(struct nodes *n, struct place *p, struct input input) {
     case INPUT_TIMER: time_out(n, p, input.what); break;
     case INPUT_PROPOSE: propose(n, p, input); break;
     case INPUT_RESTART: restart(n, p); break;
-    case INPUT_FLUSH: p->flushes--; break;
+    case INPUT_FLUSH: end_flush(n, p); break;
     case INPUT_CRASH:
     case INPUT_LOSS: break;
     }

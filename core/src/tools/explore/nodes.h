@@ -72,8 +72,9 @@ struct place { /* a local state of one node */
     bool damaged; /* `disk` has stopped growing: the next start finds only what was written before the bad sector */
     uint8_t how;  /* qrt_start of the next start. As in the store, a lost disk shows until a record is durable again */
     /* 1: a flush is under way; 2: more records wait for the next one. All will become durable, so `disk` has them
-     * already, and only messages wait. The node does not crash meanwhile. */
+     * already, and only messages and answers wait. The node does not crash meanwhile. */
     uint8_t flushes;
+    uint8_t answers[2][EXPLORE_PROPOSALS_MAX]; /* that wait for each flush, as in struct reaction */
     bool stalled; /* its latest records will be lost in a crash, and with them all that waits for them */
 };
 

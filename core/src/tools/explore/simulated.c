@@ -373,7 +373,7 @@ static void take_steps(struct follower *f, const struct wanted *w) {
         take(f, &f->path[f->taken]);
     }
     wait_for(f, STEP_NS);
-    /* Decisions and answers that the search has seen may still wait for these. */
+    /* Decisions that the search has seen may still wait for these. */
     for (uint16_t node = 1; node <= nodes_starts(f->nodes) && f->stall == STALL_UNSAFE; node++) {
         const struct place *p = &f->nodes->places[f->places[node]];
         for (unsigned left = p->flushes; left; left--) flush(f, node);
