@@ -84,6 +84,7 @@ struct protocol_face {
     const struct word *deeds; /* captions of events, in place of those of the pictures; # stands for the term */
     const char *table;        /* the title of its table; NULL: it has no table */
     const char *story;        /* how the protocol works, in one or two sentences */
+    const char *counted;      /* how its counts of messages differ from those of its paper; NULL: they do not */
     /* For the legend: a node that leads, a node that wants to, and a leader's period. NULL: it has none. */
     const char *leader, *candidate, *term;
     const char *roles; /* those of its rows that a fault can name, beside leader and follower; NULL: none */

@@ -79,6 +79,18 @@ def test_a_blocked_transaction_is_shown_until_it_ends():
         assert c.status().summary == "transaction n3:1 is committed at n3 and n4"
 
 
+def test_a_ring_says_that_it_counts_more_than_its_paper():
+    with q.Cluster("ring", nodes=4, arrangement="descending") as c:
+        for node in c.nodes:
+            c.elect_later(node)
+        c.run(1)
+        assert c.measures()["messages"] == 2 * (4 * 5 // 2 + 4)
+        assert "include an acknowledgement of each message" in str(c.status())
+    table = q.compare(["ring", "bully"], operations=4)
+    assert "ring: the counts include an acknowledgement" in str(table) and "bully:" not in str(table)
+    assert not table["ring"]["notes"]
+
+
 @pytest.mark.parametrize("timeout", ["20ms", "200ms"])
 def test_a_bully_election_costs_what_the_formula_says(timeout):
     cost = q.compare(["bully"], nodes=8, operations=4, reply_timeout=timeout)["bully"]["proposal"]

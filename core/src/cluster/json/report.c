@@ -233,6 +233,7 @@ const char *report_status(struct cluster *c) {
     bool worded = face_of(c->config.protocol)->outcome && c->config.protocol != protocol_at(0); /* see write_unworded */
     if (c->config.protocol->elects || worded) put_bool(root, "outcomes", true);
     if (!revision_has(c->config.options.revision, BEHAVIOUR_FAIR_TURNS)) put_bool(root, "long_turns", true);
+    if (face_of(c->config.protocol)->counted) put_text(root, "_counted", face_of(c->config.protocol)->counted);
     add_summary(c, headline, warnings, root);
     add_detector_times(&c->config.watch, root);
     if (c->remote) add_diverged(c, root);

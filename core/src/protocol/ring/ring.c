@@ -343,6 +343,7 @@ static const struct protocol_face face = {
     .leader = "leader",
     .candidate = "participant",
     .timers = {[TIMER_DETECTORS] = "election retry", [ELECTION_TIMER_SUSPECT] = ELECTION_SUSPECT_NAME},
+    .counted = "the counts include an acknowledgement of each message, which Chang and Roberts do not count",
     .story = "Each node passes on the higher of its own id and the one that it receives. "
              "The id that returns to its node has won.",
 };

@@ -155,6 +155,7 @@ void write_comparison(struct sheet *s, const json_t *r) {
         sheet_line(s, "x, y: messages with the coordinator, among the others; z, w: their steps; u, v: their writes");
     json_array_foreach(r, k, one) {
         json_t *note;
+        if (has(one, "_counted")) sheet_line(s, "%s: %s", text_at(one, "protocol"), text_at(one, "_counted"));
         json_array_foreach(json_object_get(one, "notes"), i, note)
             sheet_line(s, "%s: %s", text_at(one, "protocol"), text_of(note));
     }

@@ -208,6 +208,7 @@ void write_status(struct sheet *s, const json_t *r) {
         json_array_foreach(nodes, i, n) if (!has(n, "removed")) write_node(s, n, &shape);
         sheet_table_end(s, true);
     }
+    if (has(r, "_counted")) sheet_line(s, "%s", text_at(r, "_counted"));
     write_detector(s, r);
     write_busiest(s, r);
     write_troubles(s, nodes);

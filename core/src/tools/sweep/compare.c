@@ -16,6 +16,7 @@
 #include "cluster/timeout_advice.h"
 #include "node/shard/txn_commands.h"
 #include "option/option_json.h"
+#include "protocol/face.h"
 #include "tools/run/run.h"
 #include "tools/run/unused_options.h"
 
@@ -236,6 +237,7 @@ static void add_notes(json_t *root, struct cluster *c, const struct wanted *w) {
         json_array_append_new(notes, json_string(text));
     }
     json_object_set_new(root, "notes", notes);
+    if (face_of(c->config.protocol)->counted) put_text(root, "_counted", face_of(c->config.protocol)->counted);
 }
 
 static qrt_status load_of(const struct wanted *w, const struct cluster *c, struct workload *load, struct error *e) {
