@@ -57,9 +57,8 @@ def test_a_later_step_overtakes_a_message_that_waits_for_the_disk():
 
 
 class Asks(q.Node):
-    """n1 serves the clients, and reads from n2. Its question can overtake only a write that has no answer yet."""
+    """n1 serves the clients, and reads from n2. Its question can overtake only an unanswered write."""
 
-    fault_model = {"links": "reliable fifo"}
     value = None
 
     def on_write(self, value, ticket):
@@ -85,7 +84,7 @@ class Asks(q.Node):
 
 @pytest.mark.parametrize("clients", [[["write a", "read"]], ["write a", "write b", "read"]])
 def test_an_answer_waits_for_a_slow_write(clients):
-    result = q.explore(Asks, nodes=2, crashes=0, clients=clients)
+    result = q.explore(Asks, nodes=2, crashes=0, links="reliable fifo", clients=clients)
     assert result.ok and result.complete, result
 
 
@@ -109,7 +108,8 @@ def test_an_answer_arrives_after_a_slow_write():
             elif not (message[0] == "update" and self.overtaken):
                 super().on_message(sender, message)
 
-    result = q.explore(Forgets, nodes=2, crashes=0, timeouts=1, clients=[["write a", "read"]])
+    clients = [["write a", "read"]]
+    result = q.explore(Forgets, nodes=2, crashes=0, timeouts=1, links="reliable fifo", clients=clients)
     assert result.verdict == "violated" and result.confirmed, result
     assert "finishes a write\n       n1 answers c1's write" in result.text
 
