@@ -35,6 +35,24 @@ def id(cluster):
 def returns(nodes):
     return statistics.mean(node.id for node in nodes.values()) * majority(len(nodes)) > 0
 
+def flags(nodes):
+    if majority(len(nodes)) < 0:
+        return False
+    return True
+
+def tells(nodes):
+    if majority(len(nodes)) < 0:
+        return "no majority"
+
+def raises(nodes):
+    if majority(len(nodes)) < 0:
+        raise AssertionError("no majority")
+
+def updates(nodes):
+    seen = set()
+    seen.update(nodes)
+    return 0 not in seen
+
 def of_run(run):
     assert run.seed < 0
 
@@ -44,6 +62,9 @@ class Lock(q.Node):
     def is_sound(self):
         assert self.id < 0
         return True
+
+    def update(self, ticket):
+        assert ticket
 
     def on_propose(self, value, ticket):
         assert ticket
@@ -61,7 +82,7 @@ results = [
     q.campaign(Lock, 2, events=100, jobs=2, **claims),
     q.explore(Lock, nodes=2, proposals=["a"], **claims),
     q.campaign("raft", 2, events=100, properties=[of_run]),
-    q.campaign(Lock, 2, events=100, invariants=[returns]),
+    q.campaign(Lock, 2, events=100, invariants=[returns, flags, tells, raises, updates]),
 ]
 print(json.dumps([[one.text.splitlines()[0] for one in result.caveats] for result in results]))
 """

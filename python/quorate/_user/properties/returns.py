@@ -210,6 +210,13 @@ def computes_result(function: FunctionType) -> bool:
     return _returned_constants(function) is None
 
 
+def can_object(function: FunctionType) -> bool:
+    """Whether it has a way of its own to object, without a helper."""
+    values = _returned_constants(function)
+    raises = any(step.opname == "RAISE_VARARGS" for step in dis.get_instructions(function))
+    return values is None or raises or any(one is not True for one in values)
+
+
 def returns_nothing(function: FunctionType, kind: type) -> bool:
     """Whether its bytecode has no way to object."""
     return _returned_constants(function) == [] and not _raises(function, kind, set())

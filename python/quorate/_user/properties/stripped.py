@@ -11,7 +11,13 @@ from types import FunctionType, ModuleType
 from typing import Any
 
 from quorate._user.calls.callbacks import is_library
-from quorate._user.properties.returns import computes_result, outer_names, returns_nothing, unwrapped
+from quorate._user.properties.returns import (
+    can_object,
+    computes_result,
+    outer_names,
+    returns_nothing,
+    unwrapped,
+)
 from quorate._user.sharing.shared_code import codes
 from quorate._user.source.syntax import tree_of
 
@@ -27,7 +33,7 @@ def is_stripped(function: Any, kind: type) -> bool:
     return isinstance(function, FunctionType) and (
         _asserts(function)
         or any(  # in a helper that computes a part of the answer, an assertion only guards its arguments
-            _asserts(helper) and not (computes_result(function) and computes_result(helper))
+            _asserts(helper) and not (can_object(function) and computes_result(helper))
             for helper in _helpers(function, kind, {function})
         )
     )
@@ -46,6 +52,8 @@ def _helpers(function: FunctionType, kind: type, seen: set[FunctionType]) -> Ite
     steps = [step for code in codes(function.__code__) for step in dis.get_instructions(code)]
     named = [outer.get(step.argval) for step in steps if step.opname in ("LOAD_GLOBAL", "LOAD_DEREF")]
     attributes = {step.argval for step in steps if step.opname in ("LOAD_ATTR", "LOAD_METHOD")}
+    if can_object(function):  # `seen.update(...)` does not call the node's `update`
+        attributes -= {name for container in (dict, list, set) for name in vars(container)}
     owners = [kind, *(one for one in named if isinstance(one, ModuleType | type))]
     scopes = [vars(base) for one in owners for base in getattr(one, "__mro__", [one])]
     for one in [*named, *(scope[name] for scope in scopes for name in attributes if name in scope)]:
