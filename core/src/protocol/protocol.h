@@ -521,6 +521,7 @@ struct protocol_campaign {
     const struct bug *bugs; /* published mistakes that may be switched on; ends with a NULL name */
     bool laggards_lead;     /* a node may lead although its log lags behind; plans with membership changes test that */
     struct lasting_promise lasting;
+    bool (*needs_two)(const void *options); /* even a node that is a quorum by itself needs a peer; may be NULL */
 };
 
 struct protocol_face;

@@ -76,3 +76,9 @@ def test_a_campaign_refuses_a_chain_without_a_server():
 
 def test_a_former_leader_that_cannot_hear_its_successor_owes_no_answer():
     assert q.campaign("multi-paxos", range(563, 564), workload={"ttl": "150ms"}, jobs=1).ok
+
+
+def test_semi_sync_owes_no_answer_without_a_backup():
+    assert q.campaign("primary-backup", range(370, 371), mode="semi-sync", jobs=1).ok
+    heavy = {"nodes": 3, "quorum": "weighted:3,1,1"}
+    assert q.campaign("primary-backup", range(91, 131), mode="semi-sync", jobs=1, **heavy).ok

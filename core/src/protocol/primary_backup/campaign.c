@@ -13,8 +13,7 @@ void primary_backup_draw(struct draw *d) {
     draw_count(d, "max_append_bytes", random_between(r, 1, 1500));
 }
 
-/* The modes that answer early are judged without linearizability. They keep majorities: semi-sync needs a backup, also
- * where the primary alone is a quorum. */
+/* The modes that answer early are judged without linearizability. They keep majorities. */
 void primary_backup_vary(struct draw *d, struct themes *t) {
     struct random *r = d->random;
     if (!has_theme(t, THEME_OPTIONS) && d->nodes != 2) return;

@@ -408,6 +408,10 @@ static const struct protocol_log entries = {
     .judged_as = primary_judged_by,
 };
 
+static bool waits_for_backup(const void *options) {
+    return ((const struct primary_options *)options)->mode == PRIMARY_SEMI_SYNC;
+}
+
 static const struct protocol_campaign campaign = {
     .sometimes = "switch-over backup-removed old-primary-resynchronised log-truncated crashed-in-step unsynced-lost "
                  "node-paused partition-dropped message-lost corrupt-rejected sent-to-dead leader-crashed "
@@ -416,6 +420,7 @@ static const struct protocol_campaign campaign = {
     .vary = primary_backup_vary,
     .bugs = bugs,
     .lasting = {LASTING_CUTS, .cuts_need = "check_quorum"},
+    .needs_two = waits_for_backup,
 };
 
 static const struct protocol_pictures pictures = {

@@ -87,7 +87,7 @@ static bool holds_reported_quorums(struct runner *r, uint64_t nodes) {
 static bool holds_quorum(struct runner *r, uint64_t nodes) {
     const struct runtime_config *c = &r->cluster->config;
     const struct lasting *l = r->lasting;
-    if (l->needed & ~nodes) return false;
+    if (l->needed & ~nodes || (size_of_set(nodes) < 2 && liveness_needs_two(r))) return false;
     if (c->founders && c->quorum.kind != QUORUM_MAJORITY) return l->voters && !(l->voters & ~nodes);
     if (c->founders) return 2 * size_of_set(nodes & l->voters) > size_of_set(l->voters);
     if (protocol_votes(c->protocol)) return holds_fixed_quorum(r, nodes);

@@ -36,12 +36,19 @@ static uint8_t stopping_verb(const struct runner *r) {
     return r->cluster->config.protocol->model->tolerates_pause ? FAULT_PAUSE : FAULT_CRASH;
 }
 
+bool liveness_needs_two(const struct runner *r) {
+    const struct runtime_config *c = &r->cluster->config;
+    const struct protocol_campaign *campaign = c->protocol->campaign;
+    return r->result.nodes > 1 && campaign && campaign->needs_two && campaign->needs_two(c->protocol_options);
+}
+
 /* Whether the nodes outside `others` hold the protocol's quorums, and have a node that takes proposals. With weights,
  * grids, or nodes that only accept, their number does not tell. */
 static bool core_suffices(struct runner *r, const uint16_t *others, uint16_t n) {
     const struct runtime_config *config = &r->cluster->config;
     uint64_t voters[QUORUM_WORDS] = {0};
     bool proposes = false;
+    uint16_t count = 0;
     /* Only themes wipe disks under other rules than majorities, and stay within the fault model. */
     bool skips_recovering = config->quorum.kind != QUORUM_MAJORITY && !r->spec.whole_plan && !r->result.broken.assumes;
     if (!protocol_votes(config->protocol) || n > QUORUM_NODES_MAX) return true;
@@ -52,7 +59,9 @@ static bool core_suffices(struct runner *r, const uint16_t *others, uint16_t n) 
         if (at < n || (skips_recovering && cluster_view(r->cluster, node).status.role == QRT_ROLE_RECOVERING)) continue;
         voters[(node - 1) / 64] |= UINT64_C(1) << (node - 1) % 64;
         proposes = proposes || cluster_view(r->cluster, node).status.role != QRT_ROLE_NONE;
+        count++;
     }
+    if (count < 2 && liveness_needs_two(r)) return false;
     return proposes && quorum_rule_met(&config->quorum, QUORUM_READ, voters) &&
            quorum_rule_met(&config->quorum, QUORUM_WRITE, voters);
 }

@@ -18,6 +18,7 @@ static inline bool workload_is_endless(const struct workload *w) {
 void liveness_cancel(struct runner *r); /* the steps of the plan that may still repeat, or wait for a trigger */
 void liveness_heal_node(struct runner *r, uint16_t node); /* not its links */
 void liveness_heal(struct runner *r);
+bool liveness_needs_two(const struct runner *r); /* see protocol_campaign.needs_two */
 uint16_t liveness_core_size(const struct runner *r);
 void liveness_take_down(struct runner *r);
 bool liveness_bring_back(struct runner *r); /* the nodes that new voters need; false: none came back */
