@@ -82,3 +82,8 @@ def test_semi_sync_owes_no_answer_without_a_backup():
     assert q.campaign("primary-backup", range(370, 371), mode="semi-sync", jobs=1).ok
     heavy = {"nodes": 3, "quorum": "weighted:3,1,1"}
     assert q.campaign("primary-backup", range(91, 131), mode="semi-sync", jobs=1, **heavy).ok
+
+
+@pytest.mark.parametrize("given", [{}, {"detector": "nfd-e"}])
+def test_an_overloaded_node_owes_no_trust(given):
+    assert q.campaign("primary-backup", range(136, 137), message_time="1ms", jobs=1, **given).ok

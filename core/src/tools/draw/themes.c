@@ -59,6 +59,7 @@ static bool theme_fits(const struct theming *t, enum theme theme) {
     const struct draw_request *r = &t->request;
     const struct protocol *p = r->protocol;
     bool bounded = p->model->synchrony, whole = !user_gave(t, "shards"), disks = !user_gave(t, "disk");
+    bool cheap = !user_gave(t, "message_time processor card"); /* else a detector's heartbeats may overload a node */
     switch (theme) {
     case THEME_SLOW_DISKS:
     case THEME_FULL_DISKS: return !bounded && disks;
@@ -69,8 +70,8 @@ static bool theme_fits(const struct theming *t, enum theme theme) {
     case THEME_QUORUMS: return protocol_votes(p) && whole && !r->changes && !user_gave(t, "quorum");
     case THEME_READS: return p->reads && !r->never_changes && !r->workload && whole && !t->spec->workload.read_count;
     case THEME_TWO_NODES: return t->themes.resizes;
-    case THEME_DETECTOR: return !user_gave(t, "detector");
-    case THEME_REPAIR: return p->reads && !bounded && whole && disks && !r->changes && !user_gave(t, "repair");
+    case THEME_DETECTOR: return cheap && !user_gave(t, "detector");
+    case THEME_REPAIR: return cheap && p->reads && !bounded && whole && disks && !r->changes && !user_gave(t, "repair");
     case THEME_OPTIONS: return p->campaign && p->campaign->vary;
     case THEME_SLOWNESS:
     case THEME_BURSTS: return true;
