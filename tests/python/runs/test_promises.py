@@ -87,3 +87,8 @@ def test_semi_sync_owes_no_answer_without_a_backup():
 @pytest.mark.parametrize("given", [{}, {"detector": "nfd-e"}])
 def test_an_overloaded_node_owes_no_trust(given):
     assert q.campaign("primary-backup", range(136, 137), message_time="1ms", jobs=1, **given).ok
+
+
+@pytest.mark.parametrize(("nodes", "seed"), [(7, 103), (9, 2359)])
+def test_a_long_chain_of_slow_servers_is_not_stuck(nodes, seed):
+    assert q.campaign("chain-replication", range(seed, seed + 1), nodes=nodes, jobs=1).ok
