@@ -92,3 +92,7 @@ def test_an_overloaded_node_owes_no_trust(given):
 @pytest.mark.parametrize(("nodes", "seed"), [(7, 103), (9, 2359)])
 def test_a_long_chain_of_slow_servers_is_not_stuck(nodes, seed):
     assert q.campaign("chain-replication", range(seed, seed + 1), nodes=nodes, jobs=1).ok
+
+
+def test_a_learner_leaves_the_voters_their_turn_despite_a_small_spread():
+    assert q.campaign("multi-paxos", range(415, 416), election_spread="10ms", jobs=1).ok

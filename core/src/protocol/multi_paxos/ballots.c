@@ -127,10 +127,12 @@ static bool waited_enough(struct multi *p) {
 }
 
 /* A learner may have missed its promotion, and may be the only node that reaches a quorum. Phase 1 tells it whether it
- * may lead. It begins only after the voters have had their turn. */
+ * may lead. It begins only after the voters have had their turn. They look at their clocks only at heartbeats, so a
+ * small spread must not shorten its wait. */
 static bool may_begin(const struct multi *p) {
     if (!p->vacant_beats) return multi_may_lead(p) && sees_vacancy(p);
-    return p->vacant_beats * p->options.heartbeat_interval > spread(p) + p->options.election_timeout;
+    int64_t timeout = p->options.election_timeout, turn = spread(p) < timeout ? timeout : spread(p);
+    return p->vacant_beats * p->options.heartbeat_interval > turn + timeout;
 }
 
 void multi_on_heartbeat_timer(struct multi *p) {
