@@ -96,3 +96,7 @@ def test_a_long_chain_of_slow_servers_is_not_stuck(nodes, seed):
 
 def test_a_learner_leaves_the_voters_their_turn_despite_a_small_spread():
     assert q.campaign("multi-paxos", range(415, 416), election_spread="10ms", jobs=1).ok
+
+
+def test_slow_anti_entropy_gets_its_time():
+    assert q.campaign("versions", range(4, 5), anti_entropy="1s", jobs=1).ok

@@ -368,6 +368,14 @@ static void await_transactions(struct runner *r) {
     read_last(r);
 }
 
+/* Anti-entropy visits one peer in each period. A user's period may be far above the run's time scale. */
+static int64_t convergence_deadline(struct runner *r) {
+    const char *given = spec_get(&r->spec, "anti_entropy");
+    int64_t period = 0;
+    bool slow = given && !option_parse_duration(given, &period, NULL) && period > r->spec.election_timeout;
+    return slow && now_of(r) >= r->deadline ? time_add(r->deadline, 2 * period * r->result.nodes) : r->deadline;
+}
+
 static void in_drain(struct runner *r) {
     struct condition idle = {CONDITION_IDLE, 0, 0};
     struct atomic_counts n;
@@ -380,8 +388,8 @@ static void in_drain(struct runner *r) {
     if (r->spec.catch_up) demand(r, catch_up_all);
     if (r->spec.workload.ttl_ns) demand(r, locks_come_free);
     if (r->spec.workload.transactions && !*r->stuck) await_transactions(r);
-    if (now_of(r) < r->deadline && versioned_counts_of(r->cluster->checkers, &copies) && copies.differing) {
-        advance(r, r->deadline);
+    if (versioned_counts_of(r->cluster->checkers, &copies) && copies.differing && now_of(r) < convergence_deadline(r)) {
+        advance(r, convergence_deadline(r));
         r->phase = RUN_DRAIN;
     }
     if (!atomic_counts_of(r->cluster->checkers, &n) || !n.undecided || *r->stuck) return;
