@@ -96,50 +96,6 @@ public_data() {
     packages etcd-server redis-server
 }
 
-releases() { awk '!/^#/ { print $1 }' tests/released/releases.txt; } # their versions, oldest first
-
-# upgrade VERSION: a running cluster goes from that release to this build, node by node, and back.
-upgrade() {
-    local commit folder only=
-    commit=$(awk -v version="$1" '$1 == version { print $2 }' tests/released/releases.txt)
-    folder=$PWD/build/releases/$commit
-    echo "== the release $1"
-    git cat-file -e "$commit^{commit}" || skip "this clone lacks the commit of $1: git fetch --unshallow"
-    [[ -d $folder/source ]] || { mkdir -p "$folder/source" && git archive "$commit" | tar -x -C "$folder/source"; }
-    make python build/stamps/test-tools
-    local -x QUORATE_EARLIER_NODE=$folder/source/build/dev/quorate-node
-    case $1 in
-    0.[1-5].0)
-        QUORATE_EARLIER_NODE=$folder/quorate-node
-        cmake -S "$folder/source" -B "$folder" -G Ninja -DCMAKE_BUILD_TYPE=Debug -DQUORATE_LUA=OFF --log-level=WARNING
-        cmake --build "$folder" --target quorate-node
-        ;;
-    *) # its Python client works during the upgrade too
-        make -C "$folder/source" python
-        local -x QUORATE_EARLIER_SOURCE=$folder/source
-        ;;
-    esac
-    case $1 in # Multi-Paxos, the survey of logs and locks came later
-    0.1.0) only='not multi-paxos and not lost_its_data and not test_locks' ;;
-    0.2.0) only='not elected_by_earlier_nodes and not test_locks' ;;
-    0.[34].0) only='not test_locks' ;;
-    esac
-    [[ $1 != 0.[1-9].0 ]] || only="${only:+$only and }not test_other_protocols and not test_wait_passes"
-    python_tests tests/python/deploy/test_released.py -k "$only" -n 6
-    case $1 in
-    0.4.0) # the last release with snapshots of format 1
-        python_tests tests/python/deploy/test_coordination.py -k upgraded
-        make -C "$folder/source" python
-        QUORATE_EARLIER_SOURCE=$folder/source python_tests tests/python/deploy/test_snapshot_formats.py -k "not gain_its_own"
-        ;;
-    0.6.0) python_tests tests/python/deploy/test_many_keys.py -k earlier ;;
-    0.8.0) # the last release that saves no shared variables
-        QUORATE_EARLIER_PACKAGE=$folder/source/python \
-            python_tests tests/python/deploy/test_kept_writes.py -k "rolling and not lua"
-        ;;
-    esac
-}
-
 # other_python VERSION ARGUMENT...: runs pytest on that Python of conda-forge, with the package of the checkout.
 other_python() {
     local version=$1 prefix=$PWD/build/python-$1

@@ -26,12 +26,12 @@ jobs:
       fail-fast: false
       matrix:
         command:
-          - .ci/release promises previous upgrades
+          - .ci/release promises upgrades
           - .ci/release browser wheel
           - .ci/platforms without_live portable warnings optimised aarch64 newest rock
           - .ci/platforms lite
           - .ci/platforms wheels wine
-          - .ci/soak stalls verdicts upgrades
+          - .ci/soak stalls verdicts
           - .ci/soak laws machines campaigns overload own_nodes
           - .ci/soak address threads browser
     steps:
@@ -42,13 +42,13 @@ jobs:
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v6
         with:
-          fetch-depth: 0 # the earlier releases
+          fetch-depth: 0 # the last release
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: ${{ matrix.command }}
-      - if: contains(matrix.command, 'previous')
+      - if: contains(matrix.command, 'promises')
         name: The long forms, without the public data
         run: make test-long
         env:

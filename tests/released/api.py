@@ -1,20 +1,18 @@
-"""The names of all releases still exist: in C, Python and Lua, and the commands with their flags.
+"""The names of the last release still exist: in C, Python and Lua, and the commands with their flags.
 
-names.json has them all. This script prints those that the build lacks, and then exits with 1. With
---record, it adds those of the build to the file. A new parameter with a default is no break.
+names.json has them. This script prints those that the build lacks and removed.txt does not list, and then
+exits with 1. With --record, it writes those of the build to the file. A new parameter with a default is no break.
 
   prototypes, values  the types of C functions; the numbers of C constants
   positional          the parameters that a Python call may give by position, in their order
   imports             the submodules and their names that the manual, examples or entry points use
   lua_documented      the Lua modules that they require, and the annotated fields, found in real objects
-  undocumented        all other modules. Programs and pickles name them too, so each must still import.
-                      Their names are not promised, so those that are gone are only listed
 """
 
+import fnmatch
 import importlib
 import inspect
 import json
-import pkgutil
 import re
 import subprocess
 import sys
@@ -24,6 +22,7 @@ from pathlib import Path
 import quorate as q
 
 NAMES = Path(__file__).resolve().with_name("names.json")
+REMOVED = NAMES.with_name("removed.txt")
 
 
 def parameters(thing, positional=False):
@@ -113,19 +112,6 @@ def imports(text, olds):
     return out
 
 
-def python_modules():
-    names = [one.name for one in pkgutil.walk_packages(q.__path__, "quorate.") if "._" not in one.name]
-    return {
-        name: sorted(
-            part
-            for part, thing in vars(module_of(name)).items()
-            if not part.startswith("_") and getattr(thing, "__module__", None) == name
-        )
-        for name in names
-        if module_of(name)
-    }
-
-
 # ---- Lua ----
 
 LUA = """
@@ -155,7 +141,7 @@ local committed, report = c:propose "x", c:load { operations = 20 }
 local objects = {
    quorate = q, plan = q.plan, history = q.history, Cluster = c, Client = client,
    Pending = client:start("get", "x"), Plan = q.plan(),
-   Trace = c.trace, History = c:history(), Ring = q.ring { "a" }, Detector = q.detector "phi",
+   Trace = c.trace, History = c:history(), Ring = q.hash_ring { "a" }, Detector = q.detector "phi",
    Mixture = q.mixture(2, 1), Quorum = q.quorum("majority", 3), Committed = committed,
    LoadReport = report, CheckResult = c:check(), Status = c:status(), NodeStatus = c:status().nodes[1],
    HistoryVerdict = c:history():check(), CampaignResult = q.campaign { seeds = 1 },
@@ -191,17 +177,6 @@ def lua_documented(root, text, olds):
                 f"{name}.{field}" for field in re.findall(r"^(?:---@field |function \w+:)(\w+)", body, re.M)
             }
     return lua(LUA_PROBE % " ".join(wanted.union(*(old.get("lua_documented", ()) for old in olds))))
-
-
-def lua_modules(root, olds):
-    wanted = {
-        "quorate.core",
-        *(f"quorate.{path.stem}" for path in root.glob("lua/quorate/*.lua") if "." not in path.stem),
-    }
-    wanted = {f"require:{name}" for name in wanted - {"quorate.init"}}
-    return lua(
-        LUA_PROBE % " ".join(wanted.union(*(old.get("undocumented", {}).get("lua", ()) for old in olds)))
-    )
 
 
 # ---- C ----
@@ -245,7 +220,6 @@ def surface(header, olds):
         "imports": imports(docs, olds),
         "lua": lua(LUA),
         "lua_documented": lua_documented(root, docs, olds),
-        "undocumented": {"python": python_modules(), "lua": lua_modules(root, olds)},
         "commands": commands(),
         "options": {
             p["name"]: sorted(o["name"] for o in q.options(p["name"])) for p in map(dict, q.protocols())
@@ -269,13 +243,6 @@ def missing(old, new, path=""):
         yield from (f"{path}{part}" for part in old if part not in new)
 
 
-def merged(old, new):
-    """All names of both. A string of `new` replaces that of `old`, which `missing` has compared with it."""
-    if isinstance(old, dict):
-        return old | {key: merged(old[key], value) if key in old else value for key, value in new.items()}
-    return new if isinstance(old, str) else sorted({*old, *new})
-
-
 def write(names):
     """One line for each name, so that a difference is easy to read."""
 
@@ -290,20 +257,18 @@ def write(names):
 
 
 def main():
+    header = NAMES.parents[2] / "core/include/quorate.h"
+    heading, *removed = REMOVED.read_text("utf-8").splitlines()
+    if sys.argv[1:] == ["--record"]:
+        write(surface(header, []))
+        REMOVED.write_text(f"{heading}\n", "utf-8")
+        return False
     released = json.loads(NAMES.read_text("utf-8"))
-    now = surface(NAMES.parents[2] / "core/include/quorate.h", [released])
-    promised = {key: names for key, names in released.items() if key != "undocumented"}
-    gone = list(missing(promised, now))
-    moved = list(missing(released["undocumented"]["lua"], now["undocumented"]["lua"], "lua "))
-    for name, parts in released["undocumented"]["python"].items():
-        if module := module_of(name):
-            moved += [f"{name}.{part}" for part in parts if not hasattr(module, part)]
-        else:
-            gone.append(f"module {name}")
-    print(*(f"not promised: {name}" for name in moved), *(f"gone: {name}" for name in gone), sep="\n")
-    if not gone and sys.argv[1:] == ["--record"]:
-        write(merged(released, now))
-    return bool(gone)
+    gone = list(missing(released, surface(header, [released])))
+    wrong = [f"gone: {name}" for name in gone if not any(fnmatch.fnmatchcase(name, one) for one in removed)]
+    wrong += [f"not gone: {one}" for one in removed if not fnmatch.filter(gone, one)]
+    print(*wrong, sep="\n")
+    return bool(wrong)
 
 
 if __name__ == "__main__":

@@ -22,6 +22,7 @@ import tempfile
 import time
 from pathlib import Path
 
+import guests
 import quorate as q
 import since_070
 from quorate.remote import node_command
@@ -457,6 +458,10 @@ def suspicions(detector):
     return [detector.suspected(time) for time in (49.5, 1000)]
 
 
+def owners(ring):
+    return [ring.lookup(f"k{i}") for i in range(100)]
+
+
 def rows_of(file):
     return q.sweep("raft", over={"delay": ["1ms", "5ms"]}, seeds=5, save=file)["leaderless"].tolist()
 
@@ -508,6 +513,9 @@ def opens(archive):
             )
         for file in at.glob("*.detector"):
             same(suspicions(q.Detector.load(file.read_bytes())), expected["detectors"][file.stem], file.name)
+        for file in at.glob("*.ring"):
+            same(owners(pickle.loads(file.read_bytes())), expected["rings"][file.stem], file.name)
+        guests.unpack(at)
         if "since-0.7" in expected:
             same(since_070.found(at), expected["since-0.7"], "since 0.7")
         for data in sorted(at.glob("data*")):

@@ -1,17 +1,15 @@
 """Records the last commit as a release: .venv/bin/python tests/released/record.py
 
 Run it at the released commit, and commit what it writes. It needs Chromium. It stores data of this build,
-adds the build's names to names.json and its version to releases.txt, and empties expected.txt.
+writes the build's names to names.json, and adds its version to releases.txt.
 """
 
 import subprocess
 import sys
 from pathlib import Path
 
-from suites import RELEASES, ROOT
-
 HERE = Path(__file__).resolve().parent
-ASK = "import quorate as q; print(q.version(), q.Cluster().status().options['revision'])"
+ROOT = HERE.parents[1]
 
 
 def output(*command: object) -> str:
@@ -25,17 +23,15 @@ def main() -> None:
     if output("git", "status", "--porcelain"):
         sys.exit("The checkout has changes, so its build is not that of a commit. Commit them first.")
     output("make", "python", "play")
-    version, revision = output(sys.executable, "-c", ASK).split()
-    if version in RELEASES:
-        sys.exit(f"{version} is recorded already. Give the release a new version first.")
+    version = output(sys.executable, "-c", "import quorate; print(quorate.version())")
     archive = HERE / f"stored/{version}.tar.xz"
+    if archive.exists():
+        sys.exit(f"{version} is recorded already. Give the release a new version first.")
     output(sys.executable, HERE / "store.py", archive)
     output(sys.executable, HERE / "opens.py", archive)
     output(sys.executable, HERE / "api.py", "--record")
     with (HERE / "releases.txt").open("a", encoding="utf-8") as releases:
-        print(version, output("git", "rev-parse", "--short=8", "HEAD"), revision, file=releases)
-    heading = (HERE / "expected.txt").read_text("utf-8").partition("\n\n")[0]
-    (HERE / "expected.txt").write_text(heading.rstrip() + "\n", "utf-8")
+        print(version, output("git", "rev-parse", "--short=8", "HEAD"), file=releases)
     print(f"{version} is recorded. Commit tests/released.")
 
 

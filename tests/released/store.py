@@ -16,6 +16,7 @@ import tempfile
 import time
 from pathlib import Path
 
+import guests
 import quorate as q
 import since_070
 from machines import Ledger, Shop
@@ -26,6 +27,7 @@ from opens import (
     by_hand_running,
     lua_machine,
     new_file,
+    owners,
     played,
     refused,
     replayed,
@@ -434,6 +436,14 @@ def detectors(at):
     return found
 
 
+def rings(at):
+    """Pickled rings, and where they place keys."""
+    made = {"Ring": q.Ring(["alpha", "beta", "gamma"]), "HashRing": q.HashRing(["db1", "db2", "db3"])}
+    for name, ring in made.items():
+        (at / f"{name}.ring").write_bytes(pickle.dumps(ring))
+    return {name: owners(ring) for name, ring in made.items()}
+
+
 def pickles(at):
     """Objects that users save or send to workers."""
     with q.Cluster("raft", nodes=3, seed=1, detector="phi") as c:
@@ -470,6 +480,8 @@ def main(archive):
         expected |= {"own-machine": own_machine(at), "witness": witnessed(at)} | since_050(at)
         expected["since-0.7"] = since_070.store(at)
         expected["detectors"] = detectors(at)
+        expected["rings"] = rings(at)
+        guests.store(at)
         pickles(at)
         by_hand(at)
         apart(at)
