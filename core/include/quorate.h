@@ -37,7 +37,7 @@
 
 /* The version of this header; qrt_version has the library's. The build takes its version from here. */
 #define QRT_VERSION_MAJOR 0
-#define QRT_VERSION_MINOR 11
+#define QRT_VERSION_MINOR 12
 #define QRT_VERSION_PATCH 0
 /* To compare: 2000 is 0.2.0, and 1002003 is 1.2.3. */
 #define QRT_VERSION_NUMBER (QRT_VERSION_MAJOR * 1000000 + QRT_VERSION_MINOR * 1000 + QRT_VERSION_PATCH)
