@@ -1217,7 +1217,7 @@ typedef struct qrt_campaign qrt_campaign; /* many seeds; each runs a cluster und
  *        "options": {name: text, or [texts] to draw from}, "workload": {..}, "code": {..}, "grade": {..}}
  *   nodes 0: drawn, mostly 3 to 7; jobs 0: all cores; changes: members join and leave during a run; workload: its fields
  *   replace those of the clients' drawn workload; code: for programs that run their own code, copied into the file of
- *   every run. "draws": "0.4": each seed draws what it drew in that release.
+ *   every run.
  *   "seconds": no seed begins after that time. "fail_fast": the campaign ends with its first seed that fails.
  *   "learn": true: some seeds continue the run of an earlier one.
  *   grade: see qrt_campaign_new_script. "aim": true: every seed aims its faults; false: none; by default some do.

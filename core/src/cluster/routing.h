@@ -3,8 +3,8 @@
  *   RESTING --routing_begin--> QUEUED --a node takes it--> SENT --it ends--> RESTING
  *      ^-------routing_end-------' ^------it is refused-----'
  *
- * A user's proposal is routed from the start, until a wait for it ends with "nothing was proposed". A tool's proposal,
- * and any in an earlier revision, is routed only during a wait for it.
+ * A user's proposal is routed from the start, until a wait for it ends with "nothing was proposed". A tool's proposal
+ * is routed only during a wait for it.
  *
  * Invariants
  *  1. A queued proposal is at no node. The oldest one is sent first.

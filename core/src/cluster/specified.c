@@ -175,11 +175,10 @@ static void look(struct cluster *c) {
     }
 }
 
-int64_t specified_until(const struct cluster *c, bool as_saved) {
+int64_t specified_until(const struct cluster *c) {
     const struct specified *s = c->specified;
     if (!open_goals(s) || is_disturbed(s)) return 0;
-    int64_t watched = time_add(settled_at(s, s->disturbed), s->settle), saved = s->disturbed + 2 * s->settle;
-    if (as_saved && is_calm(s, saved)) watched = saved;
+    int64_t watched = time_add(settled_at(s, s->disturbed), s->settle);
     int64_t until = watched;
     for (uint64_t left = s->waiting & ~s->ended; left; left &= left - 1) {
         size_t i = (size_t)__builtin_ctzll(left);
@@ -521,6 +520,6 @@ void specified_report(const struct cluster *c, json_t *report) {
     if (!c->specified) return;
     returned_tally(c->specified->of, &c->specified->heard, &tally);
     returned_report(c->specified->of, &tally, "in this run", report);
-    int64_t left = specified_until(c, false) - cluster_now(c);
+    int64_t left = specified_until(c) - cluster_now(c);
     put_seconds(report, "settles_in", left > 0 ? left : 0);
 }

@@ -37,9 +37,8 @@ void specified_set_settle(struct cluster *c, int64_t settle);
 void specified_judge_timed(struct cluster *c); /* now: see 9 */
 /* Puts the verdicts as of now into a list. A `sometimes` has one only if its function is wrong. */
 void specified_put(struct cluster *c, struct verdicts *v);
-/* Until when the run must go on to see that every `eventually` stays true and every wait ends; 0: it need not.
- * as_saved: the time that a run of 0.4 needs for its hash, if anything is judged by then. */
-int64_t specified_until(const struct cluster *c, bool as_saved);
+/* Until when the run must go on to see that every `eventually` stays true and every wait ends; 0: it need not. */
+int64_t specified_until(const struct cluster *c);
 /* No later fault or request takes back the deadlines that have been missed so far. */
 void specified_keep_missed(struct cluster *c);
 /* Ends the judging of `eventually` and `leads_to`: the run was cut short, and there is nothing to judge. */

@@ -238,7 +238,7 @@ static qrt_status on_item(void *context, const struct toml_item *item, struct er
         return error_set(e, QRT_EOPTION,
                          "there is no table [%s]; there are [cluster], [options], [node.1], [client.NAME]",
                          item->table);
-    if (item->type == TOML_TABLE) return QRT_OK;
+    if (item->type == TOML_TABLE || !strcmp(item->key, "revision")) return QRT_OK; /* an option up to 0.11.0 */
     if (!strcmp(item->key, "cache_lease")) return error_set(e, QRT_EUNSUPPORTED, CACHES_NOT_BY_HAND);
     return cluster ? on_cluster(f, item, e) : add_setting(f, item, e);
 }

@@ -217,7 +217,7 @@ struct directive {
     bool given;       /* it is the user's: not drawn, and not one by which a run heals */
     uint8_t cannot;   /* enum fault_miss: the proof that it cannot act; 0: there is no proof */
     uint32_t outcome; /* 1 + the place of its record (fault/outcome.h); 0: it has no record */
-    uint32_t stream;  /* keys what its firings draw, beside its id: see faults_set_revision */
+    uint32_t stream;  /* keys what its firings draw, beside its id; each added plan that draws has the next one */
     uint32_t firing;  /* in an action: how often it has fired before */
 };
 /* An offset at time 0 looks as if the clock had always been wrong, but the nodes have started before it. */

@@ -29,7 +29,7 @@ struct watched { /* a monitored peer */
     uint16_t node;
     bool suspected;
     uint64_t number;  /* of its last heartbeat */
-    uint64_t highest; /* of all its heartbeats since the detector was reset; 0 before revision 8 */
+    uint64_t highest; /* of all its heartbeats since the detector was reset */
     int64_t heard;    /* when its last heartbeat arrived, even an overtaken one; at first, when the monitoring began */
     struct detector *detector;
     /* For diagnosis only: no detector and no protocol sees these. */

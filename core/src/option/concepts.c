@@ -96,6 +96,8 @@ static const struct {
      "a leader batches entries by itself, up to the option max_append_bytes"},
     {GUESS_OPTION | GUESS_CLUSTER, "verbose debug trace tracing logging diagram animate svg",
      "the cluster's trace has every event, and its svg() and html() draw them"},
+    {GUESS_OPTION | GUESS_ARGUMENT, "revision draws",
+     "leave it out: a seed repeats within one release, so install an earlier release to repeat its runs"},
     {GUESS_OPTION, "fault_model",
      "a fault model belongs to a custom protocol: set it in the protocol's class (in Lua: its table)"},
     {GUESS_OPTION, "faults",

@@ -4,7 +4,7 @@
  * 2. A role means the members whose status shows it. If no node shows it, it may be a synonym (role_meant).
  * 3. Of several such nodes, a crash or a pause takes a random one, and any other fault the first. Nodes that are already
  *    under the same fault are skipped.
- * 4. Generated plans and earlier revisions know only which node leads, and take every other node for a follower.
+ * 4. Generated plans know only which node leads, and take every other node for a follower.
  *
  * So that older scripts keep their runs, a cluster's first immediate crash or pause of a role such as "middle" takes
  * the lowest id. "follower" never means a witness, a master, a primary or a coordinator. "leader" is hit even if it
@@ -46,5 +46,5 @@ struct fault_roles targets_cast(const struct target_view *v, const struct faults
 bool targets_spare(const struct runtime_config *c, uint8_t verb, uint16_t node);
 bool targets_may_fail(const struct protocol *p, uint16_t node); /* it is neither Byzantine nor in never_fail */
 /* Whether the node is among those that the seed has chosen to crash, as many as the fault model allows. This serves
- * nodes that stay down, and runs without BEHAVIOUR_DOWN_AT_A_TIME. */
+ * nodes that stay down. */
 bool targets_may_crash(const struct protocol *p, uint16_t nodes, uint64_t seed, uint16_t node);

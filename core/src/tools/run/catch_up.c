@@ -136,8 +136,8 @@ static bool try_slow_link(struct cluster *c, const struct run_spec *spec, bool *
     run_for(c, DOWN_UNITS * spec->election_timeout);
     direct(c, (struct directive){.verb = FAULT_BANDWIDTH, .to = late, .rate = rate});
     direct(c, (struct directive){.verb = FAULT_RESTART, .target = FAULT_NODE, .node = late});
-    /* Enough to send it everything that was ever written; with grace, also if new leaders often begin again. */
-    int64_t patience = 2 * cluster_now(c) * (1 + spec->grace);
+    /* Enough to send it everything that was ever written, also if new leaders often begin again. */
+    int64_t patience = 2 * cluster_now(c) * (1 + RUN_GRACE);
     uint64_t lag = 0;
     bool caught_up = gains(c, spec, late, cluster_now(c) + patience, &lag);
     direct(c, (struct directive){.verb = FAULT_HEAL});

@@ -37,7 +37,7 @@ static void strike(struct runner *r, uint8_t verb, uint16_t node) {
 }
 
 static int64_t usual_deadline(const struct runner *r) {
-    return time_add(cluster_now(r->cluster), (1 + r->spec.grace) * r->spec.patience * spec_recovery_unit(&r->spec));
+    return time_add(cluster_now(r->cluster), (1 + RUN_GRACE) * r->spec.patience * spec_recovery_unit(&r->spec));
 }
 
 /* The caller has written the text. */

@@ -49,7 +49,7 @@ struct runner {
     int64_t calm;         /* graces count from then on: after those messages, and after a long `settle` */
     uint64_t aftermath_end, probe;
     int64_t probe_began, probe_deadline;
-    int64_t graces;    /* how often that deadline has moved: see run_spec.grace */
+    int64_t graces;    /* how often that deadline has moved: see RUN_GRACE */
     int64_t debts_due; /* until when the nodes may still do what they owe; 0: that wait has not begun */
     int64_t drains;    /* the times of DRAIN count from then on */
     int64_t drained;   /* those of CHECK, such as `settle`; 0: it has not begun */

@@ -58,18 +58,16 @@ void on_uname(struct tracer *p, struct thread *t) {
 /* ---- new sockets ---- */
 
 static void refuse_family(struct tracer *p, struct thread *t, unsigned family) {
-    bool revised = p->features & FEATURE_NETWORK;
-    const char *const names[64] = {[AF_INET] = revised ? "raw" : "UDP or raw",
-                                   [AF_INET6] = "IPv6",
-                                   [AF_NETLINK] = "such netlink",
-                                   [AF_PACKET] = "packet"};
+    const char *const names[64] = {
+        [AF_INET] = "raw", [AF_INET6] = "IPv6", [AF_NETLINK] = "such netlink", [AF_PACKET] = "packet"};
     char note[160];
-    text_format(note, sizeof note, "quorate: there are no %s sockets (family %u), only %s over IPv4 and Unix sockets\n",
-                family < 64 && names[family] ? names[family] : "such", family, revised ? "TCP and UDP" : "TCP");
+    text_format(note, sizeof note,
+                "quorate: there are no %s sockets (family %u), only TCP and UDP over IPv4 and Unix sockets\n",
+                family < 64 && names[family] ? names[family] : "such", family);
     if (!(p->sockets->refused >> family % 64 & 1)) pipes_note(p->pipes, note);
     if (family == AF_INET || family == AF_PACKET) tracer_meet(p, LIMIT_SOCKET_KIND, names[family]);
     p->sockets->refused |= UINT64_C(1) << family % 64;
-    thread_answer(t, family == AF_INET || (revised && family == AF_NETLINK) ? -EPROTONOSUPPORT : -EAFNOSUPPORT);
+    thread_answer(t, family == AF_INET || family == AF_NETLINK ? -EPROTONOSUPPORT : -EAFNOSUPPORT);
 }
 
 static void open_netlink(struct tracer *p, struct thread *t) {
@@ -82,7 +80,7 @@ static void open_netlink(struct tracer *p, struct thread *t) {
 void on_socket(struct tracer *p, struct thread *t) {
     unsigned family = (unsigned)argument(t, 0), type = (unsigned)(argument(t, 1) & ~SOCKET_FLAGS);
     int protocol = (int)argument(t, 2), number;
-    bool udp = type == SOCK_DGRAM && p->features & FEATURE_NETWORK;
+    bool udp = type == SOCK_DGRAM;
     if (family == AF_UNIX) return;
     if (family == AF_NETLINK && protocol == NETLINK_ROUTE) return open_netlink(p, t);
     if (family != AF_INET || (type != SOCK_STREAM && !udp)) return refuse_family(p, t, family);

@@ -47,7 +47,7 @@ static void begin_wait(struct runner *r, enum lasting_stage stage) {
     if (r->spec.settle > SETTLE_DEFAULT_NS) from = time_add(from, r->spec.settle);
     l->stage = stage;
     l->since = runner_now(r);
-    l->deadline = time_add(from, detection_time(r) + (1 + r->spec.grace) * runner_patience(r));
+    l->deadline = time_add(from, detection_time(r) + (1 + RUN_GRACE) * runner_patience(r));
 }
 
 static void load_again(struct runner *r) {

@@ -16,7 +16,7 @@ void liveness_await_recovery(struct runner *r) {
     if (!r->own || !r->own->model->recovers_from_peers) return;
     if (*r->stuck || r->result.broken.assumes || runner_violated(r)) return;
     int64_t from = runner_now(r) > r->calm ? runner_now(r) : r->calm;
-    int64_t deadline = time_add(from, (1 + r->spec.grace) * runner_patience(r));
+    int64_t deadline = time_add(from, (1 + RUN_GRACE) * runner_patience(r));
     for (int64_t until = runner_now(r); until < deadline && recovering_node(r);) {
         until = time_add(until, spec_recovery_unit(&r->spec));
         r->cluster->class->run(r->cluster->runtime, until, NULL, 0);

@@ -117,7 +117,7 @@ static void make_room(struct runner *r) {
 
 /* A slow recovery is no failure, so the probe gets its time again. False: it has had enough, or more would not help. */
 static bool grants_grace(struct runner *r) {
-    if (r->graces == r->spec.grace || r->passive || runner_violated(r)) return false;
+    if (r->graces == RUN_GRACE || r->passive || runner_violated(r)) return false;
     r->graces += runner_now(r) >= r->calm;
     /* A node may have forgotten the last probe, as a leader does that steps down and is elected again. */
     if (r->coverage.kinds & KIND(ROLE)) r->asked = 0; /* the first role may have come since */
