@@ -1287,7 +1287,8 @@ QRT_API qrt_status qrt_cluster_replay(qrt_cluster **out, const char *run_json);
 /* The same for a run of your own protocol, or of your own state machine (NULL: of a built-in one). */
 QRT_API qrt_status qrt_cluster_replay_machine(qrt_cluster **out, const qrt_machine *machine, const char *run_json);
 QRT_API qrt_status qrt_cluster_replay_script(qrt_cluster **out, const qrt_script *script, const char *run_json);
-/* QRT_MORE: call again. QRT_EFAILED: the trace differs from that of the file; the error says why that may be. */
+/* QRT_MORE: call again. QRT_EFAILED: the trace differs from that of the file; the error says why that may be. If
+ * another release has saved the file, that only sets qrt_last_warning. */
 QRT_API qrt_status qrt_cluster_replay_run(qrt_cluster *c);
 /* After that QRT_EFAILED: goes on with the other trace, and sets qrt_last_warning. second: the trace hash of a second
  * replay in a new process, which shows whether the code is deterministic; 0: unknown. */

@@ -220,10 +220,8 @@ void caveat_of_breach(const struct cluster *c, struct breach b, struct outcome *
 
 struct outcome cluster_outcome(struct cluster *c) {
     struct outcome o = {OF_CHECK};
-    if (c->unreproduced)
-        outcome_caveat(&o, CAVEAT_NOT_REPRODUCED,
-                       "the replay did not reproduce the saved run\n  its trace hash differs, and no saved violation "
-                       "occurred again");
+    if (*c->unreproduced)
+        outcome_caveat(&o, CAVEAT_NOT_REPRODUCED, "the replay did not reproduce the saved run\n  %s", c->unreproduced);
     if (c->other_settings)
         outcome_caveat(&o, CAVEAT_OTHER_SETTINGS,
                        "the replay used other settings than the saved run\n  to test a fix, give them their saved "

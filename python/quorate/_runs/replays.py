@@ -7,7 +7,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast, overload
 
-from quorate._bridge.ffi import Handle, c_text, file_text, lib, of_file
+from quorate._bridge.ffi import Handle, c_text, file_text, lib, of_file, warn
 from quorate._bridge.json import written
 from quorate._bridge.keywords import OwnCode, spelled_out
 from quorate._bridge.progress import Progress
@@ -63,7 +63,8 @@ def replay(
     the run (docs/reference/own-protocols.md). A script without a ``__main__`` guard is executed from top to
     bottom when it is loaded.
 
-    The call raises FailedError if the trace hash differs from the hash in the run file.
+    The call raises FailedError if the trace hash differs from the hash in the run file. A run of another
+    release may differ, which gives a warning.
 
     Args:
         run: A saved run, as a path, a JSON string or a dict. For a capture, pass the directory that the
@@ -118,11 +119,11 @@ def file_steps(
 
 def replay_steps(handle: Handle, own: OwnRuns | None) -> Generator[None, None, Cluster]:
     """Runs a replay to its end, and yields after each slice."""
-    if own:
-        return (yield from own.steps(handle)).cluster
-    while handle.more(lib.qrt_cluster_replay_run):
+    while not own and handle.more(lib.qrt_cluster_replay_run):
         yield
-    return Cluster._from_handle(handle)
+    cluster = (yield from own.steps(handle)).cluster if own else Cluster._from_handle(handle)
+    warn()
+    return cluster
 
 
 def replay_begun(

@@ -31,10 +31,23 @@ static const json_t *code_place(const json_t *entry, size_t i) {
     return json_is_object(entry) && !i ? entry : json_array_get(entry, i);
 }
 
-static bool has_same_hash(const json_t *saved, const json_t *now) {
+/* NULL: the place has no hash. */
+static const char *hash_name(const json_t *place) {
     static const char *const hashes[] = {"sources", "hashes" /* of a server */, "hash", "functions", NULL};
-    for (const char *const *hash = hashes; *hash; hash++)
-        if (has(saved, *hash)) return json_equal(json_object_get(saved, *hash), json_object_get(now, *hash));
+    const char *const *hash = hashes;
+    while (*hash && !has(place, *hash)) hash++;
+    return *hash;
+}
+
+static bool has_same_hash(const json_t *saved, const json_t *now) {
+    const char *hash = hash_name(saved);
+    return !hash || json_equal(json_object_get(saved, hash), json_object_get(now, hash));
+}
+
+bool code_has_hashes(const json_t *code) {
+    for (const struct code_entry *entry = CODE_ENTRIES; entry->name; entry++)
+        for (size_t i = 0; code_place(json_object_get(code, entry->name), i); i++)
+            if (!hash_name(code_place(json_object_get(code, entry->name), i))) return false;
     return true;
 }
 

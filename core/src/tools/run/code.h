@@ -22,6 +22,7 @@ qrt_status code_check(const struct reading *r, const char *name, json_t *code, v
 bool code_is_lua(const json_t *code);
 /* The first entry in which a place of `now` has other code than it had, or NULL. Traced entries come first. */
 const struct code_entry *code_changed(const json_t *saved, const json_t *now);
+bool code_has_hashes(const json_t *code);           /* in all its places, so that an edit would show */
 void code_update(json_t *saved, const json_t *now); /* replaces each such entry */
 /* Whether the code or a setting differs. If so, appends what has changed. */
 bool code_differs(const json_t *saved, const json_t *now, struct buffer *why);

@@ -75,11 +75,15 @@ json_t *recall_decide(json_t *run, const json_t *found) {
         recall_warn(decision, "warnings", &text);
     }
     if (retraced || json_object_size(given) > has(given, "properties")) {
-        if (has(run, "decided_by")) put_text(run, "former_hash", text_at(run, "hash"));
+        if (has(run, "hash")) put_text(run, "former_hash", text_at(run, "hash"));
         put_text(run, "hash", "0");
     }
     if (has(given, "settle")) json_object_set(run, "settle", json_object_get(given, "settle"));
     decide_settings(run, found, changed, decision);
+    if (changed || has(run, "other_settings") || has(given, "settle"))
+        put_bool(run, "same_code", false);
+    else if (has(run, "code"))
+        put_bool(run, "same_code", code_has_hashes(json_object_get(run, "code")));
     drop_replaced(run, "properties", given);
     drop_replaced(run, "specification", given);
     code_update(json_object_get(run, "code"), json_object_get(found, "code"));

@@ -239,7 +239,7 @@ static void amend(struct runner *r, enum judged_by judge, const char *name, cons
     p.evidence.silent = silent ? SILENCE_UNEXPLAINED : SILENCE_NONE;
     cluster_tell(r->cluster, &p);
     result_put(&r->result, &p);
-    if (replay_fails_again(r)) r->cluster->unreproduced = false;
+    if (replay_fails_again(r)) *r->cluster->unreproduced = 0;
 }
 
 qrt_status runner_judge(struct runner *r, const char *property, const char *text, bool silent, struct error *e) {
