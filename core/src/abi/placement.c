@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/memory.h"
 #include "base/order.h"
+#include "placement/collisions.h"
 #include "placement/jump.h"
 #include "placement/maglev.h"
 #include "placement/rendezvous.h"
@@ -21,11 +22,14 @@ struct qrt_ring {
     struct buffer picture;
     size_t checked; /* the number of points at the last look for shared ones */
     bool warned;
+    bool refuses; /* names whose points collide, because the user has named no dialect */
+    struct ring_positions known;
 };
 
 static void ring_end(struct handle *h) {
     qrt_ring *r = (qrt_ring *)h;
     ring_free(&r->ring);
+    ring_positions_free(&r->known);
     free(r->moves);
     free(r->points);
     buffer_free(&r->picture);
@@ -48,6 +52,8 @@ QRT_API qrt_status qrt_ring_new(qrt_ring **out, const qrt_option *options, size_
         free(r);
         return last_error_set(&e);
     }
+    r->refuses = set.bits == 64; /* fewer bits ask for collisions */
+    for (size_t i = 0; i < count; i++) r->refuses &= strcmp(options[i].name, "dialect") != 0;
     *out = r;
     return QRT_OK;
 }
@@ -62,7 +68,8 @@ QRT_API qrt_status qrt_ring_clone(qrt_ring *r, qrt_ring **out) {
     ENTER_SETTLED(r);
     *out = handle_new(sizeof **out, HANDLE_RING, ring_end);
     ring_clone(&(*out)->ring, &r->ring);
-    (*out)->checked = r->checked, (*out)->warned = r->warned;
+    (*out)->checked = r->checked, (*out)->warned = r->warned, (*out)->refuses = r->refuses;
+    ring_positions_clone(&(*out)->known, &r->known);
     return handle_leave(&r->handle, QRT_OK);
 }
 
@@ -76,7 +83,7 @@ QRT_API const char *qrt_ring_options(void) {
 /* Warns once. The look sorts the points, so a large ring gets it only when it has doubled. */
 static void look_for_shared_points(qrt_ring *r) {
     const struct ring_options *o = &r->ring.options;
-    if (r->warned || o->dialect != RING_XXH3 || o->bits < 64 || o->bug) return;
+    if (r->warned || r->refuses || o->dialect != RING_XXH3 || o->bits < 64 || o->bug) return;
     if (r->ring.point_count > 16384 && r->ring.point_count < 2 * r->checked) return;
     ring_settle(&r->ring);
     r->checked = r->ring.point_count;
@@ -96,7 +103,9 @@ QRT_API qrt_status qrt_ring_add(qrt_ring *r, const char *const *nodes, const dou
         members[i].zone = bytes_text(zones && zones[i] ? zones[i] : "");
         members[i].weight = weights ? weights[i] : 1;
     }
-    qrt_status status = ring_put(&r->ring, members, count, &r->handle.error);
+    struct error *e = &r->handle.error;
+    qrt_status status =
+        r->refuses ? ring_put_apart(&r->ring, &r->known, members, count, e) : ring_put(&r->ring, members, count, e);
     free(members);
     if (!status) look_for_shared_points(r);
     return handle_leave(&r->handle, status);

@@ -186,7 +186,7 @@ bool ring_warn_of_shared_points(const struct ring *r) {
     while (slot < r->slot_count && 20 * of[slot].lost <= of[slot].all) slot++;
     if (slot < r->slot_count)
         warning_set("the ring is uneven: '%.40s' loses %zu of its %zu point(s) to similar names, such as '%.40s'. Use "
-                    "dialect=\"xxh3-twice\", as q.HashRing does (Lua: q.hash_ring); it places keys on other nodes",
+                    "dialect=\"xxh3-twice\"; it places keys on other nodes",
                     r->nodes[slot].name, of[slot].lost, of[slot].all, r->nodes[of[slot].to].name);
     free(of);
     return slot < r->slot_count;
