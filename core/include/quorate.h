@@ -1219,7 +1219,6 @@ typedef struct qrt_campaign qrt_campaign; /* many seeds; each runs a cluster und
  *   replace those of the clients' drawn workload; code: for programs that run their own code, copied into the file of
  *   every run.
  *   "seconds": no seed begins after that time. "fail_fast": the campaign ends with its first seed that fails.
- *   "learn": true: some seeds continue the run of an earlier one.
  *   grade: see qrt_campaign_new_script. "aim": true: every seed aims its faults; false: none; by default some do.
  *   "reach": {"handlers": ["on_timer"], "messages": ["vote"]} of a script; the report's "unreached" has those that no
  *   seed reached.
@@ -1513,7 +1512,8 @@ QRT_API void qrt_ring_free(qrt_ring **r);
 QRT_API qrt_status qrt_ring_clone(qrt_ring *r, qrt_ring **out);
 QRT_API const char *qrt_ring_options(void); /* as qrt_options; thread-local */
 /* Adds all `count` nodes, or none if one is refused. weights: NULL: all are 1. zones: NULL: none; "": no zone.
- * Warns (qrt_last_warning) if similar names share points in the default dialect. */
+ * In the default dialect, xxh3, similar names may share points. They are refused, or with the option dialect only set
+ * qrt_last_warning. */
 QRT_API qrt_status qrt_ring_add(qrt_ring *r, const char *const *nodes, const double *weights, const char *const *zones,
                                 size_t count);
 QRT_API qrt_status qrt_ring_remove(qrt_ring *r, const char *node);
@@ -1760,7 +1760,7 @@ QRT_API const char *qrt_cluster_raised(qrt_cluster *c, const char *said);
  * of one campaign. */
 QRT_API const char *qrt_campaign_part(qrt_campaign *c);
 QRT_API qrt_status qrt_campaign_add(qrt_campaign *c, const char *part);
-/* A campaign may learn from earlier seeds, so its parts run in generations. Returns the fields that replace those of
+/* A campaign may end early, so its parts run in generations. Returns the fields that replace those of
  * the spec for the seeds that can run now: {"first", "seeds", ..}. Divide these seeds among the parts, add the parts in
  * the order of their seeds, and ask again. "seeds" is 0 when the campaign is over. */
 QRT_API const char *qrt_campaign_generation(qrt_campaign *c);

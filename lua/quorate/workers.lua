@@ -37,8 +37,7 @@ function workers.main(cargo, out, first, seeds, generation)
    local done, part, message, name = pcall(function()
       local given = carry.unpack(assert(arguments.read_file(cargo)))
       given.first, given.seeds, given.jobs, given.save, given.seconds = first, seeds, nil, nil, nil
-      local ready = core.plain_decode(generation)
-      given.learned, given.part = ready.learned, ready.part
+      given.part = core.plain_decode(generation).part
       return require("quorate.campaign").part(given)
    end)
    local result = done and { part = part, message = message, name = name, warning = warning }

@@ -98,6 +98,7 @@ static const struct {
      "the cluster's trace has every event, and its svg() and html() draw them"},
     {GUESS_OPTION | GUESS_ARGUMENT, "revision draws",
      "leave it out: a seed repeats within one release, so install an earlier release to repeat its runs"},
+    {GUESS_OPTION | GUESS_ARGUMENT, "learn", "leave it out: campaigns found bugs no faster with coverage feedback"},
     {GUESS_OPTION, "fault_model",
      "a fault model belongs to a custom protocol: set it in the protocol's class (in Lua: its table)"},
     {GUESS_OPTION, "faults",

@@ -65,7 +65,7 @@ static qrt_status refuse_name(const struct reading *r, const struct option_table
     size_t count = 0;
     for (const struct option_spec *s = table->specs; s->name && count < NAMES_MAX; s++)
         if (!s->internal) known[count++] = s->name;
-    const char *advice = text_lists("fault_model draws", name) ? concept_named(name, GUESS_OPTION) : NULL;
+    const char *advice = text_lists("fault_model draws learn", name) ? concept_named(name, GUESS_OPTION) : NULL;
     if (advice) text_format(list, sizeof list, "; %s", advice);
     error_set(r->e, QRT_EOPTION, "the %s has no field '%s'%s", table->section, word_text(name, cut),
               advice ? list : hint_or_list(name, known, count, list));

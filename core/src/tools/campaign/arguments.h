@@ -16,7 +16,7 @@ struct campaign_arguments {
     json_t *options; /* in the root; read by all threads, changed by none */
     uint64_t seeds, first;
     int64_t time_ns; /* no seed begins after it; 0: no limit */
-    bool fail_fast, learn;
+    bool fail_fast;
     bool part;           /* of another campaign, which has chosen its seeds */
     uint32_t jobs;       /* 0: one for each core */
     struct grade *grade; /* NULL: the protocol is not graded */

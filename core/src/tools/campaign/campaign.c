@@ -24,12 +24,12 @@
 #include "tools/campaign/causes.h"
 #include "tools/campaign/fault_tally.h"
 #include "tools/campaign/totals.h"
-#include "tools/draw/learn.h"
 #include "tools/draw/like_steps.h"
 #include "tools/draw/pilot.h"
 #include "tools/draw/storm.h"
 #include "user/impure.h"
 
+#define GENERATION 32     /* seeds */
 #define TWICE_EVERY 100   /* every such seed runs twice and must give the same hash */
 #define TWICE_PROGRAMS 10 /* the same for programs, where the first seed does so too */
 #define SLICE_NS 20000000
@@ -69,7 +69,6 @@ struct campaign {
     _Atomic bool closing;   /* the workers abandon their seeds */
 
     struct thread_pool pool; /* its lock guards everything below */
-    struct learner *learner; /* NULL: it does not learn */
     uint64_t entered;        /* seeds */
     bool cut_short;          /* by `seconds` or `fail_fast`: no further seed begins */
     uint64_t turn;           /* with `fail_fast`, seeds are entered in order: the next one */
@@ -105,25 +104,6 @@ static uint64_t row_of_seed(const struct campaign *c, uint64_t seed) {
     return c->extra && seed == c->extra ? c->asked.seeds : seed - c->first;
 }
 
-/* How many seeds can run before the campaign must learn from them. */
-static uint64_t seeds_ready(const struct campaign *c) {
-    uint64_t ready = c->learner ? learner_end(c->learner) - c->first : c->seeds;
-    return ready < c->seeds ? ready : c->seeds;
-}
-
-/* A grade does not learn: its seeds must not depend on each other. */
-static qrt_status begin_learning(struct campaign *c, struct error *e) {
-    const struct draw_request *request = &c->asked.request;
-    if (!c->asked.learn || c->asked.grade) return QRT_OK;
-    if (!request->protocol->user || !storm_may_come(request))
-        return error_set(e, QRT_EINVAL,
-                         "a campaign learns from storms of a protocol of your own, and this one has no such storms: "
-                         "leave out learn");
-    c->learner = learner_new(request, c->asked.first);
-    if (learner_follow(c->learner, json_object_get(c->asked.root, "learned"))) return QRT_OK;
-    return error_set(e, QRT_EPARSE, "'learned' is malformed; pass it as qrt_campaign_generation gives it");
-}
-
 static struct campaign *make(struct bytes text, const struct protocol *own, const struct machine_class *machine,
                              struct error *e) {
     struct campaign *c = mem_zero(1, sizeof *c);
@@ -133,7 +113,7 @@ static struct campaign *make(struct bytes text, const struct protocol *own, cons
     c->running = json_object();
     thread_pool_init(&c->pool, 0, work, c);
     os_condition_init(&c->turned);
-    if (arguments_read(&c->asked, text, own, machine, e) || begin_learning(c, e)) {
+    if (arguments_read(&c->asked, text, own, machine, e)) {
         campaign_free(c);
         return NULL;
     }
@@ -142,7 +122,7 @@ static struct campaign *make(struct bytes text, const struct protocol *own, cons
     c->first = c->asked.first;
     if (!c->asked.part && !c->asked.grade) c->extra = like_steps_extra(&c->asked.request, c->first, c->asked.seeds);
     c->row_count = c->seeds = c->asked.seeds + (c->extra != 0);
-    c->pool.tasks = seeds_ready(c);
+    c->pool.tasks = c->seeds;
     c->rows = os_reserve(c->seeds * sizeof *c->rows);
     c->started = stopwatch_ns();
     if (c->rows) return c;
@@ -172,27 +152,10 @@ static bool runs_twice(const struct campaign *c, uint64_t seed, const struct run
     return !r->real_time && r->determinism != DETERMINISM_SKIP && (seed == c->first || seed % TWICE_PROGRAMS == 0);
 }
 
-/* again: it is the second run of its seed. */
-static struct runner *runner_of(const struct campaign *c, uint64_t seed, bool again, struct error *e) {
+static struct runner *runner_of(const struct campaign *c, uint64_t seed, struct error *e) {
     struct run_spec spec;
-    if (c->learner) {
-        struct lineage run = learner_lineage(c->learner, seed);
-        lineage_draw(&run, &c->asked.request, &spec);
-    } else {
-        spec_draw(&spec, &c->asked.request, seed);
-    }
-    int64_t end = c->learner && !again ? storm_end(&spec) : 0;
-    struct runner *r = runner_new_with(&spec, c->own, c->apart, NULL, e);
-    if (r && end) r->situations = situations_watch(r->cluster, end);
-    return r;
-}
-
-/* A run that has failed is not continued: that would only find its failure again. */
-static void learn_from(struct campaign *c, uint64_t seed, const struct runner *r) {
-    if (!r->situations || r->result.verdict == RUN_VIOLATED) return;
-    os_lock(&c->pool.lock);
-    learner_enter(c->learner, seed, r->situations);
-    os_unlock(&c->pool.lock);
+    spec_draw(&spec, &c->asked.request, seed);
+    return runner_new_with(&spec, c->own, c->apart, NULL, e);
 }
 
 /* Shows the caller how far a seed of programs has got. run NULL: it has ended. */
@@ -211,15 +174,14 @@ static void show_running(struct campaign *c, uint64_t seed, const struct cluster
 }
 
 /* result: zeroed. Returns its hash. */
-static uint64_t run_once(struct campaign *c, uint64_t seed, bool again, struct run_result *result, struct error *e) {
-    struct runner *r = runner_of(c, seed, again, e);
+static uint64_t run_once(struct campaign *c, uint64_t seed, struct run_result *result, struct error *e) {
+    struct runner *r = runner_of(c, seed, e);
     if (!r) return 0;
     show_running(c, seed, r->cluster);
     while (!runner_step(r, SLICE_NS) && !c->closing) show_running(c, seed, r->cluster);
     if (c->closing && *c->asked.save.folder && protocol_server(c->asked.request.protocol))
         server_logs_rescue(r->cluster, c->asked.save.folder);
     runner_spent(r, e);
-    learn_from(c, seed, r);
     result_copy(result, &r->result);
     uint64_t hash = r->result.hash;
     runner_free(r);
@@ -244,11 +206,9 @@ static void note_difference(const struct campaign *c, struct run_result *first, 
     result_put(first, &p);
 }
 
-static json_t *failure_value(const struct campaign *c, uint64_t seed, const struct run_result *r, const char *text) {
+static json_t *failure_value(uint64_t seed, const struct run_result *r, const char *text) {
     json_t *value = json_object();
-    struct lineage run = c->learner ? learner_lineage(c->learner, seed) : (struct lineage){0};
     put_int(value, "seed", seed);
-    if (run.count) json_object_set_new(value, "learned", lineage_value(&run));
     json_object_set_new(value, "properties", result_violated(r));
     put_seconds(value, "time", result_time(r));
     put_text(value, "text", text);
@@ -266,11 +226,7 @@ static json_t *failure_value(const struct campaign *c, uint64_t seed, const stru
 static char *run_file_of(const struct campaign *c, const json_t *value, uint64_t hash) {
     struct run_spec spec;
     struct buffer file = {0};
-    struct lineage run;
-    if (c->learner && lineage_read(&run, json_object_get(value, "learned")))
-        lineage_draw(&run, &c->asked.request, &spec);
-    else
-        spec_draw(&spec, &c->asked.request, (uint64_t)whole_at(value, "seed"));
+    spec_draw(&spec, &c->asked.request, (uint64_t)whole_at(value, "seed"));
     spec_print(&spec, hash, json_incref(json_object_get(value, "properties")), &file);
     spec_free(&spec);
     return buffer_text(&file);
@@ -309,15 +265,7 @@ static bool has_failed_fast(const struct campaign *c) {
 static void go_on(struct campaign *c, uint64_t entered) {
     c->entered += entered;
     c->cut_short |= has_failed_fast(c) || (c->asked.time_ns && stopwatch_ns() - c->started >= c->asked.time_ns);
-    if (c->cut_short) {
-        c->pool.tasks = c->pool.next > c->entered ? c->pool.next : c->entered;
-        return;
-    }
-    while (c->entered >= c->pool.tasks && c->pool.tasks < c->seeds) {
-        learner_advance(c->learner);
-        c->pool.tasks = seeds_ready(c);
-        os_wake_all(&c->pool.begun);
-    }
+    if (c->cut_short) c->pool.tasks = c->pool.next > c->entered ? c->pool.next : c->entered;
 }
 
 static void enter_limits(struct campaign *c, uint64_t seed, const json_t *limits) {
@@ -349,7 +297,7 @@ static void enter_caveats(struct campaign *c, uint64_t seed, const json_t *cavea
 
 static void enter_causes(struct campaign *c, uint64_t seed, const struct run_result *r) {
     if (c->asked.grade || !protocol_is_program(c->asked.request.protocol)) return;
-    json_t *example = failure_value(c, seed, r, "");
+    json_t *example = failure_value(seed, r, "");
     json_object_set_new(example, "hash", hash_value(r->real_time || r->differed ? 0 : r->hash));
     causes_enter(c->groups, r, example);
     json_decref(example);
@@ -380,7 +328,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
     enter_causes(c, row->seed, r);
     reached_wire(&c->asked.reach, r->received);
     if (!c->asked.grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
-        note_failure(c, row, failure_value(c, row->seed, r, text), !r->real_time && !r->differed);
+        note_failure(c, row, failure_value(row->seed, r, text), !r->real_time && !r->differed);
     go_on(c, 1);
 }
 
@@ -404,8 +352,8 @@ static void work(void *context, uint64_t i) {
     struct run_result result = {0}, second = {0};
     struct error e = {0};
     int64_t begin = stopwatch_ns();
-    uint64_t seed = seed_of_row(c, i), hash = run_once(c, seed, false, &result, &e);
-    if (!c->closing && runs_twice(c, seed, &result) && run_once(c, seed, true, &second, &e) != hash)
+    uint64_t seed = seed_of_row(c, i), hash = run_once(c, seed, &result, &e);
+    if (!c->closing && runs_twice(c, seed, &result) && run_once(c, seed, &second, &e) != hash)
         note_difference(c, &result, &second);
     result_free(&second);
     double seconds = (double)(stopwatch_ns() - begin) / 1e9;
@@ -531,7 +479,7 @@ struct runner *campaign_next(struct campaign *c, struct error *e) {
         return NULL;
     }
     if (is_over(c)) return NULL;
-    struct runner *r = runner_of(c, next_seed(c), c->again, e);
+    struct runner *r = runner_of(c, next_seed(c), e);
     if (r && c->asked.grade) r->asks = c->again ? 0 : grade_asks(c->first + c->pool.done);
     c->given = r;
     return r;
@@ -545,7 +493,6 @@ qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct err
     if (runner_spent(r, e)) return QRT_ENOMEM;
     if (c->asked.grade && program_host_failed(r->cluster, e)) return e->status;
     c->given = NULL;
-    learn_from(c, place, r);
     bool second = c->again;
     if (c->asked.grade && !second) grade_enter(c->asked.grade, place, r);
     if (!second) result_copy(&c->first_run, &r->result);
@@ -597,7 +544,6 @@ void campaign_free(struct campaign *c) {
     c->closing = true;
     thread_pool_free(&c->pool);
     os_condition_free(&c->turned);
-    if (c->learner) learner_free(c->learner);
     for (size_t i = 0; i < c->failure_count; i++) {
         json_decref(c->failures[i].value);
         free(c->failures[i].run_file);
@@ -622,12 +568,11 @@ void campaign_free(struct campaign *c) {
 
 const char *campaign_generation(struct campaign *c) {
     os_lock(&c->pool.lock);
-    uint64_t seeds = is_over(c) ? 0 : seeds_ready(c) - c->entered, most = GENERATION + c->entered / 4;
+    uint64_t seeds = is_over(c) ? 0 : c->seeds - c->entered, most = GENERATION + c->entered / 4;
     if (c->asked.time_ns && seeds > most) seeds = most; /* the time is looked at only between parts */
     if (c->extra && seeds > 1) seeds--;                 /* the extra seed need not follow the others */
     json_t *root = json_pack("{s:I, s:I}", "first", (json_int_t)seed_of_row(c, c->entered), "seeds", (json_int_t)seeds);
     if (like_steps_given(&c->asked.request)) put_bool(root, "part", true);
-    if (c->learner) json_object_set_new(root, "learned", learner_chosen(c->learner));
     if (json_object_size(c->running)) json_object_set_new(root, "running", json_deep_copy(c->running));
     os_unlock(&c->pool.lock);
     return dump_value(root, &c->report, 17);
@@ -667,7 +612,6 @@ const char *campaign_part(struct campaign *c) {
     json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
     json_object_set_new(root, "timing", timing_part(&c->asked.timing));
     json_object_set_new(root, "impure", impure_part(protocol_impure(c->own)));
-    if (c->learner) json_object_set_new(root, "situations", learner_reached(c->learner));
     if (c->asked.grade) json_object_set_new(root, "grade", grade_part(c->asked.grade));
     return dump_value(root, &c->report, 17);
 }
@@ -732,7 +676,6 @@ static bool add_part(struct campaign *c, json_t *root) {
     impure_add(protocol_impure(c->own), json_object_get(root, "impure"));
     reached_add(&c->asked.reach, json_object_get(root, "unreached"));
     if (*error) text_format(c->error, sizeof c->error, "%s", error);
-    if (c->learner && !learner_add(c->learner, json_object_get(root, "situations"))) return false;
     c->pool.done += json_array_size(rows);
     go_on(c, json_array_size(rows));
     return true;

@@ -7,12 +7,8 @@
 #include "tools/run/spec.h"
 
 bool decides_proposals(const struct draw_request *request); /* of a user's protocol */
-bool storm_may_come(const struct draw_request *request);    /* in any seed */
 bool storm_chosen(const struct draw_request *request, uint64_t seed);
 uint16_t storm_nodes(uint64_t seed);
 /* Fits the drawn clients, and the least number of events, to a storm. Returns when its faults are to end, in place of `end`. */
 int64_t storm_load(struct run_spec *spec, const struct draw_request *request, int64_t end);
 void storm_draw(struct run_spec *spec, const struct draw_request *request, int64_t end);
-int64_t storm_end(const struct run_spec *spec); /* of a drawn run; 0: it has no storm */
-/* Leaves the storm as it is until the time `from`, and draws from `seed` how it goes on. */
-void storm_turn(struct run_spec *spec, const struct draw_request *request, int64_t from, uint64_t seed);
