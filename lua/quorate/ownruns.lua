@@ -30,7 +30,7 @@ function Run:states()
          local own = self.driver[self.cluster:_own(n.node) or 0]
          states[n.node] = own and own.state
       elseif n.up and not self.driver.has_nodes then
-         states[n.node] = self.cluster:state(n.node)
+         states[n.node] = self.cluster:_inspect(n.node)
       end
    end
    return running.guard(states)

@@ -50,9 +50,9 @@ function Ring:copy()
    return debug.setuservalue(self:_clone(), (debug.getuservalue(self)))
 end
 
-function parts.ring(given)
+function parts.hash_ring(given)
    is(given, "table nil", "a ring is made from a table, { \"a\", \"b\" }, not from a")
-   local options, zones, names, weights = {}, {}, members(given and given.nodes or {})
+   local options, zones, names, weights = { dialect = "xxh3-twice" }, {}, members(given and given.nodes or {})
    for key, value in pairs(given or {}) do
       if type(key) == "number" then
          names[#names + 1], weights[#weights + 1] = value, 1
@@ -65,15 +65,7 @@ function parts.ring(given)
    end
    local ring = core.ring(options)
    ring:_add(names, weights, zones)
-   options.dialect = options.dialect or "xxh3"
    return debug.setuservalue(ring, options)
-end
-
-function parts.hash_ring(given)
-   is(given, "table nil", "a ring is made from a table, { \"a\", \"b\" }, not from a")
-   given = arguments.copy(given)
-   given.dialect = given.dialect or "xxh3-twice"
-   return parts.ring(given)
 end
 
 function Ring:add(name, weight, zone)

@@ -13,7 +13,6 @@ from quorate._cluster.cluster import Cluster
 from quorate._results.display import Result
 from quorate._results.trace import Trace
 from quorate._user.calls.callbacks import explain
-from quorate._user.calls.interpreter import silenced
 from quorate._user.machines.machine import Machines
 from quorate._user.properties.returns import answer_of
 from quorate._user.protocols.node import Node, note_numbers
@@ -141,7 +140,7 @@ class SeedRun:
         """A dict from the id of each running, non-Byzantine node to its ``self.state``."""
         up = [n.node for n in self.cluster.status().nodes if n.up and n.role != "byzantine"]
         if self._scripts is None:
-            return {node: self.cluster.state(node) for node in up}
+            return {node: self.cluster._handle.json(lib.qrt_cluster_inspect, node) for node in up}
         return {node: own.state for node in up if (own := self.cluster._own_node(node)) is not None}
 
     def events(self, kind: str) -> list[dict[str, int]]:
@@ -257,11 +256,3 @@ def violation(name: str, what: int, text: str = "") -> str:
     """What violates a property that gave this answer, or ""."""
     said = text.replace("\0", " ").encode("utf-8", "replace")
     return text_at(lib.qrt_returned_violation(encode(name), what, said))
-
-
-def hash_of(kind: type[Node], spec: Mapping[str, Any], seed: int) -> str:
-    """The trace hash of a seed's run. Released as ``quorate.seedrun.hash_of``."""
-    with silenced():
-        run = SeedRun(kind, spec, seed, record=False)
-    run.close()
-    return run.hash

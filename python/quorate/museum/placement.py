@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import random
+from functools import partial
 from typing import Any
 
-from quorate._models.ring import Ring
+from quorate._models.ring import HashRing
 
 
 def last_come(naive: bool, seed: int) -> bool:
@@ -20,5 +21,6 @@ def last_come(naive: bool, seed: int) -> bool:
     names = [f"n{draw.randrange(10**6)}-{i}" for i in range(draw.randint(3, 12))]
     other = draw.sample(names, len(names))
     bug: Any = "ring-order-dependent" if naive else "none"
-    with Ring(names, bits=bits, bug=bug) as one, Ring(other, bits=bits, bug=bug) as two:
+    ring = partial(HashRing, dialect="xxh3", bits=bits, bug=bug)
+    with ring(names) as one, ring(other) as two:
         return one.fingerprint != two.fingerprint

@@ -16,7 +16,8 @@
 #include "node/shard/txn_commands.h"
 
 static void say_refused(struct cluster *c, uint16_t node, uint8_t kind, qrt_status status, struct error *e) {
-    static const char *const what[] = {"", "no log", "no values to read", "no state of your own code"};
+    static const char *const what[] = {"", "no log", "no values to read",
+                                       "no state of your own code; node(1) has the protocol's fields"};
     const char *name = c->config.protocol->name;
     if (status == QRT_ENOTFOUND)
         error_set(e, status, "n%u has no such value", node);

@@ -1,4 +1,4 @@
-"""A shared variable that can be read and assigned. The released module ``quorate.sharing`` has these too."""
+"""A shared variable that can be read and assigned."""
 
 from __future__ import annotations
 

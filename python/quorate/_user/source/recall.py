@@ -12,7 +12,7 @@ from quorate._user.properties.specification import KINDS, regrouped, specified
 from quorate._user.protocols.byzantine import mixed
 from quorate._user.source.code_hash import hash_of_bytes, read_source
 from quorate._user.source.locate import found_at, tell_of_copies
-from quorate._user.source.record import Place, met, place_of, places_of, reached_by
+from quorate._user.source.record import Place, met, places_of, reached_by
 from quorate._user.source.saved_settings import Change, present
 from quorate.errors import ArgumentError, ParseError
 
@@ -124,15 +124,3 @@ def _with_claims(kind: type, places: Any, beside: Path | None, given: Mapping[st
 
 def _is_place(given: Any) -> bool:
     return isinstance(given, dict) and "name" in given and all(isinstance(v, str) for v in given.values())
-
-
-def recall(text: str, beside: Path | None, kind: Any, judges: Any, machine: Any = None, **claims: Any) -> Any:
-    """`recalled` without the settings. Released in ``quorate.owncode``."""
-    return recalled(text, beside, {"protocol": kind, "properties": judges, "machine": machine, **claims})[:4]
-
-
-def find(place: Place, beside: Path | None = None) -> tuple[Any, bool]:
-    """The object at a place, and whether its code is unchanged. Released in ``quorate.owncode``."""
-    found = found_at(place, beside)
-    records = {"protocol": dict(place)}, _with_file_hashes({"protocol": place_of(found)})
-    return found, not library_text(lib.qrt_code_difference(*(json.dumps(one).encode() for one in records)))
