@@ -2,9 +2,7 @@
  * regions, or wipe the disks of witnesses. A window of one entry, or one node, shows stalls that usual values hide.
  *
  * The options come from the tables of the protocol and the cluster, so a new option is drawn without further work. A
- * corner is added to the request as if the user had given it, and the rest of the run is drawn to fit.
- *
- * Seeds 1 to 100 have no corners, because tests and lessons expect their runs to stay the same. */
+ * corner is added to the request as if the user had given it, and the rest of the run is drawn to fit. */
 #pragma once
 
 #include "tools/run/spec.h"

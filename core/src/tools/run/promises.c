@@ -256,7 +256,7 @@ void promises_test(struct runner *r) {
     bool detects = c->watch.on && !c->founders; /* a detector ignores nodes that are no members */
     detects &= !c->protocol->versioned;         /* its run must end while the copies are equal, not amid a collection */
     bool queues = c->options.message_time || c->options.processor || c->options.card; /* heartbeats may be late */
-    detects &= c->protocol->watches || (r->spec.seed > RELEASED_SEEDS && !queues);
+    detects &= c->protocol->watches || !queues;
     if (held > 0 && detects) pass_time(r, held);
     await_same_leader(r);
     bool disturbs = promises_same_leader(c->protocol) && allows_crash(r);
