@@ -1,4 +1,4 @@
-/* Swarm testing (Groce et al. 2012) for plain campaigns: some seeds pick a few themes (enum theme), such as a rule of
+/* Swarm testing (Groce et al. 2012) for built-in protocols: some seeds pick a few themes (enum theme), such as a rule of
  * quorums, slow disks and late messages. A run with few kinds of trouble has much of each, and lets them meet.
  *
  * A theme's options are added to the request as if the user had given them, and the run is drawn again to fit. Options

@@ -240,18 +240,30 @@ static void test_detectors(struct runner *r, struct random *random) {
     await_same_leader(r);
 }
 
+/* An injected bug breaks the invariants on purpose. */
+static bool checks_invariants(const struct runner *r) {
+    const struct runtime_config *c = &r->cluster->config;
+    return !c->protocol->user && !c->bugs && r->cluster->class->invariants;
+}
+
+/* A given plan rules out the faults of the test, unless the protocol has no other properties. */
+static bool tests_promises(const struct runner *r) {
+    const struct protocol *p = r->cluster->config.protocol;
+    return !p->user && (!r->spec.whole_plan || p->watches);
+}
+
 /* The invariants of atomic commit visit every open transaction, which makes a run a fifth slower. */
 void promises_begin(struct runner *r) {
     const struct runtime_config *c = &r->cluster->config;
     bool costly = c->protocol->judged_by && text_lists(c->protocol->judged_by, "atomic-commit");
-    if (r->spec.promises && r->cluster->class->invariants && (!costly || r->spec.seed % COSTLY_EVERY == 1))
+    if (checks_invariants(r) && (!costly || r->spec.seed % COSTLY_EVERY == 1))
         r->cluster->class->invariants(r->cluster->runtime);
 }
 
 void promises_test(struct runner *r) {
     const struct runtime_config *c = &r->cluster->config;
     struct random random = random_stream(r->spec.seed, PROMISES_STREAM, RANDOM_PLAN);
-    if (!r->spec.promises || r->own || *r->stuck || r->result.broken.assumes || runner_violated(r)) return;
+    if (!tests_promises(r) || *r->stuck || r->result.broken.assumes || runner_violated(r)) return;
     int64_t held = r->last_arrival - cluster_now(r->cluster);
     bool detects = c->watch.on && !c->founders; /* a detector ignores nodes that are no members */
     detects &= !c->protocol->versioned;         /* its run must end while the copies are equal, not amid a collection */
@@ -277,7 +289,7 @@ static bool was_violated(const struct runner *r, const char *name) {
 }
 
 static void tell_invariants(struct runner *r) {
-    if (!r->cluster->class->invariants) return;
+    if (!checks_invariants(r)) return;
     const struct broken_invariant *b = r->cluster->class->invariants(r->cluster->runtime);
     if (!b->node && !was_violated(r, INTERNAL_INVARIANTS)) return;
     struct property p = property_of_run(r->cluster, BY_RUN, INTERNAL_INVARIANTS, b->node ? b->text : NULL);
@@ -295,9 +307,8 @@ static void tell_invariants(struct runner *r) {
 void promises_tell(struct runner *r) {
     const struct protocol *protocol = r->cluster->config.protocol;
     const struct promises *s = &r->promises;
-    if (!r->spec.promises) return;
     tell_invariants(r);
-    for (enum promise i = 0; i < PROMISES; i++) {
+    for (enum promise i = 0; i < PROMISES && tests_promises(r); i++) {
         bool broken = s->broken && s->which == i;
         bool own = i == PROMISE_LEADER ? promises_same_leader(protocol) : protocol->watches;
         if (!own && !broken && !was_violated(r, PROMISE_NAMES[i])) continue;

@@ -1,4 +1,4 @@
-/* The promises of built-in protocols that no checker of events can judge. Only runs with run_spec.promises check them.
+/* The promises of built-in protocols that no checker of events can judge.
  *
  *   internal-invariants  after every step, a node's state is consistent (protocol.invariants)
  *   same-leader          in elections with bounded delays, the nodes that name a running leader come to name the same,
