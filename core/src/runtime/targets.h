@@ -6,8 +6,7 @@
  *    under the same fault are skipped.
  * 4. Generated plans know only which node leads, and take every other node for a follower.
  *
- * So that older scripts keep their runs, a cluster's first immediate crash or pause of a role such as "middle" takes
- * the lowest id. "follower" never means a witness, a master, a primary or a coordinator. "leader" is hit even if it
+ * "follower" never means a witness, a master, a primary or a coordinator. "leader" is hit even if it
  * is under the same fault, and a random isolation prefers a node that is not isolated. In atomic commit, a call uses
  * the transaction that the status shows, even a finished one, and takes its first participant that is up. */
 #pragma once
