@@ -10,3 +10,11 @@ bool plan_hits_first_sends(const struct plan *plan) {
     }
     return false;
 }
+
+bool plan_follows_starts(const struct plan *plan) {
+    for (size_t i = 0; i < plan->count; i++) {
+        const struct directive *d = &plan->directives[i];
+        if (d->message || (verb_scope(d->verb) == SCOPE_ORDER && !d->moment_count)) return false;
+    }
+    return plan_hits_first_sends(plan);
+}

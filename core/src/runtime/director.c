@@ -45,7 +45,7 @@ enum fault_miss director_act(const struct fault_action *a, const struct target_v
     enum verb_scope scope = verb_scope(d->verb);
     uint16_t who[SIM_NODES_MAX];
     if (d->verb == FAULT_PARTITION) {
-        uint16_t named = d->shape == FAULT_RUNNER ? seen_candidate(seen) : targets_leader(view, d);
+        uint16_t named = d->shape == FAULT_RUNNER ? seen_candidate(seen) : targets_leader(view);
         means->partition(context, a, named);
         return named ? MISS_NONE : d->shape == FAULT_RUNNER ? MISS_NO_NODE : MISS_NO_LEADER;
     }

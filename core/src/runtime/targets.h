@@ -4,7 +4,6 @@
  * 2. A role means the members whose status shows it. If no node shows it, it may be a synonym (role_meant).
  * 3. Of several such nodes, a crash or a pause takes a random one, and any other fault the first. Nodes that are already
  *    under the same fault are skipped.
- * 4. Generated plans know only which node leads, and take every other node for a follower.
  *
  * "follower" never means a witness, a master, a primary or a coordinator. "leader" is hit even if it
  * is under the same fault, and a random isolation prefers a node that is not isolated. In atomic commit, a call uses
@@ -20,7 +19,7 @@ struct target_view { /* the nodes at one instant */
     const struct runtime_config *config;
     target_row_fn *row;
     void *context;
-    bool at_call; /* a call wants a node's number: 4. does not apply */
+    bool at_call; /* a call wants a node's number now */
     struct cluster_seen seen;
 };
 
@@ -33,7 +32,7 @@ static inline void target_view_init(struct target_view *v, const struct runtime_
     v->at_call = false;
 }
 
-uint16_t targets_leader(const struct target_view *v, const struct directive *d); /* 0: no node leads */
+uint16_t targets_leader(const struct target_view *v); /* 0: no node leads */
 /* Each writes nodes to `who`, which has room for all, and returns their number. The first gives those that have the role
  * and suit the directive, in order. The second gives those that a directive of SCOPE_NODE hits. */
 uint16_t targets_of_role(const struct target_view *v, const struct directive *d, const char *role, uint16_t *who);

@@ -2,8 +2,8 @@
  * step, the messages of those starts are taken back and pass their links again. That happens once, directly before the
  * first step: then all such faults are known, and no later message is ahead on a link.
  *
- * Link faults never hit these messages in a comparison, in a generated plan, or in a campaign whose plan dictates an
- * order or names a single message. A partition drops them only if it lasts until they arrive. */
+ * Link faults never hit these messages if a cluster is made with a plan that dictates an order or names a single
+ * message. A partition drops them only if it lasts until they arrive. */
 #include "base/order.h"
 #include "fault/at_start.h"
 #include "runtime/sim/sim.h"

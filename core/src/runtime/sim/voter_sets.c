@@ -22,7 +22,8 @@ static bool is_majority_of(uint64_t nodes, uint64_t voters) {
 static void forget_old_sets(struct sim *s, uint64_t lagging) {
     uint64_t founders = voter_bit(s->config.founders) * 2 - 1, loyal = 0;
     struct cluster_seen seen;
-    if (!s->voter_sets.count) s->voter_sets = (struct voter_sets){{founders}, 1};
+    uint64_t allowed = s->voter_sets.allowed &= lagging;
+    if (!s->voter_sets.count) s->voter_sets = (struct voter_sets){{founders}, .count = 1};
     sim_look(s, 0, &seen);
     uint16_t leader = seen_settled(&seen);
     if (!leader) return;
@@ -30,32 +31,35 @@ static void forget_old_sets(struct sim *s, uint64_t lagging) {
     uint64_t voters = led->voters ? led->voting : founders;
     for (uint16_t i = 1; i <= seen.nodes; i++)
         if (seen.node[i].up && seen.node[i].status.term == led->term) loyal |= voter_bit(i);
-    if (is_majority_of(loyal & ~lagging, voters)) s->voter_sets = (struct voter_sets){{voters}, 1};
+    if (is_majority_of(loyal & ~lagging, voters)) s->voter_sets = (struct voter_sets){{voters}, allowed, .count = 1};
 }
 
 static bool all_sets_survive(const struct voter_sets *sets, uint64_t lagging) {
     for (uint8_t i = 0; i < sets->count; i++)
         if (!is_majority_of(~lagging, sets->all[i])) return false;
-    return true;
+    return !sets->overflowed;
 }
 
-/* False: there is no room. */
-static bool add_voter_set(struct voter_sets *sets, uint64_t voters) {
+static void add_voter_set(struct voter_sets *sets, uint64_t voters) {
     for (uint8_t i = 0; i < sets->count; i++)
-        if (sets->all[i] == voters) return true;
-    if (sets->count == VOTER_SETS_MAX) return false;
-    sets->all[sets->count++] = voters;
-    return true;
+        if (sets->all[i] == voters) return;
+    if (sets->count == VOTER_SETS_MAX)
+        sets->overflowed = true;
+    else
+        sets->all[sets->count++] = voters;
 }
 
 bool has_exact_guard(const struct sim *s) {
-    return s->config.exact_guard && s->config.founders && !s->config.shards.count;
+    const struct runtime_config *c = &s->config;
+    return c->founders && !c->shards.count && s->room <= 64 && protocol_changes(c->protocol);
 }
 
 bool voter_sets_let_forget(struct sim *s, uint16_t node) {
     uint64_t lagging = lagging_nodes(s);
     forget_old_sets(s, lagging);
-    return all_sets_survive(&s->voter_sets, lagging | voter_bit(node));
+    if (!all_sets_survive(&s->voter_sets, lagging | voter_bit(node))) return false;
+    s->voter_sets.allowed |= voter_bit(node);
+    return true;
 }
 
 bool voter_sets_let_change(struct sim *s, const struct wish *w) {
@@ -65,8 +69,8 @@ bool voter_sets_let_change(struct sim *s, const struct wish *w) {
     struct voter_sets sets = s->voter_sets;
     for (uint8_t i = 0; i < w->count; i++) named |= voter_bit(w->nodes[i]);
     for (uint8_t i = 0; i < s->voter_sets.count; i++)
-        if (!add_voter_set(&sets, w->what == CHANGE_PROMOTE ? sets.all[i] | named : sets.all[i] & ~named)) return false;
-    if (!all_sets_survive(&sets, lagging)) return false;
+        add_voter_set(&sets, w->what == CHANGE_PROMOTE ? sets.all[i] | named : sets.all[i] & ~named);
+    if (sets.allowed && !all_sets_survive(&sets, lagging)) return false;
     s->voter_sets = sets;
     return true;
 }

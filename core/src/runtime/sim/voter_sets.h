@@ -1,7 +1,7 @@
-/* The exact guard of lost disks while members change (runtime_config.exact_guard). No node knows which voters are in
+/* The exact guard of lost disks while members change. No node knows which voters are in
  * force during a change. So the simulator keeps every set of voters that the requested changes may have made since a
- * leader was last settled. The nodes that must catch up stay a minority of each set: the guard refuses a lost disk, and
- * also a change, that would end this. */
+ * leader was last settled. The nodes that must catch up stay a minority of each set: the guard refuses a lost disk that
+ * would end this. While a disk that it has allowed is not recovered, it refuses such a change too. */
 #pragma once
 
 #include "runtime/life.h"
@@ -10,6 +10,8 @@
 
 struct voter_sets {
     uint64_t all[VOTER_SETS_MAX]; /* bit i - 1: node i */
+    uint64_t allowed;             /* the nodes whose disks the guard has let go */
+    bool overflowed;              /* some sets are missing, so none can be called safe */
     uint8_t count;                /* 0: only the founders */
 };
 

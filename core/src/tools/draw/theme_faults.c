@@ -345,7 +345,6 @@ void themes_draw_faults(struct run_spec *spec, const struct draw_request *reques
     t.victim = (uint16_t)random_between(&t.random, 1, t.nodes);
     bool changes = has_theme(themes, THEME_CHANGES) && spares && atoi(spares) > 0;
     if (changes) spec->spares = (uint16_t)atoi(spares);
-    spec->exact_guard = changes && spec->nodes + spec->spares <= 64;
     bool asked_for = request->outside || request->damage || request->changes || request->aim == AIM_ALWAYS;
     bool alone = !asked_for && !spec_get(spec, "cache_lease") && odds(&t, 0.7);
     bool bursts = has_theme(themes, THEME_BURSTS) || (alone && (p->model->synchrony || odds(&t, 0.2)));
