@@ -180,7 +180,6 @@ QRT_API qrt_status qrt_client_commit(qrt_cluster *c, uint16_t client, qrt_attemp
     return handle_leave(&c->handle, status);
 }
 
-/* With shards there is no pause, so that released scripts keep their runs. */
 QRT_API qrt_status qrt_client_retry(qrt_cluster *c, qrt_attempt *a, qrt_attempt **next, int64_t *pause_ns) {
     if (!next || !pause_ns) return handle_null(c, "next and pause_ns");
     *next = NULL;
@@ -189,7 +188,7 @@ QRT_API qrt_status qrt_client_retry(qrt_cluster *c, qrt_attempt *a, qrt_attempt 
     struct attempt following;
     int64_t now = cluster_now(c->cluster);
     uint64_t bits = random_keyed(c->cluster->config.connection, a->salt, (uint64_t)now);
-    bool retries = attempt_retry(&a->attempt, now, !c->cluster->config.shards.count, bits, &following);
+    bool retries = attempt_retry(&a->attempt, now, bits, &following);
     *next = retries ? attempt_wrap(following) : NULL;
     *pause_ns = retries ? following.begun - now : 0;
     handle_leave(&a->handle, QRT_OK);

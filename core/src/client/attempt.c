@@ -67,10 +67,10 @@ void attempt_steps(const struct attempt *a, bool failed, bool binds, struct buff
 
 /* Exponential backoff with jitter, in units of the attempt's own duration. The pauses shrink again as the time runs
  * out, so a transaction that has lost often tries more often than its younger rivals. */
-bool attempt_retry(const struct attempt *a, int64_t now, bool backs_off, uint64_t bits, struct attempt *next) {
+bool attempt_retry(const struct attempt *a, int64_t now, uint64_t bits, struct attempt *next) {
     if (now >= a->until) return false;
     uint32_t doublings = 2 * (a->conflicts < BACKOFF_STEPS ? a->conflicts : BACKOFF_STEPS);
-    int64_t took = backs_off && now > a->begun ? now - a->begun : 0;
+    int64_t took = now > a->begun ? now - a->begun : 0;
     int64_t longest = (a->until - now) / BACKOFF_SHARE;
     if (took <= longest >> doublings) longest = took << doublings;
     int64_t pause = (int64_t)random_scale(bits, (uint64_t)longest + 1);

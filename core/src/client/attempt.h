@@ -33,4 +33,4 @@ bool attempt_get(const struct attempt *a, struct bytes key, struct bytes *value)
  * binds: the store may have bound keys. */
 void attempt_steps(const struct attempt *a, bool failed, bool binds, struct buffer *steps);
 /* After a conflict. False: the time is over. Otherwise the caller waits until next->begun. bits: random. */
-bool attempt_retry(const struct attempt *a, int64_t now, bool backs_off, uint64_t bits, struct attempt *next);
+bool attempt_retry(const struct attempt *a, int64_t now, uint64_t bits, struct attempt *next);
