@@ -69,7 +69,7 @@ static void change_by_reads(struct client_io *io, struct bytes text, bool prefix
     if (!w || r->index <= w->index) return;
     bool found = prefix ? r->data.size != 0 : r->status == QRT_OK;
     uint64_t seen = found ? hash_bytes(r->data.data, r->data.size, 0) | 1 : 0;
-    if (w->index && seen != w->seen && io->history->spanning)
+    if (w->index && seen != w->seen)
         change_emit(io, (struct change_note){QRT_WAIT_WRITTEN, true, w->index, r->index}, text, prefix);
     w->index = r->index;
     w->seen = seen;

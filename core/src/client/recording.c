@@ -1,8 +1,8 @@
 /* What a client records in the history.
  *
  * Opaque proposals and bytes that are not a command are not in the history, because no model judges them. Nor is the
- * wait for a prefix, which returns no value. Scans are once history.spanning is set. Each page of a scan is a separate
- * read, and so a separate operation. */
+ * wait for a prefix, which returns no value. Each page of a scan is a separate read,
+ * and so a separate operation. */
 #include <inttypes.h>
 
 #include "client/actor.h"
@@ -24,7 +24,7 @@ static void recording_note(const struct client *c, struct client_io *io, uint8_t
 static bool spans_keys(const struct client *c) {
     uint8_t kind = c->operation.blocking.kind;
     return kind == COORDINATION_WAIT_PREFIX || kind == COORDINATION_BOUND || kind == COORDINATION_DELETE_PREFIX ||
-           (c->operation.function == HISTORY_TRANSACTION && !is_sharded(c));
+           c->operation.function == HISTORY_SCAN || (c->operation.function == HISTORY_TRANSACTION && !is_sharded(c));
 }
 
 /* Adds what the command does not say. `text` keeps the bytes. */
@@ -49,8 +49,8 @@ void recording_begin(struct client *c, struct client_io *io, const struct comman
     struct operation *op = &c->operation;
     op->function = op->blocking.kind == COORDINATION_DELETE_PREFIX ? HISTORY_DELETE_PREFIX : command->operation;
     if (io->history && spans_keys(c)) io->history->spanning = true;
-    op->recorded = io->history && op->function && (op->function != COMMAND_SCAN || io->history->spanning) &&
-                   (op->kind != CLIENT_RAW || op->function == COMMAND_PROPOSE || is_opaque(c));
+    op->recorded =
+        io->history && op->function && (op->kind != CLIENT_RAW || op->function == COMMAND_PROPOSE || is_opaque(c));
     if (!op->recorded) return;
     uint8_t forms = command->operation == HISTORY_TRANSACTION ? HISTORY_VALUE | HISTORY_RESULT : 0;
     struct history_operation h = {
@@ -112,7 +112,6 @@ void recording_hear(struct client *c, struct client_io *io, const struct wire_cl
     if ((released || status == QRT_EFENCED) && coordination_decode(request_of(c), &asked))
         known_lock_end(&h->known, asked.token, h->order);
     changes_note(io, request_of(c), op->kind != CLIENT_WRITE && op->kind != CLIENT_RAW, op->blocking.after, r);
-    h->unrecorded_scans += !op->recorded && op->function == COMMAND_SCAN && status == QRT_OK;
     if (!op->recorded || is_sharded(c)) return;
     if (op->number >= h->dropped.count) h->operations[op->number - h->dropped.count].log_index = r->index;
     if (op->function == COMMAND_SCAN && status == QRT_OK) recording_end_page(c, io, r->data);

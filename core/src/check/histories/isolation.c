@@ -98,7 +98,7 @@ qrt_status by_isolation(const struct history *h, const struct model_choice *c, s
 static qrt_status store_or_prefixes_check(const struct history *h, const struct model_choice *c,
                                           struct transactions_result *r) {
     struct transactions_result searched = {0};
-    if (history_first_spanning(h)) return prefixes_check(h, c, r);
+    if (history_first_spanning(h) || history_scans(h)) return prefixes_check(h, c, r);
     qrt_status status = store_check(h, c->inherited, r);
     bool decided = r->verdict == VERDICT_VIOLATED || (r->verdict == VERDICT_OK && r->exact);
     if (status != QRT_OK || decided || !h->spanning) return status;

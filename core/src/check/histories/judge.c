@@ -169,7 +169,7 @@ static void property_add(const struct history *h, const struct judgement *j, str
     if (p.verdict == VERDICT_UNKNOWN && (r->idle || none_succeeded(h))) p.evidence.lacks = SOME_OPERATION;
     if (m->linear || m->checker == by_store) {
         p.evidence.stale = m->traits & ALL_READS ? 0 : stale_reads_answered(h);
-        p.evidence.scans = h->unrecorded_scans;
+        p.evidence.scans = m->linear && !j->scans_checked ? (uint32_t)history_scans(h) : 0;
     }
     if (p.operation < h->count) {
         const struct history_operation *op = &h->operations[p.operation];

@@ -49,6 +49,7 @@ struct judgement {
     struct linear *linear;          /* the search for an order, if the model has one; see linear_result */
     struct history observed;        /* what it searches if the model rewrites the history; else empty */
     bool searching;                 /* it is under way */
+    bool scans_checked;             /* beside the search for each key */
     struct transactions_result transactions;
     char level[48];    /* the isolation level that they were judged at; "": the model has no levels */
     uint32_t nil_line; /* of a read of nil that may hide a violation (unread.h), or 0 */

@@ -50,7 +50,7 @@ qrt_status clients_required(const struct history *h, const char *what, struct er
 void judgement_set(struct judgement *j, enum verdict verdict, size_t bad, size_t judged, const char *text);
 /* Makes a workload's verdict unknown if nothing shows that its store keeps a write. */
 void judgement_doubt(struct judgement *j, const struct history *h, const char *initial);
-/* As store_check, but it also knows the operations that history_first_spanning finds. */
+/* As store_check, but it also knows scans, and the operations that history_first_spanning finds. */
 qrt_status prefixes_check(const struct history *h, const struct model_choice *choice, struct transactions_result *r);
 /* Sets the text and the operation of a store's property. */
 void store_tell(const struct history *h, const struct transactions_result *r, struct property *p);

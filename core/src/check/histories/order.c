@@ -43,6 +43,16 @@ static void clone_without_stale_marks(const struct history *h, struct history *t
     for (size_t i = 0; i < to->count; i++) to->operations[i].flags &= (uint16_t)~HISTORY_STALE;
 }
 
+/* The search for each key leaves scans out, so another one takes them. If that gives up, they count as not checked. */
+static qrt_status scans_check(const struct history *h, const struct model_choice *c, struct judgement *j) {
+    if (j->model->linear != LINEAR_KV || c->initial || !history_scans(h)) return QRT_OK;
+    qrt_status status = prefixes_check(h, c, &j->transactions);
+    if (status != QRT_OK) return status;
+    j->scans_checked = j->transactions.verdict != VERDICT_UNKNOWN;
+    if (j->transactions.verdict != VERDICT_VIOLATED) transactions_free(&j->transactions);
+    return QRT_OK;
+}
+
 qrt_status by_order(const struct history *h, const struct model_choice *c, struct judgement *j, struct error *e) {
     struct linear_options options = {.model = j->model->linear,
                                      .seconds = c->seconds,
@@ -55,6 +65,8 @@ qrt_status by_order(const struct history *h, const struct model_choice *c, struc
     if (status != QRT_OK) return status;
     if (j->workload) workloads_observed(h, &j->observed);
     if (j->model->traits & ALL_READS) clone_without_stale_marks(h, &j->observed);
+    if ((status = scans_check(j->observed.count ? &j->observed : h, c, j)) != QRT_OK) return status;
+    options.scans_checked = j->scans_checked;
     j->linear = linear_new(j->workload || j->observed.count ? &j->observed : h, &options);
     j->searching = true;
     return QRT_OK;
@@ -66,6 +78,12 @@ void judgement_take_order(const struct history *h, struct judgement *j) {
     j->result.seconds = r->seconds;
     text_format(j->result.evidence, sizeof j->result.evidence, "%s", r->evidence);
     judgement_set(j, r->verdict, r->bad, r->judged, r->explanation);
+    if (r->verdict == VERDICT_VIOLATED) transactions_free(&j->transactions); /* one key explains it better */
+    if (j->transactions.count) {
+        struct property p = {0};
+        store_tell(h, &j->transactions, &p);
+        judgement_set(j, VERDICT_VIOLATED, p.operation, r->judged, p.text);
+    }
     judgement_doubt(j, h, NULL);
 }
 

@@ -512,6 +512,7 @@ static void evidence_make(struct linear *l) {
         }
         keys += counts[JUDGED] > before;
     }
+    if (l->options.scans_checked) counts[JUDGED] += counts[UNJUDGED_SCAN], counts[UNJUDGED_SCAN] = 0;
     struct buffer text = {0};
     l->result.judged = counts[JUDGED];
     buffer_printf(&text, "%zu operation(s)", counts[JUDGED]);

@@ -30,6 +30,7 @@ struct linear_options {
     double seconds;       /* CPU time of the calling thread; <= 0: no limit */
     size_t memory;        /* bytes for memoised states; 0: 256 MiB */
     bool search;          /* search without zones, so that tests can compare the two */
+    bool scans_checked;   /* by the caller, so the evidence counts them */
     bool wants_answers;   /* a history without any answer proves nothing: the verdict is unknown */
     uint64_t room;        /* bytes that the process can spare beside LINEAR_COPIES of the history; 0: any number */
     uint32_t lanes;       /* for tests: the threads of the first pass, also for a short history; 0: see lanes.h */

@@ -258,8 +258,15 @@ void history_keep_error(struct history *h, struct history_operation *op, struct 
 
 const struct history_operation *history_first_spanning(const struct history *h) {
     for (size_t i = 0; i < h->count; i++)
-        if (h->operations[i].function > HISTORY_CALL || scan_is_recorded(&h->operations[i])) return &h->operations[i];
+        if (h->operations[i].function > HISTORY_CALL) return &h->operations[i];
     return NULL;
+}
+
+size_t history_scans(const struct history *h) {
+    size_t count = 0;
+    for (size_t i = 0; i < h->count; i++)
+        count += h->operations[i].outcome == HISTORY_OK && scan_is_recorded(&h->operations[i]);
+    return count;
 }
 
 void history_outcomes(const struct history *h, size_t of[4]) {

@@ -167,10 +167,9 @@ struct history {
     /* Of a run: the highest log index that a client was told, and whether a client has waited for a change. */
     uint64_t committed;
     bool waited;
-    /* Of a run without shards: a client has used a transaction, a bound key, or the deletion of or a wait for a prefix.
-     * Only then are scans recorded, so that other runs keep their hashes. */
+    /* Of a run without shards: a client has used a scan, a transaction, a bound key, or the deletion of or a wait for a
+     * prefix. Their checker needs the log indices. */
     bool spanning;
-    uint32_t unrecorded_scans;
     struct knowledge known;
     struct history_sink sink;
 };
@@ -223,6 +222,7 @@ qrt_status history_as_transactions(const struct history *h, struct history *to, 
 
 /* The first scan of a run's client, deletion of a prefix or bound put; NULL: the history has no such operation. */
 const struct history_operation *history_first_spanning(const struct history *h);
+size_t history_scans(const struct history *h); /* how many of our own scans were answered */
 /* Counts the operations by enum history_outcome. */
 void history_outcomes(const struct history *h, size_t of[4]);
 /* A client's name as text for people: its number, or what the file calls it. */
