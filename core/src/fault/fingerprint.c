@@ -43,7 +43,6 @@ uint64_t faults_fingerprint(const struct faults *f) {
         uint64_t h = hash_fold(directive_hash(&it->d), (uint64_t)(m->time - base));
         h = hash_fold(h, (uint64_t)m->number << 32 | (uint64_t)m->node << 1 | m->ends);
         if (m->worst) h = hash_fold(h, m->worst);
-        if (m->spent) h = hash_fold(h, 2);
         if (directive_has_until(&it->d)) h = hash_fold(h, (uint64_t)(it->d.until - base));
         sum += h;
     }

@@ -16,7 +16,7 @@ struct kv_request {
     enum { KV_READ, KV_WRITE, KV_CAS } type;
     struct buffer key, from, to;
     bool creates;
-    uint16_t service; /* whose text a mismatch has; 0: a text without values */
+    uint16_t service; /* whose text a mismatch has */
 };
 
 static json_t *error_body(int code, const char *text) {
@@ -60,7 +60,7 @@ static json_t *mismatch_body(const struct kv_request *r, struct bytes current) {
         buffer_printf(&text, "%s", text_of(from));
     else
         print_clojure(rpc_bytes(&r->from), &text);
-    bool plain = !r->service || text.size > MISMATCH_MAX;
+    bool plain = text.size > MISMATCH_MAX;
     json_t *body =
         error_body(RPC_PRECONDITION, plain ? "the current value is not the expected one" : buffer_text(&text));
     json_decref(from);
@@ -142,9 +142,8 @@ static json_t *lww_execute(struct services *s, struct kv_request *r) {
 /* ---- all ---- */
 
 /* Many programs write in_reply_to into every body, as null or 0. */
-bool services_take(const struct services *s, const json_t *body) {
-    return !json_object_get(body, "in_reply_to") ||
-           (s->exact && text_lists("read write cas ts", text_at(body, "type")));
+bool services_take(const json_t *body) {
+    return !json_object_get(body, "in_reply_to") || text_lists("read write cas ts", text_at(body, "type"));
 }
 
 json_t *services_answer(struct services *s, uint16_t service, uint16_t sender, const json_t *request) {
@@ -156,8 +155,8 @@ json_t *services_answer(struct services *s, uint16_t service, uint16_t sender, c
         return error_body(RPC_NOT_SUPPORTED, "this service takes only the requests read, write and cas");
     struct kv_request r = {.type = *type == 'r' ? KV_READ : *type == 'w' ? KV_WRITE : KV_CAS};
     const json_t *creates = json_object_get(request, "create_if_not_exists");
-    r.creates = json_is_true(creates) || (s->exact && creates && !json_is_false(creates) && !json_is_null(creates));
-    r.service = s->exact ? service : 0;
+    r.creates = creates && !json_is_false(creates) && !json_is_null(creates);
+    r.service = service;
     rpc_print(json_object_get(request, "key"), &r.key);
     rpc_print(json_object_get(request, "from"), &r.from);
     rpc_print(json_object_get(request, r.type == KV_CAS ? "to" : "value"), &r.to);

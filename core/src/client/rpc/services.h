@@ -26,11 +26,10 @@ struct services { /* zeroed, with a random stream; keys and values are JSON */
     struct lww_replica lww[2];
     int64_t timestamp;
     struct random random;
-    bool exact; /* they read requests and word errors exactly as Maelstrom's do, which programs rely on */
 };
 
 /* False: the body is a reply, which a service does not answer. */
-bool services_take(const struct services *s, const json_t *body);
+bool services_take(const json_t *body);
 
 /* Executes a request. Returns the body of the reply, without in_reply_to. */
 json_t *services_answer(struct services *s, uint16_t service, uint16_t sender, const json_t *request);

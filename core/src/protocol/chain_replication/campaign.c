@@ -10,7 +10,6 @@ void chain_replication_draw(struct draw *d) {
         draw_time(d, "query_time", random_between(r, 0, d->unit / 300));
         draw_time(d, "update_time", random_between(r, 0, d->unit / 200));
         draw_time(d, "forward_time", random_between(r, 0, d->unit / 200));
-        draw_choice(d, "duplicates", "work"); /* as in released campaigns, whose hashes must not change */
     }
     if (d->temper != TEMPER_SMALL_BATCH) return;
     draw_count(d, "max_in_flight", random_between(r, 4, 40));
@@ -26,7 +25,6 @@ void chain_replication_vary(struct draw *d, struct themes *t) {
     if (has_theme(t, THEME_SLOWNESS)) {
         for (unsigned i = 0; i < sizeof works / sizeof *works; i++)
             draw_time(d, works[i], d->unit / speed / random_between(r, 6, 40));
-        draw_choice(d, "duplicates", "drop"); /* "work" collapses under resends */
     }
     if (!has_theme(t, THEME_OPTIONS)) return;
     if (random_chance(r, 0.5)) draw_time(d, "heartbeat_interval", d->unit / random_between(r, 3, 15));

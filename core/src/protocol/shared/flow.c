@@ -32,8 +32,8 @@ void window_answered_chunk(struct flow_window *w, uint64_t has, int64_t now, int
 }
 
 uint64_t flow_fold(uint64_t f, const struct flow_window *w, const struct doubt *d) {
-    if (w->doublings) f = hash_fold(hash_fold(f, w->doublings), w->timed);
-    return d && d->sent ? hash_fold(hash_fold(f, d->sent), d->number) : f;
+    f = hash_fold(hash_fold(f, w->doublings), w->timed);
+    return d ? hash_fold(hash_fold(f, d->sent), d->number) : f;
 }
 
 bool pursuit_is_even(struct pursuit *p, uint64_t has, uint64_t last, int64_t now, int64_t period) {

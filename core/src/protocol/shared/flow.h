@@ -67,7 +67,7 @@ static inline bool doubt_settle(struct doubt *d, uint64_t number, uint64_t has) 
     return lost;
 }
 
-/* Adds both to a fingerprint. Unused, they leave it as earlier releases had it. doubt may be NULL. */
+/* Adds both to a fingerprint. doubt may be NULL. */
 uint64_t flow_fold(uint64_t f, const struct flow_window *w, const struct doubt *d);
 
 struct pursuit { /* in laps: each ends when the member has what the log held at its beginning */
