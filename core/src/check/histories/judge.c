@@ -5,11 +5,13 @@
 
 #include "base/hash.h"
 #include "base/interrupt.h"
+#include "base/unicode.h"
 #include "check/histories/models.h"
 #include "check/linear/model.h"
 #include "check/transactions/store.h"
 #include "check/workloads/trial.h"
 #include "record/history/callers.h"
+#include "record/history/scans.h"
 
 void judgement_free(struct judgement *j) {
     verdicts_free(&j->verdicts);
@@ -52,7 +54,8 @@ qrt_status clients_required(const struct history *h, const char *what, struct er
     return QRT_OK;
 }
 
-qrt_status by_workload(const struct history *h, const struct model_choice *c, struct judgement *j, struct error *e) {
+static qrt_status workload_check(const struct history *h, const struct model_choice *c, struct judgement *j,
+                                 struct error *e) {
     const struct history_model *m = j->model;
     struct workloads_options options = {m->name, c->initial, c->seconds, c->memory};
     for (size_t i = 0; i < h->count; i++) {
@@ -67,6 +70,21 @@ qrt_status by_workload(const struct history *h, const struct model_choice *c, st
     qrt_status status = choice_allows(c, h, WORKLOADS_COPIES, NULL, e);
     if (status == QRT_OK && m->traits & BY_CLIENT) status = clients_required(h, m->name, e);
     return status ? status : workloads_check(h, &m->rule, &options, &j->result, e);
+}
+
+/* A scan only reads, so a model of single keys can take it for a read that has failed. */
+qrt_status by_workload(const struct history *h, const struct model_choice *c, struct judgement *j, struct error *e) {
+    size_t scans = 0;
+    for (size_t i = 0; i < h->count && j->model->traits & BY_CLIENT; i++) scans += scan_is_recorded(&h->operations[i]);
+    if (!scans) return workload_check(h, c, j, e);
+    history_clone(&j->observed, h);
+    for (struct history_operation *op = j->observed.operations; op < j->observed.operations + h->count; op++)
+        if (scan_is_recorded(op)) op->function = HISTORY_GET, op->outcome = HISTORY_FAILED;
+    qrt_status status = workload_check(&j->observed, c, j, e);
+    size_t at = strlen(j->result.evidence);
+    text_fit(j->result.evidence + at, sizeof j->result.evidence - at, "; not judged: %s",
+             evidence_words((struct evidence){scans, "scan(s)"}).text);
+    return status;
 }
 
 /* ---- the row ---- */
