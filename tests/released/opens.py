@@ -1,14 +1,15 @@
 """What a release has stored opens completely in this build: python opens.py stored/VERSION.tar.xz
 
 Clusters and standalone nodes open their directories, backups are restored, and runs, captures, plans,
-histories and sweeps are read. Since 0.3.0, an archive's expected.json says what must be found. A later
-release may take other steps (see stored-formats.md): then a run, a capture, an address or a sweep must
-say so, and this script names it. The addresses of the play page need Chromium and `make play`. Without
-them the script checks all else, and exits with 77.
+histories and sweeps are read. Since 0.3.0, an archive's expected.json says what must be found. A run
+may take other steps in a later release, so its settings, faults and verdict are compared, and not its hash.
+The addresses of the play page need Chromium and `make play`. Without them the script checks all else, and
+exits with 77.
 """
 
 import contextlib
 import json
+import math
 import os
 import pickle
 import re
@@ -20,6 +21,7 @@ import sys
 import tarfile
 import tempfile
 import time
+import warnings
 from pathlib import Path
 
 import guests
@@ -135,7 +137,8 @@ def sharded(folder, protocol, options, keys, shards):
 
 def versioned(folder, options, keys, tombstones, held):
     with q.Cluster("versions", **LIVE, **options, anti_entropy=0, read_repair=False, data=str(folder)) as c:
-        settled(c, lambda: [c.inspect(n).get("keys") for n in c.nodes], held, "versions, keys of each node")
+        held = [int(count) for count in held]
+        settled(c, lambda: [c.node(n)["keys"] for n in c.nodes], held, "versions, keys of each node")
         kv = c.client()
         same({key: [(one := kv.get(key)).values, one.context] for key in keys}, keys, "versions")
         same(c.check().writes, {"tombstones": tombstones, "differing": 0}, "versions")
@@ -371,14 +374,43 @@ def since_050(at, expected):
 # ---- runs, addresses, sweeps, histories ----
 
 
+def quantity(word):
+    """A number or a duration may be written in several ways."""
+    if found := re.fullmatch(r"([\d.]+)(ns|us|ms|s)?", word):
+        return f"{float(found[1]) * {'ns': 1e-9, 'us': 1e-6, 'ms': 1e-3}.get(found[2], 1):.12g}"
+    return word
+
+
+def has_settings(c, saved, what):
+    found = {name: quantity(value) for name, value in c.status().options.items()}
+    same(found, {name: quantity(value) for name, value in saved.items() if name != "revision"}, what)
+
+
+def has_faults(c, directives, from_zero, what):
+    """The plan is read whole, and its link faults begin at their times. A program's plan begins later."""
+    same(json.loads(q.Plan(directives).to_json())["directives"], directives, what)
+    began = {(row["fault"], round(row["start"], 6)) for row in c.faults()}
+    for one in directives:
+        plain = one["do"] in ("loss", "delay", "reorder", "duplicate", "corrupt") and "on" not in one
+        if plain and from_zero and one.get("at", math.inf) < c.now:
+            assert (one["do"], round(one["at"], 6)) in began, f"{what}: {one} did not happen"
+
+
 def replayed(run):
+    """Whether a violation of its file occurs again. If none does, the run must not pass."""
     from machines import Shop
 
-    with q.replay(run, **({"machine": Shop} if run.name == "shop.run.json" else {})) as c:
-        return {
-            "hash": c.hash,
-            "violated": sorted(p.name for p in c.check().properties if p.verdict == "violated"),
-        }
+    saved = json.loads(run.read_text())
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", "Quorate .* saved this run, and it runs differently")
+        c = q.replay(run, **({"machine": Shop} if run.name == "shop.run.json" else {}))
+    with c:
+        has_settings(c, saved["options"], run.name)
+        has_faults(c, saved["plan"]["directives"], "program" not in saved, run.name)
+        result = c.check()
+    fails = any(p.name in saved["violated"] for p in result.violations)
+    assert fails or (not result.ok and "not-reproduced" in [one.kind for one in result.caveats]), run.name
+    return fails
 
 
 def played(addresses):
@@ -466,36 +498,33 @@ def rows_of(file):
     return q.sweep("raft", over={"delay": ["1ms", "5ms"]}, seeds=5, save=file)["leaderless"].tolist()
 
 
-def repeats(at, expected):
-    """Whatever repeats steps. Yields the names of what says that another version took other steps."""
-    done = subprocess.run([*QUORATE, "replay", str(at / "capture")], capture_output=True, text=True)
+def capture(folder):
+    done = subprocess.run([*QUORATE, "replay", str(folder)], capture_output=True, text=True)
     assert done.returncode == 0 or (done.returncode == 3 and "captured by Quorate" in done.stdout), (
         done.stdout + done.stderr
     )
-    if done.returncode:
-        yield "capture"
-    for run in sorted(at.glob("*run.json")):
-        saved = json.loads(run.read_text())
-        try:
-            same(replayed(run), expected.get("runs", {}).get(run.name) or {"hash": saved["hash"]}, run.name)
-        except q.QuorateError as error:
-            assert "another version" in str(error), f"{run.name}: {error}"
-            yield run.name
-    if (file := at / "sweep.jsonl").exists():
-        before = file.read_bytes()
-        try:
-            rows = rows_of(file)
-            same(rows, expected.get("sweep", rows), file.name)
-        except q.ForeignError:
-            yield file.name
-        assert file.read_bytes() == before, f"{file.name} was changed"
-    addresses = expected.get("addresses", {}) if can_play() else {}
-    for (address, stored), found in zip(addresses.items(), list(played(addresses)) if addresses else ()):
-        if found["says"] == ["another version of Quorate"]:
-            same(found["touches"], stored["touches"], address)
-            yield f"the address of {address[10:].partition('&')[0]}"
-        else:
-            same(found, stored, address)
+
+
+def runs(at):
+    """Returns the names of the runs that have lost their violation."""
+    files = sorted(at.glob("*run.json"))
+    lost = [file.name for file in files if not replayed(file)]
+    assert 3 * len(lost) <= len(files), f"most runs should still fail, but these do not: {lost}"
+    return lost
+
+
+def sweep(file, rows):
+    before = file.read_bytes()
+    loaded = q.SweepResult.load(file)["leaderless"].tolist()
+    same(loaded, rows or loaded, file.name)
+    same(rows_of(file), loaded, file.name)
+    assert file.read_bytes() == before, f"{file.name} was changed"
+
+
+def addresses(stored):
+    for (address, run), found in zip(stored.items(), list(played(stored))):
+        same(found["touches"], run["touches"], address)
+        same(found["says"], [] if found["hash"] == run["hash"] else ["another version of Quorate"], address)
 
 
 def opens(archive):
@@ -517,6 +546,7 @@ def opens(archive):
             same(owners(pickle.loads(file.read_bytes())), expected["rings"][file.stem], file.name)
         guests.unpack(at)
         if "since-0.7" in expected:
+            expected["since-0.7"]["custom"].pop("hash", None)
             same(since_070.found(at), expected["since-0.7"], "since 0.7")
         for data in sorted(at.glob("data*")):
             live(data, data.name.partition("-")[2] or "raft")
@@ -531,11 +561,14 @@ def opens(archive):
             witnessed(at / "witness", expected["witness"])
         if (at / "hand").exists():
             by_hand(at)
-        if others := list(repeats(at, expected)):
-            assert expected.get("version") != q.version(), (
-                f"other steps, but the same version number: {others}"
-            )
-            print(f"{archive.name}: refused, or repeated in part, as another version's: {', '.join(others)}")
+        capture(at / "capture")
+        if lost := runs(at):
+            assert expected.get("version") != q.version(), f"not reproduced in the same release: {lost}"
+            print(f"{archive.name}: these runs no longer fail, and say so: {', '.join(lost)}")
+        if (at / "sweep.jsonl").exists():
+            sweep(at / "sweep.jsonl", expected.get("sweep"))
+        if "addresses" in expected and can_play():
+            addresses(expected["addresses"])
         for name in ("history.edn", "history.json"):
             checked = subprocess.run(
                 [*QUORATE, "check", str(at / name), "--model", "kv", "--json"], capture_output=True, text=True

@@ -37,7 +37,7 @@ chief.SETTINGS["forgets"] = False
 {SWEEP}"""
 OPEN = f"""rows = {SWEEP}["messages"].tolist()
 with q.replay("chief.run.json") as c:
-    print(json.dumps({{"rows": rows, "hash": c.hash, "verdict": c.check().verdict}}))"""
+    print(json.dumps({{"rows": rows, "verdict": c.check().verdict}}))"""
 
 
 def python(folder, code):

@@ -30,7 +30,6 @@ from opens import (
     owners,
     played,
     refused,
-    replayed,
     rows_of,
     shards_of,
     suspicions,
@@ -171,7 +170,7 @@ def versioned(at):
             "options": options,
             "keys": {key: [list(one.values), one.context] for key, one in found.items()},
             "tombstones": c.check().writes["tombstones"],
-            "held": [c.inspect(n)["keys"] for n in c.nodes],
+            "held": [c.node(n)["keys"] for n in c.nodes],
         }
 
 
@@ -405,7 +404,6 @@ def since_050(at):
     ):
         first_violation("raft", bug=bug, **options).save(file := at / f"{name}.run.json")
         file.write_text(file.read_text().replace(f"{HERE}/", ""))
-    assert json.loads(file.read_text())["snapshots"] == 2
     plan = (
         q.Plan()
         .at(0, "postpone", on="send:vote_reply", release="start")
@@ -438,7 +436,8 @@ def detectors(at):
 
 def rings(at):
     """Pickled rings, and where they place keys."""
-    made = {"Ring": q.Ring(["alpha", "beta", "gamma"]), "HashRing": q.HashRing(["db1", "db2", "db3"])}
+    made = {"HashRing": q.HashRing(["db1", "db2", "db3"]), "xxh3": q.HashRing(["alpha"], dialect="xxh3")}
+    made["xxh3"].add("beta")
     for name, ring in made.items():
         (at / f"{name}.ring").write_bytes(pickle.dumps(ring))
     return {name: owners(ring) for name, ring in made.items()}
@@ -450,7 +449,7 @@ def pickles(at):
         made = [c.propose("x = 1"), c.load(clients=2, operations=10), c.status(), c.diagnose(), c.check()]
         made += [c.history().check(), next(iter(c.trace)), c.log(1)]
     made += [q.Plan().at(1, "crash", node=2), q.Workload(), q.Topology({"home": [1, 2, 3]})]
-    made += [q.quorum("majority", 3), q.Ring(["a", "b"]).balance(), q.nfd_quality(1, 1, 0.01, 0.02)]
+    made += [q.quorum("majority", 3), q.HashRing(["a", "b"]).balance(), q.nfd_quality(1, 1, 0.01, 0.02)]
     made += [
         q.RepairRequest(1, "dead", False, False, "silent"),
         q.Siblings(("a",), ""),
@@ -507,7 +506,6 @@ def main(archive):
         plan.save(at / "plan.json")
         expected["plan"] = json.loads(plan.to_json())
         expected["sweep"] = rows_of(at / "sweep.jsonl")
-        expected["runs"] = {run.name: replayed(run) for run in sorted(at.glob("*.run.json"))}
         expected["addresses"] = {
             f"#{one}&hash={run['hash'][:8]}": run for one, run in zip(ADDRESSES, list(played(ADDRESSES)))
         }

@@ -22,11 +22,9 @@ def run():
     return {**q.campaign("raft", 5, bug="step-down-clears-vote", jobs=1).violations[0].run, "hash": "1"}
 
 
-@pytest.mark.parametrize("version", [q.__version__, "0.1.0"])
-def test_only_another_version_is_blamed(run, version):
-    with pytest.raises(q.FailedError) as raised:
-        q.replay({**run, "quorate": version})
-    assert ("another version" in str(raised.value)) == (version == "0.1.0")
+def test_another_hash_in_the_same_release_is_an_error(run):
+    with pytest.raises(q.FailedError, match="the file was edited"):
+        q.replay(run)
 
 
 @pytest.mark.slow(but=["True-4"])
@@ -129,26 +127,14 @@ def test_lua_names_a_hidden_setting_that_it_cannot_restore(capfd):
 
 
 @pytest.mark.slow
-def test_a_replay_of_lua_that_no_longer_raises_is_no_pass(capfd):
+def test_a_replay_of_lua_that_no_longer_raises_is_no_pass():
     """Something that no run file has is the cause of the error."""
     Path("vote.lua").write_text(VOTE % ("", "(io.open 'cause' and error 'bug' or '')"))
     Path("cause").touch()
     run_lua(VARIANT)
     assert main(["replay", "runs/Vote-1.run.json"]) == 1
     Path("cause").unlink()
-    capfd.readouterr()
-    assert main(["replay", "runs/Vote-1.run.json"]) == 4 and "That is expected" not in capfd.readouterr().err
-
-
-@pytest.mark.slow(but=["3"])
-@pytest.mark.parametrize("revision", ["3", "4"])
-def test_paths_in_errors_excuse_only_the_hash_of_an_old_lua_run(capfd, revision):
-    Path("vote.lua").write_text(VOTE % ("", "error 'bug'"))
-    run_lua(VARIANT)
-    run = json.loads((file := Path("runs/Vote-1.run.json")).read_text())
-    file.write_text(json.dumps({**run, "hash": "1", "options": {**run["options"], "revision": revision}}))
-    assert main(["replay", str(file)]) == 1
-    assert ("That is expected" in capfd.readouterr().err) == (revision == "3")
+    assert main(["replay", "runs/Vote-1.run.json"]) == 4
 
 
 @pytest.mark.slow
