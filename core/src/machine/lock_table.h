@@ -11,11 +11,11 @@
 
 #define LOCK_EPOCH_SHIFT 16
 
-/* Which commands a store executes. An entry raises the level, and releases that lack the new level stop there. */
+/* Which commands a store executes. An entry raises the level. */
 enum kv_level {
-    KV_PLAIN = 0,     /* the table is closed */
-    KV_LOCKS = 1,     /* since 0.5.0 */
-    KV_MANY_KEYS = 2, /* after 0.6.0: transactions, prefix deletes and bound keys */
+    KV_PLAIN = 0, /* the table is closed */
+    KV_LOCKS = 1,
+    KV_MANY_KEYS = 2, /* transactions, prefix deletes and bound keys */
 };
 
 struct lock_table { /* zeroed: closed */

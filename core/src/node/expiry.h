@@ -8,7 +8,7 @@
 #include "node/host.h"
 
 #define EXPIRY_TIMER (LEASES_TIMER + 1)
-/* The name of the machine at that level. It is stored, and the errors of earlier releases quote it. */
+/* The name of the machine at that level. Logs and snapshots have it. */
 #define KV_MANY_KEYS_NAME "kv of a release after 0.6.0"
 
 void expiry_free(struct expiry **x);

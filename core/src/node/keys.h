@@ -5,7 +5,7 @@
 #include "machine/lock_table.h"
 #include "node/host.h"
 
-/* The level that a store needs for this write. Below it, the machine refuses the bytes, as earlier releases do. */
+/* The level that a store needs for this write. Below it, the machine refuses the bytes. */
 enum kv_level keys_level(struct bytes command);
 static inline bool keys_is_plain(struct bytes command) { /* a quick test for the commands of command.h */
     return __builtin_expect(command.size && command.data[0] <= COMMAND_PROPOSE, 1);

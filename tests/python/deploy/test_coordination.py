@@ -4,17 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import json
-import os
 import subprocess
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 import quorate as q
 from live_support import PATIENCE, ByHand, by_hand, eventually
-
-EARLIER = os.environ.get("QUORATE_EARLIER_NODE")
 
 
 @pytest.fixture
@@ -67,41 +64,17 @@ def test_tokens_grow_each_time_that_a_backup_is_restored(hand: ByHand) -> None:
     assert tokens == sorted(set(tokens)) and tokens[-1] < 2**63
 
 
-class OneEarlier(ByHand):
-    earlier = True
-
-    def command(self, verb: str, node: int, *options: str) -> Sequence[str]:
-        program, *words = super().command(verb, node, *options)
-        return [str(EARLIER) if node == 3 and self.earlier else program, *words]
-
-
 @pytest.mark.slow
-@pytest.mark.skipif(
-    not EARLIER, reason="QUORATE_EARLIER_NODE names no quorate-node of a release without locks"
-)
-def test_locks_begin_when_the_last_node_is_upgraded(tmp_path: Path) -> None:
-    hand = OneEarlier(tmp_path)
-    try:
-        with hand.connect() as r:
-            for leader in (1, 3):
-                r.wait_leader(PATIENCE)
-                r.transfer(leader)
-                with pytest.raises(q.UnsupportedError):
-                    r.lock("door", timeout=0)
-                r.put("x", leader)
-            with pytest.raises(q.UnsupportedError):
-                r.wait("x")
-            r.transfer(1)
-            assert r.wait("x").value == "3" and hand.running[3].poll() is None
-            hand.kill(3)
-            hand.earlier = False
-            hand.start(3)
-            assert eventually(lambda: r.status().nodes[2].pid == hand.running[3].pid)
-            r.transfer(3)
-            with r.lock("door", timeout=PATIENCE) as lock:
-                r.put("x", "locked", token=lock.token)
-    finally:
-        hand.close()
+def test_the_first_lock_needs_only_a_majority(hand: ByHand) -> None:
+    with hand.connect() as r:
+        r.put("x", "1", timeout=PATIENCE)
+        for node in (3, 2, 1):
+            hand.kill(node)
+        for node in (1, 2):
+            hand.start(node)
+        with r.lock("door", ttl=PATIENCE, timeout=PATIENCE) as lock:
+            r.put("x", "2", lock=lock)
+        assert r.get("x") is None
 
 
 def test_the_replay_of_nodes_knows_writes_with_a_token(tmp_path: Path) -> None:

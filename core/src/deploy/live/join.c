@@ -385,7 +385,6 @@ static void hear_answer(struct live *l, uint16_t node, const json_t *o) {
         j->known[node] = hash_at(you, "incarnation");
         sessions_hear(l, node, o);
         upgrade_hear(l, node, o);
-        lock_gate_hear(l, node, o);
         skips_hear(l, node, o);
         members_hear(l, node, o);
     }
@@ -429,7 +428,6 @@ static void hear_question(struct live *l, const struct request *r, const json_t 
     if (incarnation) hear_start(l, r->node, o, incarnation);
     if (ours) sessions_hear(l, r->node, o);
     if (ours) upgrade_hear(l, r->node, o);
-    if (ours) lock_gate_hear(l, r->node, o);
     if (ours) skips_hear(l, r->node, o);
     if (ours) members_hear(l, r->node, o);
     pthread_mutex_lock(&deploy_of(l)->mutex);
@@ -450,7 +448,6 @@ static void hear_question(struct live *l, const struct request *r, const json_t 
     json_object_set_new(answer, "you", you);
     verify_say(l, r, answer);
     members_answer(l, o, answer);
-    lock_gate_answer(l, o, answer);
     deploy_reply_to(l, r, answer);
     json_decref(answer);
 }

@@ -7,62 +7,18 @@
 #include "node/expiry.h"
 #include "node/keys.h"
 #include "node/waits.h"
-#include "runtime/fixed_options.h"
 
 #define EPOCHS_FROM 1767225600 /* the start of 2026, in seconds since 1970 */
 #define EPOCHS_A_SECOND 256
 
-static const struct {
-    const char *field, *commands; /* field: true in a node's message to its peers if it knows the level */
-} GATES[] = {
-    [KV_LOCKS] = {"locks", "locks"},
-    [KV_MANY_KEYS] = {"many_keys", "transactions, prefix deletes and keys that are bound to locks"},
-};
-
+/* A leader of 0.11.0 refuses these commands until each member has said this. */
 void lock_gate_say(json_t *o) {
-    for (int level = KV_LOCKS; level <= KV_MANY_KEYS; level++) json_object_set_new(o, GATES[level].field, json_true());
-}
-
-static int level_said(const json_t *o) {
-    int level = KV_MANY_KEYS;
-    while (level && !json_is_true(json_object_get(o, GATES[level].field))) level--;
-    return level;
-}
-
-void lock_gate_hear(struct live *l, uint16_t node, const json_t *o) {
-    atomic_store(&deploy_of(l)->locks.known_to[node], level_said(o));
-}
-
-/* Otherwise a new member of that release would reject the leader's snapshots for ever, without a word. */
-void lock_gate_answer(const struct live *l, const json_t *question, json_t *answer) {
-    json_t *terms = json_object_get(answer, "terms");
-    if (terms && atomic_load(&deploy_of(l)->locks.level) >= KV_MANY_KEYS && level_said(question) < KV_MANY_KEYS)
-        json_object_set_new(terms, FIXED_OPTION_MACHINE, json_string(KV_MANY_KEYS_NAME));
+    json_object_set_new(o, "locks", json_true());
+    json_object_set_new(o, "many_keys", json_true());
 }
 
 void lock_gate_begin(struct live *l, uint64_t life) {
     deploy_of(l)->locks.life = life;
-}
-
-/* The number of a member that has not said that it knows the level; 0: all have. */
-static uint16_t first_unready(struct deploy *h, enum kv_level level) {
-    uint16_t node = 0;
-    pthread_mutex_lock(&h->mutex);
-    for (uint16_t i = 1; i <= h->config->last && !node; i++)
-        if (i != h->self && deploy_is_member(h->config, i) && atomic_load(&h->locks.known_to[i]) < (int)level)
-            node = h->config->nodes[i].node;
-    pthread_mutex_unlock(&h->mutex);
-    return node;
-}
-
-static void refuse_unready(struct actor *a, const struct connection_to *c, const struct message *asked,
-                           enum kv_level level, uint16_t unready) {
-    char why[256];
-    text_format(why, sizeof why,
-                "this cluster cannot begin to use %s: n%u is down, or runs an earlier release; start it with this "
-                "release, or remove it",
-                GATES[level].commands, unready);
-    admission_refuse(a, c, asked, QRT_EUNSUPPORTED, why);
 }
 
 /* The epoch is the time, because the data cannot tell how often its backup has been restored. */
@@ -78,7 +34,7 @@ static void begin_epoch(struct live_node *n, uint64_t life) {
     buffer_free(&opening);
 }
 
-/* A new leader may not have applied the entry that opened the table, nor an earlier copy of the request. */
+/* A new leader may not have applied the entry that opened the table. */
 static bool opening_may_follow(const struct instance *in) {
     struct entry entry;
     for (uint64_t i = in->applied + 1; in->protocol->log->entry(in->state, i, &entry); i++)
@@ -114,22 +70,19 @@ bool lock_gate_admits(struct live_node *n, const struct connection_to *c, const 
     const struct instance *in = n->host.instances;
     const struct wire_client_request *r = &m->as.client_request;
     if (r->operation == CLIENT_STALE || r->operation == CLIENT_RAW) return true;
-    if (!n->host.up || (!h->locks.life && keys_is_plain(r->data)) || !waits_served(in)) return true;
+    if (!n->host.up || !h->locks.life || !waits_served(in)) return true;
     const struct lock_table *t = in->machine->locks(in->machine_state);
-    enum kv_level level = r->operation == CLIENT_WRITE ? keys_level(r->data) : KV_PLAIN;
-    bool old = lock_table_predates(t, h->locks.life), early = old && sees_old_locks(t, r);
-    if (old && is_taking_over(&h->locks, in) && (t->level >= KV_MANY_KEYS || opening_may_follow(in))) {
+    if (!lock_table_predates(t, h->locks.life)) return true;
+    if (is_taking_over(&h->locks, in) && (t->level >= KV_MANY_KEYS || opening_may_follow(in))) {
         admission_refuse(&n->actor, c, m, QRT_EBUSY, ""); /* the log of a rebuilt cluster may still bind keys */
         return false;
     }
+    enum kv_level level = r->operation == CLIENT_WRITE ? keys_level(r->data) : KV_PLAIN;
+    bool early = sees_old_locks(t, r);
     if ((!level && !early) || !leading_term(in)) return true;
-    uint16_t unready = level > t->level ? first_unready(h, level) : 0;
-    if (old && !unready) begin_epoch(n, h->locks.life);
-    if (early || (unready && (is_taking_over(&h->locks, in) || opening_may_follow(in))))
-        admission_refuse(&n->actor, c, m, QRT_EBUSY, "");
-    else if (unready)
-        refuse_unready(&n->actor, c, m, level, unready);
-    return !unready && !early;
+    begin_epoch(n, h->locks.life);
+    if (early) admission_refuse(&n->actor, c, m, QRT_EBUSY, "");
+    return !early;
 }
 
 /* The keys of old locks must go even if clients ask only followers. */
@@ -138,7 +91,6 @@ bool lock_gate_look(struct live_node *n) {
     const struct instance *in = n->host.instances;
     if (!n->host.up || n->life.paused || !in->expiry) return false;
     const struct lock_table *t = in->machine->locks(in->machine_state);
-    atomic_store_explicit(&gate->level, t->level, memory_order_relaxed);
     if (!lock_table_predates(t, gate->life) || !t->bindings.token_of.count || leading_term(in) <= gate->term)
         return false;
     gate->term = leading_term(in);

@@ -23,7 +23,6 @@
 #include "base/text.h"
 #include "cluster/json/values.h"
 #include "deploy/live/join.h"
-#include "deploy/live/locks.h"
 #include "deploy/live/sessions.h"
 #include "deploy/live/verify.h"
 #include "deploy/roster.h"
@@ -142,7 +141,6 @@ static void meet_successors(struct live *l, const struct deploy_config *old, con
         if (i == new->self || !old->nodes[i].node || new->nodes[i].node == old->nodes[i].node) continue;
         deploy_of(l)->members->peers[i] = (struct peer){0};
         sessions_hear(l, i, NULL);
-        lock_gate_hear(l, i, NULL);
         verify_hear(l, i, NULL);
         join_meet(l, i, new->nodes[i].node);
     }

@@ -107,10 +107,8 @@ struct deploy_upgrade {                  /* upgrade.h */
     char began[MACHINE_NAME_MAX];        /* the machine that the log began with; set before the node starts */
 };
 
-struct deploy_locks {                         /* locks.h */
-    atomic_int known_to[FAULT_NODES_MAX + 1]; /* the highest enum kv_level of each member's release */
-    atomic_int level;                         /* of this node's store */
-    uint64_t term;                            /* in which lock_gate_look has last proposed an epoch */
+struct deploy_locks {        /* locks.h */
+    uint64_t term;           /* in which lock_gate_look has last proposed an epoch */
     uint64_t led, inherited; /* a term in which this node leads, and an index after the entries of earlier leaders */
     uint64_t life;           /* of the cluster: see struct standing */
 };
