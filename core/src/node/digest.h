@@ -21,7 +21,7 @@
  * hash, so only a wide digest has them: one in DIGEST_WIDE, and that of the current index.
  *
  * A node does nothing else while it hashes, so a digest has a limit of processor time. A digest that passes the limit
- * is dropped, and the next ones are skipped for a while. A skipped index is simply not recorded, so no release takes it
+ * is dropped, and the next ones are skipped for a while. A skipped index is simply not recorded, so no peer takes it
  * for a difference. Only nodes by hand have digests: no simulated run depends on this clock. */
 #pragma once
 

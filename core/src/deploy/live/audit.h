@@ -11,7 +11,7 @@
  *
  * Only the main thread uses a struct audit, except in audit_log_replay.
  *
- * A missing or damaged `digest` skips the check, and earlier releases ignore the file. */
+ * A missing or damaged `digest` skips the check. */
 #pragma once
 
 #include "deploy/live/node.h"

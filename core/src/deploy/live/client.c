@@ -247,7 +247,6 @@ static void hear_answer(struct remote *r, uint64_t number, struct bytes text) {
     os_unlock(&r->mutex);
 }
 
-/* A node of release 0.9.0 or earlier refuses the request, which is final too. */
 static void hear_restored(struct actor *a, uint16_t node, const json_t *answer) {
     struct remote *r = remote_of(a->live);
     text_format(r->restored[node], sizeof r->restored[node], "%s", text_at(answer, "text"));

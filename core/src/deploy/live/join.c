@@ -54,7 +54,7 @@
 #define ASK_NS (20 * MS)            /* between two questions, while starting */
 #define WAIT_NS (100 * MS)          /* between two questions, while it has to wait */
 #define TELL_NS (1000 * MS)
-#define HOLD_NS (10000 * MS) /* the longest hold: a peer that was downgraded to 0.1.0 never answers */
+#define HOLD_NS (10000 * MS) /* the longest hold: a peer may send although no question reaches it */
 #define VOICES 4             /* connections tracked per node */
 
 enum phase { ASKS = 0, TELLS = 1, TAKES_PART = 2 };
@@ -169,8 +169,7 @@ static void hear_standing(const json_t *o, struct standing *s) {
 /* Whether the sender is the node that we expect in that place. The place's previous node may still run, or our roster
  * may be out of date. */
 static bool is_who_we_mean(const struct live *l, uint16_t place, const json_t *o) {
-    const json_t *node = json_object_get(o, "node"); /* earlier versions omit it; their number is their place */
-    return deploy_of(l)->config->nodes[place].node == (node ? json_integer_value(node) : place);
+    return deploy_of(l)->config->nodes[place].node == json_integer_value(json_object_get(o, "node"));
 }
 
 /* Detects two clusters with the same name and keys. They arise if two sets of folders are formatted, say by a mistake
@@ -195,10 +194,9 @@ static void hear_founders(const struct live *l, uint16_t node, const json_t *o) 
  * members that it reports are not ours. */
 static bool is_of_ours(const struct live *l, uint16_t node, const json_t *o) {
     const struct standing *own = &deploy_of(l)->join->folder.member.standing;
-    const char *cluster = json_string_value(json_object_get(o, "cluster"));
     if (deploy_of(l)->join->alien[node] || quarantine_conflicts(deploy_of(l)->join->quarantine, node)) return false;
     if (own->begun) return hash_at(o, "life") == own->life;
-    return !cluster || !strcmp(cluster, deploy_of(l)->config->cluster);
+    return !strcmp(text_at(o, "cluster"), deploy_of(l)->config->cluster);
 }
 
 /* If two nodes have taken part in different lives of the cluster, one of them has obsolete data. The higher life comes
@@ -207,10 +205,9 @@ static bool is_of_ours(const struct live *l, uint16_t node, const json_t *o) {
 static bool same_life(const struct live *l, uint16_t node, const json_t *o) {
     struct join *j = deploy_of(l)->join;
     const struct standing *own = &j->folder.member.standing;
-    const char *cluster = json_string_value(json_object_get(o, "cluster"));
     uint64_t life = hash_at(o, "life");
     uint16_t who = deploy_of(l)->config->nodes[node].node;
-    bool runs = hash_at(o, "incarnation") && cluster && !strcmp(cluster, deploy_of(l)->config->cluster);
+    bool runs = hash_at(o, "incarnation") && !strcmp(text_at(o, "cluster"), deploy_of(l)->config->cluster);
     if (!own->begun || !json_is_true(json_object_get(o, "begun")) || life == own->life) return true;
     if (life > own->life && runs) j->rebuilt = who;
     if (life >> 48 == own->life >> 48) /* see founding.c */
@@ -244,7 +241,7 @@ static bool agrees(const struct live *l, uint16_t node, const json_t *o) {
     const struct deploy_config *c = deploy_of(l)->config;
     struct fixed_options *theirs = mem_alloc(sizeof *theirs);
     char said[OPTION_TEXT_MAX + 64], heard[OPTION_TEXT_MAX + 64];
-    const char *cluster = json_string_value(json_object_get(o, "cluster"));
+    const char *cluster = text_at(o, "cluster");
     const struct fixed_option *other, *own;
     fixed_options_read(json_object_get(o, "terms"), theirs);
     const char *machine = fixed_options_value(theirs, FIXED_OPTION_MACHINE);
@@ -255,7 +252,7 @@ static bool agrees(const struct live *l, uint16_t node, const json_t *o) {
     if (follows && suits) fixed_options_put(&m->terms, FIXED_OPTION_MACHINE, machine);
     if (suits) fixed_options_put(theirs, FIXED_OPTION_MACHINE, fixed_options_value(&m->terms, FIXED_OPTION_MACHINE));
     own = fixed_options_differ(&m->terms, theirs, &other);
-    bool renamed = cluster && strcmp(cluster, c->cluster);
+    bool renamed = strcmp(cluster, c->cluster);
     if (renamed) {
         snprintf(j->differs, sizeof j->differs,
                  "n%u runs with the cluster's name %.64s, this node with %s: restart that node with this node's "
@@ -435,7 +432,7 @@ static void hear_question(struct live *l, const struct request *r, const json_t 
     pthread_mutex_unlock(&deploy_of(l)->mutex);
     if (!heard.incarnation) heard.incarnation = j->holders[r->node].start; /* there was no room for the file */
     char why[ERROR_TEXT_MAX];
-    if (quarantine_holds_self(j->quarantine, why)) heard = (struct heard){0}; /* earlier releases would believe it */
+    if (quarantine_holds_self(j->quarantine, why)) heard = (struct heard){0}; /* it may be what a copy has heard */
     quarantine_say(j->quarantine, r);
     json_t *answer = say(l, json_is_true(json_object_get(o, "whole"))), *you = json_object();
     json_object_set_new(you, "incarnation", hash_value(heard.incarnation));
@@ -481,11 +478,6 @@ static void look_at_peers(struct live *l, int64_t now) {
         pthread_mutex_unlock(&deploy_of(l)->mutex);
         *state = reach == REACH_ABSENT ? JOIN_ABSENT : mute ? JOIN_SILENT : JOIN_UNHEARD;
     }
-}
-
-bool join_met(const struct live *l, uint16_t node) {
-    const struct join *j = deploy_of(l)->join;
-    return j->folder.file && member_heard(j->folder.file, node).incarnation;
 }
 
 void join_meet(struct live *l, uint16_t place, uint16_t node) {

@@ -18,8 +18,6 @@ void join_hear(struct live *l, struct request *r); /* a question or answer from 
 /* Records in the folder that the majority has contradicted its data. An empty `why` clears that.
  * why: for the operator. */
 void join_contradicted(struct live *l, const char *why);
-/* Whether this node has heard an incarnation of that peer, which shows that the peer is newer than 0.1.0. */
-bool join_met(const struct live *l, uint16_t node);
 /* Another node has that place now. Forgets what is known of the previous node. */
 void join_meet(struct live *l, uint16_t place, uint16_t node);
 void join_tell(struct live *l); /* this node's state has changed: tell all peers */

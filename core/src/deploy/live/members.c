@@ -52,8 +52,7 @@ struct members {
     int64_t gone_at, promoted;
     bool stopped;
     struct peer {
-        bool said, can; /* said: it has reported; can: it supports membership changes */
-        bool far;       /* it supports node numbers above DEPLOY_PLACES */
+        bool cannot;    /* it has said that it does not support membership changes */
         uint64_t since; /* the entry that its roster comes from */
         int64_t spoke;
     } peers[FAULT_NODES_MAX + 1]; /* by place */
@@ -210,7 +209,7 @@ static void take_seen(struct live *l) {
 void members_say(const struct live *l, json_t *o) {
     json_object_set_new(o, SINCE, hash_value(members_of(l)->roster.since));
     put_bool(o, "members_change", members_of(l)->can);
-    put_int(o, "members_last", NODE_LAST);
+    put_int(o, "members_last", NODE_LAST); /* else a leader of 0.11.0 adds no number above DEPLOY_PLACES */
 }
 
 void members_answer(const struct live *l, const json_t *asked, json_t *answer) {
@@ -221,10 +220,8 @@ void members_answer(const struct live *l, const json_t *asked, json_t *answer) {
 void members_hear(struct live *l, uint16_t node, const json_t *o) {
     struct members *m = members_of(l);
     struct peer *p = &m->peers[node];
-    const json_t *change = json_object_get(o, "members_change"), *roster = json_object_get(o, "roster");
-    p->said = json_is_boolean(change);
-    p->can = json_is_true(change);
-    p->far = json_integer_value(json_object_get(o, "members_last")) == NODE_LAST;
+    const json_t *roster = json_object_get(o, "roster");
+    p->cannot = !has(o, "members_change");
     p->since = hash_at(o, SINCE);
     p->spoke = live_now(l);
     struct roster *r = roster ? mem_alloc(sizeof *r) : NULL;
@@ -311,9 +308,8 @@ void members_tick(struct live *l) {
 
 /* ---- admins' requests -------------------------------------------------------------------- */
 
-/* Checks that every member understands membership entries, except the one in place `leaves`. far: they must also
- * support node numbers above DEPLOY_PLACES. */
-static qrt_status all_can(const struct live *l, uint16_t leaves, bool far, struct error *e) {
+/* Checks that the members can change, as far as they have said. The one in place `leaves` does not count. */
+static qrt_status all_can(const struct live *l, uint16_t leaves, struct error *e) {
     const struct deploy_config *c = deploy_of(l)->config;
     const struct members *m = members_of(l);
     const struct protocol *protocol = l->config.protocol;
@@ -322,23 +318,10 @@ static qrt_status all_can(const struct live *l, uint16_t leaves, bool far, struc
     if (!m->can)
         return error_set(e, QRT_EUNSUPPORTED,
                          "this cluster cannot change its members: that needs quorum = \"majority\" and no `capture`");
-    for (uint16_t i = 1; i <= c->last; i++) {
-        const struct peer *p = &m->peers[i];
-        if (!deploy_is_member(c, i) || i == c->self || i == leaves || (p->can && (p->far || !far))) continue;
-        if (far && (p->can || !p->said))
-            return error_set(e, QRT_EDOWN,
-                             "n%u is down, or has an earlier version, which does not know numbers above %d: start it "
-                             "with this version, or remove it first",
-                             c->nodes[i].node, DEPLOY_PLACES);
-        if (p->said)
+    for (uint16_t i = 1; i <= c->last; i++)
+        if (deploy_is_member(c, i) && i != leaves && m->peers[i].cannot)
             return error_set(e, QRT_EUNSUPPORTED, "the cluster file of n%u has `capture`, so the members cannot change",
                              c->nodes[i].node);
-        if (p->spoke || !join_met(l, i)) /* or it has only just joined */
-            return error_set(
-                e, QRT_EDOWN,
-                "n%u is down, or has an earlier version, which cannot change members: start it with this version",
-                c->nodes[i].node);
-    }
     return QRT_OK;
 }
 
@@ -377,7 +360,7 @@ qrt_status members_change(struct live *l, const json_t *asked, struct error *e) 
     if ((!adds && !removes) || node < 1 || node > NODE_LAST)
         return error_set(e, QRT_EINVAL, "a member's number is from 1 to %d", NODE_LAST);
     uint16_t leaves = removes ? deploy_find(deploy_of(l)->config, (uint16_t)node) : 0;
-    if (all_can(l, leaves, adds && node > DEPLOY_PLACES, e)) return e->status;
+    if (all_can(l, leaves, e)) return e->status;
     return adds ? add(l, (uint16_t)node, asked, e) : wish_for(l, CHANGE_REMOVE, (uint16_t)node, "", e);
 }
 

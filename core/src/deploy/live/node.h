@@ -29,7 +29,7 @@
 #define DEPLOY_CONTROL_MAX 65536 /* bytes of a request */
 /* The most queued requests, and messages while paused (up to LIVE_DELAYED_BYTES). More are dropped and counted. */
 #define DEPLOY_WAITING_MAX 256
-#define DEPLOY_POLL "{\"number\":0,\"ask\":\"status\"" /* how the status polls of all releases begin */
+#define DEPLOY_POLL "{\"number\":0,\"ask\":\"status\"" /* how every status poll begins */
 
 struct connection_to { /* a client or a peer, as the inbox knows it */
     struct bytes route;
@@ -72,10 +72,7 @@ struct deploy_skips {                           /* skips.h */
     atomic_bool answerers[FAULT_NODES_MAX + 1]; /* likewise, by place: see find_answerers */
     uint64_t command;                           /* the command at which this node's machine is halted */
     int64_t since, next;                        /* since when; the earliest time for the next action */
-    struct {
-        uint64_t at[SKIPS_INDICES];
-        bool earlier; /* it runs a release without skips */
-    } others[FAULT_NODES_MAX + 1];
+    uint64_t others[FAULT_NODES_MAX + 1][SKIPS_INDICES];
     /* Used only by the node's thread. */
     bool recovered; /* at the last look, the node had all entries of its earlier starts */
     struct {

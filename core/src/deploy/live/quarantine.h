@@ -1,8 +1,8 @@
 /* Keeps nodes with diverged histories apart; deploy/divergence.h has the rules.
  *
  * Before each answer of join.h, a node sends its provenance, ["provenance-1", {...}], and then the names of its reigns
- * (deploy/lineage_file.h). Earlier releases ignore an array that they do not know. Their own provenance is taken from
- * their answers, as far as these have it.
+ * (deploy/lineage_file.h). For a question, or if that message was dropped, the provenance is taken from the question or
+ * answer itself, as far as it has one.
  *
  * The file `doubted` in the data directory lists the peers that have contradicted the data, while it is in doubt.
  *

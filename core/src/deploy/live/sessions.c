@@ -1,5 +1,4 @@
-/* See sessions.h. A member that reports its file's value also understands the log entry. A member of version 0.1.0
- * reports nothing. */
+/* See sessions.h. */
 #include "deploy/live/sessions.h"
 
 #include <stdlib.h>

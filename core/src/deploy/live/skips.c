@@ -1,5 +1,4 @@
-/* See skips.h. A member of an earlier release reports nothing about skips. While there is such a member, nothing is
- * skipped. */
+/* See skips.h. */
 #include "deploy/live/skips.h"
 
 #include <inttypes.h>
@@ -144,9 +143,8 @@ void skips_say(const struct live *l, json_t *o) {
 void skips_hear(struct live *l, uint16_t node, const json_t *o) {
     struct deploy_skips *s = &deploy_of(l)->skips;
     const json_t *list = json_object_get(o, NAME);
-    s->others[node].earlier = !list;
     for (size_t i = 0; i < SKIPS_INDICES; i++) {
-        uint64_t said = (uint64_t)json_integer_value(json_array_get(list, i)), *at = &s->others[node].at[i];
+        uint64_t said = (uint64_t)json_integer_value(json_array_get(list, i)), *at = &s->others[node][i];
         if (i == SKIPS_HALTED || said > *at) *at = said;
     }
 }
@@ -169,7 +167,7 @@ static enum told who_was_told(const struct live *l, uint64_t command) {
     for (uint16_t i = 1; i <= FAULT_NODES_MAX; i++) {
         bool executes = i <= h->config->last - runtime_logless(&l->config) && deploy_is_member(h->config, i);
         if (!atomic_load(&s->answerers[i]) && !(any && executes)) continue;
-        const uint64_t *at = s->others[i].at;
+        const uint64_t *at = s->others[i];
         if ((i == h->self ? atomic_load(&s->own[SKIPS_ANSWERED]) : at[SKIPS_ANSWERED]) >= command) return TOLD_MAYBE;
         if (i != h->self && at[SKIPS_HALTED] != command) told = TOLD_UNKNOWN;
     }
@@ -179,24 +177,23 @@ static enum told who_was_told(const struct live *l, uint64_t command) {
 /* The order for the command at which this node's machine is halted; without a call: not decided yet. */
 static struct order decide(const struct live *l, uint64_t command, int64_t waits) {
     const struct deploy *h = deploy_of(l);
-    unsigned members = 0, same = 0, executed = 0, earlier = 0;
+    unsigned members = 0, same = 0, executed = 0;
     uint64_t view = atomic_load(&h->skips.view), failed = 0;
     for (uint16_t i = 1; i <= h->config->last; i++) {
-        const uint64_t *at = h->skips.others[i].at;
+        const uint64_t *at = h->skips.others[i];
         if (!deploy_is_member(h->config, i) || runtime_is_witness(&l->config, i)) continue;
         members++;
         bool halted = i == h->self || at[SKIPS_HALTED] == command;
         same += halted;
         if (halted && view) failed |= UINT64_C(1) << (i - 1);
         executed += i != h->self && at[SKIPS_APPLIED] >= command;
-        earlier += i != h->self && h->skips.others[i].earlier;
     }
     enum told told = operator_skips(command) ? TOLD_NOBODY : who_was_told(l, command);
     bool enough = 2 * same > members || (view && !(view & ~failed));
     struct order o = {.kind = ORDER_CALL, .operations = command, .detail = executed > 0};
     if (waits > (told == TOLD_MAYBE || 2 * executed >= members ? SURE_NS : PATIENCE_NS))
         o.call = end;
-    else if (enough && told == TOLD_NOBODY && !earlier)
+    else if (enough && told == TOLD_NOBODY)
         o.call = skip;
     return o;
 }

@@ -1,4 +1,4 @@
-/* See verify.h. A node of version 0.1.0 reports no digests, and is not asked. */
+/* See verify.h. */
 #include "deploy/live/verify.h"
 
 #include <stdlib.h>

@@ -11,7 +11,7 @@
  *  2. It follows and votes as usual, because its log is sound, and may be the only copy of an entry that is up.
  *  3. Probation ends only on evidence that a restart would give again.
  *
- * A node with a user's machine sends ["digests-2", [...]] before each answer. Earlier releases ignore an array.
+ * A node with a user's machine sends ["digests-2", [...]] before each answer.
  *
  * A field that exists on only one node, or that a query has changed, is compared only if it holds plain data. A
  * variable that the machine never reads is not compared. */

@@ -1,6 +1,6 @@
 /* A node's view as a JSON object, from the process of a node by hand to its clients: one table for both ends.
  *
- * A missing field is 0, so that nodes of other versions can be asked. A field with the wrong type or an invalid value
+ * A missing field is 0, because the answer to a poll omits zeros. A field with the wrong type or an invalid value
  * makes the whole answer invalid. */
 #include <stddef.h>
 #include <string.h>
@@ -165,7 +165,6 @@ static bool read_suspects(const json_t *list, struct node_view *v) {
     return !list || json_is_array(list);
 }
 
-/* A node of an earlier release sends no sample. */
 static void read_sample(const json_t *list, struct vitals *s) {
     *s = SAMPLE_UNKNOWN;
     for (size_t m = 0; m < METRICS && m < json_array_size(list); m++)
