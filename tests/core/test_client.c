@@ -188,6 +188,8 @@ static void serve(struct world *w, const struct message *m) {
         buffer_append(&reply, &w->index, sizeof w->index);
     } else if (coordination_is(r->data, COORDINATION_LOCK)) {
         buffer_append(&reply, &(struct lock_grant){.token = 1, .ttl_ns = 300 * MS}, sizeof(struct lock_grant));
+    } else if (coordination_is(r->data, COORDINATION_QUEUE)) {
+        a->status = QRT_OK; /* the lock is free */
     } else if (r->operation == CLIENT_WRITE) {
         serve_write(w, r, a, &reply);
     } else if (r->operation == CLIENT_RAW) {
@@ -741,8 +743,7 @@ static void test_client_takes_no_denial_for_all_copies(void **unused) {
     }
 }
 
-/* A write that was executed stays unknown, however many renewals of a lock cannot be sent beside it. The fake node
- * has no queue for locks, like one of Quorate 0.5. */
+/* A write that was executed stays unknown, however many renewals of a lock cannot be sent beside it. */
 static void test_client_counts_no_renewal_as_a_copy(void **unused) {
     (void)unused;
     struct world *w = world_new(12);

@@ -113,10 +113,6 @@ enum blocking_turn blocking_hear(struct blocking *b, struct blocking_place p, st
     struct coordination c = asked(p.request);
     if (status == COORDINATION_WOKEN) return BLOCKING_ASKS;
     if (status == COORDINATION_PARKED) return on_parked(b, p, &c, reply);
-    if (status == QRT_EINVAL && c.kind == COORDINATION_QUEUE) {
-        b->queues = false;
-        return go_on(b, p, &c, COORDINATION_LOCK);
-    }
     reply_explain_old_leader(reply);
     if (status == QRT_ETOOLARGE && c.kind == COORDINATION_BOUND)
         say(reply, status, "nothing was written, because a lock has at most 10,000 bound keys: take a second lock");
@@ -141,7 +137,7 @@ static bool is_told_to_wait(const struct blocking *b, int64_t now) {
 }
 
 bool blocking_overruns(struct blocking *b, const struct buffer *request, int64_t now, int64_t *more_ns) {
-    bool may = asked(request).index ? !b->once : is_told_to_wait(b, now); /* saved runs of 0.5 name no holder */
+    bool may = asked(request).index ? !b->once : is_told_to_wait(b, now);
     if (b->kind != COORDINATION_LOCK || !may) return false;
     b->once = true;
     b->parked = INT64_MIN;

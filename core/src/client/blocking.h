@@ -5,8 +5,7 @@
  *   lock:  QUEUE --parked--> QUEUE ... --its turn--> LOCK --granted late--> RENEW
  *            ^-------------------held------------------'
  *
- * A leader of Quorate 0.5 has no queue, and a request without a holder does not use it. Then the client begins with
- * LOCK, and waits with WAIT_FREE.
+ * A request without a holder does not use the queue. Then the client begins with LOCK, and waits with WAIT_FREE.
  *
  * A parked request is sent again every few retry_ns. That needs a confirmed read, so the client leaves a node that is
  * down or cut off as it does with any other request.

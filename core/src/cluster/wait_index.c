@@ -1,12 +1,12 @@
 /* See wait_index.h. */
 #include "cluster/wait_index.h"
 
-/* False: no node has answered yet. A node of 0.6.0 reports the life 0, so the other nodes are asked too. */
+/* False: no node has answered yet. */
 static bool learn_life(struct cluster *c) {
-    for (uint16_t i = 1; c->remote && !c->life && i <= c->config.options.nodes; i++) {
+    for (uint16_t i = 1; c->remote && !c->knows_life && i <= c->config.options.nodes; i++) {
         struct node_view v = cluster_view(c, i);
-        c->knows_life |= v.up;
-        c->life = v.life;
+        c->knows_life = v.up;
+        if (v.up) c->life = v.life;
     }
     return !c->remote || c->knows_life;
 }

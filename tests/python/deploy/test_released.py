@@ -156,12 +156,6 @@ class Mixed(ByHand):
         return [self.earlier, *words[1:]] if node in self.old else words
 
 
-def earlier_release() -> tuple[int, ...]:
-    """0.1.0 has no --version, but its usage begins with the version."""
-    done = subprocess.run([Mixed.earlier, "--version"], capture_output=True, text=True, check=False)
-    return tuple(map(int, re.findall(r"\d+", (done.stdout or done.stderr).splitlines()[0])))
-
-
 @pytest.fixture
 def mixed(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[ByHand]:
     if not Mixed.earlier:
@@ -239,10 +233,9 @@ def test_an_upgrade_node_by_node_and_back(mixed: Mixed) -> None:
 @rolling.loads
 @pytest.mark.parametrize("machine", [None, *rolling.MACHINES], ids=lambda one: getattr(one, "__name__", "kv"))
 def test_wait_passes_each_step_of_an_upgrade_and_back(tmp_path, monkeypatch, machine, busy) -> None:
-    """A node of 0.10.0 has no digest of a snapshot that it has just loaded, and `wait` then says so."""
     source = os.environ.get("QUORATE_EARLIER_SOURCE")
-    if not source or earlier_release() < (0, 10):
-        pytest.skip("QUORATE_EARLIER_SOURCE names no checkout of 0.10.0 or later")
+    if not source:
+        pytest.skip("QUORATE_EARLIER_SOURCE names no checkout of an earlier release")
     monkeypatch.setattr(coded_nodes, "EARLIER", f"{source}/python")
     if machine:
         code = rolling.source_of(machine)
@@ -251,8 +244,7 @@ def test_wait_passes_each_step_of_an_upgrade_and_back(tmp_path, monkeypatch, mac
         nodes = Mixed(tmp_path, more=("[options]", *rolling.OPTIONS))
     with closing(nodes):
         texts = rolling.roll(nodes, machine, busy, 2, lambda n: nodes.old.symmetric_difference_update({n}))
-    assert not any("; but" in text for text in texts[:3]), texts
-    assert all(text.count("; but") == text.count("runs an older release") for text in texts), texts
+    assert not any("; but" in text for text in texts), texts
 
 
 @pytest.mark.slow
@@ -260,10 +252,7 @@ def test_locks_exclude_each_other_during_an_upgrade_and_back(mixed: Mixed) -> No
     """No lock is released, and each passes from one leader to another before it expires."""
     with mixed.connect() as r:
         r.wait_leader(PATIENCE)
-        try:
-            held = r.lock("door", ttl=1, timeout=PATIENCE)
-        except q.UnsupportedError:
-            pytest.skip("the earlier release has no locks")
+        held = r.lock("door", ttl=1, timeout=PATIENCE)
         for node in (1, 2, 3, 3, 1, 2):
             assert mixed.kill(node, 15) == 0, mixed.said(node)
             mixed.old ^= {node}
@@ -286,8 +275,6 @@ def test_locks_exclude_each_other_during_an_upgrade_and_back(mixed: Mixed) -> No
 def test_other_protocols_serve_in_each_stage_of_an_upgrade(tmp_path: Path, protocol: str) -> None:
     if not Mixed.earlier:
         pytest.skip("QUORATE_EARLIER_NODE names no quorate-node of an earlier release")
-    if earlier_release() < (0, 10):
-        pytest.skip("earlier releases are upgraded with Raft and Multi-Paxos")
     busy = {"floodset": 'bound = "200ms"', "chain-replication": 'failure_timeout = "1s"'}.get(protocol, "")
     mixed = Mixed(tmp_path, more=(f'protocol = "{protocol}"', "[options]", busy))
     try:
@@ -306,11 +293,9 @@ def test_other_protocols_serve_in_each_stage_of_an_upgrade(tmp_path: Path, proto
 
 @pytest.mark.slow
 def test_a_node_that_has_lost_its_data_is_elected_by_earlier_nodes(tmp_path: Path) -> None:
-    """Among five voters it has their votes confirmed, by a message that earlier releases know too."""
+    """Among five voters it has their votes confirmed."""
     if not Mixed.earlier:
         pytest.skip("QUORATE_EARLIER_NODE names no quorate-node of an earlier release")
-    if earlier_release() < (0, 3):
-        pytest.skip("that release answers no log survey")
     mixed = Mixed(tmp_path, nodes=5)
     try:
         with mixed.connect() as r:
@@ -357,20 +342,13 @@ def test_a_snapshot_goes_from_one_release_to_another(tmp_path: Path, protocol: s
 
 
 @pytest.mark.slow
-def test_members_change_only_if_all_nodes_know_how(mixed: Mixed) -> None:
-    """A release that does not know the log entry with a new node's address could not follow the change."""
-    help_text = subprocess.run([mixed.earlier, "--help"], capture_output=True, text=True).stdout
+def test_members_change_during_an_upgrade(mixed: Mixed) -> None:
     port = ports(1)[0]
     words = [sys.executable, "-m", "quorate", "member", "add", f"tcp://127.0.0.1:{port}"]
     named = {**os.environ, "QUORATE_KEY": "keys/alice.key"}
 
     def add() -> subprocess.CompletedProcess[str]:
         return subprocess.run(words, cwd=mixed.folder, env=named, capture_output=True, text=True)
-
-    def refused() -> bool:
-        told = add()
-        assert told.returncode, told.stdout
-        return "n3" in told.stderr and "version" in told.stderr
 
     with mixed.connect() as r:
         r.wait_leader(PATIENCE)
@@ -379,10 +357,6 @@ def test_members_change_only_if_all_nodes_know_how(mixed: Mixed) -> None:
             mixed.old.discard(node)
             mixed.start(node)
             assert eventually(lambda node=node: r.status().nodes[node - 1].role in ("leader", "follower"))
-        if "quorate-node member" not in help_text:
-            assert eventually(refused)
-            assert len(r.status().nodes) == 3
-            return
         assert eventually(lambda: add().returncode == 0)
         mixed.start(4)
         assert eventually(lambda: r.members == dict.fromkeys((1, 2, 3, 4), "voter"))

@@ -72,7 +72,7 @@ static qrt_status confirm(struct cluster *c, struct taking *t, struct error *e) 
     return cluster_submit(c, 0, CLIENT_CONFIRM, none, &t->ticket, e);
 }
 
-/* Up to release 0.8.0, a failing snapshot may stop its node. It would stop the next one too. */
+/* A user's snapshot() may hang, or end its process. It would do so on the next node too. */
 static qrt_status check_survived(struct cluster *c, const struct taking *t, struct error *e) {
     if (!t->custom) return QRT_OK;
     struct node_view v = cluster_view(c, live_place(c->runtime, t->node));
@@ -117,21 +117,16 @@ static qrt_status begin_file(struct taking *t, struct error *e) {
     return written ? QRT_OK : failed(t, "writing", e);
 }
 
-/* NULL without an error: the node is of an earlier release, and does not know. */
-static json_t *ask_newer(struct cluster *c, const struct taking *t, const char *request, struct error *e) {
-    json_t *answer = deploy_asked(c->runtime, t->node, json_pack("{s:s}", "ask", request), e);
-    if (answer || e->status == QRT_EUNSUPPORTED) error_clear(e);
-    return answer;
-}
-
 static qrt_status ask_omitted(struct cluster *c, struct taking *t, struct error *e) {
-    json_t *answer = ask_newer(c, t, "omitted", e), *restored = answer ? ask_newer(c, t, "restored", e) : NULL;
+    json_t *answer = deploy_asked(c->runtime, t->node, json_pack("{s:s}", "ask", "omitted"), e);
+    json_t *restored = answer ? deploy_asked(c->runtime, t->node, json_pack("{s:s}", "ask", "restored"), e) : NULL;
     text_format(t->about.omitted, sizeof t->about.omitted, "%s", text_at(answer, "omitted"));
     t->about.rewritten = has(answer, "rewritten");
     t->about.own_restore = has(restored, "own_restore");
+    qrt_status status = restored ? QRT_OK : e->status;
     json_decref(restored);
     json_decref(answer);
-    return e->status;
+    return status;
 }
 
 /* A node answers nothing while a user's snapshot() runs. It tells of a failure only once, so the question stays open. */

@@ -5,10 +5,9 @@
  *   status   read   cluster: its name; node: the node's own view (view.c)
  *   inspect  read   fields: the protocol's own fields
  *   holds    read   held, in hexadecimal: its log, a value, or the reason if "outcome" is an error (node/holdings.h)
- *   digests  read   its current digests (verify.h); from release 0.8.0 on
- *   fields   read   the same with the hashes of the machine's fields; rewritten; unmigrated: see upgrade.h; after 0.8.0
- *   omitted  read   omitted: the fields that its latest snapshot lacks; rewritten: see backup.h; after 0.8.0
- *   restored read   own_restore; text: the fields that it has changed (audit.h); pending: not known yet; after 0.9.0
+ *   fields   read   its current digests, with the hashes of the machine's fields (verify.h); rewritten; unmigrated
+ *   omitted  read   omitted: the fields that its latest snapshot lacks; rewritten: see backup.h
+ *   restored read   own_restore; text: the fields that it has changed (audit.h); pending: not known yet
  *   members  read   leader: the leader that the node follows; roster: the members and their addresses (roster.h)
  *   member   admin  adds or removes a member (members.h); only at the leader
  *   trace    read   events: the latest events; last: how many (default 50, at most 2,000)
@@ -154,10 +153,6 @@ static void ask_copy(struct question *q) {
     copy_answer(q->live, q->asked, q->answer, &q->request->bytes, &q->error);
 }
 
-static void ask_digests(struct question *q) {
-    verify_answer(q->live, false, q->answer, &q->error);
-}
-
 static void read_inventory(const struct live *l, struct inventory *kept) {
     const struct machine_class *machine = l->config.machine;
     *kept = (struct inventory){0};
@@ -168,7 +163,7 @@ static void ask_fields(struct question *q) {
     struct inventory kept;
     read_inventory(q->live, &kept);
     put_text(q->answer, "reset", kept.reset);
-    verify_answer(q->live, true, q->answer, &q->error);
+    verify_answer(q->live, q->answer, &q->error);
     put_bool(q->answer, "rewritten", verify_replay_differed(q->live));
     put_bool(q->answer, "unmigrated", atomic_load(&deploy_of(q->live)->upgrade.state) == UPGRADE_WAITS);
 }
@@ -196,13 +191,12 @@ static const struct {
     uint8_t role;
     void (*answer)(struct question *q);
 } questions[] = {
-    {"status", DEPLOY_READ, ask_status},     {"inspect", DEPLOY_READ, ask_inspect},
-    {"trace", DEPLOY_READ, ask_trace},       {"fault", DEPLOY_ADMIN, ask_fault},
-    {"stop", DEPLOY_ADMIN, ask_stop},        {"members", DEPLOY_READ, ask_members},
-    {"member", DEPLOY_ADMIN, ask_member},    {"holds", DEPLOY_READ, ask_holds},
-    {"copy", DEPLOY_ADMIN, ask_copy},        {"digests", DEPLOY_READ, ask_digests},
-    {"fields", DEPLOY_READ, ask_fields},     {"omitted", DEPLOY_READ, ask_omitted},
-    {"restored", DEPLOY_READ, ask_restored},
+    {"status", DEPLOY_READ, ask_status},   {"inspect", DEPLOY_READ, ask_inspect},
+    {"trace", DEPLOY_READ, ask_trace},     {"fault", DEPLOY_ADMIN, ask_fault},
+    {"stop", DEPLOY_ADMIN, ask_stop},      {"members", DEPLOY_READ, ask_members},
+    {"member", DEPLOY_ADMIN, ask_member},  {"holds", DEPLOY_READ, ask_holds},
+    {"copy", DEPLOY_ADMIN, ask_copy},      {"fields", DEPLOY_READ, ask_fields},
+    {"omitted", DEPLOY_READ, ask_omitted}, {"restored", DEPLOY_READ, ask_restored},
 };
 
 /* ---- */

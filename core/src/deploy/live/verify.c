@@ -244,7 +244,7 @@ static void publish_for_client(struct actor *a, struct order *o) {
     publish_now(a, o);
 }
 
-void verify_answer(struct live *l, bool fields, json_t *answer, struct error *e) {
+void verify_answer(struct live *l, json_t *answer, struct error *e) {
     struct verify *c = deploy_of(l)->verify;
     char text[ERROR_TEXT_MAX / 2];
     if (!c || deploy_order(l, &(struct order){.kind = ORDER_CALL, .call = publish_for_client}, e)) return;
@@ -253,7 +253,7 @@ void verify_answer(struct live *l, bool fields, json_t *answer, struct error *e)
     if (*c->why || *text)
         error_set(e, QRT_ECORRUPT, "%s", *c->why ? c->why : text);
     else
-        json_object_set_new(answer, fields ? DIGESTS_2 : DIGESTS_1, own_digests(l, fields, false));
+        json_object_set_new(answer, DIGESTS_2, own_digests(l, true, false));
 }
 
 void verify_refresh(struct live *l) {

@@ -33,7 +33,7 @@ void verify_say(struct live *l, const struct request *question, json_t *answer);
 void verify_hear_fields(struct live *l, uint16_t node, const json_t *message);
 void verify_hear(struct live *l, uint16_t node, const json_t *answer);
 /* Answers a client with current digests. Fails with QRT_ECORRUPT if they differ from those last heard from a peer. */
-void verify_answer(struct live *l, bool fields, json_t *answer, struct error *e);
+void verify_answer(struct live *l, json_t *answer, struct error *e);
 /* Fails with QRT_EDOWN if the majority has contradicted the node's data, so that no client may get it. */
 qrt_status verify_may_share(const struct live *l, struct error *e);
 void verify_show(const struct live *l, struct node_view *v);

@@ -40,8 +40,7 @@ static bool serves(struct waiting *w) {
 }
 
 static const char *why_recovering(const struct runtime_config *c, uint16_t place) {
-    if (runtime_is_witness(c, place))
-        return "has lost data, and waits for an answer of each node with data; nodes of release 0.4.0 do not answer";
+    if (runtime_is_witness(c, place)) return "has lost data, and waits for an answer of each node with data";
     if (protocol_votes(c->protocol) && !c->protocol->model->crash_wipes)
         return "has lost data, and takes no further part: its protocol does not tolerate a lost disk";
     return "has lost data, and catches up";
@@ -89,16 +88,12 @@ static bool all_run_machine_of(struct cluster *c, uint16_t place) {
     return true;
 }
 
-/* A node before release 0.8.0 refuses both requests. Its newer peers compare themselves with it. */
 static bool ask_digests(struct waiting *w, uint16_t place, struct digests *out) {
     struct cluster *c = w->cluster;
     struct error e = {0};
     uint16_t node = cluster_number(c, place);
     json_t *answer = deploy_asked(c->runtime, node, json_pack("{s:s}", "ask", "fields"), &e);
-    bool earlier = e.status == QRT_EUNSUPPORTED;
-    if (earlier) error_clear(&e);
-    if (earlier) answer = deploy_asked(c->runtime, node, json_pack("{s:s}", "ask", "digests"), &e);
-    digests_read(json_object_get(answer, earlier ? DIGESTS_1 : DIGESTS_2), out);
+    digests_read(json_object_get(answer, DIGESTS_2), out);
     w->rewritten[place] = has(answer, "rewritten");
     if (!*w->reset) text_format(w->reset, sizeof w->reset, "%s", text_at(answer, "reset"));
     if (!e.status && has(answer, "unmigrated") && all_run_machine_of(c, place))
@@ -127,7 +122,7 @@ static bool fields_differ(const struct digests *all, uint16_t last) {
     return false;
 }
 
-/* From 0.11.0 on, a node always has a digest of its last applied entry, unless hashing takes too long. */
+/* A node always has a digest of its last applied entry, unless hashing takes too long. */
 static bool is_current(const struct waiting *w, const struct digests *d) {
     for (int i = 0; i < DIGESTS; i++)
         if (d->at[i].index >= w->target) return true;
@@ -210,8 +205,8 @@ static bool are_compared(struct waiting *w, const struct digests *all, uint16_t 
         if (!*cluster_part(c, i)) continue;
         if (!(matched && is_current(w, &all[i])) && is_rewritten_alone(w, last, i)) return false;
         if (!is_current(w, &all[i]))
-            text_format(w->uncompared, sizeof w->uncompared,
-                        "n%u runs an older release, or its data is too large to hash", cluster_number(c, i));
+            text_format(w->uncompared, sizeof w->uncompared, "the data of n%u is too large to hash",
+                        cluster_number(c, i));
     }
     return !current || !*w->uncompared || !asks_twice(w);
 }
@@ -259,7 +254,6 @@ static bool is_refused(struct cluster *c) {
     return refused;
 }
 
-/* A node of release 0.9.0 or earlier refuses the request. */
 static void ask_restored(struct waiting *w) {
     struct cluster *c = w->cluster;
     for (uint16_t i = 1; i <= c->config.options.nodes && !*w->restored; i++) {

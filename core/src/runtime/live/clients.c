@@ -162,8 +162,7 @@ static void add_client(struct live_clients *all, struct order *o) {
     if (place == CLIENTS_MAX) return;
     o->client = id_at(all, place);
     struct client_config config = clients_config(&l->config, l->members, live_there(l), o->client, o->job);
-    /* Nodes up to 0.6.0 may send an answer to the wrong client, which then recognises it by its number. */
-    config.first = all->first + (l->hosting->remote ? (uint64_t)place << 44 : 0);
+    config.first = all->first;
     config.epoch_us = all->epoch_us;
     if (place == all->count) {
         all->clients = mem_grow(all->clients, &all->capacity, all->count + 1, sizeof *all->clients);
