@@ -8,11 +8,7 @@
  * A late hand_over message deposes no leader. In the dissertation, the leader leads until it is deposed. If it gives up
  * waiting and continues to lead, a message that is still in flight then deposes a working leader. Here the sender has
  * already stepped down. A message of term t makes its receiver campaign only for term t + 1, and any leader that is
- * elected after the message has a term of at least t + 1.
- *
- * Earlier releases do not know the message. If the successor runs such a release, the election begins only after a
- * timeout, as after a crash. Other members on such a release stay sticky for an election timeout, while the successor
- * keeps asking for their votes. */
+ * elected after the message has a term of at least t + 1. */
 #include "protocol/raft/raft.h"
 
 qrt_status raft_refuses(const void *state, const struct wish *w, struct error *e) {

@@ -27,9 +27,8 @@
  *    than a cluster can use in the time whose writes a disk loses.
  * Entries that no log holds are lost. The log of the node says where the best log ends.
  *
- * Nothing changes if a voter does not answer, as its log may be the best one. Members of version 0.1.0 do not know the
- * question. Nor does W go on if a voter has another configuration, or an empty log: then a disk was replaced, and the
- * right one may still exist.
+ * Nothing changes if a voter does not answer, as its log may be the best one. Nor does W go on if a voter has another
+ * configuration, or an empty log: then a disk was replaced, and the right one may still exist.
  *
  * Where nodes can join, W must also know that they never did. Otherwise the voters that it asks may be those of an
  * earlier configuration, and the entries may live on nodes that none of them remembers. No node can join, or be needed
@@ -69,7 +68,7 @@ static bool knows_of_change(const struct raft *r) {
     return raft_may_have_grown(r) && (r->config.index || (r->recovering && r->had_change));
 }
 
-/* No configuration is at index 1. So every release takes that index for another configuration, and waits. */
+/* No configuration is at index 1. So the asking member takes that index for another configuration, and waits. */
 static uint64_t config_to_report(const struct raft *r) {
     return knows_of_change(r) && r->log.last ? 1 : r->config.index;
 }
