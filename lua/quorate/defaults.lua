@@ -1,6 +1,6 @@
 --- Notices when a new default replaces a variable that a snapshot omits. A command may have written that first value.
 ---
---- A standalone node notes a hash of the value, where earlier releases ignore it. quorate.standalone goes further.
+--- A standalone node notes a hash of the value. quorate.standalone goes further.
 local core = require "quorate.core"
 local state = require "quorate.state"
 local syntax = require "quorate.syntax"

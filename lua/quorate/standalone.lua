@@ -1,6 +1,6 @@
 --- The snapshots of a standalone node: those of quorate.snapshot, with all else that commands have written.
 ---
---- A written variable is saved even if it has its first value again. Earlier releases ignore the added keys: `written`,
+--- A written variable is saved even if it has its first value again. The added keys are: `written`,
 --- these variables; `slots` and `tables`, of quorate.variables; `noted`, the hash of each omitted value that a
 --- command may have written unnoticed; `used` and `known`, the fields that the code reads and all its names, by which
 --- a renamed one shows; `memos`, the values that a query has changed; `flags`, the booleans that are omitted with

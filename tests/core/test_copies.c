@@ -27,7 +27,7 @@ struct directory {
     uint64_t applied, snapshot;  /* indices */
     struct lineage file, memory; /* after a restart, `memory` is the shorter one until the log is applied again */
     bool up, moved;
-    bool old;        /* it runs a release that neither names reigns nor adopts lineages */
+    bool old;        /* its data is of a release that neither named reigns nor adopted lineages */
     bool incomplete; /* its lineage has met one of the accidents that the manual names */
 };
 
@@ -415,7 +415,7 @@ static void test_copies_with_whole_lineages(void **state) {
     assert_int_equal(counts.incomplete, 0);
 }
 
-/* Files are lost, lineages overflow, and some nodes run an earlier release. */
+/* Files are lost, lineages overflow, and some data is of an earlier release. */
 static void test_copies_with_incomplete_lineages(void **state) {
     (void)state;
     run_seeds(SIZED(1500, 100000), true);

@@ -27,7 +27,7 @@
  *  7. Data that no peer contradicts takes part, even if no peer vouches for it.
  *
  * A lineage proves nothing if its file was lost, if the node or a snapshot's sender failed just after an election or a
- * catch-up, if its reigns do not reach back to the copy, or if its leaders named no reigns, as in releases up to 0.9.0
+ * catch-up, if its reigns do not reach back to the copy, or if its leaders named no reigns, as in data up to 0.9.0
  * and in protocols that repair no lost disk. */
 #pragma once
 

@@ -19,7 +19,7 @@
 enum field_kind {
     FIELD_PLAIN = 'p',    /* written, and covered by snapshot_hash */
     FIELD_WRITTEN = 'w',  /* any other written field */
-    FIELD_VARIABLE = 'v', /* a written variable outside the machine; releases up to 0.8.0 do not load it */
+    FIELD_VARIABLE = 'v', /* a written variable outside the machine */
     FIELD_INITIAL = 'i',  /* no command is known to have written it, so nodes may differ in it */
     FIELD_MEMO = 'q',     /* as FIELD_PLAIN, and a query has changed it */
     FIELD_CUSTOM = 'c',   /* written, and left to the user's snapshot(); compared only across a restart */

@@ -10,10 +10,10 @@
 /* Used in place of a node's number: the text names the user's state machine that this state belongs to. Without such
  * a record, the state belongs to the machine that the log began with. */
 #define ADDRESSES_MACHINE UINT16_MAX
-/* Also in place of a node's number: each record has one of the numbers of a snapshot's mark (skip.h). A release that does
- * not know them passes them on to its own snapshots, or drops them all. */
+/* Also in place of a node's number: each record has one of the numbers of a snapshot's mark (skip.h). In a snapshot of
+ * 0.10.0 or earlier, they may be missing, or be those of an earlier snapshot. */
 #define ADDRESSES_MARK (UINT16_MAX - 1)
-/* Follows that name once snapshots are exact. Release 0.4.0 takes both for the name of another machine, and stops. */
+/* Follows that name once snapshots are exact. */
 #define ADDRESSES_EXACT " (snapshot format 2)"
 
 struct machine_version {

@@ -205,7 +205,7 @@ def test_a_move_that_release_0_3_0_left_is_ended(tmp_path):
     with PatientCluster("raft", **LIVE, data=tmp_path) as c:
         client = c.client()
         assert client.get("x") == "acknowledged" and client.id == 0x8001
-    assert 'shards = "2, format 2"' in (tmp_path / "made-with").read_text()  # which 0.3.0 refuses
+    assert 'shards = "2, format 2"' in (tmp_path / "made-with").read_text()
 
 
 @pytest.mark.slow

@@ -11,8 +11,7 @@
  *
  * Invariants
  *  1. Nothing is written before all checks have passed.
- *  2. A node's folder gets its copy before it gets data, unless made-with says `adopted`.
- *  3. Earlier releases find in made-with what they would have written, and ignore the rest. */
+ *  2. A node's folder gets its copy before it gets data, unless made-with says `adopted`. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -39,9 +38,9 @@
 #define MARKS_KEPT 32
 #define ADOPTED "adopted"   /* an earlier release made the folder, so a node's own data may lack the copy */
 #define REPLACES "replaces" /* the cluster has replace_after, so a shard's members may have changed */
-/* Follows the number of shards. 0.3.0 would misread the logs of this format; so it sees another value, and refuses. */
+/* Follows the number of shards, except in folders of 0.3.0. */
 #define SHARDS_FORMAT ", format 2"
-#define DIALECT_FIRST "xxh3" /* another dialect is also recorded as "placement", the key that 0.3.0 checks */
+#define DIALECT_FIRST "xxh3" /* of a folder that records no dialect */
 #define SETTINGS_SIZE_MAX 4096
 
 struct path {
@@ -404,11 +403,9 @@ static void print_record(const struct live *l, const struct record *r, struct bu
     struct fixed_options t;
     char shards[32];
     list_own(l, &t);
-    fixed_options_put(&t, "quorum", fixed_options_value(was, "quorum")); /* earlier releases compare its spelling */
+    fixed_options_put(&t, "quorum", fixed_options_value(was, "quorum")); /* as it was spelled at first */
     text_format(shards, sizeof shards, "%u" SHARDS_FORMAT, l->config.shards.count);
     if (l->config.shards.count) fixed_options_put(&t, "shards", shards);
-    const char *dialect = fixed_options_value(&t, "dialect");
-    if (dialect && strcmp(dialect, DIALECT_FIRST)) fixed_options_add(&t, "placement", dialect, 0);
     if (l->config.shards.change) fixed_options_add(&t, REPLACES, "true", 0);
     add_number(&t, FIXED_OPTION_NODES, live_there(l));
     if (l->config.founders) add_number(&t, FOUNDERS, l->config.founders);

@@ -1,5 +1,5 @@
 """Named tuples and frozen dataclasses with slots are saved by position. A live node adds the names of their
-fields, so that newer code may reorder them. The names stand where earlier releases ignore them.
+fields, so that newer code may reorder them.
 
 A renamed field that keeps its position keeps its value.
 """

@@ -213,7 +213,7 @@ class Commands(Calls):
 
     @cached_property
     def code_hash(self) -> int:
-        """Unlike `source_hash`, which earlier releases compare, no comment changes it."""
+        """Unlike `source_hash`, no comment changes it."""
         return crc32(ascii([*map(_without_comments, self._files)]).encode())
 
     def assign_in(self, holder: Any, name: str) -> bool:

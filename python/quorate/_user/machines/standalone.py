@@ -1,7 +1,7 @@
 """The snapshots of a standalone node: those of exact.py, with all else that commands have written.
 
-A written field is saved even if it has its first value. The key "=" is a dict, of which earlier releases read
-only the keys. Its key "+" has "written": these fields; "variables" and "keys": see variables.py;
+A written field is saved even if it has its first value. The key "=" is a dict, whose keys are those of
+exact.py, and "+". That has "written": these fields; "variables" and "keys": see variables.py;
 "noted": the hash of each omitted value that a command may have written unnoticed; "known": the names that the
 code has; "memos": the values that a query has changed, in which right nodes differ; "flags": the booleans
 that are omitted with a file; and "defaults" with "code": see defaults.py.
