@@ -7,7 +7,7 @@ import sys
 import pytest
 import quorate as q
 from checkout import ROOT
-from coded_nodes import EARLIER, Coded, lua, python
+from coded_nodes import Coded, lua, python
 from commands import said_here
 from live_support import eventually
 
@@ -423,38 +423,3 @@ def test_killing_quorate_run_ends_its_script(tmp_path):
         assert run.stdout.readline() == b"runs\n"
         run.kill()
         assert run.stdout.read() == b""
-
-
-earlier = pytest.mark.skipif(not EARLIER, reason="needs an earlier release: .ci/soak upgrades")
-
-
-@earlier
-@pytest.mark.parametrize("kind", ["python", "lua", "own"])
-def test_a_rolling_upgrade_and_back(tmp_path, kind):
-    top = "import collections, dataclasses\nSEEN = []\nPair = collections.namedtuple('Pair', 'a b')\n"
-    top += "@dataclasses.dataclass(frozen=True, slots=True)\nclass Order: pair: Pair"
-    code = {
-        "python": python(
-            "self.state, self.odd = [], 0",
-            "self.state.append(Order(Pair(1, 2))); self.odd = len(self.state) % 2; SEEN[:] = [1]",
-            "sum(one.pair.a for one in self.state)",
-            top,
-        ),
-        "lua": lua(
-            "self.state, self.odd = {}, 0",
-            "table.insert(self.state, setmetatable({}, {})) self.odd = #self.state % 2 seen[1] = 1",
-            "#self.state",
-            "local seen = {}",
-        ),
-        "own": python("self.sum = 0", "self.sum += 1", "self.sum") + OWN_SNAPSHOT,
-    }
-    with Coded(tmp_path, code[kind], kind.replace("own", "python"), 3, OFTEN, old=(1, 2, 3)) as nodes:
-        nodes.call(*range(12))
-        for step, node in enumerate((1, 2, 3, 1, 2, 3), 1):
-            nodes.kill(node, signal.SIGTERM)
-            nodes.call(*range(22))
-            nodes.old ^= {node}
-            nodes.start(node)
-            nodes.tool("wait")
-            assert nodes.ask() == str(12 + 22 * step)
-        assert not any(word in nodes.said(node) for node in (1, 2, 3) for word in ("differs", "arning"))

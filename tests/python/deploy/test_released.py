@@ -1,4 +1,4 @@
-"""Data that earlier releases stored opens completely, and their nodes form one cluster with today's."""
+"""Data of any release opens completely, and nodes of the last release form one cluster with today's."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from collections.abc import Iterator, Sequence
 from contextlib import closing, suppress
 from pathlib import Path
 
-import coded_nodes
 import pytest
 import quorate as q
 import rolling
 from checkout import ROOT
+from coded_nodes import EARLIER, Coded, lua, python
 from live_support import PATIENCE, ByHand, by_hand, eventually, ports
 from quorate.remote import node_command
 
@@ -141,6 +141,9 @@ def test_saved_detectors(stored: Path) -> None:
 
 # ---- rolling upgrades ----
 
+with_source = pytest.mark.skipif(not EARLIER, reason="QUORATE_EARLIER_SOURCE names no built checkout")
+OFTEN = ("snapshot_threshold = 10", "snapshot_keep = 0")
+
 
 class Mixed(ByHand):
     """Nodes of which some run an earlier release's program."""
@@ -178,10 +181,10 @@ with q.connect("cluster.toml", key="keys/bob.key") as r:
 @pytest.fixture
 def earlier_client(mixed):
     """If QUORATE_EARLIER_SOURCE names a built checkout, its client writes and reads during the test."""
-    if not (source := os.environ.get("QUORATE_EARLIER_SOURCE")):
+    if not EARLIER:
         yield
         return
-    command = [f"{source}/.venv/bin/python", "-c", EARLIER_CLIENT]
+    command = [f"{EARLIER}/.venv/bin/python", "-c", EARLIER_CLIENT]
     with subprocess.Popen(command, cwd=mixed.folder, stdin=subprocess.PIPE) as client:
         yield
     assert client.returncode == 0
@@ -230,16 +233,13 @@ def test_an_upgrade_node_by_node_and_back(mixed: Mixed) -> None:
 
 
 @pytest.mark.slow
+@with_source
 @rolling.loads
 @pytest.mark.parametrize("machine", [None, *rolling.MACHINES], ids=lambda one: getattr(one, "__name__", "kv"))
-def test_wait_passes_each_step_of_an_upgrade_and_back(tmp_path, monkeypatch, machine, busy) -> None:
-    source = os.environ.get("QUORATE_EARLIER_SOURCE")
-    if not source:
-        pytest.skip("QUORATE_EARLIER_SOURCE names no checkout of an earlier release")
-    monkeypatch.setattr(coded_nodes, "EARLIER", f"{source}/python")
+def test_wait_passes_each_step_of_an_upgrade_and_back(tmp_path, machine, busy) -> None:
     if machine:
         code = rolling.source_of(machine)
-        nodes = coded_nodes.Coded(tmp_path, code, nodes=3, options=rolling.OPTIONS, old=(1, 2, 3))
+        nodes = Coded(tmp_path, code, nodes=3, options=rolling.OPTIONS, old=(1, 2, 3))
     else:
         nodes = Mixed(tmp_path, more=("[options]", *rolling.OPTIONS))
     with closing(nodes):
@@ -362,3 +362,37 @@ def test_members_change_during_an_upgrade(mixed: Mixed) -> None:
         assert eventually(lambda: r.members == dict.fromkeys((1, 2, 3, 4), "voter"))
         r.put("x", "1", timeout=PATIENCE)
         assert eventually(lambda: len({n.applied for n in r.status().nodes}) == 1)  # the older one, too
+
+
+@pytest.mark.slow
+@with_source
+@pytest.mark.parametrize("kind", ["python", "lua", "own"])
+def test_snapshots_of_a_machine_go_from_one_release_to_another(tmp_path, kind):
+    top = "import collections, dataclasses\nSEEN = []\nPair = collections.namedtuple('Pair', 'a b')\n"
+    top += "@dataclasses.dataclass(frozen=True, slots=True)\nclass Order: pair: Pair"
+    code = {
+        "python": python(
+            "self.state, self.odd = [], 0",
+            "self.state.append(Order(Pair(1, 2))); self.odd = len(self.state) % 2; SEEN[:] = [1]",
+            "sum(one.pair.a for one in self.state)",
+            top,
+        ),
+        "lua": lua(
+            "self.state, self.odd = {}, 0",
+            "table.insert(self.state, setmetatable({}, {})) self.odd = #self.state % 2 seen[1] = 1",
+            "#self.state",
+            "local seen = {}",
+        ),
+        "own": python("self.sum = 0", "self.sum += 1", "self.sum")
+        + "\n def snapshot(self): return str(self.sum)\n def restore(self, data): self.sum = int(data)",
+    }
+    with Coded(tmp_path, code[kind], kind.replace("own", "python"), 3, OFTEN, old=(1, 2, 3)) as nodes:
+        nodes.call(*range(12))
+        for step, node in enumerate((1, 2, 3, 1, 2, 3), 1):
+            nodes.kill(node, 15)
+            nodes.call(*range(22))
+            nodes.old ^= {node}
+            nodes.start(node)
+            nodes.tool("wait")
+            assert nodes.ask() == str(12 + 22 * step)
+        assert not any(word in nodes.said(node) for node in (1, 2, 3) for word in ("differs", "arning"))

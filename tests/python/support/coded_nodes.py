@@ -12,7 +12,7 @@ from live_support import PATIENCE, ByHand, ports
 from lua_support import lua_environment
 from quorate._deploy.remote import node_command
 
-EARLIER = os.environ.get("QUORATE_EARLIER_PACKAGE", "")  # a directory with the package of an earlier release
+EARLIER = os.environ.get("QUORATE_EARLIER_SOURCE", "")  # a built checkout of the last release
 PROGRAMS = {
     "python": "import sys\nimport quorate as q\n{}\nq.serve(sys.argv[1], int(sys.argv[2]), machine=M)\n",
     "lua": '{}\nassert(require "quorate".serve(arg[1], math.tointeger(arg[2]), {{ machine = M }}))\n',
@@ -49,10 +49,11 @@ class Coded(ByHand):
         program.write_text(PROGRAMS[self.language].format(textwrap.dedent(self.code)))
         words, more = (["lua5.4"], lua_environment()) if self.language == "lua" else ([sys.executable], {})
         if node in self.old and self.language == "lua":
-            lua = f"{EARLIER}/quorate/lua"
-            words, more = [f"{EARLIER}/quorate/quorate-lua"], {"LUA_PATH": f"{lua}/?.lua;{lua}/?/init.lua"}
+            lua, module = f"{EARLIER}/lua", f"{EARLIER}/build/dev/lua"
+            more = {"LUA_PATH": f"{lua}/?.lua;{lua}/?/init.lua", "LUA_CPATH": f"{module}/?.so"}
         elif node in self.old:
-            words, more = [sys.executable, "-S"], {"PYTHONPATH": os.pathsep.join([EARLIER, *sys.path])}
+            path = os.pathsep.join([f"{EARLIER}/python", *sys.path])
+            words, more = [sys.executable, "-S"], {"PYTHONPATH": path}
         with (self.folder / f"n{node}.err").open("ab") as said:
             command = [*words, program, self.file, str(node)]
             self.running[node] = subprocess.Popen(command, stderr=said, env=os.environ | more)
