@@ -115,8 +115,8 @@ static void test_join_rules_restart_asks(void **state) {
     j.own.incarnation = 5 << 16;
     j.state[2] = j.state[3] = JOIN_ABSENT;
     expect(true, JOIN_WAITS, JOIN_FEW, 2);
-    j.state[2] = JOIN_SILENT; /* a peer of an older release */
-    expect(true, JOIN_SOUND, JOIN_FINE, 0);
+    j.state[2] = JOIN_UNHEARD;
+    expect(false, JOIN_WAITS, JOIN_FEW, 3);
     hears(2)->incarnation = 5 << 16;
     expect(true, JOIN_SOUND, JOIN_FINE, 0);
     j.state[3] = JOIN_UNHEARD;
@@ -170,10 +170,6 @@ static void test_join_rules_other_terms(void **state) {
     expect(true, JOIN_SOUND, JOIN_FINE, 0);
     j.state[2] = JOIN_ABSENT;
     expect(true, JOIN_WAITS, JOIN_DISAGREES, 3);
-    begin(3);
-    hears(2);
-    j.state[3] = JOIN_SILENT;
-    expect(true, JOIN_WAITS, JOIN_OLD_PEER, 3);
 }
 
 /* ---- any order of events ----------------------------------------------------------------- */

@@ -11,9 +11,10 @@
  *  2. Incarnations. Each start takes a number higher than any that a member has heard of, stores it, and announces it
  *     to the reachable peers. Only then does the node take part.
  *  3. Asking. Once the cluster has begun, a starting member asks all others. It waits until an election quorum, itself
- *     included, has answered, and also for every other peer that may still answer. It is stale (JOIN_STALE) if a peer
- *     has heard of a later incarnation than the folder has, if a peer was promised more than the folder holds
- *     (memory.h), or if the folder's number is not among the founders.
+ *     included, has answered, and briefly for every other peer that may still answer. Silence is never an answer,
+ *     however long it lasts. The member is stale (JOIN_STALE) if a peer has heard of a later incarnation than the
+ *     folder has, if a peer was promised more than the folder holds (memory.h), or if the folder's number is not among
+ *     the founders.
  *  4. A stale node starts as if its disk were damaged: its protocol makes it catch up before it counts.
  *
  * Why no acknowledged write is lost:
@@ -24,15 +25,16 @@
  *    stale, whichever peers answer.
  *  - An old copy of a folder lacks what M did later. Suppose that M, in incarnation s, promised P something that the
  *    copy lacks. If the copy is older than s, P has heard of s. If not, P was promised more than the copy holds. So M
- *    is found stale if P answers, and M waits for every peer that is up. A promise known only to peers that are down
- *    cannot be detected. That is why an empty folder is safer than an old one.
+ *    is found stale if P answers. A promise cannot be detected if all peers that know it are down or stalled, and the
+ *    others form an election quorum with M. That is why an empty folder is safer than an old one.
  *
- * Why no node waits forever: a node that is asking also answers at once, from its folder. So an election quorum is
- * enough, in whatever order the nodes start: after a power failure of all nodes, with one disk lost permanently, or in
- * a cluster of one. An intact folder is never stale, because a node makes everything durable before it tells others.
- * Folders of version 0.1.0 have no numbers: they count as having taken part with incarnation 0, and no peer has heard
- * of a later one. A peer of version 0.1.0 does not answer, and remembers nothing. Only a new cluster waits for all its
- * members, once: an absent member's folder might hold the only evidence of an earlier cluster.
+ * Why no node waits forever: a node that is asking also answers at once, from its folder, and a silent peer is asked
+ * until it answers. So an election quorum is enough, in whatever order the nodes start or resume: after a power failure
+ * of all nodes, with one disk lost permanently, or in a cluster of one. A stalled peer counts like one that is down: if
+ * the quorum needs it, no leader could be elected without it either. An intact folder is never stale, because a node
+ * makes everything durable before it tells others. Folders of version 0.1.0 have no numbers: they count as having taken
+ * part with incarnation 0, and no peer has heard of a later one. Only a new cluster waits for all its members, once: an
+ * absent member's folder might hold the only evidence of an earlier cluster.
  *
  * A member that is added later (deploy/live/members.h) is not a founder, so its empty folder is always stale, even at
  * its first start. No peer needs to know whether it has promised anything. After membership changes, a node asks the
@@ -91,7 +93,7 @@ bool join_is_quorum(const struct join_facts *j, const uint64_t set[QUORUM_WORDS]
 static bool enough_answered(const struct join_facts *j) {
     uint64_t set[QUORUM_WORDS] = {0};
     for (uint16_t i = 1; i <= j->members; i++) {
-        bool there = i == j->self || j->state[i] == JOIN_HEARD || j->state[i] == JOIN_SILENT;
+        bool there = i == j->self || j->state[i] == JOIN_HEARD;
         set[(i - 1) / 64] |= (uint64_t)there << (i - 1) % 64;
     }
     return join_is_quorum(j, set);
@@ -136,7 +138,7 @@ static struct join_verdict judge_old(const struct join_facts *j, bool patient) {
     if (patient && unheard) return verdict(JOIN_WAITS, JOIN_ASKS, unheard);
     if (!enough_answered(j)) return too_few(j);
     bool added = joins(j), empty = j->lost || (added && !j->own.begun);
-    if (empty && !any_peer_began(j) && !first_in(j, JOIN_SILENT)) return verdict(JOIN_WAITS, JOIN_NOBODY, 0);
+    if (empty && !any_peer_began(j)) return verdict(JOIN_WAITS, JOIN_NOBODY, 0);
     struct join_verdict v = witness(j);
     if (j->lost) return verdict(JOIN_STALE, added && v.step == JOIN_SOUND ? JOIN_ADDED : JOIN_LOST, 0);
     return v.step == JOIN_SOUND && !j->own.begun ? belongs(j) : v;
@@ -147,7 +149,6 @@ static struct join_verdict judge_old(const struct join_facts *j, bool patient) {
 static struct join_verdict unmet(const struct join_facts *j, uint16_t peer, bool patient) {
     switch ((enum join_peer)j->state[peer]) {
     case JOIN_DIFFERS: return verdict(JOIN_WAITS, JOIN_DISAGREES, peer);
-    case JOIN_SILENT: return verdict(JOIN_WAITS, JOIN_OLD_PEER, peer);
     case JOIN_UNHEARD: return verdict(JOIN_WAITS, patient ? JOIN_ASKS : JOIN_UNMET, peer);
     case JOIN_ABSENT:
     case JOIN_HEARD: break;
@@ -233,13 +234,6 @@ void join_text(struct join_verdict v, char *out, size_t size) {
         break;
     case JOIN_DISAGREES:
         snprintf(out, size, "it does not take part, because the cluster file of n%u differs", who);
-        break;
-    case JOIN_OLD_PEER:
-        snprintf(out, size,
-                 "it cannot find out whether the cluster is new, because n%u is very slow, or has an earlier version: "
-                 "start that node "
-                 "with this version; if the cluster has data, start this node with --lost-data",
-                 who);
         break;
     case JOIN_REFORMATTED:
         snprintf(out, size,

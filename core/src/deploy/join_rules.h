@@ -7,11 +7,10 @@
 #include "protocol/quorum_rules.h"
 
 enum join_peer {
-    JOIN_UNHEARD = 0, /* it may still answer */
-    JOIN_ABSENT = 1,  /* it is not reachable */
-    JOIN_SILENT = 2,  /* it is up but does not know the question: an earlier version, which remembers nothing */
-    JOIN_DIFFERS = 3, /* it is up with other fixed options, so it cannot be in this cluster */
-    JOIN_HEARD = 4,
+    JOIN_UNHEARD, /* it may still answer */
+    JOIN_ABSENT,  /* it is not reachable */
+    JOIN_DIFFERS, /* it is up with other fixed options, so it cannot be in this cluster */
+    JOIN_HEARD,
 };
 
 struct join_answer {
@@ -50,7 +49,6 @@ enum join_why {
     JOIN_FEW = 2,         /* fewer than an election quorum have answered */
     JOIN_UNMET = 3,       /* `who` has not been up yet, and the cluster is new */
     JOIN_DISAGREES = 4,   /* `who` has other fixed options */
-    JOIN_OLD_PEER = 5,    /* `who` runs an earlier version, and cannot say whether the cluster is new */
     JOIN_REFORMATTED = 6, /* `who` was formatted again after the founders were confirmed */
     JOIN_NOBODY = 12,     /* this node's data is lost, and no reachable peer has data */
     JOIN_DOUBLED = 14,    /* `who` knows another process that is this member */

@@ -2,7 +2,6 @@
 
 import ctypes
 import shutil
-import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path
@@ -25,8 +24,9 @@ def stall(pid: int) -> None:
 
 
 @pytest.mark.slow
-def test_a_node_without_data_waits_for_stalled_peers(tmp_path: Path) -> None:
-    """Without their answers it would take an old incarnation, and then end as a superseded process."""
+@pytest.mark.parametrize("data", ["lost", "old"])
+def test_a_node_waits_for_stalled_peers_and_starts_when_they_resume(tmp_path: Path, data: str) -> None:
+    """Without their answers it would take part with an old directory, or with an old incarnation."""
 
     def all_serve() -> bool:
         assert hand.running[3].poll() is None, hand.said(3)
@@ -37,11 +37,16 @@ def test_a_node_without_data_waits_for_stalled_peers(tmp_path: Path) -> None:
         r.put("k", "v")
         assert eventually(all_serve)
         hand.kill(3)
-        shutil.rmtree(tmp_path / "data" / "n3")
+        if data == "lost":
+            shutil.rmtree(tmp_path / "data/n3")
+        else:  # it has never heard a peer's start, as in a directory of 0.1.0
+            (tmp_path / "data/n3/member").unlink()
         with ThreadPoolExecutor(1) as tracer:
             for node in (1, 2):
                 tracer.submit(stall, hand.running[node].pid).result()
-            hand.start(3, "--lost-data")
-            time.sleep(3)  # longer than it waits for a peer of 0.1.0
+            hand.start(3, *(["--lost-data"] if data == "lost" else []))
+            assert eventually(lambda: "n1: it does not answer, though it is connected" in hand.said(3))
+            assert not r.node(3).up
         assert eventually(all_serve)
         assert r.status().nodes[2].restarts == 1
+        assert data == "lost" or "its data folder is an old copy" in hand.said(3)

@@ -8,9 +8,6 @@
  * state and, in an answer, what it has heard of the asking node. 64-bit numbers are hexadecimal text, because JSON has
  * no such integers.
  *
- * A node of version 0.1.0 rejects these messages and counts them. So a connected peer that has not answered for
- * SILENT_NS is not asked again until it reconnects. A peer that has ever answered gets SILENT_LONG_NS instead.
- *
  * One process per node. Starting a copy of a node's folder elsewhere gives two processes with one key. A peer accepts a
  * start once it has seen it at the node's address, and only while no earlier process of the node is up
  * (deploy/holder.h). Until then the new process waits. Messages on the connections of any other process are rejected
@@ -48,11 +45,9 @@
 
 #define MS INT64_C(1000000)
 #define PATIENCE_NS (1500 * MS) /* how long to wait for peers that may still answer */
-#define SILENT_NS (1200 * MS)
-#define SILENT_LONG_NS (30000 * MS) /* for a peer that has answered before, and may only be stalled */
-#define LISTEN_NS (5 * MS)          /* between two polls for answers, while waiting */
-#define ASK_NS (20 * MS)            /* between two questions, while starting */
-#define WAIT_NS (100 * MS)          /* between two questions, while it has to wait */
+#define LISTEN_NS (5 * MS)      /* between two polls for answers, while waiting */
+#define ASK_NS (20 * MS)        /* between two questions, while starting */
+#define WAIT_NS (100 * MS)      /* between two questions, while it has to wait */
 #define TELL_NS (1000 * MS)
 #define HOLD_NS (10000 * MS) /* the longest hold: a peer may send although no question reaches it */
 #define VOICES 4             /* connections tracked per node */
@@ -88,9 +83,6 @@ struct join {
     uint64_t edition;   /* the version of that message */
     struct voice voices[FAULT_NODES_MAX + 1][VOICES];
     struct holder holders[FAULT_NODES_MAX + 1];
-    int64_t
-        open[FAULT_NODES_MAX + 1];  /* when its silence began: at connecting or at its last message; 0: not connected */
-    bool mute[FAULT_NODES_MAX + 1]; /* it is no longer asked */
     bool alien[FAULT_NODES_MAX + 1];   /* its data is from another cluster of this name: its messages are rejected */
     bool moved[FAULT_NODES_MAX + 1];   /* the log has said that its address differs from the cluster file */
     bool hurries[FAULT_NODES_MAX + 1]; /* it is asked at once */
@@ -417,10 +409,6 @@ static void hear_question(struct live *l, const struct request *r, const json_t 
     bool ours = is_of_ours(l, r->node, o) && is_who_we_mean(l, r->node, o);
     uint64_t incarnation = ours ? hash_at(o, "incarnation") : 0;
     struct heard heard = {0};
-    pthread_mutex_lock(&deploy_of(l)->mutex);
-    j->mute[r->node] = false;
-    j->open[r->node] = live_now(l);
-    pthread_mutex_unlock(&deploy_of(l)->mutex);
     if (incarnation) hear_voice(l, r, incarnation);
     if (incarnation) hear_start(l, r->node, o, incarnation);
     if (ours) sessions_hear(l, r->node, o);
@@ -473,10 +461,7 @@ static void look_at_peers(struct live *l, int64_t now) {
         bool recent = j->answered[i] && now - j->answered[i] < PATIENCE_NS;
         if (i == deploy_of(l)->self || (recent && join_answer_counts(&j->joining.answers[i], reach != REACH_ABSENT)))
             continue;
-        pthread_mutex_lock(&deploy_of(l)->mutex);
-        bool mute = j->mute[i];
-        pthread_mutex_unlock(&deploy_of(l)->mutex);
-        *state = reach == REACH_ABSENT ? JOIN_ABSENT : mute ? JOIN_SILENT : JOIN_UNHEARD;
+        *state = reach == REACH_ABSENT ? JOIN_ABSENT : JOIN_UNHEARD;
     }
 }
 
@@ -489,7 +474,7 @@ void join_meet(struct live *l, uint16_t place, uint16_t node) {
     pthread_mutex_lock(&deploy_of(l)->mutex);
     memset(j->voices[place], 0, sizeof j->voices[place]);
     j->holders[place] = (struct holder){0};
-    j->mute[place] = j->moved[place] = false;
+    j->moved[place] = false;
     quarantine_forget(j->quarantine, place);
     if (j->folder.file) member_meet(j->folder.file, place, node);
     pthread_mutex_unlock(&deploy_of(l)->mutex);
@@ -844,21 +829,6 @@ static bool hear_answers(struct actor *a, uint16_t peer) {
     return any;
 }
 
-/* Whether to stop asking a silent peer, which probably runs 0.1.0. A peer that has ever answered may only be stalled,
- * and gets longer. So does every peer of a node that has lost its data, and cannot know which peers have answered. */
-static bool is_mute(struct join *j, uint16_t peer, bool open, int64_t now) {
-    if (!open) {
-        j->open[peer] = 0;
-        j->mute[peer] = false;
-    } else if (!j->open[peer]) {
-        j->open[peer] = now;
-    }
-    bool known = j->folder.file && member_heard(j->folder.file, peer).incarnation;
-    known = known || j->folder.lost;
-    if (open && now - j->open[peer] > (known ? SILENT_LONG_NS : SILENT_NS)) j->mute[peer] = true;
-    return j->mute[peer];
-}
-
 /* Whether the peer's messages are still dropped. The caller holds the mutex. */
 static bool is_held(struct join *j, uint16_t peer, int64_t now) {
     CHECK(j->held[peer] <= now);
@@ -876,8 +846,7 @@ bool join_holds_back(struct actor *a, uint16_t peer) {
     pthread_mutex_lock(&h->mutex);
     const struct holder *known = &j->holders[peer];
     if (was_silent && known->start && (!known->answered || now - known->answered > HOLDER_NS)) {
-        j->held[peer] = j->open[peer] = now;
-        j->mute[peer] = false;
+        j->held[peer] = now;
         j->hurries[peer] = true;
         j->next = 0;
     }
@@ -900,17 +869,15 @@ int64_t join_speak(struct actor *a) {
     for (uint16_t i = 1; i <= live_node_count(a->live); i++) {
         if (i == h->self || !a->sockets.out[i]) continue;
         if (waits) reach_look(&a->sockets, i);
-        bool heard = hear_answers(a, i), open = reach_state(&a->sockets, i) == REACH_OPEN;
+        bool heard = hear_answers(a, i);
         pthread_mutex_lock(&h->mutex);
-        if (heard) j->open[i] = now;
-        bool mute = is_mute(j, i, open, now);
         holds = is_held(j, i, now) || holds;
         if (j->hurries[i]) j->said[i] = 0;
         j->hurries[i] = false;
         pthread_mutex_unlock(&h->mutex);
         if (heard || j->said[i] != edition) j->unanswered[i] = 0;
         int64_t pause = waits ? (begins ? ASK_NS : WAIT_NS) << j->unanswered[i] : TELL_NS;
-        if (mute || (j->said[i] == edition && now - j->spoke[i] < pause)) continue;
+        if (j->said[i] == edition && now - j->spoke[i] < pause) continue;
         if (!control_send(a, h->self, i, (char *)word.data, word.size)) {
             reach_failed(&a->sockets, i); /* retries a refused connection */
             continue;
