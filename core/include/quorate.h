@@ -860,8 +860,8 @@ struct qrt_machine {
 /* Exact snapshots (format 2), for a machine whose `snapshot` loses something, such as an order, and cannot change
  * because other nodes compare its bytes. The callbacks get the machine's context.
  *
- * Simulated and live clusters call `save` instead of `snapshot`. Standalone nodes do so from one log entry on, once all
- * members have these callbacks. A run file that was saved without them is replayed without them. */
+ * Nodes call `save` instead of `snapshot`. Standalone nodes still compare the bytes of `snapshot` until all members have
+ * these callbacks. */
 typedef struct qrt_exact {
     /* As `snapshot`, with qrt_reply_forks. Equal states give equal bytes, which differ from any of `snapshot`.
      * If they end with "\n#values " and 16 characters, standalone nodes compare only these characters.

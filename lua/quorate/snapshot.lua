@@ -7,8 +7,8 @@
 --- beside `state` is left out while it has its first value, and shares no table with a saved one. A standalone node
 --- adds `omitted`: see quorate.defaults.
 ---
---- A live node never refuses a machine that format 1 can save, because 0.4.0 ran it. A variable that cannot be kept
---- exactly is left out, with a warning. The simulator allows that only for a file, so that a test finds the rest.
+--- Every node refuses a variable that cannot be kept exactly. Only a file is left out, with a warning, if all else that
+--- has changed is plain data.
 local carry = require "quorate.carry"
 local core = require "quorate.core"
 local defaults = require "quorate.defaults"
@@ -211,8 +211,8 @@ function Keeper:leave_out(place, what)
    watch.warn(LEFT_OUT:format(place, what))
 end
 
-function Keeper:refuse_unless_format_1(path, what, value)
-   if not (self.live or io.type(value)) or not pcall(self.machine.snapshot, self.machine) then
+function Keeper:refuse_unless_file(path, what, value)
+   if not io.type(value) or not pcall(self.machine.snapshot, self.machine) then
       error(("%s is %s, which a snapshot cannot keep; keep data there, or write snapshot() and restore()")
          :format(path, what), 0)
    end
@@ -254,7 +254,7 @@ function Keeper:leave_out_unfit(variables)
    end
    table.sort(found, function(a, b) return a.path < b.path end)
    for _, one in ipairs(found) do
-      self:refuse_unless_format_1(one.path, one.what, one.group[one.key][1])
+      self:refuse_unless_file(one.path, one.what, one.group[one.key][1])
       one.group[one.key] = nil
       self:leave_out(one.place, one.what)
    end
@@ -315,8 +315,7 @@ function Keeper:save(extend)
    for _, entry in ipairs(self.born.hidden and self.born or {}) do
       local what = may_have_moved(self.first[entry])
       if what and not entry.name and not entry.index then
-         self:refuse_unless_format_1(state.path(entry), what)
-         self:leave_out(state.path(entry), what)
+         self:refuse_unless_file(state.path(entry), what)
       end
    end
    local variables, others = self:changed()

@@ -361,17 +361,18 @@ function TestSnapshots.test_an_iterator_that_hides_its_position_is_refused()
    end
 end
 
-function TestSnapshots.test_a_live_node_saves_what_format_1_saved_with_one_warning()
+function TestSnapshots.test_a_live_node_leaves_out_only_a_file()
    local driver, a, b = pair_of({ apply = nothing, query = nothing }, true)
-   driver[a].audit, driver[a].ops = io.tmpfile(), { add = function() return a end }
-   driver[a].state = { n = 1 }
+   driver[a].audit, driver[a].state = io.tmpfile(), { n = 1 }
    local warnings = warnings_of(function()
       driver.load(b, driver.save(a))
       lu.assertEquals(driver.save(b), driver.save(a))
    end)
-   lu.assertEquals(#warnings, 2)
+   lu.assertEquals(#warnings, 1)
    lu.assertStrContains(table.concat(warnings), "self.audit holds a userdata")
-   lu.assertEquals({ driver[b].state, driver[b].audit, driver[b].ops }, { { n = 1 } })
+   lu.assertEquals({ driver[b].state, driver[b].audit }, { { n = 1 } })
+   driver[a].ops = { add = function() return a end }
+   lu.assertErrorMsgContains("self.ops.add is a function", driver.save, a)
 end
 
 -- A machine that has run takes exactly the saved fields: also those with their first value, and those that are nil.

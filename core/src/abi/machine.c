@@ -25,8 +25,8 @@ struct own_machine {
     qrt_upgrade upgrade;
     qrt_exact exact;
     char name[MACHINE_NAME_MAX];
-    struct machine_class class, inexact;
-    bool by_hand;              /* its log says from when on snapshots are exact */
+    struct machine_class class;
+    bool by_hand;              /* it runs on a standalone node */
     bool bound;                /* called only on its caller's thread */
     atomic_uint_fast64_t size; /* of the latest snapshot */
     struct own_launch launch;
@@ -41,7 +41,7 @@ struct own_state {
     struct buffer data;
     struct buffer ready; /* the snapshot that a digest has written for a stop, while the state is unchanged */
     struct apart apart;
-    bool loads, saves;  /* it calls these callbacks of qrt_exact */
+    bool unlevelled;    /* the replicas agree only on the bytes of user.snapshot: see make_exact */
     bool used;          /* the user's code has had a command, a query or a snapshot to load */
     bool lost;          /* a clone that could not be made; `data` has the error's text */
     uint64_t unchecked; /* commands that may pass before the next check */
@@ -104,13 +104,7 @@ static void *own_create(void *context) {
     s->machine = m;
     s->apart = (struct apart){-1, -1, -1};
     s->id = m->user.create(m->user.context);
-    return s;
-}
-
-static void *own_create_exact(void *context) {
-    struct own_state *s = own_create(context);
-    s->loads = true;
-    s->saves = !s->machine->by_hand;
+    s->unlevelled = m->by_hand && m->exact.save;
     return s;
 }
 
@@ -125,7 +119,7 @@ static void own_destroy(void *state) {
 
 static void save(const struct own_state *s, struct qrt_reply *r) {
     const struct own_machine *m = s->machine;
-    (s->saves ? m->exact.save : m->user.snapshot)(m->user.context, s->id, r);
+    (m->exact.save ? m->exact.save : m->user.snapshot)(m->user.context, s->id, r);
 }
 
 static qrt_status refuse_lost(const struct own_state *s, struct error *e) {
@@ -176,7 +170,7 @@ static void ask_inventory(const struct own_state *s, uint32_t purpose, int64_t u
 
 static void keep_asked_inventory(const struct own_state *s) {
     struct buffer reply = {0};
-    if (s->loads || !s->id) return;
+    if (s->machine->exact.save || !s->id) return;
     ask_inventory(s, QRT_SAVE_KEPT, 1, &reply);
     keep_inventory(s->machine, &reply);
     buffer_free(&reply);
@@ -192,7 +186,7 @@ static void own_inventory(void *context, struct inventory *out) {
 static qrt_status own_snapshot(const void *state, struct buffer *out, struct error *e) {
     const struct own_state *s = state;
     qrt_status status = snapshot_until(s, QRT_SAVE_KEPT, 0, out, e);
-    if (!status && s->saves) keep_inventory(s->machine, out);
+    if (!status && s->machine->exact.save) keep_inventory(s->machine, out);
     keep_asked_inventory(s);
     return status;
 }
@@ -203,7 +197,6 @@ static void *own_image(const void *state, struct error *e) {
     struct own_state *image = mem_zero(1, sizeof *image);
     uint64_t size = atomic_load(&s->machine->size);
     image->machine = s->machine;
-    image->saves = s->saves;
     image->apart = (struct apart){-1, -1, -1};
     keep_asked_inventory(s);
     if (s->ready.size || (size && size < LARGE)) {
@@ -235,8 +228,8 @@ static qrt_status own_restore(void *state, struct bytes snapshot, struct error *
     struct own_machine *m = s->machine;
     change(s);
     atomic_store(&m->size, snapshot.size);
-    (s->loads ? m->exact.load : m->user.restore)(m->user.context, s->id, snapshot.data, snapshot.size, &r);
-    if (s->loads && !r.raised) keep_inventory(m, &reply);
+    (m->exact.load ? m->exact.load : m->user.restore)(m->user.context, s->id, snapshot.data, snapshot.size, &r);
+    if (m->exact.load && !r.raised) keep_inventory(m, &reply);
     keep_asked_inventory(s);
     buffer_free(&reply);
     return finish(&r, e);
@@ -252,13 +245,22 @@ static qrt_status own_migrate(void *state, const char *from, struct error *e) {
     return finish(&r, e);
 }
 
-/* A state that the earlier format refuses was never restored from it, and stays as it is. */
+/* Format 1, which is never stored. */
+static qrt_status write_plain(const struct own_state *s, int64_t until, struct buffer *out, struct error *e) {
+    struct qrt_reply r = begin(s, out);
+    r.until = until;
+    s->machine->user.snapshot(s->machine->user.context, s->id, &r);
+    atomic_store(&s->machine->size, out->size);
+    return finish(&r, e);
+}
+
+/* A state that format 1 refuses was never restored from it, and stays as it is. */
 static qrt_status own_make_exact(void *state, bool level, struct error *e) {
     struct own_state *s = state;
     const qrt_machine *user = &s->machine->user;
     struct buffer snapshot = {0};
     qrt_status status = QRT_OK;
-    if (level && !s->saves && !own_snapshot(s, &snapshot, NULL)) {
+    if (level && s->unlevelled && !write_plain(s, 0, &snapshot, NULL)) {
         if (s->used) { /* a new machine is slow to make */
             user->destroy(user->context, s->id);
             s->id = user->create(user->context);
@@ -267,7 +269,7 @@ static qrt_status own_make_exact(void *state, bool level, struct error *e) {
     }
     buffer_free(&snapshot);
     buffer_free(&s->ready);
-    s->saves = true;
+    s->unlevelled = false;
     return status;
 }
 
@@ -276,8 +278,7 @@ static void *own_clone(const void *state) {
     struct own_state *copy = own_create(s->machine);
     struct buffer snapshot = {0};
     struct error e = {0};
-    copy->loads = s->loads;
-    copy->saves = s->saves;
+    copy->unlevelled = s->unlevelled;
     copy->unchecked = s->unchecked;
     copy->lost = own_snapshot(state, &snapshot, &e) || own_restore(copy, bytes_of(snapshot.data, snapshot.size), &e);
     if (copy->lost) buffer_printf(&copy->data, "%s", e.text);
@@ -291,12 +292,15 @@ static uint64_t own_digest(const void *state, uint32_t purpose, int64_t until, s
     bool for_stop = purpose & SAVE_FOR_STOP, lasting = purpose & SAVE_LASTING;
     purpose &= ~(SAVE_FOR_STOP | SAVE_LASTING);
     if (for_stop) buffer_free(&s->ready);
-    if (!snapshot_until(state, purpose, until, &snapshot, e) && for_stop)
+    if (s->unlevelled)
+        (void)!write_plain(s, until, &snapshot, e);
+    else if (!snapshot_until(state, purpose, until, &snapshot, e) && for_stop)
         buffer_append(&s->ready, snapshot.data, snapshot.size);
-    if (s->saves && s->machine->by_hand) inventory_take(&snapshot, out);
+    bool exact = s->machine->exact.save && !s->unlevelled;
+    if (exact && s->machine->by_hand) inventory_take(&snapshot, out);
     uint64_t f =
-        s->saves ? snapshot_hash(bytes_of(snapshot.data, snapshot.size)) : hash_bytes(snapshot.data, snapshot.size, 0);
-    if (!s->loads && purpose) {
+        exact ? snapshot_hash(bytes_of(snapshot.data, snapshot.size)) : hash_bytes(snapshot.data, snapshot.size, 0);
+    if (!s->machine->exact.save && purpose) {
         if (!until) until = stopwatch_work_ns() + LASTING_NS;
         if (!lasting || snapshot.size > MACHINE_LARGE) until = 1;
         buffer_clear(&snapshot);
@@ -370,9 +374,6 @@ static void take_exact(struct own_machine *m) {
     m->user.context = m->exact.before.context;
     m->user.create = m->exact.before.create;
     if (!m->exact.save) return;
-    m->inexact = m->class;
-    m->class.inexact = &m->inexact;
-    m->class.create = own_create_exact;
     m->class.make_exact = own_make_exact;
     m->class.apply_checked = own_apply_checked;
 }
@@ -408,7 +409,7 @@ struct own_machine *own_machine_new(const qrt_machine *user, const qrt_launch *l
 
 void own_machine_by_hand(struct own_machine *m, const qrt_upgrade *upgrade) {
     m->by_hand = true;
-    m->class.noted = m->inexact.noted = NULL;
+    m->class.noted = NULL;
     os_mutex_init(&m->mutex);
     m->class.inventory = own_inventory;
     if (!upgrade || !upgrade->migrate) return;

@@ -49,14 +49,14 @@ struct machine_class {
     /* Turns the state of the machine's earlier version `from` ("bank 1") into its own. NULL: it knows no earlier
      * one. */
     qrt_status (*migrate)(void *state, const char *from, struct error *e);
-    /* Only for a machine with exact snapshots (qrt_exact). make_exact: its snapshots are exact from now on. level:
-     * first the state loses what its earlier snapshots lose, so that it equals the states that were restored. */
+    /* Only for a machine with exact snapshots (qrt_exact). A standalone replica may have been restored from format 1, so
+     * its digest is that of format 1 until this call. level: first the state loses what format 1 loses, so that it
+     * equals such replicas. */
     qrt_status (*make_exact)(void *state, bool level, struct error *e);
     /* For the simulator: as `apply`, but it also fails if a snapshot could not keep the new state. */
     qrt_status (*apply_checked)(void *state, uint64_t index, struct bytes command, struct buffer *reply,
                                 struct error *e);
-    const struct machine_class *inexact; /* the same machine without exact snapshots */
-    struct noted *noted;                 /* a user's machine beside the checkers: its commands and answers; else NULL */
+    struct noted *noted; /* a user's machine beside the checkers: its commands and answers; else NULL */
     void *context;
     /* Returns the machine's key-value pairs, which the caller may change, or move to a machine of another group.
      * *counter: set to the machine's token counter, if it has one. NULL: the machine has no keys. */

@@ -13,7 +13,7 @@
 /* Also in place of a node's number: each record has one of the numbers of a snapshot's mark (skip.h). In a snapshot of
  * 0.10.0 or earlier, they may be missing, or be those of an earlier snapshot. */
 #define ADDRESSES_MARK (UINT16_MAX - 1)
-/* Follows that name once snapshots are exact. */
+/* Follows that name once the replicas agree exactly (machine_class.make_exact). */
 #define ADDRESSES_EXACT " (snapshot format 2)"
 
 struct machine_version {

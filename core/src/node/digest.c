@@ -81,7 +81,7 @@ static int64_t rest_after(int64_t cost_ns, int64_t limit_ns) {
     return times * times * times * 1000000000;
 }
 
-/* Records a digest at `place`, unless that takes too long. The limit is for the snapshot: hashing its fields
+/* Records a digest at `place`, unless that fails or takes too long. The limit is for the snapshot: hashing its fields
  * afterwards may take about as long again. */
 static void record_digest(const struct host *h, const struct entry *entry, uint32_t purpose, struct digest *place) {
     struct own_digests *d = h->digests;
@@ -94,7 +94,7 @@ static void record_digest(const struct host *h, const struct entry *entry, uint3
     d->skips = cost_ns >= d->limit_ns;
     if (d->skips)
         d->resumes = stopwatch_ns() + rest_after(cost_ns, d->limit_ns);
-    else
+    else if (!d->failure.status)
         *place = digest;
 }
 
@@ -169,7 +169,9 @@ void digests_look_fully(const struct host *h, bool wide) {
     struct digest *latest = &h->digests->taken.at[DIGEST_LATEST];
     struct entry entry;
     if (!find_last_applied(h, &entry)) return;
-    *latest = take_digest(h, &entry, SAVE_FOR_STOP | (wide ? FULLY : QRT_SAVE_KEPT), 0);
+    struct digest digest = take_digest(h, &entry, SAVE_FOR_STOP | (wide ? FULLY : QRT_SAVE_KEPT), 0);
+    if (h->digests->failure.status) return;
+    *latest = digest;
     h->digests->lasting = h->digests->inventory.lasting;
 }
 

@@ -11,6 +11,7 @@ enum { MARK_INDEX, MARK_BEGUN, MARK_COMMANDS, MARK_SKIPS_MAX = 256, MARK_MAX = M
 void skipping_clear(struct skipping *s) {
     blob_unref(&s->base);
     s->halted = s->answered = s->base_index = s->begun = s->doubted = s->requested = 0;
+    s->refused = false;
     s->waiting_count = s->skip_count = 0;
 }
 
@@ -70,8 +71,10 @@ void skipping_based(struct instance *in, struct blob *snapshot, uint64_t index, 
 
 bool skipping_refuses_snapshot(struct instance *in, const struct error *why) {
     struct skipping *s = in->skipping;
-    if (!s || s->requested <= s->base_index) return false;
+    if (!s) return false;
     s->refusal = *why;
+    s->refused = true;
+    s->retries = 0;
     in->checkpoint_pending = false;
     return true;
 }

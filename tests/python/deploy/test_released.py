@@ -18,7 +18,7 @@ import pytest
 import quorate as q
 import rolling
 from checkout import ROOT
-from coded_nodes import EARLIER, Coded, lua, python
+from coded_nodes import EARLIER, UNSAVABLE, Coded, lua, python
 from live_support import PATIENCE, ByHand, by_hand, eventually, ports
 from quorate.remote import node_command
 
@@ -396,3 +396,34 @@ def test_snapshots_of_a_machine_go_from_one_release_to_another(tmp_path, kind):
             nodes.tool("wait")
             assert nodes.ask() == str(12 + 22 * step)
         assert not any(word in nodes.said(node) for node in (1, 2, 3) for word in ("differs", "arning"))
+
+
+@pytest.mark.slow
+@with_source
+@pytest.mark.parametrize("old", [(), (1,), (1, 2)], ids=str)
+def test_a_new_cluster_keeps_the_order_of_a_dict_in_both_releases(tmp_path, old):
+    code = python("self.state = {}", "self.state[command.decode()] = 1", "' '.join(self.state)")
+    keys = [str(key) for key in range(99, 39, -1)]
+    with Coded(tmp_path, code, nodes=3, options=OFTEN, old=old) as nodes:
+        for step, nodes.old in enumerate(({1, 2, 3}, set())):
+            nodes.call(*keys[30 * step : 30 * step + 30])
+            nodes.restart()
+            assert "; but" not in nodes.tool("wait")
+            with nodes.connect() as r:
+                assert [r.value(node).split() for node in (1, 2, 3)] == 3 * [keys[: 30 * step + 30]]
+
+
+@pytest.mark.slow
+@with_source
+@pytest.mark.parametrize("language", ["python", "lua"])
+def test_a_machine_whose_field_the_last_release_omitted_is_upgraded(tmp_path, language):
+    with Coded(tmp_path, UNSAVABLE[language], language, 3, ("snapshot_threshold = 40",), (1, 2, 3)) as nodes:
+        for node in (1, 2, 3):
+            nodes.call(*range(5))
+            nodes.old.remove(node)
+            nodes.restart(node)
+            nodes.tool("wait")
+        nodes.call(*range(40))
+        nodes.restart()
+        assert nodes.ask() == "55"
+        assert not any("differs" in nodes.said(node) for node in (1, 2, 3))

@@ -1,20 +1,17 @@
-"""Nodes by hand switch to exact snapshots at one entry of the log, once all members have them.
+"""Standalone nodes write exact snapshots. At one entry of the log, they level what format 1 has made unequal.
 
-QUORATE_EARLIER_SOURCE names a built checkout of release 0.4.0. Without it, the earlier nodes are today's with
-a machine that offers no exact snapshots.
+A member whose machine has its own snapshot() writes format 1, and holds that entry back.
 """
 
-import os
 import signal
 from contextlib import closing
-from pathlib import Path
 
 import pytest
 import quorate as q
+from coded_nodes import UNSAVABLE, Coded
 from live_support import PATIENCE, eventually
 from machines_by_hand import Served
 
-EARLIER = os.environ.get("QUORATE_EARLIER_SOURCE", "")
 OFTEN = ("[options]", "snapshot_threshold = 8", "snapshot_keep = 0")
 
 
@@ -27,11 +24,7 @@ class Mixed(Served):
 
     def command(self, verb, node, *options):
         words = super().command(verb, node, *options)
-        if verb != "run" or node not in self.old:
-            return words
-        if not EARLIER:
-            return [*words[:-1], "EarlierJobs"]
-        return ["env", f"PYTHONPATH={EARLIER}/python", str(Path(EARLIER, ".venv/bin/python")), *words[1:]]
+        return [*words[:-1], "PlainJobs"] if verb == "run" and node in self.old else words
 
     def restart(self, *nodes):
         for node in nodes:
@@ -40,7 +33,7 @@ class Mixed(Served):
             self.start(node)
 
     def switched(self):
-        return [node for node in (1, 2, 3) if "snapshots have format 2" in self.said(node)]
+        return [node for node in (1, 2, 3) if "snapshots of format 2" in self.said(node)]
 
 
 def add(r, jobs):
@@ -87,16 +80,17 @@ def test_a_new_cluster_is_exact_from_its_first_command(tmp_path):
 
 
 @pytest.mark.slow
-def test_an_upgrade_levels_the_states_and_then_keeps_them(tmp_path):
-    with closing(Mixed(tmp_path, (1, 2, 3) if EARLIER else (3,), OFTEN)) as hand, hand.connect() as r:
+def test_the_entry_levels_the_states_and_then_keeps_them(tmp_path):
+    with closing(Mixed(tmp_path, (3,), OFTEN[:2])) as hand, hand.connect() as r:
         before = add(r, descending("a", 20))
-        for node in (1, 2) if EARLIER else (1,):  # each restores format 1, and catches up from a snapshot
-            hand.kill(node, signal.SIGTERM)
-            hand.old.discard(node)
-            before += add(r, descending(f"b{node}", 20))
-            hand.start(node)
-            assert not agree(hand, r)  # format 1 has sorted the jobs of some nodes
-        assert not hand.switched()
+        assert agree(hand, r)
+        hand.restart(1)
+        assert agree(hand, r)
+        hand.restart(3)
+        assert not agree(hand, r)  # format 1 has sorted the jobs of n3
+        before += add(r, descending("b", 20))
+        assert not agree(hand, r) and not hand.switched()
+        assert r.value(1).split() == r.value(2).split() == before
         hand.old.clear()
         hand.restart(3)
         assert eventually(lambda: hand.switched() == [1, 2, 3])
@@ -106,17 +100,10 @@ def test_an_upgrade_levels_the_states_and_then_keeps_them(tmp_path):
         after += add(r, descending("d", 20))
         assert jobs_of(r) == sorted(before) + after
         assert agree(hand, r)
-        if EARLIER:
-            hand.old.add(1)
-            hand.restart(1)
-            assert eventually(lambda: "Jobs (snapshot format 2)" in hand.said(1))
-            hand.old.clear()
-            hand.restart(1)
-            assert agree(hand, r)
 
 
 @pytest.mark.slow
-def test_an_upgrade_before_the_first_snapshot_keeps_the_order(tmp_path):
+def test_the_entry_before_the_first_snapshot_keeps_the_order(tmp_path):
     with closing(Mixed(tmp_path, (3,))) as hand, hand.connect() as r:
         jobs = add(r, descending("a", 5))
         hand.old.clear()
@@ -127,35 +114,6 @@ def test_an_upgrade_before_the_first_snapshot_keeps_the_order(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(not EARLIER, reason="needs release 0.4.0: .ci/soak upgrades")
-@pytest.mark.parametrize("together", [False, True])
-def test_two_migrations_of_an_earlier_release_give_the_state_that_it_served(tmp_path, together):
-    class Sums(Mixed):
-        machine = "Sum"
-
-    def total():
-        return r.client().call("", read=True, timeout=PATIENCE)
-
-    with closing(Sums(tmp_path, (1, 2, 3))) as hand, hand.connect() as r:
-        for version, machine in ((2, "NewSum"), (3, "ThirdSum")):
-            add(r, ["5"])
-            hand.machine = machine
-            hand.restart(1, 2, 3)
-            assert eventually(lambda v=version: any(f"state to Sum {v}" in hand.said(n) for n in (1, 2, 3)))
-        add(r, ["1"])
-        served = total()
-        assert agree(hand, r)
-        for nodes in [(1, 2, 3)] if together else [(1,), (2,), (3,)]:
-            hand.old -= set(nodes)
-            hand.restart(*nodes)
-            assert total() == served
-            assert agree(hand, r)
-        hand.restart(1, 2, 3)
-        assert total() == served
-
-
-@pytest.mark.slow
-@pytest.mark.skipif(bool(EARLIER), reason="0.4.0 cannot follow the switch")
 def test_a_machine_may_gain_its_own_snapshots(tmp_path):
     with closing(Mixed(tmp_path, ())) as hand, hand.connect() as r:
         add(r, descending("a", 20))
@@ -165,3 +123,17 @@ def test_a_machine_may_gain_its_own_snapshots(tmp_path):
         assert agree(hand, r)
         r.run(3)  # nodes compare their states once a second
         assert agree(hand, r)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("language", ["python", "lua"])
+def test_a_node_keeps_its_log_if_a_field_cannot_be_saved(tmp_path, language):
+    with Coded(tmp_path, UNSAVABLE[language], language, options=OFTEN[1:]) as nodes:
+        nodes.call(*range(20))
+        assert "takes no snapshot, and keeps its log" in nodes.said(1)
+        with pytest.raises(q.ScriptError, match=r"no backup was made.*self\.ids"):
+            nodes.backup()
+        assert "its snapshots fail" in nodes.warnings()
+        nodes.restart()
+        nodes.call(1)
+        assert nodes.ask() == "21" and not list(tmp_path.glob("data/n1/checkpoint-*"))

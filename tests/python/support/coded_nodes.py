@@ -31,6 +31,21 @@ def lua(init, apply, query, top=""):
     return f"{top}\nlocal function M() local self = {{}} {init}\n{methods}\nreturn self end"
 
 
+UNSAVABLE = {  # they count their commands in a field that no snapshot can keep
+    "python": python(
+        "self.ids = types.SimpleNamespace(lock=threading.Lock(), last=0)",
+        "self.ids.last += 1; self.state = self.ids.last",
+        "self.state",
+        "import threading, types",
+    ),
+    "lua": lua(
+        "self.ids = coroutine.wrap(function() for n = 1, 999 do coroutine.yield(n) end end)",
+        "self.state = self.ids()",
+        "self.state",
+    ),
+}
+
+
 class Coded(ByHand):
     """A node runs the `code` of the time when it starts. `old`: the nodes that run the EARLIER release."""
 

@@ -150,6 +150,7 @@ class Jobs(q.StateMachine):
         self.state: dict[str, int] = {}
         self.last: str | None = None
         self.process = os.getpid()
+        self.queues = (("default", 1), ("default", 2))  # a loaded copy pickles differently
 
     def apply(self, index: int, command: bytes) -> str:
         if command == b"wordy":
@@ -162,14 +163,14 @@ class Jobs(q.StateMachine):
         return "x" * 2_000_000 if command == b"wordy" else " ".join(self.state)
 
 
-class EarlierJobs(Jobs):
-    """Offers no exact snapshots, as a node of release 0.4.0."""
+class PlainJobs(Jobs):
+    """Writes format 1."""
 
     def snapshot(self) -> bytes:
         return super().snapshot()
 
 
-EarlierJobs.__name__ = "Jobs"
+PlainJobs.__name__ = "Jobs"
 NewSum.__name__ = ThirdSum.__name__ = OtherSum.__name__ = Fragile.__name__ = Typo.__name__ = "Sum"
 
 if __name__ == "__main__":

@@ -71,9 +71,10 @@ class Viewed(Helped):
         ("digest", lambda machine: machine.digest.update(b"a")),
     ],
 )
-def test_a_snapshot_refuses_a_changed_field_that_it_cannot_keep(field, change):
+@pytest.mark.parametrize("live", [False, True])
+def test_a_snapshot_refuses_a_changed_field_that_it_cannot_keep(field, change, live):
     machine = Helped()
-    fields = Fields(Code([Helped]), machine)
+    fields = Fields(Code([Helped]), machine, live)
     fields.save()
     change(machine)
     with pytest.raises(NotStateError, match=rf"self\.{field}"):
@@ -83,18 +84,6 @@ def test_a_snapshot_refuses_a_changed_field_that_it_cannot_keep(field, change):
 def test_a_snapshot_refuses_a_view_that_would_show_the_state_from_before_loading():
     with pytest.raises(NotStateError, match=r"self\.view"):
         Fields(Code([Viewed]), Viewed()).save()
-
-
-def test_a_live_node_goes_on_without_a_field_that_format_1_left_out():
-    machine = Helped()
-    fields, store = Fields(Code([Helped]), machine, live=True), machine.store
-    store.items.append(1)
-    with pytest.warns(match=r"self\.store"):
-        fields.load(fields.save())
-    assert machine.store is store
-    machine.state = {1}  # no release has run this
-    with pytest.raises(NotStateError, match=r"self\.store"):
-        fields.save()
 
 
 def test_the_simulator_leaves_out_an_event():

@@ -251,16 +251,14 @@ def test_nodes_by_hand_compare_only_plain_values(one, other, same):
         ("import signal", "0", "signal.SIGTERM", "state"),
         ("import argparse", "argparse.Namespace(dns=['a'])", "s.x.dns", "x"),
         ("import tempfile", "tempfile.NamedTemporaryFile()", "s.x.write(b'a')", "x"),
-        ("import hashlib", "hashlib.sha256()", "s.x.update(b'a')", "x"),
         ("import functools, json", "functools.cache(json.loads)", "s.x('[1]')", "x"),
         (PLAN, "P([])", "vars(s.x)", "state"),
     ],
 )
-def test_what_format_1_saved_is_saved_with_one_warning(top, field, stored, named, by_hand):
-    live = by_hand or "hashlib" in top  # a running hash is data, which the simulator refuses to lose
+def test_a_resource_or_a_class_beside_plain_data_is_lost_with_one_warning(top, field, stored, named, by_hand):
     one, other = (Version(top, f"s.x = {field}", f"s.state = dict(b={stored}, a=0)") for _ in range(2))
     for version in (one, other):
-        version.fields = Fields(Code([version.names["M"]]), version.machine, live, by_hand)
+        version.fields = Fields(Code([version.names["M"]]), version.machine, by_hand, by_hand)
     with pytest.warns(match=f"self.{named} holds") as warned:
         data = one.saved()
     assert [warning.category for warning in warned].count(UserWarning) == 1

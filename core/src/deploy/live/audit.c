@@ -27,7 +27,7 @@ static const struct {
                         "a restart or a restore loses that data; save it in snapshot(), and set it in restore()"},
     [NOTICE_PEER] = {"it has other values in ", "",
                      "the nodes run different code, the machine is not deterministic, or a query writes there"},
-    [NOTICE_FAILURE] = {"its snapshots fail (", ")", "correct that, or the node stops at its next regular snapshot"},
+    [NOTICE_FAILURE] = {"its snapshots fail (", ")", "until that is corrected, its log grows, and backups fail"},
     [NOTICE_STALE] = {"a snapshot has kept the old initial value of ", "",
                       "it is part of an object that commands write; set the new value in migrate()"},
     [NOTICE_UNCOMPARED] = {"these fields are not compared: ", "", "the machine has too many; put them into one object"},

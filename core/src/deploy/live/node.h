@@ -99,7 +99,7 @@ struct deploy_upgrade {                  /* upgrade.h */
     uint8_t offers[FAULT_NODES_MAX + 1]; /* enum upgrade_offer */
     atomic_int agreed;                   /* the least of them; the leader takes it when it proposes */
     atomic_bool saved;                   /* this node has a snapshot */
-    bool exact;                          /* its snapshots are exact; used only by the node's thread */
+    bool exact;                          /* the log has said ADDRESSES_EXACT; used only by the node's thread */
     uint64_t term, inherited;            /* when it last became leader, and its last entry then; the same thread */
     char began[MACHINE_NAME_MAX];        /* the machine that the log began with; set before the node starts */
 };

@@ -7,14 +7,24 @@
 #include "node/skip.h"
 #include "runtime/live/log.h"
 
+#define RETRY_NS INT64_C(10000000000) /* after a regular snapshot has failed; it stays due */
 enum { POLL_MS = 5, COMMIT_POLLS = 100 };
 
 bool saving_look(struct live_node *n) {
     struct skipping *s = n->host.instances->skipping;
     struct error ignored;
-    if (!s || !s->requested || !s->refusal.status || n->life.paused) return false;
+    if (!s || !s->refused || n->life.paused) return false;
+    int64_t now = live_now(n->actor.live);
+    bool requested = s->requested > s->base_index;
+    if (!s->retries) {
+        log_line(n->actor.live->log, LOG_WARN, n->actor.id, "takes no snapshot, and keeps its log: %s",
+                 s->refusal.text);
+        s->retries = now + RETRY_NS;
+    }
+    if (!requested) error_clear(&s->refusal);
+    if (!requested && now < s->retries) return false;
     s->requested = 0;
-    log_line(n->actor.live->log, LOG_WARN, n->actor.id, "skips a requested snapshot: %s", s->refusal.text);
+    s->refused = false;
     node_input(n, n->actor.time);
     host_change(&n->host, &(struct wish){.what = CHANGE_NO_CHECKPOINT}, &ignored);
     node_input_end(n);
@@ -30,7 +40,7 @@ static void request(struct actor *a, struct order *o) {
         error_set(&e, QRT_EDOWN, "it is paused");
     } else if (s && s->refusal.status) {
         e = s->refusal;
-        if (!s->requested) error_clear(&s->refusal); /* else saving_look needs it still */
+        if (!s->refused) error_clear(&s->refusal); /* else saving_look needs it still */
     } else {
         if (s) s->requested = n->host.instances->applied;
         if (host_change(&n->host, &(struct wish){.what = CHANGE_CHECKPOINT}, &e) && s) s->requested = 0;

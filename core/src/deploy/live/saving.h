@@ -1,4 +1,5 @@
-/* Checkpoints on request. If the user's machine cannot write such a snapshot, the request fails, and the node goes on. */
+/* Checkpoints on request. If the user's machine cannot write a snapshot, the request fails, and the node goes on with
+ * its log. So it does after a regular snapshot, which it tries again later. */
 #pragma once
 
 #include "deploy/live/node.h"

@@ -1,5 +1,4 @@
-/* See upgrade.h. A member that reports its machine also understands the log entry. A member of 0.3.0 reports nothing,
- * and one of 0.4.0 only its machine. */
+/* See upgrade.h. */
 #include "deploy/live/upgrade.h"
 
 #include "deploy/live/join.h"
@@ -46,7 +45,7 @@ static uint16_t agree(struct live *l) {
     return least;
 }
 
-/* The founders of a new cluster have all heard each other, so its first leader proposes exact snapshots at once. */
+/* The founders of a new cluster have all heard each other, so its first leader proposes the entry at once. */
 void upgrade_begin(struct live *l, const char *began) {
     text_format(deploy_of(l)->upgrade.began, MACHINE_NAME_MAX, "%s", began ? began : "");
     agree(l);
@@ -107,7 +106,7 @@ bool upgrade_look(struct live_node *n) {
     bool done = !strcmp(name, in->machine->name);
     if (in->skipping->base || in->checkpoint_pending) atomic_store(&u->saved, true);
     atomic_store(&u->state, done ? UPGRADE_DONE : UPGRADE_WAITS);
-    if (v.exact && !u->exact) log_line(l->log, LOG_INFO, n->actor.id, "snapshots have format 2, which is exact");
+    if (v.exact && !u->exact) log_line(l->log, LOG_INFO, n->actor.id, "all members have snapshots of format 2");
     u->exact = v.exact;
     in->protocol->status(in->state, &status);
     if (status.role != QRT_ROLE_LEADER || (!done && !has_replayed(u, &status))) return false;

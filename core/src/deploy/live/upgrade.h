@@ -1,10 +1,10 @@
-/* Upgrades the user's machine to a new version, and to exact snapshots. The machine's name is a fixed option, which
- * changes at one log entry. Nodes restart with the new code one by one, and keep executing commands on the old version's
- * state, with snapshots of the old format. Once every member runs the new code, the leader proposes the entry
- * (ENTRY_MACHINE) at which each node migrates its state and changes the format.
+/* Upgrades the user's machine to a new version. The machine's name is a fixed option, which changes at one log entry.
+ * Nodes restart with the new code one by one, and keep executing commands on the old version's state. Once every member
+ * runs the new code, the leader proposes the entry (ENTRY_MACHINE) at which each node migrates its state.
  *
- * Restoring the old format sorts dicts. So at that entry every node saves and restores it once more, which makes their
- * orders equal, unless no member has ever taken a snapshot. */
+ * Such an entry also says, once in each cluster, that all members have exact snapshots. A node of 0.11.0 writes format 1
+ * until then, and directories up to 0.4.0 have it. Restoring format 1 sorts dicts. So at that entry every node converts
+ * its state to format 1 and back, which makes their orders equal, unless no member has ever taken a snapshot. */
 #pragma once
 
 #include "deploy/live/node.h"

@@ -205,8 +205,8 @@ static bool are_compared(struct waiting *w, const struct digests *all, uint16_t 
         if (!*cluster_part(c, i)) continue;
         if (!(matched && is_current(w, &all[i])) && is_rewritten_alone(w, last, i)) return false;
         if (!is_current(w, &all[i]))
-            text_format(w->uncompared, sizeof w->uncompared, "the data of n%u is too large to hash",
-                        cluster_number(c, i));
+            text_format(w->uncompared, sizeof w->uncompared,
+                        "the data of n%u is too large to hash, or its snapshots fail", cluster_number(c, i));
     }
     return !current || !*w->uncompared || !asks_twice(w);
 }

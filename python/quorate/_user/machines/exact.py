@@ -10,10 +10,10 @@ have their first value, but no longer hold the same other fields.
 A command may have written that first value. So a standalone node adds "name=hash" to "=", and loading warns
 if its first value is different. standalone.py goes further.
 
-A live node never refuses a machine that format 1 can save, because 0.4.0 ran it. A field that cannot be kept
-exactly is kept as plain data, or else left out, with a warning. The simulator refuses to leave out a changed
-field that may hold data, so that a test finds it. It only warns of a library's value, such as an address,
-until a snapshot is due.
+Every node refuses to leave out a changed field that may hold data. If all else that has changed is plain
+data, a resource such as a lock is left out, and a plain value of a class that cannot be kept loses that
+class, with a warning. The simulator only warns of a library's value, such as an address, until a snapshot is
+due.
 """
 
 from __future__ import annotations
@@ -310,10 +310,7 @@ class Fields:
         for name in self._changed_closures(same):
             self._warn(f"self.{name} holds a closure that has changed; {_LEFT_OUT}")
         if self._closed and self._beside_fields() != self._beside:
-            what = "the machine has changed a variable of its factory"
-            if not self._live or not self._fits_format_1(changed):
-                raise NotStateError(f"{what}; {_ADVICE}")
-            self._warn(f"{what}; {_LEFT_OUT}")
+            raise NotStateError(f"the machine has changed a variable of its factory; {_ADVICE}")
 
     def _is_constant(self, number: int) -> bool:
         return number in self._code.names.of
@@ -353,7 +350,7 @@ class Fields:
         loses_data = not _is_plain(fields[name]) and (
             isinstance(culprit, _VIEWS) or (name in changed and not _is_tool(fields[name]))
         )
-        if (loses_data and not self._live) or not self._fits_format_1(changed):
+        if loses_data or not self._are_plain(changed):
             refusal = _LibraryValueError if self._is_library_value(culprit) else NotStateError
             raise refusal(f"{paths.get(name, f'self.{name}')} is {what}; {_ADVICE}")
         if _is_plain(fields[name]):
@@ -367,8 +364,8 @@ class Fields:
         module = type(value).__module__
         return not (module == "builtins" or self._code.shared.is_own(module) or _is_tool(value))
 
-    def _fits_format_1(self, changed: dict[str, Any]) -> bool:
-        """Format 1 takes plain data, and leaves out a field in which pickling shows no change."""
+    def _are_plain(self, changed: dict[str, Any]) -> bool:
+        """A field beside `state` in which pickling shows no change does not count."""
         return all(
             _is_plain(one) or (name != "state" and pickled(one) == self._pickles.get(name))
             for name, one in changed.items()
@@ -439,6 +436,8 @@ class Fields:
         links = {one: name for one, name in _owners(born | stand_ins).items() if name in given}
         rest = code.write({name: one for name, one in born.items() if name not in given}, machine, links)
         fields = code.read(rest.data, machine, given) | given
+        if self._by_hand and getattr(machine, "_begun", None):  # a copy may pickle differently
+            machine._begun |= {name: pickled(fields[name]) for name in fields.keys() - saved.keys()}
         return {name: fields[name] for name in (*self._outlines, *saved) if name in fields.keys() - deleted}
 
     def _become(self, fields: dict[str, Any]) -> None:

@@ -127,7 +127,7 @@ class StateMachine:
         The default implementation writes ``self.state`` as canonical JSON, with sorted dicts (snapshot format
         1). If attributes other than `state` have changed since the machine was created, their JSON follows on
         a second line. It accepts only None, bool, int, finite float, str, lists, and dicts with str keys.
-        A cluster normally calls this method only if you override it. Otherwise the cluster saves the
+        A cluster stores the result of this method only if you override it. Otherwise the cluster saves the
         attributes itself, and keeps their types and the order of dicts (snapshot format 2).
         """
         begun = self._begun

@@ -302,8 +302,8 @@ class Standalone(Fields):
         self._omitted = [name for name in changed if not is_signal(changed[name])]
         self._omitted += self._changed_closures(same) if self._closures else []
 
-    def _fits_format_1(self, changed: dict[str, Any]) -> bool:
-        return super()._fits_format_1({name: changed[name] for name in changed.keys() - self._as_first})
+    def _are_plain(self, changed: dict[str, Any]) -> bool:
+        return super()._are_plain({name: changed[name] for name in changed.keys() - self._as_first})
 
     def _remarks(self, notes: list[str]) -> dict[str, Any]:
         return {"=": dict.fromkeys(notes) | {"+": self._more()}} if self._more else {}
