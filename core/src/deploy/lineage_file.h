@@ -7,8 +7,8 @@
  * The check covers everything after it. `lineage` is written once a second, and whenever lineage_news changes. Each file
  * is synced before it replaces the old one, so a power failure leaves either. Without `lineage`, nothing is known.
  *
- * That an entry with some hash has a name stays true for ever. So the two files need not be of the same age, and
- * releases that do not know `named` may rewrite `lineage`. A missing, short or damaged `named` only loses names. */
+ * That an entry with some hash has a name stays true for ever. So the two files need not be of the same age.
+ * A missing, short or damaged `named` only loses names. */
 #pragma once
 
 #include <jansson.h>

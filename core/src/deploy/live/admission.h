@@ -3,7 +3,7 @@
  * A request reaches the host under an alias (deploy/aliases.h), unless it is
  *  - a copy of a request that the host is working on. The copy is dropped, so resends add no load.
  *  - a copy of a request without a session that the host has answered. It gets that answer again.
- *  - one too many for a table. It is refused with QRT_EFULL, which makes clients of all releases pause and retry. */
+ *  - one too many for a table. It is refused with QRT_EFULL, which makes clients pause and retry. */
 #pragma once
 
 #include "deploy/live/node.h"
