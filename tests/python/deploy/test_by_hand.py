@@ -613,7 +613,7 @@ def test_a_follower_waits_for_room_for_a_snapshot(tmp_path: Path, small: Path, p
         for i in range(40):
             r.put(f"k{i}", "x" * 100_000 if i < 10 else "x", timeout=PATIENCE)
         for node in (1, 2):  # so that they keep no entries and no older snapshot for n3
-            assert eventually(lambda node=node: int(r.inspect(node)["snapshot"]) > 20)
+            assert eventually(lambda node=node: r.node(node).snapshot > 20)
             hand.kill(node)
             hand.start(node)
         for starts, how in enumerate((signal.SIGTERM, signal.SIGKILL, None), 1):

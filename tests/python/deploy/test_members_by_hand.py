@@ -186,7 +186,7 @@ def test_numbers_go_on_where_all_places_were_had(hand: Growing) -> None:
         assert eventually(lambda: r.status().nodes[3].up)
         assert transfer(r, 300) == r.leader
         assert r.status().headline.startswith("n300 leads")
-        assert r.inspect(300)["role"] == "leader" and r.log(300)[-1]["index"] > 0
+        assert r.node(300).role == "leader" and r.log(300)[-1]["index"] > 0
         assert set(re.findall(r'node="(\d+)"', page(r.status().nodes[3].metrics_port))) == {"300"}
         r.pause(300)
         assert eventually(lambda: r.status().nodes[3].paused and r.leader not in {300, None})

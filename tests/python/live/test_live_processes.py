@@ -81,7 +81,7 @@ def test_faults_are_what_the_system_knows_them_by():
         first, second, _ = pids(c)
         c.pause(1)
         assert eventually(lambda: state(first) == "T")
-        assert c.inspect(1)  # it is woken for that, and stops again
+        assert c.node(1).vote is not None  # it is woken for that, and stops again
         assert eventually(lambda: state(first) == "T")
         os.kill(first, signal.SIGCONT)  # stopped again: the plan says that it is paused
         assert eventually(lambda: state(first) == "T")
@@ -211,7 +211,7 @@ def test_processes_that_the_system_holds_up_go_on():
             time.sleep(0.025)
             os.kill(held, signal.SIGCONT)
         c.client().put("the", "end")  # a client tries again if the leader changes
-        assert c.metrics["dropped"] < 100_000
+        assert c.status().counts["dropped"] < 100_000
         assert c.check().ok
 
 

@@ -46,7 +46,7 @@ def test_the_first_proposal_of_a_script_is_heard(transport: str):
             c.propose(f"from {node}", node=node)
         heard = [{f"'from {n}'" for n in c.nodes if n != node} for node in c.nodes]
         c.run_until(
-            lambda c: all(text in c.inspect(n)["state"] for n in c.nodes for text in heard[n - 1]),
+            lambda c: all(text in c.node(n)["state"] for n in c.nodes for text in heard[n - 1]),
             timeout=PATIENCE,
         )
         assert c.check().counts["dropped"] == 0

@@ -34,7 +34,7 @@ def up(c: q.Cluster, node: int) -> bool:
 
 
 def heard(c: q.Cluster, node: int) -> str:
-    return c.inspect(node)["state"]
+    return c.node(node)["state"]
 
 
 def first_is_heard(c: q.Cluster) -> bool:
@@ -53,7 +53,7 @@ def test_a_script_lives_dies_and_comes_back(transport: str):
         c.crash(1)
         assert state(old) == ""
         with pytest.raises(q.NodeDownError):
-            c.inspect(1)
+            c.state(1)
         c.restart(1)
         assert pids(c)[0] not in (0, old)
         assert "'how': 'recovered', 'stored': 'first', 'heard': []" in heard(c, 1)

@@ -48,7 +48,7 @@ def test_threads_write_once_through_one_connection(hand: ByHand) -> None:
         threads = together(write)
         assert eventually(lambda: len(answers) > WRITES)
         assert r.last_events(leader % 3 + 1, 5)
-        assert eventually(lambda: r.inspect(r.wait_leader())["role"] == "leader")
+        assert eventually(lambda: r.node(r.wait_leader())["role"] == "leader")
         leader = r.wait_leader()
         hand.kill(leader)
         assert r.wait_leader(PATIENCE, other_than=leader) != leader
