@@ -48,7 +48,8 @@ def fresh(write: Delay, other: Delay, trials: int) -> float:
 
     As in the paper, coordinators are no replicas and ask all three; all time is spent between them.
     """
-    ring, draw, seen = q.Ring([f"n{n}" for n in range(1, 6)], vnodes=16), random.Random(1), 0
+    ring = q.HashRing([f"n{n}" for n in range(1, 6)], vnodes=16, dialect="xxh3")  # that of the cluster
+    draw, seen = random.Random(1), 0
     key = next(k for k in map(str, range(1000)) if set(ring.replicas(k, 3)) == {"n1", "n2", "n3"})
     instant = {"delay": "1ns", "delay_kind": "constant", "write": 0, "sync": 0, "disk_jitter": 0}
     options: dict[str, Any] = {"read_quorum": 1, "write_quorum": 1, "forward": False, "upkeep": "1h"}

@@ -60,7 +60,7 @@ def plan(count: int) -> None:
 
 def ring(count: int) -> None:
     """A ring built node by node, and asked once."""
-    nodes = q.Ring()
+    nodes = q.HashRing()
     for i in range(count):
         nodes.add(f"node-{i}")
     nodes.lookup("key")
@@ -70,7 +70,7 @@ def history(count: int) -> None:
     """Operations of clients, as JSON and back."""
     with q.Cluster(seed=7, record="none", check=False) as c:
         c.load(clients=10, operations=count, keys=1000)
-        text = c.history().json()
+        text = c.history().to_json()
     assert len(q.History.parse(text)) == count
 
 

@@ -32,7 +32,7 @@ def main() -> None:
     rounds = int(sys.argv[1]) if len(sys.argv) > 1 else 31
     theirs = HashRing(NODES).get_node
     for name, dialect in (("default", "xxh3"), ("the same hash", "md5-index")):
-        ours = q.Ring(NODES, dialect=dialect).lookup
+        ours = q.HashRing(NODES, dialect=dialect).lookup
         pairs = [(nanoseconds(ours), nanoseconds(theirs)) for _ in range(rounds)]
         own, other = (statistics.median(times) for times in zip(*pairs, strict=True))
         ratio = statistics.median(b / a for a, b in pairs)

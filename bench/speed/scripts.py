@@ -50,7 +50,7 @@ for _ = 1, TOKENS do
 end
 local begun = os.clock()
 c:run("10000s")
-print(c.metrics.delivered / (os.clock() - begun))
+print(c:status().counts.delivered / (os.clock() - begun))
 """
 
 LUA_LIVE = """
@@ -61,9 +61,9 @@ for _ = 1, TOKENS do
    c:propose("HOPS")
 end
 c:run(0.5)
-local begun, before = c.now, c.metrics.delivered
+local begun, before = c.now, c:status().counts.delivered
 c:run(SECONDS)
-print((c.metrics.delivered - before) / (c.now - begun))
+print((c:status().counts.delivered - before) / (c.now - begun))
 """
 
 
@@ -86,7 +86,7 @@ def python_rate() -> float:
             c.propose(str(HOPS))
         begun = time.process_time()
         c.run("10000s")
-        return c.metrics["delivered"] / (time.process_time() - begun)
+        return c.status().counts["delivered"] / (time.process_time() - begun)
 
 
 def raft_rate() -> float:
@@ -102,9 +102,9 @@ def python_live(transport: str, tokens: int) -> float:
         for _ in range(tokens):
             c.propose(str(ENDLESS))
         c.run(0.5)
-        begun, before = c.now, c.metrics["delivered"]
+        begun, before = c.now, c.status().counts["delivered"]
         c.run(SECONDS)
-        return (c.metrics["delivered"] - before) / (c.now - begun)
+        return (c.status().counts["delivered"] - before) / (c.now - begun)
 
 
 def lua_rate(program: str, **given: object) -> float | None:

@@ -112,9 +112,9 @@ function TestErrors:test_arguments()
    raises("propose has no argument 'nod'; there are: node, timeout", function() c:propose("x", { nod = 1 }) end)
    raises("takes its further arguments by name", function() c:propose("x", 1) end)
    raises("a node is a whole number, not 'one'", function() c:propose("x", { node = "one" }) end)
-   raises("there is no node 0; ids count from 1", function() c:inspect(0) end)
+   raises("there is no node 0; ids count from 1", function() c:node(0) end)
    raises("node needs the id of a node, not nil", function() c:node(nil) end)
-   raises("there is no node 9", function() c:inspect(9) end)
+   raises("there is no node 9", function() c:node(9) end)
    raises("'node' must be", function() c:crash(9) end)
    raises("did you mean 'wiped'?", function() c:crash(1, { disk = "wipd" }) end)
    raises("'probability' must be a number between 0 and 1, not 2", function() c:loss(2) end)
@@ -165,7 +165,7 @@ function TestErrors:test_closed()
       "status", "fork", "stop_load", "load_report" } do
       raises("the cluster is closed", function() c[verb](c, arguments[verb]) end)
    end
-   for _, field in ipairs { "leader", "now", "hash", "events", "trace", "fingerprint", "metrics" } do
+   for _, field in ipairs { "leader", "now", "hash", "events", "trace", "fingerprint" } do
       raises("the cluster is closed", function() return c[field] end)
    end
    raises("the cluster is closed", function() kv:get "k" end)
@@ -173,7 +173,7 @@ function TestErrors:test_closed()
    lu.assertEquals(#history, 0)
    history:close()
    history:close()
-   raises("the history is closed", function() history:json() end)
+   raises("the history is closed", function() history:to_json() end)
 end
 
 -- The error names <close> only if the end of a block has closed the cluster.

@@ -139,7 +139,7 @@ local OBJECTS = {
       return cluster():trace()
    end,
    ring = function()
-      return q.ring { "a", "b" }
+      return q.hash_ring { "a", "b" }
    end,
    detector = function()
       return q.detector("timeout", { timeout = 1 })

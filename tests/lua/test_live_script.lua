@@ -85,8 +85,8 @@ end
 
 local function shows(node, text)
    return function(c)
-      local fields = c:inspect(node)
-      return fields and fields.state:find(text, 1, true)
+      local fields = c:node(node)
+      return fields.up and fields.state:find(text, 1, true)
    end
 end
 
@@ -100,7 +100,7 @@ function TestLiveScript:test_lives_dies_and_comes_back()
    assert(c:run_until(shows(2, "suspects_n1 = true")))
    c:restart(1)
    lu.assertNotEquals(c:status().nodes[1].pid, old)
-   lu.assertStrContains(c:inspect(1).state, 'how = "recovered", stored = "first"')
+   lu.assertStrContains(c:node(1).state, 'how = "recovered", stored = "first"')
    assert(c:run_until(shows(2, "suspects_n1 = false")))
    lu.assertTrue(assert(c:check()).ok)
 end

@@ -133,7 +133,7 @@ function TestMachine:test_errors_crash_the_node()
       end
    end
    lu.assertTrue(down >= 1)
-   lu.assertTrue(c.metrics.raised >= 1)
+   lu.assertTrue(c:status().counts.raised >= 1)
    lu.assertStrContains(c.tracebacks[1], "stack traceback")
    lu.assertStrContains(c.tracebacks[1], "test_machine.lua")
 end

@@ -42,7 +42,7 @@ function TestMemory:test_to_be_closed()
       local h <close> = c:history()
       history = h
    end
-   lu.assertErrorMsgContains("closed", history.json, history)
+   lu.assertErrorMsgContains("closed", history.to_json, history)
 end
 
 -- The collector runs at every allocation of a whole session.
@@ -114,7 +114,7 @@ function TestMemory:test_views_outlive_their_cluster()
    collect()
    lu.assertTrue(time[#time] > 0 and #trace == result.events and #history == 50)
    lu.assertStrContains(tostring(status), "raft")
-   lu.assertIsString(history:json())
+   lu.assertIsString(history:to_json())
    lu.assertIsString(trace:line(#trace))
 end
 

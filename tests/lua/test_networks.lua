@@ -34,7 +34,7 @@ refused("there is no region 'moon'", wan.apart, wan, "moon")
 
 local swept = assert(q.sweep { over = { network = { wan }, protocol = { "raft", "multi-paxos" },
    ["workload.mix"] = { { put = 1 } } }, election_timeout = "1s", seeds = 1, measure = { "put.p50" } })
-assert(swept:csv():match "\nwan,multi%-paxos," and swept:column "put.p50"[1] > 0.062 and swept.version == q.version)
+assert(swept:to_csv():match "\nwan,multi%-paxos," and swept:column "put.p50"[1] > 0.062 and swept.version == q.version)
 
 local Shout = { times = 1, judged_by = "", on_message = function() end }
 function Shout:on_start()

@@ -138,7 +138,7 @@ function TestOwnRuns:test_what_nodes_hold()
    lu.assertErrorMsgContains("takes a trace, not a userdata", c.trace.html, c.trace, nil, nil, c)
    local log = assert(c:log(leader))
    lu.assertEquals(log[#log].says, "put x = 1")
-   lu.assertEquals(c:state(leader).role, "leader")
+   lu.assertEquals(c:node(leader).role, "leader")
    local Counter = { state = { 0 } }
    function Counter:on_propose(_, ticket)
       self.state[1] = self.state[1] + 1
@@ -147,7 +147,7 @@ function TestOwnRuns:test_what_nodes_hold()
    local own <close> = q.cluster { protocol = Counter, nodes = 3, seed = 1 }
    assert(own:propose("a", { node = 2 }))
    lu.assertEquals(own:state(2), { 1 })
-   local ring = q.ring { "a", "b", "c" }
+   local ring = q.hash_ring { "a", "b", "c" }
    local far, at = ring:distances "key"
    lu.assertEquals(far[1].node, ring:lookup "key")
    lu.assertTrue(at >= 0 and at < 1 and #ring:points() > 3)
@@ -211,19 +211,17 @@ TestOwnRuns.test_a_campaign_runs_its_steps_whatever_its_seeds = slow(function()
    end
 end)
 
-TestOwnRuns.test_a_campaign_learns_the_same_in_workers = slow(function()
+TestOwnRuns.test_a_campaign_is_the_same_in_workers = slow(function()
    local Echo = { name = "Echo" }
    function Echo:on_propose(value, ticket)
       self:send_all { "tell", value }
       self:reply(ticket)
    end
    function Echo.on_message() end
-   local function hash(jobs, learn)
-      return assert(q.campaign { protocol = Echo, first = 12, seeds = 44, events = 1, jobs = jobs, learn = learn }).hash
+   local function hash(jobs)
+      return assert(q.campaign { protocol = Echo, first = 12, seeds = 44, events = 1, jobs = jobs }).hash
    end
-   local learned = hash(1, true)
-   lu.assertEquals(hash(2, true), learned)
-   lu.assertNotEquals(hash(1), learned)
+   lu.assertEquals(hash(2), hash(1))
    lu.assertEquals(assert(q.campaign { bug = "vote-before-sync", seconds = 600, fail_fast = true }).seeds, 3)
 end)
 

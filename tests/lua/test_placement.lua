@@ -26,7 +26,7 @@ end
 function TestPlacement:test_libmemcached_vectors()
    local nodes, keys, want = {}, {}, {}
    for i, w in ipairs(weights) do nodes["10.0.1." .. i] = w end
-   local ring <close> = q.ring { nodes = nodes, dialect = "libmemcached" }
+   local ring <close> = q.hash_ring { nodes = nodes, dialect = "libmemcached" }
    for i, row in ipairs(vectors "libmemcached-ketama.tsv") do keys[i], want[i] = row[1], row[4] end
    lu.assertEquals(ring:lookup_many(keys), want)
 end
@@ -41,7 +41,7 @@ function TestPlacement:test_similar_names_are_spread_if_they_are_hashed_twice()
 end
 
 function TestPlacement:test_md5_index_example()
-   local ring = q.ring { "node1", "node2", "node3", dialect = "md5-index" }
+   local ring = q.hash_ring { "node1", "node2", "node3", dialect = "md5-index" }
    lu.assertEquals(ring:lookup "example", "node2")
 end
 
@@ -54,7 +54,7 @@ function TestPlacement:test_jump_vectors()
 end
 
 function TestPlacement:test_moves_are_minimal()
-   local before = q.ring { "a", "b", "c", "d" }
+   local before = q.hash_ring { "a", "b", "c", "d" }
    local after = before:copy():add("e")
    local share = 0
    for _, move in ipairs(before:moves(after)) do
@@ -63,7 +63,7 @@ function TestPlacement:test_moves_are_minimal()
    end
    lu.assertAlmostEquals(share, after:balance().shares.e, 1e-9)
    lu.assertEquals(after:remove("e"):fingerprint(), before:fingerprint())
-   lu.assertEquals(q.ring({ "d", "c", "b", "a" }):fingerprint(), before:fingerprint())
+   lu.assertEquals(q.hash_ring({ "d", "c", "b", "a" }):fingerprint(), before:fingerprint())
    lu.assertEquals(#before:replicas("k", 3), 3)
    lu.assertStrContains(before:svg(), "<svg")
 end
@@ -130,11 +130,11 @@ function TestPlacement:test_options_are_listed()
 end
 
 function TestPlacement:test_bad_rings_are_refused_in_words()
-   lu.assertErrorMsgContains("named twice", q.ring, { "a", "a" })
-   lu.assertErrorMsgContains("must not be empty", q.ring, { "" })
-   lu.assertErrorMsgContains("positive", q.ring, { nodes = { a = 0 } })
-   lu.assertErrorMsgContains("vnodes", q.ring, { "a", vnods = 3 })
-   local ring = q.ring()
+   lu.assertErrorMsgContains("named twice", q.hash_ring, { "a", "a" })
+   lu.assertErrorMsgContains("must not be empty", q.hash_ring, { "" })
+   lu.assertErrorMsgContains("positive", q.hash_ring, { nodes = { a = 0 } })
+   lu.assertErrorMsgContains("vnodes", q.hash_ring, { "a", vnods = 3 })
+   local ring = q.hash_ring()
    lu.assertErrorMsgContains("no nodes", ring.lookup, ring, "k")
    ring:close()
    lu.assertErrorMsgContains("closed", ring.lookup, ring, "k")
@@ -228,7 +228,10 @@ function TestPlacement:test_shards_replace_a_node_and_take_a_new_one()
 end
 
 function TestPlacement:test_a_number_has_one_owner()
-   local rings = { q.ring { "a", "b" }, q.hash_ring { "a", "b" }:copy(), q.ring { "a", "b", dialect = "libketama" } }
+   local rings = {
+      q.hash_ring { "a", "b", dialect = "xxh3" }, q.hash_ring { "a", "b" }:copy(),
+      q.hash_ring { "a", "b", dialect = "libketama" },
+   }
    for _, ring in ipairs(rings) do
       for key = 0, 20 do
          lu.assertEquals(ring:replicas(key, 1)[1], ring:lookup(key))

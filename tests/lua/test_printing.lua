@@ -35,9 +35,9 @@ local RESULTS <const> = [[
    q.compare_detectors(times, { phi = q.detector "phi" }); q.measure_network(times); q.nfd_quality(1, 1, 0.1, 0.1)
    q.measure_opinions({ 1, 2 }, { false, true }, { stop = 3 })
    q.nfd_configure(q.measure_network(times), { detection = 9, recurrence = 99, duration = 9 })
-   c; c.nodes; c.metrics; c.tracebacks; c:propose "x"; c:propose_later "x"; c:propose_many { "x" }; c:members()
+   c; c.nodes; c:status().counts; c.tracebacks; c:propose "x"; c:propose_later "x"; c:propose_many { "x" }; c:members()
    c:load { operations = 5 }; c:check(); c:history(); c:history().operations; c:history():check(); c:history():faults()
-   c:status(); c:faults(); c:leaders(); c:measures(); c:diagnose(); c:node(1); c:inspect(1); c:tell(c.events - 5)
+   c:status(); c:faults(); c:leaders(); c:measures(); c:diagnose(); c:node(1); c:tell(c.events - 5)
    c:under_way(); c:timers(); c:log(1); own:state(1); own:node(1); own:check(); own:check():explain()
    q.cluster { "bully" }:elect(); q.cluster { "2pc" }:transaction { 1, 2 }; q.cluster { shards = 2 }:balance()
    q.cluster { "2pc" }:transaction { 1, 2 }.votes; q.cluster { "versions" }:client():get "x"

@@ -31,16 +31,15 @@ local function echo()
    return Echo
 end
 
--- The file and the line of an error are part of the hash only in saved runs of earlier releases.
+-- The file and the line of an error are no part of the hash.
 function TestScript:test_the_hash_of_an_error()
-   local function hash(file, revision)
+   local function hash(file)
       local Fails = { name = "Fails", on_propose = load("error 'no'", file) }
-      local c <close> = q.cluster { protocol = Fails, nodes = 1, revision = revision }
+      local c <close> = q.cluster { protocol = Fails, nodes = 1 }
       pcall(c.propose, c, "x")
       return c.hash
    end
    lu.assertEquals(hash "@here.lua", hash "@there.lua")
-   lu.assertNotEquals(hash("@here.lua", 3), hash("@there.lua", 3))
 end
 
 -- A timer reaches its deadline despite rounding, and a fault finds a role of the protocol.
@@ -72,7 +71,7 @@ function TestScript:test_runs_and_answers()
    lu.assertEquals({ done.answer, done.index, done.term }, { "hello", 5, 2 })
    lu.assertEquals(assert(c:propose "\xff\0").answer, "\xff\0")
    lu.assertEquals(c:status().protocol, "Echo")
-   lu.assertStrContains(c:inspect(1).state, "missing = 0")
+   lu.assertStrContains(c:node(1).state, "missing = 0")
    lu.assertTrue(assert(c:check()).ok)
 end
 
@@ -293,7 +292,7 @@ function TestScript:test_timers_and_misuse()
    end
    local c <close> = q.cluster { protocol = Clock, seed = 1 }
    c:run(1.05)
-   lu.assertStrContains(c:inspect(1).state, "rings = 10")
+   lu.assertStrContains(c:node(1).state, "rings = 10")
    local _, _, name = c:propose("x", { node = 1 })
    lu.assertEquals(name, "not-leader")
    lu.assertErrorMsgContains("only by a handler", function()

@@ -7,7 +7,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).parent))
 from project import FILES, read, report
 
-BINDING = "_quorate _system _other_names errors types _bridge plain _user _results _models _play _cluster"
+BINDING = "_quorate _system errors types _bridge plain _user _results _models _play _cluster"
 BINDING += " _runs _deploy _bench playing adapter services"
 TEACHING = "textbook museum"
 APPLICATIONS = (

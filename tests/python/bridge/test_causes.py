@@ -15,7 +15,8 @@ def error_of(call) -> str:
 
 
 def replicas_of(key: str) -> list[int]:
-    return [int(name[1:]) for name in q.Ring([f"n{i}" for i in range(1, 6)], vnodes=16).replicas(key, 3)]
+    ring = q.HashRing([f"n{i}" for i in range(1, 6)], vnodes=16, dialect="xxh3")
+    return [int(name[1:]) for name in ring.replicas(key, 3)]
 
 
 LINK_FAULTS = {

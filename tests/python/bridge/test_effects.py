@@ -390,7 +390,7 @@ def outcome(function, *args, **named):
 
 def placed(dialect, **options):
     weights = {"a": 1, "b": 1, "c": 1} if dialect == "libmemcached-ketama" else {"a": 1, "b": 2, "c": 1}
-    with q.Ring(weights, dialect=dialect, **options) as ring:
+    with q.HashRing(weights, dialect=dialect, **options) as ring:
         return [str(node) for node in ring.lookup_many([f"key{i}" for i in range(1000)])]
 
 

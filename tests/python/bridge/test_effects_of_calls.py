@@ -21,7 +21,7 @@ def fitted(components=2, dimensions=2, covariance="full", **options):
 
 
 def placed(**options):
-    with q.Ring(["a", "b"]) as ring:
+    with q.HashRing(["a", "b"]) as ring:
         ring.add("c", **options)
         ring.add("d", zone="z")
         return [ring.replicas(f"k{i}", 3) for i in range(500)]

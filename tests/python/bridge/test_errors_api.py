@@ -108,7 +108,7 @@ OBJECTS: dict[str, Callable[[], Any]] = {
     "History": lambda: q.History.parse('{"history": []}'),
     "History.aio": lambda: q.History.parse('{"history": []}').aio,
     "Trace": lambda: cluster().trace,
-    "Ring": lambda: q.Ring(["a", "b"]),
+    "HashRing": lambda: q.HashRing(["a", "b"]),
     "Detector": lambda: q.Detector("timeout", timeout=1),
     "PollingDetector": lambda: q.PollingDetector(timeout=1),
     "ThresholdDetector": q.ThresholdDetector,
@@ -198,7 +198,7 @@ def _own_methods(one: Any) -> list[str]:
     )
 
 
-@pytest.mark.slow(but=["Cluster.aio", "History", "History.aio", "Ring"])
+@pytest.mark.slow(but=["Cluster.aio", "History", "History.aio", "HashRing"])
 @pytest.mark.filterwarnings("ignore:.*only the low 64 bits")
 @pytest.mark.parametrize("shown", OBJECTS)
 def test_every_method_says_what_is_wrong(shown: str) -> None:

@@ -99,7 +99,7 @@ PYTHON = [
     ("c.move_leader(2)", "c.transfer(2)", "transfer"),
     ("c.is_linearizable()", "c.check()", "check"),
     ("c.verify()", "c.check()", "check"),
-    ("c.metrics()", "c.metrics", "c.metrics"),
+    ("c.metrics()", "c.status().counts", "c.status().counts"),
     ('q.Cluster("Raft", 3)', 'q.Cluster("raft", nodes=3)', "nodes="),
     ('q.Cluster("raft", n=5)', 'q.Cluster("raft", nodes=5)', "'nodes'"),
     ('q.Cluster("raft", replicas=5)', 'q.Cluster("raft", nodes=5)', "'nodes'"),
@@ -163,8 +163,8 @@ LUA = [
     ('q.cluster { protocol = "2pc", nodes = 4 }:transaction { 3, 4 }', "? got.votes[3] and got.votes[4] and not got.votes[1]", "transaction("),
 ]  # fmt: skip
 
-# Python raises these errors itself, about an int and a dict.
-UNHELPFUL = {"c.nodes[0].crash()", "c.metrics()"}
+# Python raises this error itself, about an int.
+UNHELPFUL = {"c.nodes[0].crash()"}
 
 
 def executed(code: str) -> dict:

@@ -9,7 +9,6 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from quorate._other_names import other_names
 
 # An editable install has already loaded some modules, so it counts up to four fewer.
 SLOW = {"asyncio", "ssl", "subprocess", "random", "logging", "tempfile", "numpy", "pandas", "IPython", "tqdm"}
@@ -19,7 +18,7 @@ CODES = {
     "check": ("from quorate.cli import main; assert main(['check', 'HISTORY']) == 0", 90),
     "get": ("from quorate.cli import main; assert main(['get', '--config', 'FILE', 'x']) == 2", 110),
 }
-COUNT = (  # a module that also has its released name in sys.modules counts once
+COUNT = (  # a module that also has its public name in sys.modules counts once
     "import sys; before = set(sys.modules); {}; "
     "new = {{id(sys.modules[name]): name for name in sorted(set(sys.modules) - before, reverse=True)}}; "
     "print(*new.values(), file=sys.stderr)"
@@ -50,7 +49,7 @@ def test_only_public_names_are_shown() -> None:
     [typed] = [n for n in tree.body if isinstance(n, ast.If) and ast.unparse(n.test) == "TYPE_CHECKING"]
     imports = [n for n in typed.body if isinstance(n, ast.ImportFrom)]
     read = {alias.asname: f"{n.module}.{alias.name}" for n in imports for alias in n.names}
-    assert sorted([*dir(q), *other_names("q")]) == sorted(read) == q.__all__
+    assert dir(q) == sorted(read) == q.__all__
     assert {name: f"quorate.{home}.{name}" for name, home in q._HOME.items() if name in read} == {
         name: where for name, where in read.items() if name != "aio"
     }

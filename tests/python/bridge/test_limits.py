@@ -144,9 +144,9 @@ def test_histories_hold_large_values_as_digests(machine):
             assert client.read() == large
         assert c.check()["linearizability"].verdict == "ok"
         history = c.history()
-        assert len(history.json()) < 5000
+        assert len(history.to_json()) < 5000
         assert history.operations[0]["value"].startswith("<200000 bytes, ")
-        for text in (history.json(), history.edn()):
+        for text in (history.to_json(), history.edn()):
             assert q.History.parse(text).check("kv" if machine == "kv" else "cas-register").ok
 
 
@@ -156,7 +156,7 @@ def test_a_wrong_large_value_is_still_found():
         client.put("k", "x" * 5000)
         client.append("k", "y" * 5000)
         client.get("k")
-        text = c.history().json()
+        text = c.history().to_json()
     assert q.History.parse(text).check().ok
     read = q.History.parse(text).operations[-1]["result"]
     wrong = read[:-2] + ("0" if read[-2] != "0" else "1") + ">"
@@ -203,13 +203,13 @@ def test_a_plan_holds_so_many_directives():
 def test_a_ring_that_changed_node_by_node_is_the_same_ring():
     names = [f"n{i}" for i in range(50)]
     for dialect in ("xxh3", "md5-index", "libketama"):
-        built = q.Ring(dialect=dialect)
+        built = q.HashRing(dialect=dialect)
         for name in reversed(names):
             built.add(name)
         built.remove("n7")
         built.remove("n8")
         built.add("n7")
-        assert built.fingerprint == q.Ring([n for n in names if n != "n8"], dialect=dialect).fingerprint
+        assert built.fingerprint == q.HashRing([n for n in names if n != "n8"], dialect=dialect).fingerprint
         assert built.copy().fingerprint == built.fingerprint
 
 

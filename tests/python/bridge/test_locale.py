@@ -28,7 +28,7 @@ def results():
         cluster = c.hash, str(c.check())
     campaign = q.campaign("raft", seeds=3, bug="vote-before-sync")
     plan = q.Plan.draw("raft", 3, seed=3, duration=1.5).to_json()
-    ring = q.Ring({"a": 1.5, "b": 2.25}).svg()
+    ring = q.HashRing({"a": 1.5, "b": 2.25}).svg()
     mixture = q.GaussianMixture(components=2, dimensions=1)
     refused = []
     wishes = {"weights": [0.5, 0.25], "means": [0, 1], "covariances": [1, 1]}

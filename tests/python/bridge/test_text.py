@@ -33,14 +33,14 @@ def test_errors_and_their_ends() -> None:
         lambda: q.Cluster(**{ODD: 1}),
         lambda: q.Plan.from_json('{"directives": [{"do": "\\u001b]0;T\\u0007red"}]}'),
         lambda: q.Plan.load(f"/none/{ODD}"),
-        lambda: q.Ring(["a"]).remove(ODD),
+        lambda: q.HashRing(["a"]).remove(ODD),
     ):
         with pytest.raises(q.QuorateError) as told:
             call()
         assert not set("\x1b\x07\x9b\u202e") & set(str(told.value)), str(told.value)
     for shift in range(4):
         with pytest.raises(q.QuorateError) as told:
-            q.Ring(["a"]).remove("x" * shift + "€" * 2000)
+            q.HashRing(["a"]).remove("x" * shift + "€" * 2000)
         assert str(told.value).isprintable() and "\\x" not in str(told.value)
 
 
@@ -65,7 +65,7 @@ def test_names_in_pages_and_pictures() -> None:
     c.close()
     assert "<b " not in c._repr_html_()
     for name in ("]]>", "\uffff", "\x1b", ODD, '"', "\udcff"):
-        xml.dom.minidom.parseString(q.Ring([name, "b"]).svg().encode())
+        xml.dom.minidom.parseString(q.HashRing([name, "b"]).svg().encode())
 
 
 NAMES = ["a b", "it's", "-x", "\x1b[31m", "new\nline", "äö €", "$HOME `x`", "\udcff"]

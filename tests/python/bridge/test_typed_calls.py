@@ -15,6 +15,7 @@ from lua_support import run_lua
 from quorate._bridge.completion import completions
 from quorate._bridge.ffi import hint, lib, text_at
 from quorate.cli import main, parser
+from schedules import own_fields
 
 pytestmark = pytest.mark.filterwarnings("error::UserWarning")
 
@@ -68,12 +69,12 @@ def test_a_role_needs_a_leader():
 
 
 @pytest.mark.parametrize("protocol", [row["name"] for row in q.protocols()])
-def test_a_node_has_the_fields_of_inspect_with_types(protocol):
+def test_a_node_has_the_fields_of_its_protocol_with_types(protocol):
     with q.Cluster(protocol) as c:
         c.run(1)
         node, status = c.node("n2"), c.status().nodes[1]
         assert node == status
-        for name, text in c.inspect(2).items():
+        for name, text in own_fields(c, 2).items():
             if name not in vars(status):
                 assert node[name] == (
                     json.loads(text) if re.fullmatch(r"\d{1,18}|true|false", text) else text
@@ -311,7 +312,7 @@ def test_lua_takes_the_same_and_warns_of_the_same():
         local c = q.cluster { nodes = 5, seed = 7, spares = 1 }
         c:propose(9, { node = "leader" })
         assert(c:node "leader".node == 3 and math.type(c:node "n1".vote) == "integer")
-        assert(c:inspect "n3".role == "leader" and c:check { seconds = "5s" }.ok)
+        assert(c:node "n3".role == "leader" and c:check { seconds = "5s" }.ok)
         assert(c:remove { "n5" } and c:transfer "n2" == 2)
         c:crash(c:node(1))
         assert(not c:node(1).up)
@@ -352,7 +353,7 @@ OBJECTS = {  # by their class in the reference
     "quorate.History": "q.cluster():history()",
     "quorate.CheckResult": "q.cluster():check()",
     "quorate.SweepResult": "q.sweep { seeds = 1, time = 0.1 }",
-    "quorate.Ring": 'q.ring { "a" }',
+    "quorate.Ring": 'q.hash_ring { "a" }',
     "quorate.Detector": 'q.detector "phi"',
     "quorate.Mixture": "q.mixture(1, 1)",
     "quorate.Quorum": 'q.quorum("majority", 3)',

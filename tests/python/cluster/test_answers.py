@@ -86,8 +86,8 @@ def test_what_was_not_judged_is_not_ok() -> None:
 
 
 ALONE = {
-    "ring": lambda: q.Ring("node1"),
-    "add_many": lambda: q.Ring().add_many("node1"),
+    "ring": lambda: q.HashRing("node1"),
+    "add_many": lambda: q.HashRing().add_many("node1"),
     "maglev": lambda: q.maglev("node1", 7),
     "rendezvous": lambda: q.rendezvous_many("node1", [1]),
     "compare": lambda: q.compare("raft"),

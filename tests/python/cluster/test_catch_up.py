@@ -7,6 +7,7 @@ import runpy
 import pytest
 import quorate as q
 from checkout import ROOT
+from schedules import own_fields
 
 BENCH = runpy.run_path(str(ROOT / "bench/experiments/catch_up.py"))
 begin, catch_up, cost, slow_down = (BENCH[name] for name in ("begin", "catch_up", "cost", "slow_down"))
@@ -137,7 +138,7 @@ def test_a_distant_member_is_taken_back_under_load(protocol: str) -> None:
         slow_down(c, source, late, 200_000, 0.2)
         c.restart(late)
         c.run(6)
-        assert c.inspect(late)["role"] == "tail" if chain else f"n{late}" in c.inspect(source)["in_sync"]
+        assert own_fields(c, late)["role"] == "tail" if chain else f"n{late}" in c.node(source).in_sync
         assert c.check().ok
 
 

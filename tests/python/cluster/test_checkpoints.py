@@ -9,7 +9,7 @@ from live_support import PatientCluster
 
 def saved(c: q.Cluster) -> list[int]:
     """Up to where each node has saved its log."""
-    return [int(c.inspect(node)["snapshot"]) for node in c.nodes]
+    return [c.node(node).snapshot for node in c.nodes]
 
 
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
@@ -22,7 +22,7 @@ def test_every_node_that_is_up_saves_what_it_has_applied(protocol: str) -> None:
         index = c.checkpoint()
         assert index >= written.index and c.checkpoint() == index  # nothing new, nothing written
         up = [node for node in c.nodes if node != down]
-        assert all(int(c.inspect(node)["snapshot"]) == index for node in up)
+        assert all(c.node(node).snapshot == index for node in up)
         for node in up:
             c.crash(node)
         for node in c.nodes:

@@ -165,7 +165,7 @@ def test_every_fault_verb():
         assert client.get("k") == "v"
         result = c.check()
         assert result.ok, str(result)
-        assert c.metrics["crashes"] >= 2
+        assert c.status().counts["crashes"] >= 2
 
 
 def test_a_timeout_that_messages_outlast_is_said():
@@ -192,7 +192,7 @@ def test_a_cluster_goes_back_to_a_fork():
                 c.rollback(saved)
                 assert (c.hash, c.now) == (saved.hash, saved.now) and kv.get("k") == "before"
                 c.rollback(saved)
-            assert ends[0] == ends[1] and saved.metrics["crashes"] == 0
+            assert ends[0] == ends[1] and saved.status().counts["crashes"] == 0
             with pytest.raises(q.ArgumentError, match="a fork of its own"):
                 c.rollback(other)
         with pytest.raises(q.ClosedError):
@@ -211,7 +211,7 @@ def test_fork_is_independent():
             f.run(1)
             c.run(1)
             assert f.fingerprint != c.fingerprint
-            assert f.metrics["crashes"] == 1 and c.metrics["crashes"] == 0
+            assert f.status().counts["crashes"] == 1 and c.status().counts["crashes"] == 0
             assert q.Client(f, kv.id).get("k") == "before"
             kv.put("k", "after")
             assert q.Client(f, kv.id).get("k") == "before"
@@ -250,21 +250,21 @@ def test_run_until_a_property_is_violated():
             c.run_until("violated >= 9", timeout=1)
 
 
-def test_status_and_inspect():
+def test_status_and_node():
     """Every node's fields; why there is no leader."""
     with q.Cluster("raft", nodes=3) as c:
         leader = c.wait_leader()
         status = c.status()
         assert status.leader == leader and status.nodes[leader - 1].state == "leader"
-        assert c.inspect(leader)
+        assert c.node(leader).vote == leader
         c.crash(1)
         c.crash(2)
         c.run(1)
         assert c.leader is None
         assert "1 of 3 nodes are up, 2 are needed" in c.status().reason
         assert "down" in str(c.status())
-        with pytest.raises(q.NodeDownError):
-            c.inspect(1)
+        with pytest.raises(AttributeError, match="n1 is down"):
+            _ = c.node(1).vote
 
 
 @pytest.mark.slow

@@ -116,11 +116,11 @@ def test_live_nodes_are_asked_too():
 
 
 def test_a_ring_says_how_far_its_nodes_are():
-    ring = q.Ring(["a", "b", "c"], vnodes=4)
+    ring = q.HashRing(["a", "b", "c"], vnodes=4)
     points, far = ring.points(), ring.distances("key")
     assert len(points) == 12 and [p["position"] for p in points] == sorted(p["position"] for p in points)
     assert far[0]["node"] == ring.lookup("key") and len(far) == 3
     assert abs((ring.position("key") + far[0]["distance"]) % 1 - far[0]["position"]) < 1e-9
-    near = q.Ring(["a", "b", "c"], vnodes=4, rule="nearest")
+    near = q.HashRing(["a", "b", "c"], vnodes=4, rule="nearest")
     keys = [f"key {i}" for i in range(50)]
     assert [near.distances(k)[0]["node"] for k in keys] == [near.lookup(k) for k in keys]

@@ -10,9 +10,9 @@ import quorate as q
 
 def test_a_function_is_asked() -> None:
     """A fork asks the function too, and the same answers give the same run."""
-    asked: list[q.Ill] = []
+    asked: list[q.RepairRequest] = []
 
-    def decide(ill: q.Ill) -> str:
+    def decide(ill: q.RepairRequest) -> str:
         asked.append(ill)
         return "replace" if ill.tried else "restart"
 
@@ -36,7 +36,7 @@ def test_none_leaves_it_alone_and_mistakes_are_raised() -> None:
     """
     answers: list[Any] = [None, "replace", 7, "mend", "restart"]
 
-    def decide(_: q.Ill) -> Any:
+    def decide(_: q.RepairRequest) -> Any:
         return answers.pop(0)
 
     with q.Cluster("raft", nodes=3, seed=7, repair=decide) as c:
@@ -79,7 +79,7 @@ def test_a_leaking_leader_is_restarted_before_it_dies(protocol: str) -> None:
         with q.Cluster(protocol, nodes=3, seed=seed, repair="restart", detector="threshold") as c:
             c.leak(c.wait_leader(), within=20)  # it is suspected for the last two seconds
             c.run(19.9)
-            assert c.metrics["restarts"] == 1
+            assert c.status().counts["restarts"] == 1
 
 
 @pytest.mark.parametrize("trouble", ["full", "removed"])

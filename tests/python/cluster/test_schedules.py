@@ -64,7 +64,7 @@ def down(c):
 
 
 def heard(c, node):
-    return c.inspect(node)["state"]
+    return c.node(node)["state"]
 
 
 def test_a_call_completes_its_step():

@@ -20,7 +20,6 @@ from checkout import ROOT
 from live_support import ByHand, by_hand, eventually
 from lua_support import lua_environment
 from manual import DOCS, MANUAL, blocks, name_of
-from quorate._other_names import OTHER_NAMES
 from quorate.cli import main, parser
 from quorate.remote import node_command
 
@@ -113,7 +112,7 @@ def test_the_lua_reference_names_what_there_is(tmp_path: Path) -> None:
         end""",
         tmp_path,
     )
-    assert named == set(there) - {name for owner, _, name, _ in OTHER_NAMES if owner == "q"}
+    assert named == set(there)
     methods = re.findall(r"^\| `(\w+)\(", cluster.split("\n### ")[0], re.M)
     assert {"propose", "check", "transaction"} <= set(methods)
     asked = " ".join(f'assert(c.{name}, "{name}")' for name in methods)

@@ -115,7 +115,7 @@ def test_tickets_sessions_and_sequence_numbers_are_those_of_a_cluster():
             c.apply(plan)
             c.run(0.002)
             for _ in range(4):
-                simulated.update(c.inspect(node)["state"] for node in (1, 2))
+                simulated.update(c.node(node)["state"] for node in (1, 2))
                 c.run(0.01)
     assert searched == simulated and f"['no', {(1 << 32) + 1}, 0, 3]" in searched
 

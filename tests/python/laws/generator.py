@@ -118,8 +118,8 @@ CALLS = {
     "look": """
         c.status() | c.check() | c.faults() | c.leaders() | c.measures() | c.load_report() | c.history()
         c.under_way() | c.timers() | c.diagnose() | c.plot_svg() | c.tell(max(c.events - 20, 0)) | c.fork()
-        c.node(1) | c.log(1) | c.value(1, <key>) | c.state(1) | c.inspect(1) | c.trace | c.tracebacks
-        c.fingerprint | c.hash | c.events | c.now | c.leader | c.members | c.metrics | c.nodes | k1.owner
+        c.node(1) | c.log(1) | c.value(1, <key>) | c.state(1) | c.trace | c.tracebacks
+        c.fingerprint | c.hash | c.events | c.now | c.leader | c.members | c.nodes | k1.owner
     """,
 }
 

@@ -103,7 +103,7 @@ def test_moves_in_a_dataclass_become_plain_data():
 def test_moves_keep_no_ring(monkeypatch):
     """A ring of a thousand nodes has megabytes, and a program may keep the moves of many changes."""
     before, after = rings("replace")
-    monkeypatch.setattr(q.Ring, "_adopt", None)  # every new ring needs it
+    monkeypatch.setattr(q.HashRing, "_adopt", None)  # every new ring needs it
     moves = q.moves(before, after)
     monkeypatch.undo()
     picture = moves.svg()

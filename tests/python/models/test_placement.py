@@ -18,7 +18,7 @@ def vectors(name: str) -> list[list[str]]:
 
 
 def test_libmemcached_vectors():
-    with q.Ring(KETAMA, dialect="libmemcached") as ring:
+    with q.HashRing(KETAMA, dialect="libmemcached") as ring:
         rows = vectors("libmemcached-ketama.tsv")
         assert [ring.lookup(row[0]) for row in rows] == [row[3] for row in rows]
         slots = ring.lookup_many([row[0] for row in rows])
@@ -56,7 +56,7 @@ def test_memcacheds_clients(dialect: str, key_hash: str, found: str):
     named = "cache3/" if dialect == "spymemcached" else ""  # Java prints both, where it was given a name
     servers = ["10.0.1.1:11211", "10.0.1.2:11212", f"{named}10.0.1.3:11211", "10.0.1.4:11211"]
     keys = [*(f"user:{i}" for i in range(28)), "schlüssel→é", "😀:1", "ключ", "a"]
-    ring = q.Ring(servers, dialect=dialect, hash=key_hash)
+    ring = q.HashRing(servers, dialect=dialect, hash=key_hash)
     assert "".join(str(i) for i in ring.lookup_many(keys)) == found
 
 
@@ -66,7 +66,7 @@ def test_memcacheds_clients(dialect: str, key_hash: str, found: str):
 )
 def test_nginx(weights: list[int], found: str):
     """What a real nginx answered: `hash $arg_key consistent`, servers with these weights."""
-    ring = q.Ring({f"127.0.0.1:{18101 + i}": w for i, w in enumerate(weights)}, dialect="nginx")
+    ring = q.HashRing({f"127.0.0.1:{18101 + i}": w for i, w in enumerate(weights)}, dialect="nginx")
     assert "".join(str(i) for i in ring.lookup_many([f"user:{i}" for i in range(32)])) == found
 
 
@@ -80,21 +80,21 @@ def test_nginx_takes_the_port_off_the_name():
             point = zlib.crc32(hashed + point.to_bytes(4, "little"))
             points.append((point, name))
     points.sort()
-    ring = q.Ring(list(names), dialect="nginx")
+    ring = q.HashRing(list(names), dialect="nginx")
     for k in range(300):
         after = [name for point, name in points if point >= zlib.crc32(b"key%d" % k)]
         assert ring.lookup(f"key{k}") == (after or [points[0][1]])[0]
 
 
 def test_libketama_as_its_own_test_prints_it():
-    ring = q.Ring({f"{name}:11211": w for name, w in KETAMA.items()}, dialect="libketama")
+    ring = q.HashRing({f"{name}:11211": w for name, w in KETAMA.items()}, dialect="libketama")
     names = np.array(ring.slots)[ring.lookup_many(np.arange(20000))]
     spelled = np.array(ring.slots)[ring.lookup_many([str(k) for k in range(20000)])]
     assert (names == spelled).all()  # a number is its digits in the MD5 dialects
 
 
 def test_md5_index_example_and_definition():
-    ring = q.Ring(["node1", "node2", "node3"], dialect="md5-index")
+    ring = q.HashRing(["node1", "node2", "node3"], dialect="md5-index")
     assert ring.lookup("example") == "node2"
 
     def md5(text: str) -> int:
@@ -116,7 +116,7 @@ def test_jump_vectors():
 
 
 def test_lookup_many_takes_any_array():
-    ring = q.Ring([f"n{i}" for i in range(7)])
+    ring = q.HashRing([f"n{i}" for i in range(7)])
     keys = [0, 1, -5, 2**63]
     want = [ring.lookup(k) for k in keys]
     for given in (
@@ -133,24 +133,25 @@ def test_lookup_many_takes_any_array():
 
 
 def test_moves_are_minimal_and_order_does_not_matter():
-    before = q.Ring([f"n{i}" for i in range(9)])
+    before = q.HashRing([f"n{i}" for i in range(9)])
     after = before.copy()
     after.add("new")
     moves = q.moves(before, after)
     assert {m.target for m in moves} == {"new"}
     assert sum(m.share for m in moves) == pytest.approx(after.balance().shares["new"])
-    turned = q.Ring(reversed([*before, "new"]))
+    turned = q.HashRing(reversed([*before, "new"]))
     assert turned.fingerprint == after.fingerprint
     after.remove("new")
     assert after.fingerprint == before.fingerprint and before.moves(after) == ()
     mistaken = {
-        q.Ring(list(order), bits=12, bug="ring-order-dependent").fingerprint for order in ("abcdef", "fedcba")
+        q.HashRing(list(order), bits=12, bug="ring-order-dependent").fingerprint
+        for order in ("abcdef", "fedcba")
     }
     assert len(mistaken) == 2
 
 
 def test_replicas_weights_and_picture():
-    ring = q.Ring({"a": 1, "b": 2, "c": 1}, zones={"a": "x", "b": "x", "c": "y"})
+    ring = q.HashRing({"a": 1, "b": 2, "c": 1}, zones={"a": "x", "b": "x", "c": "y"})
     assert {frozenset(ring.replicas(f"k{i}", 2)) for i in range(50)} <= {frozenset("ac"), frozenset("bc")}
     assert ring.balance().shares["b"] > 0.35
     assert ring._repr_svg_().startswith("<svg")
@@ -159,16 +160,16 @@ def test_replicas_weights_and_picture():
 @pytest.mark.parametrize(
     ("call", "error", "words"),
     [
-        (lambda: q.Ring(["a", "a"]), q.ArgumentError, "named twice"),
-        (lambda: q.Ring([""]), q.ArgumentError, "must not be empty"),
-        (lambda: q.Ring({"a": 0}), q.RangeError, "positive"),
-        (lambda: q.Ring({"a": float("nan")}), q.RangeError, "positive"),
-        (lambda: q.Ring([]).lookup("k"), q.ArgumentError, "no nodes"),
-        (lambda: q.Ring(["a"]).replicas("k", 2), q.RangeError, "need 2 nodes"),
-        (lambda: q.Ring(["a"]).remove("b"), q.NotFoundError, "not on the ring"),
-        (lambda: q.Ring(["a"], vnods=3), q.OptionError, "vnodes"),
-        (lambda: q.Ring(["a"], hash="md5"), q.ArgumentError, "has only one hash"),
-        (lambda: q.Ring({"a": 2}, dialect="libmemcached-ketama"), q.ArgumentError, "hash=one-at-a-time"),
+        (lambda: q.HashRing(["a", "a"]), q.ArgumentError, "named twice"),
+        (lambda: q.HashRing([""]), q.ArgumentError, "must not be empty"),
+        (lambda: q.HashRing({"a": 0}), q.RangeError, "positive"),
+        (lambda: q.HashRing({"a": float("nan")}), q.RangeError, "positive"),
+        (lambda: q.HashRing([]).lookup("k"), q.ArgumentError, "no nodes"),
+        (lambda: q.HashRing(["a"]).replicas("k", 2), q.RangeError, "need 2 nodes"),
+        (lambda: q.HashRing(["a"]).remove("b"), q.NotFoundError, "not on the ring"),
+        (lambda: q.HashRing(["a"], vnods=3), q.OptionError, "vnodes"),
+        (lambda: q.HashRing(["a"], hash="md5"), q.ArgumentError, "has only one hash"),
+        (lambda: q.HashRing({"a": 2}, dialect="libmemcached-ketama"), q.ArgumentError, "hash=one-at-a-time"),
         (lambda: q.jump(1, 0), q.RangeError, "bucket"),
         (lambda: q.maglev(["a"], 6), q.ArgumentError, "prime"),
         (lambda: q.quorum("flexible:2,3", 5), q.ArgumentError, "2 \\+ 3 is not more than 5"),
@@ -209,7 +210,7 @@ def test_options_are_listed():
 
 def test_fractions_are_no_keys():
     """In an array they would be truncated, and a NaN would become an arbitrary number."""
-    for call in (lambda keys: q.jump_many(keys, 5), lambda keys: q.Ring(["a", "b"]).lookup_many(keys)):
+    for call in (lambda keys: q.jump_many(keys, 5), lambda keys: q.HashRing(["a", "b"]).lookup_many(keys)):
         with pytest.raises(q.WrongTypeError, match="array of whole numbers is needed, not one of float64"):
             call(np.array([1.5, float("nan")]))
 
@@ -239,11 +240,11 @@ def test_similar_names_get_a_warning_and_a_dialect_that_spreads_them(names, vnod
     ring = q.HashRing(names, vnodes=vnodes).copy()
     assert len({point["position"] for point in ring.points()}) == len(names) * vnodes and not recwarn
     assert ring.balance().sigma_over_mu < 2 / vnodes**0.5
-    fewer = q.Ring(names[:-1], vnodes=vnodes, dialect="xxh3-twice")
+    fewer = q.HashRing(names[:-1], vnodes=vnodes)
     moves = q.moves(fewer, ring)
     assert {move.target for move in moves} == {names[-1]}
     assert sum(move.share for move in moves) == pytest.approx(1 / len(names), rel=0.3)
-    old = q.Ring(vnodes=vnodes)
+    old = q.HashRing(vnodes=vnodes, dialect="xxh3")
     for name in names:
         old.add(name)
     assert len(recwarn) == 1 and 'Use dialect="xxh3-twice"' in str(recwarn[0].message)
@@ -257,13 +258,14 @@ def test_no_two_names_share_points_when_they_are_hashed_twice():
     for size in range(2, 18):
         for at in range(size - 1):
             names = [f"{'x' * at}{i:02}".ljust(size, "y") for i in range(25)]
-            points = q.Ring(names, vnodes=16, dialect="xxh3-twice").points()
+            points = q.HashRing(names, vnodes=16, dialect="xxh3-twice").points()
             assert len({point["position"] for point in points}) == 25 * 16, names
 
 
-def test_the_default_ring_places_keys_as_released(recwarn):
-    assert q.Ring([f"n{i}" for i in range(1, 11)]).fingerprint == 0xC9B41B2E202F35D9 and not recwarn
-    assert q.Ring(["db1", "db2", "db3"]).fingerprint == 0xF9DFFBCD2B5E611C  # both by 0.3.0
+def test_the_dialect_xxh3_keeps_stored_keys_in_place(recwarn):
+    ring = q.HashRing([f"n{i}" for i in range(1, 11)], dialect="xxh3")
+    assert ring.fingerprint == 0xC9B41B2E202F35D9 and not recwarn
+    assert q.HashRing(["db1", "db2", "db3"], dialect="xxh3").fingerprint == 0xF9DFFBCD2B5E611C
 
 
 def test_jump_says_that_its_keys_are_integers():
@@ -290,7 +292,7 @@ def test_hints_fit_a_hash_ring():
 
 @pytest.mark.parametrize("dialect", [None, "xxh3-twice", "md5-index", "libketama", "nginx"])
 def test_the_first_replica_of_a_number_is_its_node(dialect):
-    ring = q.Ring(["a", "b", "c"], dialect=dialect)
+    ring = q.HashRing(["a", "b", "c"], dialect=dialect)
     assert [ring.replicas(key, 2)[0] for key in range(50)] == [ring.lookup(key) for key in range(50)]
 
 
@@ -303,7 +305,7 @@ def test_strings_of_digits_stay_strings_in_any_column():
         def __array__(self, *_, **__):
             return np.array(keys, dtype=object)
 
-    ring = q.Ring(list("abcde"))
+    ring = q.HashRing(list("abcde"))
     for column in (Column(), np.array(keys)):
         assert [ring.slots[i] for i in ring.lookup_many(column)] == [ring.lookup(key) for key in keys]
         assert list(q.jump_many(column, 5)) == [q.jump(int(key), 5) for key in keys]  # it has only integers

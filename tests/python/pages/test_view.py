@@ -379,7 +379,7 @@ def test_what_nodes_hold_and_messages_say() -> None:
         for node, name, value in zip(own["node"], own["field"], own["value"], strict=True):
             now[node, texts[name]] = texts[value]
         assert {name: now[1, name] for name in ("role", "term", "commit")} == {
-            name: c.inspect(1)[name] for name in ("role", "term", "commit")
+            name: str(c.node(1)[name]) for name in ("role", "term", "commit")
         }
     assert "vote granted t1" in texts
     assert any("previous_index 0" in text for text in texts)

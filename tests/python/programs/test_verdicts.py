@@ -50,7 +50,7 @@ def test_errors_and_faults_are_told_with_the_programs_names(code: int, name: str
         c.load()
         result, history, trace, plot = c.check(), c.history(), c.trace, c.plot_svg()
         refused = [op["error_text"] for op in history.operations if "error_text" in op]
-        for text in (history.edn(), history.json()):
+        for text in (history.edn(), history.to_json()):
             assert [
                 op["error_text"] for op in q.History.parse(text).operations if "error_text" in op
             ] == refused

@@ -2,13 +2,13 @@
 
 import pytest
 import quorate as q
-from schedules import SEEDS, in_flight, step_until
+from schedules import SEEDS, in_flight, own_fields, step_until
 
 ONE_QUICK = [SEEDS[0], *(pytest.param(seed, marks=pytest.mark.slow) for seed in SEEDS[1:])]
 
 
 def role(c, node):
-    return c.inspect(node)["role"]
+    return own_fields(c, node)["role"]
 
 
 def chain_with_a_busy_tail(seed):
@@ -86,7 +86,7 @@ def test_a_new_tail_keeps_what_it_has_matched_if_its_predecessor_sends_the_log_a
         c.delay("20ms", link=(3, 2), for_="15ms")
         c.postpone(in_flight(c, 3, 2, "tail 2")[0], "20ms")
         c.crash(1, for_=0.001)
-        step_until(c, lambda: c.inspect(2)["tail"] == "2")
+        step_until(c, lambda: c.node(2).tail == 2)
         c.crash(1, for_=0.001)
         step_until(c, lambda: role(c, 2) == "tail")
         assert c.node(2).last == 3
@@ -145,7 +145,7 @@ def test_a_silent_head_is_removed_once_its_successor_reports_all_updates():
             c.propose(i)
         c.run(1.624 - c.now)
         c.restart(1)
-        step_until(c, lambda: c.inspect(2)["sent"] == "15" and c.node(1).last == 14)
+        step_until(c, lambda: own_fields(c, 2)["sent"] == "15" and c.node(1).last == 14)
         c.postpone(in_flight(c, 2, 1)[0], "10ms")
         c.crash(2)
         c.run(1)
@@ -181,12 +181,12 @@ def test_a_new_version_of_the_chain_does_not_cancel_an_acknowledgement_that_is_d
         c.delay("20ms", link=(1, 2), for_="5ms")
         c.postpone(in_flight(c, 4, 1, "tail 2")[0], "2ms")
         c.propose("a")
-        step_until(c, lambda: c.inspect(1)["tail"] == "2")
+        step_until(c, lambda: c.node(1).tail == 2)
         c.crash(2, for_=0.001)
-        step_until(c, lambda: c.inspect(1)["next"] == "0")
+        step_until(c, lambda: c.node(1).next == 0)
         c.delay("25ms", link=(4, 1), for_="10ms")
         step_until(c, lambda: role(c, 2) == "tail")
-        assert c.inspect(1)["next"] == "0"
+        assert c.node(1).next == 0
         c.run(0.1)
         c.restart(3)
         c.propose_later("b")

@@ -17,7 +17,7 @@ def test_every_detector_suspects_the_crashed_until_they_return(detector):
     c.crash([3, 4, 5])
     c.run(1)
     assert c.node(1).suspects == (3, 4, 5) and c.status().ready
-    assert [c.inspect(1)[f"n{peer}.suspected"] for peer in (2, 3)] == ["0", "1"]
+    assert [c.node(1)[f"n{peer}.suspected"] for peer in (2, 3)] == [0, 1]
     assert not FOREIGN.search(f"{c.status()} {c.node(1)} {c.diagnose()}")
     c.restart([3, 4, 5])
     c.run(0.5)

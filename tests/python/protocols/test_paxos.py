@@ -24,7 +24,7 @@ def test_paxos_with_flexible_quorums_keeps_a_chosen_value(seed):
         c.propose_later("y", node=1)  # ballot 2.n1, with the promises of n1 and n5
         c.run(0.001)
         c.reconnect((3, 1), one_way=True)
-        c.run_until(lambda: c.inspect(5)["accepted"] != "0", every=0.0001)
+        c.run_until(lambda: c.node(5).accepted != 0, every=0.0001)
 
         c.isolate(1)
         c.isolate(3)
@@ -45,5 +45,5 @@ def test_a_wiped_node_learns_and_a_damaged_node_stays_down():
     c.crash(2, disk="wiped", for_=0.01)
     c.crash(3, disk="damaged", for_=0.01)
     c.run(2)
-    assert (c.inspect(2)["recovering"], c.inspect(2)["known"]) == ("true", "3")
+    assert (c.node(2).recovering, c.node(2).known) == (True, 3)
     assert not c.node(3).up

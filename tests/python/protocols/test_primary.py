@@ -21,7 +21,7 @@ def test_the_client_runs_on_it_unchanged():
         assert c.leader not in (None, old)
         c.restart(old)
         c.run(1.0)
-        assert c.inspect(c.leader)["in_sync"] == "n1 n2 n3"
+        assert c.node(c.leader).in_sync == "n1 n2 n3"
         result = c.check()
         assert result.ok and result["linearizability"].verdict == "ok"
         assert result["no-acknowledged-write-lost"].verdict == "ok"

@@ -109,7 +109,7 @@ def test_a_backup_takes_over_although_only_a_distant_node_knows_that_it_is_in_th
         c.isolate(primary)
         c.crash(primary)
         c.run(0.01)
-        assert c.inspect(informed)["view.in_sync"].split() == [f"n{n}" for n in sorted([primary, *new])]
+        assert c.node(informed)["view.in_sync"].split() == [f"n{n}" for n in sorted([primary, *new])]
         c.client().put("a", "new", timeout=10)
         assert client.get("b") == "1"
         assert c.check().verdict == "ok"

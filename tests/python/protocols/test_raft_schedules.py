@@ -184,5 +184,5 @@ def test_a_follower_answers_a_read_that_has_waited_for_a_snapshot():
         c.slow(late, 0.05, disk=True)
         step_until(c, lambda: c.node(late).leader)
         reads = [c.client().start("get", "a", read="follower") for _ in range(6)]
-        step_until(c, lambda: c.inspect(late)["pending_reads"] != "0")
+        step_until(c, lambda: c.node(late).pending_reads != 0)
         assert [read.result(timeout=1) for read in reads] == ["new"] * 6

@@ -66,7 +66,7 @@ def test_an_acceptor_drops_a_snapshot_that_late_entries_have_overtaken():
             hold_back()
         assert any(m["says"].startswith("fetch") for m in c.under_way())
         c.run("20ms")
-        assert c.node(late).applied >= int(c.inspect(leader)["snapshot"]) > 0
+        assert c.node(late).applied >= c.node(leader).snapshot > 0
         c.cut((leader, late))
         c.propose("lost on its way")
         c.heal()
@@ -83,11 +83,11 @@ def test_a_large_checkpoint_waits_for_entries_of_half_its_size(protocol):
             for i, value in enumerate(values):
                 client.put(f"k{len(value)}-{i}", value)
             c.run(1)
-            return int(c.inspect(1)["snapshot"])
+            return c.node(1).snapshot
 
         checkpoints_after(["v" * 200_000] * 6)
         c.checkpoint()
-        large = int(c.inspect(1)["snapshot"])
+        large = c.node(1).snapshot
         assert checkpoints_after(["small"] * 20) == large
         assert checkpoints_after(["v" * 100_000] * 7) > large
 
@@ -140,7 +140,7 @@ def test_a_single_node_collects_a_tombstone_only_when_it_is_durable(crash_after)
         c.restart(1)
         c.run(1)
         assert not c.check().violations
-        assert c.inspect(1)["keys"] == "0"  # the client has retried
+        assert c.node(1).keys == 0  # the client has retried
 
 
 def test_tombstones_are_collected_if_upkeep_is_far_shorter_than_a_round_trip():
@@ -148,7 +148,7 @@ def test_tombstones_are_collected_if_upkeep_is_far_shorter_than_a_round_trip():
         client = c.client()
         client.delete("a", context=client.put("a", "1").context)
         c.run(1)
-        assert [c.inspect(node)["keys"] for node in c.nodes] == ["0"] * 3
+        assert [c.node(node).keys for node in c.nodes] == [0] * 3
 
 
 def test_a_single_node_of_ben_or_goes_on_with_the_instance_that_a_crash_has_interrupted():

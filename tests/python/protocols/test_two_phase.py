@@ -15,7 +15,7 @@ def test_a_participant_of_presumed_commit_learns_the_decision_from_a_peer_that_h
         c.crash(1)
         c.heal()
         c.run(5)
-        assert c.inspect(3)["committed"] == "1", c.status().summary
+        assert c.node(3).committed == 1, c.status().summary
 
 
 def test_a_participant_of_presumed_abort_learns_the_decision_from_a_peer_that_has_aborted():
@@ -27,7 +27,7 @@ def test_a_participant_of_presumed_abort_learns_the_decision_from_a_peer_that_ha
     c.transaction([2], coordinator=1)
     c.crash([1, 4])
     c.heal()
-    assert c.inspect(3)["aborted"] == "0"
+    assert c.node(3).aborted == 0
     c.run(5)
-    assert c.inspect(3)["aborted"] == "1", c.status().summary
+    assert c.node(3).aborted == 1, c.status().summary
     assert c.check().verdict == "ok"

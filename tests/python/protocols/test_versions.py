@@ -12,7 +12,8 @@ from checkout import ROOT
 STALENESS = runpy.run_path(str(ROOT / "bench/experiments/staleness.py"))
 KEY = "k"
 FIRST, SECOND, THIRD, FALLBACK, LAST = (
-    int(name[1:]) for name in q.Ring([f"n{n}" for n in range(1, 6)], vnodes=16).replicas(KEY, 5)
+    int(name[1:])
+    for name in q.HashRing([f"n{n}" for n in range(1, 6)], vnodes=16, dialect="xxh3").replicas(KEY, 5)
 )
 
 
@@ -29,7 +30,7 @@ def client_at(c, node):
 
 
 def holders(c, what="keys"):
-    return {n.node for n in c.status().nodes if n.up and c.inspect(n.node)[what] != "0"}
+    return {n.node for n in c.status().nodes if n.up and c.node(n.node)[what] != 0}
 
 
 def conflict(c):
@@ -188,7 +189,7 @@ def test_the_log_is_shortened_and_everything_comes_back():
         c.crash("all")
         c.restart("all")
         c.run(0.1)
-        assert [c.inspect(n)["keys"] for n in c.nodes] == ["650"] * 3
+        assert [c.node(n).keys for n in c.nodes] == [650] * 3
         assert c.check().ok and c.check()["convergence"]
 
 
@@ -319,7 +320,7 @@ def test_a_start_from_an_older_copy_of_the_folder_loses_no_write(tmp_path):
 
 def test_many_nodes_get_a_dialect_that_gives_each_keys(recwarn):
     q.Cluster("versions", nodes=10).close()
-    ring = q.Ring([f"n{i}" for i in range(1, 31)], vnodes=16, dialect="xxh3-twice")
+    ring = q.HashRing([f"n{i}" for i in range(1, 31)], vnodes=16, dialect="xxh3-twice")
     holders = set()
     with q.Cluster("versions", nodes=30, anti_entropy=0) as c:
         client = c.client()

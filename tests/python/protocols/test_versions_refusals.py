@@ -5,7 +5,8 @@ import quorate as q
 from schedules import hold_back, in_flight, step_until
 
 KEY = "k"
-FIRST, SECOND, OUTSIDER = (int(name[1:]) for name in q.Ring(["n1", "n2", "n3"], vnodes=16).replicas(KEY, 3))
+RING = q.HashRing(["n1", "n2", "n3"], vnodes=16, dialect="xxh3")
+FIRST, SECOND, OUTSIDER = (int(name[1:]) for name in RING.replicas(KEY, 3))
 NEW = "N" * 30000
 DOUBT = "may or may not be stored.*128 KiB"
 

@@ -3,6 +3,7 @@
 import pytest
 import quorate as q
 from quorate._runs.campaigns import campaign_spec, run_file
+from schedules import own_fields
 from sizes import sized
 
 PAIR = {"nodes": 2, "witnesses": 1}
@@ -15,7 +16,7 @@ def wipe(c):
 
 
 def role(c):
-    return c.inspect(WITNESS)["role"]
+    return own_fields(c, WITNESS)["role"]
 
 
 def test_it_returns_and_then_grants_a_fail_over():

@@ -13,7 +13,7 @@ WITNESS = 3
 
 
 def in_sync(c: q.Cluster) -> str:
-    return str(c.inspect(c.wait_leader())["in_sync"])
+    return str(c.node(c.wait_leader())["in_sync"])
 
 
 @pytest.mark.parametrize("profile", ["lan", "wan"])

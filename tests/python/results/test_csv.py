@@ -58,7 +58,7 @@ def test_a_history_in_windows_1252_is_the_same_history():
     text = (
         "Prüfung\n\nclient;op;key;value;start;end\nJörg;put;Straße;5 €;0,1;0,2\nZoë;get;Straße;5 €;0,3;0,4\n"
     )
-    assert q.History.parse(text.encode("cp1252")).json() == q.History.parse(text).json()
+    assert q.History.parse(text.encode("cp1252")).to_json() == q.History.parse(text).to_json()
     assert q.History.parse(text.encode("cp1252")).operations[0]["value"] == "5 €"
 
 

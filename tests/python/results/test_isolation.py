@@ -279,7 +279,7 @@ def test_every_form_of_a_file_has_transactions(text):
     """Each reads back to the same history, and names the lines."""
     with q.History.parse(text) as history:
         verdict = history.check("list-append")
-        again = [q.History.parse(form).check("list-append") for form in (history.edn(), history.json())]
+        again = [q.History.parse(form).check("list-append") for form in (history.edn(), history.to_json())]
     first = verdict.anomalies[0]
     assert first["name"] == "G2-item" and verdict.violates == "serializable"
     assert all(f"(line {t['line']})" in str(verdict) for t in first["transactions"])
@@ -410,7 +410,7 @@ def test_reads_of_an_info_count_once_it_has_committed(told, seen, verdict):
         [0 :invoke :txn [[:r :x nil] [:append :y 2]]]  [1 :invoke :txn [[:append :x 1] [:r :y nil]]]
         [0 :info :txn [[:r :x {told}] [:append :y 2]]] [1 :ok :txn [[:append :x 1] [:r :y {seen}]]]
     """) as history:
-        forms = [history, q.History.parse(history.edn()), q.History.parse(history.json())]
+        forms = [history, q.History.parse(history.edn()), q.History.parse(history.to_json())]
         assert [h.check("list-append", isolation="read-committed").verdict for h in forms] == [verdict] * 3
 
 
@@ -442,7 +442,7 @@ def test_what_a_history_cannot_show_is_unknown():
     assert verdict.verdict == "unknown" and "line 1: this transaction has no invocation" in str(verdict)
     assert judge(ends, "list-append", "strong-session-serializable").ok
     with q.History.parse(ends) as history:
-        assert [judge(form, "list-append").verdict for form in (history.edn(), history.json())] == [
+        assert [judge(form, "list-append").verdict for form in (history.edn(), history.to_json())] == [
             "unknown"
         ] * 2
     both = "\n".join([WHOLE % (0, "x", "y", 0), WHOLE % (0, "z", "x", 1)])
@@ -480,7 +480,7 @@ def test_a_cluster_mixes_single_operations_and_transactions():
     with pytest.raises(q.ParseError, match="The model kv can judge this history"):
         whole.check("rw-register")
     for history, model in ((simple, "kv"), (simple, "rw-register"), (whole, "kv")):
-        stale = history.json().replace('"result": "12"', '"result": "1"')
+        stale = history.to_json().replace('"result": "12"', '"result": "1"')
         assert judge(stale, model).verdict == "violated"
 
 

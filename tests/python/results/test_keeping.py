@@ -23,7 +23,7 @@ def paxos():
 
 
 def ring():
-    made = q.Ring({"a": 1, "b": 2, "c": 1}, zones={"a": "east", "c": "east"}, vnodes=7)
+    made = q.HashRing({"a": 1, "b": 2, "c": 1}, zones={"a": "east", "c": "east"}, vnodes=7)
     made.remove("b")
     return made
 

@@ -12,6 +12,7 @@ from xml.etree import ElementTree
 import pytest
 import quorate as q
 from quorate import textbook
+from schedules import own_fields
 
 PROTOCOLS = [p["name"] for p in q.protocols()]
 TRUE, FALSE = "suspects a node that is down", "suspects a node falsely"
@@ -357,7 +358,7 @@ def test_the_lanes_use_the_words_of_the_nodes(protocol, options):
         for act in (c.wait_leader, lambda: c.crash(c.leader), lambda: c.restart("all"), lambda: c.crash(3)):
             act()
             c.run(2)
-            seen += [(c.now - 0.01, n.node, c.inspect(n.node)["role"]) for n in c.status().nodes if n.up]
+            seen += [(c.now - 0.01, n.node, own_fields(c, n.node)["role"]) for n in c.status().nodes if n.up]
         picture = lanes(c)
     for time, node, role in seen:
         assert [bar["kind"] for bar in states(picture, node) if bar["start"] <= time < bar["end"]] == [role]

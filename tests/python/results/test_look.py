@@ -52,7 +52,7 @@ def test_all_pictures_have_the_palette_and_the_type() -> None:
         c.load(clients=2, operations=20)
         c.crash(1)
         c.run(0.1)
-        pictures = [c.trace.svg(), c.plot_svg(), c.balance().svg, q.Ring(["alpha", "beta"]).svg()]
+        pictures = [c.trace.svg(), c.plot_svg(), c.balance().svg, q.HashRing(["alpha", "beta"]).svg()]
     for picture in pictures:
         assert re.findall(r'font-family="([^"]*)', picture) == [look()["font"]]
         assert set(re.findall(r'[":](#\w+)', picture)) <= set(look()["light"].values())

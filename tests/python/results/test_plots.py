@@ -231,7 +231,7 @@ def history(*entries, timed=True, start=0):
 )
 def test_entries_of_the_nemesis_become_faults(entries, expected):
     made = history(*entries)
-    assert spans(made) == expected == spans(q.History.parse(made.json()))
+    assert spans(made) == expected == spans(q.History.parse(made.to_json()))
 
 
 def test_a_history_is_plotted_over_events_or_from_its_first_time():

@@ -110,7 +110,7 @@ ANOMALIES = [
 def test_each_anomaly_is_named_with_its_operations(model, name, words, steps):
     with q.History.parse(text(*steps)) as history:
         verdict = history.check(model)
-        for saved in history.edn(), history.json():
+        for saved in history.edn(), history.to_json():
             assert [one["name"] for one in q.History.parse(saved).check(model).anomalies] == [name]
     (anomaly,) = verdict.anomalies
     assert verdict.verdict == "violated" and anomaly["name"] == name and words in anomaly["text"], verdict

@@ -42,7 +42,7 @@ def test_no_crash_takes_back_what_is_shown(protocol, options, refuse):
     for _ in steps(c, 0.01):
         for node, state in states(c).items():
             shown.add(state)
-            assert (c.inspect(node)["committed"] == "1") == (state == "committed")
+            assert (c.node(node).committed == 1) == (state == "committed")
             if state not in ("committed", "aborted"):
                 continue
             for victims in ([node], list(c.nodes)):
@@ -55,7 +55,7 @@ def test_no_crash_takes_back_what_is_shown(protocol, options, refuse):
 def undurable(**options):
     c = q.Cluster("2pc", **options)
     c.transaction_later([1, 2, 3])
-    next(_ for _ in steps(c, 1) if c.inspect(1).get("n1:1") == "commit not yet durable")
+    next(_ for _ in steps(c, 1) if vars(c.node(1)).get("n1:1") == "commit not yet durable")
     return c
 
 
@@ -131,7 +131,7 @@ def test_each_column_can_be_read(protocol):
     for column, text in cells(c, 2).items():
         if hasattr(c.node(2), column):
             continue
-        with pytest.raises(AttributeError, match=r"c\.inspect\(2\)") as error:
+        with pytest.raises(AttributeError, match=r"c\.node\(2\)") as error:
             getattr(c.node(2), column)
         assert eval(re.search(r"dict\(.*?\]", str(error.value))[0], {"c": c}) == text
 

@@ -56,7 +56,7 @@ def test_an_isolation_drops_what_the_step_has_sent():
         c.apply(q.Plan().at(0, "isolate", on="send:pong"))
         c.propose("a", node=1)
         c.run(1)
-        assert (c.state(2), c.state(3)) == ("ping", None) and c.metrics["dropped"] == 1
+        assert (c.state(2), c.state(3)) == ("ping", None) and c.status().counts["dropped"] == 1
 
 
 @pytest.mark.parametrize(

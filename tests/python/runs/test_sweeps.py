@@ -602,7 +602,7 @@ def test_tables_and_names_beside_codes(monkeypatch):
     with q.Cluster("2pc", nodes=3) as c:
         html = c.transaction([1, 2, 3], refuse=[2])._repr_html_()
     assert "transaction n1:1 aborted" in html and "<td style='text-align:left'>no</td>" in html
-    assert "sigma/mu" in q.Ring(["a", "b"]).balance()._repr_html_()
+    assert "sigma/mu" in q.HashRing(["a", "b"]).balance()._repr_html_()
     mixture = q.GaussianMixture(2, 1)
     assert mixture._repr_html_() is None
     assert ">weight</th>" in mixture.fit([0.0, 0.1, 0.2, 5.0, 5.1, 5.2])._repr_html_()

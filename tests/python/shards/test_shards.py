@@ -122,7 +122,7 @@ def test_random_faults():
 
 def test_a_learner_that_lags_under_load_is_not_stuck():
     """In this seed a message holds one entry, and the learner gains only slowly."""
-    assert q.campaign("raft", range(422, 423), nodes=6, shards=3, replace_after="100ms", draws="0.4").ok
+    assert q.campaign("raft", range(422, 423), nodes=6, shards=3, replace_after="100ms").ok
 
 
 @pytest.mark.slow
@@ -153,7 +153,7 @@ def test_what_does_not_go_together(options, says):
         (lambda c: c.propose("x"), "write through a client"),
         (lambda c: c.transfer(), "no transfer of leadership"),
         (lambda c: c.checkpoint(), "no checkpoints on request"),
-        (lambda c: c.inspect(1), "no state to show by node"),
+        (lambda c: c.state(1), "no state to show by node"),
         (lambda c: c.log(1), "read through a client"),
         (lambda c: c.client().scan(), "key by key"),
         (lambda c: c.load(mix={"scan": 1}), "key by key"),

@@ -22,6 +22,7 @@ import pytest
 import quorate as q
 from quorate._deploy.remote import node_command
 from quorate._system import system
+from schedules import own_fields
 
 PATIENCE = 120.0  # seconds; only a hang reaches this, however busy the machine is
 HAS_PROCESSES = sys.platform == "linux" and "QUORATE_PORTABLE" not in os.environ  # see .ci/platforms
@@ -75,7 +76,7 @@ def all_catch_up(r: q.Remote) -> bool:
     def agree() -> bool:
         nodes = r.status().nodes
         try:
-            applied = {int(r.inspect(node.node)["applied"]) for node in nodes}
+            applied = {int(own_fields(r, node.node)["applied"]) for node in nodes}
         except q.OperatingError:
             return False
         return len(applied | {node.applied for node in nodes}) == 1

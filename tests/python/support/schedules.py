@@ -1,6 +1,7 @@
 """Steers a simulated cluster into a rare state, event by event."""
 
 import pytest
+from quorate._bridge.ffi import lib
 
 SEEDS = range(1, 9)
 seeds = pytest.mark.parametrize("seed", [1, *(pytest.param(s, marks=pytest.mark.slow) for s in SEEDS[1:])])
@@ -13,6 +14,11 @@ def step_until(c, condition):
         assert c.now < deadline, "the schedule did not reach its state"
         c.step()
     return value
+
+
+def own_fields(c, node):
+    """A node's fields as its protocol words them. In `c.node`, a standard field hides one of its name."""
+    return c._handle.json(lib.qrt_cluster_inspect, node)
 
 
 def in_flight(c, sender, receiver, text=""):

@@ -83,7 +83,7 @@ def judged(run: Path) -> None:
 
 def without_a_cluster() -> None:
     """Placement, quorums, detectors."""
-    owner: str = q.Ring({"a": 1.0, "b": 2.0}, vnodes=100).lookup("k")
+    owner: str = q.HashRing({"a": 1.0, "b": 2.0}, vnodes=100).lookup("k")
     met: bool = q.quorum("majority", 5).met([1, 2, 3])
     suspicion: float = q.PhiDetector(threshold=8).suspicion(2.0)
     mistakes: int = q.measure_opinions([1.0], [True], end=2.0).mistakes

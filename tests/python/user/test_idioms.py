@@ -120,7 +120,7 @@ def snapshot(names):
             c.crash(1)
             c.restart(1)
         assert found == plain_run(names, COMMANDS)
-        assert c.inspect(1)["snapshot"] == c.inspect(1)["last"]
+        assert c.node(1).snapshot == c.node(1).last
 
 
 @pytest.mark.parametrize("names", [[name] for name in IDIOMS if name != "generator"])

@@ -56,7 +56,7 @@ def test_attributes_are_state():
             assert (f.fingerprint, f.hash) == (c.fingerprint, c.hash)
         c.node(1).log.clear()
         assert len(c.node(1).log) == 2 and c.node(1).term == 7 and c.status().nodes[0].term == 0
-        assert c.state(1) is Phase.BUSY and c.inspect(2)["log"] == "[]"
+        assert c.state(1) is Phase.BUSY and c.node(2).log == []
         assert str(c.node(1)).startswith("n1: up")
         c.crash(1)
         assert not c.node(1).up

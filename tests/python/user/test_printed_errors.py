@@ -148,7 +148,7 @@ def test_a_live_node(capsys):
     with q.Cluster(Notebook, runtime="live", transport="ipc") as c:
         for node in (2, 3):
             c.propose_later("raise", node=node)
-            c.run_until(lambda c, node=node: c.metrics["raised"] == node - 1, timeout=60)
+            c.run_until(lambda c, node=node: c.status().counts["raised"] == node - 1, timeout=60)
     [(node, _, what, _)] = notices(capsys)
     assert node == "n2" and "ValueError: it was told to (live_protocols.py, line" in what
 
@@ -205,7 +205,7 @@ def test_in_lua(body, said):
 
 @pytest.mark.slow
 def test_a_live_node_in_lua():
-    wait = "c:run_until(function() return c.metrics.raised == 2 end, 60) c:close()"
+    wait = "c:run_until(function() return c:status().counts.raised == 2 end, 60) c:close()"
     done = run_lua(IN_LUA % ("local _ = self.now + 1", 'runtime = "live", transport = "ipc"') + wait)
     assert len(re.findall(r"quorate: n2 at .*:now\(\) \(stdin, line 3\)", done.stderr)) == 1
     assert "quorate: n3" not in done.stderr

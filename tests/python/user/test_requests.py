@@ -124,9 +124,9 @@ def test_a_history_is_judged_by_its_own_workload(kind, options, verdict):
     with q.Cluster(kind, **SHORT, **options) as c:
         c.load()
         own = c.history()
-        for history in (own, q.History.parse(own.edn()), q.History.parse(own.json())):
+        for history in (own, q.History.parse(own.edn()), q.History.parse(own.to_json())):
             assert history.check().verdict == history.check("cas-register").verdict == verdict
-        assert json.loads(own.json())["history"]
+        assert json.loads(own.to_json())["history"]
 
 
 @pytest.mark.parametrize(("kinds", "error"), [(["write"], 20), (["write"], 22), (["read"], 22)])

@@ -65,7 +65,7 @@ def test_a_script_runs_and_answers():
         assert (done.answer, done.index, done.term) == (b"hello", 5, 2)
         assert c.propose(b"\xff\x00").answer == b"\xff\x00"
         assert c.status().protocol == "Echo"
-        assert "'missing': 0" in c.inspect(1)["state"]
+        assert "'missing': 0" in c.node(1)["state"]
         assert c.check()["agreement"].verdict == "ok"
         assert c.load(clients=2, operations=20, machine="values").ok == 20
 
