@@ -268,8 +268,7 @@ $(BENCH)/libraries/pysyncobj-%: | $(STAMPS)/venv
 
 bench-bugs: $(BENCH)/site $(BENCH)/libraries/pysyncobj-0.3.11 $(BENCH)/libraries/pysyncobj-0.3.17
 	@rm -f $(BENCH)/bugs-grow.jsonl
-	@$(bench_libraries) $(optimised_python) bench/bugs/compare.py $(BENCH)/bugs-0.8.jsonl $(BUGS) --jobs $(JOBS) \
-	  --grow $(BENCH)/bugs-grow.jsonl
+	@$(bench_libraries) $(optimised_python) bench/bugs/compare.py $(BUGS) --jobs $(JOBS) --grow $(BENCH)/bugs-grow.jsonl
 	@[[ -n "$(BUGS)" ]] || $(bench_libraries) $(optimised_python) bench/bugs/shrink.py
 
 # --- Style ----------------------------------------------------------------------------------------------------

@@ -1,10 +1,10 @@
-"""How soon does a default campaign find a bug? Compares the latest draws with those of release 0.8.0.
+"""How soon does a default campaign find a bug?
 
-    python compare.py RECORDS [GROUP...] [--draws RELEASE]... [--budget CALLS] [--jobs N] [--grow RECORDS]
+    python compare.py [GROUP...] [--budget CALLS] [--jobs N] [--grow RECORDS]
 
 A case's result is the median, over three ranges of seeds, of the handler calls until the first violation. In
 a geometric mean, a miss counts as twice the budget. Correct protocols get one range, with ten times the
-default budget. The file RECORDS keeps the results of 0.8.0 until a protocol's file changes.
+default budget.
 
 --grow adds the columns of model checking with growing bounds (grow.py), and of either method.
 """
@@ -12,12 +12,9 @@ default budget. The file RECORDS keeps the results of 0.8.0 until a protocol's f
 from __future__ import annotations
 
 import argparse
-import hashlib
-import json
 import sys
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import asdict
 from pathlib import Path
 from statistics import geometric_mean, median
 
@@ -26,37 +23,18 @@ from grow import SECONDS, grown
 from search import Result, search
 
 FIRST_SEEDS = [1, 100_001, 200_001]
-OLD, NEW = "0.8", "latest"
 YES_OR_NO = {True: "yes", False: "-"}
 
 Results = dict[Case, list[Result]]
 
 
-class Bench:
-    def __init__(self, records: Path, budget: int | None) -> None:
-        records.touch()
-        self.records, self.budget = records, budget
-        lines = map(json.loads, records.read_text().splitlines())
-        self.known = {tuple(key): Result(**result) for *key, result in lines}
-
-    def one(self, case: Case, first: int, draws: str) -> Result:
-        budget = case.budget(self.budget)
-        key = (case.name, first, budget, hashlib.sha256(case.file.read_bytes()).hexdigest()[:8])
-        if draws == OLD and key in self.known:
-            return self.known[key]
-        result = search(case.name, first, budget, draws)
-        if draws == OLD and not result.error:
-            with self.records.open("a") as records:
-                print(json.dumps([*key, asdict(result)]), file=records)
-        return result
-
-    def ranges(self, case: Case, draws: str) -> list[Result]:
-        """Two misses decide the median, so the third range is then left out."""
-        results = [self.one(case, FIRST_SEEDS[0], draws)]
-        for first in FIRST_SEEDS[1:] if case.group != "correct" else []:
-            if sum(not result.seed for result in results) < 2:
-                results.append(self.one(case, first, draws))
-        return results
+def search_ranges(case: Case, budget: int | None) -> list[Result]:
+    """Two misses decide the median, so the third range is then left out."""
+    results: list[Result] = []
+    for first in FIRST_SEEDS[:1] if case.group == "correct" else FIRST_SEEDS:
+        if sum(not result.seed for result in results) < 2:
+            results.append(search(case.name, first, case.budget(budget)))
+    return results
 
 
 def cost(results: list[Result], budget: int) -> float:
@@ -96,7 +74,7 @@ def line(title: str, cells: list[str]) -> None:
     print(f"{title:54}", *(f"{one:30}" for one in cells), flush=True)
 
 
-def summarise(cases: list[Case], columns: list[Results], budget: int | None) -> None:
+def summarise(cases: list[Case], results: Results, budget: int | None) -> None:
     groups = {group: [case for case in cases if case.group == group] for group in GROUPS}
     groups["all bugs"] = [case for case in cases if case.group != "correct"]
 
@@ -104,12 +82,12 @@ def summarise(cases: list[Case], columns: list[Results], budget: int | None) -> 
         print(f"\n{title}")
         for group, members in groups.items():
             if members and group != without:
-                line(group, [describe({case: column[case] for case in members}) for column in columns])
+                line(group, [describe({case: results[case] for case in members})])
 
     title = "found within {:,} calls, and the geometric mean in thousands"
-    table(title.format(budget or BUDGET), lambda results: finds(results, budget))
+    table(title.format(budget or BUDGET), lambda some: finds(some, budget))
     if budget and budget > BUDGET:
-        table(title.format(BUDGET), lambda results: finds(results, BUDGET), without="correct")
+        table(title.format(BUDGET), lambda some: finds(some, BUDGET), without="correct")
     table(f"median seeds and CPU seconds per {BUDGET:,} calls", effort)
 
 
@@ -131,9 +109,7 @@ def add_model_checking(results: Results, records: Path, budget: int | None) -> N
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("records", type=Path)
     parser.add_argument("groups", nargs="*", metavar="GROUP", help=", ".join(GROUPS))
-    parser.add_argument("--draws", action="append", choices=[OLD, NEW])
     parser.add_argument("--budget", type=int, metavar="CALLS", help="of each campaign, correct protocols too")
     parser.add_argument("--jobs", type=int, default=2)
     parser.add_argument("--grow", type=Path, metavar="RECORDS")
@@ -142,23 +118,18 @@ def main() -> int:
         parser.error(f"there is no group {unknown.pop()}; there are {', '.join(GROUPS)}")
     if asked.budget is not None and asked.budget < 1000:
         parser.error("--budget is too small for one run: give at least 1000 calls")
-    bench, releases = Bench(asked.records, asked.budget), asked.draws or [OLD, NEW]
     cases = [case for case in all_cases() if case.group in (asked.groups or GROUPS)]
-    results: dict[str, Results] = {draws: {} for draws in releases}
-
-    def measure(case: Case) -> Case:
-        for draws in releases:
-            results[draws][case] = bench.ranges(case, draws)
-        return case
-
-    line("thousands of handler calls until the first find", releases)
+    results: Results = {}
+    print("thousands of handler calls until the first find", flush=True)
     with ThreadPoolExecutor(asked.jobs) as pool:
-        for case in pool.map(measure, cases):
-            line(f"{case.group:9}{case.name}", [cell(case, results[draws][case]) for draws in releases])
-    summarise(cases, list(results.values()), asked.budget)
+        searched = pool.map(lambda case: search_ranges(case, asked.budget), cases)
+        for case, ranges in zip(cases, searched, strict=True):
+            results[case] = ranges
+            line(f"{case.group:9}{case.name}", [cell(case, ranges)])
+    summarise(cases, results, asked.budget)
     if asked.grow:
-        add_model_checking(results[releases[-1]], asked.grow, asked.budget)
-    return any(one.error for of in results.values() for ranges in of.values() for one in ranges)
+        add_model_checking(results, asked.grow, asked.budget)
+    return any(one.error for ranges in results.values() for one in ranges)
 
 
 if __name__ == "__main__":

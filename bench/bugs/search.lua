@@ -1,4 +1,4 @@
--- search.py for a protocol in Lua: FILE:NAME[@NODES] FIRST_SEED BUDGET DRAWS, in the directory of the protocol.
+-- search.py for a protocol in Lua: FILE:NAME[@NODES] FIRST_SEED BUDGET, in the directory of the protocol.
 local q = require "quorate"
 
 local SEEDS = 100 -- of one campaign
@@ -18,7 +18,7 @@ local seeds, stuck, seed, began = 0, 0, 0, os.clock()
 while calls < budget and seed == 0 do
    local result = assert(q.campaign {
       protocol = protocol, nodes = tonumber(nodes),
-      first = first + seeds, seeds = SEEDS, fail_fast = true, jobs = 1, draws = arg[4],
+      first = first + seeds, seeds = SEEDS, fail_fast = true, jobs = 1,
    })
    seeds, stuck = seeds + result.seeds, stuck + #result.stuck
    if #result.violations > 0 and calls <= budget then seed = result.violations[1].seed end

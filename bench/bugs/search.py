@@ -1,6 +1,6 @@
 """One default campaign of one case, until its first violation or the end of its budget of handler calls.
 
-    python search.py NAME FIRST_SEED BUDGET DRAWS
+    python search.py NAME FIRST_SEED BUDGET
 
 Each campaign has a process of its own, because two cases may need different releases of one library.
 """
@@ -21,7 +21,6 @@ import quorate as q
 
 HANDLERS = ("on_start", "on_message", "on_timer", "on_propose", "on_read", "on_write", "on_cas")
 MAX_SEEDS = 100_000
-NEW_RULES = ("recovers_from_peers", "all_may_crash")  # a fault model of 0.8.0 could not declare these
 
 
 @dataclass
@@ -62,14 +61,9 @@ def counted(protocol: type[q.Node], calls: list[int]) -> type[q.Node]:
     return type(protocol.__name__, (protocol,), fields)
 
 
-def search_here(name: str, first: int, budget: int, draws: Any) -> Result:
+def search_here(name: str, first: int, budget: int) -> Result:
     subject, calls, result = cases.load(name), [0, 0], Result()
-    given: dict[str, Any] = {"nodes": subject.nodes, "jobs": 1, "draws": draws}
     protocol = counted(subject.protocol, calls)
-    if draws != "latest":
-        protocol.fault_model = {
-            key: rule for key, rule in protocol.fault_model.items() if key not in NEW_RULES
-        }
     began = time.process_time()
 
     def watch(run: q.SeedRun) -> bool:
@@ -84,17 +78,17 @@ def search_here(name: str, first: int, budget: int, draws: Any) -> Result:
         return True
 
     try:
-        q.campaign(protocol, range(first, first + MAX_SEEDS), properties=[watch], **given)
+        q.campaign(protocol, range(first, first + MAX_SEEDS), nodes=subject.nodes, jobs=1, properties=[watch])
     except Enough:
         return result
     return Result(error=f"{MAX_SEEDS} seeds have not used up the budget")
 
 
-def search(name: str, first: int, budget: int, draws: str) -> Result:
+def search(name: str, first: int, budget: int) -> Result:
     """Runs the campaign in a new process."""
     python = [sys.executable, *["-S"] * sys.flags.no_site]
     script = [__file__] if ".lua:" not in name else ["-m", "quorate", "run", str(cases.HERE / "search.lua")]
-    command = [*python, *script, name, str(first), str(budget), draws]
+    command = [*python, *script, name, str(first), str(budget)]
     done = subprocess.run(command, cwd=cases.PROTOCOLS, capture_output=True, text=True, check=False)
     if done.returncode:
         return Result(error=done.stderr.strip().rpartition("\n")[2] or f"exit code {done.returncode}")
@@ -102,6 +96,6 @@ def search(name: str, first: int, budget: int, draws: str) -> Result:
 
 
 if __name__ == "__main__":
-    _, case, first_seed, most, release = sys.argv
+    _, case, first_seed, most = sys.argv
     warnings.simplefilter("ignore")
-    print(json.dumps(asdict(search_here(case, int(first_seed), int(most), release))))
+    print(json.dumps(asdict(search_here(case, int(first_seed), int(most)))))

@@ -2,8 +2,7 @@
 
 ``python bench/experiments/bug_rates.py [--seeds 1000] [--enough HITS] [--aim | --no-aim] [BUG...]``. With
 ``--enough``, a bug's campaign ends early once so many seeds have found it. The exit code is 1 if a bug is
-found by fewer than 2 % of the seeds. Each line ends with the processor time to the first failing seed, and
-with its ratio to that time with the draws of release 0.4.
+found by fewer than 2 % of the seeds. Each line ends with the processor time to the first failing seed.
 """
 
 from __future__ import annotations
@@ -49,10 +48,9 @@ def main() -> int:
             continue
         given = {} if asked.aim is None else {"aim": asked.aim}
         hits, done = rate(bug, seeds, asked.enough, given)
-        now, before = (time_to_find(bug, seeds, given | draws) for draws in ({}, {"draws": "0.4"}))
         rare += hits < WANTED * done
         print(f"{bug['protocol']:18} {bug['name']:38} {hits:4} of {done:4} {hits / done:7.1%}", end="")
-        print(f"{now:7.2f} s {now / before:5.2f}", flush=True)
+        print(f"{time_to_find(bug, seeds, given):7.2f} s", flush=True)
     return int(rare > 0)
 
 

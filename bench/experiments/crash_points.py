@@ -3,8 +3,7 @@
 python bench/experiments/crash_points.py [wrong | right] [SEEDS] [STORE...] [OPTION=VALUE...]
 
 Each store runs SEEDS seeds (default: 30) under the nemesis that can expose its bug. With `right`, the
-correct stores run, and no seed may fail. To compare with an earlier release, pass an option such as
-revision=6.
+correct stores run, and no seed may fail.
 """
 
 import sys

@@ -86,13 +86,12 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("names", nargs="*", default=list(PROTOCOLS))
     parser.add_argument("--seeds", type=int, default=100)
-    parser.add_argument("--draws")
     asked, held = parser.parse_args(), True
     if unknown := set(asked.names) - set(PROTOCOLS):
         parser.error(f"no such protocol: {', '.join(sorted(unknown))}")
     for name in asked.names:
         wrong, correct = (
-            [q.campaign(slowed(protocol, factor), asked.seeds, draws=asked.draws) for factor in FACTORS]
+            [q.campaign(slowed(protocol, factor), asked.seeds) for factor in FACTORS]
             for protocol in PROTOCOLS[name]
         )
         found = [len(result.violations) for result in wrong]

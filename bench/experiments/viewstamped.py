@@ -1,6 +1,6 @@
 """Does a plain campaign find ten mistakes in Viewstamped Replication (Liskov and Cowling 2012)?
 
-``python bench/experiments/viewstamped.py [--seeds 1000] [--first S] [--draws 0.4] [--learn] [NAME...]``.
+``python bench/experiments/viewstamped.py [--seeds 1000] [--first S] [NAME...]``.
 Prints the seeds and the processor time up to the first failure, and what that seed violates. The name
 "right" runs the class without a mistake. The draws of campaigns were not tuned on this class.
 """
@@ -173,15 +173,13 @@ def main() -> int:
     parser.add_argument("names", nargs="*", default=[*MISTAKES, "right"])
     parser.add_argument("--seeds", type=int, default=1000)
     parser.add_argument("--first", type=int, default=1)
-    parser.add_argument("--draws")
-    parser.add_argument("--learn", action="store_true")
     asked, wrong = parser.parse_args(), 0
     if unknown := set(asked.names) - {*MISTAKES, "right"}:
         parser.error(f"no such mistake: {', '.join(sorted(unknown))}")
-    seeds, given = range(asked.first, asked.first + asked.seeds), {"draws": asked.draws, "learn": asked.learn}
+    seeds = range(asked.first, asked.first + asked.seeds)
     for name in asked.names:
         start = time.process_time()
-        found = q.campaign(with_mistake(name), seeds, nodes=MISTAKES.get(name), fail_fast=True, **given)
+        found = q.campaign(with_mistake(name), seeds, nodes=MISTAKES.get(name), fail_fast=True)
         failed = [each for each, count in found.properties.items() if count]
         wrong += bool(failed) if name == "right" else SAFETY.isdisjoint(failed)
         spent = time.process_time() - start

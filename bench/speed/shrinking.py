@@ -2,8 +2,7 @@
 
     python shrinking.py [--stop SECONDS] [ghosts | swim]
 
-Periodic timers fix the length of these runs. The campaigns use the draws of 0.9.0, so that all later releases
-shrink the same runs. A slow build can be stopped after that many CPU seconds.
+Periodic timers fix the length of these runs. A slow build can be stopped after that many CPU seconds.
 """
 
 from __future__ import annotations
@@ -59,12 +58,12 @@ class Ghosts(q.Node):
                 self.members[member] = [counter, 0]
 
 
-CASES = {"ghosts": (Ghosts, range(4, 5)), "swim": (SwimWithoutIncarnations, range(1, 21))}
+CASES = {"ghosts": (Ghosts, range(1, 21)), "swim": (SwimWithoutIncarnations, range(1, 21))}
 
 
 def measure(name: str, stop: float) -> str:
     protocol, seeds = CASES[name]
-    run = q.campaign(protocol, seeds, jobs=1, fail_fast=True, draws="0.9").violations[0].run
+    run = q.campaign(protocol, seeds, jobs=1, fail_fast=True).violations[0].run
     signal.setitimer(signal.ITIMER_PROF, stop)
     began = time.process_time()
     try:

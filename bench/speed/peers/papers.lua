@@ -2,7 +2,7 @@
 -- own code. That time is what further calls of the invariant add to the campaign.
 local q = require "quorate"
 
-local file, draws, checked = ...
+local file, checked = ...
 local REPEATS <const> = 10
 
 local function one_token(nodes)
@@ -23,7 +23,7 @@ end
 local function seconds(seeds, invariant)
    local began, invariants = os.clock(), invariant and { one_token = invariant }
    local protocol = dofile(file).Suzuki
-   local result = q.campaign { protocol = protocol, seeds = seeds, jobs = 1, draws = draws, invariants = invariants }
+   local result = q.campaign { protocol = protocol, seeds = seeds, jobs = 1, invariants = invariants }
    assert(#result.violations == 0)
    return os.clock() - began
 end

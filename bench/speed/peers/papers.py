@@ -29,7 +29,6 @@ sys.path.append(str(Path(__file__).resolve().parents[2] / "bugs"))
 import cases
 from search import HANDLERS
 
-DRAWS = "0.7" if "0.7" in q.campaign.__annotations__["draws"] else "latest"  # the same faults in both builds
 PROTOCOLS = {
     "zab": ("zab", "Zab"),
     "raft": ("membership", "Raft"),
@@ -49,8 +48,8 @@ def seconds(work: Callable[[], object]) -> float:
 
 
 def campaign(protocol: Any, seeds: range = SEEDS, **given: Any) -> float:
-    q.campaign(protocol, seeds=1, jobs=1, draws=DRAWS, events=100, **given)  # imports
-    return seconds(lambda: q.campaign(protocol, seeds, jobs=1, draws=DRAWS, **given))
+    q.campaign(protocol, seeds=1, jobs=1, events=100, **given)  # imports
+    return seconds(lambda: q.campaign(protocol, seeds, jobs=1, **given))
 
 
 def recorded(protocol: Any) -> dict[Any, list[bytes]]:
@@ -64,7 +63,7 @@ def recorded(protocol: Any) -> dict[Any, list[bytes]]:
             lives.setdefault(node, [marshal.dumps(node.stored)]).append(marshal.dumps((name, tuple(given))))
 
     sys.settrace(record)  # a subclass that records would be suspected of sharing, and run more often
-    q.campaign(protocol, SEEDS, jobs=1, draws=DRAWS)
+    q.campaign(protocol, SEEDS, jobs=1)
     sys.settrace(None)
     return lives
 
@@ -107,13 +106,13 @@ def invariants(checked: bool) -> float:
         spent[0] += took / REPEATS
         return True
 
-    q.campaign(protocol, seeds, jobs=1, draws=DRAWS, nodes=3, invariants=[timed])
+    q.campaign(protocol, seeds, jobs=1, nodes=3, invariants=[timed])
     return len(seeds) / (whole - spent[0])
 
 
 def in_lua(*checked: str) -> float:
     program, environment = interpreter()
-    command = [program, Path(__file__).with_suffix(".lua"), cases.PROTOCOLS / "suzuki.lua", DRAWS, *checked]
+    command = [program, Path(__file__).with_suffix(".lua"), cases.PROTOCOLS / "suzuki.lua", *checked]
     return float(subprocess.check_output(command, env=environment))
 
 

@@ -1,7 +1,7 @@
 -- The Lua cases of protocols.py. Prints a rate by CPU time.
 local q = require "quorate"
 
-local case, examples, draws = ...
+local case, examples = ...
 
 --- The protocol of the example, without its experiments.
 local function register()
@@ -10,7 +10,7 @@ local function register()
 end
 
 local function campaign(protocol, seeds)
-   return assert(q.campaign { protocol = protocol, seeds = seeds, jobs = 1, draws = draws }).events
+   return assert(q.campaign { protocol = protocol, seeds = seeds, jobs = 1 }).events
 end
 
 local CASES = {

@@ -24,8 +24,6 @@ EXAMPLES = HERE.parents[2] / "examples"
 sys.path.append(str(EXAMPLES))
 from register import Register  # noqa: E402
 
-DRAWS = "0.6" if "0.6" in q.campaign.__annotations__["draws"] else "latest"  # the same faults in both builds
-
 
 class Phase(Enum):
     IDLE = 0
@@ -93,14 +91,14 @@ def explore(protocol: type[q.Node], **bounds: object) -> float:
 
 def campaign(protocol: type[q.Node], seeds: int) -> float:
     """Trace events."""
-    q.campaign(protocol, seeds=1, jobs=1, draws=DRAWS, events=100)  # imports
+    q.campaign(protocol, seeds=1, jobs=1, events=100)  # imports
     began = time.process_time()
-    return q.campaign(protocol, seeds=seeds, jobs=1, draws=DRAWS).events / (time.process_time() - began)
+    return q.campaign(protocol, seeds=seeds, jobs=1).events / (time.process_time() - began)
 
 
 def lua(case: str) -> float:
     program, environment = interpreter()
-    command = [program, HERE / "protocols.lua", case, EXAMPLES, DRAWS]
+    command = [program, HERE / "protocols.lua", case, EXAMPLES]
     return float(subprocess.check_output(command, env=environment))
 
 
