@@ -250,12 +250,11 @@ static void test_determinism_same_hash_as_everywhere(void **unused) {
 }
 
 /* Over the trace hashes of all seeds. */
-static void campaign_hash(const char *protocol, const char *draws, int jobs, char hash[32]) {
+static void campaign_hash(const char *protocol, int jobs, char hash[32]) {
     char spec[128];
     qrt_campaign *c = NULL;
     uint64_t done, total;
-    snprintf(spec, sizeof spec, "{\"protocol\": \"%s\", \"seeds\": 40, \"draws\": \"%s\", \"jobs\": %d}", protocol,
-             draws, jobs);
+    snprintf(spec, sizeof spec, "{\"protocol\": \"%s\", \"seeds\": 40, \"jobs\": %d}", protocol, jobs);
     if (qrt_campaign_new(&c, spec)) fail_msg("%s", qrt_last_error(NULL));
     while (qrt_campaign_run(c, &done, &total) == QRT_MORE) continue;
     json_t *report = json_loads(qrt_campaign_report(c), 0, NULL);
@@ -266,11 +265,11 @@ static void campaign_hash(const char *protocol, const char *draws, int jobs, cha
 
 /* The fingerprint of the nodes' states after a load and a crash. Captures of live nodes contain such fingerprints, so
  * they must stay as stable as a stored format. */
-static uint64_t state_of(const char *protocol, const char *revision) {
-    qrt_option options[] = {{"nodes", "5"}, {"seed", "7"}, {"revision", revision}};
+static uint64_t state_of(const char *protocol) {
+    qrt_option options[] = {{"nodes", "5"}, {"seed", "7"}};
     struct script s = {0};
     uint64_t fingerprint = 0;
-    if (qrt_cluster_new(&s.c, protocol, options, revision ? 3 : 2, NULL)) fail_msg("%s", qrt_last_error(NULL));
+    if (qrt_cluster_new(&s.c, protocol, options, 2, NULL)) fail_msg("%s", qrt_last_error(NULL));
     qrt_status loaded = qrt_cluster_load(s.c, "{\"clients\": 3, \"operations\": 60}");
     if (loaded == QRT_EUNSUPPORTED) {
         loaded = qrt_cluster_load(s.c, "{\"clients\": 3, \"operations\": 60, \"machine\": \"values\"}");
@@ -285,16 +284,14 @@ static uint64_t state_of(const char *protocol, const char *revision) {
 }
 
 /* A line a protocol: its name, the hash of a campaign, the fingerprint of a run. */
-static void describe_protocols(const char *draws, const char *revision, char *text, size_t size) {
+static void describe_protocols(char *text, size_t size) {
     json_t *protocols = json_loads(qrt_protocols(), 0, NULL), *p;
     size_t i, used = 0;
     json_array_foreach(protocols, i, p) {
         const char *name = json_string_value(json_object_get(p, "name"));
-        char hash[32] = "none";
-        /* That one had no campaigns in 0.10. */
-        if (!revision || strcmp(name, "heartbeat") != 0) campaign_hash(name, draws, 1, hash);
-        used +=
-            (size_t)snprintf(text + used, size - used, "%s %s %016" PRIx64 "\n", name, hash, state_of(name, revision));
+        char hash[32];
+        campaign_hash(name, 1, hash);
+        used += (size_t)snprintf(text + used, size - used, "%s %s %016" PRIx64 "\n", name, hash, state_of(name));
         assert_true(used < size);
     }
     json_decref(protocols);
@@ -304,24 +301,16 @@ static void describe_protocols(const char *draws, const char *revision, char *te
 static void test_determinism_same_campaigns_and_states_as_everywhere(void **unused) {
     (void)unused;
     char text[2048];
-    describe_protocols("latest", NULL, text, sizeof text);
+    describe_protocols(text, sizeof text);
     assert_recorded(QUORATE_SOURCE_DIR "/tests/scenarios/protocols.txt", text, "--protocols");
-}
-
-/* These hashes are those of the release, except where a bug struck that is fixed in all revisions. */
-static void test_determinism_same_campaigns_and_states_as_in_0_10(void **unused) {
-    (void)unused;
-    char text[2048];
-    describe_protocols("0.10", "7", text, sizeof text);
-    assert_recorded(QUORATE_SOURCE_DIR "/tests/scenarios/protocols-0.10.txt", text, "--protocols-0.10");
 }
 
 /* And on any number of threads. */
 static void test_determinism_same_campaign_on_two_threads(void **unused) {
     (void)unused;
     char one[32], two[32];
-    campaign_hash("raft", "latest", 1, one);
-    campaign_hash("raft", "latest", 2, two);
+    campaign_hash("raft", 1, one);
+    campaign_hash("raft", 2, two);
     assert_string_equal(one, two);
 }
 
@@ -425,17 +414,15 @@ int main(int count, char **arguments) {
         printf("%016" PRIx64 "\n", script_hash(&(struct manner){0}));
         return 0;
     }
-    bool released = count > 1 && !strcmp(arguments[1], "--protocols-0.10");
-    if (released || (count > 1 && !strcmp(arguments[1], "--protocols"))) {
+    if (count > 1 && !strcmp(arguments[1], "--protocols")) {
         char text[2048];
-        describe_protocols(released ? "0.10" : "latest", released ? "7" : NULL, text, sizeof text);
+        describe_protocols(text, sizeof text);
         fputs(text, stdout);
         return 0;
     }
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_determinism_same_hash_as_everywhere),
         cmocka_unit_test(test_determinism_same_campaigns_and_states_as_everywhere),
-        cmocka_unit_test(test_determinism_same_campaigns_and_states_as_in_0_10),
         cmocka_unit_test(test_determinism_same_campaign_on_two_threads),
         cmocka_unit_test(test_determinism_same_hash_twice),
         cmocka_unit_test(test_determinism_same_hash_whatever_is_recorded_and_checked),

@@ -27,7 +27,6 @@ static void test_lasting_only_in_plain_campaigns(void **unused) {
     assert_in_range(lasting_seeds((struct draw_request){raft, .bug = ""}, 101, 200), 15, 45);
     assert_int_equal(lasting_seeds((struct draw_request){raft, .bug = ""}, 1, RELEASED_SEEDS), 0);
     assert_int_equal(lasting_seeds((struct draw_request){raft, .bug = "step-down-clears-vote"}, 101, 140), 0);
-    assert_int_equal(lasting_seeds((struct draw_request){raft, .bug = "", .draws = DRAWS_0_10}, 101, 140), 0);
     assert_int_equal(lasting_seeds((struct draw_request){raft, .bug = "", .outside = true}, 101, 140), 0);
     assert_int_equal(lasting_seeds((struct draw_request){protocol_find("2pc"), .bug = ""}, 101, 140), 0);
 }

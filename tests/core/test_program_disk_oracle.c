@@ -106,8 +106,7 @@ static void test_a_cut_mixes_the_versions_since_the_sync(void **state) {
     (void)state;
     for (uint64_t seed = 0; seed < SIZED(40, 2000); seed++) {
         struct random r = random_stream(seed, 0, RANDOM_BENCH);
-        struct node_disk *d = disk_of(seed, seed % 3 == 1);
-        d->config.journaled = seed % 3 == 2;
+        struct node_disk *d = disk_of(seed, seed % 2);
         struct inode *file = find(d, PATHS[0]).inode;
         for (int round = 0; round < 100; round++) {
             struct version versions[STEPS + 1] = {version_of(d, file)};
@@ -122,7 +121,7 @@ static void test_a_cut_mixes_the_versions_since_the_sync(void **state) {
             bool all = round % 4 == 0;
             node_disk_crash(d, all ? QRT_DISK_LOST : QRT_DISK_UNSYNCED_LOST, round);
             struct version left = version_of(d, file), *synced = &versions[ends <= STEPS ? begins : 0];
-            if (!is_mix_of(&left, synced, all ? synced : &versions[STEPS], d->config.journaled))
+            if (!is_mix_of(&left, synced, all ? synced : &versions[STEPS], !d->config.strict))
                 fail_msg("seed %d, round %d", (int)seed, round);
             assert_int_equal(d->undo_bytes, 0);
         }
@@ -143,17 +142,16 @@ static unsigned outcomes(bool strict, int64_t old) {
         node_disk_crash(d, QRT_DISK_UNSYNCED_LOST, round);
         struct version v = version_of(d, file);
         seen |= 1u << (v.bytes[0] | v.bytes[SECTOR_BYTES] << 1 | v.bytes[2 * SECTOR_BYTES] << 2);
-        if (!strict && !old) assert_null(memchr(v.bytes, 0, (size_t)v.size));
     }
     node_disk_free(d);
     return seen;
 }
 
-/* Any set of overwritten sectors may survive. Of an append, ext4 of revision 2 keeps a prefix, and POSIX promises no order. */
+/* Any set of sectors may survive, also of an append: its size may arrive without its data. */
 static void test_every_allowed_mix_happens(void **state) {
     (void)state;
     assert_int_equal(outcomes(false, 3 * SECTOR_BYTES), 0xff);
-    assert_int_equal(outcomes(false, 0), 1 << 0 | 1 << 1 | 1 << 3 | 1 << 7);
+    assert_int_equal(outcomes(false, 0), 0xff);
     assert_int_equal(outcomes(true, 0), 0xff);
 }
 
@@ -214,9 +212,11 @@ static void sync_some(struct node_disk *d, struct random *r, struct story *s, in
     int name = (int)random_below(r, NAMES);
     unsigned file = file_at(d, name);
     sync_end(d, sync_begin(d, find(d, file ? PATHS[name] : FOLDERS[name / 2]).inode, false));
-    for (int i = 0; i < count; i++)
-        if (file ? !d->config.strict && s->changes[i].file == file : (names_of(s, i) >> name / 2 * 2 & 3) != 0)
-            s->synced |= 1u << i;
+    for (int i = 0; i < count; i++) {
+        if (d->config.strict && !file && names_of(s, i) >> name / 2 * 2 & 3) s->synced |= 1u << i;
+        bool is_running = !(s->synced >> i & 1); /* ext4 commits the whole transaction, or nothing */
+        if (!d->config.strict && is_running && (!file || s->changes[i].file == file)) s->synced = (1u << count) - 1;
+    }
 }
 
 static bool may_survive(const struct story *s, unsigned set, bool strict) {
@@ -238,6 +238,7 @@ static unsigned tree_after_cut(uint64_t plot, uint64_t seed, bool strict, struct
     struct random r = random_stream(plot, 0, RANDOM_BENCH);
     struct node_disk *d = disk_of(seed, strict);
     unsigned tree = 0;
+    node_disk_sync(d);
     for (int i = 0; i < CHANGES; i++) {
         change_name(d, &r, s, i);
         if (random_chance(&r, 0.25)) sync_some(d, &r, s, i + 1);

@@ -100,17 +100,31 @@ static void test_shrinker_ends_at_a_plan_that_needs_all_it_has(void **state) {
     buffer_free(&file);
 }
 
+static uint64_t failing_seed_with_spares(const struct draw_request *request) {
+    for (uint64_t seed = 1;; seed++) {
+        struct run_spec spec;
+        assert_true(seed < 500);
+        spec_draw(&spec, request, seed);
+        bool has_spares = spec.spares > 0;
+        struct runner *r = run_of(&spec);
+        bool fails = runner_violated(r);
+        runner_free(r);
+        if (has_spares && fails) return seed;
+    }
+}
+
 /* Spares that the plan uses are not dropped as an option without effect: after any move, the run's file is valid. The
  * long form also shrinks the run. */
 static void test_shrinker_keeps_the_nodes_of_the_plan(void **state) {
     (void)state;
     struct draw_request request = {
-        .protocol = protocol_find("raft"), .bug = "snapshot-without-config", .events_min = 10000, .draws = DRAWS_0_4};
+        .protocol = protocol_find("raft"), .bug = "snapshot-without-config", .events_min = 10000};
     struct run_spec spec, small;
     struct error e = {0};
     struct buffer file = {0};
+    uint64_t seed = failing_seed_with_spares(&request);
     for (size_t move = 0, moves = 1; move < moves; move++) {
-        spec_draw(&spec, &request, 212);
+        spec_draw(&spec, &request, seed);
         assert_true(spec.spares > 0);
         moves = simplify_moves(&spec);
         if (simplify(&spec, move)) {
@@ -122,7 +136,7 @@ static void test_shrinker_keeps_the_nodes_of_the_plan(void **state) {
         spec_free(&spec);
     }
     if (!LONG_FORM) return;
-    spec_draw(&spec, &request, 212);
+    spec_draw(&spec, &request, seed);
     struct runner *r = run_of(&spec);
     struct shrinker *s = shrinker_new(r, NULL, &e);
     assert_true(s && shrinker_step(s, 0));

@@ -114,7 +114,6 @@ static void test_streams_survive_a_bad_network(void **state) {
         size_t written[2] = {0}, read[2] = {0};
         connect_both(state);
         net.random = random_stream(seed, 0, RANDOM_LINK);
-        for (int i = 0; i < 2; i++) tcp_join(net.tcp[i], (struct tcp_network){.fast_retransmit = seed >= 30});
         net.loss = 0.1 * (double)(seed % 3);
         net.copies = 0.3 * (double)(seed % 2);
         net.spread = (int64_t)(seed % 5) * 100 * MILLISECOND;
@@ -132,7 +131,6 @@ static void test_streams_survive_a_bad_network(void **state) {
 /* RFC 5681, 3.2: the third later segment repairs a loss, and the second does not. RFC 6582: the next gap follows. */
 static void test_fast_retransmit(void **state) {
     (void)state;
-    tcp_join(net.tcp[1], (struct tcp_network){.fast_retransmit = true});
     for (int i = 0; i < 5; i++) {
         assert_int_equal(net.ends[1]->readable.size, 0);
         net.loss = i == 0 || i == 2;

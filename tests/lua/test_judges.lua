@@ -64,7 +64,6 @@ function Apart:on_propose(value, ticket)
    self:reply(ticket)
 end
 has(q.campaign { protocol = Apart, seeds = 1, events = 200, nodes = 3 }, "have different values")
-assert(q.campaign { protocol = Apart, seeds = 1, events = 200, nodes = 3, draws = "0.10" }.ok)
 
 for leaves, verdict in pairs { [true] = "ok", [false] = "violated" } do
    local Lock = { judged_by = "mutual-exclusion" }

@@ -179,7 +179,8 @@ function TestSlips:test_lists_and_tables()
    local c = ran()
    local read = ran { protocol = "versions" }:client():get "k"
    local own = ran { protocol = Echo }:node(1)
-   for _, x in ipairs { c.nodes, c:status().counts, c:members(), c:measures(), c:log(1), c:tell(), c:faults(), read, own } do
+   local counts = c:status().counts
+   for _, x in ipairs { c.nodes, counts, c:members(), c:measures(), c:log(1), c:tell(), c:faults(), read, own } do
       lu.assertStrContains(answer("local _ = 'got ' .. x", x), "tostring")
    end
 end

@@ -15,7 +15,6 @@ TestThemes = {}
 
 function TestThemes.test_properties_keep_a_campaign_from_themes()
    lu.assertTrue(fills_disks { protocol = "raft" })
-   lu.assertFalse(fills_disks { protocol = "raft", draws = "0.10" })
    lu.assertFalse(fills_disks { protocol = "raft", properties = { holds = function() return true end } })
 end
 

@@ -89,9 +89,6 @@ TEXTS = {
 }
 # The other options that an option needs to have an effect.
 BESIDE = {
-    "revision": {
-        "plans": [*TROUBLE, q.Plan().pause("random", at="1ms").pause("random", every="1ms", until="9ms")]
-    },
     "chunk_size": {"snapshot_keep": 0},  # else followers catch up from the log
     "detector_hysteresis": {"detector_limits": "disk=300us"},  # about what a sync takes
     "repair_half_life": {"plans": [q.Plan().every("80ms", "crash", node=3)], "detector_interval": "5ms"},
@@ -470,7 +467,6 @@ LARGER = {
     q.campaign: {
         **SPECIFICATION,
         "aim": True,
-        "draws": "0.4",
         "protocol": "paxos",
         "seeds": 4,
         "nodes": 7,
@@ -530,7 +526,7 @@ USUALLY = {
     q.grade: {"implementation": Answers, "seeds": 2, "events": 300},
 }
 SAME = {"jobs", "executor", "save"}  # these must not change the result
-SAME |= {"seconds", "fail_fast", "learn"}  # nor these, in a few right seeds: see test_storms.py
+SAME |= {"seconds", "fail_fast"}  # nor these, in a few right seeds: see test_storms.py
 
 
 @pytest.mark.parametrize(
@@ -606,8 +602,6 @@ def test_parameters_of_larger_calls(call):
         if name in SPECIFICATION:  # only classes have one, and `settle` is about `eventually`
             beside = {"protocol": Answers} if call is q.campaign else {}
             beside |= {"eventually": SPECIFICATION["eventually"]} if name == "settle" else {}
-        if name == "draws":  # the first seeds draw the same in all releases
-            beside = {"seeds": range(109, 110)}
         before = shown(**beside) if beside else usual
         if shown(**beside, **(value if name == "options" else {name: value})) == before:
             silent.append(name)

@@ -1,4 +1,4 @@
-"""The module names of released versions still work: in imports, in pickles, after ``python -m``, in reprs."""
+"""The public names of private modules work in imports, in pickles and in reprs."""
 
 from __future__ import annotations
 
@@ -15,11 +15,12 @@ from pathlib import Path
 import pytest
 import quorate as q
 from checkout import ROOT
-from quorate._moved import GROUPED, MOVED
+from quorate._moved import MOVED
+from quorate._user.sharing.places import places_of
 from quorate.cli import main, parser
 from quorate.cli.families import COMMANDS, FAMILIES
 
-RELEASED = json.loads((ROOT / "tests/released/python-0.3.0.json").read_text(encoding="utf-8"))
+PICKLES = json.loads((ROOT / "tests/data/pickles-0.3.0.json").read_text(encoding="utf-8"))
 PACKAGE = Path(q.__file__).parent
 
 
@@ -27,32 +28,23 @@ def python(*words: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run([sys.executable, "-W", "error", *words], capture_output=True, text=True)
 
 
-def test_every_released_module_imports_with_its_names() -> None:
-    assert len(RELEASED["modules"]) > 110
-    for name, members in RELEASED["modules"].items():
-        module = importlib.import_module(name)
-        assert [member for member in members.split() if not hasattr(module, member)] == [], name
-
-
-def test_the_table_has_only_released_names() -> None:
+def test_each_public_name_imports_its_private_module() -> None:
     """A row for a file that exists would never be used."""
-    for old in {key.partition(":")[0] for key in MOVED}:
-        assert f"quorate.{old}" in RELEASED["modules"]
-        assert not (PACKAGE / f"{old.replace('.', '/')}.py").exists()
+    for public, private in MOVED.items():
+        assert importlib.import_module(f"quorate.{public}") is importlib.import_module(f"quorate.{private}")
+        assert not (PACKAGE / f"{public}.py").exists()
 
 
-def test_old_names_work_in_a_fresh_interpreter() -> None:
-    """In each form, before the new module is loaded."""
+def test_public_names_work_in_a_fresh_interpreter() -> None:
+    """In each form, before the private module is loaded."""
     code = """
 import quorate
 assert quorate.cluster.Cluster is quorate.Cluster
-import quorate.cli.commands
-assert callable(quorate.cli.commands.sweep) and callable(quorate.cli.commands.campaign)
 from quorate.remote import node_command
 from quorate import ring
-assert ring.Ring is quorate.Ring
-from quorate.views import *
-assert Views is quorate.Cluster
+assert ring.HashRing is quorate.HashRing
+from quorate.plan import *
+assert Plan is quorate.Plan
 import quorate.accidents, quorate._soak.operator
 assert quorate.accidents is quorate._soak.operator
 """
@@ -63,22 +55,12 @@ assert quorate.accidents is quorate._soak.operator
 def test_what_never_existed_does_not_import() -> None:
     with pytest.raises(ModuleNotFoundError):
         importlib.import_module("quorate.clusters")
-    assert not hasattr(importlib.import_module("quorate.cli.commands"), "nothing")
 
 
-@pytest.mark.slow
-def test_an_old_module_runs_as_a_program(tmp_path: Path) -> None:
-    request = {"module": "quorate.museum.paxos", "name": "Synod", "seed": 1, "spec": {"events": 200}}
-    text = json.dumps({**request, "out": str(tmp_path / "events")})
-    old, new = python("-m", "quorate.twice", text), python("-m", "quorate._runs.twice", text)
-    assert old.returncode == 0, old.stderr
-    assert old.stdout == new.stdout and len(old.stdout.strip()) == 16
-
-
-@pytest.mark.parametrize("name", RELEASED["pickles"])
+@pytest.mark.parametrize("name", PICKLES)
 def test_released_pickles_load(name: str) -> None:
-    loaded = pickle.loads(base64.b64decode(RELEASED["pickles"][name]))
-    assert type(loaded) is getattr(q, name, type(q.protocols()))
+    loaded = pickle.loads(base64.b64decode(PICKLES[name]))
+    assert type(loaded) is getattr(q, {"Ill": "RepairRequest"}.get(name, name), type(q.protocols()))
     again = pickle.dumps(loaded)
     assert b"quorate._" not in again and str(pickle.loads(again)) == str(loaded) != ""
 
@@ -86,7 +68,7 @@ def test_released_pickles_load(name: str) -> None:
 @pytest.mark.slow
 def test_released_pickles_load_in_a_fresh_interpreter() -> None:
     code = "import base64, pickle, sys; print(pickle.loads(base64.b64decode(sys.argv[1])).seed)"
-    assert python("-c", code, RELEASED["pickles"]["Violation"]).stdout == "1\n"
+    assert python("-c", code, PICKLES["Violation"]).stdout == "1\n"
 
 
 def test_public_names_show_no_private_module() -> None:
@@ -98,16 +80,9 @@ def test_public_names_show_no_private_module() -> None:
         if inspect.isfunction(thing) or (inspect.isclass(thing) and not typing.get_origin(thing)):
             assert "._" not in thing.__module__, name
             assert pickle.loads(pickle.dumps(thing)) is thing
-    for name, home in RELEASED["homes"].items():
-        if home.startswith("quorate."):
-            assert getattr(importlib.import_module(home), name) is getattr(q, name)
     assert repr(q.Cluster) == "<class 'quorate.cluster.Cluster'>"
     assert typing.get_type_hints(q.Workload)["clients"] is int
-    assert inspect.getsource(q.Ring).startswith("class Ring")
-
-
-def test_ill_is_the_old_name_of_a_repair_request() -> None:
-    assert q.Ill is q.RepairRequest and q.Ill.__name__ == "RepairRequest"
+    assert inspect.getsource(q.HashRing).startswith("class HashRing")
 
 
 def test_the_top_of_the_package_is_small() -> None:
@@ -133,15 +108,7 @@ def test_the_places_of_a_class_can_be_read_and_set() -> None:
         def on_start(self) -> None:
             seen.append(Counts.total)
 
-    places = {place.name: place for place in importlib.import_module("quorate.sharing").places_of(Counts)}
+    places = {place.name: place for place in places_of(Counts)}
     places["Counts.total"].set(3)
     assert (Counts.total, places["seen"].words()) == (3, "the variable seen")
     assert places["seen"].get() is seen
-
-
-@pytest.mark.slow
-def test_the_flat_modules_of_user_still_import():
-    for group, names in GROUPED.items():
-        for name in names.split():
-            old = importlib.import_module(f"quorate._user.{name}")
-            assert old is importlib.import_module(f"quorate._user.{group}.{name}")

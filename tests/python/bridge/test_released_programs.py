@@ -1,4 +1,4 @@
-"""Programs of earlier releases that their own tests do not cover."""
+"""Unusual programs that must keep working."""
 
 import copy
 import functools

@@ -3,7 +3,6 @@
 The C program and the Lua module are those of the build that QUORATE_BUILD names, build/dev by default.
 """
 
-import functools
 import os
 import re
 import runpy
@@ -12,7 +11,6 @@ import subprocess
 import sys
 
 import pytest
-import quorate as q
 from checkout import BUILD, ROOT
 
 SCENARIO = ROOT / "tests" / "scenarios" / "same_hash"
@@ -62,9 +60,3 @@ def test_lua_and_python() -> None:
 def test_this_build_prints_the_hashes_that_wheels_must_print(check, tmp_path):
     proof = runpy.run_path(str(ROOT / "packaging/prove_wheel.py"))
     proof[check](proof["Installation"](tmp_path))
-
-
-def test_revision_3_gives_the_hash_of_its_release(monkeypatch, capsys) -> None:
-    monkeypatch.setattr(q, "Cluster", functools.partial(q.Cluster, revision=3))
-    runpy.run_path(f"{SCENARIO}.py")
-    assert capsys.readouterr().out == "6454d93dca7bf04f\n"

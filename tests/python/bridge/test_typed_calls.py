@@ -170,9 +170,10 @@ def test_every_name_in_the_table_of_synonyms_exists():
     """A row whose name was renamed would never apply."""
     table = (ROOT / "core/src/option/synonyms.c").read_text(encoding="utf-8")
     owners = (q, q.Cluster, q.Remote, q.Client, q.Node, q.NodeStatus, q.CheckResult, q.Committed, q.Workload)
+    owners += (q.SweepResult,)
     known = {name for owner in owners for name in [*dir(owner), *getattr(owner, "__dataclass_fields__", ())]}
     known |= {*inspect.signature(q.Cluster).parameters, *inspect.signature(q.sweep).parameters}
-    known |= {*inspect.signature(q.Cluster.run).parameters, *cluster().inspect(1), *q.detector_kinds()}
+    known |= {*inspect.signature(q.Cluster.run).parameters, *own_fields(cluster(), 1), *q.detector_kinds()}
     for verb in q.verbs():
         known |= {
             verb["verb"],
@@ -206,6 +207,10 @@ NEEDS = {  # an example that needs another cluster, or an earlier call
 }
 
 
+class Stateful(q.Node):
+    state = 0
+
+
 def options_for(call):
     return {
         "nodes": 5,
@@ -216,7 +221,7 @@ def options_for(call):
 @pytest.mark.slow
 def test_every_example_runs_in_python():
     for call in examples(False):
-        c = q.Cluster(**options_for(call))
+        c = q.Cluster(Stateful) if call == "c.state(1)" else q.Cluster(**options_for(call))
         c.run(1)
         if "restart" in call:
             c.crash(1)
@@ -235,6 +240,8 @@ def test_every_example_runs_in_lua():
     ]
     for call in examples(True):
         lines.append(f"c = q.cluster(decode '{json.dumps(options_for(call))}') c:run(1)")
+        if call == "c:state(1)":
+            lines.append("c = q.cluster { protocol = { state = {}, on_propose = function() end } } c:run(1)")
         if "#" in call:
             lines.append("while not c:under_way()[1] do c:step() end")
             call = call.replace('"#10000000005"', "c:under_way()[1].message")

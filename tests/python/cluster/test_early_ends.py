@@ -12,9 +12,9 @@ def runs(c):
     return node.up and not node.paused
 
 
-def struck_twice(fault, enders, first, second, **options):
+def struck_twice(fault, enders, first, second):
     """The second fault begins at 2 s."""
-    c = q.Cluster("raft", nodes=3, seed=1, **options)
+    c = q.Cluster("raft", nodes=3, seed=1)
     getattr(c, fault)(1, for_=first)
     c.run(1)
     for ender in enders:
@@ -62,12 +62,6 @@ def test_a_repair_ends_the_first_crash_too():
         assert runs(c)
 
 
-def test_a_run_of_0_8_keeps_the_earlier_end():
-    with struck_twice("crash", ["restart"], 5, None, revision=5) as c:
-        c.run(4)
-        assert runs(c)
-
-
 @pytest.mark.parametrize(("fault", "ender"), [("crash", "restart"), ("pause", "resume")])
 @pytest.mark.parametrize(("first", "second"), [(None, 1), (3, None)])
 def test_a_fault_without_an_end_outlasts_one_with_an_end(fault, ender, first, second):
@@ -78,7 +72,4 @@ def test_a_fault_without_an_end_outlasts_one_with_an_end(fault, ender, first, se
         getattr(c, ender)(1)
         getattr(c, fault)(1, for_=1)
         c.run(1.1)
-        assert runs(c)
-    with struck_twice(fault, [], first, second, revision=7) as c:
-        c.run(2)
         assert runs(c)

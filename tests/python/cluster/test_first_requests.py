@@ -31,11 +31,6 @@ def test_a_wait_for_room_that_times_out_names_the_option():
     assert "max_pending" in str(raised.value.outcomes[-1])
 
 
-def test_revision_5_does_not_wait_for_room():
-    with q.Cluster("raft", seed=1, max_pending=8, revision=5) as c, pytest.raises(q.FullError):
-        c.propose_many(map(str, range(20)))
-
-
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 @pytest.mark.parametrize(("sessions", "delay"), [(1, "80ms"), (1, "200ms"), (2, "200ms")])
 def test_a_client_does_not_evict_its_own_session(protocol, sessions, delay):

@@ -61,7 +61,7 @@ def test_a_follower_behind_a_partition_holds_less():
         assert all(row["committed"] for row in log) and len(c.log(cut)) < len(log)
         assert [row["index"] for row in c.log(leader, 2, 3)] == [2, 3]
         assert "append x = 3" in str(log) and "append x = 3" in log._repr_html_()
-        assert c.state(leader)["role"] == "leader"
+        assert c.node(leader).role == "leader"
         before = c.hash
         c.crash(cut)
         with pytest.raises(q.NodeDownError):

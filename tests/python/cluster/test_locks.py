@@ -72,17 +72,6 @@ def test_a_holder_that_slept_beyond_its_ttl_is_fenced(c):
 
 
 @BOTH
-def test_a_new_leader_of_revision_4_counts_the_whole_ttl_again(protocol):
-    with q.Cluster(protocol, nodes=3, seed=3, revision=4) as c:
-        first, old = c.client().lock("door", ttl=2), c.leader
-        c.run(1.5)
-        c.crash(old)
-        c.wait_leader(other_than=old)
-        began = c.now
-        assert c.client().lock("door").token > first.token and 2 <= c.now - began < 2.1
-
-
-@BOTH
 def test_a_new_leader_continues_the_count(c):
     first, began = c.client().lock("door", ttl=4), c.now
     c.run(2)

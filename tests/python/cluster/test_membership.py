@@ -156,12 +156,11 @@ def test_a_promotion_waits_for_a_node_that_is_slow_to_start(protocol):
         assert c.status().nodes[3].part == "voter"
 
 
-@pytest.mark.parametrize(("revision", "events"), [(6, 1), (7, 0)])
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
-def test_an_addition_without_a_spare_leaves_no_event(protocol: str, revision: int, events: int):
-    with q.Cluster(protocol, spares=1, revision=revision) as c:
+def test_an_addition_without_a_spare_leaves_no_event(protocol: str):
+    with q.Cluster(protocol, spares=1) as c:
         c.add()
         before = len(c.trace)
         with pytest.raises(q.QuorateError, match="no spare is left"):
             c.add()
-        assert len(c.trace) - before == events
+        assert len(c.trace) == before

@@ -21,13 +21,6 @@ def test_a_replica_that_returns_gets_the_data(protocol):
         assert c.value(late, "k") == "v"
 
 
-def test_revision_3_does_not_wait():
-    with q.Cluster("primary-backup", revision=3) as c:
-        late = missing_a_write(c)
-        c.run_until("replicated")
-        assert c.value(late, "k") is None
-
-
 def test_an_isolated_replica_is_left_out():
     with q.Cluster("raft") as c:
         late = missing_a_write(c)

@@ -22,13 +22,6 @@ def test_proposals_reach_the_first_leader_in_order_whichever_call_runs_the_clust
         assert values(c) == [str(i) for i in range(3000)]
 
 
-def test_revision_4_proposes_only_during_a_wait_for_the_result():
-    with q.Cluster("raft", revision=4) as c:
-        pending = c.propose_later("x")
-        c.run(1.0)
-        assert not pending.done and pending.result().latency > 1
-
-
 def test_a_value_that_was_reported_as_not_proposed_needs_another_wait():
     with q.Cluster("raft") as c:
         pending = c.propose_later("x")
@@ -95,13 +88,3 @@ def test_the_long_run_of_one_task_does_not_delay_another():
 
     with q.Cluster("raft") as c:
         assert 0.6 <= asyncio.run(beside(c)) <= 0.6 + 6 * 0.002
-
-
-def test_tasks_of_revision_4_keep_their_run():
-    async def puts(c):
-        clients = [c.client() for _ in range(3)]
-        await asyncio.gather(c.aio.run(1.0), *(client.aio.put("k", "v") for client in clients))
-
-    with q.Cluster("raft", revision=4) as c:
-        asyncio.run(puts(c))
-        assert c.hash == "fa6622106f6c58cc"

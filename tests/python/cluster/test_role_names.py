@@ -43,10 +43,9 @@ def test_a_refused_role_asks_for_a_number():
     assert "leader" not in str(refusal.value)
 
 
-@pytest.mark.parametrize(("role", "said"), [("leader", "has no leader"), ("follower", "be the coordinator")])
-def test_a_later_fault_warns_at_the_call(role, said):
-    with pytest.warns(Warning, match=said):
-        q.Cluster("2pc", seed=7, revision=3 if role == "follower" else 4).crash(role, at=0.0005)
+def test_a_later_fault_warns_at_the_call():
+    with pytest.warns(Warning, match="has no leader"):
+        q.Cluster("2pc", seed=7).crash("leader", at=0.0005)
 
 
 @pytest.mark.parametrize("protocol", ["bully", "ring", "timestamp"])

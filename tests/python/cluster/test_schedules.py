@@ -203,13 +203,12 @@ STEPS = {
 
 
 @pytest.mark.parametrize("on", STEPS)
-@pytest.mark.parametrize("revision, crashed", [(4, []), (5, [2])])
-def test_triggers_see_dictated_steps(on, revision, crashed):
-    c = held(revision=revision)
+def test_triggers_see_dictated_steps(on):
+    c = held()
     c.expire(1, "election")
     c.crash(on=on)
     c.apply(STEPS[on])
-    assert down(c) == crashed
+    assert down(c) == [2]
 
 
 def test_a_triggered_fault_comes_before_the_next_step():
@@ -259,18 +258,6 @@ def test_a_peer_that_never_fails_is_spared():
     c.expire(1, "election")
     c.deliver()
     assert not down(c)
-
-
-def test_peer_was_a_role():
-    class Peer(Voter):
-        def on_start(self):
-            super().on_start()
-            self.become("peer" if self.id == 3 else "other")
-
-    c = q.Cluster(Peer, nodes=3, revision=4)
-    c.crash("peer", on="timer")
-    c.run(51)
-    assert down(c) == [3]
 
 
 @pytest.mark.parametrize("node, asked", [({}, 2), ({"node": "peer"}, 1), ({"node": 3}, 3)])

@@ -72,7 +72,6 @@ def test_a_saved_run_keeps_its_roles():
     (found,) = q.campaign(
         Fragile, 1, nodes=4, plan=plan, events=1, workload={"clients": 1}, jobs=1
     ).violations
-    assert found.run["options"]["revision"] == "8"
     assert [step["node"] for step in found.run["plan"]["directives"]] == ["backup", "primary"]
     crashes = [step["node"] for step in q.shrink(found.run)["plan"]["directives"] if step["do"] == "crash"]
     assert crashes == [2]  # the primary
@@ -92,17 +91,12 @@ def test_a_backup_is_no_witness():
 
 
 def test_each_call_draws_anew():
-    def hit(**options):
-        c = q.Cluster("raft", nodes=5, seed=3, **options)
-        for _ in range(30):
-            c.crash("random")
-            c.restart("all")
-            c.run(0.01)
-        return victims(c)
-
-    new, old = hit(), hit(revision=3)
-    assert set(new) == {1, 2, 3, 4, 5}
-    assert set(old) == {new[0]}
+    c = q.Cluster("raft", nodes=5, seed=3)
+    for _ in range(30):
+        c.crash("random")
+        c.restart("all")
+        c.run(0.01)
+    assert set(victims(c)) == {1, 2, 3, 4, 5}
 
 
 @pytest.mark.parametrize("options", RUNTIMES)
@@ -289,11 +283,11 @@ class LongRoles(q.Node):
         self.become(self.roles[self.id - 1])
 
 
-def crashed_as(role, revision):
+def crashed_as(role):
     """The nodes that a plan's crash of that role hits in some seed."""
     hit = set()
     for seed in range(1, 9):
-        with q.Cluster(LongRoles, seed=seed, revision=revision) as c:
+        with q.Cluster(LongRoles, seed=seed) as c:
             c.apply(q.Plan().at(0.1, "crash", node=role))
             c.run(0.2)
             hit |= {event.node for event in c.trace if event.kind == "crash"}
@@ -301,6 +295,5 @@ def crashed_as(role, revision):
 
 
 def test_a_fault_compares_the_whole_name_of_a_role():
-    assert [crashed_as(role, 8) for role in LongRoles.roles] == [{1}, {2}, {3}]
-    assert crashed_as("transaction-coordinator-bakcup", 8) == set()
-    assert crashed_as("transaction-coordinator", 7) == {1, 2}
+    assert [crashed_as(role) for role in LongRoles.roles] == [{1}, {2}, {3}]
+    assert crashed_as("transaction-coordinator-bakcup") == set()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import runpy
 import shutil
+from string import ascii_lowercase
 
 import pytest
 import quorate as q
@@ -50,11 +51,9 @@ def test_each_wrong_solution_loses_points_and_is_told_why(name, tmp_path):
 
 @pytest.mark.slow
 def test_feedback_names_a_message_that_a_crash_has_erased(tmp_path):
-    folder = shutil.copytree(ASSIGNMENTS / "counter", tmp_path / "counter")
-    with (folder / "exam.py").open("a") as exam:
-        exam.write('draws = "0.7"\n')
-    (grade,) = q.mark([folder / "solutions/sends_once.py"], folder / "exam.py", feedback=tmp_path / "out")
-    assert "forgot it in its crash" in grade.cause
+    hand_in, exam = ASSIGNMENTS / "counter/solutions/sends_once.py", ASSIGNMENTS / "counter/exam.py"
+    marks = (q.mark([hand_in], exam, secret=secret, feedback=tmp_path / secret) for secret in ascii_lowercase)
+    assert any("forgot it in its crash" in grade.cause for (grade,) in marks)
 
 
 @pytest.mark.slow

@@ -6,7 +6,6 @@ import contextlib
 import io
 import os
 import random
-import re
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -386,13 +385,12 @@ def test_take_over_any_call(
     assert printed(browser.run("pythonNow()")).startswith(whole)
 
 
-def test_an_address_keeps_its_revision(browser: Browser, tmp_path: Path) -> None:
-    """A new address names the latest revision. One with a hash and without a revision is of 0.10.0."""
+def test_an_address_with_a_revision_opens(browser: Browser, tmp_path: Path) -> None:
     q.play().save(page := tmp_path / "play.html")
-    browser.open(page, address="#protocol=raft&at=1")
-    assert int(re.search(r"&revision=(\d+)&", browser.run("addressNow()"))[1]) > 7
-    assert "revision" not in browser.run("readAddress(addressNow()).setup.options")
-    assert browser.run("readAddress('#protocol=raft&at=1&hash=0').setup.options.revision") == "7"
+    browser.open(page, address="#protocol=raft&seed=5&revision=7&at=1")
+    assert settled(browser) and not browser.run("state.word") and browser.errors == []
+    address = browser.run("addressNow()")
+    assert "seed=5" in address and "revision" not in address
 
 
 @pytest.mark.parametrize(("address", "whole"), RELEASED.items())

@@ -156,24 +156,26 @@ say({name: read(name) for name in ways})
 """
 
 
-@pytest.mark.parametrize("revision", [3, 4])
-def test_a_power_cut_takes_every_kind_of_write_unless_it_is_synced(home: Path, revision: int) -> None:
-    source = WRITES.replace("'mmap':", "'+mmap':") if revision == 3 else WRITES
-    with cluster(home, source, revision=revision) as c:
+def test_a_power_cut_takes_every_kind_of_write_unless_it_is_synced(home: Path) -> None:
+    with cluster(home, WRITES) as c:
         reboot(c, disk="lost")
-        assert ("(mmap) were never lost, such as those to +mmap" in str(c.check())) == (revision == 3)
+        assert "(mmap) were never lost" not in str(c.check())
     before, after = said(home)
     assert set(before.values()) == {"new"}
     assert after == {name: "new" if "+" in name else "old" for name in before}
 
 
 def test_the_first_line_names_the_mapped_files_that_a_power_cut_spared(home: Path) -> None:
-    source = "import mmap\nfor name in 'lock', 'data': os.write(f := create(name), b'x'); mmap.mmap(f, 1)"
-    with cluster(home, source, revision=3) as c:
+    """Their mappings became writable only later."""
+    source = f"""{MAPPED}
+for name in 'lock', 'data':
+    os.write(f := create(name), b'x'); libc.mprotect(Long(mapped(f, protection=1)), PAGE, 3)"""
+    with cluster(home, source) as c:
         c.run(1)
         assert "mapped" not in str(c.check()).splitlines()[0]
         reboot(c, disk="lost")
-        assert str(c.check()).splitlines()[0].endswith("cannot hit mapped files, such as lock, data")
+        assert str(c.check()).splitlines()[0].endswith("cannot hit mapped files, such as data, lock")
+        assert "(mmap) were never lost, such as those to data" in str(c.check())
 
 
 MAPPED = """
@@ -259,8 +261,7 @@ began = time.time(); os.fsync(f); say(round(time.time() - began, 1))
     assert said(home) == [None, None, 1.0, "before"]
 
 
-@pytest.mark.parametrize(("revision", "creation"), [(4, 28), (5, None)])
-def test_a_full_disk_refuses_what_needs_room(home: Path, revision: int, creation: int | None) -> None:
+def test_a_full_disk_refuses_what_needs_room(home: Path) -> None:
     source = """
 def errno(call, *arguments):
     try: call(*arguments)
@@ -271,13 +272,13 @@ for _ in range(2):
     say(errno(os.pwrite, f, b'x', 0), errno(os.pwrite, f, b'x', 64 << 20), errno(create, 'g'),
         errno(os.mkdir, 'd'), errno(os.posix_fallocate, f, 0, 65 << 20), os.statvfs('.').f_bavail >> 8)
 """
-    with cluster(home, source, revision=revision) as c:
+    with cluster(home, source) as c:
         c.fill_disk(1)
         reboot(c)
         c.run(1)
         c.free_disk(1)
         c.run(1)
-    assert said(home) == [(None, 28, creation, 28, 28, 0), (None, None, None, None, None, 4096 - 65)]
+    assert said(home) == [(None, 28, None, 28, 28, 0), (None, None, None, None, None, 4096 - 65)]
     assert (home.parent / "logs/n0.files/f").stat().st_blocks < 10_000
 
 
@@ -408,7 +409,7 @@ def test_a_disk_fault_without_a_private_disk_is_a_caveat(home: Path, files: str,
         assert (f"'{fault['do']}' reached no file" in str(c.check())) == (files == "auto")
 
 
-@pytest.mark.parametrize("options", [{"files": "shared"}, {"real_time": True}, {"revision": 1}])
+@pytest.mark.parametrize("options", [{"files": "shared"}, {"real_time": True}])
 def test_power_needs_private_disks(options: dict[str, Any]) -> None:
     with pytest.raises(q.QuorateError, match="power needs a disk for each node"):
         q.Cluster(q.Program("/bin/cat"), workload="echo", nemesis="power", **options)
@@ -585,18 +586,17 @@ def unmodelled(c: q.Cluster) -> str:
     return "".join(caveat.text for caveat in c.check().caveats if caveat.kind == "not-modelled")
 
 
-@pytest.mark.parametrize(("revision", "size", "in_memory"), [(4, 3000, 28), (5, 4096, None)])
-def test_a_full_disk_cuts_a_write_short(home: Path, revision: int, size: int, in_memory: int | None) -> None:
+def test_a_full_disk_cuts_a_write_short(home: Path) -> None:
     source = f"""{FAILING}
 written, copied, spliced = files = [create(name) for name in 'abc']
 for f in *files, (pipe := os.pipe())[1]: os.write(f, b'x' * 3000)
 time.sleep(1); error(os.write, written, b'x' * 3000)
 error(os.copy_file_range, written, copied, 3000, 0); error(os.splice, pipe[0], spliced, 3000)
 say({{os.fstat(f).st_size for f in files}}, error(stored, '/dev/shm/f'))"""
-    with cluster(home, source, revision=revision) as c:
+    with cluster(home, source) as c:
         c.fill_disk(1)
         c.run(1)
-    assert said(home) == [({size}, in_memory)]
+    assert said(home) == [({4096}, None)]
 
 
 def test_a_power_cut_sets_the_blocks_of_a_file_back(home: Path) -> None:
@@ -697,11 +697,6 @@ def test_each_open_file_reports_an_error_once(home: Path, during: str, after: st
     with after_failure(home, during, after) as c:
         assert not unmodelled(c)
     assert said(home) == [errors]
-
-
-def test_in_revision_4_only_writers_report_an_error(home: Path) -> None:
-    after_failure(home, "os.sync()", "fsync(r, create('f'), f)", revision=4).close()
-    assert said(home) == [[0, 0, 5]]
 
 
 @pytest.mark.parametrize(("disk", "error"), [("kept", 5), ("lost", 0)])

@@ -101,12 +101,6 @@ def test_cuts_leave_each_state_and_no_other(tmp_path: Path, steps: str) -> None:
     assert simulated(tmp_path, steps, "unsynced", 5 * len(states) ** 2) == states
 
 
-def test_revision_2_has_no_journal(tmp_path: Path) -> None:
-    assert simulated(tmp_path, "rename a b; append log 2; fsync log", "lost", 1, revision=2) == {
-        "a=old log=12"
-    }
-
-
 @pytest.mark.parametrize(("first", "left"), [("kept", "x"), ("lost", "")])
 def test_a_kill_does_not_abandon_a_sync(tmp_path: Path, first: str, left: str) -> None:
     script = "cd {folder}; echo found:$(cat log); printf x >log; sync log; sleep 99"

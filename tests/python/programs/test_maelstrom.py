@@ -22,13 +22,11 @@ def _in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
 
 
-def replies(*requests: tuple[str, dict[str, Any]], **options: Any) -> list[dict[str, Any]]:
+def replies(*requests: tuple[str, dict[str, Any]]) -> list[dict[str, Any]]:
     """Sends requests to services, one after the other. The shell copies what it receives to its log."""
     lines = [json.dumps({"src": "n0", "dest": to, "body": body}) for to, body in requests]
     shell = 'read -r l; for line; do printf "%s\\n" "$line"; read -r l; printf "%s\\n" "$l" >&2; done; read l'
-    with q.Cluster(
-        q.Program("/bin/sh", "-c", shell, "sh", *lines), logs="logs", **SHORT | {"nodes": 1} | options
-    ) as c:
+    with q.Cluster(q.Program("/bin/sh", "-c", shell, "sh", *lines), logs="logs", **SHORT | {"nodes": 1}) as c:
         c.run(1)
     return [json.loads(line)["body"] for line in Path("logs/n0.log").read_text().splitlines()]
 
@@ -38,7 +36,6 @@ def test_services_ignore_in_reply_to_but_answer_no_reply() -> None:
     asked = [("lin-tso", {"type": "ts", "msg_id": 7, "in_reply_to": unset}) for unset in (None, 0, 3)]
     found = replies(*asked, ("lin-kv", {"type": "read"}), ("lin-kv", {"type": "error", "in_reply_to": 1}))
     assert [(one["type"], one["in_reply_to"]) for one in found] == [("ts_ok", 7)] * 3 + [("error", None)]
-    assert not replies(*asked, revision=1)
 
 
 @virtual
@@ -70,18 +67,6 @@ def test_nodes_start_at_different_times_also_after_a_crash() -> None:
 
     first = starts()
     assert len(set(first)) == 6 and starts() == first and not set(starts(seed=2)) & set(first)
-    assert len(set(starts(revision=1))) == 2
-
-
-@pytest.mark.slow
-@virtual
-def test_a_run_file_without_a_revision_runs_as_it_did() -> None:
-    waits = program("odd.py", "counts")
-    new, old = (q.campaign(waits, 1, **SHORT | more).violations[0].run for more in ({}, {"revision": 1}))
-    assert new["options"]["revision"] == "8" and new["hash"] != old["hash"]
-    del old["options"]["revision"]
-    with q.replay(old) as c:
-        assert c.hash == old["hash"]
 
 
 @virtual

@@ -40,11 +40,6 @@ def test_polls_cost_about_what_they_cost_on_linux(work, most, tmp_path):
     assert float(logged(q.Program(PYTHON, "-c", TIMED % work), tmp_path)) < most
 
 
-def test_the_second_revision_keeps_its_price(tmp_path):
-    yields = q.Program(PYTHON, "-c", TIMED % "for _ in range(140): os.sched_yield()")
-    assert float(logged(yields, tmp_path, revision=2)) == pytest.approx(1.045, abs=0.001)
-
-
 def test_a_long_loop_ends_alike_whenever_it_is_noticed(tmp_path):
     """The watchdog's limit decides when. The log shows the time, and where in its round the loop slept."""
     loop = program("loops.c", "long", "1500")

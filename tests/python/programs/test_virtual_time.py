@@ -189,4 +189,3 @@ def test_a_batch_holds_messages_until_its_end(tmp_path: Path) -> None:
 
     batched = arrivals(batch="1ms")  # another event may end a batch early
     assert batched.count(0) > 0.8 * len(batched) and arrivals().count(0) < 0.2 * len(batched)
-    assert arrivals(batch="1ms", revision=1) == arrivals(revision=1)

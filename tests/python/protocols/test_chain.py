@@ -195,11 +195,10 @@ def test_a_new_version_of_the_chain_does_not_cancel_an_acknowledgement_that_is_d
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("revision", [7, 8])
 @pytest.mark.parametrize("fault", ["lie", "duplicate"])
-def test_positions_and_reports_do_not_multiply(fault, revision):
+def test_positions_and_reports_do_not_multiply(fault):
     """Each report of another incarnation begins a version, which every server reports."""
-    with q.Cluster("chain-replication", nodes=5, revision=revision, memory="30MiB") as c:
+    with q.Cluster("chain-replication", nodes=5, memory="30MiB") as c:
         c.propose("a")
         if fault == "lie":
             c.apply(q.Plan().at(0.1, "lie", node=4, probability=1, for_=1))
@@ -214,10 +213,9 @@ def test_positions_and_reports_do_not_multiply(fault, revision):
         assert c.node(5).sent - before <= 4 * 11
 
 
-@pytest.mark.parametrize("revision", [7, 8])
-def test_refused_updates_do_not_multiply(revision):
+def test_refused_updates_do_not_multiply():
     """Each update that overtakes another is refused, and asks for the whole window."""
-    with q.Cluster("chain-replication", nodes=3, max_append_bytes=1, revision=revision, memory="30MiB") as c:
+    with q.Cluster("chain-replication", nodes=3, max_append_bytes=1, memory="30MiB") as c:
         c.propose("a")
         c.apply(q.Plan().at(0, "reorder", link=(1, 2), probability=0.5, spread="20ms", for_=1))
         for i in range(200):
@@ -228,8 +226,8 @@ def test_refused_updates_do_not_multiply(revision):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [118, 148])
-def test_a_campaign_outside_the_fault_model_ends(seed):
-    seeds = range(seed, seed + 1)
-    found = q.campaign("chain-replication", seeds, outside=True, damage=True, draws="0.10", memory="20MiB")
-    assert len(found.rows) == 1
+@pytest.mark.parametrize("first", range(111, 151, 10))
+def test_a_campaign_outside_the_fault_model_ends(first):
+    seeds = range(first, first + 10)
+    found = q.campaign("chain-replication", seeds, outside=True, damage=True, memory="20MiB", jobs=1)
+    assert len(found.rows) == 10

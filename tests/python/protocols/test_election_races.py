@@ -139,16 +139,14 @@ def test_a_node_that_learns_of_a_leader_which_it_already_suspects_starts_an_elec
 
 @pytest.mark.parametrize("protocol", ["bully", "ring"])
 def test_a_leader_that_has_returned_stays_if_the_detector_soon_trusts_it(protocol):
-    epochs = set()
-    for revision in (7, 8):
-        with q.Cluster(protocol, nodes=3, detector="polling", revision=revision) as c:
-            c.elect(1)
-            c.crash(3)
-            c.run(1.003)
-            c.restart(3)
-            c.run(2)
-            epochs.add((c.leader, c.node(1).term))
-    assert len(epochs) == 1
+    with q.Cluster(protocol, nodes=3, detector="polling") as c:
+        c.elect(1)
+        c.crash(3)
+        c.run(1.003)
+        c.restart(3)
+        epoch = step_until(c, lambda: c.node(3).role == "leader" and c.node(3).term)
+        c.run(2)
+        assert (c.leader, c.node(1).term) == (3, epoch)
 
 
 def test_a_late_result_of_timestamp_that_names_a_suspected_node_starts_an_election():

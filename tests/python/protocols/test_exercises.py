@@ -103,12 +103,9 @@ def test_nouns_agree_with_their_numbers(protocol, count):
     assert not re.findall(r"\(s\)|\b1 (?:\w+ )?(?:node|operation|transaction|client|write|event)s", text)
 
 
-@pytest.mark.parametrize("draws", ["0.5", "latest"])
-def test_a_run_file_without_a_revision_is_that_of_a_release(draws):
-    found = q.campaign("versions", 2, bug="write-replaces-siblings", sloppy=True, nodes=5, draws=draws)
+def test_a_run_with_sloppy_quorums_replays():
+    found = q.campaign("versions", 20, bug="write-replaces-siblings", sloppy=True, nodes=5, fail_fast=True)
     run = found.violations[0].run
-    if draws == "0.5":
-        del run["options"]["revision"]
     assert q.replay(run).check().hash == run["hash"]
 
 

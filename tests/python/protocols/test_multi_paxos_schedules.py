@@ -54,14 +54,14 @@ def lets_n3_ask_n1(c):
 
 
 @seeds
-@pytest.mark.parametrize("revision, restarts, writes", [(7, False, 1), (7, True, 1), (8, True, 30)])
-def test_a_candidate_takes_no_log_that_was_sent_before_it_lost_its_disk(seed, revision, restarts, writes):
+@pytest.mark.parametrize("restarts, writes", [(False, 1), (True, 1), (True, 30)])
+def test_a_candidate_takes_no_log_that_was_sent_before_it_lost_its_disk(seed, restarts, writes):
     """n3 has missed two promotions, so n1 alone is its quorum. Both then lose their disks.
 
     n3 begins its ballot again. After a restart, it does not know which entries are chosen. After many writes,
     the late part is not the last one.
     """
-    with q.Cluster("multi-paxos", nodes=3, spares=2, seed=seed, revision=revision) as c:
+    with q.Cluster("multi-paxos", nodes=3, spares=2, seed=seed) as c:
         client = led_by_n1(c)
         c.isolate(3)
         for node in (4, 5):

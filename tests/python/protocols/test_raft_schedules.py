@@ -83,11 +83,6 @@ def test_a_candidate_counts_no_vote_from_before_it_and_its_voter_lost_their_disk
         assert c.check().verdict == "ok"
 
 
-def test_revision_7_counts_the_late_vote():
-    with q.Cluster("raft", nodes=5, revision=7) as c:
-        assert lead_after_a_late_vote(c, restarts=False)
-
-
 def test_a_node_that_has_lost_its_disk_can_lead_again():
     with q.Cluster("raft", nodes=5) as c:
         client, _, (node, *_) = written(c)

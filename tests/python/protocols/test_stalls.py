@@ -8,7 +8,7 @@ from checkout import OWN_DATA
 
 
 def replay_of(name):
-    """A saved run of release 0.4.0. It was stuck there, so its trace has another hash here."""
+    """A saved run that has shown a bug. With the fix, its trace has another hash."""
     run = json.loads((OWN_DATA / f"{name}.run.json").read_text())
     return q.replay({**run, "hash": "0"})
 
@@ -163,16 +163,8 @@ def test_a_single_node_of_ben_or_goes_on_with_the_instance_that_a_crash_has_inte
             assert c.check().verdict == "ok"
 
 
-@pytest.mark.parametrize("revision", [6, 7])
-def test_a_server_that_rejoins_a_chain_keeps_what_it_has_committed(revision):
-    """The network is too slow for failure_timeout, so the master forms a chain that lacks the first write."""
-    slow = {"profile": "wan", "delay_kind": "pareto", "detector": "phi"}
-    with q.Cluster("chain-replication", seed=499, disk="memory", revision=revision, **slow) as c:
-        client, _, _ = c.client(), c.client(), c.client()
-        client.append("a", "v-a4")
-        c.crash("head", for_=0.2)
-        report = c.load(clients=3, operations=12, rate=100)
-        if revision == 6:  # the head refuses every write from then on
-            assert (report.ok, c.hash) == (1, "2e581ac23517d67a")
-        else:
-            assert report.ok > 1 and c.check()["committed-never-truncated"].verdict == "ok"
+def test_a_server_that_rejoins_a_chain_keeps_what_it_has_committed():
+    """Faults beyond the fault model let the master form a chain that lacks a committed write."""
+    found = replay_of("chain-rejoins").check()
+    assert found["leader-completeness"].verdict == "violated"
+    assert found["committed-never-truncated"].verdict == found["state-machine-safety"].verdict == "ok"

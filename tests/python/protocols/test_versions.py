@@ -336,7 +336,7 @@ def test_many_nodes_get_a_dialect_that_gives_each_keys(recwarn):
 
 
 def test_a_campaign_on_an_uneven_ring_leaves_no_warning_for_the_next_call(recwarn):
-    assert q.campaign("versions", 1, nodes=12, events=100, draws="0.4").ok
+    assert q.campaign("versions", 1, nodes=12, events=100, dialect="xxh3").ok
     q.Cluster("versions", nodes=12, dialect="xxh3-twice").close()
     assert not recwarn
 

@@ -47,16 +47,15 @@ def test_the_refusal_of_the_only_copy_is_certain(node):
             client.put(KEY, NEW)
 
 
-@pytest.mark.parametrize(("revision", "error"), [(7, q.TooLargeError), (8, q.UnknownOutcome)])
-def test_a_client_has_sent_the_write_to_another_node_before(revision, error):
-    with store(revision=revision) as c:
+def test_a_client_has_sent_the_write_to_another_node_before():
+    with store() as c:
         fill(c, SECOND)
         client = reach_only(c, c.client(), FIRST)
         c.loss(1, from_=FIRST, to=client)
         write = client.start("put", KEY, NEW)
         step_until(c, lambda: holds_new(c, FIRST))
         reach_only(c, client, SECOND)
-        with pytest.raises(error, match=DOUBT if revision == 8 else "nothing was written"):
+        with pytest.raises(q.UnknownOutcome, match=DOUBT):
             write.result()
 
 

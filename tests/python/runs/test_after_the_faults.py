@@ -139,10 +139,8 @@ def test_synchrony_bounds_every_delay():
 
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore")
-def test_learned_runs_crash_no_disk_in_memory():
-    assert q.campaign(Synod, 64, events=300, disk="memory", learn=True).ok
-    with pytest.raises(q.errors.ArgumentError, match="leave out learn"):
-        q.campaign(Synod, 1, draws="0.4", learn=True)
+def test_a_campaign_crashes_no_disk_in_memory():
+    assert q.campaign(Synod, 64, events=300, disk="memory").ok
 
 
 @pytest.mark.parametrize(("primary", "stuck"), [(2, 0), (None, 1)])

@@ -176,7 +176,6 @@ def test_released_seeds_keep_their_plans_and_later_ones_aim():
         return any("on" in d for d in run_file({"protocol": "raft", **given}, seed)["plan"]["directives"])
 
     assert not any(map(aims, range(1, 101)))
-    assert 30 < sum(aims(seed, draws="0.10") for seed in range(101, 201)) <= 50
     assert sum(map(aims, range(101, 201))) > 50  # themes and lasting faults have triggers too
     assert not any(aims(seed, aim=False) for seed in range(101, 121)) and aims(1, aim=True)
 

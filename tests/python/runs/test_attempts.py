@@ -3,7 +3,6 @@
 import pytest
 import quorate as q
 from other_raft import Raft
-from quorate.museum.paxos import Synod
 from stage import example
 
 ATTEMPTS = 1_000_000  # the first number of their habits
@@ -95,13 +94,3 @@ def test_a_campaign_finds_a_bug_that_needs_another_quorum_in_each_phase():
         (found,) = q.campaign(protocol, fail_fast=True).violations
         with q.replay(found.run, protocol=protocol) as c:
             assert c.hash == found.run["hash"] and c.check().verdict == "violated"
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "model, released", [({}, "a6b9a3fc5b78b9eb"), ({"crashes": "1", "never_fail": [1]}, "9bff58f045c01377")]
-)
-def test_draws_repeats_the_campaigns_of_release_0_8(model, released):
-    """Release 0.8.0 gave these hashes."""
-    protocol = type("Synod", (Synod,), {"fault_model": model}) if model else Synod
-    assert q.campaign(protocol, range(4, 24), draws="0.8").hash == released

@@ -1,6 +1,7 @@
 """The judge of progress, where the load is the obstacle."""
 
 import quorate as q
+from checkout import OWN_DATA
 
 
 def test_a_node_that_is_too_busy_for_the_probe_is_probed_again_without_clients():
@@ -17,8 +18,8 @@ def test_a_window_that_stays_full_without_clients_is_stuck():
 
 def test_a_slow_link_is_not_sized_for_a_lull_in_the_load():
     """While the load is measured, half of the clients still wait for nodes that were paused."""
-    found = q.campaign("primary-backup", range(13493, 13494), nodes=7, draws="0.4")
-    assert found.ok, found
+    found = q.replay(OWN_DATA / "lull-in-the-load.run.json").check()
+    assert found.verdict == found["progress"].verdict == "ok", found
 
 
 def test_a_probe_may_wait_while_the_entries_before_it_are_committed():

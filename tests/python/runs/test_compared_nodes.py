@@ -27,7 +27,7 @@ def test_in_python(tick, seeds):
         nodes[1].ticks += nodes[1].ticks == tick
         return True
 
-    given = {"nodes": 1, "invariants": [meddles], "draws": "0.6"}
+    given = {"nodes": 1, "invariants": [meddles]}
     result = q.campaign(Ticker, range(31, 35), **given)
     assert [one.seed for one in result.violations] == seeds
     assert q.campaign(Ticker, range(31, 35), jobs=2, **given).hash == result.hash
@@ -49,7 +49,7 @@ def test_in_lua(tick, seeds):
            return true
         end
         local result = require "quorate".campaign {{
-           protocol = Ticker, nodes = 1, first = 31, seeds = 4, draws = "0.6", invariants = {{ m = meddles }},
+           protocol = Ticker, nodes = 1, first = 31, seeds = 4, invariants = {{ m = meddles }},
         }}
         for _, one in ipairs(result.violations) do print(one.seed) end""")
     assert [*map(int, said.stdout.split())] == seeds

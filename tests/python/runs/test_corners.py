@@ -23,23 +23,12 @@ def values(runs, option):
 @pytest.mark.parametrize("protocol", STORES)
 def test_each_number_of_a_protocol_is_drawn_at_its_least_value(protocol):
     runs = drawn(protocol)
-    rows = [row for row in q.options(protocol) if row["section"] == protocol and row["name"] != "revision"]
+    rows = [row for row in q.options(protocol) if row["section"] == protocol]
     numbers = [row for row in rows if row["type"] in ("integer", "size", "real", "duration")]
     wanted = [row for row in numbers if row["low"] or (row["type"] != "duration" and row["default"] != "0")]
     assert len(wanted) >= 5
     assert [row["name"] for row in wanted if f"{row['low']:g}" not in values(runs, row["name"])] == []
     assert "0" in values(runs, "sync") and min(map(int, values(runs, "nodes"))) <= 2
-
-
-@pytest.mark.slow
-def test_other_seeds_draw_as_in_the_last_release():
-    seeds = range(51, 201)
-    old, new = drawn("raft", seeds, draws="0.4"), drawn("raft", seeds, draws="0.10")
-    assert {run["options"].pop("revision") for run in old + new} == {"2", "7"}
-    changed = [seed for seed, a, b in zip(seeds, old, new, strict=True) if a | {"grace": 9} != b]
-    corners = [seed for seed in changed if seed % 6 != 2]  # the others are storms
-    assert changed[0] > 100 and 10 < len(corners) < 30
-    assert values(old, "max_pending") == values(old, "shards") == {None}
 
 
 @pytest.mark.slow

@@ -74,13 +74,6 @@ def test_the_bound_counts_the_nodes_that_are_down_at_a_time(model, nodes, most):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("earlier", [{"draws": "0.8"}, {"revision": 5}])
-def test_scenes_of_0_8_crash_the_same_node(earlier):
-    runs = crashes(with_model(crashes="1"), **earlier)
-    assert max(down for _, down, _ in runs) == max(len(crashed) for scenes, _, crashed in runs if scenes) == 1
-
-
-@pytest.mark.slow
 @pytest.mark.parametrize("more, nodes", [({}, 3), ({"crash_wipes": True}, 5), ({"crashes": "1"}, 12)])
 def test_a_node_is_down_until_it_has_recovered(more, nodes):
     seeds = range(1, 21 if nodes < 12 else 3)

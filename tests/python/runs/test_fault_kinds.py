@@ -93,7 +93,7 @@ def test_a_kind_that_never_took_effect_is_a_caveat():
     assert set(result.faults) == {"pause", "duplicate"}
     assert result.ok and lacks_a_kind(result) and "no seed tested duplicate," in str(result)
     assert not lacks_a_kind(q.campaign(Early, 29, **options))
-    for chosen in ({"plan": q.Plan()}, {"draws": "0.7"}, {"aim": True}):
+    for chosen in ({"plan": q.Plan()}, {"aim": True}):
         assert not lacks_a_kind(q.campaign(Early, 30, **options, **chosen))
 
 

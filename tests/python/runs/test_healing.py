@@ -1,6 +1,5 @@
 """The end of a named workload heals all faults."""
 
-import pytest
 import quorate as q
 
 
@@ -11,9 +10,8 @@ class Echo(q.Node):
         self.reply(request, request["echo"])
 
 
-@pytest.mark.parametrize(("revision", "healed"), [(3, False), (4, True)])
-def test_a_fault_that_is_still_to_come_does_not_prevent_the_healing(revision, healed):
-    with q.Cluster(Echo, nodes=2, time_limit=1, revision=revision) as c:
+def test_a_fault_that_is_still_to_come_does_not_prevent_the_healing():
+    with q.Cluster(Echo, nodes=2, time_limit=1) as c:
         c.apply(q.Plan().crash(1, at=0.5).pause(2, at=50))
         c.load()
-        assert c.status().nodes[0].up == healed
+        assert c.status().nodes[0].up

@@ -138,16 +138,11 @@ def test_nothing_that_happens_is_called_impossible(protocol):
             assert not c.check().directives[-1]["impossible"]
 
 
-def test_a_run_that_an_earlier_release_saved_knows_only_kinds():
-    def saved(name):
-        plan = q.Plan().lose(on=f"send:{name}", count=5)
-        return q.campaign("paxos", 1, events=1, jobs=1, plan=plan, properties=[never]).violations[0].run
-
-    new, old = saved("promise"), saved("sample")  # no node sends a sample
-    del old["aims"]
-    for run in (new, old | {"plan": new["plan"]}):
-        with q.replay(run) as c:
-            assert c.check().hash == run["hash"] and bool(c.check().idle) == (run is not new)
+def test_a_saved_run_knows_the_names_of_messages():
+    plan = q.Plan().lose(on="send:promise", count=5)
+    run = q.campaign("paxos", 1, events=1, jobs=1, plan=plan, properties=[never]).violations[0].run
+    with q.replay(run) as c:
+        assert c.check().hash == run["hash"] and not c.check().idle
 
 
 def never(c):

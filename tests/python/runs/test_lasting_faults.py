@@ -1,7 +1,6 @@
 """Campaigns test progress while faults last, where a protocol promises it."""
 
 import copy
-import json
 import re
 import runpy
 from pathlib import Path
@@ -47,22 +46,20 @@ class Hopeful(Follows):
 
 def run_of(protocol, *steps, **options):
     """A run file with these steps at 2 s."""
-    machine = {"machine": "values"} if protocol in ("benor", "ring", "3pc") else {}
+    machine = {"machine": "values"} if protocol in ("benor", "ring", "3pc", "Hopeful") else {}
     return {
-        "format": 1,
+        "format": 2,
         "protocol": protocol,
         "events_min": 100,
-        "grace": 3,
         "lasting": True,
-        "options": {"nodes": "3", "seed": "1", "revision": "8"}
-        | {k: str(v).lower() for k, v in options.items()},
+        "options": {"nodes": "3", "seed": "1"} | {k: str(v).lower() for k, v in options.items()},
         "workload": {"clients": 1, "operations": 0, "think": "100ms", "timeout": "500ms"} | machine,
         "plan": {"directives": [{"at": 2} | step for step in steps]},
     }
 
 
-def progress(run):
-    return q.replay(run).check()["progress"]
+def progress(run, **code):
+    return q.replay(run, **code).check()["progress"]
 
 
 def deaf(node, **trigger):
@@ -71,38 +68,24 @@ def deaf(node, **trigger):
 
 CRASH_LEADER = {"do": "crash", "node": "leader"}
 BRIEFLY = {"for": 0.6}
-OLD_BUGS = {
-    "a deaf candidate": (
-        run_of(
-            "multi-paxos",
-            CRASH_LEADER | BRIEFLY,
-            *(deaf(n, on="candidate", by=n, until=3) for n in (1, 2, 3)),
-        ),
-        r"could not hear .* had the role candidate and kept sending .*prepare",
+HARD_CASES = {
+    "a deaf candidate": run_of(
+        "multi-paxos", CRASH_LEADER | BRIEFLY, *(deaf(n, on="candidate", by=n, until=3) for n in (1, 2, 3))
     ),
-    "a deaf primary": (
-        run_of("primary-backup", deaf("leader"), nodes=2, witnesses=1),
-        r"although n\d and n3 ran and were connected. These faults lasted: n\d could not hear",
+    "a deaf primary": run_of("primary-backup", deaf("leader"), nodes=2, witnesses=1),
+    "an open request": run_of(
+        "benor",
+        {"do": "crash", "node": 3},
+        {"do": "crash", "on": "stored", "by": 2, "nth": 1, "until": 3},
+        {"do": "propose", "node": 1, "value": "a"},
+        {"do": "propose", "node": 2, "value": "b"},
     ),
-    "an open request": (
-        run_of(
-            "benor",
-            {"do": "crash", "node": 3},
-            {"do": "crash", "on": "stored", "by": 2, "nth": 1, "until": 3},
-            {"do": "propose", "node": 1, "value": "a"},
-            {"do": "propose", "node": 2, "value": "b"},
-        ),
-        r"^requests that were open at n1 were not answered",
-    ),
-    "no request": (
-        run_of(
-            "ring",
-            CRASH_LEADER,
-            {"do": "crash", "on": "persist", "by": 3, "until": 3},
-            nodes=4,
-            detector="timeout",
-        ),
-        r"^the failure detectors of n1 and n2 led to no new leader .* n3 was down; n4 was down",
+    "no request": run_of(
+        "ring",
+        CRASH_LEADER,
+        {"do": "crash", "on": "persist", "by": 3, "until": 3},
+        nodes=4,
+        detector="timeout",
     ),
 }
 
@@ -111,21 +94,19 @@ def with_options(run, **options):
     return run | {"options": run["options"] | {name: str(value) for name, value in options.items()}}
 
 
-@pytest.mark.parametrize("name", OLD_BUGS)
-def test_the_test_meets_bugs_that_healing_hides(name):
-    run, says = OLD_BUGS[name]
-    seeds = [with_options(run, seed=seed) for seed in range(1, 7)]
-    stuck = [one for one in seeds if re.search(says, progress(with_options(one, revision=7)).text or "")]
-    assert stuck
-    assert progress(with_options(stuck[0], revision=7) | {"lasting": False}).verdict == "ok"
-    assert {progress(one).verdict for one in seeds} == {"ok"}
+@pytest.mark.parametrize("name", HARD_CASES)
+def test_a_quorum_makes_progress_while_faults_last(name):
+    assert {progress(with_options(HARD_CASES[name], seed=seed)).verdict for seed in range(1, 7)} == {"ok"}
 
 
 def test_a_stuck_run_ends_while_its_faults_last():
-    c = q.replay(with_options(OLD_BUGS["a deaf primary"][0], revision=7))
+    run = run_of("Hopeful", deaf(1))
+    c = q.replay(run, protocol=Hopeful)
+    assert "although n2 and n3 ran and were connected. These faults lasted: n1 could not" in str(c.check())
     assert "the rule: a connected quorum makes progress while" in str(c.check())
     assert "healed" not in str(c.check()) + str(c.check().explain())
     assert "ongoing" in str(c.faults())
+    assert progress(run | {"lasting": False}, protocol=Hopeful).verdict == "ok"
 
 
 @pytest.mark.parametrize("options", [{}, {"check_quorum": False}, {"pre_vote": False, "check_quorum": False}])
@@ -173,7 +154,6 @@ def test_a_chain_may_wait_for_its_last_server():
 def test_a_custom_protocol_asks_for_the_test():
     arguments = {"nodes": 3, "seeds": 80, "events": 300, "jobs": 1}
     assert q.campaign(Follows, **arguments).ok
-    assert q.campaign(Hopeful, draws="0.10", **arguments).ok
     stuck = q.campaign(Hopeful, **arguments).stuck[0]
     assert "n2 and n3 ran and were connected" in stuck["text"]
     assert re.search(
@@ -193,16 +173,11 @@ def test_the_quorum_has_the_nodes_that_never_fail():
 
 @pytest.mark.slow
 def test_a_stuck_seed_shrinks_within_the_promise():
-    found = q.campaign(
-        "primary-backup", seeds=range(101, 1000), nodes=2, witnesses=1, revision=7, fail_fast=True, jobs=1
-    )
-    small = q.shrink(found.stuck[0].run)
+    found = q.campaign(Hopeful, nodes=3, seeds=200, events=300, fail_fast=True, jobs=1)
+    small = q.shrink(found.stuck[0].run, protocol=Hopeful)
     assert small["lasting"]
     assert len(small["plan"]["directives"]) <= 2
-    assert "These faults lasted" in progress(small).text
-    fixed = json.loads(json.dumps(with_options(small, revision=8)))
-    del fixed["hash"]
-    assert progress(fixed).verdict == "ok"
+    assert "These faults lasted" in progress(small, protocol=Hopeful).text
 
 
 @pytest.mark.slow

@@ -70,7 +70,6 @@ class Unanimous(q.Node):
 def test_a_long_queue_is_not_stuck():
     slow = variant(Lock, hold=0.2)
     q.campaign(slow, 2, **SMALL).assert_ok()
-    assert q.campaign(slow, 2, draws="0.6", **SMALL).stuck
 
 
 def test_a_lock_that_starves_a_node_is_stuck():

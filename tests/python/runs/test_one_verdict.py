@@ -6,10 +6,11 @@ import pytest
 import quorate as q
 from lua_support import run_lua
 from quorate._bridge.ffi import ffi, lib
+from quorate._runs.campaigns import run_file
 from quorate.cli import main
 from sizes import LONG_FORM, sized
 
-PROTOCOLS = [p["name"] for p in q.protocols()]
+PROTOCOLS = [p["name"] for p in q.protocols() if p["name"] != "heartbeat"]  # no seed of that one fails
 # Seeds beyond the fault model at which only a property of the run's end is violated.
 AT_THE_END = {"raft": (57, "progress"), "versions": (45, "convergence")}
 
@@ -24,7 +25,7 @@ def failing_runs(protocol, folder):
     """Runs that fail by faults beyond the fault model, and by bugs. The short form takes the first."""
     start, runs = AT_THE_END[protocol][0] if protocol in AT_THE_END else 1, []
     for first in range(start, start + 400, 4):
-        bugs = [{"bug": bug["name"], "events": 500} for bug in q.bugs(protocol)] or [{"revision": 7}]
+        bugs = [{"bug": bug["name"], "events": 500} for bug in q.bugs(protocol)]
         for cause in [{"outside": True}, *bugs]:
             if not runs or (LONG_FORM and first < start + 8):
                 runs += failures(protocol, folder, seeds=range(first, first + 4), **cause)
@@ -68,6 +69,15 @@ def test_every_saved_run_replays_with_the_same_violations(protocol, tmp_path, ca
     for file, names in runs:
         assert violated_in_python(file) == names == violated_in_the_shell(file, capfd)
     assert violated_in_lua([file for file, _ in runs]) == [names for _, names in runs]
+
+
+@pytest.mark.slow
+def test_a_run_with_late_heartbeats_fails_alike_everywhere(tmp_path, capfd):
+    run = run_file({"protocol": "heartbeat", "options": {"detector": "timeout"}}, 1)
+    run["options"]["delay"] = "20s"
+    (file := tmp_path / "late.run.json").write_text(json.dumps(run))
+    names = violated_in_python(file)
+    assert [names] == [violated_in_the_shell(str(file), capfd)] == violated_in_lua([str(file)])
 
 
 class Mute(q.Node):

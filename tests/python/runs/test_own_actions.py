@@ -68,7 +68,6 @@ def test_replicas_must_agree_before_the_probe():
     replay = q.replay(found.run)
     assert {replay.node(1).value, replay.node(2).value} == {"a", "b"}
     q.campaign(Register, 1, **given).assert_ok()
-    assert q.campaign(NoTieBreak, 1, draws="0.10", **given).ok
 
 
 @pytest.mark.slow
@@ -209,7 +208,3 @@ def test_a_campaign_runs_its_steps_whatever_its_seeds(seeds, ran, jobs):
     assert result.rows[["seed", "hash"]].tolist() == [(seed, hashes[seed]) for seed in ran]
     (found,) = result.violations
     assert found.seed % 4 == 1 and q.replay(json.loads(json.dumps(found.run))).check().violations
-
-
-def test_the_draws_of_0_10_add_no_seed():
-    assert with_steps(range(2, 5), draws="0.10").seeds == 3

@@ -58,19 +58,19 @@ def few_events(run):
 
 @pytest.mark.slow
 def test_a_class_runs_in_campaigns_and_its_failing_run_is_found_again(tmp_path):
-    result = q.campaign(FirstWins, 12, events=1000, draws="0.7", properties=[everybody_knows], save=tmp_path)
+    result = q.campaign(FirstWins, 12, events=1000, properties=[everybody_knows], save=tmp_path)
     assert result.properties["agreement"] and result.properties["everybody-knows"]
     assert result.properties["no-exception"] == result.properties["progress"] == 0
     # extra properties do not change the runs
-    assert result.hash == q.campaign(FirstWins, 12, events=1000, draws="0.7").hash
-    late = next(v for v in result.violations if v.properties == ("everybody-knows",))
+    assert result.hash == q.campaign(FirstWins, 12, events=1000).hash
+    late = next(v for v in result.violations if "everybody-knows" in v.properties)
     assert late.file == f"{tmp_path}/FirstWins-{late.seed}.run.json"
     with q.replay(late.file) as c:
         judged = c.check()
         assert judged.hash == late.run["hash"] and judged["everybody-knows"].text == "somebody does not know"
         data = re.search(r'<script type="application/gzip"[^>]*>([^<]*)', c.trace.html(events=1000))
         assert data and b"somebody does not know" in gzip.decompress(base64.b64decode(data[1]))
-    small = q.shrink(late.run)
+    small = q.shrink(late.run, keep="everybody-knows")
     assert small["shrunk"]["kept"] == "everybody-knows" and small["events_min"] < 1000
     assert len(small["plan"]["directives"]) == 1 and small["code"] == late.run["code"]
     assert "agreement" in q.shrink(result.violations[1].run, keep="agreement")["violated"]

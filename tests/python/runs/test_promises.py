@@ -1,21 +1,30 @@
-"""What plain campaigns check beyond events. The bugs that revision 7 keeps show that the checks work."""
+"""What plain campaigns check beyond events."""
 
 import pytest
 import quorate as q
+from quorate._runs.campaigns import run_file
 
 DETECTORS = ["timeout", "polling", "phi", "phi-exponential", "nfd-e", "bertier", "threshold", "mixture"]
 
 
+def with_late_heartbeats(seed):
+    run = run_file({"protocol": "heartbeat", "options": {"detector": "timeout"}}, seed)
+    return run | {"options": run["options"] | {"delay": "20s"}}
+
+
+def violated(run):
+    with q.replay(run) as c:
+        return [p.name for p in c.check().violations]
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize(("protocol", "name"), [("bully", "same-leader"), ("heartbeat", "timely-trusted")])
-def test_a_broken_promise_replays_and_shrinks(protocol, name):
-    found = q.campaign(protocol, seeds=100, revision=7, fail_fast=True, jobs=1).violations[0]
-    assert list(found.properties) == [name]
-    shrunk = q.shrink(found.run)
-    assert len(shrunk["plan"]["directives"]) < len(found.run["plan"]["directives"])
-    for run in (found.run, shrunk):
-        with q.replay(run) as c:
-            assert [p.name for p in c.check().violations] == [name]
+@pytest.mark.parametrize("name", ["timely-trusted", "crash-suspected"])
+def test_a_broken_promise_replays_and_shrinks(name):
+    runs = map(with_late_heartbeats, range(1, 60))
+    run = next(run for run in runs if run["plan"]["directives"] and violated(run) == [name])
+    shrunk = q.shrink(run)
+    assert len(shrunk["plan"]["directives"]) < len(run["plan"]["directives"])
+    assert violated(shrunk) == [name]
 
 
 @pytest.mark.parametrize("protocol", ["bully", "ring"])
@@ -24,9 +33,7 @@ def test_elections_agree_on_their_leader(protocol):
     assert found.ok and "same-leader" in str(found)
 
 
-@pytest.mark.parametrize(
-    "given", [{"draws": "0.10"}, {"plan": q.Plan().crash(1, at=1)}, {"bug": "leads-before-heard"}]
-)
+@pytest.mark.parametrize("given", [{"plan": q.Plan().crash(1, at=1)}, {"bug": "leads-before-heard"}])
 def test_other_campaigns_gain_no_property(given):
     assert "same-leader" not in str(q.campaign("bully", seeds=1, **given))
 

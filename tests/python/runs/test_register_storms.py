@@ -78,11 +78,6 @@ def test_a_storm_finds_the_bug(protocol):
     assert q.campaign(Paxos, range(found.seed, found.seed + 1), nodes=3, events=1).ok
 
 
-@pytest.mark.slow
-def test_draws_repeats_release_0_6():
-    assert q.campaign(Paxos, range(28, 38), nodes=3, events=1, draws="0.6").hash == "503ea99c145551d2"
-
-
 @pytest.mark.parametrize("suffix, verdict", [("", "ok"), ("!", "violated")])
 def test_a_register_may_decide_only_what_was_written(suffix, verdict):
     class Logged(q.Node):

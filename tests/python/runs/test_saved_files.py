@@ -175,9 +175,9 @@ class StuckOrWrong(q.Node):
 
 
 def test_a_longer_campaign_removes_no_earlier_file():
-    found = q.campaign(StuckOrWrong, seeds=6, events=100, jobs=1, save="runs", draws="0.8")
+    found = q.campaign(StuckOrWrong, seeds=6, events=100, jobs=1, save="runs")
     before = set(Path("runs").iterdir())
     assert found.stuck and len(before) == 6
-    found = q.campaign(StuckOrWrong, seeds=60, events=100, jobs=1, save="runs", draws="0.8")
+    found = q.campaign(StuckOrWrong, seeds=150, events=100, jobs=1, save="runs")
     assert not any("file" in one for one in found.stuck)
     assert set(Path("runs").iterdir()) == before | {Path(one.file) for one in found.violations[:10]}

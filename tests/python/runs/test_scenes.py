@@ -154,7 +154,6 @@ def with_model(**model):
         (with_model(links="fifo"), {}, True),
         (with_model(links="reliable", crash_recovers=False), {}, True),
         (with_model(synchrony=True), {}, False),
-        (Greets, {"draws": "0.7"}, False),
         (Greets, {"aim": False}, False),
         (Greets, {"workload": {"clients": 1}}, True),
         (Greets, {"workload": {"think": "1s"}}, False),
@@ -186,10 +185,10 @@ class ForgetsItsValue(Synod):
 
 @pytest.mark.slow
 def test_a_find_of_scenes_replays_and_shrinks():
-    violations = q.campaign(ForgetsItsValue, range(6, 20), draws="0.8").violations
-    run = next(one.run for one in violations if scenes_of(one.run))
+    violations = q.campaign(ForgetsItsValue, range(6, 20)).violations
+    run = next(one.run for one in violations if len(scenes_of(one.run)) > 50)
     small = q.shrink(run, protocol=ForgetsItsValue)
-    assert len(scenes_of(run)) > 50 and len(scenes_of(small)) <= 3
+    assert len(scenes_of(small)) <= 3
     assert small["options"]["nodes"] == "3" and small["shrunk"]["events"][1] < 150
     for one in (run, small):
         with q.replay(one, protocol=ForgetsItsValue) as c:
@@ -233,9 +232,3 @@ def test_the_largest_cluster_of_scenes_lists_its_last_node():
 def test_a_scene_needs_a_custom_protocol():
     with pytest.raises(q.QuorateError, match="'scene' needs a custom protocol"):
         q.Cluster("raft", nodes=3, plan=scenes(1))
-
-
-@pytest.mark.slow
-def test_draws_repeats_the_campaigns_of_release_0_7():
-    """Release 0.7.0 gave this hash."""
-    assert q.campaign(Synod, 70, draws="0.7").hash == "6b74ac29e548a606"

@@ -37,7 +37,7 @@ def failure(protocol, **claims):
 
 @pytest.mark.slow
 def test_a_long_run_with_a_violation_at_its_end_tries_few_seeds():
-    run = q.campaign(SwimWithoutIncarnations, seeds=1, jobs=1, draws="0.10").violations[0].run
+    run = q.campaign(SwimWithoutIncarnations, seeds=20, jobs=1, fail_fast=True).violations[0].run
     small = q.shrink(run)
     counts = small["shrunk"]
     assert counts["tries"] < 50 and counts["to"] == 0 and counts["events"][1] < 1100

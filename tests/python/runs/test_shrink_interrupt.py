@@ -22,7 +22,7 @@ RUNS = {
 
 
 def failure(protocol, **more):
-    return q.campaign(protocol, seeds=20, jobs=1, fail_fast=True, draws="0.10", **more).violations[0].run
+    return q.campaign(protocol, seeds=20, jobs=1, fail_fast=True, **more).violations[0].run
 
 
 @pytest.fixture(autouse=True)

@@ -99,7 +99,7 @@ class Synchronous(Hasty):
 
 
 def test_a_synchronous_run_is_cut_at_its_violation():
-    small = q.shrink(failure_of(Synchronous, events=50, draws="0.4"), "agreement")
+    small = q.shrink(failure_of(Synchronous, events=50), "agreement")
     assert "`synchrony`" in small["shrunk"]["advice"] and "hold" not in verbs(small)
     with q.replay(small) as c:
         assert c.now == pytest.approx(c.check()["agreement"].time, abs=1e-6)
@@ -110,7 +110,7 @@ def has_run_long(run):
 
 
 def test_no_property_of_the_end_is_violated_by_the_cut():
-    run = failure_of(Hasty, properties=[has_run_long], events=50, draws="0.4")
+    run = failure_of(Hasty, properties=[has_run_long], events=50)
     small = q.shrink(run, "agreement")
     assert set(small["violated"]) <= set(run["violated"]) and "`properties`" in small["shrunk"]["advice"]
 

@@ -60,7 +60,6 @@ GENERATORS = {
     "plain": ({}, {"aim": False}),
     "triggers": ({}, {"aim": True}),
     "storms": ({}, {"first": 101}),
-    "learned": ({}, {"learn": True}),
     "strains": ({}, {"detector": "threshold", "aim": False, "nodes": 3}),
     "lost disks": ({"crash_wipes": True}, {"disk": "memory", "nodes": 5}),
     "no pauses": ({"pause": False, "skew": False, "crashes": "n-1"}, {}),

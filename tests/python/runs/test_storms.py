@@ -1,4 +1,4 @@
-"""Storms, campaigns that learn or end early, and right protocols that must not be accused."""
+"""Storms, campaigns that end early, and right protocols that must not be accused."""
 
 import pytest
 import quorate as q
@@ -38,18 +38,13 @@ def test_a_storm_finds_a_forgotten_vote():
 
 
 @pytest.mark.slow
-def test_learning_ignores_jobs_and_its_runs_replay_alone():
-    one, two, plain = (
-        q.campaign(Echo, 64, properties=[has_luck], **LIGHT, **more)
-        for more in ({"learn": True}, {"learn": True, "jobs": 2}, {})
-    )
-    assert one.hash == two.hash != plain.hash
-    assert [v.run for v in one.violations] == [v.run for v in two.violations]
-    learned = [entry for entry in one.report["violations"] if "learned" in entry]
-    assert learned
-    for entry in learned:
-        with q.replay(entry["run"], protocol=Echo, properties=[has_luck]) as c:
-            assert c.hash == entry["run"]["hash"]
+def test_a_campaign_ignores_jobs_and_its_runs_replay_alone():
+    one, two = (q.campaign(Echo, 64, properties=[has_luck], **LIGHT, jobs=jobs) for jobs in (1, 2))
+    assert one.hash == two.hash
+    assert [v.run for v in one.violations] == [v.run for v in two.violations] != []
+    for found in one.violations:
+        with q.replay(found.run, protocol=Echo, properties=[has_luck]) as c:
+            assert c.hash == found.run["hash"]
 
 
 @pytest.mark.slow
@@ -64,8 +59,8 @@ def test_a_campaign_ends_early_as_one_of_fewer_seeds(jobs, properties):
         assert early.hash == q.campaign("raft", early.seeds, bug="vote-before-sync").hash
 
 
-@pytest.mark.parametrize("awake, draws, stuck", [(8, "latest", 0), (8, "0.4", 1), (99, "latest", 1)])
-def test_a_slow_recovery_is_not_stuck(awake, draws, stuck):
+@pytest.mark.parametrize("awake, stuck", [(8, 0), (99, 1)])
+def test_a_slow_recovery_is_not_stuck(awake, stuck):
     class Sleeper(q.Node):
         def on_start(self):
             self.state = False
@@ -78,7 +73,7 @@ def test_a_slow_recovery_is_not_stuck(awake, draws, stuck):
             if self.state:
                 self.reply(ticket)
 
-    found = q.campaign(Sleeper, 1, draws=draws, **CALM)
+    found = q.campaign(Sleeper, 1, **CALM)
     assert len(found.stuck) == stuck and ("no proof" in str(found)) != stuck
 
 

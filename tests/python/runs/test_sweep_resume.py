@@ -1,6 +1,5 @@
 """A sweep of the user's code that resumes from a file says whether that code still gives the saved rows."""
 
-import json
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from math import inf
@@ -128,15 +127,6 @@ def test_code_that_saved_no_row_does_not_count(sweep, tmp_path):
         sweep(seeds=1, measure=[lambda c: 1 / 0])
     assert not sweep(seeds=1, measure=[lambda c: 1]).report["notes"]
     assert not q.SweepResult.load(tmp_path / "rows").report["notes"]
-
-
-def test_a_sweep_of_0_7_resumes_in_its_format(sweep, tmp_path):
-    sweep(seeds=1)
-    head, row = (file := tmp_path / "rows").read_text().splitlines()
-    head = {**json.loads(head), "format": 1, "quorate": "0.7.0", "revision": 4}
-    del head["code"]
-    file.write_text(f"{json.dumps(head)}\n{row}\n")
-    assert len(sweep(seeds=2)) == 2 and file.read_text().count("\n") == 3
 
 
 def test_lua_minds_the_functions_of_its_script_and_not_the_rest(tmp_path, monkeypatch):

@@ -33,11 +33,6 @@ def unit(run):
     return int((run.get("time_scale") or run["options"]["election_timeout"]).removesuffix("ns"))
 
 
-def what_runs(run):
-    options = {name: value for name, value in run["options"].items() if name != "revision"}
-    return options, run["workload"], run["plan"], run.get("exact_guard")
-
-
 @pytest.mark.slow
 def test_a_campaign_of_a_log_reaches_what_users_set():
     runs = drawn("raft", seeds=range(101, 900))
@@ -104,15 +99,15 @@ def holds(run):
 
 
 @pytest.mark.parametrize("given", [{"bug": "even-quorum"}, {"properties": [holds]}, {"machine": "counter"}])
-def test_other_campaigns_keep_their_runs(given):
-    def runs(**more):
-        fields = {"properties": (), "byzantine": None, "save": None, **given, **more}
+def test_only_a_plain_campaign_has_themes(given):
+    def fills_disks(**more):
+        fields = {"properties": (), "byzantine": None, "save": None, **more}
         fields["options"] = {"machine": fields.pop("machine")} if "machine" in fields else {}
         made: Campaign = campaign_of("raft", 1, **fields)
         made.close()
-        return [what_runs(run_file(made.spec, seed)) for seed in range(101, 111)]
+        return any(f["do"] == "fill" for f in faults(run_file(made.spec, seed) for seed in range(101, 161)))
 
-    assert runs() == runs(draws="0.10")
+    assert fills_disks() and not fills_disks(**given)
 
 
 def test_a_manager_that_crashes_before_its_own_vote_is_noted_has_voted():

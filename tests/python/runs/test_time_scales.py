@@ -181,17 +181,15 @@ def test_plan_draw_obeys_only_a_stated_scale():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("revision, found", [(3, False), (4, True)])
-def test_a_sweep_fits_its_generated_faults_to_the_timers(revision, found):
+def test_a_sweep_fits_its_generated_faults_to_the_timers():
     holders = []
 
     def inside(c):
         holders.append(c.node(2).inside + c.node(3).inside)
         return holders[-1]
 
-    given = {"nodes": 3, "time": 100, "revision": revision, "jobs": 1}
-    q.sweep(Lease, over={"plan": ["drawn"]}, seeds=10, measure=[inside], **given)
-    assert (2 in holders) == found
+    q.sweep(Lease, over={"plan": ["drawn"]}, seeds=10, measure=[inside], nodes=3, time=100, jobs=1)
+    assert 2 in holders
 
 
 @pytest.mark.slow
@@ -199,11 +197,6 @@ def test_parts_find_the_same_scales():
     one, two = (campaign(Lease, range(25, 45), jobs=jobs).report for jobs in (1, 2))
     for field in ("hash", "time_scales", "violations"):
         assert one[field] == two[field]
-
-
-@pytest.mark.slow
-def test_draws_repeats_release_0_6():
-    assert campaign(Lease, range(25, 45), draws="0.6").hash == "78c6042c124b8e91"
 
 
 @pytest.mark.parametrize("slow", [{"sync": "2s"}, {"write": ["1ms", "2s"]}, {"delay": "1ms..2s"}])

@@ -81,13 +81,11 @@ def test_how_many_nodes_are_down_at_a_time(nemesis, hit):
     assert any("right after" in fault["effect"] for fault in faults)
 
 
-def test_a_program_without_files_meets_the_same_kills_as_before():
-    def verdict(revision):
-        options = {"nemesis": "kill", "nemesis_interval": 0.5, "time_limit": 3, "files": "private"}
-        result, _ = run(program("gossip_threads.py"), workload="broadcast", revision=revision, **options)
-        return result.workload["faults"], result.caveats
-
-    assert verdict(6) == verdict(5)
+def test_a_program_without_files_is_killed_without_a_crash_point():
+    options = {"nemesis": "kill", "nemesis_interval": 0.5, "time_limit": 3, "files": "private"}
+    result, _ = run(program("gossip_threads.py"), workload="broadcast", **options)
+    assert len(result.workload["faults"]) >= 2 and not result.caveats
+    assert not any("right " in fault["effect"] for fault in result.workload["faults"])
 
 
 def test_a_node_may_be_named_all():
@@ -129,7 +127,6 @@ def test_a_reply_before_its_write_arrives_and_the_run_shrinks():
     assert "right before write to log" in [fault["effect"] for fault in result.workload["faults"]]
 
 
-@pytest.mark.parametrize("revision", [6, 7])
 @pytest.mark.parametrize(
     "exchange",
     [
@@ -139,7 +136,7 @@ def test_a_reply_before_its_write_arrives_and_the_run_shrinks():
     ],
     ids=["unix", "read-write", "udp"],
 )
-def test_only_the_first_change_after_a_send_or_a_receive_has_a_point_before(exchange, revision, tmp_path):
+def test_only_the_first_change_after_a_send_or_a_receive_has_a_point_before(exchange, tmp_path):
     code = f"""
 a, b = socket.socketpair()
 u = socket.socket(type=socket.SOCK_DGRAM)
@@ -150,9 +147,9 @@ while True:
     {exchange}
     os.write(h, b"1")
 """
-    result = aimed(script(tmp_path, code, test="sleep 3"), pauses(3), time_limit=3, revision=revision)
+    result = aimed(script(tmp_path, code, test="sleep 3"), pauses(3), time_limit=3)
     expected = {f"right after write to {name}" for name in "fgh"}
-    expected |= {"right before write to f", "right before write to g"} if revision == 7 else set()
+    expected |= {"right before write to f", "right before write to g"}
     assert {
         fault["effect"] for fault in result.workload["faults"] if " write " in fault["effect"]
     } == expected
@@ -277,10 +274,7 @@ while True:
     os.close(os.open({directory} + "/" + name, os.O_CREAT))
 """
     server = script(tmp_path, code, test="sleep 1")
-    met = [
-        aimed(server, [], time_limit=1, seed=1, revision=r).workload["crash_points"]["met"] for r in (8, 7)
-    ]
-    assert met[0] == levels + 1 < met[1]
+    assert aimed(server, [], time_limit=1, seed=1).workload["crash_points"]["met"] == levels + 1
 
 
 def test_a_pass_lists_all_missed_kinds_with_truncations_and_renames_first():
@@ -333,7 +327,6 @@ def test_a_stop_falls_between_two_calls_unless_the_server_handles_it(tmp_path):
     with q.replay(q.shrink(found[0].run)) as c:
         effects = [fault["effect"] for fault in c.check().workload["faults"]]
     assert sorted(effects) == ["it died of SIGTERM", "right after open(O_TRUNC) of state"]
-    assert not q.campaign(server, seeds=3, revision=7, **STOPS).violations
 
     handler = "signal.signal(signal.SIGTERM, lambda *_: stops.append(1))"
     passed = q.campaign(script(tmp_path, SAVES % handler, **fields), seeds=3, **STOPS)

@@ -72,10 +72,8 @@ def test_the_run_shrinks_to_that_kill_and_replays():
         ({"init": "true"}, {}),
         ({"setup": f"cd {{folder}}; {CREATE}"}, {}),
         ({}, {"nemesis": "stop,pause"}),
-        ({}, {"revision": 7}),
-        ({}, {"draws": "0.10"}),
     ],
-    ids=["init", "setup", "nemesis", "revision", "draws"],
+    ids=["init", "setup", "nemesis"],
 )
 def test_what_spares_the_first_start(fields, options):
     found = campaign(server(**fields), 4, **options)

@@ -124,21 +124,19 @@ def test_the_log_has_what_python_printed_and_how_a_child_died():
     assert printed == "leads" and note.endswith("(python3) was killed by signal 6")
 
 
-def after_a_jump(protocol, offset, **options):
-    with q.Cluster(protocol, nodes=1, seed=1, logs="logs", **options) as c:
+def after_a_jump(protocol, offset):
+    with q.Cluster(protocol, nodes=1, seed=1, logs="logs") as c:
         c.run(5)
         c.skew(1, f"{offset}s")
         c.run(200)
         return c.check()
 
 
-@pytest.mark.parametrize(
-    ("offset", "revision", "took"), [(60, 5, 40), (-60, 5, 160), (600, 5, 5), (60, 4, 100)]
-)
-def test_waits_on_the_wall_clock_follow_its_jump(offset, revision, took):
+@pytest.mark.parametrize(("offset", "took"), [(60, 40), (-60, 160), (600, 5)])
+def test_waits_on_the_wall_clock_follow_its_jump(offset, took):
     Path("waits.py").write_text(WAITS)
     server = q.Server(command="python3 -S waits.py; false", ready="true")
-    assert bool(after_a_jump(server, offset, revision=revision).limits) == (revision == 4)
+    assert not after_a_jump(server, offset).limits
     moved = {f"{name} {took}" for name in ("sleep", "futex", "timerfd")}
     others = {"monotonic 100", "relative-sleep 100", "relative-timerfd 100"}
     assert set(Path("logs/n0.log").read_text().splitlines()) == moved | others

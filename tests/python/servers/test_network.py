@@ -90,12 +90,6 @@ say(len(open("/proc/net/tcp").readlines()), len(open("/proc/net/udp").readlines(
         one.close()
 
 
-def test_the_second_revision_has_no_udp(tmp_path):
-    with cluster(tmp_path, "say(outcome(udp))", nodes=1, revision=2) as c:
-        c.run(1)
-    assert said(tmp_path) == ["EPROTONOSUPPORT"]
-
-
 LAPTOP = """
 def serve(door, box):
     s, peer = door.accept()
@@ -239,8 +233,7 @@ else:
     time.sleep(1 - time.time() % 1)
     for byte in b"0", b"1", b"2", b"3": s.send(byte), time.sleep(0.02)
 """
-    for revision, expected in (3, [max(kernel_after_a_loss() for _ in range(50))]), (2, []):
-        with cluster(tmp_path, code, revision=revision) as c:
-            c.apply(q.Plan([{"at": 0.9, "for": 0.11, "do": "loss", "probability": 1}]))
-            c.run(1.16)
-        assert said(tmp_path) == expected
+    with cluster(tmp_path, code) as c:
+        c.apply(q.Plan([{"at": 0.9, "for": 0.11, "do": "loss", "probability": 1}]))
+        c.run(1.16)
+    assert said(tmp_path) == [max(kernel_after_a_loss() for _ in range(50))]

@@ -91,9 +91,8 @@ def test_the_files_of_the_test_replace_only_those_of_an_earlier_run():
     assert Path("test.2.root/tmp/other").exists() and not Path("test.2.root/etc").exists()
 
 
-@pytest.mark.parametrize(("revision", "names"), [(3, []), (4, ["lo:", "eth0:"])])
-def test_proc_net_dev_has_the_columns_of_the_kernel(revision, names):
-    checked("cat /proc/net/dev", "true", logs="logs", revision=revision)
+def test_proc_net_dev_has_the_columns_of_the_kernel():
+    checked("cat /proc/net/dev", "true", logs="logs")
     ours, kernels = (Path(path).read_text().splitlines() for path in ("logs/n0.log", "/proc/net/dev"))
-    assert ours[:2] == kernels[:2] * bool(names)
-    assert [(row.split()[0], len(row.split())) for row in ours[2:]] == [(name, 17) for name in names]
+    assert ours[:2] == kernels[:2]
+    assert [(row.split()[0], len(row.split())) for row in ours[2:]] == [("lo:", 17), ("eth0:", 17)]

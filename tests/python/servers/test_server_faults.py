@@ -19,14 +19,13 @@ def checked(*plan, **options):
         return c.check()
 
 
-@pytest.mark.parametrize("revision, saved", [(3, False), (2, True)])
-def test_a_cut_comes_within_a_sync_that_logs_and_sends_nothing(revision, saved, tmp_path):
+def test_a_cut_comes_within_a_sync_that_logs_and_sends_nothing(tmp_path):
     (tmp_path / "saves.sh").write_text(SAVES)
     server = q.Server(command="sh saves.sh {folder}", ready="true", folder=str(tmp_path))
-    with q.Cluster(server, nodes=1, revision=revision, logs=str(tmp_path / "logs")) as c:
+    with q.Cluster(server, nodes=1, logs=str(tmp_path / "logs")) as c:
         c.apply(q.Plan([{"at": 0.5, "do": "crash", "on": "persist", "disk": "lost"}]))
         c.run(2)
-    assert ("saved" in (tmp_path / "logs/n0.log").read_text()) == saved
+    assert "saved" not in (tmp_path / "logs/n0.log").read_text()
 
 
 @pytest.mark.slow
@@ -59,15 +58,14 @@ def test_a_slow_disk_delays_a_sync(delay, saved, tmp_path):
     assert ("saved" in (tmp_path / "logs/n0.log").read_text()) == saved
 
 
-@pytest.mark.parametrize("revision, expected", [(4, [0.1, 0.21, 0]), (3, [0, 0, 0])])
-def test_wear_slows_syncs_more_and_more_until_it_ends(revision, expected, tmp_path):
+def test_wear_slows_syncs_more_and_more_until_it_ends(tmp_path):
     command = "for i in 1 2 3; do sleep 1; date +%s.%N; sync .; date +%s.%N; done; sleep 100"
     server = q.Server(command=command, ready="true", folder=str(tmp_path))
-    with q.Cluster(server, nodes=1, revision=revision, logs=str(tmp_path / "logs")) as c:
+    with q.Cluster(server, nodes=1, logs=str(tmp_path / "logs")) as c:
         c.wear(1, within=5, for_=3)
         c.run(4)
     times = [float(word) for word in (tmp_path / "logs/n0.log").read_text().split()]
-    assert [times[i + 1] - times[i] for i in (0, 2, 4)] == pytest.approx(expected, abs=0.01)
+    assert [times[i + 1] - times[i] for i in (0, 2, 4)] == pytest.approx([0.1, 0.21, 0], abs=0.01)
 
 
 def test_tcp_hides_copies_and_disorder_from_a_client():
@@ -76,9 +74,9 @@ def test_tcp_hides_copies_and_disorder_from_a_client():
     assert result.verdict == "ok" and result.workload["availability"] == 1, result
 
 
-@pytest.mark.parametrize("ends, revision", [({}, 3), ({"from": 1, "both": True}, 3), ({"to": "c1"}, 2)])
-def test_other_faults_spare_clients(ends, revision):
-    assert checked({"do": "loss", "probability": 1, **ends}, revision=revision).workload["availability"] == 1
+@pytest.mark.parametrize("ends", [{}, {"from": 1, "both": True}])
+def test_other_faults_spare_clients(ends):
+    assert checked({"do": "loss", "probability": 1, **ends}).workload["availability"] == 1
 
 
 @pytest.mark.parametrize(

@@ -198,9 +198,7 @@ def test_a_malformed_description_is_refused(text, says):
         q.Server("bad.toml")
 
 
-@pytest.mark.parametrize(
-    "options", [{"real_time": True}, {"files": "shared"}, {"revision": 1}, {"resend_after": 1}]
-)
+@pytest.mark.parametrize("options", [{"real_time": True}, {"files": "shared"}, {"resend_after": 1}])
 def test_what_a_server_cannot_have_is_refused(options):
     with pytest.raises(q.UnsupportedError, match=f"leave out {next(iter(options))}"):
         q.Cluster(q.Server("store.toml"), **SHORT, **options)

@@ -433,8 +433,6 @@ def test_the_name_of_a_service_leads_to_each_replica(host):
     services = {"web": {"command": ask["web"] + "; sleep 99"}, "worker": {**IDLE, "replicas": 3}}
     run(ask["test"], services)
     assert set(log(host).splitlines()) == {f"3 127.1.0.{node}" for node in (2, 3, 4)}
-    run(ask["test"], services, revision=4)
-    assert {line.split()[1] for line in log(host).splitlines()} == {"127.1.0.2"}
 
 
 @slow
@@ -460,11 +458,10 @@ def test_a_service_that_is_named_like_a_role_restarts_without_a_warning():
 
 
 @slow
-@pytest.mark.parametrize(("revision", "restarts"), [(4, {}), (5, {"db": 2})])
-def test_a_restart_policy_applies_after_an_io_error(revision, restarts):
+def test_a_restart_policy_applies_after_an_io_error():
     db = {"command": "while sleep 0.3; do echo x >>f; sync f; done", "restart": "on-failure:2"}
-    result = run("quorate-fault wear db eio=sync for=3; sleep 4", {"db": db}, revision=revision)
-    assert result.ok and result.workload["restarts"] == restarts
+    result = run("quorate-fault wear db eio=sync for=3; sleep 4", {"db": db})
+    assert result.ok and result.workload["restarts"] == {"db": 2}
 
 
 @slow

@@ -88,17 +88,12 @@ def test_a_repair_fails_the_run():
 
 
 def test_a_node_trusts_no_cached_data_after_a_failed_sync(tmp_path):
-    """It drops the cache before it reads its log. Revision 6 ignores that, so the log gets a hole."""
+    """It drops the cache before it reads its log. Otherwise the log would get a hole."""
     (tmp_path / "fail.py").write_text(FAILED_SYNC, "utf-8")
-
-    def check(**options):
-        server = q.Server(RECIPE, test=f"python3 {tmp_path}/fail.py", check="true")
-        with q.Cluster(server, nodes=3, seed=1, files="private", recovery=0.1, **options) as c:
-            c.load()
-            return c.check()
-
-    check().assert_ok()
-    assert "damaged" in check(revision=6)["no-exception"].text
+    server = q.Server(RECIPE, test=f"python3 {tmp_path}/fail.py", check="true")
+    with q.Cluster(server, nodes=3, seed=1, files="private", recovery=0.1) as c:
+        c.load()
+        c.check().assert_ok()
 
 
 def output(test, tmp_path):

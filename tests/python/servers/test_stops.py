@@ -35,9 +35,9 @@ def _in_a_directory(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
-def cluster(command, revision=5, **fields):
+def cluster(command, **fields):
     server = q.Server(command=command, ready="true", test=CALL + "sleep 5", **fields)
-    c = q.Cluster(server, nodes=1, seed=1, time_limit=5, recovery=0, logs="logs", revision=revision)
+    c = q.Cluster(server, nodes=1, seed=1, time_limit=5, recovery=0, logs="logs")
     c.run(1)
     return c
 
@@ -75,26 +75,24 @@ def test_a_restart_waits_until_all_commands_have_exited(form):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("worker", "revision", "end"), [("sleep 99 >&-", 5, 2), ("sleep 99", 5, 4), ("sleep 99 >&-", 4, 1)]
-)
-def test_the_helpers_of_a_pipe_end_with_their_input(worker, revision, end):
-    with cluster(SLOW_EXIT.replace("sleep 99", worker) + " | tee log | cat", revision) as c:
+@pytest.mark.parametrize(("worker", "end"), [("sleep 99 >&-", 2), ("sleep 99", 4)])
+def test_the_helpers_of_a_pipe_end_with_their_input(worker, end):
+    with cluster(SLOW_EXIT.replace("sleep 99", worker) + " | tee log | cat") as c:
         c.crash(1, grace=3)
         faults, log = ending(c)
-    assert faults[0] == ("stop", end) and ("bye" in log) == (revision > 4)
+    assert faults[0] == ("stop", end) and "bye" in log
 
 
-@pytest.mark.parametrize(("paused", "revision"), [(False, 5), (True, 5), (True, 4)])
-def test_the_deadline_kills(paused, revision):
-    with cluster(SLOW_EXIT, revision) as c:
+@pytest.mark.parametrize("paused", [False, True])
+def test_the_deadline_kills(paused):
+    with cluster(SLOW_EXIT) as c:
         if paused:
             c.pause(1)
         c.crash(1, grace=0.5, for_=2)
         c.crash(1, grace=9, for_=2)
         faults, log = ending(c)
         assert "did not exit in time" in str(c.check()) and "already stopped" in str(c.check())
-    assert faults[-2:] == [("stop", 1.5), ("crash", 3)] and log == ["up", *["term"] * (revision > 4), "up"]
+    assert faults[-2:] == [("stop", 1.5), ("crash", 3)] and log == ["up", "term", "up"]
 
 
 @pytest.mark.slow(but=["abort", "wrapper", "signal"])
@@ -137,17 +135,16 @@ def test_a_server_may_exit_after_an_io_error_and_returns_with_its_disk():
 
 
 @pytest.mark.parametrize(
-    ("end", "revision", "verdict"),
+    ("end", "verdict"),
     [
-        ("kill -SEGV $$", 5, "violated"),
-        ("sh -c 'kill -ILL $$'", 5, "violated"),
-        ("exit 136", 5, "violated"),
-        ("kill -ABRT $$", 5, "ok"),
-        ("kill -SEGV $$", 4, "ok"),
+        ("kill -SEGV $$", "violated"),
+        ("sh -c 'kill -ILL $$'", "violated"),
+        ("exit 136", "violated"),
+        ("kill -ABRT $$", "ok"),
     ],
 )
-def test_an_io_error_excuses_no_crash(end, revision, verdict):
-    with cluster(f"ulimit -c 0; sleep 2; sync . || {end}; sleep 99", revision) as c:
+def test_an_io_error_excuses_no_crash(end, verdict):
+    with cluster(f"ulimit -c 0; sleep 2; sync . || {end}; sleep 99") as c:
         c.wear(1, eio="sync", for_=2)
         c.load()
         assert c.check().verdicts["no-exception"] == verdict

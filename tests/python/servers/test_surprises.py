@@ -64,14 +64,13 @@ def test_the_report_has_the_warning_of_a_tests_fault():
     assert "also cuts cache off" in report and "usage" not in report
 
 
-@pytest.mark.parametrize(("revision", "failed"), [(3, []), (4, ["hole"])])
-def test_a_hole_needs_room_on_a_full_disk(revision, failed):
+def test_a_hole_needs_room_on_a_full_disk():
     setup = "truncate -s 64K hole; fallocate -l 64K reserved; head -c 64K /dev/zero >written"
     write = "dd if=/dev/zero of=$f bs=1K seek=9 count=1 conv=notrunc 2>/dev/null || echo $f"
     command = f"sleep 3; for f in hole reserved written; do {write}; done; sleep 99"
     server = q.Server(setup=setup, command=command, ready="true", test=CALL + "sleep 4")
-    assert checked(server, plan=q.Plan().at(1, "fill", node=1), nodes=1, revision=revision).ok
-    assert Path("logs/n0.log").read_text().split() == failed
+    assert checked(server, plan=q.Plan().at(1, "fill", node=1), nodes=1).ok
+    assert Path("logs/n0.log").read_text().split() == ["hole"]
 
 
 def test_an_idle_eio_is_a_caveat_beside_other_faults():
@@ -143,11 +142,10 @@ def test_a_failure_that_a_pipeline_hides_is_a_caveat(test, hidden):
     assert result.ok and (hidden in said if hidden else not said)
 
 
-@pytest.mark.parametrize("revision", [4, 5])
-def test_a_campaign_has_the_hidden_failure_of_a_check(revision):
+def test_a_campaign_has_the_hidden_failure_of_a_check():
     server = q.Server(**IDLE, test=CALL, check="false | cat")
-    found = q.campaign(server, 1, nodes=1, time_limit=2, jobs=1, revision=revision)
-    assert ("in the command 'check', sh exited with code 1" in str(found)) == (revision == 5)
+    found = q.campaign(server, 1, nodes=1, time_limit=2, jobs=1)
+    assert "in the command 'check', sh exited with code 1" in str(found)
 
 
 UNITTEST = """import unittest

@@ -63,9 +63,8 @@ def test_a_failed_sync_drops_for_good_what_is_still_dirty(wait, content, tmp_pat
     assert after_a_cut(tmp_path, f"{OVERWRITE}; sleep {wait}; sync f || :", 99, failing)[0] == {"f": content}
 
 
-@pytest.mark.parametrize("options", [{"disk_model": "posix"}, {"revision": 5}])
-def test_other_models_write_nothing_back(options, tmp_path):
-    assert after_a_cut(tmp_path, OVERWRITE, 80, **options)[0] == {"f": "old"}
+def test_the_model_posix_writes_nothing_back(tmp_path):
+    assert after_a_cut(tmp_path, OVERWRITE, 80, disk_model="posix")[0] == {"f": "old"}
 
 
 def python(tmp_path, code):
@@ -74,11 +73,9 @@ def python(tmp_path, code):
     return f"python3 -S {tmp_path}/change.py"
 
 
-def test_revision_6_commits_after_5_seconds_and_at_any_close(tmp_path):
-    assert after_a_cut(tmp_path / "a", "mv f g", 5.5, revision=6)[0] == {"g": "old"}
+def test_only_the_last_close_begins_to_write_a_rewritten_file(tmp_path):
     change = "{ /bin/echo one; /bin/echo two; } > f"
-    assert after_a_cut(tmp_path / "b", change, 15, revision=6)[0] == {"f": "one\n"}
-    assert after_a_cut(tmp_path / "c", change, 15)[0] == {"f": "one\ntwo\n"}
+    assert after_a_cut(tmp_path, change, 15)[0] == {"f": "one\ntwo\n"}
 
 
 # Python's own mmap keeps a descriptor.
@@ -158,7 +155,6 @@ ALL = EVICT.format(0, 0)
         ("pass", "nnnn", {}),
         (ALL, "ooo-", {}),
         (ALL, "ooo-", {"disk_model": "posix"}),
-        (ALL, "nnnn", {"revision": 6}),
         (f"close(f); f = open('f', O_RDONLY); {ALL}", "ooo-", {}),
         (EVICT.format(1, 12286), "nonn", {}),
         (EVICT.format(8192, 4108), "nno-", {}),

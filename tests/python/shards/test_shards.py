@@ -2,6 +2,7 @@
 
 import pytest
 import quorate as q
+from checkout import OWN_DATA
 from live_support import PatientCluster
 from sharded import place
 from sizes import sized
@@ -121,8 +122,9 @@ def test_random_faults():
 
 
 def test_a_learner_that_lags_under_load_is_not_stuck():
-    """In this seed a message holds one entry, and the learner gains only slowly."""
-    assert q.campaign("raft", range(422, 423), nodes=6, shards=3, replace_after="100ms").ok
+    """In this run a message holds one entry, and the learner gains only slowly."""
+    found = q.replay(OWN_DATA / "lagging-learner.run.json").check()
+    assert found.verdict == found["progress"].verdict == "ok", found
 
 
 @pytest.mark.slow
@@ -153,7 +155,7 @@ def test_what_does_not_go_together(options, says):
         (lambda c: c.propose("x"), "write through a client"),
         (lambda c: c.transfer(), "no transfer of leadership"),
         (lambda c: c.checkpoint(), "no checkpoints on request"),
-        (lambda c: c.state(1), "no state to show by node"),
+        (lambda c: c.state(1), "no logs and values to show by node"),
         (lambda c: c.log(1), "read through a client"),
         (lambda c: c.client().scan(), "key by key"),
         (lambda c: c.load(mix={"scan": 1}), "key by key"),

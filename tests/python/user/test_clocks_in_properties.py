@@ -240,10 +240,6 @@ def test_a_violation_replays_and_shrinks(kind, invariant):
             assert not result.caveats and c.hash == run["hash"]
 
 
-def test_a_run_of_an_earlier_revision_keeps_its_verdict():
-    assert "from revision 7 on" in checked(Lease, 1, invariants=[one_lease], revision=6)["one-lease"].text
-
-
 @pytest.mark.slow
 def test_a_live_cluster_says_that_it_leaves_the_invariant_out():
     result = checked(Early, 0, invariants=[one_lease], runtime="live", transport="tcp")

@@ -27,13 +27,12 @@ DRIFTS = q.Plan().skew(1, drift=-500_000, every=0.7, for_=0.3).skew(1, drift=333
 
 
 @pytest.mark.parametrize("options", [{}, {"plan": DRIFTS}])
-@pytest.mark.parametrize("revision", [3, 4])
-def test_a_timer_fires_at_its_deadline(options, revision):
-    c = q.Cluster(Deadlines, nodes=1, revision=revision, **options)
+def test_a_timer_fires_at_its_deadline(options):
+    c = q.Cluster(Deadlines, nodes=1, **options)
     c.run(100)
     node = c.node(1)
     assert node.fired > 500
-    assert (node.early == 0 and node.late < 1e-7) == (revision == 4)
+    assert node.early == 0 and node.late < 1e-7
 
 
 class Strict(Deadlines):

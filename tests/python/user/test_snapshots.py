@@ -5,6 +5,7 @@ import decimal
 import itertools
 import json
 import os
+import pathlib
 import re
 import subprocess
 import sys
@@ -193,6 +194,29 @@ class Unsaved(q.StateMachine):
 
 def test_same_state_counts_no_pair_whose_snapshot_raises():
     assert not same_state(Unsaved).judged.get("same-state")
+
+
+class Queue(q.StateMachine):
+    """Format 1 sorts its dict, so that a restored node takes another job."""
+
+    def __init__(self):
+        self.state = {}
+
+    def apply(self, index, command):
+        self.state[f"{-index}"] = None
+        return next(iter(self.state))
+
+
+def test_a_replay_has_exact_snapshots(tmp_path):
+    def fails(run):
+        return False
+
+    options = {"workload": {"clients": 2, "think": "20ms"}, "events": 2000, "snapshot_threshold": 5}
+    plan = q.Plan().at(1, "crash", node=1).at(1.5, "restart", node=1)
+    found = q.campaign("raft", 1, machine=Queue, properties=[fails], plan=plan, save=tmp_path, **options)
+    run = json.loads(pathlib.Path(found.violations[0].file).read_text())
+    with q.replay(run, machine=Queue, properties=[fails]) as c:
+        assert c.hash == run["hash"] and c.check()["state-machine-safety"].verdict == "ok"
 
 
 @pytest.mark.slow(but=["where1"])

@@ -27,9 +27,9 @@ class Log(q.Node):
         self.note_delivery(message)
 
 
-def counts(kind, seed, wait, revision=8, **crash):
+def counts(kind, seed, wait, **crash):
     """The broadcasts in the trace, and the messages on the disk."""
-    with q.Cluster(kind, nodes=2, seed=seed, revision=revision) as c:
+    with q.Cluster(kind, nodes=2, seed=seed) as c:
         c.propose_later("a", node=1)
         c.propose_later("b", node=1)
         c.run(wait)
@@ -58,10 +58,6 @@ def test_the_trace_has_the_notes_of_the_writes_that_survive(atomic, padding):
 @pytest.mark.parametrize("effect", range(5))
 def test_a_crash_between_the_effects_of_a_durable_write_keeps_their_notes(effect):
     assert counts(Log, 1, 0.00001, effect=effect) == (2, 2)
-
-
-def test_revision_7_loses_the_note():
-    assert counts(Log, 1, 0.00001, revision=7, disk="kept") == (0, 2)
 
 
 class Invents(Log):

@@ -37,8 +37,8 @@ class NeverWrites(DurableSet):
         pass
 
 
-def crashed_between_proposals(protocol, **options):
-    with q.Cluster(protocol, nodes=1, seed=1, **options) as c:
+def crashed_between_proposals(protocol):
+    with q.Cluster(protocol, nodes=1, seed=1) as c:
         c.apply(q.Plan().at(0.1, "propose", node=1, value="a").at(0.100001, "crash", node=1, disk="lost"))
         c.run(0.2)
         c.restart(1)
@@ -54,10 +54,6 @@ def test_a_replica_value_waits_for_the_write_before_it(protocol, wrong):
     assert (result.properties["strong-convergence"] == "violated") == wrong, str(result)
     assert not wrong or result.confirmed
     assert (crashed_between_proposals(protocol) == "violated") == wrong
-
-
-def test_notes_did_not_wait_in_revision_4():
-    assert crashed_between_proposals(DurableSet, revision=4) == "violated"
 
 
 class Sequencer(q.Node):
