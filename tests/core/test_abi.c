@@ -55,6 +55,7 @@ static void test_abi_refuses_bad_options(void **unused) {
         const char *says;
     } bad[] = {
         {"node", "3", QRT_EOPTION, "did you mean 'nodes'"},
+        {"revision", "7", QRT_EOPTION, "leave it out"},
         {"nodes", "0", QRT_ERANGE, "between 1 and"},
         {"nodes", "1001", QRT_ERANGE, "between 1 and"},
         {"nodes", "1000", QRT_ERANGE, "at most 128 nodes"},
@@ -252,6 +253,16 @@ static void test_abi_refuses_null(void **unused) {
     assert_null(qrt_campaign_report(NULL));
     assert_int_equal(qrt_history_count(NULL), 0);
     qrt_cluster_free(&c);
+}
+
+static void test_abi_says_to_leave_out_a_removed_field(void **unused) {
+    (void)unused;
+    static const char *const specs[] = {"{\"seeds\": 1, \"draws\": \"0.8\"}", "{\"seeds\": 1, \"learn\": true}"};
+    for (size_t i = 0; i < 2; i++) {
+        qrt_campaign *campaign = NULL;
+        assert_int_equal(qrt_campaign_new(&campaign, specs[i]), QRT_EOPTION);
+        assert_non_null(strstr(qrt_last_error(NULL), "leave it out"));
+    }
 }
 
 /* All free functions accept NULL, a pointer to NULL and a second call, and set the caller's pointer to NULL. */
@@ -714,6 +725,7 @@ int main(void) {
         cmocka_unit_test(test_abi_refuses_malformed_histories),
         cmocka_unit_test(test_abi_judges_isolation),
         cmocka_unit_test(test_abi_refuses_null),
+        cmocka_unit_test(test_abi_says_to_leave_out_a_removed_field),
         cmocka_unit_test(test_abi_free_accepts_null_and_nulls),
         cmocka_unit_test(test_abi_refuses_what_does_not_exist),
         cmocka_unit_test(test_abi_last_error_is_of_its_handle),

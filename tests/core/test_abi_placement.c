@@ -3,7 +3,9 @@
 #include <math.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -67,6 +69,147 @@ static void test_abi_ring(void **state) {
     assert_int_equal(qrt_ring_new(&r, (const qrt_option[]){{"dialect", "libketama"}, {"vnodes", "9"}}, 2), QRT_EINVAL);
     assert_int_equal(qrt_ring_new(&r, (const qrt_option[]){{"bits", "64"}, {"vnodes", NULL}}, 2), QRT_EINVAL);
     assert_non_null(strstr(qrt_last_error(NULL), "option number 2 has no name or no value"));
+}
+
+static const char *const SIMILAR[] = {"db1", "db2", "db3"};
+
+static uint64_t fingerprint_of(qrt_ring *r) {
+    uint64_t fingerprint = 0;
+    assert_int_equal(qrt_ring_fingerprint(r, &fingerprint), QRT_OK);
+    return fingerprint;
+}
+
+static void expect_refusal(qrt_ring *r, const char *const *names, size_t count) {
+    uint64_t before = fingerprint_of(r);
+    assert_int_equal(qrt_ring_add(r, names, NULL, NULL, count), QRT_EINVAL);
+    assert_non_null(strstr(qrt_last_error(r), "hash to the same points"));
+    assert_non_null(strstr(qrt_last_error(r), "dialect=\"xxh3-twice\""));
+    assert_int_equal(fingerprint_of(r), before);
+    for (size_t i = 0; i < count; i++) assert_int_equal(qrt_ring_remove(r, names[i]), QRT_ENOTFOUND);
+}
+
+static void test_abi_ring_refuses_names_whose_points_collide(void **state) {
+    (void)state;
+    qrt_ring *r, *copy;
+    assert_int_equal(qrt_ring_new(&r, NULL, 0), QRT_OK);
+    expect_refusal(r, SIMILAR, 3);
+    assert_int_equal(qrt_ring_add(r, (const char *[]){"another node", "db1"}, NULL, NULL, 2), QRT_OK);
+    expect_refusal(r, SIMILAR + 1, 1);
+    expect_refusal(r, SIMILAR + 2, 1);
+    expect_refusal(r, (const char *[]){"a third node", "db2"}, 2);
+    assert_int_equal(qrt_ring_clone(r, &copy), QRT_OK);
+    assert_int_equal(qrt_ring_remove(r, "db1"), QRT_OK);
+    expect_refusal(copy, SIMILAR + 1, 1);
+    for (size_t i = 0; i < 6; i++) {
+        assert_int_equal(qrt_ring_add(r, &SIMILAR[i % 3], NULL, NULL, 1), QRT_OK);
+        expect_refusal(r, &SIMILAR[(i + 1) % 3], 1);
+        assert_int_equal(qrt_ring_remove(r, SIMILAR[i % 3]), QRT_OK);
+    }
+    qrt_ring_free(&copy);
+    qrt_ring_free(&r);
+}
+
+static void add_one(qrt_ring *r, const char *name, double weight) {
+    assert_int_equal(qrt_ring_add(r, &name, &weight, NULL, 1), QRT_OK);
+}
+
+static void test_abi_ring_checks_a_node_that_returns_to_its_slot(void **state) {
+    (void)state;
+    qrt_ring *r;
+    assert_int_equal(qrt_ring_new(&r, NULL, 0), QRT_OK);
+    add_one(r, "db1", 1);
+    assert_int_equal(qrt_ring_remove(r, "db1"), QRT_OK);
+    add_one(r, "another node", 1);
+    add_one(r, "db2", 1);
+    assert_int_equal(qrt_ring_remove(r, "another node"), QRT_OK);
+    expect_refusal(r, SIMILAR, 1);
+    qrt_ring_free(&r);
+}
+
+/* Only one of the later points of db0 is that of db4. */
+static void test_abi_ring_forgets_the_points_of_a_former_weight(void **state) {
+    (void)state;
+    qrt_ring *r;
+    assert_int_equal(qrt_ring_new(&r, &(qrt_option){"vnodes", "1"}, 1), QRT_OK);
+    add_one(r, "db0", 8);
+    expect_refusal(r, (const char *[]){"db4"}, 1);
+    assert_int_equal(qrt_ring_remove(r, "db0"), QRT_OK);
+    add_one(r, "db0", 1);
+    add_one(r, "db4", 1);
+    qrt_ring_free(&r);
+}
+
+static void test_abi_ring_with_a_named_dialect_takes_all_names(void **state) {
+    (void)state;
+    static const char *const dialects[] = {"xxh3", "xxh3-twice"};
+    for (size_t i = 0; i < 2; i++) {
+        qrt_ring *at_once = ring_make(dialects[i]), *singly = ring_make(dialects[i]);
+        assert_int_equal(qrt_ring_add(at_once, SIMILAR, NULL, NULL, 3), QRT_OK);
+        for (size_t k = 0; k < 3; k++) assert_int_equal(qrt_ring_add(singly, &SIMILAR[k], NULL, NULL, 1), QRT_OK);
+        assert_int_equal(fingerprint_of(at_once), fingerprint_of(singly));
+        qrt_ring_free(&at_once);
+        qrt_ring_free(&singly);
+    }
+}
+
+static unsigned number_below(uint64_t *random, unsigned limit) {
+    *random = *random * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
+    return (unsigned)(*random >> 33) % limit;
+}
+
+/* It compares all pairs of points. */
+static bool has_shared_point(qrt_ring *r) {
+    const qrt_ring_point *p;
+    size_t count;
+    assert_int_equal(qrt_ring_points(r, &p, &count), QRT_OK);
+    for (size_t i = 0; i < count; i++)
+        for (size_t k = 0; k < i; k++)
+            if (p[i].slot != p[k].slot && p[i].position == p[k].position) return true;
+    return false;
+}
+
+/* Removes a random short name, or adds up to three. `oracle` has the same nodes, and refuses none.
+ * Returns whether r has refused the names. */
+static bool change_rings(qrt_ring *r, qrt_ring *oracle, uint64_t *random) {
+    static const char *const stems[] = {"", "n", "db", "node", "cache-0"};
+    char texts[3][16];
+    const char *names[] = {texts[0], texts[1], texts[2]};
+    double weights[3];
+    size_t count = 1 + number_below(random, 3);
+    for (size_t i = 0; i < count; i++) {
+        const char *stem = stems[number_below(random, 5)];
+        snprintf(texts[i], sizeof texts[i], "%s%u", stem, number_below(random, 14));
+        weights[i] = 1 + number_below(random, 3);
+    }
+    if (!qrt_ring_remove(oracle, names[0])) {
+        assert_int_equal(qrt_ring_remove(r, names[0]), QRT_OK);
+        return false;
+    }
+    if (qrt_ring_add(oracle, names, weights, NULL, count)) return false; /* a name is there twice */
+    bool collides = has_shared_point(oracle);
+    assert_int_equal(qrt_ring_add(r, names, weights, NULL, count), collides ? QRT_EINVAL : QRT_OK);
+    for (size_t i = 0; collides && i < count; i++) assert_int_equal(qrt_ring_remove(oracle, names[i]), QRT_OK);
+    return collides;
+}
+
+static void test_abi_ring_refuses_exactly_the_collisions(void **state) {
+    (void)state;
+    static const char *const vnodes[] = {"1", "2", "4", "8"};
+    unsigned refused = 0;
+    for (uint64_t seed = 0; seed < 20; seed++) {
+        const qrt_option options[] = {{"vnodes", vnodes[seed % 4]}, {"dialect", "xxh3"}};
+        qrt_ring *r, *oracle;
+        uint64_t random = seed;
+        assert_int_equal(qrt_ring_new(&r, options, 1), QRT_OK);
+        assert_int_equal(qrt_ring_new(&oracle, options, 2), QRT_OK);
+        for (int step = 0; step < 100; step++) {
+            refused += change_rings(r, oracle, &random);
+            assert_int_equal(fingerprint_of(r), fingerprint_of(oracle));
+        }
+        qrt_ring_free(&r);
+        qrt_ring_free(&oracle);
+    }
+    assert_in_range(refused, 100, 1000);
 }
 
 static void test_abi_hashes(void **state) {
@@ -151,6 +294,11 @@ static void test_abi_detectors(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_abi_ring),
+        cmocka_unit_test(test_abi_ring_refuses_names_whose_points_collide),
+        cmocka_unit_test(test_abi_ring_checks_a_node_that_returns_to_its_slot),
+        cmocka_unit_test(test_abi_ring_forgets_the_points_of_a_former_weight),
+        cmocka_unit_test(test_abi_ring_with_a_named_dialect_takes_all_names),
+        cmocka_unit_test(test_abi_ring_refuses_exactly_the_collisions),
         cmocka_unit_test(test_abi_hashes),
         cmocka_unit_test(test_abi_quorum),
         cmocka_unit_test(test_abi_detectors),

@@ -206,4 +206,21 @@ function TestErrors:test_live_refuses_what_it_cannot()
    c:close()
 end
 
+function TestErrors:test_a_removed_name_says_what_to_write()
+   local c <close> = q.cluster {}
+   local swept = q.sweep { seeds = 1, time = 0.1 }
+   local one_release = "leave it out: a seed repeats within one release"
+   raises(one_release, function() q.cluster { revision = 7 } end)
+   raises(one_release, function() q.campaign { seeds = 1, options = { revision = 7 } } end)
+   raises(one_release, function() q.campaign { seeds = 1, draws = "0.8" } end)
+   raises("leave it out", function() q.campaign { seeds = 1, learn = true } end)
+   raises("c:node(1)", function() c:inspect(1) end)
+   raises("c:status().counts", function() return c.metrics end)
+   raises("node(1)", function() c:state(1) end)
+   raises("history:to_json()", function() c:history():json() end)
+   raises("result:to_csv()", function() swept:csv() end)
+   raises('q.hash_ring { .. } places keys; for the places that q.ring gave them, add dialect = "xxh3"',
+      function() q.ring { "a" } end)
+end
+
 os.exit(lu.LuaUnit.run(), true) -- closes the state, so that what leaks is seen
