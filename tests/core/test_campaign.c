@@ -243,7 +243,8 @@ static void test_campaign_refuses_malformed_run_files(void **unused) {
         qrt_status status;
     } cases[] = {
         {1, "1000", "\"3\"", "{}", "{\"directives\": []}", QRT_OK},
-        {2, "1000", "\"3\"", "{}", "{\"directives\": []}", QRT_ENEWER},
+        {2, "1000", "\"3\"", "{}", "{\"directives\": []}", QRT_OK},
+        {3, "1000", "\"3\"", "{}", "{\"directives\": []}", QRT_ENEWER},
         {1, "-1", "\"3\"", "{}", "{\"directives\": []}", QRT_ERANGE},
         {1, "\"x\"", "\"3\"", "{}", "{\"directives\": []}", QRT_ETYPE},
         {1, "1000, \"patience\": 40", "\"3\"", "{}", "{\"directives\": []}", QRT_OK},

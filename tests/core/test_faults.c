@@ -807,10 +807,16 @@ static void hit(void *cast, const struct fault_action *a, uint16_t node) {
     faults_hit(c->faults, a, node);
     if (verb == FAULT_CRASH || verb == FAULT_RESTART) n->up = verb == FAULT_RESTART;
     if (verb == FAULT_PAUSE || verb == FAULT_RESUME) n->paused = verb == FAULT_PAUSE;
+    if (verb == FAULT_CRASH && a->directive.effect < 0) n->paused = false;
 }
 
 static void partition(void *cast, const struct fault_action *a, uint16_t named) {
     faults_partition(((struct cast *)cast)->faults, a, named);
+}
+
+static struct face_row row_of(void *cast, uint16_t node) {
+    bool leads = ((struct cast *)cast)->view.seen.node[node].status.role == QRT_ROLE_LEADER;
+    return leads ? (struct face_row){.role = "leader"} : (struct face_row){.role = "follower"};
 }
 
 static const struct director_means means = {hit, partition};
@@ -827,7 +833,7 @@ static void test_drawn_plan_restarts_everyone(void **state) {
         struct faults *f = faults_new(&p, seed, 5);
         struct fault_action a;
         struct runtime_config config = {.protocol = protocol_find("raft")};
-        struct cast c = {f, {.config = &config, .seen.nodes = 5}};
+        struct cast c = {f, {.config = &config, .seen.nodes = 5, .row = row_of, .context = &c}};
         for (uint16_t n = 1; n <= 5; n++) c.view.seen.node[n].up = true;
         c.view.seen.node[1 + seed % 5].status.role = QRT_ROLE_LEADER;
         int64_t last = 0;

@@ -20,13 +20,12 @@ static unsigned lasting_seeds(struct draw_request request, uint64_t first, uint6
     return count;
 }
 
-/* Users rely on the runs of all other campaigns, and lessons name the first seeds. */
-static void test_lasting_only_in_plain_campaigns(void **unused) {
+static void test_lasting_unless_ruled_out(void **unused) {
     const struct protocol *raft = protocol_find("raft");
     (void)unused;
-    assert_in_range(lasting_seeds((struct draw_request){raft, .bug = ""}, 101, 200), 15, 45);
-    assert_int_equal(lasting_seeds((struct draw_request){raft, .bug = ""}, 1, RELEASED_SEEDS), 0);
-    assert_int_equal(lasting_seeds((struct draw_request){raft, .bug = "step-down-clears-vote"}, 101, 140), 0);
+    assert_in_range(lasting_seeds((struct draw_request){raft, .bug = ""}, 1, 100), 15, 45);
+    assert_int_equal(lasting_seeds((struct draw_request){raft, .bug = ""}, 1, CALM_SEEDS), 0);
+    assert_in_range(lasting_seeds((struct draw_request){raft, .bug = "step-down-clears-vote"}, 1, 100), 15, 45);
     assert_int_equal(lasting_seeds((struct draw_request){raft, .bug = "", .outside = true}, 101, 140), 0);
     assert_int_equal(lasting_seeds((struct draw_request){protocol_find("2pc"), .bug = ""}, 101, 140), 0);
 }
@@ -138,7 +137,7 @@ static void test_lasting_needs_its_key(void **unused) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_lasting_only_in_plain_campaigns),
+        cmocka_unit_test(test_lasting_unless_ruled_out),
         cmocka_unit_test(test_lasting_runs_replay),
         cmocka_unit_test(test_lasting_needs_its_key),
     };

@@ -1,9 +1,9 @@
--- Only a plain campaign has themes.
+-- A campaign has themes unless its plan rules them out.
 local lu = require "luaunit"
 local q = require "quorate"
 
 local function fills_disks(spec)
-   for seed = 101, 160 do
+   for seed = 6, 80 do
       if assert(q.run_file(spec, seed)):find('"fill"', 1, true) then
          return true
       end
@@ -13,9 +13,9 @@ end
 
 TestThemes = {}
 
-function TestThemes.test_properties_keep_a_campaign_from_themes()
+function TestThemes.test_properties_leave_a_campaign_its_themes()
    lu.assertTrue(fills_disks { protocol = "raft" })
-   lu.assertFalse(fills_disks { protocol = "raft", properties = { holds = function() return true end } })
+   lu.assertTrue(fills_disks { protocol = "raft", properties = { holds = function() return true end } })
 end
 
 os.exit(lu.LuaUnit.run(), true)

@@ -8,10 +8,12 @@
 struct ring_positions { /* zeroed: none. It has the points of all nodes that have ever joined */
     struct known_point {
         uint64_t position;
-        uint32_t slot, name; /* name: a hash, which shows whether that node still has the slot */
+        uint32_t slot, turn;
     } * all;
     size_t count, capacity;
     struct lookup index;
+    uint32_t *turns; /* by slot: how many nodes have taken it. A point of an earlier turn is gone */
+    size_t slots;
 };
 
 /* As ring_put, but refuses a member that would share a position with another node. */
