@@ -20,9 +20,9 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[1]
 HASHES = {  # as Linux prints them; a test compares them with the development build
     "readme": "cc08cc3f30836cae",
-    "demo": "3248284093394494",
-    "campaign": "9ba719bb5219a189",
-    "own": "54986beda2c4c162",
+    "demo": "f9060f25387694a4",
+    "campaign": "24d8b9792ea2cfe4",
+    "own": "ba470ca8270ae6bc",
 }
 STATIC = ("libzmq", "libsodium", "libjansson", "liblua")
 LINUX_ONLY = (

@@ -47,7 +47,7 @@ BUGS = [
     unless("raft", "wasted-spare", "runtime/repair.c", "m->there + 1 == m->places"),
     unless("raft", "failing-leader", "runtime/repair.c", "fails_in_office(m, leader, seen, means, context)"),
     Bug("raft", "endless-crash", False, "fault/faults.c",
-        "if (node <= f->nodes) settle_endless(", "if (false) settle_endless("),
+        "settle_endless(f, action, node);", "(void)settle_endless;"),
     unless("multi-paxos", "deaf-candidate", MULTI + "prepare.c", "!p->peers[slot].hears"),
     unless("multi-paxos", "missed-promotion", MULTI + "ballots.c", "multi_may_be_promoted(p)"),
     Bug("multi-paxos", "flexible-leader", False, MULTI + "ballots.c",

@@ -35,8 +35,7 @@ static uint64_t first_seed(const char *protocol, const char *bug) {
         uint64_t seed;
     } late[] = {{"raft", "vote-before-sync", 106},
                 {"raft", "commit-older-term", 61},
-                {"primary-backup", "stale-primary-serves", 60},
-                {"primary-backup", "promise-before-sync", 62}};
+                {"primary-backup", "stale-primary-serves", 60}};
     for (size_t i = 0; i < sizeof late / sizeof *late; i++)
         if (!strcmp(late[i].protocol, protocol) && !strcmp(late[i].bug, bug)) return SIZED(late[i].seed, 1);
     return 1;

@@ -276,7 +276,7 @@ static void test_multi_a_removed_node_does_not_disturb(void **unused) {
 /* One percent of the campaign that must be clean. */
 static void test_multi_campaigns(void **unused) {
     (void)unused;
-    json_t *report = campaigns_run("{\"protocol\": \"multi-paxos\", \"seeds\": %d}", CAMPAIGNS_SEEDS(200));
+    json_t *report = campaigns_run("{\"protocol\": \"multi-paxos\", \"seeds\": %d}", CAMPAIGNS_SEEDS(250));
     campaigns_expect_clean(report);
     json_decref(report);
 }

@@ -573,7 +573,7 @@ end
 
 -- An explanation names the two events that contradict each other, and the node that is in both quorums.
 function TestCluster:test_explain()
-   local c <close> = assert(q.replay(assert(q.run_file({ bug = "step-down-clears-vote" }, 62))))
+   local c <close> = assert(q.replay(assert(q.run_file({ bug = "step-down-clears-vote" }, 264))))
    local result = assert(c:check())
    local why = result:explain "election-safety"
    lu.assertEquals(why.against.says, "n2 becomes the leader of term 2")

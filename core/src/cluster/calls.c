@@ -256,6 +256,8 @@ static qrt_status cluster_lacks(const struct cluster *on, const char *name, stru
                          "in quorate.textbook's ChandyLamport, a timer starts the snapshot within 3 s: call the "
                          "cluster's run(4), and read `recorded` and `in_channels` of each node(1)");
     if (p->user) return QRT_OK;
+    if (!strcmp(name, "state"))
+        return error_set(why, QRT_EUNSUPPORTED, "%s is no protocol of yours: call the cluster's node(1)", p->name);
     if (p->elects && (waits || text_lists("propose propose_later propose_many", name)))
         return error_set(why, QRT_EUNSUPPORTED, "%s only elects, and does so on request: call the cluster's elect()",
                          p->name);

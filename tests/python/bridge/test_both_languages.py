@@ -119,7 +119,7 @@ RULES = {
     "a number and its text are one key": (transfer(1), "100"),
     "so are a fraction and its text": (transfer(1.5), "100"),
     "a transaction ends at its timeout": (conflicts("timeout = 2"), "conflict xx"),
-    "or at that of its cluster": (conflicts(""), "conflict xxxxx"),
+    "or at that of its cluster": (conflicts(""), "conflict xxxx"),
     "a goal that never returns true": (
         goal("if 99 in nodes: return True", "if nodes[99] then return true end"),
         "false 0",

@@ -536,7 +536,7 @@ SAME |= {"seconds", "fail_fast"}  # nor these, in a few right seeds: see test_st
         (q.campaign, {"timeout": 1}, "'timeout' has no effect in a campaign"),
         (q.campaign, {"client_retry": 1}, "'client_retry' has no effect in a campaign"),
         (q.campaign, {"profile": "wan"}, "delay and jitter are set, and replace it"),
-        (q.campaign, {"repair_half_life": 1, "seeds": 30}, "it needs the option repair"),
+        (q.campaign, {"repair_half_life": 1, "seeds": 5}, "it needs the option repair"),
         (q.campaign, {"check": False}, "a campaign checks every run"),
         (q.campaign, {"outside": True, "plan": q.Plan()}, "'outside' has no effect beside a plan"),
         (q.campaign, {"damage": True, "plan": q.Plan()}, "'damage' has no effect beside a plan"),

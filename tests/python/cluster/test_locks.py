@@ -252,7 +252,7 @@ def test_campaigns(protocol):
 @pytest.mark.slow
 @BOTH
 def test_an_expiry_that_ignores_a_renewal_is_caught(protocol):
-    [proof] = prove(["lock-expiry-ignores-renewal"], protocol=protocol, seeds=50)
+    [proof] = prove(["lock-expiry-ignores-renewal"], protocol=protocol, seeds=100)
     assert proof.caught
 
 

@@ -151,7 +151,7 @@ def test_live_nodes_read_so_too():
 @pytest.mark.parametrize("bug", ["commit-in-lease", "lease-from-answer"])
 def test_mistakes_with_leases_are_caught(bug):
     """Their campaigns draw leases, and leaders that are cut off while they have one."""
-    found = q.campaign("raft", seeds=40, bug=bug, save=None)
+    found = q.campaign("raft", seeds=100, bug=bug, save=None, fail_fast=True)
     assert any("linearizability" in v.properties for v in found.violations), found
 
 

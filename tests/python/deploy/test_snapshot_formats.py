@@ -9,7 +9,7 @@ from contextlib import closing
 import pytest
 import quorate as q
 from coded_nodes import UNSAVABLE, Coded
-from live_support import PATIENCE, eventually
+from live_support import PATIENCE, eventually, eventually
 from machines_by_hand import Served
 
 OFTEN = ("[options]", "snapshot_threshold = 8", "snapshot_keep = 0")
@@ -130,7 +130,7 @@ def test_a_machine_may_gain_its_own_snapshots(tmp_path):
 def test_a_node_keeps_its_log_if_a_field_cannot_be_saved(tmp_path, language):
     with Coded(tmp_path, UNSAVABLE[language], language, options=OFTEN[1:]) as nodes:
         nodes.call(*range(20))
-        assert "takes no snapshot, and keeps its log" in nodes.said(1)
+        assert eventually(lambda: "takes no snapshot, and keeps its log" in nodes.said(1))
         with pytest.raises(q.ScriptError, match=r"no backup was made.*self\.ids"):
             nodes.backup()
         assert "its snapshots fail" in nodes.warnings()

@@ -95,7 +95,7 @@ def test_stale_outputs_are_found(tmp_path: Path, open_lesson: Any) -> None:
         "import matplotlib.pyplot as plt\n_ = plt.plot([1, n])",
         "_ = plt.imshow([[1, n]])",
         "_ = plt.bar([1], [n])",
-        "import quorate as q\nq.Ring(['a', 'b'], vnodes=n)",
+        "import quorate as q\nq.HashRing(['a', 'b'], vnodes=n)",
         "print('the same')",
     ]
     empty = {"cell_type": "code", "outputs": [], "execution_count": None}

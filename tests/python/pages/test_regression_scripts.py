@@ -103,14 +103,13 @@ def test_every_replay_has_a_script_also_after_going_back():
         scripts.append(page.session.script())
         with pytest.raises(AssertionError, match="agreement"):
             run(page.session.script(regression=True), Hasty)
-        if "q.replay" in scripts[-1]:
-            run_lua(HASTY_IN_LUA + page.session.script("lua"))
+        assert "q.replay" not in scripts[-1]  # a generated fault acts as its call does
+        run_lua(HASTY_IN_LUA + page.session.script("lua"))
         page.go(page.t // 2)
         page.click("crash", node=1)
         scripts.append(page.session.script())
     for script in scripts:
         run(script, Hasty)
-    assert any("q.replay" in script for script in scripts)
 
 
 def test_replays_of_a_built_in_protocol():

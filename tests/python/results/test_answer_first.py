@@ -56,7 +56,7 @@ def test_only_a_terminal_gets_colour(terminal, no_color, capsys, monkeypatch):
 
 
 def test_two_leaders_are_explained_by_the_node_that_voted_for_both():
-    with q.replay(run_file({"bug": "step-down-clears-vote"}, 62)) as c:
+    with q.replay(run_file({"bug": "step-down-clears-vote"}, 264)) as c:
         why = c.check().explain("election-safety")
     voted = re.findall(rf"n{why.shared} votes for n(\d)", str(why))
     assert {*map(int, voted)} == {why.against.node, why.event.node}

@@ -25,7 +25,7 @@ def quorate(*arguments: object) -> str:
 
 
 def test_a_check_is_explained():
-    with q.replay(run_file({"bug": "step-down-clears-vote"}, 62)) as c:
+    with q.replay(run_file({"bug": "step-down-clears-vote"}, 264)) as c:
         result = c.check()
         why = result.explain("election-safety")
         assert why and why.event and why.against and why.against.time < why.event.time

@@ -282,12 +282,12 @@ def test_a_cluster_says_that_linearizability_omits_stale_reads():
         assert c.check()["linearizability"].evidence == "2 operations; not judged: 1 stale read"
 
 
-def test_a_cluster_says_that_linearizability_omits_scans():
+def test_a_cluster_counts_a_scan_as_evidence():
     with q.Cluster("raft", nodes=3) as c:
         client = c.client()
         client.put("a/1", "x")
         assert client.scan(prefix="a/") == [("a/1", client.get("a/1"))]
-        assert c.check()["linearizability"].evidence == "2 operations; not judged: 1 scan"
+        assert c.check()["linearizability"].evidence == "3 operations"
 
 
 def test_a_verdict_shows_its_evidence():

@@ -82,7 +82,7 @@ def test_a_cycle_includes_the_reader_that_saw_half():
     assert "T2 read key :y = 2, which T1 had written\n  T2 did not see key :x = 2, which T1 wrote" in text
 
 
-@pytest.mark.parametrize("seed", [9, 16])
+@pytest.mark.parametrize("seed", [13, 15])
 def test_the_stale_read_itself_is_marked(seed):
     """Leaving out an unrelated read, seconds before the write, also removes these violations."""
     write, _, answer = find(

@@ -171,13 +171,13 @@ def test_a_leader_that_notes_no_role_is_found_for_progress():
 
 
 @pytest.mark.slow
-def test_released_seeds_keep_their_plans_and_later_ones_aim():
+def test_all_but_the_first_seeds_may_aim():
     def aims(seed, **given):
         return any("on" in d for d in run_file({"protocol": "raft", **given}, seed)["plan"]["directives"])
 
-    assert not any(map(aims, range(1, 101)))
-    assert sum(map(aims, range(101, 201))) > 50  # themes and lasting faults have triggers too
-    assert not any(aims(seed, aim=False) for seed in range(101, 121)) and aims(1, aim=True)
+    assert not any(map(aims, range(1, 6)))
+    assert sum(map(aims, range(6, 106))) > 50  # themes and lasting faults have triggers too
+    assert not any(aims(seed, aim=False) for seed in range(6, 26)) and aims(1, aim=True)
 
 
 def test_jobs_change_nothing():

@@ -29,7 +29,7 @@ def test_a_failing_run_is_made_small():
     with q.replay(small) as c:
         result = c.check()
         assert result.hash == small["hash"] and result[kept].explain()
-    forgetful = run_file({"bug": "step-down-clears-vote"}, 62)
+    forgetful = run_file({"bug": "step-down-clears-vote"}, 264)
     assert q.shrink(forgetful)["shrunk"]["kept"] == "election-safety"  # what the mistake is known for
     assert q.shrink(forgetful, keep="durability")["shrunk"]["kept"] == "durability"
     with pytest.raises(q.ArgumentError, match="does not violate 'agreement'"):

@@ -12,7 +12,7 @@ from sizes import LONG_FORM, sized
 
 PROTOCOLS = [p["name"] for p in q.protocols() if p["name"] != "heartbeat"]  # no seed of that one fails
 # Seeds beyond the fault model at which only a property of the run's end is violated.
-AT_THE_END = {"raft": (57, "progress"), "versions": (45, "convergence")}
+AT_THE_END = {"raft": (57, "progress"), "versions": (61, "convergence")}
 
 
 def failures(protocol, folder, **more):
@@ -240,7 +240,7 @@ def test_a_replay_refuses_the_arguments_of_the_other_kind(tmp_path, capfd):
         c.run(1)
     with pytest.raises(q.ArgumentError, match="properties"):
         q.replay(tmp_path / "capture", properties=[tail_ends_idle])
-    [(file, _), *_] = failures("versions", tmp_path, seeds=range(16, 17), outside=True)
+    [(file, _), *_] = failures("versions", tmp_path, seeds=range(36, 37), outside=True)
     assert main(["replay", file, "--bug", "any"]) == 2 and "--bug" in capfd.readouterr().err
     program = f"""
         local q = require "quorate"

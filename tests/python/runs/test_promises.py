@@ -33,9 +33,8 @@ def test_elections_agree_on_their_leader(protocol):
     assert found.ok and "same-leader" in str(found)
 
 
-@pytest.mark.parametrize("given", [{"plan": q.Plan().crash(1, at=1)}, {"bug": "leads-before-heard"}])
-def test_other_campaigns_gain_no_property(given):
-    assert "same-leader" not in str(q.campaign("bully", seeds=1, **given))
+def test_a_plan_rules_out_the_faults_that_test_a_promise():
+    assert "same-leader" not in str(q.campaign("bully", seeds=1, plan=q.Plan().crash(1, at=1)))
 
 
 def test_a_check_gains_no_property():

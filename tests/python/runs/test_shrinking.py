@@ -13,9 +13,7 @@ from quorate.cli import main
 @pytest.mark.slow
 def test_no_late_fault_stays_only_to_keep_the_run_going():
     """Another property is violated first, so this run ends with its plan."""
-    kept = [3, 4, 5, 18, 19, 20, 21, 22, 23, 30, 31, 35, 36, 37, 52, 53, 54, 61, 62, 63]
-    run = run_file({"bug": "snapshot-without-config"}, 48)
-    run["plan"]["directives"] = [d for d in run["plan"]["directives"] if d["id"] in kept]
+    run = run_file({"bug": "snapshot-without-config"}, 1212)
     with q.replay(q.shrink(run, seconds=1e-9)) as c:
         harm = c.check()["state-machine-safety"]
         assert harm.verdict == "violated" and c.check()["leader-completeness"].time < harm.time - 0.1

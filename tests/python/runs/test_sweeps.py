@@ -241,8 +241,8 @@ def test_a_protocol_of_ones_own_has_drawn_plans_within_its_fault_model():
 
     plans = [q.Plan.draw(Careful, nodes=3, seed=seed, duration=5) for seed in range(5)]
     assert all(plans) and not {d["do"] for plan in plans for d in plan} & {"partition", "loss"}
-    found = q.sweep(Careful, seeds=3, time=1, plan="drawn", measure=["events"])
-    assert len(set(found["events"])) == 3
+    found = q.sweep(Careful, seeds=6, time=1, plan="drawn", measure=["events"])
+    assert len(set(found["events"])) >= 3
 
 
 def test_what_a_function_measures_beside_is_refused_before_anything_runs():

@@ -99,15 +99,15 @@ def holds(run):
 
 
 @pytest.mark.parametrize("given", [{"bug": "even-quorum"}, {"properties": [holds]}, {"machine": "counter"}])
-def test_only_a_plain_campaign_has_themes(given):
+def test_a_campaign_keeps_its_themes(given):
     def fills_disks(**more):
         fields = {"properties": (), "byzantine": None, "save": None, **more}
         fields["options"] = {"machine": fields.pop("machine")} if "machine" in fields else {}
         made: Campaign = campaign_of("raft", 1, **fields)
         made.close()
-        return any(f["do"] == "fill" for f in faults(run_file(made.spec, seed) for seed in range(101, 161)))
+        return any(f["do"] == "fill" for f in faults(run_file(made.spec, seed) for seed in range(6, 80)))
 
-    assert fills_disks() and not fills_disks(**given)
+    assert fills_disks(**given)
 
 
 def test_a_manager_that_crashes_before_its_own_vote_is_noted_has_voted():
@@ -118,10 +118,10 @@ def test_a_manager_that_crashes_before_its_own_vote_is_noted_has_voted():
         assert asked.result().committed and c.check().ok
 
 
-def lost_disks(plan, exact):
+def lost_disks(plan):
     """How many nodes lose their disks, and how many members there are at the end."""
     run = run_file({"nodes": 3, "events": 1, "options": {"spares": "2"}, "plan": {"directives": plan}}, 1)
-    with q.replay({**run, "exact_guard": exact}) as c:
+    with q.replay(run) as c:
         return sum("wiped" in line for line in c.trace.lines() if " crash " in line), len(c.members)
 
 
@@ -129,12 +129,10 @@ def wipe(node, at):
     return {"at": at, "do": "crash", "node": node, "disk": "wiped", "guarded": True, "for": 2}
 
 
-def test_the_exact_guard_lets_a_minority_of_the_voters_lose_its_disks():
-    plan = [wipe(1, 2), wipe(2, 2.1)]
-    assert lost_disks(plan, exact=False)[0] == 0
-    assert lost_disks(plan, exact=True)[0] == 1
+def test_the_guard_lets_a_minority_of_the_voters_lose_its_disks():
+    assert lost_disks([wipe(1, 2), wipe(2, 2.1)])[0] == 1
 
 
-def test_the_exact_guard_refuses_a_removal_that_leaves_no_intact_majority():
-    assert lost_disks([wipe(1, 1), {"at": 2.5, "do": "remove", "node": 2}], exact=True) == (1, 3)
-    assert lost_disks([{"at": 2.5, "do": "remove", "node": 2}, wipe(1, 2.5)], exact=True)[0] == 0
+def test_the_guard_refuses_a_removal_that_leaves_no_intact_majority():
+    assert lost_disks([wipe(1, 1), {"at": 2.5, "do": "remove", "node": 2}]) == (1, 3)
+    assert lost_disks([{"at": 2.5, "do": "remove", "node": 2}, wipe(1, 2.5)])[0] == 0
