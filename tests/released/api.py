@@ -1,7 +1,8 @@
 """The names of the last release still exist: in C, Python and Lua, and the commands with their flags.
 
 names.json has them. This script prints those that the build lacks and removed.txt does not list, and then
-exits with 1. With --record, it writes those of the build to the file. A new parameter with a default is no break.
+exits with 1. With --record, it writes those of the build to the file. A new parameter with a default is no
+break.
 
   prototypes, values  the types of C functions; the numbers of C constants
   positional          the parameters that a Python call may give by position, in their order

@@ -83,8 +83,7 @@ def undamaged(folder):
 
 
 def from_checkpoints(c, what):
-    """A node whose log is still whole passes over a checkpoint that it cannot read, and puts nothing aside.
-    """
+    """A node whose log is still whole skips a checkpoint that it cannot read, and puts nothing aside."""
     same(
         [n.node for n in c.status().nodes if not n.up or n.first <= 1],
         [],

@@ -1,6 +1,7 @@
 """The last release's programs still run, and the data of all releases still opens.
 
-Run it with pytest. It needs `make build` and a clone with its history. `make test` does not collect this file.
+Run it with pytest. It needs `make build` and a clone with its history. `make test` does not collect
+this file.
 """
 
 import os

@@ -58,6 +58,26 @@ def test_contending_workers_all_commit_through_a_fail_over(protocol, workers):
     assert len(hashes) == 1
 
 
+def test_workers_on_shards_back_off():
+    """Without pauses, their 60 transactions take about 300 attempts."""
+    attempts = []
+
+    async def count(t):
+        attempts.append(int(await t.get("n") or 0))
+        t["n"] = attempts[-1] + 1
+
+    async def everyone(clients):
+        async def worker(client):
+            for _ in range(5):
+                await client.aio.transact(count, timeout=60)
+
+        await asyncio.gather(*map(worker, clients))
+
+    with q.Cluster("raft", nodes=6, shards=2, seed=1) as c:
+        asyncio.run(everyone([c.client() for _ in range(12)]))
+        assert c.client().get("n") == "60" and len(attempts) < 150
+
+
 def test_a_commit_whose_answer_died_with_the_leader_is_no_conflict():
     with q.Cluster("raft", nodes=3, seed=5) as c:
         client, leader = c.client(), c.wait_leader()

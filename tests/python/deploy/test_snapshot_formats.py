@@ -9,7 +9,7 @@ from contextlib import closing
 import pytest
 import quorate as q
 from coded_nodes import UNSAVABLE, Coded
-from live_support import PATIENCE, eventually, eventually
+from live_support import PATIENCE, eventually
 from machines_by_hand import Served
 
 OFTEN = ("[options]", "snapshot_threshold = 8", "snapshot_keep = 0")

@@ -225,4 +225,5 @@ def test_each_release_begins_with_its_corrections():
     """Except the first, which had nothing to correct."""
     for release in (ROOT / "CHANGELOG.md").read_text("utf-8").split("\n## ")[1:-1]:
         opening = release.partition("**You can now**")[0].partition("\n\n")[2]
-        assert opening.startswith("**Corrected safety bugs.") and "**You must change**" in opening, release[:20]
+        assert opening.startswith("**Corrected safety bugs."), release[:20]
+        assert "**You must change**" in opening, release[:20]

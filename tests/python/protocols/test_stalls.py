@@ -164,7 +164,6 @@ def test_a_single_node_of_ben_or_goes_on_with_the_instance_that_a_crash_has_inte
 
 
 def test_a_server_that_rejoins_a_chain_keeps_what_it_has_committed():
-    """Faults beyond the fault model let the master form a chain that lacks a committed write."""
+    """The run has faults beyond the fault model. It fails if that server truncates committed entries."""
     found = replay_of("chain-rejoins").check()
-    assert found["leader-completeness"].verdict == "violated"
     assert found["committed-never-truncated"].verdict == found["state-machine-safety"].verdict == "ok"

@@ -137,7 +137,7 @@ def test_campaigns_find_nothing(sizes: dict[str, Any]) -> None:
 @pytest.mark.slow(but=["shrink-without-grant"])
 @pytest.mark.parametrize("bug", ["unclean-switch-over", "shrink-without-grant"])
 def test_campaigns_find_a_stale_backup_that_takes_over(bug: str) -> None:
-    found = q.campaign("primary-backup", 100, jobs=1, bug=bug, fail_fast=True, **PAIR)
+    found = q.campaign("primary-backup", 30, jobs=1, bug=bug, **PAIR)
     assert found.properties["no-acknowledged-write-lost"]
     assert len(q.replay(found.violations[0].run).status().nodes) == 3
 

@@ -59,9 +59,15 @@ FAULTS = {
     "drift": ("raft", [{"at": 0.01, "do": "skew", "node": "all", "drift": 0.5}]),
     "first messages": ("heartbeat", [{"at": 0, "for": 0.2, "do": "loss", "probability": 1}]),
     "first requests": ("bully", [{"at": 0, "for": 0.2, "do": "delay", "delay": 0.01}]),
-    "followers": ("raft", [{"at": t, "for": 0.5, "do": "pause", "node": "follower"} for t in (0.6, 0.7, 0.8)]),
+    "followers": (
+        "raft",
+        [{"at": t, "for": 0.5, "do": "pause", "node": "follower"} for t in (0.6, 0.7, 0.8)],
+    ),
     "winner": ("bully", [ELECTION, {"at": 0.5, "for": 0.2, "do": "crash", "node": "leader"}]),
-    "no end": ("raft", [{"at": 0.5, "for": 0.3, "do": "crash", "node": 1}, {"at": 0.6, "do": "crash", "node": 1}]),
+    "no end": (
+        "raft",
+        [{"at": 0.5, "for": 0.3, "do": "crash", "node": 1}, {"at": 0.6, "do": "crash", "node": 1}],
+    ),
 }
 
 

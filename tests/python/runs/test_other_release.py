@@ -80,7 +80,8 @@ def test_a_shrunk_run_belongs_to_this_release(failure):
 @pytest.mark.slow(but=["replay--1"])
 @pytest.mark.filterwarnings("default:Quorate 0.8.0 saved")
 @pytest.mark.parametrize(
-    ("command", "without", "code"), [("replay", "", 1), ("replay", "bug", 4), ("view", "", 0), ("shrink", "", 0)]
+    ("command", "without", "code"),
+    [("replay", "", 1), ("replay", "bug", 4), ("view", "", 0), ("shrink", "", 0)],
 )
 def test_the_commands(failure, capsys, command, without, code):
     out = {"replay": [], "view": ["--html", "out"], "shrink": ["--out", "out"]}[command]
