@@ -34,9 +34,10 @@ def test_the_error_says_what_to_write(code):
         eval(code, {"q": q, "c": c})
 
 
-def test_an_exam_with_draws_is_refused(tmp_path):
+@pytest.mark.parametrize("setting", ['draws = "0.8"', 'options = {"revision": 7}'])
+def test_an_exam_for_another_release_is_refused(tmp_path, setting):
     """Otherwise its marks would change in silence."""
-    (exam := tmp_path / "exam.py").write_text('seeds = 1\ndraws = "0.8"\n')
+    (exam := tmp_path / "exam.py").write_text(f"seeds = 1\n{setting}\n")
     with pytest.raises(q.QuorateError, match="draws"):
         q.mark([ROOT / "examples/assignments/counter/solutions/model.py"], exam)
 

@@ -56,6 +56,17 @@ def test_nothing_is_said_if_it_repeats(failure):
         assert c.check().verdict == "violated" and not kinds(c.check())
 
 
+def test_an_exported_test_does_not_pass_while_it_injects_its_bug(failure):
+    """Such a test has no hash."""
+    harmless = {"hash": "0", "plan": {"directives": []}, "events_min": 10}
+    with q.replay(aged(failure, **harmless)) as c:
+        assert c.check().verdict == "unknown"
+    with pytest.raises(q.ArgumentError, match="That shows no fix"):
+        q.shrink(aged(failure, **harmless))
+    with q.replay(aged(failure, without="bug", **harmless)) as c:
+        assert c.check().verdict == "ok"
+
+
 def test_a_lost_violation_is_unknown(failure):
     with pytest.warns(UserWarning, match=DIFFERS), q.replay(aged(failure, without="bug")) as c:
         result = c.check()

@@ -199,8 +199,10 @@ struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct 
     }
     if (runner_spent(of, e)) return NULL;
     if (of->result.verdict != RUN_VIOLATED && of->result.verdict != RUN_STUCK && !hang_in(&of->result.verdicts)) {
+        const char *why = of->cluster->unreproduced;
         error_set(e, QRT_EINVAL,
-                  "the run violates nothing and is not stuck, so there is no failure to keep while it is shrunk");
+                  "the run violates nothing and is not stuck, so there is no failure to keep while it is shrunk%s%s",
+                  *why ? ". " : "", why);
         return NULL;
     }
     if (of->spec.decided_by) {
