@@ -13,7 +13,7 @@ def replay_of(name):
     return q.replay({**run, "hash": "0"})
 
 
-@pytest.mark.parametrize("name", ["raft-999", "multi-paxos-snapshot"])
+@pytest.mark.parametrize("name", ["raft-999", "multi-paxos-snapshot", "shard-between-leaders"])
 def test_a_saved_run_makes_progress(name):
     found = replay_of(name).check()
     assert found.verdict == found["progress"].verdict == "ok"
