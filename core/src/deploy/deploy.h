@@ -45,7 +45,7 @@ qrt_status deploy_identity(struct deploy_file *f, const char *path, uint16_t nod
 
 /* Creates a key pair for each node and client of the file that has no key, or a new pair for `rotate` (a client's name
  * or "n2") unless it is NULL. Writes the secret key to keys/NAME.key beside the file, mode 0600, and the public key
- * into the file. out: JSON [{"name", "public", "file"}]. */
+ * into the file. It replaces only the key file of the key that it rotates. out: JSON [{"name", "public", "file"}]. */
 qrt_status deploy_keygen(const char *path, const char *rotate, struct buffer *out, struct error *e);
 
 /* Creates the key pair of a node that has no table in the file yet. The secret key goes where keygen puts it. A key
@@ -56,7 +56,7 @@ void deploy_key_unmake(const char *path, const char *name); /* deletes a new key
 /* Locks the file's folder, for changing the file or the keys beside it, until the descriptor is closed. *lock -1: this
  * file system has no locks. QRT_EBUSY: another process held the lock for longer than `patience`. */
 qrt_status deploy_lock(const char *path, int64_t patience, int *lock, struct error *e);
-/* Replaces the file; a crash leaves the old one or the new. */
+/* Saves the file as file_export does, and syncs it. */
 qrt_status deploy_text_write(const char *path, const struct buffer *text, struct error *e);
 /* Writes the cluster file's new text for these members. Fails if that text would be invalid. */
 qrt_status deploy_list(const struct deploy_config *known, const char *path, struct buffer *out, struct error *e);

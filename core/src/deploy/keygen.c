@@ -1,6 +1,10 @@
 /* Creates keys, and writes the public ones into the cluster file: a new line goes after its table's header, an old line
- * is replaced, and nothing else changes. The file and the keys are written under a temporary name and renamed, so a
- * crash leaves the old or the new version. */
+ * is replaced, and nothing else changes.
+ *
+ * Invariants
+ *  1. A key file is replaced only by a rotation, and only if the cluster file names the key in it.
+ *  2. A secret key is durable before the cluster file names it, and the old one stays until that file is durable.
+ *  3. A call that fails removes the keys that it has created, and restores the cluster file. */
 #include <errno.h>
 #include <fcntl.h>
 #include <jansson.h>
@@ -17,41 +21,72 @@
 #include "cluster/json/values.h"
 #include "deploy/keys.h"
 
-static qrt_status write_whole(const char *path, const char *text, size_t size, mode_t mode, struct error *e) {
-    char new[KEY_PATH_MAX];
-    snprintf(new, sizeof new, "%.500s.new", path);
-    int fd = file_open(new, O_WRONLY | O_CREAT | O_TRUNC, mode);
-    bool sound = fd >= 0 && !fchmod(fd, mode) && write(fd, text, size) == (ssize_t)size && !fsync(fd);
-    if (fd >= 0) sound = !close(fd) && sound;
-    if (sound && !rename(new, path)) return QRT_OK;
-    error_set(e, QRT_EIO, "%s cannot be written: %s", path, strerror(errno));
-    unlink(new);
-    return e->status;
+struct new_key {
+    char name[DEPLOY_NAME_MAX];
+    struct key_file pair;
+    char text[512], file[KEY_PATH_MAX];
+    bool replaces;                   /* the file exists, so the key waits in a temporary file */
+    char created[KEY_PATH_MAX + 32]; /* the file that this call has created, or "" */
+};
+
+static qrt_status unwritten(const char *path, struct error *e) {
+    return error_set(e, QRT_EIO, "%.400s cannot be written: %s", path, strerror(errno));
 }
 
-static qrt_status key_write(const char *path, const char *cluster, const char *name, struct key_file *k, char *file,
-                            struct error *e) {
-    char folder[KEY_PATH_MAX], text[512];
-    if (deploy_key_new(k->public_key, k->secret_key, e) || key_file_path(path, "", folder, e) ||
-        key_file_path(path, name, file, e))
+/* Makes the file's content and its name durable; false with errno. */
+static bool sync_with_name(const char *path) {
+    int fd = file_open(path, O_RDONLY, 0);
+    char *folder = os_folder_of(path);
+    bool synced =
+        fd >= 0 && !fsync(fd) && folder && (folder_sync(folder) || errno == EACCES); /* it may be unreadable */
+    int why = errno;
+    if (fd >= 0) close(fd);
+    free(folder);
+    errno = why;
+    return synced;
+}
+
+static qrt_status new_key_generate(struct new_key *k, const char *path, const char *cluster, struct error *e) {
+    if (deploy_key_new(k->pair.public_key, k->pair.secret_key, e) || key_file_path(path, k->name, k->file, e))
         return e->status;
-    if (mkdir(folder, 0700) && errno != EEXIST)
-        return error_set(e, QRT_EIO, "the folder %s cannot be created: %s", folder, strerror(errno));
-    int size = snprintf(text, sizeof text,
-                        "# The secret key of %s of %s. Keep it there.\n[key]\npublic = \"%s\"\nsecret = \"%s\"\n", name,
-                        cluster, k->public_key, k->secret_key);
-    return write_whole(file, text, (size_t)size, 0600, e);
+    text_format(k->text, sizeof k->text,
+                "# The secret key of %s of %s. Keep it there.\n[key]\npublic = \"%s\"\nsecret = \"%s\"\n", k->name,
+                cluster, k->pair.public_key, k->pair.secret_key);
+    return QRT_OK;
+}
+
+/* Writes the key into a file that does not exist yet. */
+static qrt_status new_key_create(struct new_key *k, const char *path, struct error *e) {
+    char folder[KEY_PATH_MAX], file[sizeof k->created];
+    if (key_file_path(path, "", folder, e)) return e->status;
+    if (!folder_create(folder))
+        return error_set(e, QRT_EIO, "the folder %.400s cannot be created: %s", folder, strerror(errno));
+    text_format(file, sizeof file, k->replaces ? "%s/" FILE_TEMPORARY "XXXXXX" : "%s", k->replaces ? folder : k->file);
+    int fd = k->replaces ? mkostemp(file, O_CLOEXEC) : os_open(file, OS_CREATE, OS_PRIVATE);
+    if (fd < 0) return unwritten(k->file, e);
+    memcpy(k->created, file, sizeof file);
+    qrt_status status =
+        file_write(fd, k->text, strlen(k->text)) && sync_with_name(file) ? QRT_OK : unwritten(k->file, e);
+    close(fd);
+    return status;
+}
+
+/* A key is often rotated because others could read it, so they must not read the new one. */
+static qrt_status new_key_replace(const struct new_key *k, struct error *e) {
+    if (os_is_exposed(k->file) && chmod(k->file, 0600)) return unwritten(k->file, e);
+    return file_export(k->file, k->text, strlen(k->text)) ? QRT_OK : unwritten(k->file, e);
 }
 
 qrt_status deploy_key_make(const char *path, const char *cluster, const char *name, char public_key[DEPLOY_KEY_TEXT],
                            bool *made, struct error *e) {
-    struct key_file k = {0};
-    char file[KEY_PATH_MAX];
-    if (key_file_path(path, name, file, e)) return e->status;
-    *made = access(file, F_OK) != 0;
-    if (*made ? key_write(path, cluster, name, &k, file, e) : key_file_read(file, &k, e)) return e->status;
-    memcpy(public_key, k.public_key, sizeof k.public_key);
-    return QRT_OK;
+    struct new_key k = {0};
+    text_format(k.name, sizeof k.name, "%s", name);
+    if (new_key_generate(&k, path, cluster, e)) return e->status;
+    *made = access(k.file, F_OK) != 0;
+    qrt_status status = *made ? new_key_create(&k, path, e) : key_file_read(k.file, &k.pair, e);
+    if (status && *k.created) unlink(k.created);
+    if (!status) memcpy(public_key, k.pair.public_key, sizeof k.pair.public_key);
+    return status;
 }
 
 void deploy_key_unmake(const char *path, const char *name) {
@@ -83,9 +118,7 @@ qrt_status deploy_lock(const char *path, int64_t patience, int *lock, struct err
 }
 
 qrt_status deploy_text_write(const char *path, const struct buffer *text, struct error *e) {
-    struct stat about;
-    mode_t mode = stat(path, &about) ? 0644 : about.st_mode & 0777;
-    return write_whole(path, (const char *)text->data, text->size, mode, e);
+    return file_export(path, text->data, text->size) && sync_with_name(path) ? QRT_OK : unwritten(path, e);
 }
 
 struct keygen {
@@ -93,11 +126,9 @@ struct keygen {
     const struct deploy_config *config;
     struct buffer out; /* the new text of the cluster file */
     size_t copied;     /* bytes of the old text */
-    char name[DEPLOY_NAME_MAX];
-    const char *new; /* this table's new key, already written: the old key's line is dropped */
-    struct key_file key;
-    json_t *made;
-    bool rotated;
+    bool renewed;      /* this table has a new key, so the old key's line is dropped */
+    struct new_key *keys;
+    size_t count, capacity;
 };
 
 /* A node whose place was reused needs no key, and gets "-". */
@@ -114,44 +145,104 @@ static void keygen_copy_until(struct keygen *g, size_t at) {
     g->copied = at;
 }
 
+/* A node's key file has such a name. */
+static bool is_node_name(const char *name) {
+    return name[0] == 'n' && name[1] && !name[1 + strspn(name + 1, "0123456789")];
+}
+
+static bool file_has_key(const char *path, const char *public_key) {
+    struct buffer text = {0};
+    bool found = !deploy_text_read("key", path, &text, &(struct error){0}) && strstr(buffer_text(&text), public_key);
+    buffer_free(&text);
+    return found;
+}
+
+/* Invariant 1. present: the public key that the cluster file has, or "". */
+static qrt_status check_replaceable(const struct keygen *g, const struct new_key *k, const char *present,
+                                    struct error *e) {
+    if (!os_may(k->file, OS_MAY_READ | OS_MAY_WRITE) && *present) return unwritten(k->file, e);
+    if (strlen(present) == DEPLOY_KEY_TEXT - 1 && file_has_key(k->file, present)) return QRT_OK;
+    return error_set(e, QRT_EINVAL,
+                     "no key was created, because %.150s exists, and is not the key of %s in %.120s: give each cluster "
+                     "file its own directory, or move that key away if no cluster needs it",
+                     k->file, k->name, g->path);
+}
+
 /* Handles a table's header. A new key's line goes right after it. */
 static qrt_status on_table(struct keygen *g, const struct toml_item *item, struct error *e) {
     bool node = !strncmp(item->table, "node.", 5), client = !strncmp(item->table, "client.", 7);
-    char file[KEY_PATH_MAX];
-    g->new = NULL;
+    struct new_key k = {0};
+    g->renewed = false;
     if (!node && !client) return QRT_OK;
-    text_format(g->name, sizeof g->name, "%s%s", node ? "n" : "", item->table + (node ? 5 : 7));
-    bool wanted = g->rotate && !strcmp(g->rotate, g->name);
-    g->rotated = g->rotated || wanted;
-    if (!wanted && (g->rotate || *present_key(g->config, g->name, node))) return QRT_OK;
-    if (key_write(g->path, g->config->cluster, g->name, &g->key, file, e)) return e->status;
-    g->new = g->key.public_key;
+    text_format(k.name, sizeof k.name, "%s%s", node ? "n" : "", item->table + (node ? 5 : 7));
+    const char *present = present_key(g->config, k.name, node);
+    if (g->rotate ? strcmp(g->rotate, k.name) != 0 : *present != 0) return QRT_OK;
+    if (client && is_node_name(k.name))
+        return error_set(e, QRT_EINVAL,
+                         "no key was created, because keys/%s.key is the name of a node's key: rename [client.%s]",
+                         k.name, k.name);
+    if (new_key_generate(&k, g->path, g->config->cluster, e)) return e->status;
+    k.replaces = !lstat(k.file, &(struct stat){0});
+    if (k.replaces && check_replaceable(g, &k, present, e)) return e->status;
+    g->keys = mem_grow(g->keys, &g->capacity, g->count + 1, sizeof *g->keys);
+    g->keys[g->count++] = k;
+    g->renewed = true;
     keygen_copy_until(g, item->end);
     if (g->out.size && g->out.data[g->out.size - 1] != '\n') buffer_append(&g->out, "\n", 1);
-    buffer_printf(&g->out, "key = \"%s\"\n", g->new);
-    json_array_append_new(g->made, json_pack("{s:s, s:s, s:s}", "name", g->name, "public", g->new, "file", file));
+    buffer_printf(&g->out, "key = \"%s\"\n", k.pair.public_key);
     return QRT_OK;
 }
 
 static qrt_status on_line(void *context, const struct toml_item *item, struct error *e) {
     struct keygen *g = context;
     if (item->type == TOML_TABLE) return on_table(g, item, e);
-    if (!g->new || strcmp(item->key, "key")) return QRT_OK;
+    if (!g->renewed || strcmp(item->key, "key")) return QRT_OK;
     keygen_copy_until(g, item->at);
     g->copied = item->end;
     return QRT_OK;
 }
 
-static qrt_status keygen(struct keygen *g, struct bytes text, struct error *e) {
-    qrt_status status = toml_read(text, on_line, g, e);
-    if (!status && g->rotate && !g->rotated)
+/* Invariant 3. If the cluster file cannot be restored, it may name the new keys, so they stay. */
+static void keygen_undo(const struct keygen *g, const struct buffer *old) {
+    const char *first = g->keys->pair.public_key;
+    if (file_has_key(g->path, first)) (void)!deploy_text_write(g->path, old, &(struct error){0});
+    if (file_has_key(g->path, first)) return;
+    for (size_t i = 0; i < g->count; i++)
+        if (*g->keys[i].created) unlink(g->keys[i].created);
+}
+
+/* Invariant 2. A rotation has only one key. */
+static qrt_status keygen_save(struct keygen *g, const struct buffer *old, struct error *e) {
+    const struct new_key *rotated = g->keys->replaces ? g->keys : NULL;
+    qrt_status status = QRT_OK;
+    for (size_t i = 0; i < g->count && !status; i++) status = new_key_create(&g->keys[i], g->path, e);
+    if (!status) status = deploy_text_write(g->path, &g->out, e);
+    if (!status && rotated) status = new_key_replace(rotated, e);
+    if (status) keygen_undo(g, old);
+    if (status || !rotated) return status;
+    if (!sync_with_name(rotated->file)) return unwritten(rotated->file, e);
+    unlink(rotated->created);
+    return QRT_OK;
+}
+
+static qrt_status keygen(struct keygen *g, const struct buffer *old, struct error *e) {
+    qrt_status status = toml_read(bytes_of(old->data, old->size), on_line, g, e);
+    if (!status && g->rotate && !g->count)
         return error_set(
             e, QRT_ENOTFOUND,
             "%s has neither a node nor a client '%s': add the table [client.NAME] with a role, or [node.N], first",
             g->path, g->rotate);
-    if (status || !json_array_size(g->made)) return status;
-    keygen_copy_until(g, text.size);
-    return deploy_text_write(g->path, &g->out, e);
+    if (status || !g->count) return status;
+    keygen_copy_until(g, old->size);
+    return keygen_save(g, old, e);
+}
+
+static void keygen_tell(const struct keygen *g, struct buffer *out) {
+    json_t *made = json_array();
+    for (size_t i = 0; i < g->count; i++)
+        json_array_append_new(made, json_pack("{s:s, s:s, s:s}", "name", g->keys[i].name, "public",
+                                              g->keys[i].pair.public_key, "file", g->keys[i].file));
+    print_value(made, JSON_INDENT(1), out);
 }
 
 #define KEYGEN_NS INT64_C(10000000000)
@@ -162,13 +253,12 @@ qrt_status deploy_keygen(const char *path, const char *rotate, struct buffer *ou
     int lock;
     qrt_status status = deploy_lock(path, KEYGEN_NS, &lock, e);
     if (!status) status = deploy_text_read("cluster", path, &text, e);
-    struct bytes whole = bytes_of(text.data, text.size);
-    if (!status) status = deploy_file_parse(f, whole, path, false, e);
+    if (!status) status = deploy_file_parse(f, bytes_of(text.data, text.size), path, false, e);
     struct keygen g = {.path = path, .rotate = rotate, .text = (char *)text.data, .config = &f->config};
-    g.made = json_array();
-    if (!status) status = keygen(&g, whole, e);
+    if (!status) status = keygen(&g, &text, e);
     buffer_clear(out);
-    print_value(g.made, JSON_INDENT(1), out);
+    if (!status) keygen_tell(&g, out);
+    free(g.keys);
     buffer_free(&g.out);
     buffer_free(&text);
     free(f);

@@ -243,7 +243,7 @@ def keygen(file: Path, name: str | None = None) -> list[NewKey]:
     """Creates the missing keys for the nodes and clients of a cluster file, and returns the new keys.
 
     Each secret key is written to ``keys/NAME.key`` next to the cluster file, with mode 0600. The public keys
-    are written into the cluster file.
+    are written into the cluster file. Only a rotation replaces a key file, and a failed call changes nothing.
 
     Args:
         file: The path of the cluster file.
