@@ -183,6 +183,11 @@ static qrt_status set_value(const struct option_spec *s, void *options, const ch
     case OPTION_TEXT: {
         size_t room = s->high > 0 ? (size_t)s->high : OPTION_TEXT_MAX;
         if (s->choices && *text != '{' && choice_index(s->choices, text) < 0) return refuse_type(s, text, e);
+        if (s->is_path && (!strcmp(text, "true") || !strcmp(text, "false")))
+            return error_set(e, QRT_ETYPE,
+                             "option '%s' takes a directory, not %s: give a path, or leave the option out; a directory "
+                             "of that name is ./%s",
+                             s->name, text, text);
         if (strlen(text) >= room)
             return error_set(e, QRT_ERANGE, "option '%s' holds at most %zu bytes, not %zu", s->name, room - 1,
                              strlen(text));

@@ -53,6 +53,7 @@ struct option_spec {
     const char *spread;
     enum option_change change;
     bool may_weaken; /* of a fixed option: a live cluster's folder may go from its first choice to the second */
+    bool is_path;    /* of OPTION_TEXT: it names a directory, so a truth value is refused */
 
     /* Only in tables of JSON arguments (option_json.h): */
     size_t size; /* of the member at `offset` */

@@ -349,11 +349,23 @@ static qrt_status check_data(const struct live *l, const struct fixed_options *w
                      path.text, why.text);
 }
 
+/* A new cluster removes these files. They are a former cluster's only if its record is there too. */
+static qrt_status check_unused(const struct live *l, struct error *e) {
+    static const char *const names[] = {FOUNDERS, ADDED_FILE};
+    if (os_may(path_of(l, 0, SETTINGS_FILE).text, 0)) return QRT_OK;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (os_may(path_of(l, 0, names[i]).text, 0))
+            return error_set(e, QRT_EINVAL,
+                             "the cluster would replace %s: move it away, or give `data` a new directory",
+                             path_of(l, 0, names[i]).text);
+    return QRT_OK;
+}
+
 static qrt_status folder_settings_check(struct live *l, struct error *e) {
     struct record r;
     qrt_status status = QRT_OK;
     read_record(l, &r);
-    if (!r.last) return QRT_OK;
+    if (!r.last) return check_unused(l, e);
     for (unsigned i = 1; i <= r.last && !status; i++) status = check_identity(l, &r.keys, r.source, i, e);
     if (!status) status = check_options(l, &r.keys, e);
     if (!status) status = check_members(l, &r, e);
