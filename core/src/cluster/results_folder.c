@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "base/text.h"
 #include "guest/disk/disk.h"
 
 static bool folder_has(const char *folder, const char *name, const char *ending) {
@@ -39,15 +40,43 @@ bool results_folder_make(const char *folder, enum os_access access, bool hidden)
     return true;
 }
 
+/* The command line lists its results. It has moved a file that differs from its list out of the way. */
+static bool is_listed(const char *folder, const char *name) {
+    struct buffer list = {0};
+    char *path = mem_format("%s/" MARK_RESULTS_TOO ".list", folder), *line = mem_format(" %s.log\n", name);
+    bool listed = !file_read(path, FILE_SIZE_MAX, &list, &(struct error){0}) && strstr(buffer_text(&list), line);
+    buffer_free(&list);
+    free(line);
+    free(path);
+    return listed;
+}
+
+bool results_folder_owns(const char *folder, const char *name) {
+    char *mark = mem_format(MARK_RESULTS_TOO ".%s", name);
+    bool marked = folder_has(folder, MARK_RESULTS_ONLY, "") || folder_has(folder, mark, ".log");
+    free(mark);
+    return marked || is_listed(folder, name);
+}
+
 /* No pattern tells a service's log from the user's files, so each log gets its own mark. */
 static bool reserve_log(const char *folder, const char *name, bool taken) {
-    if (folder_has(folder, MARK_RESULTS_ONLY, "")) return true;
+    if (taken || folder_has(folder, MARK_RESULTS_ONLY, "")) return results_folder_owns(folder, name);
     char *mark = mem_format("%s/" MARK_RESULTS_TOO ".%s.log", folder, name);
-    int fd = taken ? -1 : os_open(mark, OS_REPLACE, OS_PUBLIC);
+    int fd = os_open(mark, OS_REPLACE, OS_PUBLIC);
     if (fd >= 0) os_close(fd);
-    bool ours = !taken || os_about(mark, &(struct os_about){0});
     free(mark);
-    return ours;
+    return true;
+}
+
+static void note_client_log(void *found, const char *name) {
+    size_t digits = *name == 'c' ? strspn(name + 1, "0123456789") : 0;
+    if (!strcmp(name, "leader.log") || (digits && !strcmp(name + 1 + digits, ".log")))
+        text_format(found, RESULTS_NAME_MAX, "%s", name);
+}
+
+bool results_folder_has_client_log(const char *folder, char name[RESULTS_NAME_MAX]) {
+    *name = 0;
+    return os_folder_list(folder, note_client_log, name) && *name;
 }
 
 bool results_folder_reserve(const char *folder, const char *name) {
@@ -56,8 +85,6 @@ bool results_folder_reserve(const char *folder, const char *name) {
     return reserve_log(folder, name, taken);
 }
 
-/* Quorate 0.6 left no marks, but its test.log always has the logs of the nodes beside it. */
-bool results_folder_reserve_test(const char *folder, const char *first_node) {
-    bool has_run = folder_has(folder, "n0", ".log") || folder_has(folder, first_node, ".log");
-    return reserve_log(folder, "test", folder_has(folder, "test", ".log") && !has_run);
+bool results_folder_reserve_test(const char *folder) {
+    return reserve_log(folder, "test", folder_has(folder, "test", ".log"));
 }

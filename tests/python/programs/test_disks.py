@@ -391,10 +391,12 @@ say(read('f'), os.fstat(create('g'))[4:6], sorted(os.listdir()), read('/proc/loa
 
 def test_no_folder_outlives_its_run(home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     temporary = home.parent / "temporary"
-    (temporary / "quorate-disk-killed/7").mkdir(parents=True)
+    (temporary / "quorate-disk-tmp-killed/7").mkdir(parents=True)
     monkeypatch.setenv("TMPDIR", str(temporary))
+    (temporary / "quorate-disk-images").mkdir()  # the user's
     with cluster(home, "create('f')", nodes=2):
-        assert len(os.listdir(temporary)) == 2
+        assert len(os.listdir(temporary)) == 3
+    (temporary / "quorate-disk-images").rmdir()
     temporary.rmdir()
     with cluster(home, "create('f')") as c:
         assert "set TMPDIR" in c.check()["no-exception"].text and c.check().verdict == "unknown"

@@ -175,6 +175,18 @@ def test_a_restart_is_a_new_process_with_the_same_log() -> None:
 
 
 @virtual
+def test_logs_replace_only_earlier_logs() -> None:
+    for _ in range(2):
+        with q.Cluster(program("odd.py", "right"), logs=".", nodes=1) as c:
+            c.run(0.1)
+        assert Path("n0.log").read_text() == "n0 begins\n"
+    Path("n1.log").write_text("mine")
+    with pytest.raises(q.ArgumentError, match=r"would replace your own n1\.log"):
+        q.Cluster(program("odd.py", "right"), logs=".", nodes=2)
+    assert Path("n1.log").read_text() == "mine"
+
+
+@virtual
 def test_a_pause_does_not_count_as_time_for_init() -> None:
     late = q.Program("/bin/sh", "-c", 'sleep 1; sleep 1; exec "$0" none', *command("waits.c"))
     with q.Cluster(late, **SHORT | {"time_limit": 30}) as c:

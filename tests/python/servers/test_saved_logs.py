@@ -66,6 +66,14 @@ def test_the_merged_log_has_all_hosts_and_the_faults_in_order():
     ]
 
 
+@pytest.mark.parametrize("name", ["n0.log", "n0.files", "c1.log", "leader.log"])
+def test_a_file_of_the_user_is_not_replaced(name):
+    Path(name).write_text("mine")
+    with pytest.raises(q.ArgumentError, match=r"would replace your own .* another directory"):
+        checked("true", "true", logs=".")
+    assert Path(name).read_text() == "mine"
+
+
 def test_the_verdict_names_each_type_of_stack_trace_of_the_nodes():
     Path("stacks").write_text(STACKS)
     result = checked(f"{shlex.quote(sys.executable)} -Sc 'dict()[7]' || cat stacks", "cat stacks")

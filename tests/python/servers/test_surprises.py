@@ -103,11 +103,13 @@ def test_the_users_own_test_log_stays():
     assert checked(server, ".").ok and checked(q.Server(**IDLE, test=CALL), ".", nodes=1).ok
 
 
-def test_the_unmarked_logs_of_an_older_release_are_replaced():
-    for name in ("test.log", "n0.log"):
-        Path(name).write_text("old")
-    assert checked(q.Server(**IDLE, test=CALL + "echo new"), ".", nodes=1).ok
-    assert Path("test.log").read_text() == "new\n"
+def test_a_test_log_beside_the_logs_of_a_run_is_not_taken_for_a_result():
+    with q.Cluster(q.Server(**IDLE), logs=".", nodes=1) as c:
+        c.run(0.1)
+    Path("test.log").write_text("mine")
+    with pytest.raises(q.ArgumentError, match=r"would replace your own test\.log"):
+        checked(q.Server(**IDLE, test=CALL + "echo new"), ".", nodes=1)
+    assert Path("n0.log").exists() and Path("test.log").read_text() == "mine"
 
 
 def test_a_cut_within_a_service_asks_for_two_hosts():

@@ -26,7 +26,8 @@
 #define MEMORY_MIN (UINT64_C(1) << 30) /* free bytes; a container has only 64 MB there */
 #define FUSE_MAGIC 0x65735546          /* old headers lack it */
 #define PIECE_BYTES (INT64_C(1) << 20)
-#define PATTERN BACKING_PREFIX "XXXXXX"
+#define STEM BACKING_PREFIX "tmp-" /* so that a user's quorate-disk-images is no leftover */
+#define PATTERN STEM "XXXXXX"
 
 /* ---- files of the host ---- */
 
@@ -82,7 +83,7 @@ static void remove_leftovers(const char *place) {
     DIR *all = opendir(place);
     if (!all) return;
     for (const struct dirent *one; (one = readdir(all));) {
-        if (strlen(one->d_name) != strlen(PATTERN) || strncmp(one->d_name, PATTERN, strlen(BACKING_PREFIX))) continue;
+        if (strlen(one->d_name) != strlen(PATTERN) || strncmp(one->d_name, STEM, strlen(STEM))) continue;
         char *path = mem_format("%s/%s", place, one->d_name);
         int lock = lock_folder(path);
         if (lock >= 0) remove_tree(path);
