@@ -14,9 +14,10 @@ return function(given)
    if not page then
       return nil, message, name
    end
-   local file = path or os.tmpname() .. ".html"
+   local file = path or os.tmpname()
    local written, problem, kind = arguments.write_file(file, page)
    if written and not path then
+      file = os.rename(file, file .. ".html") and file .. ".html" or file -- a rename follows no link of another user
       system.show(file)
    end
    return written and file, problem, kind

@@ -1,7 +1,10 @@
 """Writes files through the core."""
 
 import os
+import re
 import sys
+from itertools import count
+from pathlib import Path
 
 from quorate._bridge.ffi import c_text, encode, ffi, lib
 
@@ -13,3 +16,22 @@ def save_file(path: str | os.PathLike[str], content: str | bytes) -> None:
     if lib.qrt_file_save(c_text(os.fsencode(name)), data, len(data)) < 0:
         number = ffi.errno
         raise OSError(number, os.strerror(number), name)
+
+
+def keep_file(file: Path) -> str:
+    """Renames a file to NAME.old, NAME.old2 and so on, with its ending. Returns the new name."""
+    ending = ".run.json" if file.name.endswith(".run.json") else file.suffix
+    names = (f"{file.name.removesuffix(ending)}.old{n if n > 1 else ''}{ending}" for n in count(1))
+    kept = next(path for path in map(file.with_name, names) if not os.path.lexists(path))
+    file.rename(kept)
+    return kept.name
+
+
+def begins_like(file: Path, text: str, lines: int) -> bool:
+    """Whether the file has the first lines of that text, apart from numbers. Then Quorate has written it."""
+    if not file.is_file():
+        return False
+    with file.open(encoding="utf-8", errors="replace") as opened:
+        found = opened.read(4096)
+    ours, theirs = (re.sub(r"\d+", "", one[:4096]).splitlines()[:lines] for one in (text, found))
+    return ours == theirs

@@ -20,7 +20,7 @@ from typing import Any
 from quorate._bridge.convert import with_specification
 from quorate._bridge.extras import need_processes
 from quorate._bridge.ffi import encode, lib, library_text
-from quorate._bridge.files import save_file
+from quorate._bridge.files import begins_like, keep_file, save_file
 from quorate._bridge.progress import Progress
 from quorate._marking import exam as exams, hand_ins
 from quorate._marking.exam import Exam, read_exam
@@ -407,11 +407,18 @@ def _stems(grades: list[Any]) -> Iterator[str]:
 
 def _write_page(folder: Path, stem: str, grade: Any, failure: Any) -> str:
     page, run = folder / f"{stem}.html", folder / f"{stem}.run.json"
-    if failure and failure.get("run"):
-        _write(run, json.dumps(failure["run"], indent=1) + "\n")
-        failure = {**failure, "run": None, "run_file": run.name}
-        failure["command"] = f"quorate replay {shlex.quote(run.name)}"
+    failing = failure and failure.get("run")
+    if failing:
+        command = f"quorate replay {shlex.quote(run.name)}"
+        failure = {**failure, "run": None, "run_file": run.name, "command": command}
+    text = report_text("feedback", {**grade, "failure": failure})
+    if not begins_like(page, text, 3):
+        for file in filter(Path.is_file, (page, run)):
+            kept = keep_file(file)
+            warnings.warn(f"{file} is not Quorate's feedback, so it is kept as {kept}", stacklevel=2)
+    _write(page, text)
+    if failing:
+        _write(run, json.dumps(failing, indent=1) + "\n")
     else:
         run.unlink(missing_ok=True)
-    _write(page, report_text("feedback", {**grade, "failure": failure}))
     return str(page)

@@ -10,14 +10,14 @@ from typing import Any
 
 import quorate as q
 from quorate._bridge.ffi import c_text, lib, library_text, of_file
-from quorate._bridge.files import save_file
+from quorate._bridge.files import begins_like, keep_file, save_file
 from quorate._results.catalogue import Intervals
 from quorate._runs.captures import replay_capture
 from quorate.cli.checks import load_history
 from quorate.cli.command import Parser
 from quorate.cli.flags import svg_name
 from quorate.cli.lua_runs import is_lua, repeated
-from quorate.cli.output import EXIT, show, typed
+from quorate.cli.output import EXIT, show, tell, typed
 from quorate.errors import ArgumentError
 
 
@@ -33,7 +33,10 @@ def plot(arguments: argparse.Namespace) -> int:
     name = "history" if arguments.file == "-" else Path(os.path.abspath(arguments.file)).stem
     path = Path(arguments.output or f"{name.removesuffix('.run')}.svg")
     text = _plot_json(arguments)
-    save_file(path, library_text(lib.qrt_plot_svg(c_text(text))))
+    svg = library_text(lib.qrt_plot_svg(c_text(text)))
+    if not arguments.output and path.is_file() and not begins_like(path, svg, 1):
+        tell(f"{typed(path)} is not such a plot, so it is kept as {keep_file(path)}")
+    save_file(path, svg)
     data = json.loads(text)
     _sum_failures(data)
     faults = Intervals(data["faults"], "faults", data["missing"])

@@ -8,12 +8,11 @@ import os
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
-from itertools import count
 from pathlib import Path
 
 import quorate as q
 from quorate._bridge.ffi import c_text, ffi, lib, text_at
-from quorate._bridge.files import save_file
+from quorate._bridge.files import keep_file, save_file
 from quorate._runs.replays import replay_begun
 from quorate.cli.output import saving, tell, typed
 
@@ -82,14 +81,6 @@ def _changed_at(paths: Iterable[Path]) -> dict[Path, int]:
     return {path: path.stat().st_mtime_ns for path in paths}
 
 
-def _keep(file: Path) -> str:
-    ending = ".run.json" if file.name.endswith(".run.json") else file.suffix
-    names = (f"{file.name.removesuffix(ending)}.old{n if n > 1 else ''}{ending}" for n in count(1))
-    kept = next(path for path in map(file.with_name, names) if not os.path.lexists(path))
-    file.rename(kept)
-    return kept.name
-
-
 @contextmanager
 def writing_results(folder: Path, run: q.Run, seeds: int = 0) -> Iterator[None]:
     """Makes room for the results of a run, and lists those that the block writes, even if it fails.
@@ -97,7 +88,7 @@ def writing_results(folder: Path, run: q.Run, seeds: int = 0) -> Iterator[None]:
     It is kept under another name. `seeds`: of a test, which also writes run files."""
     names, listed = _result_names(run, seeds), _listed(folder)
     doubtful = [file for file in _matching(folder, names) if listed.get(file.name) != _fingerprint(file)]
-    if kept := [_keep(file) for file in doubtful]:
+    if kept := [keep_file(file) for file in doubtful]:
         tell(f"files in {typed(folder)} that may be your own are kept as {', '.join(kept)}")
     before = _changed_at(_matching(folder, names))
     try:

@@ -369,6 +369,16 @@ def test_feedback_repeats_the_failure_and_keeps_the_secret(tmp_path, capsys):
     assert done.returncode == 1 and "same-total is violated" in done.stdout, done.stderr
 
 
+@pytest.mark.slow
+def test_feedback_keeps_files_that_are_not_its_own(tmp_path):
+    files = {"anna.py": COUNTS, "exam.py": SMALL, "anna.html": "my notes", "anna.run.json": "my run"}
+    hand_in, checks, *_ = write(tmp_path, files)
+    with pytest.warns(UserWarning, match="is not Quorate's feedback, so it is kept as anna.old"):
+        q.mark(hand_in, checks, feedback=tmp_path)
+    q.mark(hand_in, checks, feedback=tmp_path)
+    assert [file.read_text() for file in sorted(tmp_path.glob("*.old*"))] == ["my notes", "my run"]
+
+
 def test_an_exam_replaces_the_specification_and_the_workload(tmp_path):
     """The class's own invariant would end each run before its faults."""
     sly = COUNTS + "    invariants = [lambda nodes: False]\n    workload = 'echo'\n"

@@ -298,6 +298,16 @@ def test_the_shell_plots_runs_and_histories(tmp_path, monkeypatch, capsys):
     assert "the plot is in h.svg" in capsys.readouterr().out
 
 
+def test_the_command_keeps_a_picture_that_it_has_not_drawn(tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    history(":kill", ":start").save("history.json")
+    Path("history.svg").write_text("<svg/>")
+    assert main(["plot", "history.json"]) == 0 and "kept as history.old.svg" in capsys.readouterr().err
+    history(":pause", ":resume").save("history.json")
+    assert main(["plot", "history.json"]) == 0 and "pause" in texts(Path("history.svg").read_text())
+    assert [file.read_text() for file in Path().glob("*.old*")] == ["<svg/>"]
+
+
 def test_a_live_cluster_and_its_capture(tmp_path):
     with q.Cluster(runtime="live", capture=tmp_path / "c", record_last=200) as c:
         c.load(clients=2, operations=50)
