@@ -12,12 +12,14 @@ import secrets
 import socket
 import socketserver
 import sys
+import tempfile
 import threading
 import webbrowser
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
@@ -114,13 +116,24 @@ class _Handler(BaseHTTPRequestHandler):
         """A log would show the secret."""
 
 
+@contextmanager
+def _redirection(address: str) -> Iterator[str]:
+    """The URL of a private file that leads to the address. All users can read the browser's command line."""
+    with tempfile.TemporaryDirectory(prefix="quorate-play-", ignore_cleanup_errors=True) as folder:
+        file = Path(folder, "play.html")
+        text = f'<!doctype html><meta http-equiv="refresh" content="0;url={address}">'
+        text += f'<a href="{address}">Play</a>'
+        file.write_text(text, encoding="utf-8", newline="\n")
+        yield file.as_uri()
+
+
 def serve(page: str, answer: Answer) -> None:
     """Opens the page in the browser, and answers its requests until Ctrl-C."""
-    with Server(page) as server, suppress(KeyboardInterrupt):
+    with Server(page) as server, _redirection(server.address) as url, suppress(KeyboardInterrupt):
         threading.Thread(target=server.serve_forever, args=(_PAUSE,), daemon=True).start()
         try:
             print(f"quorate: the page is at {server.address} until Ctrl-C", file=sys.stderr, flush=True)
-            threading.Thread(target=webbrowser.open, args=(server.address,), daemon=True).start()
+            threading.Thread(target=webbrowser.open, args=(url,), daemon=True).start()
             while True:
                 with suppress(queue.Empty):
                     request, answered = server.asked.get(timeout=_PAUSE)

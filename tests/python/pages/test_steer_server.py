@@ -1,8 +1,13 @@
 """The server of c.play() answers only its own page."""
 
 import http.client
+import re
 import socket
+import sys
 import threading
+from pathlib import Path
+from urllib.parse import urlsplit
+from urllib.request import url2pathname
 
 import pytest
 from quorate._play import server as serving
@@ -48,3 +53,24 @@ def test_a_silent_connection_blocks_no_other_and_is_closed(server, monkeypatch):
     monkeypatch.setattr(serving._Handler, "timeout", None)
     with socket.create_connection(server.server_address) as silent:
         assert silent.recv(1) == b""
+
+
+@pytest.mark.slow
+def test_the_browser_gets_a_private_file_instead_of_the_secret(monkeypatch):
+    """All users of a host can read the browser's command line."""
+    seen = {}
+
+    def browser(url):
+        file = Path(url2pathname(urlsplit(url).path))
+        address = urlsplit(re.search(r'url=([^"]+)', file.read_text())[1])
+        seen.update(url=url, file=file, secret=address.path, mode=file.parent.stat().st_mode)
+        http.client.HTTPConnection(address.netloc).request("POST", f"{address.path}ask", b"{}")
+
+    def answer(_):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(serving.webbrowser, "open", browser)
+    serving.serve("the page", answer)
+    assert seen["url"].startswith("file:") and seen["secret"] not in seen["url"]
+    assert sys.platform == "win32" or not seen["mode"] & 0o077
+    assert not seen["file"].exists()
