@@ -96,6 +96,7 @@ static bool hear_socket(struct auth *a) {
     if (kind & (ZMQ_EVENT_HANDSHAKE_FAILED_AUTH | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL)) guard_turned_away(a->guard);
     if (kind == ZMQ_EVENT_ACCEPT_FAILED && value != EAGAIN) atomic_fetch_add(&a->net->unaccepted, 1);
     if (kind == ZMQ_EVENT_ACCEPTED) guard_accepted(a->guard, value, address);
+    if (kind == ZMQ_EVENT_ACCEPTED) guard_relieve(a->guard);
     if (kind == ZMQ_EVENT_DISCONNECTED || kind == ZMQ_EVENT_CLOSED) guard_closed(a->guard, value);
     return kind != ZMQ_EVENT_MONITOR_STOPPED;
 }

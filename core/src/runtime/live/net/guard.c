@@ -35,6 +35,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -42,6 +43,7 @@
 #include <unistd.h>
 
 #include "base/hash.h"
+#include "base/os/linux.h"
 
 #define OVERHEAD 64     /* per message; on the wire, with CURVE, it is 42 */
 #define QUIET_RATE 4096 /* bytes a second; slower growth is only ZeroMQ's commands */
@@ -49,6 +51,7 @@
 #define PLAIN_BYTES 80
 #define HANDSHAKE_NS INT64_C(3000000000) /* more than a handshake may take (socket.c) */
 #define UNNAMED 0
+#define ROOM_PER_EXTRA 24   /* unnamed connections may exceed `room` by one part in this many */
 #define PLACES 8            /* addresses of a key */
 #define COUNT_MAX INT32_MAX /* a local connection's peek offset counts down from here */
 
@@ -85,6 +88,7 @@ struct guard {
     uint64_t unclaimed;   /* handshakes granted to connections that have not sent a message yet */
     uint64_t turned_away; /* connections that were refused and counted, but not yet closed */
     size_t room, named;   /* descriptors that connections may take; those of known keys at the last check */
+    int slot, blank;      /* of a standalone node, or -1: see `shut` */
     int top;              /* descriptors below it are or were watched */
     struct connection connections[GUARD_DESCRIPTORS]; /* by descriptor */
     struct {
@@ -115,6 +119,8 @@ struct guard *guard_new(struct net *n) {
     struct rlimit files;
     bool few = !getrlimit(RLIMIT_NOFILE, &files) && files.rlim_cur < GUARD_DESCRIPTORS;
     g->room = (few ? (size_t)files.rlim_cur : GUARD_DESCRIPTORS) / 4 * 3; /* the rest is for peers and files */
+    g->blank = n->answers ? file_high(eventfd(0, EFD_CLOEXEC)) : -1;
+    g->slot = g->blank < 0 ? -1 : fcntl(g->blank, F_DUPFD_CLOEXEC, g->blank);
     key_of(g, -1);
     pthread_mutex_init(&g->mutex, NULL);
     return g;
@@ -122,6 +128,8 @@ struct guard *guard_new(struct net *n) {
 
 void guard_free(struct guard *g) {
     pthread_mutex_destroy(&g->mutex);
+    if (g->slot >= 0) close(g->slot);
+    if (g->blank >= 0) close(g->blank);
     free(g->keys);
     free(g->expelled);
     free(g);
@@ -164,13 +172,17 @@ static uint64_t inode_of(int fd) {
     return fstat(fd, &about) ? 0 : (uint64_t)about.st_ino;
 }
 
-/* False: the descriptor was reused for something else, which is left alone. */
-static bool shut(int fd, uint64_t inode) {
-    int own = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+/* False: the descriptor was reused for something else, which is left alone. The duplicate goes into `slot`, so that this
+ * works when no descriptor is free. */
+static bool shut(const struct guard *g, int fd, uint64_t inode) {
+    int own = g->slot < 0 ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : dup3(fd, g->slot, O_CLOEXEC);
     if (own < 0) return false;
     bool same = inode && inode_of(own) == inode;
     if (same) shutdown(own, SHUT_RDWR);
-    close(own);
+    if (g->slot < 0)
+        close(own);
+    else
+        dup3(g->blank, g->slot, O_CLOEXEC);
     return same;
 }
 
@@ -213,7 +225,7 @@ void guard_accepted(struct guard *g, int fd, const char *address) {
     if (!w.local) w.received = 0; /* tcp also counts earlier bytes */
     w.inode = inode_of(fd);
     if (fd >= GUARD_DESCRIPTORS) {
-        if (shut(fd, w.inode)) net_limit_met(g->net, LIMIT_DESCRIPTORS);
+        if (shut(g, fd, w.inode)) net_limit_met(g->net, LIMIT_DESCRIPTORS);
         return;
     }
     w.order = g->orders++;
@@ -341,12 +353,13 @@ static void measure(struct guard *g, int fd, uint64_t received, int64_t now) {
 static void shut_offender(struct guard *g, int fd, enum net_limit limit, int64_t now) {
     struct connection *w = &g->connections[fd];
     bool quiet = w->held && (double)(now - w->since) * 1e-9 * QUIET_RATE > (double)w->held;
-    if (shut(fd, w->inode) && !quiet) {
+    if (shut(g, fd, w->inode) && !quiet) {
         atomic_fetch_add(&g->net->shut, 1);
         net_limit_met(g->net, limit);
     }
     w->used = false;
     if (w->key == UNNAMED && g->unclaimed) g->unclaimed--;
+    g->named -= w->key != UNNAMED;
     g->keys[w->key].open--;
     g->keys[w->key].held -= w->held;
 }
@@ -361,6 +374,25 @@ static int worst(const struct guard *g, size_t key, bool by_age) {
         if (!other || (by_age ? (w->order > other->order) == g->keys[key].client : w->held > other->held)) found = fd;
     }
     return found;
+}
+
+/* The newest connection of any client of a standalone node, or -1. */
+static int newest_client(const struct guard *g) {
+    int found = -1;
+    for (int fd = 0; fd < g->top; fd++) {
+        const struct connection *w = &g->connections[fd];
+        if (w->used && g->keys[w->key].client && (found < 0 || w->order > g->connections[found].order)) found = fd;
+    }
+    return found;
+}
+
+/* Without keys, only its first message tells a client from a peer. So a full node still admits a few connections, and
+ * then closes those of clients. */
+static void limit_descriptors(struct guard *g, int64_t now) {
+    for (int fd; g->named > g->room && (fd = newest_client(g)) >= 0;) shut_offender(g, fd, LIMIT_DESCRIPTORS, now);
+    size_t most = g->room + g->room / ROOM_PER_EXTRA;
+    for (int fd; g->named + g->keys[UNNAMED].open > most && (fd = worst(g, UNNAMED, true)) >= 0;)
+        shut_offender(g, fd, LIMIT_DESCRIPTORS, now);
 }
 
 /* Limits the memory and the number of each key's connections. */
@@ -382,6 +414,13 @@ static void limit_keys(struct guard *g, int64_t now) {
         for (int fd; k->open > most && (fd = worst(g, i, true)) >= 0;)
             shut_offender(g, fd, i == UNNAMED ? LIMIT_HANDSHAKES : LIMIT_CONNECTIONS, now);
     }
+    if (g->net->answers) limit_descriptors(g, now);
+}
+
+void guard_relieve(struct guard *g) {
+    if (!g->net->answers || (size_t)g->top <= g->room) return;
+    for (int fd = 0; fd < g->top; fd++) name(g, fd);
+    limit_keys(g, net_now(g->net));
 }
 
 /* Closes the key's connections. If the key was admitted more often than its connections have spoken, silent connections
@@ -393,7 +432,7 @@ static void expel_key(struct guard *g, int64_t gone) {
     for (int fd = 0; fd < g->top; fd++) {
         int64_t who = atomic_load(&g->from[fd].who);
         if (!g->connections[fd].used || (who >= 0 && who != gone)) continue;
-        if (who == gone || (silent && comes_from(k, place_of(fd)))) shut(fd, g->connections[fd].inode);
+        if (who == gone || (silent && comes_from(k, place_of(fd)))) shut(g, fd, g->connections[fd].inode);
     }
     k->admitted = k->named = k->place_count = 0;
 }
@@ -414,7 +453,7 @@ static void thin_out(struct guard *g, const int *fds, size_t count) {
                 (oldest < 0 || g->connections[fds[i]].order < g->connections[oldest].order))
                 oldest = fds[i];
         if (oldest < 0) return;
-        if (shut(oldest, g->connections[oldest].inode)) {
+        if (shut(g, oldest, g->connections[oldest].inode)) {
             atomic_fetch_add(&g->net->refused, 1);
             net_limit_met(g->net, LIMIT_HANDSHAKES);
         }
