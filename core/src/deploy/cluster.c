@@ -8,6 +8,7 @@
 #include "deploy/member.h"
 
 #define FIXED_MAX 11
+#define IPC_PATH_MAX 107 /* bytes, on Linux */
 
 /* Nodes share a seed, so that their fault engines decide alike. A client gets a random seed. */
 static uint64_t seed_of(const struct deploy_config *c) {
@@ -55,6 +56,12 @@ struct cluster *deploy_configured(const struct deploy_file *f, struct error *e) 
 }
 
 qrt_status deploy_check(const struct deploy_file *f, struct error *e) {
+    for (uint16_t i = 1; i <= f->config.last; i++) {
+        const struct deploy_node *n = &f->config.nodes[i];
+        if (deploy_is_member(&f->config, i) && !strncmp(n->bind, "ipc://", 6) && strlen(n->bind + 6) > IPC_PATH_MAX)
+            return error_set(e, QRT_ETOOLARGE, "the ipc path of node %u has more than %d bytes: choose a shorter one",
+                             n->node, IPC_PATH_MAX);
+    }
     struct cluster *c = deploy_configured(f, e);
     cluster_free(c);
     return c ? QRT_OK : e->status;

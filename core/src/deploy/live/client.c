@@ -93,9 +93,11 @@ bool control_send(struct actor *a, uint16_t from, uint16_t node, const char *tex
     return false;
 }
 
-/* Sends the question to node o->client. */
+/* Sends the question to node o->client, unless that node has shown another cluster's name. */
 static void send_question(struct actor *a, struct order *o) {
-    o->status = control_send(a, QRT_CLIENT + 1, o->client, (char *)o->data.data, o->data.size) ? QRT_OK : QRT_EDOWN;
+    bool sent = reach_state(&a->sockets, o->client) != REACH_OTHER &&
+                control_send(a, QRT_CLIENT + 1, o->client, (char *)o->data.data, o->data.size);
+    o->status = sent ? QRT_OK : QRT_EDOWN;
     if (o->status) reach_look(&a->sockets, o->client); /* updates the reason */
 }
 
@@ -308,8 +310,9 @@ static qrt_status silent(struct live *l, uint16_t node, struct error *e) {
     if (v.part == DEPLOY_REMOVED)
         return error_set(e, QRT_EDOWN, "n%u was removed from the cluster: stop its process on its host", node);
     reach_why(&a->sockets, place, why, sizeof why);
-    return error_set(e, reach_state(&a->sockets, place) == REACH_REFUSED ? QRT_EDENIED : QRT_EDOWN, "n%u: %s", node,
-                     why);
+    enum reach_state state = reach_state(&a->sockets, place);
+    return error_set(e, state == REACH_REFUSED ? QRT_EDENIED : QRT_EDOWN, "n%u: %s%s", node, why,
+                     state == REACH_OTHER ? ": use the cluster file that it was started with" : "");
 }
 
 bool deploy_is_held_up(struct live *l, uint16_t node) {
@@ -367,6 +370,7 @@ struct open_question *question_send(struct live *l, uint16_t node, json_t *quest
     *q = (struct open_question){.live = l, .node = node, .until = live_now(l) + DEPLOY_ASK_NS};
     question_enlist(remote_of(l), q);
     put_int(question, "number", q->number);
+    if (!json_object_get(question, "cluster")) put_text(question, "cluster", remote_of(l)->config->cluster);
     print_value(question, JSON_COMPACT, &o.data);
     if (o.data.size > DEPLOY_CONTROL_MAX)
         o.status = error_set(e, QRT_ETOOLARGE, "a question to a node holds at most %d bytes", DEPLOY_CONTROL_MAX);

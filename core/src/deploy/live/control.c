@@ -1,5 +1,6 @@
 /* The requests that clients may send to a node's process, handled on its main thread. An answer has the number of its
- * question and a "status": 0, or an error code with its message in "error".
+ * question and a "status": 0, or an error code with its message in "error". A request whose "cluster" is the name of
+ * another cluster is refused. Polls name no cluster, because their answer gives a client the cluster's name.
  *
  *   ask      role   answer
  *   status   read   cluster: its name; node: the node's own view (view.c)
@@ -204,6 +205,13 @@ static const struct {
 static void answer(struct question *q) {
     const char *name = json_string_value(json_object_get(q->asked, "ask"));
     const struct request *r = q->request;
+    const char *meant = text_at(q->asked, "cluster"), *own = deploy_of(q->live)->config->cluster;
+    if (*meant && strcmp(meant, own)) {
+        error_set(&q->error, QRT_EFOREIGN,
+                  "it belongs to the cluster %s, not to %.64s: use the cluster file that it was started with", own,
+                  meant);
+        return;
+    }
     for (size_t i = 0; name && i < sizeof questions / sizeof *questions; i++) {
         if (strcmp(name, questions[i].name)) continue;
         if (r->role >= questions[i].role)

@@ -31,6 +31,7 @@
 #include <sys/eventfd.h>
 #include <sys/random.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
@@ -69,19 +70,25 @@ static void prepare(struct live_node *n) {
     verify_begin(n);
 }
 
-/* Checked before binding, because ZeroMQ would take over the path of an ipc socket that is in use. */
-static bool is_in_use(const char *endpoint) {
+/* ZeroMQ removes whatever is at an ipc path before it binds. Only a socket that refuses connections may go. Returns 0,
+ * or the reason as an errno. */
+static int path_obstacle(const char *endpoint) {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
-    int s = strncmp(endpoint, "ipc://", 6) ? -1 : socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (s < 0) return false;
+    struct stat about;
+    if (strncmp(endpoint, "ipc://", 6) || lstat(endpoint + 6, &about)) return 0;
+    if (!S_ISSOCK(about.st_mode)) return EEXIST;
+    if (strlen(endpoint + 6) >= sizeof address.sun_path) return ENAMETOOLONG;
+    int s = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (s < 0) return errno;
     text_format(address.sun_path, sizeof address.sun_path, "%s", endpoint + 6);
-    bool taken = !connect(s, (struct sockaddr *)&address, sizeof address);
+    bool abandoned = connect(s, (struct sockaddr *)&address, sizeof address) && errno == ECONNREFUSED;
     close(s);
-    return taken;
+    return abandoned ? 0 : EADDRINUSE;
 }
 
 static qrt_status say_unbound(const struct live *l, int why, struct error *e) {
     const char *advice = why == EADDRINUSE ? "; another process uses it: stop that process, or choose another address"
+                         : why == EEXIST   ? "; it is not a socket: move it away, or choose another path"
                          : why == EADDRNOTAVAIL || why == ENODEV
                              ? "; this host does not have that address: set `bind` to the address to listen on"
                              : "";
@@ -127,7 +134,8 @@ static qrt_status begin(struct live *l, struct error *e) {
     deploy_folder(deploy_of(l)->config, deploy_own(deploy_of(l)->config), "", folder);
     if (!status) status = members_new(l, folder, e);
     /* Bind before opening the folder, so that a refused start changes nothing there. */
-    if (!status && is_in_use(l->net.peers.endpoints[self])) status = say_unbound(l, EADDRINUSE, e);
+    int obstacle = status ? 0 : path_obstacle(l->net.peers.endpoints[self]);
+    if (obstacle) status = say_unbound(l, obstacle, e);
     if (!status && sockets_bind(&n->actor.sockets, LISTEN_BY_NAME, e)) status = say_unbound(l, zmq_errno(), e);
     if (!status && n->actor.sockets.everywhere)
         log_line(l->log, LOG_INFO, self,
