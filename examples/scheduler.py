@@ -48,7 +48,9 @@ def write_cluster_file(file):
             stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(3)
         ]
     nodes = (f'[node.{i}]\nendpoint = "tcp://127.0.0.1:{port}"\n' for i, port in enumerate(ports, 1))
-    file.write_text('[cluster]\nname = "jobs"\ntimeout = "60s"\n' + "".join(nodes), encoding="utf-8")
+    head = '[cluster]\nname = "jobs"\ntimeout = "60s"\n[client.worker]\nrole = "write"\n'
+    file.write_text(head + "".join(nodes), encoding="utf-8")
+    q.keygen(file)
 
 
 def main(kills):

@@ -73,7 +73,8 @@ def main() -> None:
         with socket.create_server(("127.0.0.1", 0)) as free:
             endpoint = f"tcp://127.0.0.1:{free.getsockname()[1]}"
         file = Path(folder) / "cluster.toml"
-        file.write_text(f'[cluster]\nname = "one"\ntimeout = "60s"\n[node.1]\nendpoint = "{endpoint}"\n')
+        cluster = '[cluster]\nname = "one"\ninsecure = true\ntimeout = "60s"\n'
+        file.write_text(f'{cluster}[node.1]\nendpoint = "{endpoint}"\n')
         subprocess.run(node_command("format", file, 1), check=True, stdout=subprocess.DEVNULL)
         with subprocess.Popen(node_command("run", file, 1), stderr=subprocess.DEVNULL) as node:
             try:

@@ -83,7 +83,8 @@ def table(file: Path) -> None:
 def main() -> None:
     """Runs the nodes while the table is measured."""
     with tempfile.TemporaryDirectory() as folder, ExitStack() as nodes:
-        file, text = Path(folder) / "cluster.toml", '[cluster]\nname = "idle"\ntimeout = "60s"\n'
+        file = Path(folder) / "cluster.toml"
+        text = '[cluster]\nname = "idle"\ninsecure = true\ntimeout = "60s"\n'
         with ExitStack() as free:
             for i in (1, 2, 3):
                 port = free.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1]

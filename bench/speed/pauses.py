@@ -41,7 +41,8 @@ class Jobs(q.StateMachine):
 
 def start(stack: ExitStack) -> q.Remote:
     file = Path(stack.enter_context(tempfile.TemporaryDirectory()), "cluster.toml")
-    text = '[cluster]\nname = "jobs"\ntimeout = "60s"\nlog = "warn"\n[options]\nsnapshot_threshold = 500\n'
+    text = '[cluster]\nname = "jobs"\ntimeout = "60s"\nlog = "warn"\ninsecure = true\n'
+    text += "[options]\nsnapshot_threshold = 500\n"
     for node, free in enumerate([socket.create_server(("127.0.0.1", 0)) for _ in range(3)], 1):
         with free:
             text += f'[node.{node}]\nendpoint = "tcp://127.0.0.1:{free.getsockname()[1]}"\n'

@@ -25,6 +25,8 @@ static void refused(const char *text, const char *why) {
     if (got != QRT_EPARSE || !strstr(e.text, why)) fail_msg("%s\ngave %d: %s\nwanted: %s", text, got, e.text, why);
 }
 
+#define INSECURE "[cluster]\nname = \"a\"\ninsecure = true\n"
+#define INSECURE_NODE1 INSECURE "[node.1]\nendpoint = \"tcp://127.0.0.1:1\"\n"
 #define NODE1 "[cluster]\nname = \"a\"\n[node.1]\nendpoint = \"tcp://127.0.0.1:1\"\n"
 #define KEY1 "mvK2TIBAj%UuVBk]LkY.7+X^J][lRta-W4}kSK3k"
 #define KEY2 "vC5RbQbC2D)T=})n(0qIs>FfYQ.Zh-n^lFZTd0f]"
@@ -105,6 +107,9 @@ static void test_insecure_must_be_said(void **state) {
     assert_int_equal(parse("[cluster]\nname = \"a\"\ninsecure = true\n[node.1]\nendpoint = \"tcp://10.0.0.1:1\"\n", &e),
                      QRT_OK);
     assert_false(file.config.curve);
+    refused(NODE1, "set insecure = true in [cluster]");
+    refused("[cluster]\nname = \"a\"\n[node.1]\nendpoint = \"tcp://127.example.org:1\"\n", "without keys");
+    assert_int_equal(parse("[cluster]\nname = \"a\"\n[node.1]\nendpoint = \"ipc:///run/n1\"\n", &e), QRT_OK);
 }
 
 /* A byte-order mark, UTF-16, ends of lines as Windows has them: the same cluster. */
@@ -237,19 +242,19 @@ static void test_members_that_came_and_went(void **state) {
             "[node.65] has the place of [node.1], which is not `removed`");
     refused(NODE1 "[node.300]\nendpoint = \"tcp://127.0.0.1:2\"\n", "is not `added`");
     refused(NODE1 "[node.32768]\n", "nodes are numbered from 1 to at most 32767");
-    assert_int_equal(parse(NODE1 "[node.3]\nendpoint = \"tcp://127.0.0.1:2\"\nadded = true\n", &e), QRT_OK);
+    assert_int_equal(parse(INSECURE_NODE1 "[node.3]\nendpoint = \"tcp://127.0.0.1:2\"\nadded = true\n", &e), QRT_OK);
     assert_int_equal(file.config.node_count, 1);
     assert_int_equal(file.config.last, 3);
     assert_true(deploy_is_member(&file.config, 3) && !deploy_is_member(&file.config, 2));
     *known = file.config;
     known->nodes[1].part = DEPLOY_REMOVED;
     memcpy(known->nodes[3].endpoint, known->nodes[1].endpoint, DEPLOY_ENDPOINT_MAX);
-    write_copy("a", NODE1 "# the end");
+    write_copy("a", INSECURE_NODE1 "# the end");
     const char *path = mem_format("%s/a", folder);
     assert_int_equal(deploy_list(known, path, &out, &e), QRT_OK);
-    assert_string_equal(buffer_text(&out), "[cluster]\nname = \"a\"\n[node.1]\nremoved = true\nendpoint = "
-                                           "\"tcp://127.0.0.1:1\"\n# the end\n\n[node.3]\nendpoint = "
-                                           "\"tcp://127.0.0.1:1\"\nadded = true\n");
+    assert_string_equal(buffer_text(&out), INSECURE "[node.1]\nremoved = true\nendpoint = "
+                                                    "\"tcp://127.0.0.1:1\"\n# the end\n\n[node.3]\nendpoint = "
+                                                    "\"tcp://127.0.0.1:1\"\nadded = true\n");
     buffer_free(&out);
     free((char *)path);
     free(known);
@@ -259,11 +264,10 @@ static void test_members_that_came_and_went(void **state) {
  * used again. */
 static void test_members_that_have_successors(void **state) {
     (void)state;
-    static const char text[] = "[cluster]\nname = \"a\"\n"
-                               "[node.129]\nendpoint = \"tcp://127.0.0.1:9\"\nadded = true\n"
-                               "[node.1]\nendpoint = \"tcp://127.0.0.1:1\"\nremoved = true\n"
-                               "[node.65]\nendpoint = \"tcp://127.0.0.1:5\"\nadded = true\nremoved = true\n"
-                               "[node.2]\nendpoint = \"tcp://127.0.0.1:2\"\n";
+    static const char text[] = INSECURE "[node.129]\nendpoint = \"tcp://127.0.0.1:9\"\nadded = true\n"
+                                        "[node.1]\nendpoint = \"tcp://127.0.0.1:1\"\nremoved = true\n"
+                                        "[node.65]\nendpoint = \"tcp://127.0.0.1:5\"\nadded = true\nremoved = true\n"
+                                        "[node.2]\nendpoint = \"tcp://127.0.0.1:2\"\n";
     struct error e;
     struct buffer out = {0};
     assert_int_equal(parse(text, &e), QRT_OK);

@@ -327,7 +327,7 @@ def new_file(folder):
     folder.mkdir()
     nodes = "".join(f'[node.{i}]\nendpoint = "tcp://127.0.0.1:{7000 + i}"\n' for i in (1, 2, 3))
     (file := folder / "cluster.toml").write_text(
-        f'[cluster]\nname = "{folder.name}"\ntimeout = "60s"\n{nodes}'
+        f'[cluster]\nname = "{folder.name}"\ninsecure = true\ntimeout = "60s"\n{nodes}'
     )
     return file
 
@@ -532,6 +532,9 @@ def opens(archive):
         with tarfile.open(archive) as tar:
             tar.extractall(folder)
         at = Path(folder)
+        for file in at.glob("*/cluster.toml"):  # the changelog's step for TCP without keys
+            if "insecure" not in (text := file.read_text()):
+                file.write_text(text.replace("[cluster]", "[cluster]\ninsecure = true"))
         expected = json.loads((at / "expected.json").read_text()) if (at / "expected.json").exists() else {}
         if "locks" in expected:
             since_050(at, expected)

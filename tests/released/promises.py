@@ -33,6 +33,9 @@ def source(tmp_path_factory):
     folder = tmp_path_factory.mktemp("release")
     git("archive", "-o", str(folder / "source.tar"), LAST, "README.md", "examples", HEADER)
     subprocess.run(["tar", "-xf", "source.tar"], cwd=folder, check=True)
+    script = folder / "examples/scheduler.py"  # the changelog's step for TCP without keys
+    if "keygen" not in (text := script.read_text("utf-8")):
+        script.write_text(text.replace("[cluster]", r"[cluster]\ninsecure = true"), "utf-8")
     return folder
 
 

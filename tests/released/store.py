@@ -252,7 +252,7 @@ def by_hand(at):
     for s in free:
         s.close()
     file.write_text(
-        '[cluster]\nname = "stored"\n[options]\nsnapshot_threshold = 50\n'
+        '[cluster]\nname = "stored"\ninsecure = true\n[options]\nsnapshot_threshold = 50\n'
         + "".join(f'[node.{i}]\nendpoint = "tcp://127.0.0.1:{p}"\n' for i, p in enumerate(ports[:3], 1))
     )
     quorate = [sys.executable, "-m", "quorate"]

@@ -63,7 +63,7 @@ struct deploy_config {
     char cluster[DEPLOY_NAME_MAX];
     uint64_t cluster_id; /* from its name */
     bool curve;          /* there are keys; without them, any connection may do everything */
-    bool insecure;       /* the user allows connections from other hosts without keys */
+    bool insecure;       /* the user allows TCP without keys */
     uint16_t node_count; /* the founders are nodes 1 to node_count */
     uint16_t last;       /* the highest occupied place */
     struct deploy_node nodes[FAULT_NODES_MAX + 1];

@@ -19,8 +19,8 @@
  *     key = "..."
  *     role = "write"               # read, write or admin
  *
- * Parsing only collects values; rules that span several lines are checked at the end. A node that accepts connections
- * from other hosts needs keys. */
+ * Parsing only collects values; rules that span several lines are checked at the end. A node that listens on TCP needs
+ * keys, unless the file says `insecure`. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -283,13 +283,6 @@ static qrt_status check_settings(struct deploy_file *f, struct error *e) {
     return status;
 }
 
-static bool local_only(const char *endpoint) {
-    static const char *const hosts[] = {"ipc://", "tcp://127.", "tcp://localhost:", "tcp://[::1]:", "tcp://::1:"};
-    for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++)
-        if (text_begins_caseless(endpoint, hosts[i])) return true;
-    return false;
-}
-
 /* Members need distinct endpoints. A new node may reuse the endpoint of a removed node. */
 static qrt_status check_place(const struct deploy_config *c, uint16_t node, struct error *e) {
     for (uint16_t k = 1; k < node; k++)
@@ -398,10 +391,11 @@ static qrt_status check_keys(struct deploy_file *f, bool needed, struct error *e
     if (c->curve && f->keyless)
         return error_set(e, QRT_EINVAL, "%s has no key; `quorate keygen` creates missing keys", one);
     for (uint16_t i = 1; i <= c->last && !c->curve && !c->insecure; i++)
-        if (deploy_is_member(c, i) && !local_only(c->nodes[i].bind))
+        if (deploy_is_member(c, i) && !strncmp(c->nodes[i].bind, "tcp://", 6))
             return error_set(e, QRT_EINVAL,
-                             "node %u listens on %s without keys, and other hosts can reach it: create keys with "
-                             "`quorate keygen`, or set insecure = true",
+                             "node %u listens on %s without keys, so every client has full access: create keys "
+                             "with `quorate keygen`, or set insecure = true in [cluster], as a running cluster must "
+                             "before a rolling upgrade",
                              c->nodes[i].node, c->nodes[i].bind);
     return QRT_OK;
 }

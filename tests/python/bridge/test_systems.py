@@ -147,7 +147,8 @@ def test_the_shells_of_windows(tmp_path):
 @threads_only
 def test_every_call_for_processes_is_refused(echo, tmp_path):
     none = tmp_path / "cluster.toml"
-    none.write_text('[cluster]\nname = "x"\n[node.1]\nendpoint = "tcp://127.0.0.1:1"\n', encoding="utf-8")
+    text = '[cluster]\nname = "x"\ninsecure = true\n[node.1]\nendpoint = "tcp://127.0.0.1:1"\n'
+    none.write_text(text, encoding="utf-8")
     for call in (
         lambda: q.Cluster(echo, runtime="live", transport="tcp"),
         lambda: q.Cluster(machine=q.StateMachine, runtime="live", transport="ipc"),

@@ -704,7 +704,7 @@ UNFIT = [
 def test_check_finds_what_a_start_would_refuse(tmp_path: Path, lines: str, why: str) -> None:
     """``quorate-node check`` says of the whole file whether nodes will start with it."""
     file = tmp_path / "cluster.toml"
-    text = '[cluster]\nname = "a"\n%s\n[node.1]\nendpoint = "tcp://127.0.0.1:70"\n'
+    text = '[cluster]\nname = "a"\n%s\ninsecure = true\n[node.1]\nendpoint = "tcp://127.0.0.1:70"\n'
     try:
         program = node_command("check", file, 1)[0]
     except q.QuorateError as error:
@@ -742,6 +742,7 @@ def test_what_is_read_and_written_is_toml(tmp_path: Path) -> None:
     for line in range(len(text.splitlines())):
         kept = [t for i, t in enumerate(text.splitlines()) if i != line]
         file.write_text("\n".join(kept), encoding="utf-8")
+        shutil.rmtree(tmp_path / "keys", ignore_errors=True)
         try:
             q.keygen(file)
         except q.ParseError:
@@ -874,7 +875,8 @@ def some_nodes(folder: Path, running: int, of: int, more: str = "") -> Iterator[
     """The first nodes of a new cluster without keys; yields its file and their process ids."""
     nodes = "".join(f'[node.{i}]\nendpoint = "tcp://127.0.0.1:{p}"\n' for i, p in enumerate(ports(of), 1))
     file = folder / "cluster.toml"
-    file.write_text(f'[cluster]\nname = "a"\nlog = "off"\ntimeout = "{PATIENCE}s"\n{more}\n{nodes}', "utf-8")
+    settings = f'name = "a"\ninsecure = true\nlog = "off"\ntimeout = "{PATIENCE}s"'
+    file.write_text(f"[cluster]\n{settings}\n{more}\n{nodes}", "utf-8")
     with contextlib.ExitStack() as stack:
         pids = []
         for node in range(1, running + 1):

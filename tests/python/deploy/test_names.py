@@ -116,7 +116,7 @@ def test_a_name_that_nobody_knows(tmp_path: Path) -> None:
 
 
 def test_names_have_no_case(tmp_path: Path) -> None:
-    """A cluster on localhost needs no keys, and two nodes cannot share an endpoint."""
+    """Two nodes cannot share an endpoint."""
     file, text = (
         tmp_path / "cluster.toml",
         '[cluster]\nname = "a"\n[node.1]\nendpoint = "tcp://LocalHost:%d"\n',

@@ -31,6 +31,8 @@ def stored(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
     folder = tmp_path_factory.mktemp("stored")
     with tarfile.open(request.param) as archive:
         archive.extractall(folder)
+    file = folder / "cluster.toml"  # it has no keys
+    file.write_text(file.read_text("utf-8").replace("[cluster]", "[cluster]\ninsecure = true"), "utf-8")
     return folder
 
 
@@ -84,7 +86,8 @@ def test_the_data_of_a_node_is_rebuilt(stored: Path, tmp_path: Path) -> None:
         ("register", 4, "the snapshot does not belong to a register"),
         ("kv", 0, "do not say how many nodes there were"),
     ):
-        file.write_text(f'[cluster]\nname = "orders-2"\nmachine = "{machine}"\n{nodes}', encoding="utf-8")
+        settings = f'name = "orders-2"\ninsecure = true\nmachine = "{machine}"'
+        file.write_text(f"[cluster]\n{settings}\n{nodes}", encoding="utf-8")
         made = subprocess.run([program, "rebuild", file, old, "--yes"], capture_output=True, text=True)
         assert (made.returncode, why in made.stdout + made.stderr) == (code, True), made
     running = [subprocess.Popen(node_command("run", file, node)) for node in (1, 2, 3)]
