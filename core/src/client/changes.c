@@ -3,7 +3,7 @@
 
 #include "base/hash.h"
 #include "base/wait_notes.h"
-#include "client/scan.h"
+#include "machine/scan_pages.h"
 #include "node/shard/txn_commands.h"
 
 struct change_note {

@@ -10,15 +10,16 @@ static void operation_count(struct client *c, enum history_outcome outcome) {
 
 /* The pages of a scan may be large: they become the answer, and are not copied. */
 static void answer_keep(struct client *c, struct bytes data) {
-    if (c->pages.size && data.data == c->pages.data) {
+    struct buffer *pages = &c->scan.pages;
+    if (pages->size && data.data == pages->data) {
         buffer_free(&c->answer);
-        c->answer = c->pages;
-        c->pages = (struct buffer){0};
-        return;
+        c->answer = *pages;
+        *pages = (struct buffer){0};
+    } else {
+        buffer_clear(&c->answer);
+        buffer_append(&c->answer, data.data, data.size);
     }
-    buffer_clear(&c->answer);
-    buffer_append(&c->answer, data.data, data.size);
-    buffer_free(&c->pages);
+    if (c->operation.function == COMMAND_SCAN) client_scan_free(&c->scan);
 }
 
 /* No renewal can make that lock certain again. */

@@ -1,13 +1,12 @@
 /* What a client records in the history.
  *
  * Opaque proposals and bytes that are not a command are not in the history, because no model judges them. Nor is the
- * wait for a prefix, which returns no value. Each page of a scan is a separate read,
- * and so a separate operation. */
+ * wait for a prefix, which returns no value. */
 #include <inttypes.h>
 
 #include "client/actor.h"
 #include "client/changes.h"
-#include "client/scan.h"
+#include "machine/scan_pages.h"
 #include "record/history/scans.h"
 
 #define GENERATIONS 40000u /* then the process numbers of a client begin again, below HISTORY_NAMED */
@@ -94,9 +93,9 @@ void recording_end(struct client *c, struct client_io *io, enum history_outcome 
     recording_note(c, io, QRT_KIND_RETURN, detail);
 }
 
-static void recording_end_page(struct client *c, struct client_io *io, struct bytes pairs) {
+static void recording_end_scan(struct client *c, struct client_io *io, struct bytes pairs) {
     struct buffer text = {0};
-    scan_print_result(&text, io->history, pairs, scan_may_be_cut(pairs));
+    scan_print_result(&text, io->history, pairs, !scans_in_pages(c) && scan_may_be_cut(pairs));
     recording_end(c, io, HISTORY_OK, QRT_OK, bytes_of(text.data, text.size));
     c->operation.recorded = false;
     buffer_free(&text);
@@ -114,5 +113,5 @@ void recording_hear(struct client *c, struct client_io *io, const struct wire_cl
     changes_note(io, request_of(c), op->kind != CLIENT_WRITE && op->kind != CLIENT_RAW, op->blocking.after, r);
     if (!op->recorded || is_sharded(c)) return;
     if (op->number >= h->dropped.count) h->operations[op->number - h->dropped.count].log_index = r->index;
-    if (op->function == COMMAND_SCAN && status == QRT_OK) recording_end_page(c, io, r->data);
+    if (op->function == COMMAND_SCAN && status == QRT_OK) recording_end_scan(c, io, r->data);
 }

@@ -1,67 +1,59 @@
+/* See scan.h. */
 #include "client/scan.h"
 
-#include <inttypes.h>
+#include "base/hash.h"
+#include "machine/scan_pages.h"
 
-#include "base/text.h"
-#include "machine/command.h"
-
-/* Counts the pairs of an answer, and finds the last key. False: malformed. */
-static bool scan_pairs(struct bytes data, uint64_t *count, struct bytes *last) {
-    struct reader r = reader_of(data);
-    for (*count = 0; reader_left(&r); ++*count) {
-        *last = read_bytes(&r);
-        read_bytes(&r);
-        if (r.failed) return false;
-    }
-    return *count > 0 && last->size <= COMMAND_KEY_MAX;
+void client_scan_free(struct client_scan *s) {
+    buffer_free(&s->pages);
+    buffer_free(&s->rest);
+    *s = (struct client_scan){0};
 }
 
-/* The least key after that one; false: there is no such key. */
-static bool scan_after(struct bytes last, struct buffer *key) {
-    buffer_append(key, last.data, last.size);
-    if (last.size < COMMAND_KEY_MAX) {
-        buffer_append(key, "", 1);
-        return true;
-    }
-    key_prefix_end(key);
-    return key->size > 0;
+struct client_scan client_scan_clone(const struct client_scan *s) {
+    struct client_scan to = *s;
+    to.pages = buffer_copy(&s->pages);
+    to.rest = buffer_copy(&s->rest);
+    return to;
 }
 
-bool scan_may_be_cut(struct bytes data) {
-    return data.size > COMMAND_SCAN_MAX - (8 + COMMAND_KEY_MAX + COMMAND_VALUE_MAX);
+uint64_t client_scan_fold(uint64_t hash, const struct client_scan *s) {
+    if (s->restarts) hash = hash_fold(hash, s->restarts);
+    if (!s->pages.size) return hash;
+    return hash_bytes(s->pages.data, s->pages.size, hash_fold(hash_fold(hash, s->index), s->node));
 }
 
-bool scan_next(struct buffer *request, struct bytes data) {
-    struct command command;
-    struct bytes last = {0};
-    struct buffer key = {0}, next = {0};
-    uint64_t count;
-    int64_t limit = INT64_MAX;
-    char left[24];
-    if (!scan_may_be_cut(data)) return false;
-    if (!scan_pairs(data, &count, &last)) return false;
-    command_decode(bytes_of(request->data, request->size), &command);
-    if (command.value.size) command_number(command.value, &limit);
-    bool more = count < (uint64_t)limit && scan_after(last, &key);
-    if (more) {
-        command.key = bytes_of(key.data, key.size);
-        if (command.value.size)
-            command.value = bytes_of(left, text_format(left, sizeof left, "%" PRId64, limit - (int64_t)count));
-        command_encode(&command, &next);
-        buffer_free(request);
-        *request = next;
+uint64_t client_scan_state(const struct client_scan *s) {
+    return s->rest.size ? s->index : SCAN_FIRST_PAGE;
+}
+
+/* Invariant 2. False: the scan has failed, which *r says. */
+static bool client_scan_restart(struct client_scan *s, struct wire_client_reply *r) {
+    buffer_clear(&s->pages);
+    buffer_clear(&s->rest);
+    if (++s->restarts < SCAN_ATTEMPTS) return true;
+    r->status = (uint32_t)QRT_EFAILED;
+    r->data = bytes_text("the scan did not get all its pages from one state: the store kept changing, and the node "
+                         "kept no state for it. The node serves too many large scans, or runs an earlier release. "
+                         "Try again, scan less, or use the read mode stale");
+    return false;
+}
+
+bool client_scan_hear(struct client_scan *s, struct bytes request, bool stale, struct wire_client_reply *r) {
+    struct buffer next = {0};
+    if (s->rest.size && !stale && (r->index != s->index || r->leader != s->node)) return client_scan_restart(s, r);
+    if (s->pages.size + r->data.size > CLIENT_SCAN_MAX) {
+        r->status = (uint32_t)QRT_ETOOLARGE;
+        r->data = bytes_text("the scan found more than 1 GiB: use a limit or an end");
+        return false;
     }
-    buffer_free(&key);
+    bool more = scan_next(s->rest.size ? bytes_of(s->rest.data, s->rest.size) : request, r->data, &next);
+    if (!more && !s->pages.size) return false;
+    buffer_append(&s->pages, r->data.data, r->data.size);
+    buffer_free(&s->rest);
+    s->rest = next;
+    s->index = r->index;
+    s->node = r->leader;
+    if (!more) r->data = bytes_of(s->pages.data, s->pages.size);
     return more;
-}
-
-qrt_status scan_whole(struct buffer *pages, struct bytes *data) {
-    if (pages->size + data->size > CLIENT_SCAN_MAX) {
-        *data = bytes_text("the scan found more than 1 GiB: use a limit or an end");
-        return QRT_ETOOLARGE;
-    }
-    if (!pages->size) return QRT_OK;
-    buffer_append(pages, data->data, data->size);
-    *data = bytes_of(pages->data, pages->size);
-    return QRT_OK;
 }

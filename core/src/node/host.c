@@ -11,6 +11,7 @@
 #include "node/lineage.h"
 #include "node/replicas.h"
 #include "node/skip.h"
+#include "node/scans.h"
 #include "node/waits.h"
 #include "protocol/codec.h"
 #include "protocol/rpc.h"
@@ -119,6 +120,7 @@ static void instance_clone(struct instance *to, const struct instance *from) {
     to->leases = leases_clone(&from->leases);
     to->waits = waits_clone(from->waits);
     to->expiry = expiry_clone(from->expiry);
+    to->scans = scans_clone(from->scans);
     to->checkpoint_meta = buffer_clone(&from->checkpoint_meta);
     to->checkpoint.meta = bytes_of(to->checkpoint_meta.data, to->checkpoint_meta.size);
     blob_ref(to->checkpoint.blob);
@@ -150,7 +152,7 @@ uint64_t host_state_fingerprint(const struct host *h) {
         if (in->addresses) f = hash_bytes(in->addresses->data, in->addresses->size, f);
         f = shard_state_fingerprint(in->shard, f);
         if (in->leases.term) f = hash_fold(f, leases_fingerprint(&in->leases));
-        f = expiry_fold(waits_fold(f, in->waits), in->expiry);
+        f = scans_fold(expiry_fold(waits_fold(f, in->waits), in->expiry), in->scans);
         f = hash_fold(f, in->applied);
         f = hash_fold(f, in->issued - in->durable);
         for (size_t k = in->held_head; k < in->held_count; k++) {
@@ -443,6 +445,8 @@ void host_timer(struct host *h, uint16_t group, uint32_t id) {
         leases_on_timer(h, in);
     else if (id == EXPIRY_TIMER && in && in->expiry)
         expiry_on_timer(h, in);
+    else if (id == SCANS_TIMER && in && in->scans)
+        scans_on_timer(h, in);
     else if (in)
         driver_step(h, in, &event);
     else

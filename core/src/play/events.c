@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "node/expiry.h"
+#include "node/scans.h"
 #include "play/faces.h"
 #include "report/view/scene.h"
 #include "runtime/sim/sim.h"
@@ -256,6 +257,7 @@ static const char *timer_words(const struct cluster *c, uint16_t node, uint32_t 
     struct face f = {0};
     if (timer == LEASES_TIMER && !face->transacts) return "end of a cache lease";
     if (timer == EXPIRY_TIMER && !face->transacts) return "expiry of a lock";
+    if (timer == SCANS_TIMER && !face->transacts) return "end of a scan";
     if (timer < FACE_TIMERS_MAX && face->timers[timer]) return face->timers[timer];
     if (face->node) face->node(cluster_view(c, node).state, &f);
     return f.timeout ? f.timeout : "timeout";

@@ -235,7 +235,7 @@ def test_pages_and_digests_of_large_scans_are_checked():
         client.put("big/7", "new")
         client.scan(prefix="big/")
         text = c.history().to_json()
-        assert ":more" in text and ":digest" in text and verdict_of(c) == "ok"
+        assert ":more" not in text and ":digest" in text and verdict_of(c) == "ok"
         assert q.History.parse(c.history().edn()).check("kv").ok
         assert q.History.parse(text.replace('"new"', '"old"')).check("kv").verdict == "violated"
         client.scan(prefix="big/", read="stale")

@@ -14,6 +14,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import closing, suppress
 from pathlib import Path
 
+import large_scans
 import pytest
 import quorate as q
 import rolling
@@ -248,6 +249,34 @@ def test_wait_passes_each_step_of_an_upgrade_and_back(tmp_path, machine, busy) -
     with closing(nodes):
         texts = rolling.roll(nodes, machine, busy, 2, lambda n: nodes.old.symmetric_difference_update({n}))
     assert not any("; but" in text for text in texts), texts
+
+
+EARLIER_SCAN = """
+import quorate as q
+with q.connect("cluster.toml", key="keys/bob.key") as r:
+    assert len(r.scan(timeout=60)) == 14
+"""
+
+
+@pytest.mark.slow
+def test_large_scans_are_whole_in_each_stage_of_an_upgrade(mixed: Mixed) -> None:
+    """A leader of the last release keeps no state for a scan, so a busy store may give an error there."""
+    with mixed.connect() as r:
+        r.wait_leader(PATIENCE)
+        large_scans.fill(r)
+        for node in (None, 1, 2, 3):
+            if node:
+                assert mixed.kill(node, 15) == 0, mixed.said(node)
+                mixed.old.discard(node)
+                mixed.start(node)
+            assert large_scans.is_whole(r.scan(timeout=PATIENCE))
+            with large_scans.busy(r.client()):
+                try:
+                    assert large_scans.is_whole(r.scan(timeout=PATIENCE))
+                except q.FailedError as error:
+                    assert mixed.old and "earlier release" in str(error)
+    if EARLIER:
+        subprocess.run([f"{EARLIER}/.venv/bin/python", "-c", EARLIER_SCAN], cwd=mixed.folder, check=True)
 
 
 @pytest.mark.slow

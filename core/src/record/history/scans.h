@@ -4,7 +4,7 @@
  *   result   [["a/1" "x"] ["a/2" "y"]]
  *            [:digest 2 "a/2" 4711]     instead of the pairs: their number, the last key, the xor of scan_pair_hash
  *
- * A result ends with :more if the node may have cut its answer for size.
+ * A result ends with :more if it is only a first page, as a workload's may be.
  *
  * Once a history has 4 MiB of keys and values, it keeps only the digest of each scan above 1 KiB. If such a scan is
  * stale, read-committed is unknown. */
