@@ -82,7 +82,6 @@ local function keys_of(client, attempt, timeout, noted)
          key = open_key(key)
          add(to and "put" or "delete", key, to)
          numbers[key] = type(to) == "number" and to or nil
-         noted.wrote = true
          if to == false then
             warn_at(3, 'assigning false in a transaction deletes the key: assign nil to delete it, or store "false"')
          end
@@ -97,8 +96,8 @@ end
 local function run(client, attempt, work, timeout)
    local cluster, noted = client.cluster, {}
    local returned, given = pcall(function() return table.pack(work(keys_of(client, attempt, timeout, noted))) end)
-   -- `nil, message` is a failure. A boolean is no message: `return old, created` commits.
-   local worked = returned and (given[1] ~= nil or given[2] == nil or type(given[2]) == "boolean")
+   -- `nil, message` and `false, message` are failures. A boolean is no message: `return old, created` commits.
+   local worked = returned and (given[1] or given[2] == nil or type(given[2]) == "boolean")
    if noted.name then
       return nil, noted.message, noted.name
    end
@@ -110,9 +109,6 @@ local function run(client, attempt, work, timeout)
       return nil, message, name
    elseif not returned then
       error(given, 0)
-   end
-   if noted.wrote and given[1] == false and given[2] and given[2] ~= true then
-      warn_at(work, 'this transaction returned false and a reason, but has committed: to abort, return nil, "why"')
    end
    if worked and given[1] == nil then -- nil would look like a failure
       given[1], given.n = true, math.max(given.n, 1)

@@ -166,12 +166,21 @@ function TestTransactions:test_a_surprising_false_warns_once()
    lu.assertEquals(texts, {})
    for _ = 1, 2 do
       client:transact(function(t) t.a = false end)
-      client:transact(function(t) t.b = "2" return false, "why" end)
    end
-   lu.assertEquals(client:get_many { "a", "b" }, { false, "2" })
-   lu.assertEquals(#texts, 2)
+   lu.assertEquals(client:get_many { "a", "b" }, { false, false })
+   lu.assertEquals(#texts, 1)
    lu.assertStrMatches(texts[1], ".*transactions.lua:%d+: .*deletes the key.*")
-   lu.assertStrMatches(texts[2], ".*transactions.lua:%d+: .*has committed.*")
+end
+
+function TestTransactions:test_false_and_a_reason_writes_nothing()
+   local c <close> = q.cluster { protocol = "raft", nodes = 3, seed = 3 }
+   local client = c:client()
+   client:put("balance", "5")
+   lu.assertEquals({ client:transact(function(t) t.balance = "-5" return false, "why" end) }, { false, "why" })
+   lu.assertEquals(client:get "balance", "5")
+   lu.assertEquals({ client:transact(function(t) t.balance = "4" return false, true end) }, { false, true })
+   lu.assertFalse(client:transact(function(t) t.balance = t.balance - 1 return false end))
+   lu.assertEquals(client:get "balance", "3")
 end
 
 os.exit(lu.LuaUnit.run())
