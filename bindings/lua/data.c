@@ -362,7 +362,7 @@ static void push_json(lua_State *L, json_t *v, int depth) {
     const char *name;
     json_t *field;
     size_t i;
-    if (depth > DEPTH_MAX) face_raise(L, "the JSON is nested deeper than %d", DEPTH_MAX);
+    if (depth > DEPTH_MAX + 1) face_raise(L, "the JSON is nested deeper than %d", DEPTH_MAX);
     luaL_checkstack(L, 4, "JSON");
     switch (json_typeof(v)) {
     case JSON_OBJECT:

@@ -13,8 +13,8 @@
 
 #include "base/order.h"
 
-#define DECODE_DEPTH_MAX 64
-#define ENCODE_DEPTH_MAX 500 /* ends a value that holds itself */
+#define ENCODE_DEPTH_MAX 64  /* of a list or a dict, as in Lua */
+#define DECODE_DEPTH_MAX 501 /* earlier releases have stored values that are so deep */
 #define HEAD_MAX 9           /* bytes */
 #define PAIRS_FEW 16         /* a dict with more pairs needs memory to be sorted */
 #define SPARE_MAX (1 << 20)  /* bytes of a writer that are kept for the next value */
@@ -195,8 +195,7 @@ static bool put_dict(struct writer *w, PyObject *dict, unsigned depth) {
 }
 
 static bool put_other(struct writer *w, PyObject *value, unsigned depth) {
-    if (depth > ENCODE_DEPTH_MAX) return too_deep();
-    if (PyDict_CheckExact(value)) return put_dict(w, value, depth);
+    if (PyDict_CheckExact(value)) return depth > ENCODE_DEPTH_MAX ? too_deep() : put_dict(w, value, depth);
     if (value == Py_None) return put_number(w, BYTE_NULL, 0, 0);
     if (PyBool_Check(value)) return put_number(w, value == Py_True ? BYTE_TRUE : BYTE_FALSE, 0, 0);
     if (PyBytes_CheckExact(value)) return put_bytes(w, MAJOR_BYTES, value);
@@ -274,9 +273,7 @@ static PyObject *take_value(struct reader *r, unsigned depth);
 static PyObject *take_list(struct reader *r, Py_ssize_t count, unsigned depth) {
     PyObject *list = PyList_New(count);
     for (Py_ssize_t i = 0; list && i < count; i++) {
-        unsigned first = r->at < r->size ? r->data[r->at] : 0;
-        bool short_text = first >> 5 == MAJOR_TEXT && (first & 31) < INFO_ONE_BYTE; /* it does not count as a level */
-        PyObject *item = take_value(r, short_text ? depth : depth + 1);
+        PyObject *item = take_value(r, depth + 1);
         if (!item || PyList_SetItem(list, i, item)) Py_CLEAR(list);
     }
     return list;

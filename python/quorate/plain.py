@@ -49,7 +49,7 @@ def explain(value: Any, place: str, *, tuples: bool = True, depth: int = 0) -> N
     a tuple.
     """
     kind = type(value)
-    if depth > DEPTH_MAX:
+    if depth > DEPTH_MAX and isinstance(value, list | tuple | dict):
         raise TypeError(f"{place} is nested deeper than {DEPTH_MAX}, or holds itself")
     if kind is tuple and not tuples:
         raise TypeError(f"{place} is a tuple, which would come back as a list; use a list")

@@ -8,7 +8,7 @@
 
 #define BRIEF_MAX 100 /* characters */
 #define MESSAGE_MAX 400
-#define DEPTH_MAX 64 /* the encoders' limit on nesting */
+#define DEPTH_MAX 65 /* of the items in the deepest list that the encoders take */
 
 enum { MAJOR_POSITIVE, MAJOR_NEGATIVE, MAJOR_BYTES, MAJOR_TEXT, MAJOR_ARRAY, MAJOR_MAP, MAJOR_SIMPLE = 7 };
 enum { INFO_FALSE = 20, INFO_NULL = 22, INFO_ONE_BYTE = 24, INFO_EIGHT_BYTES = 27 };

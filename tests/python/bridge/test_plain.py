@@ -10,6 +10,7 @@ from contextlib import suppress
 
 import plain_oracle
 import pytest
+import quorate as q
 from quorate import plain
 
 CASES = int(os.environ.get("QUORATE_ORACLE_CASES", "3000"))
@@ -83,14 +84,32 @@ def test_drawn_values_and_their_damaged_bytes():
 
 
 @pytest.mark.parametrize("depth", [63, 64, 65, 66, 200, 2000])
-def test_the_limits_of_nesting(depth):
-    for wrap in (lambda x: [x], lambda x: {1: x}):
-        for inner in (1, "short", "long" * 10, b"", [], None):
+def test_whatever_is_encoded_is_decoded(depth):
+    for wrap in (lambda x: [x], lambda x: {"parent": x}):
+        for inner in (1, "short", "long" * 10, b"", [], {}, None):
             value = nested(depth, inner, wrap)
-            assert outcome(plain.encode, value) == outcome(plain_oracle.encode, value)
-            with suppress(TypeError):
-                data = plain.encode(value)
-                assert outcome(plain.decode, data) == outcome(plain_oracle.decode, data)
+            if depth + isinstance(inner, list | dict) <= 65:
+                assert plain.decode(plain.encode(value)) == value
+            else:
+                with pytest.raises(TypeError, match="nested deeper than 64"):
+                    plain.encode(value)
+
+
+def test_a_deep_value_that_an_earlier_release_has_stored_is_read():
+    value = plain.decode(b"\x81" * 501 + b"\x61x")
+    for _ in range(501):
+        (value,) = value
+    assert value == "x"
+
+
+@pytest.mark.parametrize("call", ["send", "send_all", "persist"])
+def test_a_node_is_told_that_its_value_is_too_deep(call):
+    class Deep(q.Node):
+        def on_start(self):
+            getattr(self, call)(*[1] * (call == "send"), nested(70, 1, lambda x: [x]))
+
+    with pytest.raises(q.ScriptError, match="nested deeper than 64"):
+        q.Cluster(Deep, nodes=2)
 
 
 @pytest.mark.slow
