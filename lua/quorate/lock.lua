@@ -4,6 +4,7 @@ local blocking = require "quorate.blocking"
 local core = require "quorate.core"
 local pending = require "quorate.pending"
 local slips = require "quorate.slips"
+local terminal = require "quorate.terminal"
 
 local Lock = {}
 
@@ -25,9 +26,22 @@ function Lock:_token()
    return self.client.cluster:_lock_token(self._ticket, self.token)
 end
 
+local function set_renewed(lock, renewed)
+   lock.client.cluster:_lock_keep(lock:_token(), renewed)
+end
+
+--- Calls `f` with the lock. After Ctrl-C the caller may never see the lock again, so its renewals end.
+local function guarded(f, lock, ...)
+   local returned, raised = pcall(f, lock, ...)
+   if not returned then
+      pcall(set_renewed, lock, false)
+   end
+   return returned, raised
+end
+
 function Lock:keep(renewed)
-   self.client.cluster:_lock_keep(self:_token(), renewed ~= false)
-   return self
+   local returned, raised = guarded(set_renewed, self, renewed ~= false)
+   return returned and self or error(raised, 0)
 end
 
 function Lock:renew(named)
@@ -53,7 +67,12 @@ local metatable = slips.answering {
       local left = lock.client.cluster:_lock_left(lock:_token())
       return key == "left" and left / 1e9 or key == "held" and left > 0
    end,
-   __close = function(lock) pcall(Lock.release, lock) end, -- if that fails, it expires
+   __close = function(lock) -- if the release fails, it expires
+      local _, raised = guarded(Lock.release, lock)
+      if terminal.is_interrupt(raised) then
+         error(raised, 0)
+      end
+   end,
    __tostring = function(lock) return string.format("<Lock '%s', token %d>", lock.name, lock.token) end,
 }
 

@@ -92,4 +92,46 @@ function TestLocks:test_delete_and_cas_name_their_error()
    lu.assertEquals(select(3, client:cas("x", nil, "1", expired)), "fenced")
 end
 
+TestInterrupts = {}
+
+--- Calls `work` with the interpreter's error for Ctrl-C at the first line of the function `where`.
+local function interrupted(where, work)
+   debug.sethook(function()
+      if debug.getinfo(2, "f").func == where then
+         debug.sethook()
+         error "interrupted!"
+      end
+   end, "l")
+   local done, raised = pcall(work)
+   debug.sethook()
+   lu.assertFalse(done)
+   lu.assertStrContains(raised, "interrupted!")
+end
+
+function TestInterrupts:test_ctrl_c_in_the_release_ends_the_renewals()
+   local c <close> = q.cluster { protocol = "raft", nodes = 1 }
+   local client = c:client()
+   interrupted(require "quorate.arguments".named, function()
+      local hook, mask = debug.gethook()
+      debug.sethook()
+      local _ <close> = client:lock("a", { ttl = 1 }):keep()
+      debug.sethook(hook, mask)
+   end)
+   c:run(3)
+   lu.assertEquals(client:locks(), {})
+end
+
+TestInterrupts.test_ctrl_c_in_the_constructor_ends_the_nodes = require "slow"(function()
+   local folder = os.tmpname()
+   os.remove(folder)
+   local function open()
+      return assert(q.cluster { protocol = "raft", nodes = 1, runtime = "live", disk = "folder", data = folder })
+   end
+   collectgarbage "stop"
+   interrupted(require "quorate.results".through, open)
+   open():close()
+   collectgarbage "restart"
+   os.execute(("rm -r %q"):format(folder))
+end)
+
 os.exit(lu.LuaUnit.run())

@@ -296,12 +296,14 @@ class Handle(Finalized):
 
     __slots__ = ("__weakref__", "_place", "closed", "keep", "pointer")
 
-    def __init__(self, place: Any, free: Callable[[Any], None], keep: object = None) -> None:
+    def __init__(self, noun: str, free: Callable[[Any], None], keep: object = None) -> None:
+        """An owner that `fill` gives its C handle. It exists first, because Ctrl-C may follow any call."""
+        self._finalize = NOTHING
         self.keep = keep
-        self.pointer = place[0]
+        self.pointer = ffi.NULL
         self.closed = False
-        self._place = place
-        self._finalize = partial(free, place)
+        self._place = ffi.new(f"qrt_{noun} **")
+        self._finalize = partial(free, self._place)
 
     @classmethod
     def make(
@@ -309,12 +311,32 @@ class Handle(Finalized):
     ) -> Handle:
         """Calls a C constructor, ``function(place, *args)``, and owns the handle that it makes."""
         note_made(noun)
-        place = ffi.new(f"qrt_{noun} **")
-        status = function(place, *args)
-        warn()
-        if status < 0:
-            raise error_of(status)
-        return cls(place, free, keep)
+        return cls(noun, free, keep).construct(function, *args)
+
+    def construct(self, function: Any, *args: Any) -> Handle:
+        """Like `fill`, for a C constructor ``function(place, *args)``."""
+
+        def call(place: Any) -> None:
+            status = function(place, *args)
+            warn()
+            check(status)
+
+        return self.fill(call)
+
+    def fill(self, call: Callable[..., object], *args: Any) -> Handle:
+        """Takes the C handle that ``call(*args, place)`` makes."""
+        try:
+            call(*args, self._place)
+            self.pointer = self._place[0]
+            return self
+        except BaseException:
+            self.abandon()
+            raise
+
+    def abandon(self) -> None:
+        """Ends what an interrupted constructor has begun. A notebook keeps the traceback, and so this object."""
+        if self._place[0]:
+            self.closed = lib.qrt_close(self._place[0]) >= 0
 
     @contextmanager
     def held(self) -> Iterator[Any]:

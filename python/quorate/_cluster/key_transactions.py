@@ -35,9 +35,8 @@ class _Attempt(Finalized):
         self._client = client
         self._timeout = timeout
         if _handle is None:
-            place = ffi.new("qrt_attempt **")
-            client.cluster._call(lib.qrt_client_begin, client.cluster._deadline(timeout), again, place)
-            _handle = Handle(place, lib.qrt_attempt_free)
+            _handle = Handle("attempt", lib.qrt_attempt_free)
+            _handle.fill(client.cluster._call, lib.qrt_client_begin, client.cluster._deadline(timeout), again)
         self._handle = _handle
         self._blocks = 0  # the open `with` blocks; only the outermost one commits
         self._ended = self._failed = False
@@ -107,12 +106,12 @@ class _Attempt(Finalized):
 
     def _retry(self, conflict: Conflict) -> tuple[Self, int]:
         """The next attempt, and the pause before it in ns. Raises the conflict if the time is over."""
-        place, pause = ffi.new("qrt_attempt **"), ffi.new("int64_t *")
-        self._client.cluster._call(lib.qrt_client_retry, self._handle.pointer, place, pause)
-        if not place[0]:
+        following, pause = Handle("attempt", lib.qrt_attempt_free), ffi.new("int64_t *")
+        retry = partial(self._client.cluster._call, lib.qrt_client_retry, self._handle.pointer)
+        if not following.fill(lambda place: retry(place, pause)).pointer:
             conflict.args = (f"{conflict}. {_CONTENDED}",)
             raise conflict
-        return type(self)(self._client, self._timeout, True, Handle(place, lib.qrt_attempt_free)), pause[0]
+        return type(self)(self._client, self._timeout, True, following), pause[0]
 
 
 class KeyTransaction(_Attempt):

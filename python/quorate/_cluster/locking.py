@@ -7,6 +7,7 @@ from collections.abc import Callable, Coroutine, Generator
 from types import MethodType
 from typing import Any, ParamSpec
 
+from quorate._cluster.lock_exit import guarding
 from quorate._cluster.locks import Lock
 
 P = ParamSpec("P")
@@ -47,8 +48,10 @@ class Locking(_Proxy, Coroutine[Any, Any, Lock]):
 
     async def __aenter__(self) -> Lock:
         self._lock = await self.__wrapped__
+        self._lock._exit = vars(self).get("_exit")
         return await self._lock.__aenter__()
 
+    @guarding
     async def __aexit__(self, *_: object) -> None:
         await self._lock.__aexit__()
 

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import struct
+import weakref
 from contextlib import suppress
 from io import BytesIO
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from quorate._bridge.ffi import Seconds, bytes_at, checked_wait, encode_value, ffi, lib, to_ns
 from quorate._cluster.blocking import limit_ns, start
+from quorate._cluster.lock_exit import Exit, guard, guarding
 from quorate._cluster.pending import Pending
 from quorate.errors import BusyError, ClosedError, ForkedError, OperatingError, QuorateError
 
@@ -47,6 +49,8 @@ class Lock:
         name: The name of the lock.
         token: The fencing token, an integer that is greater than all earlier tokens.
     """
+
+    _exit: weakref.ref[Exit] | None = None
 
     def __init__(self, client: Client, name: Value, token: int, _ticket: int = 0) -> None:
         self._client, self._ticket = client, _ticket
@@ -118,11 +122,16 @@ class Lock:
         """Provides ``await lock.aio.renew()`` and ``await lock.aio.release()``."""
         return AwaitableLock(self)
 
+    def _keep_for_block(self) -> Lock:
+        guard(self._exit, self._client.cluster._pointer, self._ticket, self.token)
+        return self.keep()
+
     def __enter__(self) -> Lock:
         if not self.held:
             self.renew()
-        return self.keep()
+        return self._keep_for_block()
 
+    @guarding
     def __exit__(self, *_: object) -> None:
         with suppress(*_EXPIRES_ANYWAY):
             self.release()
@@ -130,8 +139,9 @@ class Lock:
     async def __aenter__(self) -> Lock:
         if not self.held:
             await self._start_renew()
-        return self.keep()
+        return self._keep_for_block()
 
+    @guarding
     async def __aexit__(self, *_: object) -> None:
         with suppress(*_EXPIRES_ANYWAY):
             await self._start_release()

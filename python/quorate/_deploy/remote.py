@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, Literal, overload
 
 import quorate
 from quorate._bridge.convert import NodeName, node_id, whole
-from quorate._bridge.ffi import Handle, Seconds, c_text, encode, error_of, ffi, lib, library_text
+from quorate._bridge.ffi import Handle, Seconds, c_text, encode, error_of, ffi, lib, library_text, note_made
 from quorate._bridge.json import written
 from quorate._cluster.client import Client, Operations
 from quorate._cluster.cluster import Cluster
@@ -186,10 +186,16 @@ def connect(file: Path, key: Path | None = None, *, history: Literal["last", "al
     if not isinstance(history, str) or history not in ("last", "all"):
         raise ArgumentError(f'history is "last" or "all", not {history!r}')
     key_text = ffi.NULL if key is None else c_text(os.fspath(key))
-    handle = Handle.make("cluster", lib.qrt_cluster_free, lib.qrt_connect, c_text(os.fspath(file)), key_text)
-    if history == "all":
-        handle.call(lib.qrt_cluster_keep_history)
-    remote = Remote._from_handle(handle)
+    note_made("cluster")
+    handle = Handle("cluster", lib.qrt_cluster_free)
+    try:
+        handle.construct(lib.qrt_connect, c_text(os.fspath(file)), key_text)
+        if history == "all":
+            handle.call(lib.qrt_cluster_keep_history)
+        remote = Remote._from_handle(handle)
+    except BaseException:
+        handle.abandon()
+        raise
     assert isinstance(remote, Remote)
     return remote
 

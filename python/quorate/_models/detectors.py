@@ -193,9 +193,8 @@ class Detector:
     def copy(self) -> Detector:
         """Returns an independent copy of the detector, in the same state."""
         twin = object.__new__(type(self))
-        place = ffi.new("qrt_detector **")
-        self._handle.call(lib.qrt_detector_clone, place)
-        twin._handle = Handle(place, lib.qrt_detector_free)
+        twin._handle = Handle("detector", lib.qrt_detector_free)
+        twin._handle.fill(self._handle.call, lib.qrt_detector_clone)
         twin.kind, twin.unit = self.kind, self.unit
         return twin
 
@@ -400,12 +399,14 @@ class MixtureDetector(Detector):
 
     def __init__(self, mixture: GaussianMixture, threshold: float = 0.5, *, unit: str = "s") -> None:
         time_ns(0, unit)
-        place = ffi.new("qrt_detector **")
-        with mixture._handle.held() as pointer:
-            status = lib.qrt_detector_of_mixture(place, pointer, float(threshold))
-            if status < 0:  # the error is on the mixture; for a bad threshold, on the thread
-                raise error_of(status, pointer if lib.qrt_last_status(pointer) < 0 else ffi.NULL)
-        self._handle = Handle(place, lib.qrt_detector_free)
+
+        def make(place: Any) -> None:
+            with mixture._handle.held() as pointer:
+                status = lib.qrt_detector_of_mixture(place, pointer, float(threshold))
+                if status < 0:  # the error is on the mixture; for a bad threshold, on the thread
+                    raise error_of(status, pointer if lib.qrt_last_status(pointer) < 0 else ffi.NULL)
+
+        self._handle = Handle("detector", lib.qrt_detector_free).fill(make)
         self.kind, self.unit = "mixture", unit
         warn()
 

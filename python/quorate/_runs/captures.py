@@ -137,8 +137,6 @@ def capture_report(handle: Handle) -> CaptureReplay:
     """The result of a finished replay."""
     report = handle.json(lib.qrt_replay_report)
     note_outcome(report)
-    place = ffi.new("qrt_trace **")
-    handle.call(lib.qrt_replay_trace, place)
     return CaptureReplay.from_report(
         {
             **report,
@@ -146,7 +144,7 @@ def capture_report(handle: Handle) -> CaptureReplay:
             "notes": tuple(report["notes"]),
             "properties": [_Judged(entry) for entry in report["properties"]],
             "verdicts": {entry["name"]: entry["verdict"] for entry in report["properties"]},
-            "trace": Trace(Handle(place, lib.qrt_trace_free)),
+            "trace": Trace(Handle("trace", lib.qrt_trace_free).fill(handle.call, lib.qrt_replay_trace)),
             "report": report,
             "_plot": handle.text(lib.qrt_replay_plot),
         }

@@ -110,10 +110,14 @@ def file_steps(
             raise ArgumentError(f"{name}= is for run files: a capture is judged by its protocol's checkers")
         return (yield from capture_steps(cast("str | Path", run), bug, record, slice_ns))
     handle, runs = replay_begun(run, bug, record, **own)
-    with handle.held():
-        handle.call(lib.qrt_slice, slice_ns)
-        cluster = yield from replay_steps(handle, runs)
-        handle.call(lib.qrt_slice, -1)
+    try:
+        with handle.held():
+            handle.call(lib.qrt_slice, slice_ns)
+            cluster = yield from replay_steps(handle, runs)
+            handle.call(lib.qrt_slice, -1)
+    except BaseException:
+        handle.abandon()  # its nodes may be programs
+        raise
     return cluster
 
 
