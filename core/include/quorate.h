@@ -1303,8 +1303,12 @@ QRT_API const char *qrt_run_recall(const char *run_json, const char *found_json)
 /* Whether a string looks like a password, so that a run file must hide it. name: of its variable, with the keys that
  * lead to the string. */
 QRT_API bool qrt_is_secret(const char *name, const char *value);
-/* A note on where this run file may still have passwords, or "". Thread-local. */
-QRT_API const char *qrt_run_secrets(const char *run_json);
+/* The commands that a replay of this run would start, as lines for people. "": it is not the run of a program or a
+ * server. Thread-local. */
+QRT_API const char *qrt_run_commands(const char *run_json);
+/* The run with these variables, {name: text}, in its program's environment. A run file hides the values that look like
+ * passwords, so a replay needs them again. Thread-local. */
+QRT_API const char *qrt_run_with_environment(const char *run_json, const char *environment_json);
 /* Call it before you save a run as NAME.run.json. If that file holds anything else, copies it to NAME.old.run.json or
  * the like. Returns a note that says so, or "". NULL: the file must not be replaced. Thread-local. */
 QRT_API const char *qrt_run_keep_earlier(const char *path, const char *run_json);

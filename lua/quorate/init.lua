@@ -18,6 +18,7 @@ local remote = require "quorate.remote"
 local replays = require "quorate.replays"
 local results = require "quorate.results"
 local sweep = require "quorate.sweep"
+local unguarded = require "quorate.unguarded"
 
 ---@class quorate
 local quorate = {
@@ -82,5 +83,13 @@ arguments.guard(quorate, "module", {
    keygen = 2, read_backup = 1, restore = 2, protocols = 0, verbs = 0, machines = 0, ring_options = 0,
    detector_load = 1, detector_options = 1, nfd_quality = 4, refusals = 0,
 }, true)
+
+for name in ("campaign cluster compare connect curve explore grade replay serve shrink sweep twice"):gmatch "%S+" do
+   local begin = quorate[name]
+   quorate[name] = function(...)
+      unguarded.experiment()
+      return begin(...)
+   end
+end
 
 return setmetatable(quorate, { __index = arguments.hinting "module" })

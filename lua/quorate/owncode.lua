@@ -7,12 +7,12 @@ local settings = require "quorate.settings"
 local specification = require "quorate.specification"
 local syntax = require "quorate.syntax"
 local system = require "quorate.system"
+local unguarded = require "quorate.unguarded"
 
 local owncode = {}
 
 local UNSOUND <const> = "the run file's \"code\" does not say where its protocol and properties are found"
 
-local experiments = 0 -- the campaigns and searches of your own code so far
 local met = {} -- what this Lua state's campaigns were given last, by place; a replay may be its only use
 local recorded = setmetatable({}, { __mode = "k" }) -- the file, module and hash of each, from its first use
 
@@ -73,6 +73,7 @@ local function place_of(name, thing)
    recorded[thing] = record_of(name, thing)
    local place = arguments.copy(recorded[thing])
    place.name = named.name or name
+   place.line = place.file and unguarded.line_of(thing) and tostring(unguarded.line_of(thing))
    met[(place.file or "") .. ":" .. place.name], things[place] = thing, thing
    return place
 end
@@ -162,13 +163,12 @@ function owncode.code(class, names, functions, byzantine, machine, specified)
       machine = machine and place_of(type(machine) == "table" and machine.name or "machine", machine),
    }
    code.settings = settings.to_save(roots_of(code))
-   experiments = experiments + 1
    return code
 end
 
 --- The record for a sweep, of these entries. Its script often has its code too, and is edited to ask for more seeds.
 function owncode.code_of_sweep(entries)
-   local code = { language = "lua", settings = settings.values(entries) }
+   local code = { language = "lua", settings = settings.values(entries, true) }
    for entry, thing in pairs(entries) do
       local texts = {}
       for i, f in ipairs(select(2, settings.to_save { [entry] = thing })) do
@@ -198,6 +198,20 @@ function owncode.code_of_test(driver)
    return { language = "lua", protocol = protocol, settings = code.settings }
 end
 
+--- The test whether a variable of a script holds the object of a place. Several may have one name, so the line decides,
+--- unless the file was edited.
+local function test_for(place, path, line)
+   return function(key, value)
+      local own_line = (type(value) == "table" or type(value) == "function") and unguarded.line_of(value)
+      if not own_line or line and tostring(own_line) ~= line or file_of(place.name, value) ~= absolute(path) then
+         return false
+      end
+      local name = type(value) == "table" and (rawget(value, "name") or rawget(value, "apply") and "machine"
+         or has_handlers(value) and "script")
+      return key == place.name or name == place.name
+   end
+end
+
 --- The object at a place, which gets the hashes of that object's code.
 local function find(place, beside)
    arguments.need(type(place) == "table" and type(place.name) == "string" and type(place.file or "") == "string",
@@ -212,7 +226,7 @@ local function find(place, beside)
    if not read(path) and beside then
       path = beside .. "/" .. path:match "[^/\\]*$" -- another system may have saved the run
    end
-   local text = read(path)
+   local text, saved_sources = read(path), place.sources
    place.sources = text and project.hash(path, place.module) or thing and recorded[thing].sources
    place.hash = text and project.hash_of_text(text) or place.hash
    local here = package.searchpath(tostring(place.module), "./?.lua;./?/init.lua") or "./" .. path:match "[^/\\]*$"
@@ -232,12 +246,10 @@ local function find(place, beside)
       core.warn(("the replay loads %s, and not %s, which has other code: to judge that code, write its path as "
          .. "\"file\" in the run's file"):format(path, absolute(here)))
    end
-   local before = experiments
-   local found = assert(project.loadfile(path, place.module))(place.module)
-   if experiments > before then
-      core.warn(path .. " ran as a whole when it was loaded: put its experiment into another file")
-   end
-   thing = type(found) == "table" and (rawget(found, place.name) or (found.name or "script") == place.name and found)
+   local is = test_for(place, path, saved_sources == place.sources and place.line)
+   local found, met_early = unguarded.run(assert(project.loadfile(path, place.module)), is, place.module)
+   thing = met_early
+      or type(found) == "table" and (rawget(found, place.name) or (found.name or "script") == place.name and found)
       or place.name == "machine" and (type(found) == "function" or type(found) == "table" and found.apply) and found
    arguments.need(thing, "%s returns neither %s nor a table that has it under that name", path, place.name)
    things[place], loads = thing, loads + 1

@@ -1,6 +1,6 @@
 --- Where a file of your own finds its modules, how it is loaded, and the hash of its code.
---- The root of a file is the directory from which it was required, or else its own. A file that a replay loads must run
---- to its `return`, and what it prints goes to standard output.
+--- The root of a file is the directory from which it was required, or else its own. What a file that a replay loads
+--- prints goes to standard output.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local system = require "quorate.system"
@@ -60,6 +60,16 @@ function project.modules()
       modules[name] = loaded_source(name) and one.value or nil
    end
    return modules
+end
+
+--- The sources of these modules.
+function project.sources()
+   local sources = {}
+   project.record()
+   for name in pairs(known) do
+      sources[#sources + 1] = loaded_source(name) or nil
+   end
+   return sources
 end
 
 --- The loaded modules whose files have changed or are gone, by name: { source, file }.

@@ -82,6 +82,14 @@ local function repeated(given, what, own, scope)
       end
       text, beside = found, system.split(given) or "."
    end
+   arguments.is(own.env or {}, "table", "env takes a table of strings by name, not a")
+   if next(own.env or {}) then
+      local whole, message, name = core.run_with_environment(text, core.json_encode(own.env, true))
+      if not whole then
+         return nil, message, name
+      end
+      text = whole
+   end
    local called = own.protocol or own.properties or own.machine or own.settle or text:find('"code"', 1, true)
    for _, kind in ipairs(specification.KINDS) do
       called = called or own[kind]
@@ -146,7 +154,8 @@ function replays.replay(given, bug, record, named)
       return replay_capture(given, bug, record)
    end
    arguments.need(bug == nil and record == nil, "bug and record are for captures: a run file has its own")
-   named = arguments.named(named, "replay", "machine", "properties", "protocol", specification.arguments "settle")
+   named = arguments.named(named, "replay", "env", "machine", "properties", "protocol",
+      specification.arguments "settle")
    local scope <close> = finally(undo_settings)
    local made, message, name = repeated(given, "replay", named, scope)
    if not made then
@@ -172,7 +181,7 @@ end
 --- progress(tries, directives): how many runs were tried, and how many faults are left. Without it, a terminal shows
 --- that. After Ctrl-C, the error's `result` is the smallest run so far.
 function replays.shrink(given, progress, named)
-   named = arguments.named(named, "shrink", "keep", "machine", "properties", "protocol", "seconds",
+   named = arguments.named(named, "shrink", "env", "keep", "machine", "properties", "protocol", "seconds",
       specification.arguments "settle")
    arguments.need(not is_capture(given),
       "a capture cannot be shrunk: a live run cannot be repeated with a smaller plan")

@@ -4,6 +4,7 @@
 --- does so only if a first replay differs.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local project = require "quorate.project"
 local state = require "quorate.state"
 local system = require "quorate.system"
 
@@ -11,7 +12,7 @@ local settings = {}
 
 local MORE <const> = "..." -- a name that stands for the settings that the file lacks
 local HOLDER <const> = "{}" -- is saved for a table at its first path
-local HIDDEN <const> = "hidden" -- is saved for a password, which a replay leaves as it is
+local HIDDEN <const> = "hidden" -- for a password, or a string that your source lacks; a replay leaves it as it is
 local VARIABLES_MAX <const> = 2000 -- that are looked at
 local VALUE_MAX <const> = 8000 -- bytes; of a larger value only "#" and its hash are saved
 
@@ -58,10 +59,74 @@ local function get(holder, key)
    return (select(2, debug.getupvalue(holder, key)))
 end
 
-local function text_of(variable)
+--- Returns a test of whether a string occurs in your modules, in the running scripts, or in the files of these
+--- variables' functions. They are read when first needed. Code in no file has its strings in its bytecode.
+local function source_test(variables)
+   local texts
+   local function read_all()
+      local chunks = {}
+      local function add(f)
+         if type(f) == "function" and is_yours(f) then
+            local source = debug.getinfo(f, "S").source
+            local file = source:find "^@" and source:sub(2)
+            chunks[file or f] = chunks[file] or file and arguments.read_file(file) or string.dump(f, true)
+         end
+      end
+      for level = 1, math.maxinteger do
+         local frame = debug.getinfo(level, "f")
+         if not frame then
+            break
+         end
+         add(frame.func)
+      end
+      for _, variable in ipairs(variables) do
+         add(get(variable.holder, variable.key))
+      end
+      texts = project.sources()
+      for _, text in pairs(chunks) do
+         texts[#texts + 1] = text
+      end
+      return texts
+   end
+   return function(value)
+      local escaped = ("%q"):format(value):sub(2, -2):gsub("\\\n", "\\n")
+      for _, text in ipairs(texts or read_all()) do
+         if text:find(value, 1, true) or text:find(escaped, 1, true) then
+            return true
+         end
+      end
+      return value == ""
+   end
+end
+
+--- Returns a function of a name and a value: what a file has in place of that value, or nil. how: "run"; "sweep", see
+--- core/src/tools/run/code.h; or nil, to hide only passwords.
+local function hiding(variables, how)
+   local is_in_source = how and source_test(variables)
+   return function(name, value)
+      if type(value) ~= "string" then
+         return nil
+      elseif core.is_secret(name, (value:gsub("\0", " "))) then
+         return HIDDEN
+      elseif how and not is_in_source(value) then
+         return how == "sweep" and ("%s(%04x)"):format(HIDDEN, core.hash(value) & 0xffff) or HIDDEN
+      end
+   end
+end
+
+local function text_of(variable, hide)
    local value = get(variable.holder, variable.key)
-   local secret = type(value) == "string" and core.is_secret(variable.path:match "[^&]*$", (value:gsub("\0", " ")))
-   return secret and HIDDEN or written(value)
+   return hide(variable.path:match "[^&]*$", value) or written(value)
+end
+
+--- A path has the keys of tables, which are strings too. Gives each variable its path with these hidden, as `shown`.
+local function hide_keys(variables, hide)
+   for _, variable in ipairs(variables) do
+      local above = variables[variable.above]
+      local hidden = above and hide("", variable.key)
+      variable.shown = above and above.shown .. (hidden and "[" .. hidden .. "]" or variable.path:sub(#above.path + 1))
+         or variable.path
+   end
 end
 
 --- Adds the variables that a root reaches, nearest first, each { holder, key, path }; also by their paths.
@@ -87,7 +152,7 @@ local function walk(roots, root, found)
          for _, step in ipairs(arguments.names(steps)) do
             add(value, steps[step], variable.path .. step, variable.path)
          end
-         add({ core.metatable(value) }, 1, variable.path .. "^")
+         add({ core.metatable(value) }, 1, variable.path .. "^", variable.path)
       end
       at = at + 1
    end
@@ -102,21 +167,29 @@ local function variables_of(roots)
    return found
 end
 
---- The settings of the named roots; and the functions of yours that they reach.
-function settings.to_save(roots)
+local function collect(roots, how)
    local variables, functions = variables_of(roots), {}
-   local saved = { [MORE] = #variables == VARIABLES_MAX and "" or nil }
+   local saved, hide = { [MORE] = #variables == VARIABLES_MAX and "" or nil }, hiding(variables, how)
+   hide_keys(variables, how and hide or function() end)
    for _, variable in ipairs(variables) do
-      local value, text = get(variable.holder, variable.key), variable.is_table and HOLDER or text_of(variable)
-      saved[variable.path] = text and #text > VALUE_MAX and ("#%016x"):format(core.hash(text)) or text
+      local value, text = get(variable.holder, variable.key), variable.is_table and HOLDER or text_of(variable, hide)
+      if variable.shown == variable.path or how == "sweep" then
+         saved[variable.shown] = text and #text > VALUE_MAX and ("#%016x"):format(core.hash(text)) or text
+      end
       functions[#functions + 1] = type(value) == "function" and is_yours(value) and value or nil
    end
    return saved, functions
 end
 
+--- The settings of the named roots; and the functions of yours that they reach.
+function settings.to_save(roots)
+   return collect(roots, "run")
+end
+
 --- The same without the marks of tables, which only a replay needs. A protocol gets a metatable at its first use.
-function settings.values(roots)
-   local saved = settings.to_save(roots)
+--- for_file: they are saved, and not only compared.
+function settings.values(roots, for_file)
+   local saved = collect(roots, for_file and "sweep")
    for path, text in pairs(saved) do
       saved[path] = text ~= HOLDER and text or nil
    end
@@ -136,7 +209,8 @@ end
 
 --- Whether a field that is not among the saved ones was nil. Its table may also have had another path.
 local function was_nil(saved, variable)
-   return not saved[MORE] and saved[variable.above] == HOLDER
+   local is_field = variable.shown == variable.path and not variable.path:find "%^$"
+   return is_field and not saved[MORE] and saved[variable.above] == HOLDER
 end
 
 --- By their paths: the present text of each setting whose saved value is known, whether it can be restored, and its
@@ -144,6 +218,8 @@ end
 function settings.present(saved, roots)
    arguments.need(type(saved or {}) == "table", "the run file's \"settings\" must be an object of strings")
    local variables, texts, restorable = saved and variables_of(roots) or {}, {}, {}
+   local hide = hiding(variables, "run")
+   hide_keys(variables, hide)
    for _, path in ipairs(arguments.names(saved or {})) do
       variables[#variables + 1] = not variables[path] and missing(variables, tostring(path)) or nil
    end
@@ -151,7 +227,10 @@ function settings.present(saved, roots)
       local path, text = variable.path, saved[variable.path]
       local known = text ~= HOLDER and (text or was_nil(saved, variable))
       if known and state.SCALAR[type(get(variable.holder, variable.key))] then
-         texts[path], variables[path], variable.saved = text_of(variable) or "", variable, text
+         -- The file may show a string that would be hidden here: the script that had it is not loaded now.
+         local plain = written(get(variable.holder, variable.key))
+         local same = plain and (text == plain or text == ("#%016x"):format(core.hash(plain)))
+         texts[path], variables[path], variable.saved = same and text or text_of(variable, hide) or "", variable, text
          restorable[path] = text ~= HIDDEN and not tostring(text):find "^#"
       end
    end

@@ -50,7 +50,8 @@ static void test_recall_refuses_what_is_no_object(void **unused) {
     (void)unused;
     assert_null(qrt_run_recall(NULL, "{}"));
     assert_null(qrt_code_difference("{}", "[1]"));
-    assert_null(qrt_run_secrets(NULL));
+    assert_null(qrt_run_commands(NULL));
+    assert_null(qrt_run_with_environment(RUN, "{}"));
     assert_null(qrt_run_keep_earlier(NULL, RUN));
     assert_non_null(qrt_run_recall("{\"code\":3,\"violated\":4}", "{\"code\":{\"protocol\":[5]},\"given\":6}"));
 }

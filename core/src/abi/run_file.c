@@ -5,10 +5,11 @@
 #include "base/json.h"
 #include "base/secret.h"
 #include "base/text.h"
+#include "cluster/program_command.h"
+#include "cluster/program_saved.h"
 #include "tools/run/code.h"
 #include "tools/run/earlier.h"
 #include "tools/run/recall.h"
-#include "tools/run/settings.h"
 
 static _Thread_local struct buffer answer;
 
@@ -22,15 +23,8 @@ QRT_API bool qrt_is_secret(const char *name, const char *value) {
     return name && value && secret_is_likely(name, value);
 }
 
-QRT_API const char *qrt_run_secrets(const char *run_json) {
-    char note[SETTINGS_NOTE_MAX];
-    if (!run_json) return last_error_null("run_json"), NULL;
-    settings_say_strings(run_json, note, sizeof note);
-    return answer_with(note);
-}
-
 QRT_API const char *qrt_run_keep_earlier(const char *path, const char *run_json) {
-    char note[SETTINGS_NOTE_MAX];
+    char note[ERROR_TEXT_MAX * 2];
     if (!path || !run_json) return last_error_null("path and run_json"), NULL;
     if (earlier_run_keep(path, run_json, note, sizeof note)) return answer_with(note);
     last_error_format(QRT_EIO, "%.300s cannot be copied, so it was not replaced: %s", path, strerror(errno));
@@ -61,5 +55,34 @@ QRT_API const char *qrt_run_recall(const char *run_json, const char *found_json)
     const char *text = run && found ? dump_value(recall_decide(run, found), &answer, 17) : NULL;
     json_decref(run);
     json_decref(found);
+    return text;
+}
+
+QRT_API const char *qrt_run_commands(const char *run_json) {
+    json_t *run = parsed_object(run_json, "a run file"); /* it takes all that any way to a replay takes */
+    if (!run) return NULL;
+    buffer_clear(&answer);
+    if (has(run, "program")) buffer_printf(&answer, "this run starts:\n");
+    saved_program_print_commands(json_object_get(run, "program"), &answer);
+    json_decref(run);
+    return buffer_text(&answer);
+}
+
+QRT_API const char *qrt_run_with_environment(const char *run_json, const char *environment_json) {
+    json_t *run = parsed_object(run_json, "a run file"), *given = parsed_object(environment_json, "`env`");
+    struct error e = {0};
+    const char *text = NULL;
+    if (run && given && !has(run, "program")) {
+        last_error_format(QRT_EINVAL, "--env and `env` are for a program or a server, and this run has neither: "
+                                      "leave it out");
+    } else if (run && given &&
+               command_check_environment(&(struct reading){.e = &e, .subject = "replay"}, "env", given, NULL)) {
+        last_error_format(e.status, "%s", e.text);
+    } else if (run && given) {
+        saved_program_set(json_object_get(run, "program"), given);
+        text = dump_value(json_incref(run), &answer, 17);
+    }
+    json_decref(run);
+    json_decref(given);
     return text;
 }

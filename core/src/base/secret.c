@@ -37,8 +37,8 @@ static bool secret_has_mixed_word(const char *value) {
 
 bool secret_is_likely(const char *name, const char *value) {
     /* "key" and "token" alone are ordinary words of protocols. */
-    static const char *const names[] = {"passw",  "passphrase", "pwd",        "secret",      "credential",    "_token",
-                                        "apikey", "api_key",    "access_key", "private_key", "authorization", NULL};
+    static const char *const names[] = {"pass",    "pwd",        "secret",      "credential",    "_token", "apikey",
+                                        "api_key", "access_key", "private_key", "authorization", NULL};
     static const char *const values[] = {"password=", "private key-----", NULL};
     return secret_has_word(name, names) || secret_has_word(value, values) || secret_is_in_url(value) ||
            secret_has_mixed_word(value);

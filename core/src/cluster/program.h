@@ -12,9 +12,11 @@
  * may be one text. The environment is added to a small fixed one. An equal program gets the same protocol again. */
 const struct protocol *program_define(json_t *given, struct error *e);
 const struct protocol *program_define_server(json_t *given, struct error *e); /* given: see cluster/server.h */
-/* The same from what program_value gave. *changed: its files are no longer those of then. */
-const struct protocol *program_recall(json_t *saved, bool *changed, struct error *e);
-/* A new reference to {"command", "environment", "folder", "hash"}; NULL if p is NULL or not a program. */
+/* The same from what program_value gave. name: of the protocol, then. *changed: its files are no longer those of then.
+ * Hidden values (program_saved.h) come from an equal program of this process, or else from a server's TOML file. */
+const struct protocol *program_recall(json_t *saved, const char *name, bool *changed, struct error *e);
+/* A new reference to {"command", "environment", "folder", "hash"}, without passwords; NULL if p is NULL or not a
+ * program. */
 json_t *program_value(const struct protocol *p);
 const char *program_folder(const struct protocol *p); /* where it keeps its files */
 /* Says that two runs of a seed differ, and the likely cause. p is a program. The text lives as long as the process. */

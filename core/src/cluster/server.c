@@ -107,6 +107,15 @@ const char *server_edited(const json_t *saved) {
     return edited ? text_at(then, "path") : NULL;
 }
 
+json_t *server_origin(const json_t *saved) {
+    const char *path = text_at(json_object_get(saved, "origin"), "path");
+    struct os_about about;
+    json_t *value = json_object();
+    if (os_about(path, &about) && about.size && !read_file(path, value, &(struct error){0})) return value;
+    json_decref(value);
+    return NULL;
+}
+
 /* ---- completing ---- */
 
 /* In TOML, a line at the end of a file belongs to the last table. Returns a remark on such a command, or NULL. */

@@ -11,5 +11,7 @@
 json_t *server_complete(json_t *given, bool saved, struct error *e);
 /* The path of the TOML file of such a result, if that file now has other fields; else NULL. */
 const char *server_edited(const json_t *saved);
+/* A new reference to the fields that this file has now; NULL: there is no such file. */
+json_t *server_origin(const json_t *saved);
 /* Reads such a result, and borrows its texts. Its environments are never freed. */
 void server_read(json_t *value, struct server *out);

@@ -11,6 +11,7 @@ import weakref
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
+from contextvars import ContextVar
 from functools import partial
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any, Literal, cast
@@ -63,6 +64,7 @@ Seconds = float | str  # a number of seconds, or text with a unit: "150ms"
 
 made: Counter[str] = Counter()  # how many clusters, campaigns and so on this process has made
 RUNS = ("cluster", "campaign", "search", "sweep", "bench", "replay")
+before_run: ContextVar[Callable[[], object]] = ContextVar("before_run", default=tuple)  # see unguarded.py
 
 _ended_by_with: dict[Any, weakref.ref[Handle]] = {}  # by C pointer, for as long as the handle lives
 _WITH_ENDED = ", because its `with` block has ended; to use it after the block, create it without `with`"
@@ -70,6 +72,8 @@ _WITH_ENDED = ", because its `with` block has ended; to use it after the block, 
 
 def note_made(noun: str) -> None:
     sys.audit("quorate.make", noun)  # see _marking/cells.py
+    if noun in RUNS:
+        before_run.get()()
     made[noun] += 1
 
 
@@ -334,7 +338,7 @@ class Handle(Finalized):
             raise
 
     def abandon(self) -> None:
-        """Ends what an interrupted constructor has begun. A notebook keeps the traceback, and so this object."""
+        """Ends what a failed constructor has begun. A notebook keeps the traceback, and so this object."""
         if self._place[0]:
             self.closed = lib.qrt_close(self._place[0]) >= 0
 

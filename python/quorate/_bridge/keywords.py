@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import inspect
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Any, TypedDict, TypeVar, cast
 
 from quorate._bridge.ffi import Seconds
@@ -34,6 +34,7 @@ class _Code(TypedDict, total=False):
     protocol: type[Node] | None
     properties: Iterable[PropertyFunction] | None
     machine: MachineFactory | None
+    env: Mapping[str, str] | None
 
 
 class OwnCode(_Code, Specification, total=False):

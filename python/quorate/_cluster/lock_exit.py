@@ -1,8 +1,9 @@
 """Ends the renewals of a lock however its ``with`` block ends.
 
-Ctrl-C can come after ``__enter__`` has begun the renewals but before the block is entered, or before the first
-line of ``__exit__``. No Python code can prevent that. But the statement fetches ``__exit__`` before it calls
-``__enter__``, and drops it when it ends. So that object ends the renewals when it is dropped, by calls of C only.
+Ctrl-C can come after ``__enter__`` has begun the renewals but before the block is entered, or before the
+first line of ``__exit__``. No Python code can prevent that. But the statement fetches ``__exit__`` before it
+calls ``__enter__``, and drops it when it ends. So that object ends the renewals when it is dropped, by calls
+of C only.
 """
 
 from __future__ import annotations
@@ -26,8 +27,8 @@ class Exit(partial[Any]):
 
 
 def guard(fetched: weakref.ref[Exit] | None, cluster: Any, ticket: int, token: int) -> None:
-    """Call it before the renewals begin. `map` asks for the token only at the end, because a rollback may have
-    undone the lock."""
+    """Call it before the renewals begin. `map` asks for the token only at the end, because a rollback may
+    have undone the lock."""
     if fetched and (leave := fetched()):
         tokens = map(lib.qrt_lock_token, [cluster], [ticket], [token])
         leave._finalize = partial(next, map(lib.qrt_lock_keep, [cluster], tokens, [False]))

@@ -17,7 +17,18 @@ from typing import TYPE_CHECKING, Any, Literal, overload
 
 import quorate
 from quorate._bridge.convert import NodeName, node_id, whole
-from quorate._bridge.ffi import Handle, Seconds, c_text, encode, error_of, ffi, lib, library_text, note_made
+from quorate._bridge.ffi import (
+    Handle,
+    Seconds,
+    before_run,
+    c_text,
+    encode,
+    error_of,
+    ffi,
+    lib,
+    library_text,
+    note_made,
+)
 from quorate._bridge.json import written
 from quorate._cluster.client import Client, Operations
 from quorate._cluster.cluster import Cluster
@@ -234,6 +245,7 @@ def serve(
     """
     from quorate._user.machines.machine import Machines
 
+    before_run.get()()
     own = None if machine is None else Machines(machine)
     if own:
         own.watched(by_hand=True)

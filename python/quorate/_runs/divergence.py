@@ -17,10 +17,10 @@ from quorate._system.interpreter import OPTIMIZED, interpreter
 from quorate.errors import FailedError
 
 
-def replay_anyway(file: Path, changed: Run | None = None) -> Cluster:
+def replay_anyway(file: Path, changed: Run | None = None, env: dict[str, str] | None = None) -> Cluster:
     """Like `replay`, but another hash is a warning. `changed`: the file's run with other options for logs."""
     started_in = Path.cwd()  # a script may leave it
-    handle, own = replay_begun(changed or file)
+    handle, own = replay_begun(changed or file, env=env)
     with handle.held():
         with suppress(FailedError):
             return Progress("replay").through(replay_steps(handle, own))

@@ -7,7 +7,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast, overload
 
-from quorate._bridge.ffi import Handle, c_text, file_text, lib, of_file, warn
+from quorate._bridge.ffi import Handle, c_text, encode, file_text, lib, library_text, of_file, warn
 from quorate._bridge.json import written
 from quorate._bridge.keywords import OwnCode, spelled_out
 from quorate._bridge.progress import Progress
@@ -60,8 +60,8 @@ def replay(
     it instead of what the run file names.
 
     If the code is unchanged, the module and class variables that it reads get the values that were saved with
-    the run (docs/reference/own-protocols.md). A script without a ``__main__`` guard is executed from top to
-    bottom when it is loaded.
+    the run (docs/reference/own-protocols.md). A script is loaded only up to its first experiment after that
+    code.
 
     The call raises FailedError if the trace hash differs from the hash in the run file. A run of another
     release may differ, which gives a warning.
@@ -74,6 +74,7 @@ def replay(
         protocol: The class of the run's custom protocol. None loads the class that the run file names.
         properties: The run's custom properties. None loads the functions that the run file names.
         machine: The run's custom state machine. None loads the class that the run file names.
+        env: For a program or a server, the environment variables whose values the run file hides.
         invariants: Functions of the nodes that must be true in every state (docs/guides/specification.md).
         eventually: Functions of the nodes that must become true after the last fault, and stay true.
         sometimes: Functions of the nodes that should be true in at least one state. A function that is never
@@ -130,10 +131,16 @@ def replay_steps(handle: Handle, own: OwnRuns | None) -> Generator[None, None, C
     return cluster
 
 
+def with_environment(text: str, env: Mapping[str, str] | None) -> str:
+    """The text of a run whose program has these variables."""
+    return library_text(lib.qrt_run_with_environment(c_text(text), encode(written(env)))) if env else text
+
+
 def replay_begun(
     run: str | Path | Run,
     bug: str | None = None,
     record: int | None = None,
+    env: Mapping[str, str] | None = None,
     **code: Any,
 ) -> tuple[Handle, OwnRuns | None]:
     """Opens a run file for a replay, without running it. Also returns the object that calls
@@ -156,7 +163,7 @@ def replay_begun(
             contexts.enter_context(preserved(Path(str(run)).resolve()))
         if code.get("properties") is not None:
             code["properties"] = property_list(code["properties"])
-        text, kind, judges, machine, settings = recalled(text, beside, code)
+        text, kind, judges, machine, settings = recalled(with_environment(text, env), beside, code)
         with applied(settings):
             own = own_runs(kind, judges, machine)
         if own:

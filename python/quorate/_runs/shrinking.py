@@ -53,6 +53,7 @@ def shrink(
         protocol: The class of the run's custom protocol. None loads the class that the run file names.
         properties: The run's custom properties. None loads the functions that the run file names.
         machine: The run's custom state machine. None loads the class that the run file names.
+        env: For a program or a server, the environment variables whose values the run file hides.
         invariants: Functions of the nodes that must be true in every state (docs/guides/specification.md).
         eventually: Functions of the nodes that must become true after the last fault, and stay true.
         sometimes: Functions of the nodes that should be true in at least one state. A function that is never

@@ -18,6 +18,7 @@ from quorate._results.display import counted
 from quorate._runs import campaigns
 from quorate._runs.captures import is_capture, replay_capture
 from quorate._runs.divergence import replay_anyway
+from quorate._runs.replays import with_environment
 from quorate._runs.shrinking import shrink_watched
 from quorate._system import split_place
 from quorate.cli import flags
@@ -30,6 +31,7 @@ from quorate.cli.flags import (
 from quorate.cli.lua_runs import is_lua, lua_campaign, lua_exploration, repeated
 from quorate.cli.output import EXIT, check_data, exit_code, saving, show, tell, typed, worded
 from quorate.cli.result_files import save_results, save_run, writing_results
+from quorate.cli.run_commands import announce, commands_of, refuse_program
 from quorate.errors import (
     ArgumentError,
     NotFoundError,
@@ -209,28 +211,31 @@ def explore(arguments: argparse.Namespace) -> int:
     return exit_code(arguments, result._outcome())
 
 
-def _add_save(sub: Parser, what: str) -> None:
+def _add_program_flags(sub: Parser, what: str) -> None:
     sub.add_argument(
         "--save", metavar="DIR", help=f"for a program or server: write the logs and files of {what} there"
     )
+    flags.add_env(sub, "for a program or server: a variable whose value the run file hides")
 
 
-def _check_save(arguments: argparse.Namespace) -> None:
+def _check_program_flags(arguments: argparse.Namespace) -> None:
     file = arguments.file
-    if arguments.save and (is_capture(file) or is_lua(file) or not _is_program(Path(file))):
+    if arguments.save and (is_lua(file) or not commands_of(file)):
         raise ArgumentError(
             f"--save is for the logs of a program or a server, and {file} has neither: leave it out"
         )
+    if arguments.env and (is_lua(file) or not commands_of(file)):
+        raise ArgumentError(f"--env is for a program or a server, and {file} has neither: leave it out")
 
 
 @contextmanager
-def _replayed(file: Path, save: str | None) -> Iterator[q.Cluster]:
+def _replayed(file: Path, save: str | None, env: dict[str, str]) -> Iterator[q.Cluster]:
     """The nodes' files are written when the cluster is closed."""
     if not save:
-        with replay_anyway(file) as cluster:
+        with replay_anyway(file, env=env) as cluster:
             yield cluster
         return
-    run = json.loads(file_text(file))
+    run = json.loads(with_environment(file_text(file), env))
     if isinstance(run.get("options"), dict):  # else the core says what is wrong
         run["options"]["logs"] = save
     with writing_results(Path(save), run), replay_anyway(file, run) as cluster:
@@ -258,7 +263,7 @@ def replay_arguments(sub: Parser) -> None:
     sub.add_argument(
         "--id", metavar="N", type=flags.node, help="with --last: print only the events of node N"
     )
-    _add_save(sub, "the run")
+    _add_program_flags(sub, "the run")
     add_picture(sub, "the violation or difference")
     flags.add_verbose(sub)
     flags.add_strict(sub)
@@ -266,7 +271,7 @@ def replay_arguments(sub: Parser) -> None:
 
 def replay(arguments: argparse.Namespace) -> int:
     """Repeats a run, shows its verdict, and compares its hash with the file's. A folder is a capture."""
-    _check_save(arguments)
+    _check_program_flags(arguments)
     if is_capture(arguments.file):
         if arguments.last is not None and arguments.last < 1:
             raise RangeError(f"--last takes a number of events from 1 on, not {arguments.last}")
@@ -283,7 +288,11 @@ def replay(arguments: argparse.Namespace) -> int:
     for name in ("bug", "last", "id"):
         if getattr(arguments, name) is not None:
             raise ArgumentError(f"--{name} is for captures, and {arguments.file} is not a capture's folder")
+    announce(arguments.file)
     then = f"quorate view {typed(arguments.file)}"
+    if commands_of(arguments.file):
+        page = arguments.save and Path(arguments.save, "view.html")
+        then = f"open {typed(page)}" if page else f"quorate replay {typed(arguments.file)} --save DIR"
     if is_lua(arguments.file):
         text, _, picture = repeated(arguments, "replay", arguments.picture)[0].partition("\0")
         if arguments.picture:
@@ -295,7 +304,7 @@ def replay(arguments: argparse.Namespace) -> int:
         show(arguments, data, f"{text}\n\n{why}" if why else text, result._outcome())
         return exit_code(arguments, result._outcome())
     saved = file_text(arguments.file)
-    with _replayed(Path(arguments.file), arguments.save) as cluster:
+    with _replayed(Path(arguments.file), arguments.save, flags.environment(arguments)) as cluster:
         result = cluster.check()
         faults = cluster.faults() if result.violations else None
         expected = json.loads(saved).get("hash")
@@ -327,6 +336,7 @@ def view_arguments(sub: Parser) -> None:
 
 def view(arguments: argparse.Namespace) -> int:
     """Writes the run's page, and opens it unless --html names a file."""
+    refuse_program(arguments.file)
     page = _page_of(arguments)
     path = Path(arguments.html or _new_page())
     save_file(path, page)
@@ -369,14 +379,7 @@ def shrink_arguments(sub: Parser) -> None:
     sub.add_argument(
         "--seconds", metavar="S", type=flags.seconds, help="time budget (default: no limit; for a program 60)"
     )
-    _add_save(sub, "the smaller run")
-
-
-def _is_program(path: Path) -> bool:
-    try:
-        return "program" in json.loads(file_text(path))
-    except (ValueError, TypeError, RecursionError):
-        return False  # the core says what is wrong with the file
+    _add_program_flags(sub, "the smaller run")
 
 
 def _shrunk(path: Path, arguments: argparse.Namespace) -> q.Run:
@@ -390,9 +393,8 @@ def _shrunk(path: Path, arguments: argparse.Namespace) -> q.Run:
             tell(line)
 
     if not is_lua(path):
-        return shrink_watched(
-            path, arguments.keep, log if _is_program(path) else None, seconds=arguments.seconds
-        )
+        watch, env = log if commands_of(path) else None, flags.environment(arguments)
+        return shrink_watched(path, arguments.keep, watch, seconds=arguments.seconds, env=env)
     if arguments.seconds is not None:
         raise UnsupportedError("--seconds cannot limit a run of Lua code: call q.shrink in a Lua script")
     small: q.Run = json.loads(repeated(arguments, "shrink", arguments.keep)[0])
@@ -403,14 +405,15 @@ def _explained(arguments: argparse.Namespace, file: Path, name: str) -> str:
     if is_lua(file):
         report, _ = repeated(argparse.Namespace(file=file, json=arguments.json), "replay")
         return q.CheckResult.from_report(json.loads(report)).explain(name).text
-    with _replayed(file, None) as cluster:
+    with _replayed(file, None, flags.environment(arguments)) as cluster:
         return cluster.check().explain(name).text
 
 
 def shrink(arguments: argparse.Namespace) -> int:
     """Writes the smaller run's file beside the original, and prints what is left of its plan."""
     path = checked_path(arguments.file)
-    _check_save(arguments)
+    _check_program_flags(arguments)
+    announce(path)
     name = f"{path.name.removesuffix('.json').removesuffix('.run').removesuffix('.small')}.small.run.json"
     out = Path(arguments.out) if arguments.out else path.with_name(name)
     try:
@@ -429,7 +432,7 @@ def shrink(arguments: argparse.Namespace) -> int:
         save_run(run, out, keep=not arguments.out)
         file = str(out)
         if arguments.save:
-            with _replayed(out, arguments.save):
+            with _replayed(out, arguments.save, flags.environment(arguments)):
                 pass
     counts = run["shrunk"]
     runs = counted(counts["tries"], "run")

@@ -154,3 +154,14 @@ def add_timeout(sub: Parser) -> None:
 def add_node_id(sub: Parser) -> None:
     """Adds --id N, which is required."""
     sub.add_argument("--id", metavar="N", type=node, required=True, help="which node")
+
+
+def add_env(sub: Parser, help: str) -> None:
+    sub.add_argument("--env", metavar="NAME=VALUE", action="append", default=[], help=help)
+
+
+def environment(arguments: argparse.Namespace) -> dict[str, str]:
+    """The variables of --env."""
+    if wrong := [pair for pair in arguments.env if "=" not in pair]:
+        raise ArgumentError(f"--env takes NAME=VALUE, not {wrong[0]!r}")
+    return dict(pair.split("=", 1) for pair in arguments.env)

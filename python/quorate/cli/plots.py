@@ -18,6 +18,7 @@ from quorate.cli.command import Parser
 from quorate.cli.flags import svg_name
 from quorate.cli.lua_runs import is_lua, repeated
 from quorate.cli.output import EXIT, show, tell, typed
+from quorate.cli.run_commands import refuse_program
 from quorate.errors import ArgumentError
 
 
@@ -59,6 +60,7 @@ def _plot_json(arguments: argparse.Namespace) -> str:
     if not _is_run(file):
         with of_file(file), load_history(file) as history:
             return history._plot_json(between)
+    refuse_program(file)
     if is_lua(file):
         if between:
             raise ArgumentError("--between cannot narrow a run of Lua code: call plot in a Lua script")

@@ -24,7 +24,7 @@ from quorate.cli import flags
 from quorate.cli.command import Parser
 from quorate.cli.output import check_data, exit_code, saving, show, tell, typed
 from quorate.cli.pace import Pace, position
-from quorate.cli.result_files import nodes_of, save_results, sharing_note, writing_results
+from quorate.cli.result_files import nodes_of, save_results, writing_results
 from quorate.errors import ArgumentError, RangeError
 
 # The flags that set the option of the same name: metavar and help.
@@ -122,13 +122,7 @@ def test_arguments(sub: Parser) -> None:
         "repeated",
     )
     sub.add_argument("--plan", metavar="FILE", help="a fault plan (JSON) instead of --nemesis")
-    sub.add_argument(
-        "--env",
-        metavar="NAME=VALUE",
-        action="append",
-        default=[],
-        help="an environment variable for the program",
-    )
+    flags.add_env(sub, "an environment variable for the program")
     sub.add_argument("--save", metavar="DIR", help="directory for logs and results (default: store/WORKLOAD)")
     flags.add_verbose(sub)
     flags.add_strict(sub)
@@ -163,9 +157,7 @@ def _options(arguments: argparse.Namespace) -> dict[str, str]:
 
 
 def _program(arguments: argparse.Namespace) -> q.Program:
-    if wrong := [pair for pair in arguments.env if "=" not in pair]:
-        raise ArgumentError(f"--env takes NAME=VALUE, not {wrong[0]!r}")
-    environment = dict(pair.split("=", 1) for pair in arguments.env)
+    environment = flags.environment(arguments)
     if arguments.server:
         return q.Server(arguments.server, *arguments.arguments, env=environment)
     with warnings.catch_warnings(record=True) as caught:  # that this host has no virtual time
@@ -223,8 +215,6 @@ def test(arguments: argparse.Namespace) -> int:
     if many is not None or data["verdict"] != report["verdict"]:
         report = {**report, "headline": summary, "limits": data["limits"]}
     text = worded("check", report)
-    if (note := sharing_note(run)) and (arguments.json or note not in lines):
-        tell(note)
     show(arguments, data, "\n".join([text, *lines, summary]), outcome)
     return exit_code(arguments, outcome)
 

@@ -115,10 +115,5 @@ def save_run(run: q.Run, file: Path, keep: bool) -> None:
         raise OSError(f"{text_at(lib.qrt_last_error(ffi.NULL))}; name another file with --out")
     kept = text_at(note) if note else ""
     save_file(file, text)
-    for line in filter(None, (kept, sharing_note(run))):
-        tell(line)
-
-
-def sharing_note(run: q.Run) -> str:
-    """Where the run's file may have passwords, or ""."""
-    return text_at(lib.qrt_run_secrets(json.dumps(run).encode()))
+    if kept:
+        tell(kept)

@@ -22,6 +22,7 @@ from quorate._play.session import Answer, ask, page_of
 from quorate._system import split_place
 from quorate._user.source.locate import class_of
 from quorate.cli.output import EXIT, NOT_DONE, show, tell
+from quorate.cli.run_commands import refuse_program
 from quorate.errors import ArgumentError, FailedError, UnsupportedError
 
 
@@ -38,6 +39,7 @@ def steer(arguments: argparse.Namespace, options: dict[str, Any]) -> int:
             checked_path(file)
             return _steer_lua(arguments, {"file": file, "name": name or None, "options": options})
         if file.endswith(".json"):
+            refuse_program(file)
             with q.replay(Path(file)) as cluster:
                 cluster.play()
         elif not name and _calls_play(Path(file)):

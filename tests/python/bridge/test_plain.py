@@ -6,7 +6,6 @@ import random
 import sys
 import tracemalloc
 from collections import UserDict
-from contextlib import suppress
 
 import plain_oracle
 import pytest

@@ -1,4 +1,4 @@
-"""What saving a run does to earlier files, and what it says about the new ones."""
+"""What saving a run does to earlier files."""
 
 import json
 import resource
@@ -22,7 +22,6 @@ class Chooser(q.Node):
             self.note("length", value=len(PASSWORD))
         self.reply(ticket)
 """
-STRINGS = '"settings" have your strings in '
 
 
 @pytest.fixture(autouse=True)
@@ -141,31 +140,14 @@ def test_shrink_keeps_an_edited_run_unless_it_is_named(capsys):
 
 
 @pytest.mark.slow
-def test_strings_are_named_and_changed_code_keeps_no_file(capsys):
-    named = STRINGS + "AWS, " + "".join(f"Chooser.{name}, " for name in "ABCDEFGHI") + "TOKEN\n"
+def test_changed_code_keeps_no_file():
     for comment in ("", "# edited"):
         Path("shared_chooser.py").write_text(CHOOSER + comment)
         assert main(["campaign", "--protocol=shared_chooser.py", "--seeds=1", "--events=100"]) == 1
-        assert named in capsys.readouterr().out
     (file,) = Path().glob("*.json")
-    assert main(["shrink", str(file)]) == 0 and named in capsys.readouterr().err
+    assert main(["shrink", str(file)]) == 0
     with pytest.raises(q.FailedError, match=r"the run file hides has changed \(PASSWORD\)"):
         q.replay({**json.loads(file.read_text()), "hash": "1"})
-
-
-def test_lua_names_its_strings():
-    run_lua("""
-        local q = require "quorate"
-        local token, password = { ["x&y"] = "abcdefgh" }, "hunter2"
-        local Chooser = { name = "Chooser" }
-        function Chooser:on_propose(value, ticket)
-           self:decide(1, token and password and value)
-           self:reply(ticket)
-        end
-        local file <close> = io.open("said", "w")
-        file:write(tostring(q.campaign { protocol = Chooser, seeds = 1, events = 100, save = "runs" }))
-    """)
-    assert STRINGS + 'token["x&y"]\n' in Path("said").read_text()
 
 
 class StuckOrWrong(q.Node):

@@ -2,6 +2,7 @@
 
 import errno
 import fcntl
+import json
 import os
 import resource
 import signal
@@ -349,8 +350,8 @@ def test_a_submission_cannot_save_a_file():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("flags", ["", "--json", "--seeds 2", "--seeds 2 --json"])
-def test_passwords_in_an_environment_are_named_once(flags, capsys):
+@pytest.mark.parametrize("flags", ["", "--seeds 2"])
+def test_passwords_in_an_environment_are_not_saved(flags):
     Path("app.toml").write_text("""
         test = "sleep 5"
         [services.db]
@@ -361,7 +362,14 @@ def test_passwords_in_an_environment_are_named_once(flags, capsys):
         DATA = "/store/0123456789abcdef0123"
     """)
     assert main(f"test --server app.toml --jobs 1 --env DB_PASSWORD=sesame {flags}".split()) == 1
-    assert "".join(capsys.readouterr()).count('"environment" has your strings in DB_PASSWORD, URL\n') == 1
+    assert not any(b"sesame" in file.read_bytes() for file in Path("store").rglob("*") if file.is_file())
+    program = json.loads(Path("store/test/run.json").read_text())["program"]
+    assert program["environment"]["DB_PASSWORD"] is None
+    kept = {"URL": None, "MODE": "fast", "DATA": "/store/0123456789abcdef0123"}
+    assert program["services"]["db"]["environment"] == kept
+    replay = [sys.executable, "-m", "quorate", "replay", "store/test/run.json", "--env", "DB_PASSWORD=sesame"]
+    done = subprocess.run(replay, capture_output=True, text=True)  # app.toml has the URL
+    assert done.returncode == 1 and "  command: sleep 2; exit 1\n" in done.stderr
 
 
 def test_a_save_waits_for_another_writer():

@@ -140,7 +140,6 @@ if pathlib.Path("runs").exists():
 """
 
 
-@pytest.mark.filterwarnings("default:.*ran as a whole")
 @pytest.mark.parametrize(
     "end",
     [
@@ -158,18 +157,15 @@ def test_a_replay_outlasts_a_script_without_a_guard(tmp_path, capsys, end):
     assert main(["replay", "--json", str(file)]) == 1
     printed = capsys.readouterr()
     assert json.loads(printed.out)["same"] and file.read_bytes() == saved
-    assert "arguments: []" in printed.err and 'if __name__ == "__main__"' in printed.err
+    assert "arguments: []" in printed.err
 
 
 @pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="live clusters need Linux")
 def test_the_live_nodes_of_such_a_script_do_not_run_it(tmp_path):
-    start = "open('once', 'x').close()\nwith q.Cluster(Chooser, runtime='live', transport='ipc') as c:"
-    start += " DONE = c.propose('a')"
-    write(tmp_path, {"chooser.py": RULES + CHOOSER + start})
-    with pytest.warns(UserWarning, match="when it was loaded: put"):
-        class_of("chooser.py")
-    assert sys.modules["chooser"].DONE.status == "ok"
+    write(tmp_path, {"chooser.py": RULES + CHOOSER + "open('once', 'x').close()\nq.Cluster(Chooser)"})
+    with q.Cluster(class_of("chooser.py"), runtime="live", transport="ipc") as c:
+        assert c.propose("a").status == "ok"
 
 
 @pytest.fixture(scope="module")
@@ -263,18 +259,6 @@ def test_a_worker_runs_the_version_that_its_caller_has_loaded(tmp_path):
 def test_a_worker_never_answers_with_an_older_cell(first, last):
     cells = "EAGER = False; show(Chooser); show(Chooser); EAGER = True; show(Chooser)"
     assert python("-c", POOL + first + CHOOSER + cells, "fork").stdout.split() == ["False", "False", last]
-
-
-def test_a_script_runs_whole_if_it_changes_its_settings_after_a_run(tmp_path):
-    (tmp_path / "late_settings.py").write_text(
-        "import quorate as q\nLIMITS = {}\n"
-        "class Late(q.Node):\n    def on_start(self): self.state = dict(LIMITS)\n"
-        "q.Cluster(Late).close()\nLIMITS.update(quorum=2)\n"
-    )
-    with pytest.warns(UserWarning, match="ran as a whole"):
-        kind = class_of(str(tmp_path / "late_settings.py"))
-    with q.Cluster(kind) as c:
-        assert c.state(1) == {"quorum": 2}
 
 
 INITIALIZED = """
@@ -377,7 +361,7 @@ def run_of_a_variant(tmp_path, more="0"):
 
 
 def test_a_replay_borrows_the_settings_of_its_run(tmp_path):
-    more = "{2: (-0.1,), (): b'\\0', 'é': [None, 1e999, -2**70, fractions.Fraction(1, 3), {1}, frozenset()]}"
+    more = "{2: (-0.1,), (): b'a', 'é': [None, 1e999, -2**70, fractions.Fraction(1, 3), {1}, frozenset()]}"
     run, module = run_of_a_variant(tmp_path, more)
     with pytest.warns(UserWarning, match="uses the saved values: CONFIG was"):
         c, small = q.replay(run), q.shrink(run)
@@ -402,16 +386,17 @@ def test_a_setting_may_have_the_name_of_an_attribute(tmp_path):
     assert source != VARIANTS and "chooser:CONFIG" in failing_run(class_of("chooser.py"))["code"]["settings"]
 
 
-def test_a_loaded_script_says_briefly_why_it_ended(tmp_path):
-    write(tmp_path, {"a.py": "import sys; sys.argv[1]", "b.py": CHOOSER + "\nassert 0, 'one\\ntwo'"})
+def test_a_loaded_script_says_why_it_ended_too_early(tmp_path):
+    write(tmp_path, {"a.py": "import sys; sys.argv[1]", "b.py": CHOOSER + "assert not q\nclass B(q.Node): 1"})
     with pytest.raises(q.ArgumentError, match="gets no arguments"):
         class_of("a.py")
-    with pytest.warns(UserWarning, match=r"AssertionError: one \(line"):
-        class_of("b.py")
+    with pytest.raises(q.ArgumentError, match=r"AssertionError:  \(line"):
+        class_of("b.py:B")
+    assert class_of("b.py:Chooser")
 
 
 def test_a_large_setting_is_only_named(tmp_path):
-    run, _ = run_of_a_variant(tmp_path, "'x' * 9000")
+    run, _ = run_of_a_variant(tmp_path, "[1] * 9000")
     with pytest.warns(UserWarning, match="CONFIG was too large"), pytest.raises(q.FailedError):
         q.replay(run)
 
@@ -546,8 +531,7 @@ def test_a_replay_keeps_the_other_runs_of_a_script_that_clears_them(tmp_path):
     write(tmp_path, {"chooser.py": "import shutil, sys\nN = len(sys.argv)\n" + RULES + CHOOSER + rest})
     python("chooser.py", "two", "three")
     saved = {file: file.read_bytes() for file in Path("runs").iterdir()}
-    with pytest.warns(UserWarning, match="ran as a whole"):
-        q.replay("runs/Chooser-2.run.json").close()
+    q.replay("runs/Chooser-2.run.json").close()
     assert len(saved) == 3 and {file: file.read_bytes() for file in Path("runs").iterdir()} == saved
 
 

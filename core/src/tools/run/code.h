@@ -6,7 +6,9 @@
  *   "sources"    of its file, and of the user's modules which that file imports
  *   "hash"       of its file alone, as releases up to 0.5.0 saved it
  *   "functions"  of the functions that it reaches: for code in no file, and for sweeps, whose scripts users edit
- * A literal is source text of that language; "#" and a hash for a large value; or `hidden` for a password. */
+ * A literal is source text of that language; "#" and a hash for a large value; or `hidden` for a string that looks
+ * like a password or is not in the user's source. For the latter, a sweep has `hidden(3fa2)`: with 16 bits of its hash,
+ * another string is noticed before its rows are mixed with the old ones. */
 #pragma once
 
 #include "option/option_json.h"

@@ -10,7 +10,6 @@
 #include "base/json.h"
 #include "cluster/results_folder.h"
 #include "tools/run/earlier.h"
-#include "tools/run/settings.h"
 
 qrt_status save_begin(struct save *s, const char *folder, const char *protocol, const char *bug, struct error *e) {
     struct os_about about;
@@ -51,7 +50,6 @@ bool save_write(struct save *s, uint64_t seed, const char *run) {
     bool written = ready && file_export(path, text, strlen(text));
     if (!written && !*s->why) snprintf(s->why, sizeof s->why, "%.300s cannot be written: %s", path, strerror(errno));
     if (*kept && !s->kept_count++) memcpy(s->kept, kept, sizeof kept);
-    if (written) settings_say_strings(run, s->strings, sizeof s->strings);
     free(text);
     free(path);
     return written;
@@ -69,7 +67,6 @@ json_t *save_remarks(const struct save *s) {
     buffer_printf(&kept, "%s", s->kept);
     if (s->kept_count > 1) buffer_printf(&kept, ", and likewise %zu more", s->kept_count - 1);
     if (s->kept_count) json_array_append_new(lines, words_value(buffer_text(&kept)));
-    if (*s->strings) json_array_append_new(lines, words_value(s->strings));
     buffer_free(&kept);
     return lines;
 }

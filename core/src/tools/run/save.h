@@ -5,7 +5,6 @@
 
 #include "base/memory.h"
 #include "base/status.h"
-#include "tools/run/settings.h"
 
 #define SAVED_MAX 10 /* runs of a campaign that are kept as files */
 
@@ -15,7 +14,6 @@ struct save {
     char why[512];    /* the first write error; "": no error */
     char kept[768];   /* what became of the first file that was in the way (earlier.h) */
     size_t kept_count;
-    char strings[SETTINGS_NOTE_MAX]; /* what the files show of the user's settings (settings.h) */
 };
 
 /* QRT_EIO if the path exists and is not a writable folder. The first write creates the folder and its parents. */

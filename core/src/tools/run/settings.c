@@ -6,7 +6,6 @@
 
 #include "base/hash.h"
 #include "base/json.h"
-#include "base/secret.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "tools/run/code.h"
@@ -14,13 +13,7 @@
 #define NAMED_MAX 5  /* settings in a message */
 #define SHOWN_MAX 60 /* characters of a value */
 
-/* Lua's name of the protocol is in the file's name anyway. */
-static bool has_string(const char *path, const char *literal) {
-    return strlen(literal) > strlen("''") && strpbrk(literal, "'\"") && strcmp(path, "protocol.name") != 0;
-}
-
-static bool has_hidden(const char *path, const char *literal) {
-    (void)path;
+static bool has_hidden(const char *literal) {
     for (char quote = 0; *literal; literal++) {
         if (!quote && !strncmp(literal, "hidden", strlen("hidden"))) return true;
         if (quote && *literal == '\\' && literal[1])
@@ -41,48 +34,15 @@ static const char *name_in(const char *path) {
     return name;
 }
 
-static bool list(const json_t *code, bool (*wanted)(const char *, const char *), struct buffer *out) {
-    const json_t *settings = json_object_get(code, "settings");
-    const char **paths = names_of(settings);
-    size_t count = 0;
-    for (const char **path = paths; *path; path++)
-        if (wanted(*path, text_at(settings, *path))) buffer_printf(out, "%s%s", count++ ? ", " : "", name_in(*path));
-    free(paths);
-    return count > 0;
-}
-
-/* The variables of a program, or of a server and its services, that look like passwords. */
-static void list_environment(const json_t *program, struct buffer *out) {
-    const char *name;
-    json_t *part;
-    json_object_foreach(json_object_get(program, "environment"), name, part) {
-        const char *value = json_string_value(part);
-        if (!value || *value == '/') value = ""; /* a hash in a path is no password */
-        if (secret_is_likely(name, value)) buffer_printf(out, "%s%s", out->size ? ", " : "", name);
-    }
-    json_object_foreach(json_object_get(program, "services"), name, part) list_environment(part, out);
-}
-
-void settings_say_strings(const char *run, char *said, size_t size) {
-    json_t *root = text_to_json(run, strlen(run), 0, NULL);
-    struct buffer names = {0}, variables = {0}, places = {0};
-    *said = 0;
-    if (list(json_object_get(root, "code"), has_string, &names))
-        buffer_printf(&places, "its \"settings\" have your strings in %s", buffer_text(&names));
-    list_environment(json_object_get(root, "program"), &variables);
-    if (variables.size)
-        buffer_printf(&places, "%sits \"environment\" has your strings in %s", places.size ? ", and " : "",
-                      buffer_text(&variables));
-    if (places.size) text_fit(said, size, "before you share a run file, note that %s", buffer_text(&places));
-    buffer_free(&places);
-    buffer_free(&variables);
-    buffer_free(&names);
-    json_decref(root);
-}
-
 bool settings_list_hidden(const json_t *code, char *names, size_t size) {
     struct buffer listed = {0};
-    bool any = list(code, has_hidden, &listed);
+    const json_t *settings = json_object_get(code, "settings");
+    const char **paths = names_of(settings);
+    for (const char **path = paths; *path; path++)
+        if (has_hidden(text_at(settings, *path)))
+            buffer_printf(&listed, "%s%s", listed.size ? ", " : "", name_in(*path));
+    free(paths);
+    bool any = listed.size > 0;
     text_fit(names, size, "%s", buffer_text(&listed));
     buffer_free(&listed);
     return any;

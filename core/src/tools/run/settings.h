@@ -3,11 +3,6 @@
 
 #include "base/json.h"
 
-#define SETTINGS_NOTE_MAX 8192
-
-/* Says which settings of this run file have strings, since base/secret.h cannot know every password, and which
- * variables of its environment look like passwords. "": there is nothing to say. */
-void settings_say_strings(const char *run, char *said, size_t size);
 /* Lists the settings that are hidden, wholly or in part. False: no names. */
 bool settings_list_hidden(const json_t *code, char *names, size_t size);
 /* Of the settings in the record `now`, the paths of those that had another value or no value, as a new list. */

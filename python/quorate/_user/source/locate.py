@@ -32,6 +32,7 @@ from quorate._user.source.project import (
     was_loaded,
 )
 from quorate._user.source.record import Place
+from quorate._user.source.unguarded import needing
 from quorate.errors import ArgumentError, NotFoundError
 
 
@@ -71,7 +72,8 @@ def found_at(place: Place, beside: Path | None = None) -> Any:
         )
     if _is_name(home.module) and (other := other_version(home)):
         warn_of_other_version(home.file, other.file)
-    found = member(load(home), name)
+    with needing([name]):
+        found = member(load(home), name)
     if found is None:
         raise NotFoundError(f"the run needs {name} in {home.file}, and that file no longer has it")
     return found
@@ -153,7 +155,8 @@ def class_of(where: str) -> type[Node]:
             f"{path}: this command takes no protocol in Lua; use `quorate campaign` or `quorate explore`, "
             "or q.grade and q.twice in a script in Lua"
         )
-    module = loaded(path)
+    with needing([name]):
+        module = loaded(path)
     if (home := home_of(module)) and home.hash(module) != home.hash():
         raise ArgumentError(
             f"{path}, or a module that it uses, was edited after you imported it: reload these"

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import importlib
 import linecache
-import os
 import pickle
 import sys
 import threading
@@ -19,12 +18,12 @@ from dataclasses import dataclass
 from types import ModuleType
 from typing import Any, Literal
 
-from quorate._user.objects.contents import contents, is_installed
+from quorate._user.objects.contents import contents
 from quorate._user.protocols.node import Node
 from quorate._user.sharing.shared_code import Shared
 from quorate._user.source.code_hash import hash_of_bytes, sources_of
 from quorate._user.source.pickling import is_importable, pickled
-from quorate._user.source.project import Home, home_of, load, member, was_loaded
+from quorate._user.source.project import Home, home_of, is_users, load, member, was_loaded
 from quorate._user.source.received import Sources, importing, outdated
 from quorate._user.source.saved_settings import literal, path_of
 from quorate._user.source.settings import (
@@ -37,11 +36,9 @@ from quorate._user.source.settings import (
     value_of,
 )
 from quorate._user.source.syntax import hash_of_functions, is_unrecorded
-from quorate._user.source.unguarded import Loaded
+from quorate._user.source.unguarded import needing
 from quorate.errors import ScriptError
 
-_TEACHING = ("quorate.textbook.", "quorate.museum.")  # users change the settings of these too
-_STANDARD = os.path.dirname(os.__file__) + os.sep
 _loading = threading.Lock()  # a worker of Dask has several threads
 _confirmed: set[str] = set()  # hashes of a notebook's code; a run may change its variables afterwards
 
@@ -55,7 +52,8 @@ class Parcel:
     functions: dict[Any, str]
     sources: Sources
     modules: dict[str, Home]  # those that the code reaches
-    scripts: list[str]  # those of them that may run as a whole (unguarded.py)
+    scripts: list[str]  # those of them that may have experiments (unguarded.py)
+    names: list[str]  # of the classes and functions that it needs
     cells: dict[str, Any]  # the entries of linecache that are in no file
     from_main: list[str]  # what travels by name from a script or a notebook
     main_hash: str
@@ -68,9 +66,8 @@ class Parcel:
                 self._check_main()
             with importing(self.sources, [home.root for home in self.modules.values()]):
                 for name in self.scripts:
-                    with suppress(Loaded):
-                        load(self.modules[name])
-                    sys.modules[name] = load(self.modules[name])
+                    with needing(self.names):
+                        sys.modules[name] = load(self.modules[name])
                 settings = pickle.loads(self.settings)
                 adopt(
                     {key: one for key, one in settings.items() if adopted is None or path_of(key) in adopted}
@@ -123,11 +120,11 @@ def parcel_of(what: object, copy: Literal["nothing", "scripts", "all"] = "script
         code, copied = pickled(what, {"__main__"})[1], {"__main__"}
     protocols = {one.__module__ for one in code if isinstance(one, type) and issubclass(one, Node)}
     protocols -= {Node.__module__}
-    code = [one for one in code if module_of(one) in protocols or _is_users(module_of(one))]
+    code = [one for one in code if module_of(one) in protocols or is_users(module_of(one))]
     shared = Shared(code)
     reached = [*code, *(holder for holder, _ in shared.holders.values())]
     named = {module_of(one) for one in reached if has_name(one)}  # local code needs no import of its module
-    names = {name for name in named if name in protocols or _is_users(name)}
+    names = {name for name in named if name in protocols or is_users(name)}
     homes = {name: home for name in sorted(names) if (home := home_of(sys.modules.get(name)))}
     sources = {
         n: sources_of(h.root, h.file, sys.modules[n])
@@ -135,7 +132,7 @@ def parcel_of(what: object, copy: Literal["nothing", "scripts", "all"] = "script
         if not n.startswith("quorate.")
     }
     if copy == "all" or any(map(is_unrecorded, shared.functions())):
-        copied |= {*filter(_is_users, [*sys.modules])}
+        copied |= {*filter(is_users, [*sys.modules])}
     elif copy == "scripts":
         chosen: set[str] = getattr(sys.modules.get("cloudpickle"), "list_registry_pickle_by_value", set)()
         copied |= chosen | {name for name in names if not is_importable(sys.modules.get(name))}
@@ -153,21 +150,10 @@ def parcel_of(what: object, copy: Literal["nothing", "scripts", "all"] = "script
         {name: source for one in imported for name, source in sources[one].items()},
         {name: homes[name] for name in imported},
         [name for name in imported if was_loaded(sys.modules[name])],
+        [one.__qualname__ for one in reached if not isinstance(one, ModuleType) and has_name(one)],
         {name: one for name, one in dict(linecache.cache).items() if one[1:2] == (None,)},
         from_main,
         _main_hash(from_main),
-    )
-
-
-def _is_users(name: str) -> bool:
-    top, module = name.partition(".")[0], sys.modules.get(name)
-    if top in ("quorate", "__main__"):
-        return top == "__main__" or name.startswith(_TEACHING)
-    file = vars(module).get("__file__") if type(module) is ModuleType and module.__name__ == name else None
-    if not isinstance(file, str) or not file.lower().endswith(".py") or file.startswith(_STANDARD):
-        return False
-    return "-packages" not in file and not is_installed(
-        getattr(sys.modules.get(top), "__file__", None) or file
     )
 
 

@@ -32,11 +32,13 @@ from quorate._user.source.code_hash import (
     received,
 )
 from quorate._user.source.imports import files_of, module_name
-from quorate._user.source.unguarded import aside, error_in
+from quorate._user.source.unguarded import aside, error_in, stopped_too_early
 from quorate.errors import ArgumentError
 
 _LOADED_HERE = "__quorate_loaded__"  # an attribute of such modules
 _STAY = ("quorate", "__main__", "__mp_main__")  # never forgotten
+_TEACHING = ("quorate.textbook.", "quorate.museum.")  # users change the settings of these too
+_STANDARD = os.path.dirname(os.__file__) + os.sep
 _roots: set[str] = set()  # that were put into sys.path here
 
 
@@ -126,6 +128,19 @@ def _root_of(file: Path) -> Path:
     return root
 
 
+def is_users(name: str) -> bool:
+    """Whether the module of that name is the user's, and no library."""
+    top, module = name.partition(".")[0], sys.modules.get(name)
+    if top in ("quorate", "__main__"):
+        return top == "__main__" or name.startswith(_TEACHING)
+    file = vars(module).get("__file__") if type(module) is ModuleType and module.__name__ == name else None
+    if not isinstance(file, str) or not file.lower().endswith(".py") or file.startswith(_STANDARD):
+        return False
+    return "-packages" not in file and not is_installed(
+        getattr(sys.modules.get(top), "__file__", None) or file
+    )
+
+
 def note_import(name: str) -> None:
     """Records the home and the sources of a module that is being imported."""
     module = sys.modules.get(name)
@@ -153,7 +168,7 @@ def load(home: Home) -> ModuleType:
     never if the user has imported it. See `execute`.
     """
     if held := held_at(home.file, home.module):
-        if not was_loaded(held) or home.hash(held) == home.hash():
+        if not was_loaded(held) or (home.hash(held) == home.hash() and not stopped_too_early(held)):
             return held
         homes = [home_of(one) for one in [*sys.modules.values()] if was_loaded(one)]  # they may share modules
         forget(one for h in homes if h and h.root == home.root for one in imported_for(h.root, h.file))

@@ -14,6 +14,7 @@ from quorate._user.source.code_hash import hash_of_bytes, read_source
 from quorate._user.source.locate import found_at, tell_of_copies
 from quorate._user.source.record import Place, met, places_of, reached_by
 from quorate._user.source.saved_settings import Change, present
+from quorate._user.source.unguarded import needing
 from quorate.errors import ArgumentError, ParseError
 
 
@@ -40,7 +41,8 @@ def recalled(text: str, beside: Path | None, arguments: Mapping[str, Any]) -> Re
     given = {name: one for name, one in arguments.items() if one is not None}
     if not code and not given:
         return Recalled(text)
-    parts, now = _find_all(run, code, beside, dict(given))
+    with needing(_names_in(code)):
+        parts, now = _find_all(run, code, beside, dict(given))
     if beside:
         tell_of_copies(_loaded(now, given), beside)
     now["settings"], changes = (
@@ -52,6 +54,14 @@ def recalled(text: str, beside: Path | None, arguments: Mapping[str, Any]) -> Re
     for warning in decision["warnings"] + decision["if_restored"]:
         warn(warning)
     return Recalled(decision["run"], *parts, [changes[path] for path in decision["restore"]])
+
+
+def _names_in(code: Mapping[str, Any]) -> Iterator[str]:
+    """Those of the run's classes and functions that are in files."""
+    for entry in code.values():
+        for place in entry if isinstance(entry, list) else [entry]:
+            if _is_place(place) and "file" in place:
+                yield place["name"]
 
 
 def _find_all(

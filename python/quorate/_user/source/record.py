@@ -25,7 +25,7 @@ def place_of(what: Callable[..., Any]) -> dict[str, str]:
     """The place of a class or function."""
     name, module = getattr(what, "__qualname__", ""), sys.modules.get(getattr(what, "__module__", ""))
     if not name or "<" in name:
-        return {"name": name or repr(what)}
+        return {"name": name or object.__repr__(what)}  # its own repr may show a password
     if not (home := home_of(module)):
         return _by_functions(what)
     sources = home.hash(module)

@@ -1,7 +1,7 @@
 """The settings (settings.py) in a run file: ``{"vote:Vote.eager": "True", "vote:LIMITS": "{'n': 3}"}``.
 
 Each value is a Python expression. A large value is "#" and its hash. A string
-that looks like a password is ``hidden``, and a replay takes the present one.
+that looks like a password, or is not in the user's source, is ``hidden``, and a replay takes the present one.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from __future__ import annotations
 import ast
 import enum
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from functools import reduce
 from operator import getitem
@@ -30,9 +30,11 @@ from quorate._user.source.settings import (
     module_of,
     settings_of,
 )
+from quorate._user.source.users_text import UsersText
 from quorate.errors import ParseError
 
 Change = tuple[Any, str, Any]  # a module or a class, the name of its variable, and a value or _ABSENT
+Hide = Callable[[str, Any], str]  # what a file has in place of the value with that name; "": the value
 
 _ABSENT = object()
 _MORE = "..."  # release 0.7.0 saved this name in place of the settings for which it had no room
@@ -45,18 +47,28 @@ def _path(module: str, *names: str) -> str:
     return f"{home.module if home else module}:{'.'.join(filter(None, names))}"
 
 
-def _is_secret(name: str, value: Any) -> bool:
-    if not isinstance(value, str | bytes) or isinstance(value, enum.Enum):
-        return False
-    data = value.encode("utf-8", "replace") if isinstance(value, str) else value
-    return bool(lib.qrt_is_secret(ascii(name).encode(), data.replace(b"\0", b" ")))
+def _hiding(marked: bool = False) -> Hide:
+    """`marked`: see core/src/tools/run/code.h."""
+    source = UsersText()
+
+    def hide(name: str, value: Any) -> str:
+        if not isinstance(value, str | bytes) or isinstance(value, enum.Enum):
+            return ""
+        data = value.encode("utf-8", "replace") if isinstance(value, str) else value
+        if lib.qrt_is_secret(ascii(name).encode(), data.replace(b"\0", b" ")):
+            return "hidden"
+        if value in source:
+            return ""
+        return f"hidden({hash_of_bytes(data)[-4:]})" if marked else "hidden"
+
+    return hide
 
 
-def literal(value: Any, name: str = "", hide: bool = False) -> str:
+def literal(value: Any, name: str = "", hide: Hide | None = None) -> str:
     """A literal, with a call such as ``new('fractions:Fraction', '1/3')`` for each value that has none."""
     kind = type(value)
-    if hide and _is_secret(name, value):
-        return "hidden"
+    if hide and (hidden := hide(name, value)):
+        return hidden
     if kind is dict:
         pairs = ((literal(key, "", hide), one) for key, one in value.items())
         return "{" + ", ".join(f"{key}: {literal(one, name + key, hide)}" for key, one in pairs) + "}"
@@ -78,21 +90,21 @@ def literal(value: Any, name: str = "", hide: bool = False) -> str:
     return f"new({_path(kind.__module__, kind.__qualname__)!a}, {argument})"
 
 
-def _read(node: Any, *place: Any) -> Any:
+def _read(hide: Hide, node: Any, *place: Any) -> Any:
     """`place`: a container, and the keys that lead from it to the present value."""
     if isinstance(node, ast.Name) and node.id == "hidden":
-        if not _is_secret(str(place[1:]), present := reduce(getitem, place)):  # then it has changed
+        if not hide(str(place[1:]), present := reduce(getitem, place)):  # then it has changed
             raise TypeError(node.id)
         return present
     if isinstance(node, ast.Dict):
-        pairs = zip(map(_read, node.keys), node.values, strict=True)
-        return {key: _read(one, *place, key) for key, one in pairs}
+        pairs = zip((_read(hide, key) for key in node.keys), node.values, strict=True)
+        return {key: _read(hide, one, *place, key) for key, one in pairs}
     if isinstance(node, ast.List | ast.Tuple):
-        items = [_read(one, *place, at) for at, one in enumerate(node.elts)]
+        items = [_read(hide, one, *place, at) for at, one in enumerate(node.elts)]
         return items if isinstance(node, ast.List) else tuple(items)
     if not isinstance(node, ast.Call):
         return ast.literal_eval(node)
-    path, argument = map(_read, node.args)
+    path, argument = (_read(hide, one) for one in node.args)
     module, _, name = path.partition(":")
     kind: Any = member(sys.modules["__main__" if path == _path("__main__", name) else module], name)
     if not issubclass(kind, (*ATOMS, set, frozenset)):
@@ -106,19 +118,22 @@ def path_of(variable: Variable) -> str:
     return _path(module, owner if isinstance(member(sys.modules.get(module), owner), type) else "", name)
 
 
-def _texts(shared: Shared) -> dict[str, str]:
-    return dict(
-        sorted((path_of(one), literal(value, one[2], True)) for one, value in settings_of(shared).items())
-    )
+def _values(shared: Shared) -> dict[str, tuple[Any, str]]:
+    """Each setting's value and name, by its path."""
+    found = {path_of(one): (value, one[2]) for one, value in settings_of(shared).items()}
+    return {path: found[path] for path in sorted(found)}
+
+
+def _fitted(text: str) -> str:
+    return text if len(text) <= _VALUE_MAX else "#" + hash_of_bytes(text.encode())
 
 
 def to_save(shared: Shared, local: bool = False) -> dict[str, str]:
     """The settings of this code. Those that are `local` to a function can be compared, but not restored."""
-    more = local_settings_of(shared) if local else {}
-    texts = ({path: literal(one, path, True) for path, one in more.items()} | _texts(shared)).items()
-    return {
-        path: text if len(text) <= _VALUE_MAX else "#" + hash_of_bytes(text.encode()) for path, text in texts
-    }
+    more = {path: (one, path) for path, one in local_settings_of(shared).items()} if local else {}
+    hide = _hiding(marked=local)
+    values = more | _values(shared)
+    return {path: _fitted(literal(value, name, hide)) for path, (value, name) in values.items()}
 
 
 def _holders(shared: Shared) -> dict[str, Any]:
@@ -132,23 +147,32 @@ def _holders(shared: Shared) -> dict[str, Any]:
     return found
 
 
+def _is_as_saved(text: str, value: Any, hide: Hide, name: str) -> bool:
+    """The file may show a string that would be hidden here: the script that had it is not loaded now."""
+    with suppress(Exception):
+        text = literal(_read(hide, ast.parse(text, mode="eval").body, {name: value}, name))
+    return text in (whole := literal(value), _fitted(whole))
+
+
 def present(saved: Any, shared: Shared) -> tuple[dict[str, str], dict[str, Change]]:
     """The present text of each setting whose value in the saved run is known; and what would restore it."""
     if not isinstance(saved, dict) or not all(isinstance(text, str) for text in saved.values()):
         raise ParseError('the run file\'s "settings" must be an object of strings')
-    texts, holders, found, changes = _texts(shared), _holders(shared), {}, {}
-    for path in {*saved, *texts}:
+    values, holders, hide, found, changes = _values(shared), _holders(shared), _hiding(), {}, {}
+    for path in {*saved, *values}:
         module, _, rest = path.partition(":")
         owner, _, name = rest.rpartition(".")
         holder = holders.get(f"{module}:{owner}")
         inherited = _MORE not in saved and any(hasattr(b, name) for b in getattr(holder, "__bases__", ()))
         if holder is None or not (path in saved or inherited):
             continue
-        found[path] = texts.get(path, "")
+        found[path] = literal(*values[path], hide) if path in values else ""
+        if path in values and path in saved and _is_as_saved(saved[path], values[path][0], hide, name):
+            found[path] = saved[path]
         if home_of(sys.modules.get(module_of(holder))):  # in a notebook, another value may be the fix
             with suppress(Exception):  # it is a hash, its password is missing, or its class refuses it
                 tree = path in saved and ast.parse(saved[path], mode="eval").body
-                changes[path] = holder, name, _read(tree, vars(holder), name) if tree else _ABSENT
+                changes[path] = holder, name, _read(hide, tree, vars(holder), name) if tree else _ABSENT
     return found, changes
 
 

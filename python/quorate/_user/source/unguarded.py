@@ -1,42 +1,44 @@
-"""Loads a script for its classes, although it may have no ``__main__`` guard. It then runs whole.
+"""Loads a script for its classes and functions, although it may have no ``__main__`` guard.
 
-The script gets no arguments, and prints to standard error. A failed assertion or an exit ends only the
-script, as does any exception after its first simulation; later definitions are then missing. If it deletes or
-overwrites the run file, or deletes a *.run.json beside it, that file is put back.
+The script stops at its first experiment after these exist. It gets no arguments, and prints to standard
+error. A failed assertion or an exit ends only the script, as does any exception after an experiment. If the
+lines before the stop delete or overwrite the run file, or a *.run.json beside it, that file is put back.
 """
 
 from __future__ import annotations
 
+import dis
 import sys
 import traceback
-import warnings
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from pathlib import Path
-from types import ModuleType
+from types import CodeType, FrameType, ModuleType
 
-from quorate._bridge.ffi import RUNS, made
+from quorate._bridge.ffi import RUNS, before_run, made
 from quorate._bridge.files import save_file
+from quorate._user.sharing.shared_code import Shared, mentions
 
 # Such scripts, and those that are loading. Another process must get their code by value, as that of
 # ``__main__``: an import would run them again, and might start further processes.
 unguarded: set[ModuleType] = set()
 _replayed: ContextVar[Path | None] = ContextVar("replayed", default=None)  # the run file that needs a script
+_needed: ContextVar[frozenset[str]] = ContextVar("needed", default=frozenset())
+_UNDEFINED = "__quorate_undefined__"  # in a script that was stopped: what its remaining lines define
 
 
 class Loaded(BaseException):
-    """Stops a script that grades its class at its top level. A process of `twice` needs only the class."""
+    """Stops a script, because all that is needed of it exists."""
 
 
-def error_in(path: str, error: BaseException, brief: bool = False) -> str:
-    """An error, with its last line in that file. `brief` keeps only the first line of its message."""
+def error_in(path: str, error: BaseException) -> str:
+    """An error, with its last line in that file."""
     own = [f for f in traceback.extract_tb(error.__traceback__) if f.filename == path]
     where = f" (line {own[-1].lineno}: {own[-1].line})" if own else ""
-    message = str(error).partition("\n")[0] if brief else str(error)
     if own and "argv" in (own[-1].line or ""):
         where += "; a script gets no arguments when it is loaded, as for a replay"
-    return f"{type(error).__name__}: {message}{where}"
+    return f"{type(error).__name__}: {error}{where}"
 
 
 def _runs() -> int:
@@ -44,30 +46,78 @@ def _runs() -> int:
 
 
 @contextmanager
+def needing(names: Iterable[str]) -> Iterator[None]:
+    """A script that is loaded in this block runs until it has defined these. "" means all its classes."""
+    token = _needed.set(_needed.get() | {name.partition(".")[0] for name in names})
+    try:
+        yield
+    finally:
+        _needed.reset(token)
+
+
+def stopped_too_early(module: ModuleType) -> bool:
+    """Whether a script that was loaded for other names lacks one that is needed now."""
+    return not _needed.get().isdisjoint(vars(module).get(_UNDEFINED, ()))
+
+
+def _undefined(top: FrameType) -> set[str]:
+    """The names that the rest of a script defines, for the first time or again; and "" if it has a class."""
+    rest = [step for step in dis.get_instructions(top.f_code) if step.offset > top.f_lasti]
+    defined = {step.argval.co_name for step in rest if isinstance(step.argval, CodeType)}
+    assigned = {step.argval for step in rest if step.opname in ("STORE_NAME", "STORE_GLOBAL")}
+    classes = {"" for step in rest if step.opname == "LOAD_BUILD_CLASS"}
+    return defined | classes | (assigned - top.f_globals.keys())
+
+
+def _stop_if_loaded(module: ModuleType) -> None:
+    """Raises Loaded if the script has what is needed, and the globals that this code uses."""
+    top: FrameType | None = sys._getframe()
+    while top and not (top.f_globals is vars(module) and top.f_code.co_name == "<module>"):
+        top = top.f_back
+    if top is None:
+        return
+    names, undefined = _needed.get() or {""}, _undefined(top)
+    code = [
+        one
+        for name, one in vars(module).items()
+        if name in names or ("" in names and isinstance(one, type) and one.__module__ == module.__name__)
+    ]
+    own = (one for one in Shared(code).functions() if one.__globals__ is vars(module))
+    if undefined.isdisjoint([*names, *(name for one in own for name in mentions(one.__code__).globals)]):
+        vars(module)[_UNDEFINED] = undefined
+        raise Loaded
+
+
+@contextmanager
 def aside(module: ModuleType) -> Iterator[None]:
-    """The context in which a script runs. It gets no arguments. After its first definition, it may end with a
-    failed assertion or an exit; after its first run, with any error."""
-    path, before, ended = str(module.__file__), _runs(), ""
-    arguments, sys.argv = sys.argv, [path]
+    """The context in which a script runs."""
+    before, is_script = _runs(), False
+    arguments, sys.argv = sys.argv, [str(module.__file__)]
     unguarded.add(module)
+    token = before_run.set(lambda: _stop_if_loaded(module))
     try:
         with neighbours_preserved(_replayed.get()):
             yield
+    except Loaded:
+        is_script = True
     except (Exception, SystemExit) as error:
         defines = any(getattr(one, "__module__", "") == module.__name__ for one in vars(module).values())
-        if not defines or (_runs() == before and not isinstance(error, AssertionError | SystemExit)):
+        is_script = defines and (_runs() > before or isinstance(error, AssertionError | SystemExit))
+        if not is_script or _lacks_needed(module, error):
             raise
-        ended = f", and ended with {error_in(path, error, brief=True)}"
     finally:
+        before_run.reset(token)
         sys.argv = arguments
         unguarded.remove(module)
-    if ended or _runs() > before:
+    if is_script or _runs() > before:
         unguarded.add(module)
-        warnings.warn(
-            f"{path} ran as a whole when it was loaded{ended}: put its experiment below "
-            'if __name__ == "__main__":',
-            stacklevel=1,
-        )
+
+
+def _lacks_needed(module: ModuleType, error: BaseException) -> bool:
+    """Whether the error has ended the script before the definition of a needed name."""
+    frames = (frame for frame, _ in traceback.walk_tb(error.__traceback__))
+    top = next((frame for frame in frames if frame.f_globals is vars(module)), None)
+    return top is not None and not _undefined(top).isdisjoint(_needed.get() - {"", *vars(module)})
 
 
 @contextmanager
