@@ -57,7 +57,7 @@ KINDS = {
     "integer[]": "suspects refuse read_only voters q.keys",
     "boolean[]": "suspected labels",
     "table": """
-        assumption availability by_operation capture consensus consistency counts detectors differs
+        assumption availability by_operation capture consensus consistency counts detectors differs env
         directives fault_model fields hints history keys network notes options properties sample sometimes
         spec transactions work q.points q.evidence request
     """,

@@ -16,8 +16,8 @@
 ---@field restore fun(file: string, backup: string): table?, string?, string? writes the data directories of a new cluster from a backup
 ---@field campaign fun(spec: table?, progress: function?): quorate.CampaignResult?, string?, string? runs many seeds with random faults
 ---@field run_file fun(spec: table, seed: integer): string?, string?, string? the run file of one seed of a campaign
----@field replay fun(run: any, bug: string?, record: integer?, named: { protocol: any?, machine: any?, properties: table? }?): quorate.Cluster|quorate.CaptureReplay?, string?, string? a run file (path, text or data) repeated to its end, or a capture
----@field shrink fun(run: any, progress: function?, named: { keep: string?, seconds: number?, protocol: any?, machine: any?, properties: table? }?): string?, string?, string? a smaller run with the same violation
+---@field replay fun(run: any, bug: string?, record: integer?, named: { protocol: any?, machine: any?, properties: table?, env: table? }?): quorate.Cluster|quorate.CaptureReplay?, string?, string? a run file (path, text or data) repeated to its end, or a capture
+---@field shrink fun(run: any, progress: function?, named: { keep: string?, seconds: number?, protocol: any?, machine: any?, properties: table?, env: table? }?): string?, string?, string? a smaller run with the same violation
 ---@field compare fun(spec: table): quorate.Comparison?, string?, string? protocols on the same load: `{ "raft", "paxos", nodes = 5, clients = 4, plan = p }`
 ---@field explore fun(spec: table, progress: function?): table?, string?, string? model checking: `{ protocol = "paxos", proposals = { "a", "b" } }`
 ---@field sweep fun(spec: table, progress: function?): quorate.SweepResult?, string?, string? measures combinations of options
@@ -145,7 +145,7 @@
 ---@field acquire fun(self, lock: string|quorate.Lock, owner: string?, named: { timeout: quorate.Seconds? }?): integer|false?, string?, string? the fencing token; after false, the second result is the current owner. The default owner is `client.owner`
 ---@field release fun(self, lock: string|quorate.Lock, owner: string?, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? false: the lock is free or has another owner
 ---@field get_many fun(self, keys: table, named: { timeout: quorate.Seconds? }?): table?, string?, string? the values of several keys at one moment; false for an absent key
----@field transact fun(self, work: function, named: { timeout: quorate.Seconds? }?): any what `work(t)` returns, or true. `t.a` reads and `t.a = "1"` writes a key, all in one transaction; after a conflict `work` runs again. After an error or `return nil, "why"` nothing is written. If `work` returns `nil` and a boolean, the transaction commits, and the call returns true and that boolean. `t` cannot list keys, and is valid only until `work` returns
+---@field transact fun(self, work: function, named: { timeout: quorate.Seconds? }?): any what `work(t)` returns, or true. `t.a` reads and `t.a = "1"` writes a key, all in one transaction; after a conflict `work` runs again. After an error, `return nil, "why"` or `return false, "why"`, nothing is written. If `work` returns `nil` and a boolean, the transaction commits, and the call returns true and that boolean. `t` cannot list keys, and is valid only until `work` returns
 ---@field call fun(self, command: string, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? the answer of a custom state machine
 ---@field start fun(self, operation: string, key: string|table?, value: string?, expected: string?, named: { read: any?, token: integer? }?): quorate.Pending?, string?, string? any of these operations by name, without waiting
 ---@field start_call fun(self, command: string, named: { read: any? }?): quorate.Pending?, string?, string?

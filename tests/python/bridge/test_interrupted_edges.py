@@ -6,6 +6,7 @@ Each test keeps the exception, as a notebook does.
 from __future__ import annotations
 
 import asyncio
+import gc
 import itertools
 import sys
 from collections.abc import Callable, Iterator
@@ -57,6 +58,7 @@ def test_a_live_cluster_frees_its_directory(tmp_path: Path) -> None:
         work()
 
 
+@pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
 @pytest.mark.parametrize("style", ["with", "async with"])
 def test_a_lock_expires(style: str) -> None:
     async def hold() -> None:
@@ -78,6 +80,8 @@ def test_a_lock_expires(style: str) -> None:
         for _ in interrupted(work, counts):
             c.run(3)
             assert not observer.locks()
+    del _
+    gc.collect()  # so that no other test gets the warnings
 
 
 def test_looking_at_a_lock_does_not_end_its_renewals() -> None:
