@@ -865,12 +865,12 @@ struct qrt_machine {
 typedef struct qrt_exact {
     /* As `snapshot`, with qrt_reply_forks. Equal states give equal bytes, which differ from any of `snapshot`.
      * If they end with "\n#values " and 16 characters, standalone nodes compare only these characters.
-     * On a standalone node, `save` and `load` may end their reply with an inventory: see docs/reference/c-api.md. */
+     * All three callbacks may end their reply with an inventory: see docs/reference/c-api.md. */
     void (*save)(void *context, uint64_t machine, qrt_reply *reply);
     /* Takes the place of `restore`, for the bytes of `save` and of `snapshot`. */
     void (*load)(void *context, uint64_t machine, const uint8_t *snapshot, size_t size, qrt_reply *reply);
     /* The simulator calls it after commands, or `save` if it is NULL: raises if `save` would. Returns the bytes of state
-     * read; the more, the rarer the calls. Without `save` and `load`, it only gives a standalone node its inventory. */
+     * read; the more, the rarer the calls. */
     uint64_t (*check)(void *context, uint64_t machine, qrt_reply *reply);
     qrt_machine before; /* set by qrt_machine_exact */
 } qrt_exact;

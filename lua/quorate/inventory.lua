@@ -1,12 +1,8 @@
---- What a standalone node tells the core about a machine's fields (docs/reference/c-api.md).
+--- What the core learns about a machine's fields, after the bytes of a snapshot.
 local inventory = {}
 
 --- As in core/src/machine/inventory.h.
-inventory.Kind = {
-   PLAIN = "p", WRITTEN = "w", VARIABLE = "v", INITIAL = "i", MEMO = "q", CUSTOM = "c",
-   OMITTED = "o", UNSURE = "u", RESET = "r", STALE = "d",
-   LASTING = "k", LASTING_INITIAL = "n", LOADED = "l", OPENED = "f",
-}
+inventory.Kind = { PLAIN = "p", WRITTEN = "w", INITIAL = "i", TRANSIENT = "t", OMITTED = "o", RENAMED = "r" }
 
 function inventory.line(kind, name, hash)
    return ("%s%08x"):format(kind, (hash or 0) & 0xffffffff) .. name:gsub("\n", " ") .. "\n"

@@ -5,10 +5,12 @@
 --- snapshot() writes format 1: `self.state` and the other fields that have changed, as plain data.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
-local custom = require "quorate.custom"
+local inventory = require "quorate.inventory"
+local old_variables = require "quorate.old_variables"
 local shared = require "quorate.shared"
 local snapshot = require "quorate.snapshot"
 local standalone = require "quorate.standalone"
+local variables = require "quorate.variables"
 local watch = require "quorate.watch"
 
 local machine = {}
@@ -96,7 +98,7 @@ local function validate(given)
    arguments.need((first.snapshot == Base.snapshot) == (first.restore == Base.restore),
       "a state machine defines both snapshot and restore, or neither")
    local name = type(first.name) == "string" and first.name or "custom"
-   return make, first.version == nil and name or name .. " " .. tostring(first.version), first.snapshot == Base.snapshot
+   return make, first.version == nil and name or name .. " " .. tostring(first.version), first
 end
 
 --- Removes the field `machine` of the table and returns it, if it is a state machine of the user's own.
@@ -108,28 +110,42 @@ function machine.take(given)
    end
 end
 
+local LOADED <const> = "the variable %s has data until migrate() moves it"
+
 local UNMADE <const> = setmetatable({}, {
    __index = function()
       error("the state machine could not be made", 0)
    end,
 })
 
---- What the C side calls, see callback.c; it holds the machines by number.
-function machine.driver(given, by_hand)
-   local make, name, plain = validate(given)
-   local constants = shared.constants { { "machine", given } }
-   local count, driver = 0, { name = name, plain = plain, tracebacks = {}, watch = watch.new(constants) }
+--- The inventory: these lines, and one for each loss.
+local function inventory_of(lines, ...)
+   for _, losses in ipairs { ... } do
+      for _, text in ipairs(losses) do
+         lines[#lines + 1] = inventory.line(inventory.Kind.OMITTED, text)
+      end
+   end
+   return lines[1] and inventory.of(lines) or ""
+end
 
-   local keepers = {} -- by the machines' numbers
-   driver.written = given
+--- What all drivers have. Also returns the keepers by the machines' numbers, and a table with what they share.
+local function new_driver(given, live, by_hand)
+   local make, name, first = validate(given)
+   local plain, constants = first.snapshot == Base.snapshot, shared.constants { { "machine", given } }
+   local driver = { name = name, plain = plain, tracebacks = {}, watch = watch.new(constants), written = given }
+   local count, keepers, machines = 0, {}, setmetatable({ [first] = true }, { __mode = "k" })
+   local watched = plain and variables.new(constants, snapshot.transient(first), machines)
+   driver.watch.excused = snapshot.transient(first)
 
    function driver.create()
       local done, made = pcall(make, given)
       count = count + 1
       driver[count] = done and made or UNMADE
-      begun[driver[count]] = fields_beside(driver[count])
-      local is_kept = done and (plain or by_hand)
-      keepers[count] = is_kept and snapshot.keeper(made, constants, by_hand, by_hand or driver.apart) or UNMADE
+      begun[driver[count]], machines[driver[count]] = fields_beside(driver[count]), true
+      keepers[count] = done and plain and snapshot.keeper(made, constants, by_hand, live) or UNMADE
+      if plain then
+         watched:begin(live)
+      end
       return count
    end
 
@@ -137,81 +153,125 @@ function machine.driver(given, by_hand)
       driver[number], keepers[number] = nil, nil
    end
 
-   if plain then
-      function driver.save(number)
-         return (keepers[number]:save())
-      end
-
-      function driver.load(number, bytes)
-         if snapshot.is_exact(bytes) then
-            keepers[number]:load(bytes)
-         else
-            driver[number]:restore(bytes)
-         end
-      end
-   else
-      function driver.restore(number, bytes)
-         if snapshot.is_exact(bytes) then -- from before it had its own
-            local made = make(given)
-            snapshot.keeper(made, constants):load(bytes)
-            bytes = made:snapshot()
-         end
-         driver[number]:restore(bytes)
-      end
-   end
-
    function driver.migrate(number, from)
       driver[number]:migrate(math.tointeger(from:match " (%d+)$") or 0)
    end
 
-   return driver, keepers
+   if not plain then
+      function driver.restore(number, bytes)
+         if snapshot.is_exact(bytes) then -- from before it had its own
+            local keeper = snapshot.keeper(make(given), constants, false, live)
+            old_variables.of(keeper):load(keeper:load(bytes))
+            bytes = keeper.machine:snapshot()
+         end
+         driver[number]:restore(bytes)
+      end
+   end
+   return driver, keepers, watched
 end
 
---- Lets the core ask what the machine's own snapshots forget.
-local function with_inventory(driver, keepers)
-   local create = driver.create
-   function driver.inventory() end
-   function driver.create()
-      local number = create()
-      driver.inventory = custom.watch(keepers[number])
-      return number
+--- What the C side calls in the simulator, see callback.c; it holds the machines by number.
+function machine.driver(given)
+   local driver, keepers, watched = new_driver(given)
+   if not driver.plain then
+      return driver
    end
+
+   function driver.apply(number, index, command)
+      watched:begin()
+      local answer = driver[number]:apply(index, command)
+      watched:look_in_turn()
+      watched:add_modules()
+      return answer
+   end
+
+   function driver.save(number)
+      for name in next, core.save_purpose() and watched.changed or {} do
+         driver.watch.excused[name] = true -- the error names it
+      end
+      return keepers[number]:save() .. inventory_of({}, keepers[number].omitted, watched:losses())
+   end
+
+   function driver.load(number, bytes)
+      if snapshot.is_exact(bytes) then
+         keepers[number]:load(bytes)
+      else
+         driver[number]:restore(bytes)
+      end
+   end
+
    return driver
 end
 
 --- The driver of a node that has its process to itself. by_hand: it is a standalone node.
 function machine.live(given, by_hand)
-   local driver, keepers = machine.driver(given, by_hand)
-   local create, load, latest = driver.create, driver.load, UNMADE
+   local driver, keepers, watched = new_driver(given, true, by_hand)
+   local create, migrate = driver.create, driver.migrate
+   local old, fields -- of the latest machine: see quorate.old_variables and quorate.standalone
    if not driver.plain then
-      return by_hand and with_inventory(driver, keepers) or driver
+      return driver
+   end
+
+   local function forget_changes()
+      watched.changed = {}
+      watched:begin(true)
    end
 
    function driver.create()
-      if latest ~= UNMADE then -- the node executes its commands again
-         latest.variables:undo()
+      if old then -- the node executes its commands again
+         old:undo()
       end
       local number = create()
-      latest = keepers[number] == UNMADE and UNMADE or standalone.new(keepers[number])
+      old = keepers[number] ~= UNMADE and old_variables.of(keepers[number])
+      fields = by_hand and old and standalone.new(keepers[number], watched.uses)
+      forget_changes()
       return number
-   end
-
-   function driver.query(_, command)
-      return latest:query(command)
    end
 
    function driver.apply(number, index, command)
       local answer = driver[number]:apply(index, command)
-      latest:probe()
+      watched:add_modules()
+      if fields then
+         fields:probe()
+      end
       return answer
    end
 
-   function driver.save()
-      return (by_hand and latest.save or latest.save_live)(latest, core.save_purpose())
+   function driver.migrate(number, from)
+      migrate(number, from)
+      forget_changes()
+   end
+
+   function driver.save(number)
+      local is_kept, is_compared = core.save_purpose()
+      if is_kept or is_compared then
+         watched:look(is_kept)
+      end
+      local bytes, lines
+      if fields then
+         bytes, lines = fields:save(is_kept, is_compared)
+      else
+         bytes, lines = keepers[number]:save(), {}
+      end
+      return bytes .. inventory_of(lines, keepers[number].omitted, watched:losses())
    end
 
    function driver.load(number, bytes)
-      return snapshot.is_exact(bytes) and latest:load(bytes) or load(number, bytes)
+      if not snapshot.is_exact(bytes) then
+         return driver[number]:restore(bytes)
+      end
+      watched:look(true)
+      if next(watched.changed) then
+         keepers[number]:read(bytes) -- a snapshot that is refused must change nothing
+         old:undo()
+      end
+      local saved = keepers[number]:load(bytes)
+      local names = old:load(saved)
+      forget_changes()
+      for name in next, names do
+         watched.changed[name] = not watched.transient[name] and LOADED:format(name) or nil
+      end
+      return inventory_of(fields and fields:loaded(saved) or {}, keepers[number].hidden, watched:losses())
    end
 
    return driver

@@ -573,6 +573,7 @@
 ---@field name string
 ---@field version any
 ---@field state any
+---@field transient string[]
 ---@field apply fun(self, index: integer, command: string): string?
 ---@field query fun(self, command: string): string?
 ---@field snapshot fun(self): string

@@ -296,8 +296,8 @@ local function anonymous(value)
 end
 
 --- The constants of protocols or of a machine; call it before any node runs. owners: as for `survey`. Returns a table:
---- `name_of` for state.walk; `find(name)`, its inverse; `update()`, which adds the modules that were loaded since;
---- `graph`, the variables as they were at first, and `first`, their names.
+--- `name_of` for state.walk; `find(name)`, its inverse; `update()`, which adds the modules that were loaded since, and
+--- says whether there was one; `graph`, the variables as they were at first, and `first`, their names.
 function shared.constants(owners)
    local graph, roots = survey(owners)
    local all, loaded = { shared.constants_of(graph, roots, "") }, {}
@@ -327,6 +327,7 @@ function shared.constants(owners)
    end
 
    function constants.update()
+      local count = #all
       for name, module in next, package.loaded do
          if not loaded[name] and not state.SCALAR[type(module)] then
             loaded[name] = true
@@ -334,6 +335,7 @@ function shared.constants(owners)
             all[#all + 1] = shared.constants_of(later, { { "", later.root } }, "?" .. tostring(name))
          end
       end
+      return #all > count
    end
 
    return constants

@@ -4,23 +4,24 @@
 ---
 --- A snapshot is MARK, then "t" and a table as plain data, or "g" and that table as carry.rows gives it; then VALUES.
 --- The table has `fields`, `upvalues` and `meta`; each variable in it is a list of its value, empty for nil. A variable
---- beside `state` is left out while it has its first value, and shares no table with a saved one. A standalone node
---- adds `omitted`: see quorate.defaults.
+--- beside `state` is left out while it has its first value, and shares no table with a saved one.
 ---
---- Every node refuses a variable that cannot be kept exactly. Only a file is left out, with a warning, if all else that
---- has changed is plain data.
+--- A variable that `transient` names is never saved. Any other that cannot be kept exactly is a loss, even if it shows
+--- no change. The inventory names the losses, and the core then keeps no snapshot.
+---
+--- A function in a list has only its position as a name. So a live node adds a mark, a hash of its code. If that mark
+--- is now at another position, the functions have changed places.
 local carry = require "quorate.carry"
 local core = require "quorate.core"
-local defaults = require "quorate.defaults"
 local shared = require "quorate.shared"
 local state = require "quorate.state"
 local values = require "quorate.values"
-local watch = require "quorate.watch"
 
 local snapshot = {}
 
 local MARK <const> = "\254\2" -- no snapshot of format 1 begins so
 local VALUES <const> = "\n#values %016x" -- with values.hash
+local DUMP_LINES_AT <const> = 34 -- in stripped bytecode: the function's first and last line, as varints
 local INDEXED <const> = "__index" -- ends the row of a class that is its own __index, which a constructor may have set
 
 function snapshot.is_exact(bytes)
@@ -56,16 +57,15 @@ local function encoded(graph)
    return core.plain_encode(carry.rows(state.order(graph)), "self", true)
 end
 
---- The user's functions that a new machine can reach, without the one that has made it.
-local function later_functions(born, constants)
-   local found, factory = {}, constants.owners[1][2]
-   for _, graph in ipairs { born, constants.graph } do
-      for _, entry in ipairs(graph) do
-         local f = entry.kind == "function" and graph.object[entry]
-         found[#found + 1] = f ~= factory and f or nil
+--- The names in a machine's `transient`, as keys.
+function snapshot.transient(machine)
+   local names, given = {}, machine.transient
+   for _, name in ipairs(type(given) == "table" and given or { given }) do
+      for word in (type(name) == "string" and name or ""):gsub("^self%.", ""):gmatch "%S+" do
+         names[word] = word ~= "state" or nil
       end
    end
-   return found
+   return names
 end
 
 local Keeper = {}
@@ -74,13 +74,14 @@ Keeper.__index = Keeper
 --- Saves and restores a machine that has just been made. constants: from shared.constants.
 function snapshot.keeper(machine, constants, by_hand, live)
    local self = setmetatable({ machine = machine, constants = constants, first = {}, cells = {}, live = live }, Keeper)
-   self.by_hand = by_hand
+   self.by_hand, self.transient = by_hand, snapshot.transient(machine)
    self.born = state.walk(machine, "self", {
       name_of = function(value) return not rawequal(value, machine) and constants.name_of(value) or nil end,
    })
    for _, entry in ipairs(self.born) do
       self.first[entry] = entry.value
    end
+   self.hidden = self:hidden_at_first()
    self.own = shared.constants_of(self.born, { { "self", self.born.root } }, "own:")
    self.methods = {} -- the entries of its own tables that have names, as they are classes or hold only functions
    for entry, name in next, (self.own:named()) do
@@ -92,9 +93,34 @@ function snapshot.keeper(machine, constants, by_hand, live)
    end
    self.begun = self:walk(self:variables())
    self.at_first = state.build(self.begun) -- a copy that never changes
-   self.functions = live and later_functions(self.born, constants)
-   self.defaults = by_hand and defaults.of(self.at_first, machine.apply, self.functions) or {}
    return self
+end
+
+--- Whether the walk of the new machine has found an entry in a transient field or upvalue.
+function Keeper:is_in_transient(entry)
+   while entry.above do
+      local key = entry.index and entry.key or entry.above == self.born.root and (state.key_of(entry) or {})[1]
+      if key and self.transient[key] then
+         return true
+      end
+      entry = entry.above
+   end
+end
+
+--- The objects of the new machine in which no change shows, as texts.
+function Keeper:hidden_at_first()
+   local found = {}
+   for _, entry in ipairs(self.born.hidden and self.born or {}) do
+      if not (entry.name or entry.held or self:is_in_transient(entry)) then
+         found[#found + 1] = ("%s is a %s"):format(state.path(entry), entry.kind)
+      end
+   end
+   table.sort(found)
+   return found
+end
+
+function Keeper:is_transient(group, key)
+   return group ~= "meta" and self.transient[group == "upvalues" and key:match "[^&]*$" or key]
 end
 
 --- The name of an object that is saved by its name alone, or nil. is_class: other tables have their methods from it.
@@ -179,7 +205,9 @@ function Keeper:changed()
    for group, variables in next, self:variables() do
       for key, now in next, variables do
          local first = self.at_first[group][key]
-         if key == "state" or not first or not self:alike(now[1], first[1]) then
+         if self:is_transient(group, key) then
+            changed[group][key] = nil
+         elseif key == "state" or not first or not self:alike(now[1], first[1]) then
             changed[group][key] = now
          elseif type(now[1]) == "table" then
             others[{ group = group, key = key, now = now[1], first = first[1] }] = true
@@ -204,20 +232,6 @@ function Keeper:add_sharing(variables, others, tables)
    return added
 end
 
-local LEFT_OUT <const> = "%s holds %s; snapshots leave all of it out, so no answer may depend on it"
-
-function Keeper:leave_out(place, what)
-   self.left_out[place] = true
-   watch.warn(LEFT_OUT:format(place, what))
-end
-
-function Keeper:refuse_unless_file(path, what, value)
-   if not io.type(value) or not pcall(self.machine.snapshot, self.machine) then
-      error(("%s is %s, which a snapshot cannot keep; keep data there, or write snapshot() and restore()")
-         :format(path, what), 0)
-   end
-end
-
 --- The first entry that a snapshot cannot keep, and what it is.
 local function unfit(graph)
    for _, entry in ipairs(graph) do
@@ -233,7 +247,7 @@ end
 
 snapshot.unfit = unfit
 
---- Removes the variables that cannot be kept exactly. An error has the same path on every node.
+--- Removes the variables that cannot be kept exactly, and adds them to `omitted`.
 function Keeper:leave_out_unfit(variables)
    local found = {}
    local function try(group, key, place)
@@ -241,7 +255,7 @@ function Keeper:leave_out_unfit(variables)
       if not entry then
          entry, what = unfit(self:walk(group[key][1], place))
       end
-      found[#found + 1] = entry and { path = state.path(entry), what = what, group = group, key = key, place = place }
+      found[#found + 1] = entry and { path = state.path(entry), what = what, group = group, key = key }
    end
    for key in next, variables.fields do
       try(variables.fields, key, "self" .. state.step(key))
@@ -254,24 +268,49 @@ function Keeper:leave_out_unfit(variables)
    end
    table.sort(found, function(a, b) return a.path < b.path end)
    for _, one in ipairs(found) do
-      self:refuse_unless_file(one.path, one.what, one.group[one.key][1])
       one.group[one.key] = nil
-      self:leave_out(one.place, one.what)
+      table.insert(self.omitted, one.path .. " is " .. one.what)
    end
 end
 
---- What a value is, if it hides a position that may have changed since it was made; else nil.
-local function may_have_moved(value)
-   if type(value) == "thread" then
-      return (coroutine.status(value) == "dead" or debug.getinfo(value, 0, "l")) and "a coroutine that has run" or nil
+--- A hash of what a function does, without its own lines. entry: that of the function, with its first upvalues.
+local function mark_of(f, entry)
+   local parts = { string.dump(f, true):match("^[\0-\127]*.[\0-\127]*.(.*)", DUMP_LINES_AT) }
+   for _, upvalue in ipairs(entry.held or {}) do
+      parts[#parts + 1] = upvalue.key .. (upvalue.held and state.step(upvalue.held[1]) or "")
    end
-   local info = type(value) == "function" and debug.getinfo(value, "Su")
-   for i = 1, info and info.what == "C" and info.nups or 0 do
-      local _, held = debug.getupvalue(value, i)
-      local what = type(held) == "userdata" and "an iterator of C" or type(held) == "thread" and may_have_moved(held)
-      if what then
-         return what
+   return ("#%x"):format(core.hash(table.concat(parts, " ")))
+end
+
+--- The marks of the functions that have only a position, by their names; and how many of a list have each mark, by the
+--- list's name and the mark.
+function Keeper:marks()
+   if not self.marked then
+      self.marked, self.counts = {}, {}
+      for _, some in ipairs { self.own, self.constants.first } do
+         for entry, name in next, (some:named()) do
+            local f = entry.kind == "function" and name:find " of " and some.graph.object[entry]
+            if f then
+               local full, mark = some.prefix .. name, mark_of(f, entry)
+               local key = full:gsub("%d+ of ", "") .. mark
+               self.marked[full], self.counts[key] = mark, (self.counts[key] or 0) + 1
+            end
+         end
       end
+   end
+   return self.marked, self.counts
+end
+
+--- The mark of a constant, if it needs one, and no other function in its list has the same.
+function Keeper:mark(name)
+   local mark = self.live and name:find " of " and self:marks()[name]
+   return mark and self.counts[name:gsub("%d+ of ", "") .. mark] == 1 and mark or nil
+end
+
+function Keeper:check_mark(name, mark)
+   local marked, counts = self:marks()
+   if marked[name] ~= mark and counts[name:gsub("%d+ of ", "") .. mark] then
+      error(("%s has changed places with another function; put them back"):format(name), 0)
    end
 end
 
@@ -298,7 +337,8 @@ function Keeper:write(variables)
    for _, entry in ipairs(graph) do
       local name = entry.keys and self.constants.name_of(entry.value)
       tables[entry.value], entry.like = entry.keys, name and not name:find "^%?%d" and name or nil
-      entry.like = entry.name and indexes_itself(entry.value) and INDEXED or entry.like
+      entry.like = entry.name and indexes_itself(entry.value) and INDEXED or entry.name and self:mark(entry.name)
+         or entry.like
    end
    local bytes = "g" .. encoded(graph)
    if self.by_hand then
@@ -310,17 +350,10 @@ end
 --- The machine's state as bytes, which are equal for equal states; then the hashes of its plain fields.
 --- extend(variables, others): adds to what is saved, and returns the keys of the fields that it has added.
 function Keeper:save(extend)
-   self.left_out = {}
+   self.omitted = table.move(self.hidden, 1, #self.hidden, 1, {})
    self.constants.update()
-   for _, entry in ipairs(self.born.hidden and self.born or {}) do
-      local what = may_have_moved(self.first[entry])
-      if what and not entry.name and not entry.index then
-         self:refuse_unless_file(state.path(entry), what)
-      end
-   end
    local variables, others = self:changed()
    local added = extend and extend(variables, others) or {}
-   variables.omitted = defaults.notes(self.defaults, variables)
    local bytes, tables, hash, hashes = self:write(variables)
    for _, key in ipairs(added) do -- the released hash has only what differs from the first values
       hash = hash - (hashes[key] or 0)
@@ -336,7 +369,7 @@ local function missing(name)
       :format(name), 0)
 end
 
---- refills: whether the shared tables that commands had changed get their saved contents (quorate.variables).
+--- refills: whether the shared tables that commands had changed get their saved contents (quorate.old_variables).
 function Keeper:read(bytes, refills)
    local saved = core.plain_decode(bytes:sub(#MARK + 2, -#VALUES:format(0) - 1))
    if bytes:sub(#MARK + 1, #MARK + 1) == "t" then
@@ -352,8 +385,11 @@ function Keeper:read(bytes, refills)
       end
    end
    for number, entry in ipairs(graph) do
-      if entry.kind == "constant" and saved[number + 1][3] == INDEXED then
+      local remark = entry.kind == "constant" and saved[number + 1][3]
+      if remark == INDEXED then
          rawset(entry.value, "__index", rawget(entry.value, "__index") or entry.value)
+      elseif remark then
+         self:check_mark(saved[number + 1][2], remark)
       elseif entry.like then -- a marker is nothing without its name
          local is_marker = entry.keys[1] == nil and not within[entry]
          entry.value = self.constants.find(entry.like) or is_marker and missing(entry.like)
@@ -372,9 +408,6 @@ function Keeper:load(bytes)
       if not (cells[name] and cells[name].index) then
          missing(name)
       end
-   end
-   if not saved.written then
-      defaults.check(self.defaults, saved)
    end
    values.undo(self.methods)
    local first = values.build(self.begun)

@@ -70,40 +70,6 @@ function values.plain_hash(fields, graph)
    return sum, each
 end
 
---- Returns a hash without what a right restore() may change, order and empty entries, and then a strict hash.
---- Nothing if the value has more than `room` pairs. closed: the tables that do not count, as keys.
---- deadline: of os.clock; until then, it makes more room.
-function values.small_hashes(root, room, closed, deadline)
-   local loose, strict = 0, 0
-   local function add(value, loose_path, path)
-      local is_leaf = state.SCALAR[type(value)] or type(value) == "function"
-      strict = strict + core.hash(path .. (is_leaf and tostring(value) or ""))
-      if state.SCALAR[type(value)] and value and value ~= 0 then
-         loose = loose + core.hash(loose_path .. tostring(math.type(value) and math.tointeger(value) or value))
-      elseif type(value) == "table" and not closed[value] then
-         closed[value] = true
-         for key, held in next, value do
-            room = room == 0 and deadline and os.clock() < deadline and 64 or room - 1
-            if room < 0 then
-               break
-            end
-            local step = state.SCALAR[type(key)] and state.step(key)
-            if not step then -- an object as a key stands for its contents, in the strict hash alone
-               local loose_before, before = loose, strict
-               add(key, "", "")
-               loose, step = loose_before, ("<%x>"):format(strict - before)
-            end
-            add(held, loose_path .. (type(key) == "string" and step or ""), path .. step)
-         end
-         closed[value] = nil
-      end
-   end
-   add(root, "", "")
-   if room >= 0 then
-      return loose, strict
-   end
-end
-
 local function object(item)
    return type(item) == "table" and item.value or item
 end

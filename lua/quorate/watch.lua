@@ -149,11 +149,11 @@ end
 
 --- The warning about one of the changes, or nil. sure: the script has not run since the last look. Otherwise only a
 --- variable counts that a handler seems to change.
-local function warning(graph, owners, changes, sure)
+local function warning(graph, owners, changes, sure, excused)
    local reached, functions, uses = reached_from(graph, owners)
    for _, change in ipairs(changes) do
       local of_module = change.entry.prefix and change.entry.prefix ~= "the field "
-      local counts = reached[change.entry] and (not of_module or uses(change.name))
+      local counts = reached[change.entry] and (not of_module or uses(change.name)) and not excused[change.name]
       local at, writes, made = places_of(change, counts and functions or {})
       if counts and (sure or writes) then
          at = at or holder_of(graph, change.entry, functions)
@@ -175,6 +175,7 @@ function watch.new(constants)
    return setmetatable({
       owners = constants.owners, graph = constants.graph, size = size,
       credit = math.min(FIRST_CALLS * size, FIRST_MOST), -- in variables
+      excused = {}, -- the names of variables that get no warning, as keys
       blind = false, -- whether nodes have run since the last look
    }, Watch)
 end
@@ -182,7 +183,7 @@ end
 --- Looks for changes. by: who has run since the last look: "nodes", "script" or "both".
 function Watch:look(by)
    local changes = self.graph and shared.changes(self.graph) or {}
-   local text = changes[1] and by ~= "script" and warning(self.graph, self.owners, changes, by == "nodes")
+   local text = changes[1] and by ~= "script" and warning(self.graph, self.owners, changes, by == "nodes", self.excused)
    self.blind = false
    if text then
       self.graph = nil

@@ -215,21 +215,26 @@ end
 
 function TOOLS.snapshot(idiom)
    local make, next = idiom.make, idiom.next
-   local c <close> = q.cluster { machine = function()
+   local c <close> = assert(q.cluster { machine = function()
       local Counts = { query = function() end }
       function Counts:apply()
          return tostring(next(self))
       end
       make(Counts)
       return Counts
-   end }
+   end })
    local client = c:client()
+   local function all_up()
+      for _, node in ipairs(c:status().nodes) do
+         assert(node.up, node.why_down)
+      end
+   end
    for count = 1, 4 do
       local answer = client:call("x", { timeout = 2 })
-      assert(not c.tracebacks[1], c.tracebacks[1])
+      all_up()
       lu.assertEquals(answer, tostring(count))
       c:checkpoint()
-      assert(not c.tracebacks[1], c.tracebacks[1])
+      all_up()
       c:crash "all"
       c:restart "all"
    end
@@ -342,12 +347,23 @@ end)
 TestSnapshots = {}
 
 local function pair_of(given, live)
-   local driver = machine.driver(given)
-   driver.apart = live
+   local driver = (live and machine.live or machine.driver)(given)
    return driver, driver.create(), driver.create()
 end
 
 local function nothing() end
+
+--- The snapshot that a driver saves, without its inventory; and the inventory.
+local function saved(driver, number)
+   local bytes = driver.save(number)
+   local size = bytes:match "#fields (%x+)$"
+   local at = #bytes - (size and tonumber(size, 16) + 16 or 0)
+   return bytes:sub(1, at), bytes:sub(at + 1)
+end
+
+local function assert_lost(name, driver, number)
+   lu.assertStrContains(select(2, saved(driver, number)):match "^o0+(.*)", name)
+end
 
 function TestSnapshots.test_an_iterator_that_hides_its_position_is_refused()
    local makers = {
@@ -357,28 +373,30 @@ function TestSnapshots.test_an_iterator_that_hides_its_position_is_refused()
    for _, make in ipairs(makers) do
       local driver, a = pair_of(function() return { apply = nothing, query = nothing, ids = make() } end)
       driver[a].ids()
-      lu.assertErrorMsgContains("self.ids", driver.save, a)
+      assert_lost("self.ids", driver, a)
    end
 end
 
-function TestSnapshots.test_a_live_node_leaves_out_only_a_file()
-   local driver, a, b = pair_of({ apply = nothing, query = nothing }, true)
+function TestSnapshots.test_a_live_node_leaves_out_only_what_is_transient()
+   local driver, a = pair_of({ apply = nothing, query = nothing, transient = { "audit" } }, true)
    driver[a].audit, driver[a].state = io.tmpfile(), { n = 1 }
-   local warnings = warnings_of(function()
-      driver.load(b, driver.save(a))
-      lu.assertEquals(driver.save(b), driver.save(a))
-   end)
-   lu.assertEquals(#warnings, 1)
-   lu.assertStrContains(table.concat(warnings), "self.audit holds a userdata")
+   local bytes, inventory = saved(driver, a)
+   lu.assertEquals(inventory, "")
+   local b = driver.create()
+   driver.load(b, bytes)
    lu.assertEquals({ driver[b].state, driver[b].audit }, { { n = 1 } })
+   driver[a].other = io.tmpfile()
+   assert_lost("self.other is a userdata", driver, a)
    driver[a].ops = { add = function() return a end }
-   lu.assertErrorMsgContains("self.ops.add is a function", driver.save, a)
+   assert_lost("self.ops.add is a function", driver, a)
 end
 
 -- A machine that has run takes exactly the saved fields: also those with their first value, and those that are nil.
 function TestSnapshots.test_fields_go_back()
    local driver, a, b = pair_of(function()
-      return { apply = nothing, query = nothing, mode = "first", once = 1, zero = 0, file = io.tmpfile() }
+      return {
+         apply = nothing, query = nothing, mode = "first", once = 1, zero = 0, file = io.tmpfile(), transient = "file",
+      }
    end)
    local file = driver[b].file
    driver[a].once, driver[a].zero, driver[a].state = nil, 0.0, { 1, nil, 3, x = 4 }
@@ -518,41 +536,15 @@ function TestSnapshots.test_a_new_restore_gets_its_own_bytes()
 end
 
 function TestSnapshots.test_nodes_by_hand_compare_only_plain_values()
-   local driver = machine.driver({ apply = function() return Queue end, query = nothing }, true)
+   local driver = machine.standalone { apply = function() return Queue end, query = nothing }
    local function hashed(state, other)
       local number = driver.create()
       driver[number].state, driver[number].other = state, other
-      return driver.save(number):sub(-16)
+      return saved(driver, number):sub(-16)
    end
    local twice = { 1 }
    lu.assertEquals(hashed({ twice, twice }, setmetatable({}, Queue)), hashed { { 1 }, { 1 } })
    lu.assertNotEquals(hashed({ 1 }, Queue), hashed({ 2 }, Queue))
-end
-
-function TestSnapshots.test_loading_warns_if_a_new_default_replaces_what_a_command_may_have_written()
-   local function version(default)
-      local driver = machine.driver(function()
-         local quota = default
-         local made = { limit = default, users = { default }, host = default, moved = default, query = nothing }
-         function made:apply()
-            self.limit, quota, self.moved = 100, math.min(quota, 100), self.host + 1
-            self.users[1] = 100
-         end
-         return made
-      end, true)
-      return driver, driver.create()
-   end
-   local old, a = version(100)
-   old[a]:apply()
-   local bytes = old.save(a)
-   lu.assertEquals(warnings_of(old.load, a, bytes), {})
-   local new, b = version(500)
-   local names = warnings_of(new.load, b, bytes)
-   for i, text in ipairs(names) do
-      names[i] = text:match "^(%S+) has changed by loading"
-   end
-   lu.assertItemsEquals(names, { "quota", "self.limit", "self.users" })
-   lu.assertEquals(new.save(b):sub(-16), bytes:sub(-16))
 end
 
 function TestSnapshots.test_a_class_whose_constructor_sets_its_index()
@@ -588,7 +580,7 @@ function TestSnapshots.test_refusals()
    local driver, a, b = pair_of { apply = nothing, query = nothing }
    for _, value in ipairs { function() return a end, coroutine.create(nothing), io.tmpfile() } do
       driver[a].jobs = { first = { 1, value } }
-      lu.assertErrorMsgContains("self.jobs.first[2]", driver.save, a)
+      assert_lost("self.jobs.first[2]", driver, a)
    end
    driver[a].jobs = NIL
    local mark = driver.save(a):sub(1, 3)
@@ -654,11 +646,9 @@ function TestSharing.test_a_table_on_a_machine()
    function Set:apply(_, name)
       self.members[name] = true
    end
-   local warnings = warnings_of(function()
-      local c <close> = q.cluster { machine = Set }
-      c:client():call "a"
-   end)
-   lu.assertStrContains(warnings[1], "members")
+   local c <close> = q.cluster { machine = Set, nodes = 1 }
+   c:client():call("a", { timeout = 0.5 })
+   lu.assertStrContains(c:status().nodes[1].why_down, "the field members has changed")
 end
 
 -- The script may change what nodes read, and an invariant may keep a history.

@@ -95,9 +95,9 @@ function TestMachine:test_snapshots()
    lu.assertTrue(assert(c:check()).ok)
 end
 
--- A field other than `state` is in snapshots once it has changed. A field that never changes need not be plain data.
+-- A field other than `state` is in snapshots once it has changed. A transient field need not be plain data.
 function TestMachine:test_other_fields()
-   local Sum = { name = "sum", total = 0, file = io.stdout }
+   local Sum = { name = "sum", total = 0, file = io.stdout, transient = { "file" } }
    function Sum:apply(_, command)
       self.total = self.total + tonumber(command)
       return tostring(self.total)
@@ -148,7 +148,7 @@ end
 -- Calling the cluster from a machine is refused, closing it as well; the cluster lives on.
 function TestMachine:test_calls_from_inside_are_refused()
    local c, refusals = nil, {}
-   local Nosy = { name = "nosy", state = 0 }
+   local Nosy = { name = "nosy", state = 0, transient = { "c", "refusals" } }
    function Nosy:apply()
       for _, call in ipairs { c.run, c.step, c.close, c.status } do
          local done, message = pcall(call, c, 1)

@@ -49,6 +49,13 @@ qrt_cluster *abi_cluster_wrap(struct cluster *c, struct own_code own) {
     return q;
 }
 
+/* A data directory may have data already, so its nodes start, and keep their logs. */
+static qrt_status refuses_machine(const struct cluster *c, struct error *e) {
+    const struct machine_class *m = c->config.machine;
+    if (!m || !m->check_new || !protocol_saves(c->config.protocol) || *c->config.options.data) return QRT_OK;
+    return m->check_new(m->context, e);
+}
+
 static qrt_status make(qrt_cluster **out, const char *protocol, const qrt_option *options, size_t count,
                        const qrt_machine *machine, const qrt_launch *launch) {
     struct error e = {0};
@@ -63,6 +70,7 @@ static qrt_status make(qrt_cluster **out, const char *protocol, const qrt_option
     extras.of_run_file = true; /* an address of the page is a stored run, too */
 #endif
     struct cluster *c = cluster_new_with(protocol, options, count, own_machine_class(own), &extras, &e);
+    if (c && refuses_machine(c, &e)) cluster_free(c), c = NULL;
     if (!c) {
         own_machine_free(own);
         return abi_cannot_start(extras.raised, &e);

@@ -47,9 +47,8 @@ struct own_state {
     uint64_t unchecked; /* commands that may pass before the next check */
 };
 
-#define LARGE (1u << 20)      /* snapshots from this size on are worth a child process */
-#define SLOW_NS 10000000      /* and so are those that take this long */
-#define LASTING_NS 1000000000 /* for the hashes of large values, when a node stops or starts */
+#define LARGE (1u << 20) /* snapshots from this size on are worth a child process */
+#define SLOW_NS 10000000 /* and so are those that take this long */
 /* Up to this size in bytes, the simulator checks a state after every command. Then it waits a command for each
  * CHECKED_EACH bytes beyond, so the cost of a command does not grow with the state. */
 #define CHECKED_ALWAYS 1024u
@@ -149,31 +148,11 @@ static qrt_status snapshot_until(const void *state, uint32_t purpose, int64_t un
     return status;
 }
 
-static void keep_inventory(struct own_machine *m, struct buffer *reply) {
+static void keep_inventory(struct own_machine *m, const struct inventory *inventory) {
     if (!m->by_hand) return;
     os_lock(&m->mutex);
-    inventory_take(reply, &m->kept);
+    m->kept = *inventory;
     os_unlock(&m->mutex);
-}
-
-/* The user's own snapshot may end with any bytes, so its inventory comes from another callback. That hashes large
- * values only while it has time left; with `until` 1, it has none. */
-static void ask_inventory(const struct own_state *s, uint32_t purpose, int64_t until, struct buffer *out) {
-    const struct own_machine *m = s->machine;
-    if (!m->by_hand || !m->exact.check) return;
-    struct qrt_reply r = begin(s, out);
-    r.purpose = purpose;
-    r.until = until;
-    m->exact.check(m->user.context, s->id, &r);
-    if (finish(&r, NULL)) buffer_clear(out);
-}
-
-static void keep_asked_inventory(const struct own_state *s) {
-    struct buffer reply = {0};
-    if (s->machine->exact.save || !s->id) return;
-    ask_inventory(s, QRT_SAVE_KEPT, 1, &reply);
-    keep_inventory(s->machine, &reply);
-    buffer_free(&reply);
 }
 
 static void own_inventory(void *context, struct inventory *out) {
@@ -185,29 +164,31 @@ static void own_inventory(void *context, struct inventory *out) {
 
 static qrt_status own_snapshot(const void *state, struct buffer *out, struct error *e) {
     const struct own_state *s = state;
+    struct inventory inventory;
     qrt_status status = snapshot_until(s, QRT_SAVE_KEPT, 0, out, e);
-    if (!status && s->machine->exact.save) keep_inventory(s->machine, out);
-    keep_asked_inventory(s);
+    if (status || !s->machine->exact.save) return status; /* the user's own snapshot may end with any bytes */
+    inventory_take(out, &inventory);
+    if (!(status = inventory_whole(&inventory, e))) keep_inventory(s->machine, &inventory);
     return status;
 }
 
 /* An image of the current state. The first snapshot's size is unknown, so it is treated as large. */
-static void *own_image(const void *state, struct error *e) {
+static void *own_image(const void *state, uint32_t purpose, struct error *e) {
     const struct own_state *s = state;
     struct own_state *image = mem_zero(1, sizeof *image);
     uint64_t size = atomic_load(&s->machine->size);
     image->machine = s->machine;
     image->apart = (struct apart){-1, -1, -1};
-    keep_asked_inventory(s);
     if (s->ready.size || (size && size < LARGE)) {
         int64_t until = stopwatch_work_ns() + SLOW_NS;
-        if (!snapshot_until(s, QRT_SAVE_KEPT, until, &image->data, e)) return image;
+        if (!snapshot_until(s, purpose, until, &image->data, e)) return image;
         if (stopwatch_work_ns() < until) return own_destroy(image), NULL; /* it has failed, and not given up */
         buffer_clear(&image->data);
     }
     image->apart = apart_new();
     struct qrt_reply r = begin(s, &image->data);
     r.apart = &image->apart;
+    r.purpose = purpose;
     save(s, &r);
     if (!image->apart.child) apart_send(&image->apart, r.raised ? NULL : &image->data);
     if (image->apart.child < 0) apart_end(&image->apart); /* no child: the snapshot is complete */
@@ -229,8 +210,9 @@ static qrt_status own_restore(void *state, struct bytes snapshot, struct error *
     change(s);
     atomic_store(&m->size, snapshot.size);
     (m->exact.load ? m->exact.load : m->user.restore)(m->user.context, s->id, snapshot.data, snapshot.size, &r);
-    if (m->exact.load && !r.raised) keep_inventory(m, &reply);
-    keep_asked_inventory(s);
+    struct inventory inventory;
+    inventory_take(&reply, &inventory);
+    if (m->exact.load && !r.raised) keep_inventory(m, &inventory);
     buffer_free(&reply);
     return finish(&r, e);
 }
@@ -289,25 +271,17 @@ static void *own_clone(const void *state) {
 static uint64_t own_digest(const void *state, uint32_t purpose, int64_t until, struct inventory *out, struct error *e) {
     struct own_state *s = (void *)(uintptr_t)state;
     struct buffer snapshot = {0};
-    bool for_stop = purpose & SAVE_FOR_STOP, lasting = purpose & SAVE_LASTING;
-    purpose &= ~(SAVE_FOR_STOP | SAVE_LASTING);
+    bool for_stop = purpose & SAVE_FOR_STOP;
+    purpose &= ~SAVE_FOR_STOP;
     if (for_stop) buffer_free(&s->ready);
     if (s->unlevelled)
         (void)!write_plain(s, until, &snapshot, e);
     else if (!snapshot_until(state, purpose, until, &snapshot, e) && for_stop)
         buffer_append(&s->ready, snapshot.data, snapshot.size);
     bool exact = s->machine->exact.save && !s->unlevelled;
-    if (exact && s->machine->by_hand) inventory_take(&snapshot, out);
+    if (exact) inventory_take(&snapshot, out);
     uint64_t f =
         exact ? snapshot_hash(bytes_of(snapshot.data, snapshot.size)) : hash_bytes(snapshot.data, snapshot.size, 0);
-    if (!s->machine->exact.save && purpose) {
-        if (!until) until = stopwatch_work_ns() + LASTING_NS;
-        if (!lasting || snapshot.size > MACHINE_LARGE) until = 1;
-        buffer_clear(&snapshot);
-        ask_inventory(s, purpose, until, &snapshot);
-        inventory_take(&snapshot, out);
-        out->hashes.complete = false; /* only the bytes say whether two nodes agree */
-    }
     buffer_free(&snapshot);
     return f;
 }
@@ -330,18 +304,31 @@ static qrt_status own_apply(void *state, uint64_t index, struct bytes command, s
     return finish(&r, e);
 }
 
+static qrt_status check(struct own_state *s, struct error *e) {
+    const struct own_machine *m = s->machine;
+    struct buffer reply = {0};
+    struct inventory inventory;
+    struct qrt_reply r = begin(s, &reply);
+    uint64_t size = m->exact.check ? m->exact.check(m->user.context, s->id, &r) : (save(s, &r), reply.size);
+    s->unchecked = size > CHECKED_ALWAYS ? (size - CHECKED_ALWAYS) / CHECKED_EACH : 0;
+    inventory_take(&reply, &inventory);
+    buffer_free(&reply);
+    qrt_status status = finish(&r, e);
+    return status ? status : inventory_whole(&inventory, e);
+}
+
 static qrt_status own_apply_checked(void *state, uint64_t index, struct bytes command, struct buffer *reply,
                                     struct error *e) {
     struct own_state *s = state;
-    const struct own_machine *m = s->machine;
     qrt_status status = own_apply(s, index, command, reply, e);
-    if (status || s->unchecked--) return status;
-    struct buffer ignored = {0};
-    struct qrt_reply r = begin(s, &ignored);
-    uint64_t size = m->exact.check ? m->exact.check(m->user.context, s->id, &r) : (save(s, &r), ignored.size);
-    s->unchecked = size > CHECKED_ALWAYS ? (size - CHECKED_ALWAYS) / CHECKED_EACH : 0;
-    buffer_free(&ignored);
-    return finish(&r, e);
+    return status || s->unchecked-- ? status : check(s, e);
+}
+
+static qrt_status own_check_new(void *context, struct error *e) {
+    struct own_state *s = own_create(context);
+    qrt_status status = check(s, e);
+    own_destroy(s);
+    return status;
 }
 
 static qrt_status own_query(const void *state, struct bytes command, struct buffer *reply, struct error *e) {
@@ -361,9 +348,7 @@ static uint64_t create_marked(void *context) {
 
 QRT_API void qrt_machine_exact(qrt_machine *machine, qrt_exact *exact) {
     if (!machine || !machine->create || machine->create == create_marked) return;
-    if (!exact) return;
-    bool only_checks = exact->check && !exact->save && !exact->load;
-    if (!only_checks && !(exact->save && exact->load)) return;
+    if (!exact || !exact->save || !exact->load) return;
     exact->before = *machine;
     machine->context = exact;
     machine->create = create_marked;
@@ -373,7 +358,7 @@ static void take_exact(struct own_machine *m) {
     m->exact = *(const qrt_exact *)m->user.context;
     m->user.context = m->exact.before.context;
     m->user.create = m->exact.before.create;
-    if (!m->exact.save) return;
+    m->class.check_new = own_check_new;
     m->class.make_exact = own_make_exact;
     m->class.apply_checked = own_apply_checked;
 }

@@ -35,8 +35,9 @@ static bool word_next_raised(qrt_cluster *c, const char *said) {
     } while (said && *r.quoted && strstr(said, r.quoted));
     uint16_t place = cluster_place(c->cluster, r.node, &(struct error){0});
     bool up = place && cluster_view(c->cluster, place).up; /* it was restarted, or a live node's view is old */
-    text_format(consequence, sizeof consequence, "n%u %s. This error is printed once; c.tracebacks has the details.",
-                r.node, up ? "went down" : "is down now");
+    text_format(consequence, sizeof consequence, "n%u %s. This error is printed once%s.", r.node,
+                up ? "went down" : "is down now",
+                r.described || c->cluster->class->tracebacks ? "; c.tracebacks has the details" : "");
     word_raised(&r, consequence);
     return true;
 }

@@ -5,6 +5,7 @@
 #include "cluster/cluster.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define PATIENCE INT64_C(1000000000)
 
@@ -66,6 +67,10 @@ qrt_status cluster_checkpoint(struct cluster *c, int64_t until, int64_t slice_ns
     if (s.skipped > c->saving.skipped)
         return error_set(e, QRT_EFULL, "a checkpoint was skipped because a disk is full%s%s",
                          cluster_full(c, full, sizeof full) ? ": " : "", full);
+    for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
+        struct node_view v = cluster_view(c, i);
+        if (view_unsaved(&v)) return error_set(e, QRT_ESCRIPT, "n%u: %s", v.node, strstr(v.differs, VIEW_UNSAVED));
+    }
     *index = s.least;
     return QRT_OK;
 }

@@ -27,10 +27,6 @@ static bool leases(const struct protocol *p) {
     return p->reads && p->reads->lease;
 }
 
-static bool saves(const struct protocol *p) {
-    return p->log && p->log->saves;
-}
-
 static bool elects(const struct protocol *p) {
     return p->elects;
 }
@@ -172,7 +168,7 @@ static const struct refusal REFUSALS[] = {
     WITH(PROMOTION, SHARDS, NO "promotion or removal on request: with replace_after=, shards replace a node that you stop"),
     ONLY(MEMBER_CHANGES, protocol_changes, "{protocol} cannot change its members; {others} can"),
     WITH(MEMBER_CHANGES, NO_SPARES, "this cluster cannot change its members: make it with spares=4, for example"),
-    ONLY(CHECKPOINTS, saves, "{protocol} has no checkpoints; {others} have them"),
+    ONLY(CHECKPOINTS, protocol_saves, "{protocol} has no checkpoints; {others} have them"),
     WITH(CHECKPOINTS, SHARDS, NO "checkpoints on request: its nodes take them by themselves"),
     ONLY(MOVES, protocol_shards, WITHOUT_SHARDS),
     WITH(MOVES, NO_SHARDS, "this cluster has no shards between which a slot could move: use shards="),

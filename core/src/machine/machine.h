@@ -43,9 +43,9 @@ struct machine_class {
     /* A clone may be snapshotted and destroyed on another thread while the original is in use. That snapshot never
      * fails. */
     bool clones_apart;
-    /* For a user's machine: returns an image that can only be snapshotted and destroyed, on another thread. Either this
-     * call or that snapshot may fail. */
-    void *(*image)(const void *state, struct error *e);
+    /* For a user's machine: returns an image that can only be snapshotted or digested, once, and destroyed, on another
+     * thread. Either this call or that one may fail. */
+    void *(*image)(const void *state, uint32_t purpose, struct error *e);
     /* Turns the state of the machine's earlier version `from` ("bank 1") into its own. NULL: it knows no earlier
      * one. */
     qrt_status (*migrate)(void *state, const char *from, struct error *e);
@@ -56,6 +56,7 @@ struct machine_class {
     /* For the simulator: as `apply`, but it also fails if a snapshot could not keep the new state. */
     qrt_status (*apply_checked)(void *state, uint64_t index, struct bytes command, struct buffer *reply,
                                 struct error *e);
+    qrt_status (*check_new)(void *context, struct error *e); /* the same check for a machine without a command */
     struct noted *noted; /* a user's machine beside the checkers: its commands and answers; else NULL */
     void *context;
     /* Returns the machine's key-value pairs, which the caller may change, or move to a machine of another group.

@@ -57,18 +57,27 @@ static uint64_t hash_custom(const struct host *h, uint32_t purpose, int64_t unti
     return hash;
 }
 
+/* Until add_machine, `state` has only the mark. */
+static struct digest begin_digest(const struct instance *in, const struct entry *entry) {
+    bool exact = in->machine->make_exact && addresses_machine(in->addresses).exact;
+    return (struct digest){entry->index, entry->term, entry->hash, exact ? EXACT_MARK : 0,
+                           sessions_fingerprint(in->sessions)};
+}
+
+static void add_machine(struct digest *d, uint64_t hash) {
+    uint64_t state = hash_fold(hash, d->sessions);
+    d->state = d->state ? (state & ~EXACT_MASK) | EXACT_MARK : state;
+}
+
 static struct digest take_digest(const struct host *h, const struct entry *entry, uint32_t purpose, int64_t until) {
     const struct instance *in = h->instances;
     const struct machine_class *m = in->machine;
-    struct digest d = {.index = entry->index, .term = entry->term, .log = entry->hash};
-    uint64_t machine = m->digest ? hash_custom(h, purpose, until, &d) : m->fingerprint(in->machine_state);
-    d.sessions = sessions_fingerprint(in->sessions);
-    d.state = hash_fold(machine, d.sessions);
-    if (m->make_exact && addresses_machine(in->addresses).exact) d.state = (d.state & ~EXACT_MASK) | EXACT_MARK;
+    struct digest d = begin_digest(in, entry);
+    add_machine(&d, m->digest ? hash_custom(h, purpose, until, &d) : m->fingerprint(in->machine_state));
     return d;
 }
 
-#define FULLY (QRT_SAVE_KEPT | QRT_SAVE_COMPARED | SAVE_LASTING)
+#define FULLY (QRT_SAVE_KEPT | QRT_SAVE_COMPARED)
 
 static uint64_t weight_of(const struct instance *in) {
     return in->machine->weight ? in->machine->weight(in->machine_state) : 0;
@@ -90,7 +99,7 @@ static void record_digest(const struct host *h, const struct entry *entry, uint3
     int64_t began = stopwatch_work_ns();
     struct digest digest = take_digest(h, entry, purpose, began + d->limit_ns);
     int64_t cost_ns = stopwatch_work_ns() - began;
-    if (digest.wide && (digest.fields.count || d->inventory.lasting.count)) cost_ns /= 2;
+    if (digest.wide && digest.fields.count) cost_ns /= 2;
     d->skips = cost_ns >= d->limit_ns;
     if (d->skips)
         d->resumes = stopwatch_ns() + rest_after(cost_ns, d->limit_ns);
@@ -98,19 +107,9 @@ static void record_digest(const struct host *h, const struct entry *entry, uint3
         *place = digest;
 }
 
-/* The machine is as its snapshot has made it, so only the user's own restore() can have changed a field. */
-static void take_loaded(const struct host *h) {
-    if (h->instances->machine->make_exact) return;
-    hash_custom(h, FULLY, 0, &h->digests->arrived);
-    h->digests->at_arrival = h->digests->inventory;
-}
-
 static void take_awaited(const struct host *h, const struct entry *entry) {
     struct skipping *s = h->instances->skipping;
-    if (!h->digests->commanded && !s->owed) {
-        take_loaded(h);
-        return;
-    }
+    if (!h->digests->commanded && !s->owed) return; /* the machine is as its snapshot has made it */
     h->digests->arrived = take_digest(h, entry, FULLY, 0);
     h->digests->at_arrival = h->digests->inventory;
     s->refuted = s->owed && digests_conflict(&h->digests->arrived, s->owed);
@@ -122,17 +121,45 @@ static bool may_change_machine(const struct entry *entry) {
            entry->kind == ENTRY_MACHINE;
 }
 
+/* A machine that does not agree exactly yet has no image in the format that its peers compare. */
+static void take_wanted(const struct host *h, const struct entry *entry) {
+    struct own_digests *d = h->digests;
+    const struct instance *in = h->instances;
+    struct digest begun = begin_digest(in, entry);
+    if (in->machine->image && (begun.state || !in->machine->make_exact)) {
+        error_clear(&d->failure);
+        d->image = in->machine->image(in->machine_state, FULLY, &d->failure);
+        if (d->image) d->begun = begun;
+        return;
+    }
+    struct digest digest = take_digest(h, entry, FULLY, 0);
+    if (!in->machine->digest || digest.wide) d->taken.at[DIGEST_WANTED] = digest;
+}
+
+void digests_finish(struct own_digests *own, uint64_t hash, const struct inventory *inventory,
+                    const struct error *failure) {
+    struct digest d = own->begun;
+    own->begun = (struct digest){0};
+    if (!d.index) return; /* the state has been replaced meanwhile */
+    own->failure = *failure;
+    if (failure->status) return;
+    add_machine(&d, hash);
+    d.fields = inventory->hashes;
+    d.wide = true;
+    own->taken.at[DIGEST_WANTED] = d;
+    own->inventory = *inventory;
+}
+
 void digests_note(const struct host *h, const struct instance *in, const struct entry *entry) {
     if (!h->digests || in != h->instances) return;
     if (may_change_machine(entry)) h->digests->commanded = entry->index;
     if (entry->index == h->digests->awaited) take_awaited(h, entry);
+    if (entry->index == h->digests->wanted) take_wanted(h, entry);
     if (entry->index % DIGEST_OFTEN) return;
     uint64_t apart = DIGEST_OFTEN, reads = 8 * (uint64_t)sessions_count(in->sessions) + weight_of(in) / 1024;
     while (apart < reads) apart *= 2;
     uint32_t purpose = entry->index % (apart * DIGEST_WIDE) ? 0 : QRT_SAVE_COMPARED;
-    if (entry->index % apart == 0 || h->digests->asked)
-        record_digest(h, entry, purpose, digests_place(&h->digests->taken, entry->index));
-    h->digests->asked = false;
+    if (entry->index % apart == 0) record_digest(h, entry, purpose, digests_place(&h->digests->taken, entry->index));
 }
 
 /* A node that owes a digest has the majority's log. */
@@ -140,10 +167,7 @@ void digests_loaded(const struct host *h) {
     const struct own_digests *d = h->digests;
     if (!d || !d->awaited || d->awaited != h->instances->applied) return;
     const struct digest *owed = h->instances->skipping->owed;
-    if (owed)
-        take_awaited(h, &(struct entry){.index = owed->index, .term = owed->term, .hash = owed->log});
-    else
-        take_loaded(h);
+    if (owed) take_awaited(h, &(struct entry){.index = owed->index, .term = owed->term, .hash = owed->log});
 }
 
 /* False: no entry was applied, or the log does not fit a peer's snapshot yet. */
@@ -151,7 +175,7 @@ static bool find_last_applied(const struct host *h, struct entry *entry) {
     const struct instance *in = h->instances;
     const struct protocol_log *log = in->protocol->log;
     if (log->entry(in->state, in->applied, entry)) return true;
-    if (h->digests->taken.at[DIGEST_LATEST].index != in->applied) h->digests->unlogged = in->applied;
+    if (!digests_find(&h->digests->taken, in->applied)) h->digests->unlogged = in->applied;
     return log->saves && log->prefix(in->state, in->applied, entry);
 }
 
@@ -161,8 +185,15 @@ void digests_look(const struct host *h) {
     if (!h->digests || !h->up) return;
     struct digest *latest = &h->digests->taken.at[DIGEST_LATEST];
     if (latest->index == in->applied || !find_last_applied(h, &entry)) return;
-    record_digest(h, &entry, QRT_SAVE_COMPARED | SAVE_LASTING, latest);
-    if (!h->digests->skips) h->digests->lasting = h->digests->inventory.lasting;
+    record_digest(h, &entry, QRT_SAVE_COMPARED, latest);
+}
+
+void digests_want(const struct host *h, uint64_t index) {
+    struct own_digests *d = h->digests;
+    struct entry entry;
+    d->wanted = index >= h->instances->applied ? index : 0;
+    if (index == h->instances->applied && !digests_find(&d->taken, index) && find_last_applied(h, &entry))
+        take_wanted(h, &entry);
 }
 
 void digests_look_fully(const struct host *h, bool wide) {
@@ -170,17 +201,18 @@ void digests_look_fully(const struct host *h, bool wide) {
     struct entry entry;
     if (!find_last_applied(h, &entry)) return;
     struct digest digest = take_digest(h, &entry, SAVE_FOR_STOP | (wide ? FULLY : QRT_SAVE_KEPT), 0);
-    if (h->digests->failure.status) return;
-    *latest = digest;
-    h->digests->lasting = h->digests->inventory.lasting;
+    if (!h->digests->failure.status) *latest = digest;
 }
 
 struct digests digests_for_peers(const struct own_digests *own) {
     struct digests d = own->taken;
     if (d.at[DIGEST_LATEST].index == own->unlogged) d.at[DIGEST_LATEST] = (struct digest){0};
+    if (d.at[DIGEST_WANTED].index == own->unlogged) d.at[DIGEST_WANTED] = (struct digest){0};
     return d;
 }
 
 void digests_forget(const struct host *h) {
-    if (h->digests) h->digests->taken = (struct digests){0};
+    if (!h->digests) return;
+    h->digests->taken = (struct digests){0};
+    h->digests->begun = (struct digest){0};
 }

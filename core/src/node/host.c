@@ -556,6 +556,7 @@ qrt_status host_change(struct host *h, const struct wish *w, struct error *e) {
     struct instance *in = &h->instances[0];
     struct event event = {.kind = EVENT_CHANGE, .mono = h->mono, .wall = h->wall};
     if (!h->up) return error_set(e, QRT_EDOWN, "n%u is down", h->config.node);
+    if (w->what == CHANGE_CHECKPOINT && h->unsaved) h->unsaved->requested = true;
     bool checkpoint = w->what == CHANGE_CHECKPOINT || w->what == CHANGE_NO_CHECKPOINT || w->what == CHANGE_AGREED;
     bool saves = checkpoint && in->protocol->log && in->protocol->log->saves;
     if (!saves && (checkpoint || !protocol_changes(in->protocol)))
@@ -638,7 +639,7 @@ qrt_status host_saved(struct host *h, struct error *e) {
     capture(h, CAPTURE_SAVED, 0, in->group, 0, (struct bytes){0});
     if (status && !taken) {
         service_explain(in, e);
-        if (skipping_refuses_snapshot(in, e)) status = QRT_OK;
+        if (service_goes_on_unsaved(h, in, e)) status = QRT_OK;
     }
     if (status) {
         if (h->capture) note_outcome(h);

@@ -10,8 +10,7 @@ enum { MARK_INDEX, MARK_BEGUN, MARK_COMMANDS, MARK_SKIPS_MAX = 256, MARK_MAX = M
 
 void skipping_clear(struct skipping *s) {
     blob_unref(&s->base);
-    s->halted = s->answered = s->base_index = s->begun = s->doubted = s->requested = 0;
-    s->refused = false;
+    s->halted = s->answered = s->base_index = s->begun = s->doubted = 0;
     s->waiting_count = s->skip_count = 0;
 }
 
@@ -67,16 +66,6 @@ void skipping_based(struct instance *in, struct blob *snapshot, uint64_t index, 
     s->base = snapshot;
     s->base_index = index;
     if (began) read_mark(in, index);
-}
-
-bool skipping_refuses_snapshot(struct instance *in, const struct error *why) {
-    struct skipping *s = in->skipping;
-    if (!s) return false;
-    s->refusal = *why;
-    s->refused = true;
-    s->retries = 0;
-    in->checkpoint_pending = false;
-    return true;
 }
 
 /* ---- what the log says ---- */

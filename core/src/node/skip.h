@@ -47,10 +47,6 @@ struct skipping {
     uint64_t doubted;           /* a skipped command that the state may have; 0: none */
     bool remaking;              /* the state is being rebuilt: a command that fails now ends the node */
     bool migrated;              /* a checkpoint is due, because later versions cannot repeat a migration */
-    uint64_t requested;         /* an operator waits for a checkpoint of this index */
-    struct error refusal;       /* why the machine could not write its latest snapshot */
-    bool refused;               /* the protocol has yet to learn that */
-    int64_t retries;            /* when it does, unless an operator waits; 0: not decided yet */
     /* Of a node that its peers have contradicted: their digest, until its replay has given that too, or a peer's later
      * snapshot is durable. Meanwhile it answers no client; see also protocol_config.contradicted. */
     const struct digest *owed;
@@ -77,6 +73,3 @@ bool skipping_defers(struct host *h, struct instance *in, const struct effect *e
 void skipping_halt(struct host *h, struct instance *in, uint64_t command, uint64_t to);
 /* An ENTRY_SKIP is applied. False: the node ends. */
 bool skipping_decided(struct host *h, struct instance *in, const struct entry *entry);
-/* The machine has failed to write a snapshot. True: the node goes on with its log, and the runtime tells the protocol
- * with CHANGE_NO_CHECKPOINT. */
-bool skipping_refuses_snapshot(struct instance *in, const struct error *why);

@@ -55,6 +55,10 @@ bool view_contradicted(const struct node_view *v) {
     return v->up && strstr(v->differs, VIEW_CONTRADICTED);
 }
 
+bool view_unsaved(const struct node_view *v) {
+    return v->up && strstr(v->differs, VIEW_UNSAVED);
+}
+
 static void view_capture(const struct capture *c, struct node_view *v) {
     const char *why = c ? capture_why(c) : NULL;
     v->captured = c ? capture_written(c) : 0;

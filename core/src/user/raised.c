@@ -54,7 +54,7 @@ void raised_free(struct raised_log *log) {
 
 void raised_add(struct raised_log *log, struct raised_words words, const char *why, uint16_t node, int64_t time) {
     if (!log) return;
-    struct raised_error error = {.words = words, .node = node, .time = time};
+    struct raised_error error = {.words = words, .described = words.key != 0, .node = node, .time = time};
     text_format(error.quoted, sizeof error.quoted, "%.*s", first_line_length(why), why);
     if (!words.key) {
         text_fit(error.words.text, sizeof error.words.text, "%.*s", first_line_length(why), why);

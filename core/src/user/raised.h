@@ -15,6 +15,7 @@ struct raised_words {
 struct raised_error {
     struct raised_words words;
     char quoted[100]; /* how the errors of calls begin to quote it */
+    bool described;   /* by a binding, which then has its traceback */
     uint16_t node;
     int64_t time;
 };

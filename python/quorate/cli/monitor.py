@@ -80,8 +80,8 @@ def health(remote: q.Remote, arguments: argparse.Namespace) -> Answer:
     status = remote.status()
     serves = status.ready and status.writable
     why = status.headline
-    if serves and (diverged := vars(status).get("diverged")):
-        serves, why = False, diverged
+    if serves and (trouble := vars(status).get("diverged") or vars(status).get("unsaved")):
+        serves, why = False, trouble
     if serves and status.leader and not _leader_confirms(remote):
         serves, why = False, f"a read got no answer; {remote.status().headline}"
     data = {"ready": serves, "why": why}

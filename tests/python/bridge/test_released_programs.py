@@ -3,31 +3,13 @@
 import copy
 import functools
 import inspect
-import ipaddress
 import json
 import pickle
-import re
 import subprocess
 import sys
 
 import pytest
 import quorate as q
-
-
-@pytest.mark.parametrize("make", [lambda: ipaddress.ip_address("192.0.2.1"), lambda: re.match("a", "a")])
-def test_a_machine_may_hold_a_librarys_value_until_its_first_snapshot(make):
-    class Pool(q.StateMachine):
-        def apply(self, index, command):
-            self.state = [*(self.state or ()), make()]
-            return str(len(self.state))
-
-    with q.Cluster("raft", nodes=1, machine=Pool, snapshot_threshold=10) as c:
-        with pytest.warns(UserWarning, match=r"self.state\[0\] is .* first snapshot"):
-            assert [c.propose("add").answer for _ in range(3)] == [b"1", b"2", b"3"]
-        with pytest.raises(q.OperatingError):
-            for _ in range(20):
-                c.propose("add")
-        assert "self.state[0]" in c.status().nodes[0].why_down
 
 
 def test_failed_in_the_json_of_a_plot_counts_all_failures(tmp_path):

@@ -22,111 +22,6 @@ def fees(fee, language="python"):
     return python("self.sum = 0", f"self.sum += int(command) - {fee}", "self.sum")
 
 
-ORDERS = {
-    "python": python(
-        "self.n = 0",
-        "self.orders.append([1]); ALL[index] = self.orders[-1]; self.n += 1 // int(command)",
-        "(len(self.orders), ALIAS[max(ALL)] is M.orders[-1])",
-        top="ALL = ALIAS = {}",
-        body="orders = []",
-    ),
-    "lua": """local M, all = { orders = {} }, {}
-        function M:apply(_, command)
-           table.insert(self.orders, { 1 })
-           all[#all + 1], self.n = self.orders[#self.orders], 1 // tonumber(command)
-        end
-        function M:query()
-           return ("(%d, %s)"):format(#self.orders, all[#all] == M.orders[#all] and "True")
-        end""",
-}
-
-
-@both
-def test_shared_variables_survive_snapshots_and_a_skipped_command(tmp_path, language):
-    with Coded(tmp_path, ORDERS[language], language, options=OFTEN) as nodes:
-        for count in (2, 23):
-            nodes.call(*[1] * count)
-            with pytest.raises(q.ScriptError):
-                nodes.call(0)
-        assert nodes.ask() == "(25, True)"
-        nodes.restart(how=signal.SIGKILL)
-        assert (nodes.ask(), nodes.warnings()) == ("(25, True)", "")
-
-
-STATS = {
-    "dict": python(
-        "pass",
-        "S['n'] += 1; S['old'] = 1; del S['old']",
-        "(S['pid'] == os.getpid(), S['n'], S.get('new'), 'old' in S)",
-        "import os\nS = dict(pid=os.getpid(), n=0, old=1)",
-    ),
-    "object": python(
-        "pass",
-        "S.n += 1; S.old = 1; del S.old",
-        "(S.pid == os.getpid(), S.n, getattr(S, 'new', None), hasattr(S, 'old'))",
-        "import os, types\nS = types.SimpleNamespace(pid=os.getpid(), n=0, old=1)",
-    ),
-    "lua": lua(
-        "",
-        "S.n = S.n + 1 S.old = nil",
-        "('(%s, %d, %s, %s)'):format(S.pid == pid and 'True', S.n, S.new, S.old or 'False')",
-        "local pid = math.random(1 << 40)\nlocal S = { pid=pid, n=0, old=1 }",
-    ),
-}
-
-
-@pytest.mark.slow(but=["dict"])
-@pytest.mark.parametrize("kind", STATS)
-def test_a_variable_keeps_its_new_keys_and_the_settings_of_its_process(tmp_path, kind):
-    with Coded(tmp_path, STATS[kind], "lua" if kind == "lua" else "python") as nodes:
-        nodes.call(1, 2)
-        nodes.backup()
-        nodes.restart(code=nodes.code.replace("n=0", "n=0, new=0"))
-        assert (nodes.ask(), nodes.warnings()) == ("(True, 2, 0, False)", "")
-        nodes.call(3)
-        nodes.restart()
-        assert (nodes.ask(), nodes.warnings()) == ("(True, 3, 0, False)", "")
-
-
-@both
-def test_a_flag_does_not_return_without_its_file(tmp_path, language):
-    apply = "global out, opened, sold\n  if not opened: out, opened = open(sys.argv[1] + '.log', 'a'), True"
-    code = {
-        "python": python(
-            "pass",
-            f"\n  {apply}\n  out.write('x'); sold = sold or command == b'1'",
-            "sold",
-            "opened = sold = False",
-        ),
-        "lua": lua(
-            "",
-            "if not opened then out, opened = io.open(arg[1] .. '.log', 'a'), true end\n"
-            "out:write(1) sold = sold or command == '1'",
-            "sold",
-            "local opened, sold, out = false, false",
-        ),
-    }
-    with Coded(tmp_path, code[language], language) as nodes:
-        nodes.call(1)
-        nodes.backup()
-        nodes.restart()
-        nodes.call(2)
-        assert (nodes.ask().lower(), nodes.warnings()) == ("true", "")
-
-
-@both
-def test_a_computed_key_with_its_first_value_is_data(tmp_path, language):
-    code = {
-        "python": python("pass", "S['n'] += 1; S[command.decode()] = 10", "S['a']", "S = dict(n=0, a=10)"),
-        "lua": lua("", "S.n = S.n + 1 S[command] = 10", "S.a", "local S = { n=0, a=10 }"),
-    }
-    with Coded(tmp_path, code[language], language) as nodes:
-        nodes.call("a")
-        nodes.backup()
-        nodes.restart(code=nodes.code.replace("a=10", "a=20"))
-        assert nodes.ask() == "10"
-
-
 @both
 def test_a_clean_stop_keeps_answers_and_a_replay_names_what_it_has_changed(tmp_path, language):
     with Coded(tmp_path, fees(1, language), language) as nodes:
@@ -247,7 +142,7 @@ def test_right_nodes_get_no_warning(tmp_path):
     top = "import collections, functools, logging, threading\nREADS = []\nlog = logging.getLogger()\n"
     top += "twice = functools.cache(lambda n: [n, n])"
     init = "self.state = collections.defaultdict(int); self.lock = threading.Lock(); "
-    init += "self.own = {'id': sys.argv[2]}; self.out = sys.stderr"
+    init += "self.own = {'id': sys.argv[2]}; self.out, self.transient = sys.stderr, ['out']"
     apply = "self.words = {w: set(w) for w in {'ab', 'cd', 'ef'}}; self.state[1] = twice(1)[0]; "
     apply += "self.lock.locked(); log.info(self.own['id']); self.out.flush()"
     with Coded(
@@ -272,42 +167,6 @@ def test_a_renamed_field_is_named(tmp_path, language):
         assert "loading has undone in self.sum" in nodes.backup().text
 
 
-@both
-def test_later_snapshots_keep_a_renamed_variable(tmp_path, language):
-    code = {
-        "python": python("pass", "SOLD.append(1)", "len(SOLD)", "SOLD = []"),
-        "lua": lua("", "table.insert(SOLD, 1)", "#SOLD", "local SOLD = {}"),
-    }
-    with Coded(tmp_path, code[language], language) as nodes:
-        nodes.call(1, 2, 3)
-        nodes.backup()
-        for _ in range(2):
-            nodes.restart(code=code[language].replace("SOLD", "TAKEN"))
-            nodes.call(4)
-            nodes.backup()
-        nodes.restart(code=code[language])
-        assert nodes.ask() == "3" and "undone writes to TAKEN" in nodes.warnings()
-
-
-@pytest.mark.parametrize(
-    ("top", "apply", "said"),
-    [
-        (
-            "import functools\nstore = functools.cache(lambda: [])",
-            "store().append(1)",
-            "omit the cache of store",
-        ),
-        ("import sqlite3", "sqlite3.connect(sys.argv[1] + '.db').close()", "omit the data in sqlite3"),
-        ("", "self.state = (n for n in ())", "its snapshots fail"),
-    ],
-)
-def test_data_that_no_snapshot_can_have_is_named(tmp_path, top, apply, said):
-    with Coded(tmp_path, python("pass", apply, "1", top)) as nodes:
-        nodes.call(1)
-        assert said in nodes.warnings()
-        assert nodes.kill(1, signal.SIGTERM) == 0 and not list(tmp_path.glob("data/n1/checkpoint-*"))
-
-
 APPLICATION = """
 import functools, logging, os, queue
 CALLS, LAST, MEMO, EVENTS, LISTENERS = 0, os.getpid(), {}, queue.Queue(), []
@@ -317,6 +176,7 @@ sys.intact = lambda: all(globals()[name] is one for name, one in sys.held.items(
 
 class M(q.StateMachine):
     state = 0
+    transient = "CALLS", "LAST", "MEMO", "EVENTS"
 
     def apply(self, index, command):
         global CALLS, LAST
@@ -356,23 +216,6 @@ def test_a_second_signal_does_not_wait_for_the_snapshot_of_a_stop(tmp_path):
         nodes.running[1].terminate()
         assert eventually(lambda: "hangs" in nodes.said(1))
         assert nodes.kill(1, signal.SIGTERM) == 128 + signal.SIGTERM
-
-
-def test_a_database_is_named_everywhere_and_a_stop_keeps_its_log(tmp_path):
-    init = (
-        "self.db = sqlite3.connect(':memory:', check_same_thread=False); self.db.execute('create table t(a)')"
-    )
-    code = python(
-        init, "self.db.execute('insert into t values(1)')", "self.db.total_changes", "import sqlite3"
-    )
-    with Coded(tmp_path, code) as nodes:
-        nodes.call(1, 2)
-        nodes.restart()
-        assert nodes.ask() == "2"
-        texts = nodes.warnings(), nodes.said(1), nodes.backup().text, q.read_backup(tmp_path / "backup").text
-        exit_code, health, _ = said_here(nodes, "health")
-        assert all("snapshots omit self.db" in text for text in (*texts, health.decode()))
-        assert exit_code == 0
 
 
 def test_a_node_saves_again_after_a_backup_has_failed_in_a_child_process(tmp_path):

@@ -4,11 +4,12 @@ import os
 import signal
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 
 import pytest
 import quorate as q
-from coded_nodes import Coded, python
+from coded_nodes import EARLIER, Coded, lua, python
 from commands import said
 from live_support import ByHand, eventually
 from lua_support import lua_environment
@@ -66,15 +67,56 @@ def test_a_node_skips_slow_digests_and_still_saves(tmp_path, monkeypatch, langua
         client.call("1")
         assert eventually(lambda: not warning() and saved())
         client.call("5000")
-        assert eventually(lambda: "not compared" in warning() and saved() > 5000)
+        assert eventually(lambda: not warning() and saved() > 5000)
         hand.kill(1)
         hand.start(1)
         assert client.call("", read=True).split()[1] == b"5000"
-        assert eventually(lambda: "not compared" in warning())
-        assert b"not all their data was compared" in said(hand, "wait")[1]
-        client.call("1")
-        assert eventually(lambda: not warning())
+        assert not warning()
         assert b"compared" not in said(hand, "wait")[1]
+
+
+LARGE = {  # the command "own" stores the node's number
+    "python": python(
+        "self.big, self.last = 'x' * 100, ''",
+        "self.big = 'x' * 6_000_000; self.last = sys.argv[2] == '3' and command == b'own'",
+        "self.last",
+    ),
+    "lua": lua(
+        "", "self.big, self.last = ('x'):rep(6000000), arg[2] == '3' and command == 'own'", "self.last"
+    ),
+}
+
+
+@pytest.mark.parametrize("language", LARGE)
+def test_wait_compares_large_replicas(tmp_path, language):
+    with Coded(tmp_path, LARGE[language], language, nodes=3) as nodes:
+        nodes.call("same")
+        assert "but" not in nodes.tool("wait") and not nodes.warnings()
+        nodes.call("own")
+        exit_code, _, why = said(nodes, "wait", "--timeout", "6")
+        assert exit_code and "differs from" in why
+        assert eventually(lambda: "differs from n1 and the majority" in nodes.said(3).replace("n2", "n1"))
+
+
+def test_wait_compares_large_replicas_under_writes(tmp_path):
+    code = python("self.big, self.n = '', 0", "self.big = self.big or 'x' * 6_000_000; self.n += 1", "self.n")
+    with Coded(tmp_path, code, nodes=3) as nodes, nodes.connect() as r, ThreadPoolExecutor(1) as pool:
+        client = r.client()
+        client.call("")
+        waited = pool.submit(nodes.tool, "wait")
+        while not waited.done():
+            client.call("")
+        assert "but" not in waited.result()
+
+
+@pytest.mark.skipif(not EARLIER, reason="QUORATE_EARLIER_SOURCE names no built checkout of the last release")
+def test_wait_names_a_large_replica_of_the_last_release(tmp_path):
+    with Coded(tmp_path, LARGE["python"], nodes=3, old=[2]) as nodes:
+        nodes.call("same")
+        nodes.backup()
+        nodes.call("same")
+        assert eventually(lambda: "not compared" in nodes.warnings())
+        assert "not all their data was compared: n2 runs another release" in nodes.tool("wait")
 
 
 def test_standard_input_is_read_only_up_to_the_limit_of_a_value(tmp_path):

@@ -1,8 +1,8 @@
-"""The law of custom state machines: every acknowledged answer stands, or Quorate has named the field.
+"""The law of custom machines: every acknowledged answer stands, or a replay with new code names the field.
 
 A seed gives a machine whose fields hold a number inside nested values, and operations on its nodes.
-The oracle is a dict of the acknowledged numbers. A field that no command has written has the code's default.
-Each machine also has a memo that queries fill. Some have their own snapshots, which may forget a field.
+The oracle is a dict of the acknowledged numbers. A field that no command has changed has the code's default.
+Each machine also has a memo that queries fill. Some keep data in variables, or have their own snapshots.
 
 More seeds: python -m tests.python.laws.machines FIRST COUNT
 """
@@ -17,6 +17,7 @@ from typing import NamedTuple
 
 sys.path.append(str(Path(__file__).parents[1] / "support"))
 
+import quorate as q
 from coded_nodes import Coded
 from live_support import eventually, ports
 
@@ -40,29 +41,6 @@ UNSAVABLE = {"python": ("locked(@)", "@()"), "lua": ("closure(@)", "@()")}
 HOMES = {
     "python": {"field": "self.{}", "class": "M.{}", "global": "{}", "closure": "{}"},
     "lua": {"field": "self.{}", "class": "Class.{}", "global": "{}", "closure": "{}", "local": "{}"},
-}
-# Places with a plain number: where and how @ is declared, how `n` is written, and how it is read.
-# Commands write beside a setting, and never to it.
-SHAPES = {
-    "python": {
-        "file": (
-            "global",
-            "@ = Path(sys.argv[1]).parent / 'data' / f'@-{sys.argv[2]}'",
-            "@.write_text(str(n))",
-            "@.read_text() if @.exists() else <default>",
-        ),
-        "singleton": ("global", "@ = cache(lambda: [<default>])", "of_@ = @(); of_@[0] = n", "@()[0]"),
-        "setting": ("field", "self.@ = {'limit': <default>}", "self.@['last'] = n", "self.@['limit']"),
-    },
-    "lua": {
-        "file": (
-            "local",
-            "local @ = arg[1]:match '.*/' .. 'data/@-' .. arg[2]",
-            "io.open(@, 'w'):write(n):close()",
-            "io.open(@) and io.lines(@)() or <default>",
-        ),
-        "setting": ("field", "self.@ = { limit = <default> }", "self.@.last = n", "self.@.limit"),
-    },
 }
 OWN_SNAPSHOTS = {
     "python": """def snapshot(self): return " ".join(map(str, [<saved>]))
@@ -88,10 +66,8 @@ from dataclasses import dataclass
 from datetime import date
 from decimal import Decimal
 from enum import Enum
-from functools import cache
 from itertools import count
-from pathlib import Path
-from threading import Lock
+from threading import Event
 Level = Enum("Level", [f"L{n}" for n in range(99)])
 Pair = namedtuple("Pair", "<first> <second>", defaults=(0, 0))
 @dataclass
@@ -105,7 +81,7 @@ MEMO = {}
 def text(n): return MEMO.setdefault(n, str(n))
 def closure(held): return lambda: held
 def locked(held):
-    lock = Lock()
+    lock = Event()
     return lambda: lock and held
 def cycle(held):
     made = [held]
@@ -115,6 +91,7 @@ def cycle(held):
 def define():
     <closure>
     class M(q.StateMachine):
+        transient = ["MEMO"]
         <class>
         def __init__(self):
             <field>
@@ -142,7 +119,7 @@ local function cycle(held) local made = { held } made.me = made return made end
 <local>
 <class>
 local function M()
-    local self = {}
+    local self = { transient = { "memo" } }
     <closure>
     <field>
     function self:apply(_, command)
@@ -172,10 +149,11 @@ def forms(table):
     return [[part.strip() for part in one.split("|")] for one in table.replace("\n", ";").split(";")]
 
 
-def generate_place(choose, language, number):
-    if number == PLACES - 1 and choose.random() < 0.6:
-        return Place(f"data{number}", choose.choice([*SHAPES[language]]), "", "", False)
-    home, (make, read) = choose.choice([*HOMES[language], "field"]), choose.choice(forms(LEAVES[language]))
+def generate_place(choose, language, number, outside):
+    home, (make, read) = (
+        choose.choice([*HOMES[language]] if outside else ["field"]),
+        choose.choice(forms(LEAVES[language])),
+    )
     wrappers = choose.choices(forms(WRAPPERS[language]), k=choose.randrange(4))
     if home in ("global", "class") and choose.random() < 0.2:
         wrappers.append(UNSAVABLE[language])
@@ -200,11 +178,8 @@ def source(language, places, default, fee, saved):
     lines = {key: [] for key in (*HOMES[language], "scopes", "writes")}
     reads = []
     for number, one in enumerate(places):
-        if one.home in SHAPES[language]:
-            home, declared, write, read = (part.replace("@", one.name) for part in SHAPES[language][one.home])
-        else:
-            home, declared, write, read = one.home, *statements(language, one)
-        lines[home].append(declared)
+        declared, write, read = statements(language, one)
+        lines[one.home].append(declared)
         if one.home in ("global", "closure"):
             lines["scopes"].append(f"{one.home.replace('closure', 'nonlocal')} {one.name}")
         lines["writes"].append(f"if place == {number}" + (f" then {write} end" if lua else f": {write}"))
@@ -223,8 +198,9 @@ def source(language, places, default, fee, saved):
 class Trial:
     def __init__(self, folder, seed):
         self.choose, self.language = random.Random(seed), ("python", "lua")[seed % 2]
-        self.places = [generate_place(self.choose, self.language, number) for number in range(PLACES)]
-        self.saved = self.choose.randrange(3, PLACES) if seed % 3 == 2 else 0
+        self.places = [generate_place(self.choose, self.language, n, seed % 3) for n in range(PLACES)]
+        self.saved = PLACES if seed % 3 == 2 else 0
+        self.changed = set()  # the places that have had another value than the default
         self.exposed = set()  # the places that were written while `unchecked`
         self.default, self.charge, self.last_node = 10, 0, 1
         self.acknowledged, self.named, self.done, self.counts = {}, set(), [], Counter()
@@ -237,21 +213,21 @@ class Trial:
         return source(self.language, self.places, self.default, self.charge, self.saved)
 
     def write(self, number):
-        """An earlier warning does not cover a new write. Beside own snapshots, only a change shows."""
+        """An earlier warning does not cover a new write."""
         value = self.choose.randrange(30, 90)
-        value = value if self.saved else self.choose.choice([self.default, value])
+        if not self.saved and self.places[number].home == "field":
+            value = self.choose.choice([self.default, value])
+        self.changed |= {number} if value != self.default else set()
         answer = self.nodes.call(f"{number} {value + self.charge}")
-        if self.places[number].home != "setting":
-            self.acknowledged[number] = answer
+        self.acknowledged[number] = answer
         self.named.discard(number)
         self.exposed = self.exposed | {number} if self.unchecked else self.exposed - {number}
         self.done.append(f"data{number} = {value}")
 
     def hear(self, text):
-        """Lua's variable is the whole table `Class`. Own snapshots are compared as a whole."""
+        """Own snapshots are compared as a whole."""
         for number, one in enumerate(self.places):
-            as_whole = number < self.saved and "has changed its data" in text
-            if one.name in text or (one.home == "class" and "Class" in text) or as_whole:
+            if self.charge and (one.name in text or "has changed its data" in text):
                 self.named.add(number)
 
     def warnings(self):
@@ -266,18 +242,12 @@ class Trial:
         answers, said = self.nodes.ask().split(), self.warnings()
         self.hear(said)
         self.unchecked = "later writes are not checked" in said
-        may_lose = (
-            self.saved
-            or (self.default, self.charge) != (10, 0)
-            or any(
-                one.home in ("file", "singleton") or one.make.startswith(UNSAVABLE[self.language][0][:-2])
-                for one in self.places
-            )
-        )
+        may_lose = (self.default, self.charge) != (10, 0) or self.has_variables()
         assert "memo" not in said.lower(), said
         assert may_lose or not said, f"a warning without a cause, after {self.done}: {said}"
         for number, answer in enumerate(answers):
             stands = answer == self.acknowledged.get(number, str(self.default))
+            stands |= number not in self.changed and answer == str(self.default)
             assert stands or number in self.named, f"{self.places[number]} is {answer} after {self.done}"
             self.counts["stands" if stands else "named"] += 1
 
@@ -287,8 +257,23 @@ class Trial:
     def kill(self):
         self.nodes.restart(how=signal.SIGKILL)
 
+    def has_variables(self):
+        homes = {self.places[number].home for number in self.changed} - {"field"}
+        return not self.saved and bool(homes - ({"closure"} if self.language == "lua" else set()))
+
+    def backup(self):
+        """It fails exactly if a variable has data."""
+        try:
+            self.hear(self.nodes.backup().text)
+        except q.ScriptError as error:
+            assert self.has_variables(), error
+            return False
+        assert not self.has_variables(), f"a backup without its variables, after {self.done}"
+        return True
+
     def restore(self):
-        self.hear(self.nodes.backup().text)
+        if not self.backup():
+            return
         self.nodes.restore("backup")
         self.last_node = 1
 
@@ -300,7 +285,7 @@ class Trial:
     def member(self):
         """Replaces the node by a new one."""
         old, self.last_node = self.last_node, self.last_node + 1
-        self.hear(self.nodes.backup().text)
+        self.backup()
         self.nodes.tool("member", "add", f"tcp://127.0.0.1:{ports(1)[0]}")
         self.nodes.start(self.last_node)
         self.hear(self.warnings())
@@ -313,7 +298,7 @@ class Trial:
 
     def fee(self):
         self.charge += 1
-        self.named |= self.exposed
+        self.named |= self.exposed | ({*range(PLACES)} if self.has_variables() else set())
         self.restart()
 
 

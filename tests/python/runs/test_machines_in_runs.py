@@ -44,7 +44,7 @@ class Forgetful(Count):
 
 
 class Shared(Count):
-    numbers = itertools.count()
+    numbers, transient = itertools.count(), ("numbers",)
 
     def apply(self, index: int, command: bytes) -> str:
         return str(next(self.numbers))
@@ -73,7 +73,6 @@ def test_a_campaign_needs_no_commands_and_runs_in_an_executor() -> None:
     assert apart.ok and apart.hash == q.campaign("raft", 2, machine=Count, **SHORT).hash
 
 
-@pytest.mark.filterwarnings("ignore:.*all nodes share it")
 @pytest.mark.parametrize("machine", [Shared, Forgetful])
 def test_a_campaign_finds_a_wrong_machine(machine: Any) -> None:
     found = q.campaign("raft", 2, machine=machine, snapshot_threshold=10, **SHORT)
@@ -83,7 +82,7 @@ def test_a_campaign_finds_a_wrong_machine(machine: Any) -> None:
 class Drifting(Count):
     """Its state differs between nodes, but its answers do not."""
 
-    numbers = itertools.count()
+    numbers, transient = itertools.count(), ("numbers",)
 
     def apply(self, index: int, command: bytes) -> str:
         self.state = next(self.numbers)
@@ -113,7 +112,6 @@ class BadRestore(Count):
         raise KeyError("no such shelf")
 
 
-@pytest.mark.filterwarnings("ignore:.*all nodes share it")
 @pytest.mark.parametrize(("machine", "says"), [(Drifting, "snapshots differ"), (Hiding, "answer a query")])
 def test_a_campaign_compares_states(machine: Any, says: str) -> None:
     found = q.campaign("raft", 2, machine=machine, workload=PAYMENTS, **SHORT)
@@ -185,7 +183,6 @@ def test_a_row_of_a_sweep_is_the_run_of_a_cluster() -> None:
     assert swept["total"][0] > 0
 
 
-@pytest.mark.filterwarnings("ignore:.*all nodes share it")
 def test_machines_are_an_axis() -> None:
     def own(c: q.Cluster) -> int:
         return ["kv", "Count", "Shared"].index(c.status().machine)
@@ -205,11 +202,12 @@ def test_a_comparison_runs_the_machine() -> None:
         q.compare(["paxos"], machine=Count)
 
 
-@pytest.mark.filterwarnings("ignore:.*all nodes share it")
 def test_placeholders_are_filled_in_and_other_braces_stay() -> None:
     sent = []
 
     class Listener(Count):
+        transient = ("sent",)
+
         def apply(self, index: int, command: bytes) -> str:
             sent.append(json.loads(command))
             return ""

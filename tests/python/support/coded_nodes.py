@@ -14,8 +14,10 @@ from quorate._deploy.remote import node_command
 
 EARLIER = os.environ.get("QUORATE_EARLIER_SOURCE", "")  # a built checkout of the last release
 PROGRAMS = {
-    "python": "import sys\nimport quorate as q\n{}\nq.serve(sys.argv[1], int(sys.argv[2]), machine=M)\n",
-    "lua": '{}\nassert(require "quorate".serve(arg[1], math.tointeger(arg[2]), {{ machine = M }}))\n',
+    "python": "import sys\nimport quorate as q\n{}\n"
+    "q.serve(sys.argv[1], int(sys.argv[2]), machine=M, lost_data=bool(sys.argv[3:]))\n",
+    "lua": '{}\nassert(require "quorate".serve(arg[1], math.tointeger(arg[2]), '
+    '{{ machine = M, lost_data = arg[3] ~= nil }}))\n',
 }
 
 
@@ -33,10 +35,7 @@ def lua(init, apply, query, top=""):
 
 UNSAVABLE = {  # they count their commands in a field that no snapshot can keep
     "python": python(
-        "self.ids = types.SimpleNamespace(lock=threading.Lock(), last=0)",
-        "self.ids.last += 1; self.state = self.ids.last",
-        "self.state",
-        "import threading, types",
+        "self.ids = (n for n in range(1, 999))", "self.state = next(self.ids)", "self.state"
     ),
     "lua": lua(
         "self.ids = coroutine.wrap(function() for n = 1, 999 do coroutine.yield(n) end end)",
@@ -49,9 +48,9 @@ UNSAVABLE = {  # they count their commands in a field that no snapshot can keep
 class Coded(ByHand):
     """A node runs the `code` of the time when it starts. `old`: the nodes that run the EARLIER release."""
 
-    def __init__(self, folder, code, language="python", nodes=1, options=(), old=()):
+    def __init__(self, folder, code, language="python", nodes=1, options=(), old=(), protocol="raft"):
         self.code, self.language, self.old = code, language, set(old)
-        super().__init__(folder, nodes, ('log = "info"', "[options]", *options))
+        super().__init__(folder, nodes, ('log = "info"', f'protocol = "{protocol}"', "[options]", *options))
 
     def __enter__(self):
         return self
@@ -70,7 +69,7 @@ class Coded(ByHand):
             path = os.pathsep.join([f"{EARLIER}/python", *sys.path])
             words, more = [sys.executable, "-S"], {"PYTHONPATH": path}
         with (self.folder / f"n{node}.err").open("ab") as said:
-            command = [*words, program, self.file, str(node)]
+            command = [*words, program, self.file, str(node), *options]
             self.running[node] = subprocess.Popen(command, stderr=said, env=os.environ | more)
 
     def restart(self, *nodes, code=None, how=signal.SIGTERM):
@@ -80,6 +79,12 @@ class Coded(ByHand):
             assert self.kill(node, how) == 0 or how != signal.SIGTERM, self.said(node)
         for node in nodes:
             self.start(node)
+
+    def replace(self, node):
+        """Starts it on an empty directory."""
+        self.kill(node)
+        shutil.rmtree(self.folder / "data" / f"n{node}")
+        self.start(node, "lost")
 
     def call(self, *commands):
         with self.connect() as r:

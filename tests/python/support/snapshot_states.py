@@ -23,8 +23,10 @@ from os import remove
 
 import numpy as np
 import quorate as q
-from quorate._user.machines.exact import Fields
+from quorate._user.machines.exact import Fields, Scope
 from quorate._user.machines.graph import Code
+from quorate._user.machines.old_variables import OldVariables
+from quorate._user.machines.variables import Variables, roots_of
 
 NOTHING = object()
 
@@ -219,9 +221,23 @@ def shape(value, seen):
     return kind, [shape(one, seen) for one in (named.items() if isinstance(named, dict) else value)]
 
 
+def scope_of(code, machine, live=False):
+    variables = Variables(roots_of(code, machine), q.StateMachine, ())
+    return Scope(code, variables, OldVariables(code, variables, machine) if live else None)
+
+
+def fields_of(code, machine, live=False):
+    return Fields(scope_of(code, machine, live), machine)
+
+
+def losses(fields):
+    """What a check names."""
+    return fields.check()[1].decode().rpartition("#fields")[0]
+
+
 def saved(code, **fields):
     machine = Holder()
-    keeper = Fields(code, machine)
+    keeper = fields_of(code, machine)
     vars(machine).update(fields)
     return keeper.save()
 

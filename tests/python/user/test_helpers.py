@@ -4,7 +4,6 @@ import collections
 import dataclasses
 import enum
 import functools
-import hashlib
 import http
 import importlib
 import threading
@@ -15,10 +14,9 @@ import weakref
 
 import pytest
 import quorate as q
-from quorate._user.machines.exact import Fields
 from quorate._user.machines.graph import Code
-from quorate._user.objects.state import NotStateError
 from quorate._user.sharing import shared_watch
+from snapshot_states import fields_of, losses
 
 
 class Store:
@@ -50,7 +48,7 @@ class RejectedError(Exception):
 class Helped(q.StateMachine):
     def __init__(self):
         self.state = {"n": 0}
-        self.store, self.digest = Store(self), hashlib.sha256()
+        self.store = Store(self)
 
     def values(self):
         ordered = Versioned()
@@ -64,47 +62,23 @@ class Viewed(Helped):
         self.view = types.MappingProxyType(self.state)
 
 
-@pytest.mark.parametrize(
-    ("field", "change"),
-    [
-        ("store", lambda machine: machine.store.items.append(1)),
-        ("digest", lambda machine: machine.digest.update(b"a")),
-    ],
-)
-@pytest.mark.parametrize("live", [False, True])
-def test_a_snapshot_refuses_a_changed_field_that_it_cannot_keep(field, change, live):
-    machine = Helped()
-    fields = Fields(Code([Helped]), machine, live)
-    fields.save()
-    change(machine)
-    with pytest.raises(NotStateError, match=rf"self\.{field}"):
-        fields.save()
+def test_a_snapshot_keeps_a_changed_helper_with_a_lock():
+    code, machine, other = Code([Helped]), Helped(), Helped()
+    saving, loading = fields_of(code, machine), fields_of(code, other)
+    machine.store.items.append(1)
+    loading.load(saving.save())
+    assert (
+        other.store.items == [1] and other.store.owner is other and other.store.lock.acquire(blocking=False)
+    )
 
 
 def test_a_snapshot_refuses_a_view_that_would_show_the_state_from_before_loading():
-    with pytest.raises(NotStateError, match=r"self\.view"):
-        Fields(Code([Viewed]), Viewed()).save()
-
-
-def test_the_simulator_leaves_out_an_event():
-    class Signals(q.StateMachine):
-        def __init__(self):
-            self.state, self.changed = 0, threading.Event()
-
-        def apply(self, index, command):
-            self.state += 1
-            self.changed.set()
-            return str(self.state)
-
-    with pytest.warns(match=r"self\.changed"), q.Cluster("raft", nodes=1, machine=Signals) as c:
-        c.client().call("")
-        with c.fork() as fork:
-            assert fork.client().call("") == b"2"
+    assert "self.view is" in losses(fields_of(Code([Viewed]), Viewed()))
 
 
 def test_a_helper_is_unchanged_if_only_its_lock_or_its_machine_has_changed():
     machine = Helped()
-    fields = Fields(Code([Helped]), machine)
+    fields = fields_of(Code([Helped]), machine)
     machine.state["n"] = 1
     with machine.store.lock:
         assert b"store" not in fields.save()
@@ -112,7 +86,7 @@ def test_a_helper_is_unchanged_if_only_its_lock_or_its_machine_has_changed():
 
 def test_a_snapshot_keeps_exceptions_and_ordered_dicts_and_runs_no_code_of_theirs():
     code, machine, other = Code([Helped]), Helped(), Helped()
-    saving, loading = Fields(code, machine), Fields(code, other)
+    saving, loading = fields_of(code, machine), fields_of(code, other)
     machine.state = machine.values()
     loading.load(saving.save())
     assert repr(other.state) == repr(machine.state)

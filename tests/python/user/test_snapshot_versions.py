@@ -6,10 +6,11 @@ import types
 
 import pytest
 import quorate as q
-from quorate._user.machines.exact import VALUES, Fields
+from quorate._user.machines.exact import VALUES
 from quorate._user.machines.graph import Code
 from quorate._user.machines.machine import Machines
-from quorate._user.objects.state import NotStateError
+from quorate._user.machines.standalone import Standalone
+from snapshot_states import fields_of, losses, scope_of
 
 
 class Version:
@@ -20,16 +21,32 @@ class Version:
         text = f"{top}\nclass M(q.StateMachine, {bases}):\n def __init__(s): {init}\n def step(s): {step}"
         exec(text, self.names)
         self.machine = self.names["s"] = self.names["M"]()
-        self.fields = Fields(Code([self.names["M"]]), self.machine)
+        self.fields = fields_of(Code([self.names["M"]]), self.machine)
 
     def saved(self):
         self.machine.step()
-        self.fields.check()
+        assert not losses(self.fields)
         return self.fields.save()
+
+    def lost(self):
+        self.machine.step()
+        return losses(self.fields)
+
+    def standalone(self):
+        scope = scope_of(Code([self.names["M"]]), self.machine, live=True)
+        self.fields = Standalone(scope, self.machine, self.names["M"].__mro__[1])
+        return self
 
     def reads(self, data, expression):
         self.fields.load(data)
         return eval(expression, self.names)
+
+
+@pytest.fixture(autouse=True)
+def _without_a_hook():
+    yield
+    if "__setattr__" in vars(q.StateMachine):
+        del q.StateMachine.__setattr__
 
 
 PLAN = "class P:\n def __init__(s, n): s.n = n\n"
@@ -163,8 +180,8 @@ def test_a_machine_may_be_a_container(base, step):
 
 
 def test_the_simulator_refuses_what_would_not_load():
-    with pytest.raises(NotStateError, match="cannot be restored"):
-        Version(PLAN + " def __setstate__(s, state): state['other']", step="s.state = P(1)").saved()
+    version = Version(PLAN + " def __setstate__(s, state): state['other']", step="s.state = P(1)")
+    assert "cannot be restored" in version.lost()
 
 
 def test_data_outside_the_fields_is_refused():
@@ -179,10 +196,9 @@ def test_data_outside_the_fields_is_refused():
 
     with q.Cluster("raft", nodes=1, machine=factory) as c:
         c.propose("add")
-        with pytest.raises(q.UnknownOutcome, match="variable of its factory"):
+        with pytest.raises(q.UnknownOutcome, match="the variable items has changed"):
             c.propose("add one")
-    with pytest.raises(NotStateError, match="__dict__"):
-        Version(PLAN, step="s.state = P(1); s.named = vars(s.state)").saved()
+    assert "__dict__" in Version(PLAN, step="s.state = P(1); s.named = vars(s.state)").lost()
 
 
 @pytest.mark.parametrize("made", ["[n, {'é': 1.5}]", "P({n})", "(x := [n], x.append(x))[0]"])
@@ -237,13 +253,11 @@ def test_a_new_restore_is_called_for_an_exact_snapshot():
 def test_nodes_by_hand_compare_only_plain_values(one, other, same):
     def hashed(step):
         version = Version("class A: pass\nclass B: pass", step=step)
-        version.fields = Fields(Code([version.names["M"]]), version.machine, by_hand=True)
-        return version.saved().rpartition(VALUES)[2]
+        return version.standalone().saved().rpartition(VALUES)[2][:16]
 
     assert (hashed(one) == hashed(other)) == same
 
 
-@pytest.mark.parametrize("by_hand", [False, True])
 @pytest.mark.parametrize(
     ("top", "field", "stored", "named"),
     [
@@ -251,23 +265,16 @@ def test_nodes_by_hand_compare_only_plain_values(one, other, same):
         ("import signal", "0", "signal.SIGTERM", "state"),
         ("import argparse", "argparse.Namespace(dns=['a'])", "s.x.dns", "x"),
         ("import tempfile", "tempfile.NamedTemporaryFile()", "s.x.write(b'a')", "x"),
-        ("import functools, json", "functools.cache(json.loads)", "s.x('[1]')", "x"),
+        ("import hashlib", "hashlib.sha256()", "0", "x"),
         (PLAN, "P([])", "vars(s.x)", "state"),
     ],
 )
-def test_a_resource_or_a_class_beside_plain_data_is_lost_with_one_warning(top, field, stored, named, by_hand):
-    one, other = (Version(top, f"s.x = {field}", f"s.state = dict(b={stored}, a=0)") for _ in range(2))
-    for version in (one, other):
-        version.fields = Fields(Code([version.names["M"]]), version.machine, by_hand, by_hand)
-    with pytest.warns(match=f"self.{named} holds") as warned:
-        data = one.saved()
-    assert [warning.category for warning in warned].count(UserWarning) == 1
-    assert other.reads(data, "[*s.state.items()]") == [*one.machine.state.items()]
-    assert other.fields.save().split(VALUES)[1] == data.split(VALUES)[1]
+def test_a_field_that_cannot_be_saved_is_named(top, field, stored, named):
+    assert f"self.{named}" in Version(top, f"s.x = {field}", f"s.state = dict(b={stored}, a=0)").lost()
 
 
 def test_an_object_that_frees_something_is_never_copied():
-    one = Version(f"freed = []\n{PLAN} def __del__(s): freed.append(s.n)", "s.x = [P(1)]")
+    one = Version(f"freed = []\n{PLAN} def __del__(s): freed.append(s.n)", "s.x, s.transient = [P(1)], 'x'")
     assert one.reads(one.saved(), "freed, s.x[0].n") == ([], 1)
 
 
@@ -278,39 +285,27 @@ def test_a_frozendict_is_kept():
 
 
 def standalone(init, step):
-    version = Version(init=init, step=step)
-    version.fields = Fields(Code([version.names["M"]]), version.machine, live=True, by_hand=True)
-    return version
+    return Version(init=init, step=step).standalone()
 
 
-@pytest.mark.parametrize(
-    ("old", "new", "step"),
-    [
-        ("100", "500", "s.x = 100"),
-        ("100", "500", "setattr(s, 'x', 100)"),
-        ("[]", "['root']", "s.x.clear()"),
-        ("{1}", "{2}", "s.x.add(1)"),
-    ],
-)
-def test_loading_warns_if_a_new_default_replaces_what_a_command_may_have_written(old, new, step):
-    data = standalone(f"s.x = {old}", step).saved()
-    assert data.split(VALUES)[1] == standalone("pass", "pass").saved().split(VALUES)[1]
-    with pytest.warns(match="self.x has changed by loading"):
-        standalone(f"s.x = {new}", step).fields.load(data)
+@pytest.mark.parametrize("step", ["s.x = 100", "setattr(s, 'x', 100)"])
+def test_a_new_default_does_not_replace_an_assigned_one(step):
+    data = standalone("s.x = 100", step).saved()
+    assert data.split(VALUES)[1][:16] == standalone("pass", "pass").saved().split(VALUES)[1][:16]
+    assert standalone("s.x = 500", step).reads(data, "s.x") == 100
+
+
+def test_a_new_default_does_not_replace_a_value_that_commands_have_changed_back():
+    old = standalone("s.x = []", "s.x.pop() if s.x else s.x.append(1)")
+    for _ in range(2):
+        old.fields.watch(old.machine.step, ())
+    assert standalone("s.x = ['root']", "pass").reads(old.fields.save(), "s.x") == []
 
 
 @pytest.mark.filterwarnings("error")
 @pytest.mark.parametrize(("new", "step", "read"), [(1, "s.x = 1", 1), (2, "s.x = 3", 3), (2, "s.y = s.x", 2)])
 def test_loading_is_silent_if_no_write_can_be_lost(new, step, read):
     assert standalone(f"s.x = {new}", step).reads(standalone("s.x = 1", step).saved(), "s.x") == read
-
-
-def test_a_change_in_a_closure_that_cannot_be_saved_is_named():
-    top = (
-        "import threading\ndef ids():\n lock, n = threading.Lock(), []\n return lambda: lock and n.append(1)"
-    )
-    with pytest.warns(match="self.x holds a closure that has changed"):
-        Version(top, "s.x = ids()", "s.x()").saved()
 
 
 @pytest.mark.parametrize(
@@ -329,7 +324,7 @@ def test_a_live_node_loads_fields_by_name(head, fields, shown, monkeypatch):
     monkeypatch.setitem(sys.modules, "shop", types.ModuleType("shop"))
     top = f"import dataclasses, typing\n{head}: "
     old, new = (Version(top + some, step="s.state = T(1, 2)") for some in ("a: int; b: int", fields))
-    old.fields = Fields(Code([old.names["M"]]), old.machine, live=True)
+    old.fields = fields_of(Code([old.names["M"]]), old.machine, live=True)
     assert new.reads(old.saved(), "repr(s.state)") == shown
 
 
@@ -358,5 +353,5 @@ def test_format_1_loads_whoever_uses_the_state(text, tmp_path, monkeypatch):
     names = {"__name__": "shop", "q": q, "library": library}
     exec(f"class M{text}", names)
     machine = names["M"]()
-    Fields(Code([names["M"]]), machine).load(b"[1]")
+    fields_of(Code([names["M"]]), machine).load(b"[1]")
     assert machine.state == [1]

@@ -18,7 +18,7 @@ import snapshot_states
 from quorate._user.machines.exact import MARK, VALUES, Fields
 from quorate._user.machines.graph import Code
 from sizes import sized
-from snapshot_states import Box, Holder, Sly, draw, idioms, saved, shape
+from snapshot_states import Box, Holder, Sly, draw, fields_of, idioms, saved, shape
 
 
 @pytest.fixture(scope="module")
@@ -28,7 +28,7 @@ def code():
 
 def restored(code, data):
     machine = Holder()
-    keeper = Fields(code, machine)
+    keeper = fields_of(code, machine)
     keeper.load(data)
     return machine, keeper
 
@@ -127,7 +127,7 @@ def test_a_snapshot_calls_nothing_that_it_chooses(code, tmp_path):
 
 
 @pytest.mark.parametrize(
-    "make", [threading.Lock, lambda: (n for n in ()), Sly, lambda: type("Late", (), {})()]
+    "make", [threading.Event, lambda: (n for n in ()), Sly, lambda: type("Late", (), {})()]
 )
 def test_the_simulator_refuses_at_the_command(make):
     class Jobs(q.StateMachine):
@@ -157,7 +157,8 @@ def test_checks_read_a_growing_state_a_bounded_number_of_times(monkeypatch):
     with q.Cluster("raft", nodes=1, machine=Log) as c:
         for _ in range(2000):
             c.propose("x" * 20)
-    assert max(read) > 20_000 and sum(read) < 2000 * 200
+    sizes = [size for size, _ in read]
+    assert max(sizes) > 20_000 and sum(sizes) < 2000 * 200
 
 
 def same_state(machine):

@@ -249,7 +249,7 @@ def test_a_replay_warns_too():
     assert "Shares.items" in warning
 
 
-def test_machines_that_share_a_list_warn():
+def test_machines_without_snapshots_that_share_a_list_warn():
     class Stack(q.StateMachine):
         pushed: ClassVar = []
 
@@ -257,7 +257,7 @@ def test_machines_that_share_a_list_warn():
             self.pushed.append(command.decode())
 
     def run():
-        with q.Cluster("raft", machine=Stack) as c:
+        with q.Cluster("primary-backup", machine=Stack) as c:
             c.client().call("a")
 
     (warning,) = warned(run)

@@ -1,8 +1,7 @@
 /* Tells the operator what a user's machine may lose, in the log and in the status. None of this stops a node.
  *
  * A node stores its latest digest in the file `digest`, once a second and when it stops. After a restart, the replay of
- * the log must give that digest again. A field to which the user's restore() has given another value is a warning only
- * if it is small and the code is unchanged (FIELD_CUSTOM). Otherwise it is only named, while the version is the same.
+ * the log must give that digest again.
  *
  * Invariants
  *  1. The stored digest stays until a replay has given it, or a snapshot has replaced its entry.
@@ -17,17 +16,7 @@
 #include "deploy/live/node.h"
 
 /* In the order of the status. */
-enum notice {
-    NOTICE_REPLAY,
-    NOTICE_RESET,
-    NOTICE_RESTORE,
-    NOTICE_OMITTED,
-    NOTICE_PEER,
-    NOTICE_FAILURE,
-    NOTICE_STALE,
-    NOTICE_UNCOMPARED,
-    NOTICES
-};
+enum notice { NOTICE_REPLAY, NOTICE_RENAMED, NOTICE_PEER, NOTICE_UNSAVED, NOTICE_UNCOMPARED, NOTICES };
 
 enum replay { REPLAY_SETTLED, REPLAY_AWAITED, REPLAY_DIFFERS };
 
@@ -35,14 +24,10 @@ struct audit {
     struct live *live;
     const char *folder;
     struct digest stored;
-    struct field_hashes lasting; /* of the stored digest */
-    bool of_majority;            /* the stored digest is that of the peers which have contradicted this node */
+    bool of_majority; /* the stored digest is that of the peers which have contradicted this node */
     enum replay replay;
-    uint16_t differs_from;       /* the place of the peer of NOTICE_PEER */
-    char unsure[ERROR_TEXT_MAX]; /* for audit_objection */
+    uint16_t differs_from; /* the place of the peer of NOTICE_PEER */
     char notices[NOTICES][ERROR_TEXT_MAX];
-    char restored[FIELD_LIST_MAX + 80]; /* the fields that have another value after restore(), as text */
-    char loaded[FIELD_LINE_MAX], flags[FIELD_LINE_MAX]; /* of the inventory, as they were logged */
 };
 
 void audit_begin(struct audit *a, struct live *l, const char *folder); /* folder: kept */
@@ -54,4 +39,4 @@ void audit_look(struct audit *a, const struct own_digests *own, uint64_t applied
 void audit_compare(struct audit *a, const struct own_digests *own, const struct digests *peers, uint16_t last);
 void audit_show(const struct audit *a, struct node_view *v);
 /* Why a snapshot could lose what a replay of the log would keep; NULL: it cannot. */
-const char *audit_objection(struct audit *a, const struct own_digests *own, uint64_t saved);
+const char *audit_objection(const struct audit *a, uint64_t saved);

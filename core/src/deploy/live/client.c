@@ -29,7 +29,6 @@
 #define FIRST_NS INT64_C(1500000000) /* how long connecting waits for every node's first answer */
 #define END_NS INT64_C(30000000000)  /* a stopping node transfers leadership and flushes its disk */
 #define END_LOOK_NS 5000000
-#define RESTORED_NUMBER INT32_MIN /* of the request "restored" that goes with polls; no question has it */
 
 struct remote {
     struct deploy_config *config;             /* owned by the clients' thread once that runs */
@@ -40,9 +39,6 @@ struct remote {
     atomic_uchar shown[FAULT_NODES_MAX + 1];
     struct client_link links[FAULT_NODES_MAX];
     uint64_t crashes[FAULT_NODES_MAX + 1]; /* of a node's host, as far as its statuses show them */
-    /* A node's answer to "restored", and 1 + its connection's breaks when that answer was final. */
-    char restored[FAULT_NODES_MAX + 1][sizeof((struct node_view *)0)->restored];
-    uint64_t restored_at[FAULT_NODES_MAX + 1];
     struct taking *taking;
     struct buffer text; /* the last answer */
     os_mutex mutex;
@@ -126,14 +122,6 @@ static void show_silent(struct actor *a, uint16_t node) {
     if (news || ((v.denied || v.foreign) && !live_leader(a->live))) live_notify(a->live); /* a refusal ends waits */
 }
 
-/* A status cannot gain a field. This answer arrives before that of the poll, and is the same until the node restarts. */
-static void ask_restored(struct actor *a, uint16_t node) {
-    char ask[64];
-    if (remote_of(a->live)->restored_at[node] == 1 + reach_breaks(&a->sockets, node)) return;
-    int size = snprintf(ask, sizeof ask, "{\"number\":%d,\"ask\":\"restored\"}", RESTORED_NUMBER);
-    (void)!control_send(a, QRT_CLIENT + 1, node, ask, (size_t)size);
-}
-
 static int64_t tick(struct actor *a) {
     char ask[96];
     struct remote *r = remote_of(a->live);
@@ -147,7 +135,6 @@ static int64_t tick(struct actor *a) {
         if (!a->sockets.out[i]) continue;
         reach_look(&a->sockets, i);
         reach_pace(&a->sockets, i);
-        ask_restored(a, i);
         if (!control_send(a, QRT_CLIENT + 1, i, ask, (size_t)size)) reach_failed(&a->sockets, i);
         update_link(a, i, r->links[i - 1].serves && reach_state(&a->sockets, i) == REACH_OPEN);
         if (!r->heard[i] || now >= r->heard[i] + SILENT_NS) show_silent(a, i);
@@ -213,7 +200,6 @@ static bool show(struct actor *a, uint16_t node, const json_t *answer) {
     hear_members(a, answer); /* may reveal that another node has this place now */
     if (v.node != live_number(a->live, node)) return false;
     v.part = remote_of(a->live)->config->nodes[node].part;
-    memcpy(v.restored, remote_of(a->live)->restored[node], sizeof v.restored);
     if (!a->sockets.out[node]) return true; /* it was just removed */
     robust_lock(&shown->mutex);
     bool news = v.up != shown->view.up || v.status.role != shown->view.status.role;
@@ -249,19 +235,12 @@ static void hear_answer(struct remote *r, uint64_t number, struct bytes text) {
     os_unlock(&r->mutex);
 }
 
-static void hear_restored(struct actor *a, uint16_t node, const json_t *answer) {
-    struct remote *r = remote_of(a->live);
-    text_format(r->restored[node], sizeof r->restored[node], "%s", text_at(answer, "text"));
-    r->restored_at[node] = has(answer, "pending") ? 0 : 1 + reach_breaks(&a->sockets, node);
-}
-
 /* False: the message is not a valid answer. */
 static bool on_control(struct actor *a, uint16_t node, struct bytes text) {
     struct remote *r = remote_of(a->live);
     json_t *answer = json_of(text);
     uint64_t number = (uint64_t)json_integer_value(json_object_get(answer, "number"));
     bool sound = answer && (number || show(a, node, answer));
-    if ((int64_t)number == RESTORED_NUMBER) hear_restored(a, node, answer);
     json_decref(answer);
     if (sound) r->heard[node] = live_now(a->live);
     if (sound && number) hear_answer(r, number, text);

@@ -6,9 +6,10 @@
  *   status   read   cluster: its name; node: the node's own view (view.c)
  *   inspect  read   fields: the protocol's own fields
  *   holds    read   held, in hexadecimal: its log, a value, or the reason if "outcome" is an error (node/holdings.h)
- *   fields   read   its current digests, with the hashes of the machine's fields (verify.h); rewritten; unmigrated
- *   omitted  read   omitted: the fields that its latest snapshot lacks; rewritten: see backup.h
- *   restored read   own_restore; text: the fields that it has changed (audit.h); pending: not known yet
+ *   fields   read   its current digests, with the hashes of the machine's fields (verify.h); rewritten; unmigrated.
+ *                   With `at`, it also takes the digest of that index (full_digest.h)
+ *   omitted  read   omitted: the fields whose writes its latest snapshot may lack; rewritten: see backup.h
+ *   restored read   own_restore: the user's machine has its own restore()
  *   members  read   leader: the leader that the node follows; roster: the members and their addresses (roster.h)
  *   member   admin  adds or removes a member (members.h); only at the leader
  *   trace    read   events: the latest events; last: how many (default 50, at most 2,000)
@@ -163,24 +164,24 @@ static void read_inventory(const struct live *l, struct inventory *kept) {
 static void ask_fields(struct question *q) {
     struct inventory kept;
     read_inventory(q->live, &kept);
-    put_text(q->answer, "reset", kept.reset);
-    verify_answer(q->live, q->answer, &q->error);
+    put_text(q->answer, "reset", kept.renamed);
+    verify_answer(q->live, hash_at(q->asked, "at"), q->answer, &q->error);
     put_bool(q->answer, "rewritten", verify_replay_differed(q->live));
     put_bool(q->answer, "unmigrated", atomic_load(&deploy_of(q->live)->upgrade.state) == UPGRADE_WAITS);
 }
 
 static void ask_omitted(struct question *q) {
     struct inventory kept;
-    char omitted[3 * FIELD_LIST_MAX];
+    char omitted[2 * FIELD_LIST_MAX] = "";
     read_inventory(q->live, &kept);
-    text_format(omitted, sizeof omitted, "%s%s%s%s", kept.omitted, *kept.omitted && *kept.reset ? ", and " : "",
-                *kept.reset ? "any writes that loading has undone in " : "", kept.reset);
+    if (*kept.renamed) text_format(omitted, sizeof omitted, "any writes that loading has undone in %s", kept.renamed);
     put_text(q->answer, "omitted", omitted);
     put_bool(q->answer, "rewritten", verify_replay_differed(q->live));
 }
 
 static void ask_restored(struct question *q) {
-    verify_say_restored(q->live, q->answer);
+    const struct machine_class *machine = q->live->config.machine;
+    if (machine->inventory && !machine->make_exact) put_bool(q->answer, "own_restore", true);
 }
 
 static void ask_stop(struct question *q) {

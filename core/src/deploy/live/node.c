@@ -20,7 +20,6 @@
 #include "deploy/live/join.h"
 #include "deploy/live/locks.h"
 #include "deploy/live/members.h"
-#include "deploy/live/saving.h"
 #include "deploy/live/skips.h"
 #include "deploy/live/upgrade.h"
 #include "deploy/live/verify.h"
@@ -374,7 +373,6 @@ static int64_t tick(struct actor *a) {
     int64_t look = reach_tick(&a->sockets), speaks = join_speak(a), verifies = verify_tick(a);
     int64_t members = members_look(a), keeps = folder_keep(a);
     skips_look(&a->live->nodes[a->id]);
-    if (saving_look(&a->live->nodes[a->id])) return 0;
     if (upgrade_look(&a->live->nodes[a->id]) || lock_gate_look(&a->live->nodes[a->id])) return 0;
     busy_look(&a->live->nodes[a->id]);
     if (verifies < speaks) speaks = verifies;

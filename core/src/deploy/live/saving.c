@@ -4,46 +4,20 @@
 #include <poll.h>
 
 #include "deploy/live/verify.h"
-#include "node/skip.h"
 #include "runtime/live/log.h"
 
-#define RETRY_NS INT64_C(10000000000) /* after a regular snapshot has failed; it stays due */
 enum { POLL_MS = 5, COMMIT_POLLS = 100 };
-
-bool saving_look(struct live_node *n) {
-    struct skipping *s = n->host.instances->skipping;
-    struct error ignored;
-    if (!s || !s->refused || n->life.paused) return false;
-    int64_t now = live_now(n->actor.live);
-    bool requested = s->requested > s->base_index;
-    if (!s->retries) {
-        log_line(n->actor.live->log, LOG_WARN, n->actor.id, "takes no snapshot, and keeps its log: %s",
-                 s->refusal.text);
-        s->retries = now + RETRY_NS;
-    }
-    if (!requested) error_clear(&s->refusal);
-    if (!requested && now < s->retries) return false;
-    s->requested = 0;
-    s->refused = false;
-    node_input(n, n->actor.time);
-    host_change(&n->host, &(struct wish){.what = CHANGE_NO_CHECKPOINT}, &ignored);
-    node_input_end(n);
-    node_publish(n);
-    return true;
-}
 
 static void request(struct actor *a, struct order *o) {
     struct live_node *n = &a->live->nodes[a->id];
-    struct skipping *s = n->host.instances->skipping;
     struct error e = {0};
     if (n->life.paused) {
         error_set(&e, QRT_EDOWN, "it is paused");
-    } else if (s && s->refusal.status) {
-        e = s->refusal;
-        if (!s->refused) error_clear(&s->refusal); /* else saving_look needs it still */
+    } else if (n->unsaved.unreported) {
+        e = n->unsaved.why;
+        n->unsaved.unreported = false;
     } else {
-        if (s) s->requested = n->host.instances->applied;
-        if (host_change(&n->host, &(struct wish){.what = CHANGE_CHECKPOINT}, &e) && s) s->requested = 0;
+        host_change(&n->host, &(struct wish){.what = CHANGE_CHECKPOINT}, &e);
     }
     o->status = e.status;
     buffer_printf(&o->data, "%s", e.text);

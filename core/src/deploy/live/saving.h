@@ -1,5 +1,5 @@
 /* Checkpoints on request. If the user's machine cannot write a snapshot, the request fails, and the node goes on with
- * its log. So it does after a regular snapshot, which it tries again later. */
+ * its log (runtime/live/unsaved.c). */
 #pragma once
 
 #include "deploy/live/node.h"
@@ -9,6 +9,3 @@
 qrt_status saving_request(struct live *l, struct error *e);
 /* The main thread, before a clean stop: saves a user's machine, so that changed code does not replay its commands. */
 void saving_at_stop(struct live *l);
-
-/* The node's thread, after each burst. True: it has given the protocol an input. */
-bool saving_look(struct live_node *n);

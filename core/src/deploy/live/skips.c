@@ -7,6 +7,7 @@
 
 #include "base/unicode.h"
 #include "deploy/live/join.h"
+#include "deploy/live/verify.h"
 #include "machine/machine.h"
 #include "node/skip.h"
 #include "protocol/places.h"
@@ -221,10 +222,10 @@ void skips_ended(struct live *l, const char *why) {
 void skips_show(const struct live *l, struct node_view *v) {
     uint64_t halted = atomic_load(&deploy_of(l)->skips.own[SKIPS_HALTED]);
     uint64_t doubted = atomic_load(&deploy_of(l)->skips.doubted);
-    if (doubted && strstr(v->differs, VIEW_UNCOMPARED)) { /* else the comparison decides */
+    if (doubted && verify_skips(l)) { /* else the comparison decides */
         char before[sizeof v->differs];
         memcpy(before, v->differs, sizeof before);
-        text_fit(v->differs, sizeof v->differs, DOUBT " (see its log); %s", doubted, before);
+        text_fit(v->differs, sizeof v->differs, DOUBT " (see its log)%s%s", doubted, *before ? "; " : "", before);
     }
     if (halted && v->up)
         text_format(v->differs, sizeof v->differs,

@@ -9,6 +9,7 @@
 #include "deploy/digest_text.h"
 #include "deploy/lineage_file.h"
 #include "deploy/live/audit.h"
+#include "deploy/live/full_digest.h"
 #include "deploy/live/join.h"
 #include "deploy/replicas.h"
 #include "node/skip.h"
@@ -22,9 +23,10 @@ enum { ANSWERS_COVERED = 3 };     /* by a peer's DIGESTS_2, of which one may be 
 
 struct verify {
     struct own_digests own; /* used only by the node's thread, like `next` */
-    struct digest owed;     /* see struct skipping */
-    bool restrained;        /* the protocol has yet to learn that probation has ended */
-    struct audit begun;     /* for audit_log_replay */
+    struct full_digest full;
+    struct digest owed; /* see struct skipping */
+    bool restrained;    /* the protocol has yet to learn that probation has ended */
+    struct audit begun; /* for audit_log_replay */
     struct lineage lineage;
     int64_t next, shows; /* when to publish the digests, and the lineage */
     /* Guarded by the mutex of struct deploy. */
@@ -77,30 +79,11 @@ static void stop_host(struct actor *a, struct order *o) {
     pthread_mutex_unlock(&h->mutex);
 }
 
-/* Whether the verdict's wrong node differs only in fields that its queries have changed. */
-static bool differs_by_queries(const struct live *l, const struct replicas_verdict *v, char fields[FIELD_LIST_MAX]) {
-    const struct verify *c = deploy_of(l)->verify;
-    uint16_t self = deploy_of(l)->self;
-    const struct digest *wrong = digests_find(&c->all[v->step == REPLICAS_PEER ? v->who : self], v->index);
-    const struct digest *right = digests_find(&c->all[v->step == REPLICAS_PEER ? self : v->who], v->index);
-    if (!wrong || !right || v->log) return false;
-    return !inventory_differences_of(FIELD_PLAIN, NULL, &wrong->fields, &right->fields, fields) &&
-           inventory_differences_of(FIELD_MEMO, &c->seen.inventory, &wrong->fields, &right->fields, fields);
-}
-
 /* The verdict as text for the operator. */
 static void say(const struct live *l, struct replicas_verdict v, char *out, size_t size) {
-    char fields[FIELD_LIST_MAX];
-    bool by_queries = differs_by_queries(l, &v, fields);
-    v.who = deploy_of(l)->config->nodes[v.who].node;
     const struct machine_class *machine = l->config.machine;
-    if (by_queries)
-        text_format(out, size,
-                    "its data differs from n%u: query() has changed %.64s, and a query runs on one node only; %s",
-                    v.who, fields,
-                    v.step == REPLICAS_PEER ? "that node stops" : "let query() change no field, and restart this node");
-    else
-        replicas_text(&v, machine_find(machine->name) == machine ? NULL : machine->name, out, size);
+    v.who = deploy_of(l)->config->nodes[v.who].node;
+    replicas_text(&v, machine_find(machine->name) == machine ? NULL : machine->name, out, size);
 }
 
 void verify_stop(struct live *l, const char *why) {
@@ -240,20 +223,34 @@ static void publish_now(struct actor *a, struct order *o) {
 }
 
 static void publish_for_client(struct actor *a, struct order *o) {
-    deploy_of(a->live)->verify->own.asked = true;
+    if (o->operations) full_digest_ask(&deploy_of(a->live)->verify->full, &a->live->nodes[a->id].host, o->operations);
     publish_now(a, o);
 }
 
-void verify_answer(struct live *l, json_t *answer, struct error *e) {
+static void say_wanted(const struct live *l, json_t *answer) {
+    struct deploy *h = deploy_of(l);
+    const struct own_digests *own = &h->verify->shown;
+    pthread_mutex_lock(&h->mutex);
+    json_object_set_new(answer, "at", hash_value(own->wanted));
+    put_bool(answer, "hashes", own->begun.index);
+    put_text(answer, "failure", own->failure.text);
+    put_text(answer, "omitted", own->inventory.omitted);
+    pthread_mutex_unlock(&h->mutex);
+}
+
+void verify_answer(struct live *l, uint64_t wanted, json_t *answer, struct error *e) {
     struct verify *c = deploy_of(l)->verify;
+    struct order publish = {.kind = ORDER_CALL, .operations = wanted, .call = publish_for_client};
     char text[ERROR_TEXT_MAX / 2];
-    if (!c || deploy_order(l, &(struct order){.kind = ORDER_CALL, .call = publish_for_client}, e)) return;
+    if (!c || deploy_order(l, &publish, e)) return;
     judge(l);
     say(l, c->verdict, text, sizeof text);
-    if (*c->why || *text)
+    if (*c->why || *text) {
         error_set(e, QRT_ECORRUPT, "%s", *c->why ? c->why : text);
-    else
-        json_object_set_new(answer, DIGESTS_2, own_digests(l, true, false));
+        return;
+    }
+    json_object_set_new(answer, DIGESTS_2, own_digests(l, true, false));
+    say_wanted(l, answer);
 }
 
 void verify_refresh(struct live *l) {
@@ -276,36 +273,31 @@ static void refresh_fully(struct live *l, bool wide) {
 bool verify_is_idle(struct live *l) {
     const struct verify *c = deploy_of(l)->verify;
     verify_refresh(l);
-    if (c->seen.commanded > saved_index(l)) return false;
-    if (!l->config.machine->make_exact && !c->seen.skips) refresh_fully(l, true);
-    return true;
+    return c->seen.commanded <= saved_index(l);
 }
 
 static const char *objection(struct live *l) {
     struct verify *c = deploy_of(l)->verify;
     if (*c->why || c->verdict.step == REPLICAS_SPLIT) return "its data differs from that of other nodes";
-    return audit_objection(&c->audit, &c->seen, saved_index(l));
+    return audit_objection(&c->audit, saved_index(l));
 }
 
-/* A wide digest is slow. The next start needs it only after a replay, or after the user's own restore(). */
+/* A wide digest is slow. The next start needs it only after a replay. */
 const char *verify_objection(struct live *l) {
     const struct verify *c = deploy_of(l)->verify;
-    struct inventory kept;
     if (!saved_index(l) && c->audit.stored.index >= c->seen.commanded) return objection(l);
-    l->config.machine->inventory(l->config.machine->context, &kept);
-    bool wide = !l->config.machine->make_exact || *kept.unsure || objection(l);
+    bool wide = objection(l);
     refresh_fully(l, wide);
     if (!wide && objection(l)) refresh_fully(l, true);
     return objection(l);
 }
 
-void verify_say_restored(const struct live *l, json_t *answer) {
-    const struct verify *c = deploy_of(l)->verify;
-    const struct machine_class *machine = l->config.machine;
-    if (!machine->inventory || machine->make_exact) return;
-    put_bool(answer, "own_restore", true);
-    put_bool(answer, "pending", c && c->audit.replay == REPLAY_AWAITED);
-    put_text(answer, "text", c ? c->audit.restored : "");
+bool verify_skips(const struct live *l) {
+    struct deploy *h = deploy_of(l);
+    pthread_mutex_lock(&h->mutex);
+    bool skips = h->verify && h->verify->shown.skips;
+    pthread_mutex_unlock(&h->mutex);
+    return skips;
 }
 
 /* ---- what its folder has applied ---- */
@@ -388,17 +380,9 @@ void verify_lineage(const struct live *l, struct lineage *out) {
 }
 
 void verify_show(const struct live *l, struct node_view *v) {
-    struct deploy *h = deploy_of(l);
-    const struct verify *c = h->verify;
+    const struct verify *c = deploy_of(l)->verify;
     if (!c) return;
-    pthread_mutex_lock(&h->mutex);
-    bool skips = c->shown.skips;
-    pthread_mutex_unlock(&h->mutex);
     if (*c->why && !v->up) text_format(v->why_down, sizeof v->why_down, "%s", c->why);
-    if (v->up && skips)
-        text_format(v->differs, sizeof v->differs,
-                    VIEW_UNCOMPARED
-                    ": it has more than 4 MiB, or hashing it takes more than a tenth of election_timeout");
     if (v->up && c->told && c->verdict.step != REPLICAS_SELF) say(l, c->verdict, v->differs, sizeof v->differs);
     if (v->up && c->audit.of_majority)
         text_format(v->differs, sizeof v->differs,
@@ -413,6 +397,7 @@ void verify_begin(struct live_node *n) {
     if (!c) return;
     c->own.limit_ns = runtime_election_timeout(&n->actor.live->config) / 10;
     n->host.digests = &c->own;
+    c->full.machine = n->host.config.machine;
     n->host.lineage = &c->lineage;
     c->restrained = c->owed.index;
     if (c->owed.index) n->host.instances->skipping->owed = &c->owed;
@@ -477,14 +462,17 @@ int64_t verify_tick(struct actor *a) {
         c->own.awaited = 0;
         c->next = 0;
     }
-    if (now < c->next) return c->next;
+    bool was_hashing = c->own.begun.index, hashes = full_digest_look(&c->full, host);
+    if (was_hashing && !hashes) c->next = 0;
+    if (now < c->next) return hashes ? now + SHOW_NS : c->next;
     digests_look(host);
     pthread_mutex_lock(&h->mutex);
     c->shown = c->own;
     c->shown_at = host->up ? host->instances->applied : 0;
     if (!host->up || c->restrained) c->shown.taken = (struct digests){0};
     pthread_mutex_unlock(&h->mutex);
-    return c->next = now + LOOK_NS + SHARE * (live_now(a->live) - now);
+    c->next = now + LOOK_NS + SHARE * (live_now(a->live) - now);
+    return hashes ? now + SHOW_NS : c->next;
 }
 
 /* ---- start and stop ---- */
@@ -503,6 +491,7 @@ void verify_free(struct deploy *h) {
     const struct lineage *last = !c ? NULL : knows_more(&c->lineage, &c->applied) ? &c->lineage : &c->applied;
     if (c && *c->folder && (last->to != c->saved || lineage_news(last) != c->saved_news))
         (void)!lineage_file_save(c->folder, last);
+    if (c) full_digest_free(&c->full, &c->own);
     for (int i = 0; c && i <= FAULT_NODES_MAX; i++) free(c->heard[i]);
     for (int i = 0; c && i <= FAULT_NODES_MAX; i++) json_decref(c->announced[i]);
     free(h->verify);

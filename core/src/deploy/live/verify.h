@@ -13,8 +13,7 @@
  *
  * A node with a user's machine sends ["digests-2", [...]] before each answer.
  *
- * A field that exists on only one node, or that a query has changed, is compared only if it holds plain data. A
- * variable that the machine never reads is not compared. */
+ * A field that exists on only one node is compared only if it holds plain data. */
 #pragma once
 
 #include "deploy/live/node.h"
@@ -32,8 +31,9 @@ void verify_free(struct deploy *h);
 void verify_say(struct live *l, const struct request *question, json_t *answer);
 void verify_hear_fields(struct live *l, uint16_t node, const json_t *message);
 void verify_hear(struct live *l, uint16_t node, const json_t *answer);
-/* Answers a client with current digests. Fails with QRT_ECORRUPT if they differ from those last heard from a peer. */
-void verify_answer(struct live *l, json_t *answer, struct error *e);
+/* Answers a client with current digests. Fails with QRT_ECORRUPT if they differ from those last heard from a peer.
+ * wanted: see full_digest.h; may be 0. */
+void verify_answer(struct live *l, uint64_t wanted, json_t *answer, struct error *e);
 /* Fails with QRT_EDOWN if the majority has contradicted the node's data, so that no client may get it. */
 qrt_status verify_may_share(const struct live *l, struct error *e);
 void verify_show(const struct live *l, struct node_view *v);
@@ -57,7 +57,7 @@ void verify_refresh(struct live *l); /* the same with a new digest */
 bool verify_is_idle(struct live *l);
 /* If one was: why the stop must take no snapshot, or NULL. It reads the whole state, and the snapshot reuses that. */
 const char *verify_objection(struct live *l);
-void verify_say_restored(const struct live *l, json_t *answer);
+bool verify_skips(const struct live *l); /* its data is too large to be compared without a request */
 bool verify_replay_differed(const struct live *l);
 bool verify_may_return(const struct live *l); /* it was contradicted, and the replay of its log decides again */
 

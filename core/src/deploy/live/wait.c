@@ -1,11 +1,13 @@
 /* quorate wait: for rolling restarts. The next node may be restarted once every member is back and has all committed
  * entries. Then a majority keeps serving without that node, and no entry is on fewer disks than it should be.
  *
- * The members must also have the same digest at one index. A member that cannot give one is named, and approved. */
+ * The members must also have the same digest at one index. If they have none, this command names an index (full_digest.h).
+ * Only an update leaves members that cannot be compared: they are named, and approved. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/unicode.h"
 #include "cluster/json/values.h"
 #include "deploy/deploy.h"
 #include "deploy/digest_text.h"
@@ -15,7 +17,7 @@
 #define LOOK_NS INT64_C(20000000)
 #define COMPARE_NS INT64_C(1000000000) /* between two comparisons, because each makes the nodes hash their data */
 #define AGAIN_NS (COMPARE_NS / 4)      /* the same while the digests have no index in common */
-#define COMMON_NS (10 * COMPARE_NS)    /* how long that may last: large data is hashed at few indices */
+#define COMMON_NS (10 * COMPARE_NS)    /* how long that may last beside a member that takes no digest on request */
 
 struct waiting {
     struct cluster *cluster;
@@ -23,14 +25,18 @@ struct waiting {
     int64_t compares; /* the earliest time of the next comparison */
     int64_t apart;    /* since when the digests have no index in common; 0: they have */
     int64_t until;    /* the timeout */
-    bool asked_twice; /* for a digest that only some members had */
+    uint64_t wanted;  /* the index whose digest the members are asked for; 0: none */
+    uint64_t reached; /* the commit index at the last comparison */
+    bool hashing;     /* a member is taking such a digest */
+    bool missed;      /* a member cannot take that of `wanted` */
     uint16_t members;
     bool fields_differ;                  /* in a way that stops no node */
     bool rewritten[FAULT_NODES_MAX + 1]; /* by place: the replay of its log has given other data */
-    char uncompared[128];                /* why not all data was compared */
-    char reset[FIELD_LIST_MAX];          /* the fields in which loading a snapshot may have undone writes */
-    char restored[256];                  /* a node's text about the fields that restore() has changed */
-    char why[ERROR_TEXT_MAX - 64];       /* why it is still waiting */
+    bool obliges[FAULT_NODES_MAX + 1];   /* by place: it takes a digest on request */
+    char uncompared[256];                /* why not all data was compared */
+    char omitted[sizeof((struct inventory *)0)->omitted], failure[256]; /* of a member's machine */
+    char reset[FIELD_LIST_MAX];    /* the fields in which loading a snapshot may have undone writes */
+    char why[ERROR_TEXT_MAX - 64]; /* why it is still waiting */
 };
 
 static bool serves(struct waiting *w) {
@@ -88,11 +94,26 @@ static bool all_run_machine_of(struct cluster *c, uint16_t place) {
     return true;
 }
 
+/* A protocol without snapshots does not need a snapshot() that works. */
+static void hear_wanted(struct waiting *w, uint16_t place, const json_t *answer) {
+    const char *failure = text_at(answer, "failure");
+    uint16_t node = cluster_number(w->cluster, place);
+    w->obliges[place] = json_object_get(answer, "at") && (!*failure || protocol_saves(w->cluster->config.protocol));
+    w->hashing |= has(answer, "hashes");
+    w->missed |= w->obliges[place] && hash_at(answer, "at") != w->wanted;
+    if (*failure)
+        text_fit(w->failure, sizeof w->failure, "n%u cannot write it: %.*s", node, (int)strcspn(failure, "\n"),
+                 failure);
+    if (!*w->omitted) text_format(w->omitted, sizeof w->omitted, "%s", text_at(answer, "omitted"));
+}
+
 static bool ask_digests(struct waiting *w, uint16_t place, struct digests *out) {
     struct cluster *c = w->cluster;
     struct error e = {0};
     uint16_t node = cluster_number(c, place);
-    json_t *answer = deploy_asked(c->runtime, node, json_pack("{s:s}", "ask", "fields"), &e);
+    json_t *asked = json_pack("{s:s, s:o}", "ask", "fields", "at", hash_value(w->wanted));
+    json_t *answer = deploy_asked(c->runtime, node, asked, &e);
+    if (answer) hear_wanted(w, place, answer);
     digests_read(json_object_get(answer, DIGESTS_2), out);
     w->rewritten[place] = has(answer, "rewritten");
     if (!*w->reset) text_format(w->reset, sizeof w->reset, "%s", text_at(answer, "reset"));
@@ -122,42 +143,60 @@ static bool fields_differ(const struct digests *all, uint16_t last) {
     return false;
 }
 
-/* A node always has a digest of its last applied entry, unless hashing takes too long. */
+enum match { MATCH_NO_INDEX, MATCH_OTHER_KIND, MATCH_EQUAL };
+
+static bool is_compared(const struct waiting *w, uint16_t place, bool all_members) {
+    return *cluster_part(w->cluster, place) && (all_members || w->obliges[place]);
+}
+
+/* Compares one digest with those of the members. None conflicts with it. */
+static enum match match_at(const struct waiting *w, const struct digests *all, uint16_t last, bool all_members,
+                           const struct digest *d) {
+    enum match match = d->index >= w->target ? MATCH_EQUAL : MATCH_NO_INDEX;
+    for (uint16_t i = 1; i <= last && match; i++) {
+        const struct digest *other = digests_find(&all[i], d->index);
+        if (!is_compared(w, i, all_members)) continue;
+        if (!other || !digest_same(d, other)) match = other ? MATCH_OTHER_KIND : MATCH_NO_INDEX;
+    }
+    return match;
+}
+
+/* all_members: else only those that take a digest on request. */
+static enum match best_match(const struct waiting *w, const struct digests *all, uint16_t last, bool all_members) {
+    uint16_t count = 0, one = 0;
+    for (uint16_t i = 1; i <= last; i++)
+        if (is_compared(w, i, all_members)) count++, one = i;
+    enum match best = count > 1 ? MATCH_NO_INDEX : MATCH_EQUAL;
+    for (int i = 0; i < DIGESTS; i++) {
+        enum match match = match_at(w, all, last, all_members, &all[one].at[i]);
+        if (match > best) best = match;
+    }
+    return best;
+}
+
+/* Under writes, the index must lie ahead of every member when it is asked for. */
+static void want_index(struct waiting *w) {
+    uint64_t reached = committed(w->cluster), pace = reached > w->reached ? reached - w->reached : 0;
+    bool comes = !w->missed && w->wanted > reached && pace;
+    if (!w->hashing && !comes) w->wanted = reached + 3 * pace;
+    w->reached = reached;
+}
+
 static bool is_current(const struct waiting *w, const struct digests *d) {
     for (int i = 0; i < DIGESTS; i++)
         if (d->at[i].index >= w->target) return true;
     return false;
 }
 
-enum match { MATCH_NO_INDEX, MATCH_OTHER_KIND, MATCH_EQUAL };
-
-/* Compares one digest with those of the members that have current digests. None conflicts with it. */
-static enum match match_at(const struct waiting *w, const struct digests *all, uint16_t last, const struct digest *d) {
-    enum match match = MATCH_EQUAL;
-    for (uint16_t i = 1; i <= last; i++) {
-        const struct digest *other = digests_find(&all[i], d->index);
-        if (!is_current(w, &all[i])) continue;
-        if (!other) return MATCH_NO_INDEX;
-        if (!digest_same(d, other)) match = MATCH_OTHER_KIND;
-    }
-    return match;
-}
-
-/* False: such an index may still come. one: the digests of any current member. */
-static bool have_common_index(struct waiting *w, const struct digests *all, uint16_t last, const struct digests *one) {
-    enum match best = MATCH_NO_INDEX;
-    for (int i = 0; i < DIGESTS; i++) {
-        enum match match = match_at(w, all, last, &one->at[i]);
-        if (match > best) best = match;
-    }
+/* A member that takes no digest on request, and with which a common index is no longer expected; or 0. */
+static uint16_t first_uncomparable(const struct waiting *w, const struct digests *all, uint16_t last) {
     int64_t now = cluster_now(w->cluster);
-    w->apart = best != MATCH_NO_INDEX ? 0 : w->apart ? w->apart : now;
-    if (best == MATCH_EQUAL) return true;
-    text_format(w->uncompared, sizeof w->uncompared,
-                w->apart ? "under these writes, the nodes have hashed it at no common index"
-                         : "only some nodes have a custom snapshot()");
-    text_format(w->why, sizeof w->why, "the data is not compared yet: %s", w->uncompared);
-    return !w->apart || now - w->apart >= COMMON_NS || now + COMPARE_NS > w->until;
+    bool patient = now - w->apart < COMMON_NS && now + COMPARE_NS <= w->until;
+    for (uint16_t i = 1; i <= last; i++) {
+        bool may_come = patient && (is_current(w, &all[i]) || now - w->apart < COMPARE_NS);
+        if (*cluster_part(w->cluster, i) && !w->obliges[i] && !may_come) return i;
+    }
+    return 0;
 }
 
 static uint64_t started_from(const struct node_view *v) {
@@ -184,31 +223,32 @@ static bool is_rewritten_alone(struct waiting *w, uint16_t last, uint16_t place)
     return false;
 }
 
-/* A node whose hashing was slow once tries again after a second. */
-static bool asks_twice(struct waiting *w) {
-    if (w->asked_twice || cluster_now(w->cluster) + 2 * COMPARE_NS > w->until) return false;
-    text_format(w->why, sizeof w->why, "the data is not compared yet: %s", w->uncompared);
-    return w->asked_twice = true;
-}
-
 /* For digests without a conflict: whether they show that the members agree, as far as digests can. */
 static bool are_compared(struct waiting *w, const struct digests *all, uint16_t last) {
     struct cluster *c = w->cluster;
-    uint16_t current = 0, one = 0;
     *w->uncompared = 0;
     if (!w->target || !verify_compares(&c->config)) return true;
-    for (uint16_t i = 1; i <= last; i++)
-        if (is_current(w, &all[i])) current++, one = i;
-    if (current > 1 && !have_common_index(w, all, last, &all[one])) return false;
-    bool matched = current > 1 && !*w->uncompared;
-    for (uint16_t i = 1; i <= last; i++) {
-        if (!*cluster_part(c, i)) continue;
-        if (!(matched && is_current(w, &all[i])) && is_rewritten_alone(w, last, i)) return false;
-        if (!is_current(w, &all[i]))
-            text_format(w->uncompared, sizeof w->uncompared,
-                        "the data of n%u is too large to hash, or its snapshots fail", cluster_number(c, i));
+    enum match match = best_match(w, all, last, true);
+    w->apart = match ? 0 : w->apart ? w->apart : cluster_now(c);
+    uint16_t left_out = match ? 0 : first_uncomparable(w, all, last);
+    if (left_out) match = best_match(w, all, last, false);
+    if (!match) {
+        want_index(w);
+        text_format(w->why, sizeof w->why, "the data is not compared yet: %s",
+                    *w->failure ? w->failure : "the nodes are still hashing it");
+        return false;
     }
-    return !current || !*w->uncompared || !asks_twice(w);
+    if (match == MATCH_OTHER_KIND)
+        text_format(w->uncompared, sizeof w->uncompared, "only some nodes have a custom snapshot()");
+    else if (left_out && *w->failure)
+        text_format(w->uncompared, sizeof w->uncompared, "%s", w->failure);
+    else if (left_out)
+        text_format(w->uncompared, sizeof w->uncompared, "n%u runs another release, which hashes no large data",
+                    cluster_number(c, left_out));
+    for (uint16_t i = 1; i <= last && *w->uncompared; i++)
+        if (*cluster_part(c, i) && is_rewritten_alone(w, last, i)) return false;
+    if (!*w->uncompared) text_fit(w->uncompared, sizeof w->uncompared, "%s", w->omitted);
+    return true;
 }
 
 /* The nodes compare their digests only once a second. */
@@ -218,6 +258,8 @@ static bool all_agree(struct waiting *w) {
     uint16_t last = (uint16_t)(c->config.options.nodes - runtime_logless(&c->config));
     struct digests *all = mem_zero((size_t)last + 1, sizeof *all);
     bool agree = true;
+    w->hashing = w->missed = false;
+    *w->omitted = *w->failure = 0;
     for (uint16_t i = 1; agree && i <= last; i++) agree = !*cluster_part(c, i) || ask_digests(w, i, &all[i]);
     for (uint16_t i = 1; agree && i <= last; i++) agree = agrees(w, all, last, i);
     if (!agree) w->apart = 0;
@@ -233,7 +275,7 @@ static bool all_are_back(struct waiting *w) {
     cluster_look(c);
     if (!serves(w)) return false;
     uint16_t nodes = (uint16_t)c->config.options.nodes;
-    if (!w->target) w->target = committed(c);
+    if (!w->target) w->target = w->reached = committed(c);
     w->members = 0;
     for (uint16_t i = 1; i <= nodes; i++) {
         struct node_view v = cluster_view(c, i);
@@ -254,18 +296,6 @@ static bool is_refused(struct cluster *c) {
     return refused;
 }
 
-static void ask_restored(struct waiting *w) {
-    struct cluster *c = w->cluster;
-    for (uint16_t i = 1; i <= c->config.options.nodes && !*w->restored; i++) {
-        struct error ignored = {0};
-        if (!*cluster_part(c, i)) continue;
-        json_t *answer =
-            deploy_asked(c->runtime, cluster_number(c, i), json_pack("{s:s}", "ask", "restored"), &ignored);
-        text_format(w->restored, sizeof w->restored, "%s", text_at(answer, "text"));
-        json_decref(answer);
-    }
-}
-
 static void tell(const struct waiting *w, struct buffer *out) {
     struct cluster *c = w->cluster;
     uint16_t leader = cluster_number(c, c->class->leader(c->runtime));
@@ -275,10 +305,9 @@ static void tell(const struct waiting *w, struct buffer *out) {
                              ? "; but the replay of a log has changed data: see `quorate status`"
                          : w->fields_differ ? "; but their machines have different values: see `quorate status`"
                                             : "";
-    snprintf(text, sizeof text, "%s, and all %u members have caught up: the next node can be restarted%s%s%s%s%s%s%s",
-             who, w->members, caveat, *w->uncompared ? "; but not all their data was compared: " : "", w->uncompared,
-             *w->reset ? "; but loading a snapshot may have undone writes to " : "", w->reset, *w->restored ? "; " : "",
-             w->restored);
+    snprintf(text, sizeof text, "%s, and all %u members have caught up: the next node can be restarted%s%s%s%s%s", who,
+             w->members, caveat, *w->uncompared ? "; but not all their data was compared: " : "", w->uncompared,
+             *w->reset ? "; but loading a snapshot may have undone writes to " : "", w->reset);
     print_value(json_pack("{s:i, s:i, s:I, s:s}", "leader", leader, "members", w->members, "applied",
                           (json_int_t)w->target, "text", text),
                 JSON_INDENT(1), out);
@@ -296,7 +325,6 @@ qrt_status deploy_wait(const char *path, const char *key, int64_t patience, stru
         cluster_run(w.cluster, cluster_now(w.cluster) + LOOK_NS, NULL, 0, e);
     if (back && w.fields_differ) /* until the nodes have compared themselves, and their status says so */
         cluster_run(w.cluster, cluster_now(w.cluster) + 2 * COMPARE_NS, NULL, 0, e);
-    if (back) ask_restored(&w);
     if (back)
         tell(&w, out);
     else if (is_refused(w.cluster))

@@ -62,6 +62,7 @@ struct live_node {
     uint64_t slow_flushes;
     int64_t late, late_at; /* as in its view */
     struct logged logged;
+    struct unsaved unsaved;
     struct machine machine;
     bool worn; /* a fault slows its disk down */
     struct shown *shown, own_shown;
@@ -112,6 +113,11 @@ void node_fill(struct live_node *n);                   /* applies the fault engi
 void node_look(struct live_node *n);                   /* periodically: checks for disk space */
 void node_after(struct live_node *n);                  /* after every input: handles its death */
 void node_publish(struct live_node *n);
+
+/* ---- unsaved.c ---- */
+
+void unsaved_show(const struct live_node *n, struct node_view *v);
+int64_t unsaved_look(struct live_node *n); /* after each burst; returns when to call it next */
 
 /* ---- vitals.c ---- */
 

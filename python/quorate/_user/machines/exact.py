@@ -7,30 +7,27 @@ Where it holds the object of another field, it gets the loaded one. It is saved 
 with a saved field. The key "" has the fields of ``__init__`` that were deleted; the key "=" has those that
 have their first value, but no longer hold the same other fields.
 
-A command may have written that first value. So a standalone node adds "name=hash" to "=", and loading warns
-if its first value is different. standalone.py goes further.
-
-Every node refuses to leave out a changed field that may hold data. If all else that has changed is plain
-data, a resource such as a lock is left out, and a plain value of a class that cannot be kept loses that
-class, with a warning. The simulator only warns of a library's value, such as an address, until a snapshot is
-due.
+A field that `transient` names is never saved. Any other field that cannot be saved is a loss, even if it
+shows no change, and so is a variable with data (variables.py). The inventory names the losses, and the core
+then keeps no snapshot.
 """
 
 from __future__ import annotations
 
 import io
-import json
 import pickle
-import warnings
 from collections import OrderedDict
-from collections.abc import Iterable, Mapping, MappingView, Set
+from collections.abc import Callable, Iterable, Mapping, Set
 from contextlib import suppress
-from types import FunctionType, GeneratorType, MappingProxyType
+from functools import partial
 from typing import Any, NamedTuple
 
 from quorate._user.machines import values
 from quorate._user.machines.graph import Code, Written, hashed_by_value
-from quorate._user.objects.contents import contents, is_bookkeeping
+from quorate._user.machines.inventory import Kind, inventory, line
+from quorate._user.machines.old_variables import OldVariables
+from quorate._user.machines.variables import Variables
+from quorate._user.objects.contents import contents
 from quorate._user.objects.state import (
     CACHE,
     SCALARS,
@@ -43,26 +40,10 @@ from quorate._user.objects.state import (
     public_name,
 )
 from quorate._user.objects.state_bytes import glance
-from quorate._user.sharing.shared_code import mentions
 
 MARK = b"#Quorate snapshot, format 2\n"
 VALUES = b"\n#values "
 _ITEMS = "[]"  # the field for the items of a machine that is a container itself
-_ADVICE = "a snapshot cannot keep that: store other data, or write snapshot() and restore()"
-_CONCURRENCY = {"threading", "_thread", "queue", "_queue", "concurrent", "asyncio"}
-_VIEWS = (MappingView, MappingProxyType, memoryview)  # after a load, they would show the old state
-_LEFT_OUT = "snapshots leave all of it out, so no answer may depend on it"
-_NEVER_AGAIN = 1 << 62  # as the bytes that a check has read
-_AS_PLAIN = "snapshots keep it only as plain data, so no answer may depend on more"
-_OTHER_DEFAULT = (
-    "has changed by loading a snapshot: the snapshot omits it because it had its initial value, and __init__ "
-    "now sets a different value; if commands write this field, keep the old value in __init__, and change it "
-    "in migrate()"
-)
-
-
-class _LibraryValueError(NotStateError):
-    """The state holds a library's value that a snapshot cannot keep."""
 
 
 class _Pickler(pickle.Pickler):
@@ -83,18 +64,12 @@ def pickled(value: Any) -> bytes | None:
     return file.getvalue()
 
 
-def _is_plain(value: Any) -> bool:
-    with suppress(TypeError, RecursionError):
-        values.check_plain(value, "")
-        return True
-    return False
-
-
-def _is_tool(value: Any) -> bool:
-    """Whether it belongs to a process, as an event, a cache, a file or a connection does."""
-    kind = type(value)
-    closes = hasattr(kind, "close") and kind is not GeneratorType
-    return closes or kind is CACHE or kind.__module__.partition(".")[0] in _CONCURRENCY
+def transient_names(machine: Any) -> frozenset[str]:
+    given = getattr(machine, "transient", ())
+    names = (
+        given.split() if isinstance(given, str) else given if isinstance(given, list | tuple | Set) else ()
+    )
+    return frozenset(name.removeprefix("self.") for name in names if type(name) is str) - {"state"}
 
 
 def _outline(value: Any) -> tuple[type, Any] | int | None:
@@ -121,61 +96,44 @@ def _sharing(ids: Mapping[str, Iterable[int]]) -> dict[str, list[tuple[str, int]
     return {name: [places.setdefault(one, (name, at)) for at, one in enumerate(ids[name])] for name in ids}
 
 
-def _closed_over(kind: type, code: Code) -> list[Any]:
-    """The cells and the data of a class that a factory has made for one machine."""
-    common = [one for one, _ in code.shared.holders.values() if isinstance(one, FunctionType)]
-    seen = {id(cell) for function in common for cell in function.__closure__ or ()}
-    met: list[Any] = [kind]
-    for one in met:
-        if code.shared.knows(one):
-            continue
-        if isinstance(one, type):
-            inside = [*one.__bases__, *(v for name, v in vars(one).items() if not is_bookkeeping(name))]
-        elif isinstance(one, FunctionType):
-            inside = list(one.__closure__ or ())
-        else:
-            inside = [part for part in contents(one, code.shared.knows)[1] if isinstance(part, FunctionType)]
-        met += [part for part in inside if id(part) not in seen]
-        seen.update(map(id, inside))
-    return met[1:]
-
-
-def _writable(fields: dict[str, Any], code: Code) -> list[str]:
-    """The fields that code outside ``__init__`` may assign, or change in place."""
-    later = [mentions(one.__code__) for one in code.shared.functions() if one.__name__ != "__init__"]
-    words = {word for one in later for word in one.words}
-    assigned = {name for one in later for where, name in one.assigned if where == "attribute"}
-    if words & {"setattr", "vars", "__dict__"}:
-        return list(fields)
-    return [name for name, one in fields.items() if name in (assigned if type(one) in SCALARS else words)]
-
-
 class Form(NamedTuple):
     """One field by itself."""
 
-    is_exact: bool  # else a snapshot cannot keep it, and the bytes only show a change
+    is_exact: bool  # else a snapshot cannot keep it, and it has no bytes
     data: bytes
     ids: Set[int]
+    has_lock: bool = False
+
+
+class Scope(NamedTuple):
+    """What a machine reaches beside its fields. `old`: only if it has its process to itself."""
+
+    code: Code
+    variables: Variables
+    old: OldVariables | None = None
 
 
 class Fields:
     """Saves and loads the fields of a machine that has just been made."""
 
-    def __init__(self, code: Code, machine: Any, live: bool = False, by_hand: bool = False) -> None:
-        self._code, self._machine, self._live, self._by_hand = code, machine, live, by_hand
+    def __init__(self, scope: Scope, machine: Any) -> None:
+        self._code, self._variables, self._old = scope
+        self._machine, code = machine, scope.code
         now = self._now()
-        self._pickles = {name: pickled(one) for name, one in now.items() if name != "state"}
-        self._warned: set[str] = set()
+        tools = {name for name, one in now.items() if self._needs_no_listing(one)}
+        self._transient = transient_names(machine) | tools
+        self._omitted: list[str] = []  # by the latest snapshot, in words
         owners = _owners(now)
         self._kept: list[str] = []
         self._first = {name: self._linked(name, now, owners) for name in now if name != "state"}
         self._alone = {name: self._form(now[name]) for name in self._first}
         self._outlines = {name: _outline(one) for name, one in now.items()}
-        # What cannot be copied stays the same object, and so do the fields that it holds.
-        held = {one for form in self._first.values() if not form.is_exact for one in form.ids}
+        # A lock, and what cannot be copied, stays the same object. So do the fields that it holds.
+        held = {
+            one for form in self._first.values() if form.has_lock or not form.is_exact for one in form.ids
+        }
         self._kept = [name for name, form in self._first.items() if not held.isdisjoint(form.ids)]
         self._objects = {name: now[name] for name, form in self._alone.items() if not form.is_exact}
-        self._closures = {name: self._in_closures(one) for name, one in self._objects.items()}
         copied = {name: now[name] for name in self._first if name not in self._kept}
         links = {one: name for one, name in owners.items() if name not in copied}
         try:
@@ -183,20 +141,14 @@ class Fields:
         except NotStateError:  # only together, as an array and a slice of it
             self._kept, self._born = list(self._first), code.write({}, machine).data
         self._first |= {name: self._alone[name] for name in self._kept}
-        self._closed = _closed_over(type(machine), code)
-        self._beside = self._beside_fields()
-        exact = {name: now[name] for name, form in self._alone.items() if form.is_exact}
-        self._notes = {name: self._note(name) for name in _writable(exact, code)} if by_hand else {}
 
-    def _note(self, name: str) -> str:
-        return f"{name}={values.digest(self._alone[name].data).decode()}"
+    def _needs_no_listing(self, value: Any) -> bool:
+        """Locks, the loggers of `logging` and most caches can be saved."""
+        return public_name(value) == "a logger" or (type(value) is CACHE and not self._form(value).is_exact)
 
-    def _check_notes(self, notes: Iterable[str], saved: dict[str, Any]) -> None:
-        for note in notes:
-            name = note.rpartition("=")[0]
-            if name in self._alone and name not in saved and note != self._note(name):
-                with suppress(UserWarning):  # the snapshot must also load where warnings are errors
-                    self._warn(f"self.{name} {_OTHER_DEFAULT}")
+    def watch(self, command: Callable[..., Any], args: tuple[Any, ...]) -> Any:
+        """Executes a command."""
+        return self._variables.watch(command, args)
 
     def _now(self) -> dict[str, Any]:
         fields = attributes(self._machine)
@@ -205,16 +157,16 @@ class Fields:
         default = type(self._machine).state
         return fields if hasattr(default, "__get__") else {"state": default} | fields
 
-    def _beside_fields(self) -> list[Any]:
-        """What can be seen of the machine's data that is in no field."""
-        return contents(self._closed, lambda one: one is self._machine or self._code.shared.knows(one))[0]
+    def _kept_fields(self) -> dict[str, Any]:
+        return {name: one for name, one in self._now().items() if name not in self._transient}
 
     def _form(self, value: Any, fields: Mapping[int, str] = {}) -> Form:
         try:
-            return Form(True, *self._code.write(value, self._machine, fields)[:2])
+            written = self._code.write(value, self._machine, fields)
         except (NotStateError, RecursionError):
-            marks, met = contents(value, lambda one: one is self._machine or is_lock(one))
-            return Form(False, repr(marks).encode(), {id(one): one for one in met}.keys())
+            met = contents(value, lambda one: one is self._machine or is_lock(one))[1]
+            return Form(False, b"", {id(one): one for one in met}.keys())
+        return Form(True, written.data, written.ids, written.has_lock)
 
     def _linked(self, name: str, now: dict[str, Any], owners: dict[int, str]) -> Form:
         """A field's form, in which other fields are only named if loading can replace them."""
@@ -227,7 +179,11 @@ class Fields:
         found, alone = {}, []
         owners = _owners({name: one for name, one in now.items() if name in self._outlines})
         for name, first in self._first.items():
-            if name not in now or (outline := _outline(now[name])) != self._outlines[name]:
+            if (
+                name not in now
+                or not first.is_exact
+                or (outline := _outline(now[name])) != self._outlines[name]
+            ):
                 continue
             if type(outline) is tuple:
                 found[name] = first
@@ -243,7 +199,7 @@ class Fields:
 
     def _parted(self, same: dict[str, Form], alone: list[str]) -> set[str]:
         """The unchanged fields that share other objects with each other than loading would give them."""
-        now = _sharing({name: form.ids for name, form in same.items() if form.is_exact and form.ids})
+        now = _sharing({name: form.ids for name, form in same.items() if form.ids})
         first = _sharing({name: self._first[name].ids for name in now if name not in alone})
         for name in alone:
             first |= _sharing({name: same[name].ids})
@@ -251,24 +207,20 @@ class Fields:
 
     def _save(self) -> tuple[Written, Written, dict[str, Any]]:
         """All that is saved, and the fields that have changed: written, and as they are."""
-        now = self._now()
+        now, self._omitted = self._kept_fields(), []
         names = sorted(now, key=lambda name: (0, name) if name in self._first or name == "state" else (1, ""))
         same, alone = self._unchanged(now)
-        deleted = sorted(self._first.keys() - now.keys())
+        deleted = sorted(self._first.keys() - now.keys() - self._transient)
         fields = {name: now[name] for name in names if name not in same} | ({"": deleted} if deleted else {})
-        self._check_closures(fields, same)
-        notes = [note for name, note in self._notes.items() if name in same]
-        data = dict(fields)
-        fields |= self._remarks(notes)
-        written = changed = self._write(fields, data)
+        fields |= self._remarks([])
+        written = changed = self._write(fields)
         changed_fields = {name: one for name, one in fields.items() if name != "="}
-        more = {name: now[name] for name in sorted(self._parted(same, alone))} | (
-            self._remarks(alone + notes) if alone else {}
-        )
+        more = {name: now[name] for name in sorted(self._parted(same, alone))}
+        more |= self._remarks(alone) if alone else {}
         while True:
             if more:
                 fields |= more
-                written = self._write(fields, changed_fields)
+                written = self._write(fields)
             left = {name: form for name, form in same.items() if name not in more}
             shares = {name: form.ids & written.ids for name, form in left.items()}
             same, more = (
@@ -278,117 +230,49 @@ class Fields:
             if not more:
                 return written, changed, changed_fields
 
-    def _remarks(self, notes: list[str]) -> dict[str, Any]:
-        return {"=": notes} if notes else {}
-
-    def _in_closures(self, value: Any) -> list[Any]:
-        """What can be seen in the closures of a field. Its form has them only if it is exact."""
-        known = self._code.shared.knows
-        others = {id(self._machine), *map(id, self._now().values())} - {id(value)}
-
-        def closed(one: Any) -> bool:
-            return id(one) in others or known(one) or is_lock(one)
-
-        met, seen, marks = contents(value, closed)[1], set(), []
-        for one in met:
-            is_own = type(one) is FunctionType and self._code.shared.is_own(one.__module__)
-            if is_own and not closed(one) and id(one) not in seen:
-                seen.add(id(one))
-                cells = contents(one.__closure__, closed)
-                marks += [mark for mark in cells[0] if type(mark) is tuple]  # loading changes the ids
-                met += cells[1]
-        return marks
-
-    def _changed_closures(self, same: Iterable[str]) -> list[str]:
-        return [
-            name
-            for name, first in self._closures.items()
-            if first and name in same and self._in_closures(self._objects[name]) != first
-        ]
-
-    def _check_closures(self, changed: dict[str, Any], same: dict[str, Form]) -> None:
-        for name in self._changed_closures(same):
-            self._warn(f"self.{name} holds a closure that has changed; {_LEFT_OUT}")
-        if self._closed and self._beside_fields() != self._beside:
-            raise NotStateError(f"the machine has changed a variable of its factory; {_ADVICE}")
+    def _remarks(self, alone: list[str]) -> dict[str, Any]:
+        return {"=": alone} if alone else {}
 
     def _is_constant(self, number: int) -> bool:
         return number in self._code.names.of
 
-    def save(self) -> bytes:
-        written, changed, fields = self._save()
-        if self._by_hand:
-            hashed = values.digest(b"".join(values.plain_texts(fields, changed.is_tree).values()))
-        else:
-            hashed = values.digest(changed.data) if changed.is_tree else values.of_rows(changed.data)
-        return MARK + written.data + VALUES + hashed
+    def _losses(self, all_sizes: bool) -> list[str]:
+        """Lines of the inventory. Call it after `_save`."""
+        return [line(Kind.OMITTED, one) for one in self._omitted + self._variables.losses(all_sizes)]
 
-    def check(self) -> int:
-        """Raises if `save` would, or loading its bytes. Returns about how many bytes it has read."""
-        try:
-            written = self._save()[0]
-        except _LibraryValueError as error:
-            self._warn(f"{error}. The node will stop at its first snapshot")
-            return _NEVER_AGAIN
+    def save(self, purpose: int = 1) -> bytes:
+        """`purpose`: see qrt_reply_purpose."""
+        written, changed, _ = self._save()
+        hashed = values.digest(changed.data) if changed.is_tree else values.of_rows(changed.data)
+        losses = self._losses(all_sizes=True) if purpose else []
+        return MARK + written.data + VALUES + hashed + (inventory(losses) if losses else b"")
+
+    def check(self) -> tuple[int, bytes]:
+        """About how many bytes it has read, and the inventory. Raises if loading the snapshot would."""
+        written = self._save()[0]
         try:
             if written.runs_code:
                 self._code.read(written.data, self._machine)
         except Exception as error:
-            raise NotStateError(f"the state cannot be restored ({error!r}); {_ADVICE}") from error
-        return len(written.data) + sum(len(form.data) for form in self._first.values())
+            self._omitted.append(f"the state cannot be restored ({error!r})")
+        size = len(written.data) + sum(len(form.data) for form in self._first.values())
+        return size + self._variables.size // 16, inventory(self._losses(all_sizes=True))
 
-    def _write(self, fields: dict[str, Any], changed: dict[str, Any]) -> Written:
-        """Replaces or removes the fields that cannot be kept exactly."""
+    def _write(self, fields: dict[str, Any]) -> Written:
+        """Removes the fields that cannot be kept, and notes them."""
         try:
-            return self._code.write(fields, self._machine, named=self._live)
+            return self._code.write(fields, self._machine, named=self._old is not None)
         except (NotStateError, RecursionError) as error:
             what = "nested too deeply" if isinstance(error, RecursionError) else str(error)
             culprit = getattr(error, "value", error)
         unfit = {name: one for name, one in fields.items() if not self._form(one).is_exact} or dict(fields)
         paths = {name: path for name in unfit if (path := _path({name: unfit[name]}, culprit, self._machine))}
-        name = min(paths or unfit, key=lambda name: _is_plain(unfit[name]))
-        loses_data = not _is_plain(fields[name]) and (
-            isinstance(culprit, _VIEWS) or (name in changed and not _is_tool(fields[name]))
-        )
-        if loses_data or not self._are_plain(changed):
-            refusal = _LibraryValueError if self._is_library_value(culprit) else NotStateError
-            raise refusal(f"{paths.get(name, f'self.{name}')} is {what}; {_ADVICE}")
-        if _is_plain(fields[name]):
-            fields[name] = self._plain_copy(fields[name])
-        else:
-            del fields[name]
-        self._warn(f"self.{name} holds {what}; {_AS_PLAIN if name in fields else _LEFT_OUT}")
-        return self._write(fields, changed)
+        name = next(iter(paths or unfit))
+        self._omitted.append(f"{paths.get(name, f'self.{name}')} is {what}")
+        del fields[name]
+        return self._write(fields)
 
-    def _is_library_value(self, value: Any) -> bool:
-        module = type(value).__module__
-        return not (module == "builtins" or self._code.shared.is_own(module) or _is_tool(value))
-
-    def _are_plain(self, changed: dict[str, Any]) -> bool:
-        """A field beside `state` in which pickling shows no change does not count."""
-        return all(
-            _is_plain(one) or (name != "state" and pickled(one) == self._pickles.get(name))
-            for name, one in changed.items()
-        )
-
-    def _plain_copy(self, value: Any) -> Any:
-        """Only a text or number that cannot be kept loses its class. So a node that has loaded the copy goes
-        on to write the same values as one that has not."""
-        if type(value) is dict:
-            return dict(zip(map(self._plain_copy, value), map(self._plain_copy, value.values()), strict=True))
-        if type(value) is list:
-            return list(map(self._plain_copy, value))
-        with suppress(NotStateError):
-            if type(value) in SCALARS or self._code.write(value, self._machine):
-                return value
-        return json.loads(json.dumps(value))
-
-    def _warn(self, text: str) -> None:
-        if text not in self._warned:
-            self._warned.add(text)
-            warnings.warn(text, stacklevel=1)
-
-    def load(self, data: bytes) -> None:
+    def load(self, data: bytes) -> bytes | None:
         """Loads either format. After an error the fields are as before."""
         before = self._now()
         try:
@@ -403,6 +287,7 @@ class Fields:
         except Exception as error:
             self._become(before)
             raise ValueError(f"the snapshot is damaged, or is of other code: {error!r}") from error
+        return None
 
     def _lacks_state(self) -> bool:
         """Format 1 does not say who wrote it, and a command may be the first to assign `state`."""
@@ -418,6 +303,10 @@ class Fields:
         return self._code.read(first.data, self._machine) if first.is_exact else self._objects[name]
 
     def _read(self, data: bytes) -> dict[str, Any]:
+        read = partial(self._read_fields, data)
+        return self._old.load(read) if self._old else read()
+
+    def _read_fields(self, data: bytes) -> dict[str, Any]:
         saved = self._code.read(data, self._machine)
         if type(saved) is not dict or not all(type(name) is str and name != "_begun" for name in saved):
             raise TypeError("it holds no fields")
@@ -426,7 +315,6 @@ class Fields:
     def _loaded(self, data: bytes, before: dict[str, Any]) -> dict[str, Any]:
         code, machine = self._code, self._machine
         saved = self._read(data)
-        self._check_notes(saved.get("=", ()), saved)
         deleted, alone = saved.pop("", ()), self._first.keys() & saved.pop("=", ())
         given = {name: self._first_value(name, before) for name in self._kept}
         given |= {name: self._first_value(name, {}) for name in alone} | saved
@@ -436,7 +324,7 @@ class Fields:
         links = {one: name for one, name in _owners(born | stand_ins).items() if name in given}
         rest = code.write({name: one for name, one in born.items() if name not in given}, machine, links)
         fields = code.read(rest.data, machine, given) | given
-        if self._by_hand and getattr(machine, "_begun", None):  # a copy may pickle differently
+        if self._old and getattr(machine, "_begun", None):  # a copy may pickle differently
             machine._begun |= {name: pickled(fields[name]) for name in fields.keys() - saved.keys()}
         return {name: fields[name] for name in (*self._outlines, *saved) if name in fields.keys() - deleted}
 

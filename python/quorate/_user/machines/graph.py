@@ -24,6 +24,7 @@ import logging
 import math
 import struct
 import sys
+import threading
 from collections import Counter, OrderedDict, defaultdict, deque
 from collections.abc import Callable, Iterator, Mapping, Set
 from contextlib import contextmanager, suppress
@@ -56,9 +57,13 @@ _OURS: dict[str, Any] = {
     "new": _NEW,
     "method": MethodType,
     "cell": CellType,
+    "lock": threading.Lock,
+    "rlock": threading.RLock,
+    "condition": threading.Condition,
 }
 _FILLS: dict[Any, Any] = {state.blank: state.fill_object, CellType: state.fill_named}
 _BINDABLE = {list, dict, set, deque, defaultdict, Counter, OrderedDict}
+_CONCURRENCY = {"threading", "queue", "concurrent", "asyncio"}
 _TEXTS = {type(None), bool, str}
 _JSON = {*_TEXTS, int, float, list, dict}
 _UNNAMED = "has no variable in the machine's code (`from MODULE import NAME` makes one)"
@@ -84,6 +89,10 @@ def _is_listed(value: Any, names: set[str]) -> bool:
 
 def hashed_by_value(kind: Any) -> bool:
     return kind.__hash__ not in (None, object.__hash__)
+
+
+def is_any_lock(value: Any) -> bool:
+    return state.is_lock(value) or type(value) is threading.Condition
 
 
 @contextmanager
@@ -124,6 +133,7 @@ class Written(NamedTuple):
     ids: Set[int]  # of the objects that can change, in an order that follows from the bytes
     is_tree: bool
     runs_code: bool = False  # reading may call the user's code, such as a __hash__
+    has_lock: bool = False
 
 
 class LateError(Exception):
@@ -154,10 +164,6 @@ class Code:
             return any(getattr(kind, hook, None) is not getattr(object, hook, None) for hook in hooks)
         return _is_listed(kind, MAKERS) or (make is not _NEW and make in _OURS.values())
 
-    def is_plain(self, root: Any) -> bool:
-        """Whether JSON keeps the value."""
-        return _tree(root, self.heed_limit) is not None
-
     def tree(self, root: Any) -> Set[int] | None:
         """The ids of its lists and dicts, if JSON keeps the value and it holds no constant."""
         ids = _tree(root, self.heed_limit)
@@ -174,7 +180,7 @@ class Code:
         writer.named = named
         text = writer.text(root)
         ids = {id(one): one for one in writer.held}.keys()  # keeps them alive, so no id is used again
-        return Written(text.encode("utf-8", "surrogatepass"), ids, False, writer.runs_code)
+        return Written(text.encode("utf-8", "surrogatepass"), ids, False, writer.runs_code, writer.has_lock)
 
     def read(self, data: bytes, machine: Any, fields: Mapping[str, Any] = {}) -> Any:
         """`fields`: the objects for the names that `write` was given."""
@@ -201,7 +207,7 @@ class _Writer:
         self.waiting: deque[tuple[int, Any]] = deque()
         self.sets: deque[tuple[int, Any]] = deque()
         self.spaces = {id(getattr(machine, "__dict__", None))}  # of the dicts that hold attributes
-        self.runs_code = self.named = False
+        self.runs_code = self.named = self.has_lock = False
         self.memory: set[int] = set()  # of arrays
 
     def text(self, root: Any) -> str:
@@ -233,7 +239,8 @@ class _Writer:
         if kind not in state.CONTAINERS and callable(value) and _is_listed(value, LIBRARY):
             return ["library", _library_name(value)]
         if id(value) in self.code.names.of and not isinstance(value, logging.Logger) and is_code(value):
-            return ["constant", *self.code.names.of[id(value)]]
+            marks = self.code.names.marks(value) if self.named else []
+            return ["constant", *self.code.names.of[id(value)], *marks]
         if kind is object and self.code.shared.knows(value):
             raise _refusal(value, "a marker that has no variable of its own")
         parts = None if kind in state.CONTAINERS else self.parts(value)
@@ -274,6 +281,13 @@ class _Writer:
             return Parts(FunctionType, (value.__code__, *cells), named | vars(value))
         if kind is BuiltinMethodType and type(value.__self__) in _BINDABLE:
             return Parts(_bound, (value.__self__, value.__name__))
+        if is_any_lock(value):  # it holds nothing between two commands
+            self.has_lock = True
+            if kind is threading.Condition:
+                return Parts(kind, (value._lock,))
+            return Parts(threading.RLock if kind.__name__ == "RLock" else threading.Lock, ())
+        if kind.__module__.partition(".")[0] in _CONCURRENCY:  # another thread may wait at this object
+            raise _refusal(value, f"a {kind.__name__}, which belongs to its process")
         if kind.__module__ == "zoneinfo" and value.key:
             return Parts(kind, (value.key,))
         if isinstance(value, enum.Enum | logging.Logger):
@@ -486,8 +500,11 @@ class _Reader:
             case ["int", str(text)]:
                 return int(text, 16)
             case ["constant", *names]:
+                mark = names.pop() if names[-1].startswith("#") else ""
                 if len(found := self.code.names.find(names)) != 1 or not is_code(found[0]):
                     raise ValueError(f"it needs {' = '.join(names)}; keep that in the code, as it was")
+                if mark and self.code.names.has_moved(found[0], mark):
+                    raise ValueError(f"{names[0]} has changed places with another lambda; put them back")
                 return found[0]
             case ["field", name]:
                 return self.fields[name]

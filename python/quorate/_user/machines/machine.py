@@ -28,7 +28,7 @@ from __future__ import annotations
 import json
 import os
 import warnings
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -37,12 +37,12 @@ from quorate._bridge.ffi import bytes_at, encode, ffi, lib, text_at
 from quorate._user.calls import watchdog
 from quorate._user.calls.callbacks import Callbacks, explain
 from quorate._user.calls.live_node import Launch
-from quorate._user.machines.custom import Custom
-from quorate._user.machines.exact import MARK, Fields, pickled
+from quorate._user.machines.exact import MARK, Fields, Scope, pickled, transient_names
 from quorate._user.machines.graph import Code, LateError, without_collector
-from quorate._user.machines.inventory import UNKNOWN, Kind, inventory, line
-from quorate._user.machines.standalone import Live, Standalone
+from quorate._user.machines.old_variables import OldVariables
+from quorate._user.machines.standalone import Standalone
 from quorate._user.machines.values import check_plain
+from quorate._user.machines.variables import Variables, roots_of
 from quorate._user.objects.class_data import copy_class_data
 from quorate._user.objects.state import SCALARS
 from quorate._user.sharing.shared_watch import SharedWatch
@@ -64,12 +64,14 @@ class StateMachine:
     crashes the node.
 
     The cluster's snapshots preserve the machine's attributes exactly, including the order of containers,
-    instances of your classes, and shared references. A value that cannot be saved, such as a generator,
-    raises an error that names the attribute. For such values, override :meth:`snapshot` and :meth:`restore`,
-    which the cluster then calls.
+    instances of your classes, and shared references. A value that cannot be saved, such as a generator or a
+    database connection, is an error that names the attribute. So is data in a variable of a class, module or
+    closure. For such data, override :meth:`snapshot` and :meth:`restore`, which the cluster then calls.
 
     Attributes:
         state: The machine's data. You can also keep data in other attributes.
+        transient: The names of attributes and variables whose contents a restart may lose, such as a log
+            file, a metric or a cache. They are neither saved nor compared.
         time_limit: The CPU time that one call of a method may take, in seconds. The default is 10.
         version: The version of the machine in a deployment. Increase it whenever the meaning of commands
             changes, and see :meth:`migrate`.
@@ -79,6 +81,7 @@ class StateMachine:
 
     state: Any = None
     _begun: dict[str, bytes | None] | None = None  # the fields beside `state`, as __init__ left them
+    transient: Collection[str] = ()
     time_limit: float = 10.0
     version: int | str | None = None
     stored_as: str | None = None
@@ -178,6 +181,7 @@ class Machines(Callbacks):
         with without_collector():
             self._factory, self.watch = factory, SharedWatch([factory, type(first)])
             self._code = Code([factory, type(first)], self.watch) if is_exact else None
+        self.watch.excused |= transient_names(first)
         self.time_limit = float(getattr(first, "time_limit", 10.0))
         self._machines: dict[int, Any] = {}
         self._made = 0
@@ -189,8 +193,8 @@ class Machines(Callbacks):
         for method in ("create", "destroy", *_METHODS):
             setattr(self.struct, method, getattr(lib, f"machine_{method}"))
         self._fields: dict[int, Fields] = {}
-        self._standalone: Standalone | None = None  # of the latest machine of a live node
-        self._custom: Custom | None = None  # the same, if it is standalone and has its own snapshots
+        self._scope: Scope | None = None  # of the latest machine
+        self._roots: list[Any] = []  # of its variables
         self._live = self._by_hand = False
         if is_exact:
             self._exact = ffi.new("qrt_exact *", [lib.machine_save, lib.machine_load, lib.machine_check])
@@ -210,62 +214,64 @@ class Machines(Callbacks):
     def watched(self, by_hand: bool = False) -> None:
         """Prepares for a live node, or for a standalone one."""
         self._live, self._by_hand = True, by_hand
-        if by_hand and not self._code:
-            self._exact = ffi.new("qrt_exact *", {"check": lib.machine_check})
-            lib.qrt_machine_exact(self.struct, self._exact)
 
     def create(self) -> int:
         """Makes a machine and returns its id. If the constructor raises an error, every method of the machine
         raises the same."""
         self._made += 1
         try:
-            if self._standalone:  # the node executes its commands again
-                self._standalone.undo_variables()
+            if self._scope and self._scope.old:  # the node executes its commands again
+                self._scope.old.undo()
+            elif self._scope:
+                self._scope.variables.note_changes()
             made = self._machines[self._made] = self._factory()
             if isinstance(made, StateMachine):
                 _own_state(made)  # a base such as dict does not call our __new__
                 made._begun = fields_beside(made)
-            if self._code and self._by_hand:
-                self._fields[self._made] = self._standalone = Standalone(self._code, made, StateMachine)
-            elif self._code:
-                self._fields[self._made] = Fields(self._code, made, self._live)
-                if self._live:
-                    with suppress(Exception):
-                        self._fields[self._made] = self._standalone = Live(self._code, made)
-            elif self._by_hand:
-                self._custom = None
-                with suppress(Exception):  # a user's object may raise anything
-                    self._custom = Custom(self._factory, made)
+            if self._code:
+                scope = self._scope_of(self._code, made)
+                fields = Standalone(scope, made, StateMachine) if self._by_hand else Fields(scope, made)
+                self._fields[self._made] = fields
         except BaseException as error:
             self._machines[self._made] = _Broken(error)
         return self._made
 
+    def _scope_of(self, code: Code, made: Any) -> Scope:
+        """Machines share their variables, unless the factory makes a class for each."""
+        with without_collector():
+            roots = roots_of(code, made)
+            if self._scope and roots == self._roots and not self._live:
+                self._scope.variables.begin()
+                return self._scope
+            variables = Variables(roots, StateMachine, transient_names(made))
+            old = OldVariables(code, variables, made) if self._live else None
+        self._scope, self._roots = Scope(code, variables, old), roots
+        return self._scope
+
     def destroy(self, machine: int) -> None:
         self._machines.pop(machine, None)
-        self._fields.pop(machine, None)
-        if self._standalone and self._by_hand:
-            self._standalone.disarm()
+        if (fields := self._fields.pop(machine, None)) and self._by_hand:
+            fields.disarm()  # type: ignore[attr-defined]
 
     def run(self, machine: int, reply: Any, method: str, *args: Any, exact: str = "") -> int:
         """Calls a method and writes its answer, or its traceback, into the reply. `exact`: the method of its
-        `Fields` that is called instead. Returns what `check` has answered."""
+        `Fields` that is called instead. Returns the size that `check` has answered."""
+        size = 0
         try:
             if isinstance(self.interrupted, KeyboardInterrupt):
                 raise self.interrupted  # after `quit`, a debugger must not stop again
-            fields = self._fields.get(machine) if exact else None
+            fields = self._fields.get(machine)
             if method == "restore" and not self._code and args[0].startswith(MARK):  # before it had its own
                 self._convert(machine, args[0])
                 return 0
-            call = getattr(fields, exact) if fields else getattr(self._machines[machine], method)
-            if not self._standalone or method in ("snapshot", "restore"):
-                answer = call(*args)
-            elif method == "query":
-                answer = self._standalone.watch_query(call, args)
-            else:
-                answer = self._standalone.watch(call, args)
-            if exact == "check":
-                return int(answer)
-            if answer is not None and (fields or method not in ("restore", "migrate")):
+            call = getattr(fields, exact) if fields and exact else getattr(self._machines[machine], method)
+            answer = fields.watch(call, args) if fields and method in ("apply", "migrate") else call(*args)
+            if method == "migrate" and self._scope and self._scope.old:
+                self._scope.old.migrated()
+            if exact == "check" and self._scope:
+                size, answer = answer
+                self.watch.excused |= self._scope.variables.written.keys()  # the error names them
+            if answer is not None and (exact or method not in ("restore", "migrate")):
                 data = encode(answer)
                 lib.qrt_reply_put(reply, data, len(data))
         except LateError:
@@ -275,22 +281,15 @@ class Machines(Callbacks):
                 self.interrupted = error
             self.keep(error)
             lib.qrt_reply_raise(reply, explain(method, error).encode("utf-8", "replace"))
-        return 0
-
-    def check(self, machine: int, reply: Any) -> int:
-        if self._code:
-            return self.run(machine, reply, "snapshot", exact="check")
-        data, time_left = inventory([line(Kind.UNSURE, UNKNOWN)]), partial(lib.qrt_reply_time_left, reply)
-        with suppress(Exception):
-            data = self._custom.inventory(self._machines[machine], time_left) if self._custom else data
-        lib.qrt_reply_put(reply, data, len(data))
-        return 0
+        return size
 
     def _convert(self, machine: int, data: bytes) -> None:
         """Gives an exact snapshot to the machine's own `restore`. If that yields equal fields, the exact ones
         stay, because they also have the order that the other nodes have."""
         made = self._factory()
-        fields = Fields(Code([self._factory, type(made)]), made)
+        code = Code([self._factory, type(made)])
+        variables = Variables(roots_of(code, made), StateMachine, ())
+        fields = Fields(Scope(code, variables, OldVariables(code, variables, made)), made)
         fields.load(data)
         made._begun = {name: pickled(getattr(made, name, None)) for name in fields.unchanged()}
         restored = self._machines[machine]
@@ -312,7 +311,7 @@ class Machines(Callbacks):
         if self._code and self._live:
             self._code.time_left = partial(lib.qrt_reply_time_left, reply)
         try:
-            purpose = [lib.qrt_reply_purpose(reply)] if exact and self._standalone else []
+            purpose = [lib.qrt_reply_purpose(reply)] if exact and machine in self._fields else []
             self.run(machine, reply, "snapshot", *purpose, exact=exact)
         finally:
             if self._code:
@@ -405,7 +404,7 @@ def machine_load(context: Any, machine: int, snapshot: Any, size: int, reply: An
 
 @ffi.def_extern(error=0)  # type: ignore[untyped-decorator]
 def machine_check(context: Any, machine: int, reply: Any) -> int:
-    return int(ffi.from_handle(context).check(machine, reply))
+    return int(ffi.from_handle(context).run(machine, reply, "snapshot", exact="check"))
 
 
 # Exact snapshots have no time limit, so that what was saved can be loaded.

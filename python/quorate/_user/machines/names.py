@@ -3,6 +3,9 @@
 A name is ``module:path``, such as ``bank:Account`` or ``bank:RULES['half']``. It has two colons if another
 module has that path too; otherwise the object may move to another module. An object has a name for each
 variable that holds it. A name that fits two objects is no name.
+
+A lambda in a list has only its position as a name. So it also has a mark, "#" and a hash of its code. If that
+mark is now at another position, the lambdas have changed places.
 """
 
 from __future__ import annotations
@@ -10,11 +13,13 @@ from __future__ import annotations
 import enum
 import inspect
 import re
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
+from functools import cached_property
 from types import CodeType, FunctionType, MappingProxyType, MethodType, ModuleType
 from typing import Any
+from zlib import crc32
 
 from quorate._user.objects import state
 from quorate._user.sharing.shared_code import Shared, codes
@@ -47,6 +52,18 @@ def _definition(value: Any) -> tuple[str, str]:
 def _places(prefix: str, items: Any) -> Iterator[tuple[str, Any]]:
     """A position says which item is meant only while their number stays the same."""
     return ((f"{prefix}[{at} of {len(items)}]", one) for at, one in enumerate(items))
+
+
+def _behaviour(value: Any) -> Any:
+    """What code does, without its place in a file."""
+    if type(value) is FunctionType:
+        cells = [state.parts_of(cell).state for cell in value.__closure__ or ()]  # type: ignore[union-attr]
+        held = [*(value.__defaults__ or ()), *(value.__kwdefaults__ or {}).values()]
+        held += [one["cell_contents"] for one in cells if one]
+        return _behaviour(value.__code__), [one for one in held if type(one) in state.SCALARS]
+    if type(value) is CodeType:
+        return value.co_code, value.co_names, value.co_freevars, [*map(_behaviour, value.co_consts)]
+    return sorted(map(ascii, value)) if type(value) is frozenset else value
 
 
 class Names:
@@ -93,6 +110,30 @@ class Names:
             fitting = self._objects.get(path.removeprefix(":"), {}).get(module) or self._anywhere(path)
             found |= fitting if len(fitting) == 1 else {}
         return list(found.values())
+
+    @cached_property
+    def _marks(self) -> dict[int, tuple[str, str]]:
+        """The list and the mark of each function that has only a position, by its id."""
+        functions = {id(one): one for _, _, one in self._given if type(one) in (FunctionType, CodeType)}
+        return {
+            number: (re.sub(r"\d+ of ", "", names[0]), f"#{crc32(ascii(_behaviour(one)).encode()):08x}")
+            for number, one in functions.items()
+            if (names := self.of.get(number)) and all(" of " in name for name in names)
+        }
+
+    @cached_property
+    def _counts(self) -> Counter[tuple[str, str]]:
+        return Counter(self._marks.values())
+
+    def marks(self, constant: Any) -> list[str]:
+        """Its mark, if it needs one, and no other function in its list has the same."""
+        marked = self._marks.get(id(constant))
+        return [marked[1]] if marked and self._counts[marked] == 1 else []
+
+    def has_moved(self, constant: Any, mark: str) -> bool:
+        """Whether a neighbour of the constant has the mark that was saved with its name."""
+        where, own = self._marks.get(id(constant), ("", mark))
+        return own != mark and (where, mark) in self._counts
 
     def _anywhere(self, path: str) -> dict[int, Any]:
         return {key: one for held in self._objects.get(path, {}).values() for key, one in held.items()}

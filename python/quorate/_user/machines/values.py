@@ -129,19 +129,7 @@ class WideHashes:
         self._open: set[int] | None = None  # the rows that were begun, while `_text` marks them itself
 
     def of(self, name: str) -> bytes:
-        return self._of(self._at(name))
-
-    def of_variable(self, name: str) -> bytes:
-        """The same for a variable in the snapshot of a standalone node, as the only item of a list."""
-        _, _, *value = self._rows[self._at("=", "+", "variables", name)[1]]
-        self._rows.append(["list", *value])
-        return self._of(["row", len(self._rows) - 1])
-
-    def _at(self, *keys: str) -> Any:
-        value: Any = ["row", 0]
-        for key in keys:
-            value = dict(_pairs_of(self._rows[value[1]]))[key]
-        return value
+        return self._of(dict(_pairs_of(self._rows[0]))[name])
 
     def _of(self, value: Any) -> bytes:
         self._marks, self._open = {}, set()

@@ -1,230 +1,198 @@
-"""The variables of classes, modules and closures in which a machine's commands may keep data.
+"""Notices when a machine keeps data in a variable of a class, module or closure. No snapshot has such data.
 
-Only a live node saves them, because it has its process to itself. Loading first refills a variable's
-original object, so that all references to it stay valid. A second reading then finds that object, as it finds
-any constant with the saved value (graph.py). Last, the object gets back the keys that are no data: those that
-newer code has added, and the process's own settings.
-
-A setting is known only if commands use literal keys. Keys of the objects inside a variable are not told
-apart.
+The program around the machine may change a variable too. So a small one is compared around each command. A
+large one is compared with its first value, whoever has changed it. A handle such as a database connection
+shows no change, so it always counts.
 """
 
 from __future__ import annotations
 
-from collections import Counter, OrderedDict, defaultdict
-from collections.abc import Callable, Iterator, Set
+import sys
+from collections.abc import Callable, Collection, Iterator
 from contextlib import suppress
-from types import FunctionType, ModuleType, SimpleNamespace
+from types import FunctionType, GeneratorType, ModuleType
 from typing import Any
 
-from quorate._user.machines.commands import Commands
-from quorate._user.machines.graph import hashed_by_value
+from quorate._user.calls.impure import is_global_random
+from quorate._user.machines.graph import Code, hashed_by_value, is_any_lock
 from quorate._user.objects.contents import contents, is_bookkeeping
-from quorate._user.objects.state import (
-    CACHE,
-    HOLDERS,
-    SCALARS,
-    NotStateError,
-    Parts,
-    attributes,
-    blank,
-    fill_object,
-    parts_of,
-    public_name,
-)
+from quorate._user.objects.state import CONTAINERS, HOLDERS, NotStateError, parts_of, public_name
+from quorate._user.objects.state_bytes import glance
 from quorate._user.sharing.places import ABSENT, Place, place_of
-from quorate._user.sharing.shared_code import Key, mentions
-from quorate._user.sharing.shared_watch import SharedWatch, is_cache
+from quorate._user.sharing.shared_code import Key
+from quorate._user.sharing.shared_watch import SharedWatch, is_cache, is_frozen
 
-_LARGE = 1000  # items
-_KEYS = 256  # of an object whose keys are told apart
-
-
-def word_of(name: str) -> str:
-    """How the code names a field or a variable."""
-    return name.rpartition(".")[2].rstrip("'")
+_GUARDED = 4096  # bytes, or marks, that are compared around each command
+_LARGE = 1 << 16  # a variable of more bytes is compared only for a snapshot that is kept
 
 
-def is_signal(value: Any) -> bool:
-    """Whether it holds no data, as an event or a cache."""
-    return type(value) is CACHE or type(value).__module__ in ("threading", "_thread")
+def value_at(place: Place) -> Any:
+    with suppress(AttributeError, ValueError):  # an empty cell
+        return place.get()
+    return ABSENT
 
 
-def _by_key(watch: SharedWatch, value: Any) -> dict[Any, Any] | None:
-    """A dict itself, or the attributes of a simple object."""
-    kind = type(value)
-    if kind in (dict, defaultdict, OrderedDict, Counter):
-        return value  # type: ignore[no-any-return]
-    is_simple = (
-        kind.__bases__ == (object,) and watch.is_own(kind.__module__) and not hasattr(kind, "__slots__")
+def roots_of(code: Code, machine: Any) -> list[Any]:
+    """The machine's class, and the code in its fields. A closure that was made for it is part of a field."""
+    held = contents(machine, lambda one: one is not machine and isinstance(one, type(machine)))[1]
+    found = [
+        one
+        if code.shared.knows(one) or type(one) is not FunctionType
+        else code.names.outer.get(id(one.__code__))
+        for one in held
+        if isinstance(one, HOLDERS)
+    ]
+    return list(dict.fromkeys(one for one in (type(machine), *found) if one is not None))
+
+
+def _hides(value: Any) -> bool:
+    """Whether `glance` leaves it out."""
+    try:
+        return not (isinstance(value, HOLDERS) or public_name(value) or parts_of(value))
+    except NotStateError:
+        return True
+
+
+def _is_handle(value: Any) -> bool:
+    is_stream = any(
+        value is one for one in (sys.stdin, sys.stdout, sys.stderr, sys.__stdout__, sys.__stderr__)
     )
-    return vars(value) if is_simple or kind is SimpleNamespace else None
-
-
-def _is_same(value: Any, scalar: Any) -> bool:
-    return type(value) is type(scalar) and value == scalar
+    return hasattr(type(value), "close") and type(value) is not GeneratorType and not is_stream
 
 
 class Variable:
-    """`assigned`, `suspect`: the code of commands assigns it; it does that, or changes it in place.
-    `only_fed`: the machine never reads it. `guarded`: it is compared around each command instead of with its
-    first value, because the program around the machine may change it too."""
+    """One that holds an object which can change. `is_closed`: the objects whose contents do not count."""
 
-    def __init__(self, watch: SharedWatch, place: Place) -> None:
-        self._watch, self.place = watch, place
-        self.original = self.get()
-        marks, self.objects = watch.data.get(id(self.original), ([], []))
-        self.is_large = sum(len(mark[0]) for mark in marks if type(mark) is tuple) > _LARGE
-        self.used = self.assigned = self.suspect = self.written = False
-        self.only_fed = self.guarded = False
-        parts = _by_key(watch, self.original)
-        self._parts = parts if parts is not None and len(parts) <= _KEYS else None
-        self._first = {key: one for key, one in list((self._parts or {}).items()) if type(key) is str}
-        self._settings: set[str] = set()
+    def __init__(self, place: Place, is_closed: Callable[[Any], bool]) -> None:
+        self.place, self._is_closed = place, is_closed
+        self.begin()
 
-    def find_settings(self, commands: Commands) -> None:
-        """The keys with a simple value that no command assigns, such as the node's id beside a metric."""
-        if self._first and commands.name_parts(word_of(self.place.name), self.original):
-            simple = [key for key, one in self._first.items() if type(one) in SCALARS]
-            self._settings = {key for key in simple if not commands.later.assign(key)}
+    def begin(self) -> None:
+        """Takes the value as the first one."""
+        met = contents(value_at(self.place), self._is_closed)[1]
+        samples = {type(one): one for one in met if type(one) not in CONTAINERS}.values()
+        hidden = [one for one in samples if not self._is_closed(one) and _hides(one)]
+        self.handle = next((type(one).__name__ for one in hidden if _is_handle(one)), "")
+        self._is_quick = not hidden and not any(map(self._is_closed, samples))
+        self.first = self.look()
 
-    def _own(self) -> list[str]:
-        now = self._parts or {}
-        return sorted(key for key in self._settings if _is_same(now.get(key, ABSENT), self._first[key]))
+    def look(self) -> bytes | list[Any]:
+        """What changes when the value does."""
+        value = value_at(self.place)
+        if self._is_quick:
+            with suppress(Exception):  # a user's class may raise anything
+                return bytes(glance(value))
+        return contents(value, self._is_closed)[0]
 
-    def keys(self) -> list[list[str]]:
-        """For a snapshot: the object's first keys, and the process's own among them. Empty if not known."""
-        return (
-            [[*self._first], self._own()] if self._parts is not None and self.get() is self.original else []
-        )
-
-    def merge(self, keys: list[list[str]], first: Callable[[], Any]) -> None:
-        """Ends a loading. `keys`: of the snapshot. `first()`: a copy of the first value."""
-        if not keys or self._parts is None or self.get() is not self.original:
-            return
-        known, own = keys
-        self._settings -= self._parts.keys() - own
-        for key in own:
-            if key not in self._first:
-                self._parts.pop(key, None)
-        for key, one in self._first.items():
-            if key in own or not (key in known or key in self._parts):
-                self._parts[key] = one if type(one) in SCALARS else (_by_key(self._watch, first()) or {})[key]
-
-    def compared(self) -> Any:
-        """The value without what differs between right nodes: settings, and a new counter that is still 0."""
-        now = self.get()
-        own = self._own() if now is self.original else []
-        if not (own or type(now) is dict):
-            return now
-        parts = list((_by_key(self._watch, now) or {}).items())
-        kept = {key: one for key, one in parts if not (type(key) is str and (key in own or _is_same(one, 0)))}
-        return kept if len(kept) < len(parts) else now
-
-    def get(self) -> Any:
-        with suppress(AttributeError, ValueError):
-            return self.place.get()
-        return ABSENT
-
-    def look(self) -> None:
-        """What no command may assign has been replaced by the program around the machine."""
-        if self.written:
-            return
-        if (now := self.get()) is self.original:
-            self.written = not self.guarded and self._watch.differs(id(now))
-        elif self.assigned or self.suspect:
-            self.written = contents(now)[0] != contents(self.original)[0]
-
-    def saved(self) -> list[Any]:
-        """Whether it has its original object, and its value; empty if it does not exist."""
-        now = self.get()
-        return [] if now is ABSENT else [now is self.original, now]
-
-    def refill(self, saved: list[Any]) -> None:
-        into = self.original
-        if not (saved and saved[0]) or saved[1] is into or type(saved[1]) is not type(into):
-            return
-        if type(into) in (list, dict, set, bytearray):
-            into.clear()
-            type(into).__init__(into, saved[1])
-        elif type(into) is SimpleNamespace:
-            vars(into).clear()
-            vars(into).update(vars(saved[1]))
-        elif not hashed_by_value(type(into)) and not isinstance(into, HOLDERS):
-            with suppress(NotStateError):
-                if isinstance(parts := parts_of(saved[1]), Parts) and parts.make is blank:
-                    if isinstance(into, dict):
-                        (OrderedDict if isinstance(into, OrderedDict) else dict).clear(into)
-                    getattr(into, "__dict__", {}).clear()
-                    fill_object(into, parts.state)
-
-    def assign(self, saved: list[Any]) -> None:
-        value = saved[1] if saved else ABSENT
-        if value is not self.get():
-            self.place.set(value)
+    def size(self) -> int:
+        first = self.first
+        return len(first) if type(first) is bytes else sum(len(one[0]) for one in first if type(one) is tuple)
 
 
-def _is_mutable(value: Any) -> bool:
-    return not (hashed_by_value(type(value)) or isinstance(value, HOLDERS) or public_name(value))
+class Variables(SharedWatch):
+    """`base`: the class of all machines. `transient`: the names that do not count.
 
+    `written`: the variables that are known to hold data, by name. `loaded`: those of an old snapshot.
+    """
 
-def _keys(watch: SharedWatch, commands: Commands) -> Iterator[tuple[Any, Key]]:
-    """The variables of the user's code, also those that only a command will create."""
-    outside = sorted(name for where, name in commands.assigned if where == "outside self")
-    for holder, variables in watch.holders.values():
-        if not watch.is_own(holder.__name__ if isinstance(holder, ModuleType) else holder.__module__):
-            continue
-        keys = [key for key in variables if key[0] == "default" or not is_bookkeeping(key[1])]
-        keys += [("attribute", name) for name in outside if commands.assign_in(holder, name)]
+    def __init__(self, roots: list[Any], base: type, transient: Collection[str]) -> None:
+        super().__init__(roots)
+        self._base, self._transient = base, transient
+        self.written: dict[str, Place] = {}
+        self.loaded: set[str] = set()
+        places = {(id(one.holder), one.key): one for one in self.places() if self.counts(one.name)}
+        mutable = [one for one in places.values() if self._may_hold_data(value_at(one))]
+        self.all = [Variable(one, self._is_closed) for one in mutable]
+        self._divide()
+
+    def _place(self, holder: Any, key: Key) -> Place | None:
         if isinstance(holder, FunctionType):
-            keys += sorted(key for key in mentions(holder.__code__).assigned if key[0] == "global")
-        yield from ((holder, key) for key in keys if key[0] != "import")
-
-
-def variables_of(watch: SharedWatch, commands: Commands, machine: Any, held: Set[int]) -> dict[str, Variable]:
-    """By their names in snapshots. `held`: the ids of the objects in the machine's fields."""
-    found: dict[tuple[int, str], Variable] = {}
-    for holder, (where, name) in _keys(watch, commands):
-        place = place_of(holder, (where, name))
-        if isinstance(holder, ModuleType):
-            place = Place(name, vars(holder), name)
-        one = found.setdefault((id(place.holder), place.key), Variable(watch, place))
-        if where == "attribute":
-            shadowed = holder in type(machine).__mro__ and name in attributes(machine)
-            used = name in commands.words or "getattr" in commands.words
-            assigned = commands.assign_in(holder, name)
-            one.assigned |= ("outside self", name) in commands.assigned or "setattr" in commands.words
+            is_own = id(holder) in self._uses
         else:
-            shadowed = False
-            used = name in commands.globals if where == "global" else holder in commands.functions
-            assigned = used and (where, name) in commands.assigned
-            one.assigned |= assigned or "globals" in commands.words
-        in_place = any(map(_is_mutable, one.objects)) and not callable(one.original)
-        one.suspect |= assigned or (used and in_place and not shadowed and commands.change(name))
-        one.used |= used
-        one.only_fed = used and commands.only_feed(name)
-    reached = set(held).union(*(map(id, one.objects) for one in found.values() if one.used))
-    wanted = [
-        one
-        for one in found.values()
-        if (
-            (one.used and one.assigned)
-            or any(_is_mutable(part) for part in one.objects if id(part) in reached)
+            is_own = self.is_own(holder.__name__ if isinstance(holder, ModuleType) else holder.__module__)
+        if not is_own or key[0] == "import" or (key[0] != "default" and is_bookkeeping(key[1])):
+            return None
+        return (
+            Place(key[1], vars(holder), key[1]) if isinstance(holder, ModuleType) else place_of(holder, key)
         )
-        and not is_cache(one.original)
-        and one.original is not machine
-        and (one.suspect or not any(part is machine for part in one.objects))
-    ]
-    holders = Counter([*held, *(id(part) for one in wanted for part in one.objects)])
-    for one in wanted:
-        if holders[id(one.original)] == 1:
-            one.find_settings(commands)
-    names = [one.place.name for one in wanted]
-    named: dict[str, Variable] = {}
-    for one, name in zip(wanted, names, strict=True):
-        if names.count(name) > 1 and type(one.place.holder) is dict:
-            name = f"{one.place.holder.get('__name__')}.{name}"
-        while name in named:
-            name += "'"
-        named[name] = one
-    return named
+
+    def places(self) -> Iterator[Place]:
+        """The variables of the user's code."""
+        for holder, variables in self.holders.values():
+            yield from filter(None, (self._place(holder, key) for key in variables))
+
+    def counts(self, name: str) -> bool:
+        return name not in self._transient and name.rpartition(".")[2] not in self._transient
+
+    def _is_closed(self, value: Any) -> bool:
+        module = str(type(value).__module__)
+        is_ours = module.startswith("quorate.") and not self.is_own(module)
+        return is_ours or isinstance(value, self._base) or is_any_lock(value) or is_cache(value)
+
+    def _may_hold_data(self, value: Any) -> bool:
+        kind = type(value)
+        if is_frozen(value) or self._is_closed(value) or is_global_random(value) or public_name(value):
+            return False
+        is_value = hashed_by_value(kind) and kind not in CONTAINERS and not isinstance(value, tuple)
+        is_constant = is_value and not callable(value) and not self.is_own(kind.__module__)
+        return (
+            not is_constant and kind.__module__ not in ("functools", "typing")
+        ) or kind.__name__ == "partial"
+
+    def _divide(self) -> None:
+        self._guarded, self._others, room = list[Variable](), list[Variable](), _GUARDED
+        for one in sorted(self.all, key=Variable.size):
+            room -= one.size() + 16
+            (self._guarded if room > 0 else self._others).append(one)
+        self.size = sum(map(Variable.size, self._others))
+
+    def differs(self, number: int) -> bool:
+        """So `changes` has only the variables that were assigned to."""
+        return False
+
+    def begin(self) -> None:
+        """Takes all values as the first ones, as after a machine's ``__init__``."""
+        for holder, _ in list(self.changes()):
+            self.holders[id(holder)] = holder, self.read(holder)
+        for one in self.all:
+            if one.look() != one.first:
+                one.begin()
+        self._divide()
+
+    def watch(self, command: Callable[..., Any], args: tuple[Any, ...]) -> Any:
+        """Executes a command, and notes the small variables that it changes."""
+        if not self._guarded:
+            return command(*args)
+        before = [(one, one.look()) for one in self._guarded]
+        try:
+            return command(*args)
+        finally:
+            for one, seen in before:
+                if one.look() != seen:
+                    self.written[one.place.name] = one.place
+                    self._guarded.remove(one)
+                elif len(seen) > 16 * _GUARDED:  # the program has made it large
+                    one.first = seen
+                    self._guarded.remove(one)
+                    self._others.append(one)
+
+    def note_changes(self, all_sizes: bool = True) -> None:
+        for one in self._others:
+            if (all_sizes or one.size() <= _LARGE) and one.look() != one.first:
+                self.written[one.place.name] = one.place
+        for holder, key in self.changes():
+            place = self._place(holder, key)
+            if not place or not self.counts(place.name):
+                continue
+            is_watched = any(one.place.name == place.name for one in self.all)
+            # What no method assigns to has been replaced by the program. Commands may change the new object.
+            if self.may_assign(key) or (not is_watched and self._may_hold_data(value_at(place))):
+                self.written[place.name] = place
+
+    def losses(self, all_sizes: bool = True) -> list[str]:
+        """What a snapshot would lack, in words."""
+        self.note_changes(all_sizes)
+        found = {one.place.name: f"holds a {one.handle}" for one in self.all if one.handle}
+        found |= dict.fromkeys(self.written, "has changed")
+        found |= dict.fromkeys(filter(self.counts, self.loaded), "has data until migrate() moves it")
+        return [f"the variable {name} {found[name]}" for name in sorted(found)]

@@ -34,10 +34,10 @@ def is_cache(value: Any) -> bool:
     return type(value.__func__ if isinstance(value, classmethod | staticmethod) else value) is CACHE
 
 
-def _is_frozen(value: Any) -> bool:
+def is_frozen(value: Any) -> bool:
     """Whether it can only be replaced. The variables of code are watched themselves."""
     if type(value) in (tuple, frozenset):
-        return all(map(_is_frozen, value))
+        return all(map(is_frozen, value))
     code = value.__func__ if isinstance(value, classmethod | staticmethod) else value
     return type(value) in (object, *SCALARS) or isinstance(code, _FROZEN)
 
@@ -65,7 +65,7 @@ class SharedWatch(Shared):
 
     def __init__(self, roots: Iterable[Any], without: Collection[str] = ()) -> None:
         super().__init__(roots, without)
-        self._data = {number: one for number, one in self.data.items() if not _is_frozen(one[1][0])}
+        self._data = {number: one for number, one in self.data.items() if not is_frozen(one[1][0])}
         self._plain = {number: _marshalled(met[0]) for number, (_, met) in self._data.items()}
         holders = [one for one, _ in self.holders.values() if getattr(one, "__module__", "") != "builtins"]
         self._functions = [one for one in holders if isinstance(one, FunctionType)]
@@ -76,6 +76,7 @@ class SharedWatch(Shared):
         marks = [mark for marks, _ in self._data.values() for mark in marks]
         self.size = sum(len(mark[0]) if type(mark) is tuple else 1 for mark in marks)
         self.warning, self.silent, self._looks = "", False, 0
+        self.excused: set[str] = set()  # the names of variables that get no warning
 
     def changes(self) -> Iterator[tuple[Any, Key]]:
         """The variables that have changed, each with its holder."""
@@ -135,6 +136,8 @@ class SharedWatch(Shared):
         for holder, key in self.changes():
             value = self.read(holder).get(key)
             if is_global_random(value):  # the printed result names the call
+                continue
+            if self.excused & {key[1], path_of(holder, key)}:
                 continue
             in_place = value is self.holders[id(holder)][1].get(key)
             # What no node assigns to has been replaced by the caller.
