@@ -1,4 +1,5 @@
-/* Recognises the usual passwords among a user's settings and a program's variables, which run files then leave out. People share those files. */
+/* Recognises the usual passwords among a user's settings and a program's variables, which run files then leave out.
+ * People share those files. */
 #pragma once
 
 #include <stdbool.h>

@@ -1,7 +1,7 @@
 """Notices when a machine keeps data in a variable of a class, module or closure. No snapshot has such data.
 
 The program around the machine may change a variable too. So a small one is compared around each command. A
-large one is compared with its first value, whoever has changed it. A handle such as a database connection
+large one is compared with its first value, so any change counts. A handle such as a database connection
 shows no change, so it always counts.
 """
 

@@ -24,8 +24,8 @@ void guard_accepted(struct guard *g, int fd, const char *address);
 void guard_closed(struct guard *g, int fd);
 void guard_turned_away(struct guard *g); /* a connection that is about to close is already counted */
 void guard_look(struct guard *g);
-void guard_relieve(
-    struct guard *g); /* after guard_accepted: a burst could use up the descriptors before the next check */
+/* After guard_accepted: a burst could use up the descriptors before the next check. */
+void guard_relieve(struct guard *g);
 /* Also called by auth.c's thread, before granting a handshake. address: the peer's, as libzmq gives it. False: the key
  * has made too many handshakes lately. */
 bool guard_admitted(struct guard *g, int64_t who, struct bytes address, int64_t now);
