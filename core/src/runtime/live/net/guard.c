@@ -52,6 +52,7 @@
 #define HANDSHAKE_NS INT64_C(3000000000) /* more than a handshake may take (socket.c) */
 #define UNNAMED 0
 #define ROOM_PER_EXTRA 24   /* unnamed connections may exceed `room` by one part in this many */
+#define KEPT_LEAST 64       /* descriptors for peers, files, and connections that libzmq accepts before the guard acts */
 #define PLACES 8            /* addresses of a key */
 #define COUNT_MAX INT32_MAX /* a local connection's peek offset counts down from here */
 
@@ -118,7 +119,9 @@ struct guard *guard_new(struct net *n) {
     g->handshake_bytes = n->peers.curve ? CURVE_BYTES : PLAIN_BYTES;
     struct rlimit files;
     bool few = !getrlimit(RLIMIT_NOFILE, &files) && files.rlim_cur < GUARD_DESCRIPTORS;
-    g->room = (few ? (size_t)files.rlim_cur : GUARD_DESCRIPTORS) / 4 * 3; /* the rest is for peers and files */
+    size_t all = few ? (size_t)files.rlim_cur : GUARD_DESCRIPTORS;
+    size_t kept = all / 4 > KEPT_LEAST ? all / 4 : all / 2 > KEPT_LEAST ? KEPT_LEAST : all / 2;
+    g->room = all - kept;
     g->blank = n->answers ? file_high(eventfd(0, EFD_CLOEXEC)) : -1;
     g->slot = g->blank < 0 ? -1 : fcntl(g->blank, F_DUPFD_CLOEXEC, g->blank);
     key_of(g, -1);
