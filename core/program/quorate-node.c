@@ -321,7 +321,13 @@ static int backup(const char *path, const char *to, const char *key) {
     struct cluster *c = NULL;
     uint64_t progress = 0;
     if (!deploy_file_read(f, path, true, &e) && !deploy_identity(f, path, 0, key, &e)) c = deploy_cluster(f, &e);
-    if (c && !deploy_backup(c, to, &progress, 0, &e) && !backup_tell(to, &held, &e)) say_text(&held);
+    qrt_status status = c ? QRT_MORE : e.status;
+    while (status == QRT_MORE) {
+        if (progress == 1) fputs("quorate-node: waits: the leader has not saved a checkpoint yet\n", stderr);
+        if (progress > 1) fprintf(stderr, "quorate-node: %llu bytes are copied\n", (unsigned long long)progress - 1);
+        status = deploy_backup(c, to, &progress, DEPLOY_SILENCE_NS, &e);
+    }
+    if (!status && !backup_tell(to, &held, &e)) say_text(&held);
     cluster_free(c);
     buffer_free(&held);
     free(f);

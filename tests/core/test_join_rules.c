@@ -412,6 +412,29 @@ static void test_join_rules_members_that_came_later(void **state) {
     expect(false, JOIN_WAITS, JOIN_FEW, 3);
 }
 
+/* Any sign of a change of members proves that the cluster has begun, so a formatted founder does not found it again. */
+static void test_join_rules_a_changed_cluster_is_not_founded_again(void **state) {
+    (void)state;
+    for (int sign = 0; sign < 4; sign++) {
+        begin(sign == 0 ? 3 : sign == 1 ? 2 : 1);
+        rule = quorum_rule_or_majority(NULL, 1);
+        j.added = sign == 0 ? 2 : 0;
+        j.gone[0] = sign == 1 ? 2 : 0;
+        j.voters[0] = sign == 2;
+        j.changed = sign == 3;
+        expect(false, JOIN_WAITS, JOIN_NOBODY, 0);
+    }
+    begin(3);
+    rule = quorum_rule_or_majority(NULL, 1);
+    j.added = 2;
+    hears(2);
+    hears(3);
+    expect(false, JOIN_WAITS, JOIN_NOBODY, 0);
+    found(&j.answers[3].standing, true);
+    j.own.number = 99;
+    expect(false, JOIN_STALE, JOIN_STRANGER, 3);
+}
+
 /* In a rolling restart a peer may answer a starting node, and end a moment later. The node does not wait for its next
  * answer. */
 static void test_join_rules_nobody_waits_for_a_peer_that_has_ended(void **state) {
@@ -447,6 +470,7 @@ int main(void) {
         cmocka_unit_test(test_join_rules_lost_data),
         cmocka_unit_test(test_join_rules_other_terms),
         cmocka_unit_test(test_join_rules_members_that_came_later),
+        cmocka_unit_test(test_join_rules_a_changed_cluster_is_not_founded_again),
         cmocka_unit_test(test_join_rules_nobody_waits_for_a_peer_that_has_ended),
         slow(cmocka_unit_test(test_join_rules_never_waits_for_ever)),
         slow(cmocka_unit_test(test_join_rules_after_lost_folders)),

@@ -166,10 +166,11 @@ static void test_roles(void **state) {
 }
 
 static void reload(struct rig *r, int node, bool without_bob) {
-    struct error e = {0};
     struct deploy_file *f = file_of(r, node, without_bob);
     pthread_mutex_lock(&r->mutex);
-    assert_int_equal(deploy_reload(r->nodes[node]->runtime, &f->config, &e), QRT_OK);
+    struct buffer waits = {0};
+    deploy_reload(r->nodes[node]->runtime, &f->config, &waits);
+    assert_int_equal(waits.size, 0);
     pthread_mutex_unlock(&r->mutex);
     free(f);
 }
@@ -189,8 +190,11 @@ static void test_reload(void **state) {
     struct deploy_file *f = file_of(r, 0, true);
     f->config.node_count = 2;
     pthread_mutex_lock(&r->mutex);
-    assert_int_equal(deploy_reload(r->nodes[0]->runtime, &f->config, &e), QRT_EUNSUPPORTED);
+    struct buffer waits = {0};
+    deploy_reload(r->nodes[0]->runtime, &f->config, &waits);
     pthread_mutex_unlock(&r->mutex);
+    assert_string_equal(buffer_text(&waits), "nodes");
+    buffer_free(&waits);
     free(f);
     cluster_free(alice);
     cluster_free(bob);

@@ -242,6 +242,7 @@ qrt_status backup_restore(const struct deploy_file *f, const char *path, struct 
     qrt_status status = c ? backup_read(path, b, &store, &loaded, e) : e->status;
     if (!status) status = founding_fits(&f->config, c->config.protocol, &b->terms, b->cluster, store.cluster_id, e);
     if (!status) status = read_again(path, c, &loaded, &recall, e);
+    if (!status) status = founding_keeps(c, &recall, e);
     if (!status) status = found_from_backup(&f->config, b, &loaded, &recall, e);
     if (!status) tell(path, b, &loaded, out);
     recall_free(&recall);

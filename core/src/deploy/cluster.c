@@ -8,7 +8,6 @@
 #include "deploy/member.h"
 
 #define FIXED_MAX 11
-#define IPC_PATH_MAX 107 /* bytes, on Linux */
 
 /* Nodes share a seed, so that their fault engines decide alike. A client gets a random seed. */
 static uint64_t seed_of(const struct deploy_config *c) {
@@ -61,6 +60,7 @@ qrt_status deploy_check(const struct deploy_file *f, struct error *e) {
         if (deploy_is_member(&f->config, i) && !strncmp(n->bind, "ipc://", 6) && strlen(n->bind + 6) > IPC_PATH_MAX)
             return error_set(e, QRT_ETOOLARGE, "the ipc path of node %u has more than %d bytes: choose a shorter one",
                              n->node, IPC_PATH_MAX);
+        if (deploy_is_member(&f->config, i) && deploy_check_endpoint(n->endpoint, e)) return e->status;
     }
     struct cluster *c = deploy_configured(f, e);
     cluster_free(c);

@@ -11,6 +11,7 @@
 #define DEPLOY_NAME_MAX 64
 #define DEPLOY_KEY_TEXT 41 /* a CURVE key in Z85, with its terminating zero */
 #define DEPLOY_ENDPOINT_MAX 128
+#define IPC_PATH_MAX 107 /* bytes, on Linux */
 #define DEPLOY_CLIENTS_MAX 256
 
 /* Each role includes the rights of the roles before it. */
@@ -117,6 +118,10 @@ uint16_t deploy_next(const struct deploy_config *c);
 qrt_status deploy_refuses(const struct deploy_config *c, uint16_t node, struct error *e);
 /* Merges a roster into the config. The log decides membership; the file decides the addresses of the nodes it lists. */
 void deploy_merge(struct deploy_config *c, const struct roster *r);
+/* The leader knows no change of members: makes the founders the members, whatever the file says. False: they were. */
+bool deploy_unchanged(struct deploy_config *c);
+/* Fails if no node can be reached at that address, or libzmq would refuse it. */
+qrt_status deploy_check_endpoint(const char *endpoint, struct error *e);
 
 /* The hostings for a node by hand and for a client of such nodes. Their `place` argument is the config. */
 struct hosting;
@@ -130,20 +135,20 @@ bool deploy_key_public(const char *secret_key, char public_key[DEPLOY_KEY_TEXT])
 
 /* ---- a node's process ---- */
 
-enum deploy_state { DEPLOY_RUNS = 1, DEPLOY_STOPS = 2, DEPLOY_DEAD = 3 };
+enum deploy_state { DEPLOY_RUNS = 1, DEPLOY_STOPS = 2, DEPLOY_DEAD = 3, DEPLOY_AGAIN = 4 };
 
 /* Formats a node's data folder. This is required before the node's first start. */
 qrt_status deploy_format(const struct deploy_config *config, struct error *e);
 /* Answers clients' requests to the process, and merges its trace. DEPLOY_STOPS: an admin asked it to stop. DEPLOY_DEAD:
- * e says why. */
+ * e says why. DEPLOY_AGAIN: the node must be started again. */
 enum deploy_state deploy_tick(void *runtime, struct error *e);
 int deploy_wake(void *runtime); /* readable when there is something to do */
 /* Called while the node stops; keep ticking while it returns true. A leader first transfers leadership and answers its
  * clients' pending requests. */
 bool deploy_leaves(void *runtime);
-/* Applies the keys and roles of a reloaded file, and closes the connections of removed keys. Fails without any change
- * if more than that differs. */
-qrt_status deploy_reload(void *runtime, const struct deploy_config *config, struct error *e);
+/* Applies the keys and roles of a reloaded file, and closes the connections of removed keys. Appends the names of the
+ * changes to the cluster's name and nodes that wait for a restart. */
+void deploy_reload(void *runtime, const struct deploy_config *file, struct buffer *waits);
 
 /* ---- a client's side ---- */
 

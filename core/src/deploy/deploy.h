@@ -84,6 +84,8 @@ enum deploy_change { DEPLOY_LIST = 0, DEPLOY_ADD = 1, DEPLOY_REMOVE = 2 };
 qrt_status deploy_member(const char *path, const char *key, enum deploy_change what, const char *endpoint,
                          int64_t patience, uint16_t *node, struct buffer *out, struct error *e);
 
+#define DEPLOY_SILENCE_NS INT64_C(5000000000) /* the longest that a command waits without saying why */
+
 /* live/wait.c: waits until the cluster takes writes and every member has all entries that were committed by then, so
  * that the next node may be restarted. patience: ns. out: JSON {"leader", "members", "applied", "text"}. */
 qrt_status deploy_wait(const char *path, const char *key, int64_t patience, struct buffer *out, struct error *e);

@@ -109,17 +109,42 @@ static bool sound_port(const char *text) {
     return port > 0 && port < 65536 && !*end;
 }
 
+static bool is_ipc(const char *address) {
+    return !strncmp(address, "ipc:///", 7) && address[7];
+}
+
+static qrt_status check_address(const char *key, const char *address, struct error *e) {
+    const char *port = strrchr(address, ':'), *host = strncmp(address, "tcp://", 6) ? NULL : address + 6;
+    if (is_ipc(address)) return QRT_OK;
+    if (!host || port <= host || !sound_port(port + 1) || strpbrk(host, "/;@ "))
+        return error_set(e, QRT_EINVAL, "%s '%.128s' is no address: write tcp://HOST:PORT, or ipc:///PATH", key,
+                         address);
+    bool anywhere = !strncmp(host, "*:", 2) || !strncmp(host, "0.0.0.0:", 8) || !strncmp(host, "[::]:", 5);
+    if (!anywhere || strcmp(key, "endpoint") != 0) return QRT_OK;
+    return error_set(e, QRT_EINVAL, "endpoint '%s' is where others find the node: give its address, and this as bind",
+                     address);
+}
+
+/* Reading a file does not ask this: the file must also serve to remove a member with such an address. */
+qrt_status deploy_check_endpoint(const char *endpoint, struct error *e) {
+    if (check_address("endpoint", endpoint, e)) return e->status;
+    size_t size = strlen(endpoint + 6), most = is_ipc(endpoint) ? IPC_PATH_MAX : DEPLOY_ENDPOINT_MAX - 7;
+    if (size > most)
+        return error_set(e, QRT_EINVAL, "endpoint '%.128s' has more than %zu bytes after its //: choose a shorter one",
+                         endpoint, most);
+    if (is_ipc(endpoint)) return QRT_OK;
+    const char *host = endpoint + 6, *end = strrchr(endpoint, ':');
+    bool bracket = *host == '[' && end[-1] == ']';
+    bool sound = bracket ? memchr(host, ':', (size_t)(end - host)) != NULL : !strchr(".-_%", *host);
+    for (const char *c = host + bracket; c < end - bracket; c++)
+        sound = sound && (text_is_letter(*c) || text_is_digit(*c) || strchr(".-_:%", *c));
+    if (sound) return QRT_OK;
+    return error_set(e, QRT_EINVAL, "endpoint '%s' is no address: '%.*s' is neither a host's name nor an IP address",
+                     endpoint, (int)(end - host), host);
+}
+
 static qrt_status take_endpoint(const struct toml_item *item, char *out, struct error *e) {
-    if (take_text(item, out, DEPLOY_ENDPOINT_MAX, e)) return e->status;
-    if (!strncmp(out, "ipc:///", 7) && out[7]) return QRT_OK;
-    const char *port = strrchr(out, ':');
-    bool tcp = !strncmp(out, "tcp://", 6) && port > out + 6 && sound_port(port + 1) && !strpbrk(out + 6, "/;@ ");
-    bool anywhere = !strncmp(out + 6, "*:", 2) || !strncmp(out + 6, "0.0.0.0:", 8) || !strncmp(out + 6, "[::]:", 5);
-    if (tcp && anywhere && !strcmp(item->key, "endpoint"))
-        return error_set(e, QRT_EINVAL,
-                         "endpoint '%s' is where others find the node: give its address, and this as bind", out);
-    if (tcp) return QRT_OK;
-    return error_set(e, QRT_EINVAL, "%s '%s' is no address: write tcp://HOST:PORT, or ipc:///PATH", item->key, out);
+    return take_text(item, out, DEPLOY_ENDPOINT_MAX, e) ? e->status : check_address(item->key, out, e);
 }
 
 /* ---- tables ---- */

@@ -37,12 +37,14 @@ static qrt_status check_made_with(const struct fixed_options *old, const struct 
 }
 
 struct protocol_config founding_reads(const struct cluster *c, uint16_t members[DEPLOY_PLACES]) {
+    bool changes = protocol_changes_by_hand(c->config.protocol);
+    uint16_t founders = c->config.founders ? c->config.founders : 1;
     for (uint16_t i = 0; i < DEPLOY_PLACES; i++) members[i] = (uint16_t)(i + 1);
     return (struct protocol_config){.node = 1,
                                     .members = members,
-                                    .member_count = c->config.founders ? DEPLOY_PLACES : 1,
-                                    .spares = (uint16_t)c->config.options.spares,
-                                    .succession = c->config.founders != 0,
+                                    .member_count = changes ? DEPLOY_PLACES : 1,
+                                    .spares = changes ? (uint16_t)(DEPLOY_PLACES - founders) : 0,
+                                    .succession = changes,
                                     .options = c->protocol_options};
 }
 
@@ -63,6 +65,15 @@ qrt_status founding_fits(const struct deploy_config *c, const struct protocol *p
                          "its nodes ignore the old ones",
                          c->cluster);
     return QRT_OK;
+}
+
+/* A change of members stays in the log, and its voters would overrule the file's quorum. */
+qrt_status founding_keeps(const struct cluster *c, const struct recall *log, struct error *e) {
+    if (!log->voters || c->config.founders) return QRT_OK;
+    return error_set(e, QRT_EUNSUPPORTED,
+                     "the members of the old cluster have changed, so its data needs quorum = \"majority\", no "
+                     "`capture`, and fewer than %d nodes: change the new cluster file",
+                     DEPLOY_PLACES);
 }
 
 /* ---- the new nodes' data ---- */

@@ -13,12 +13,14 @@
 
 struct founding;
 
-/* The config with which a member of the new cluster reads the old cluster's records. */
+/* The config that reads every record of the old cluster, whatever the new file allows. Its founders are the new ones. */
 struct protocol_config founding_reads(const struct cluster *c, uint16_t members[DEPLOY_PLACES]);
 /* Whether a cluster of that file may start from the old data. old: the old cluster's fixed options; cluster: its name;
  * id: its id in its stores. */
 qrt_status founding_fits(const struct deploy_config *c, const struct protocol *p, const struct fixed_options *old,
                          const char *cluster, uint64_t id, struct error *e);
+/* Whether the nodes of the new cluster c would run that log with the members and the quorum of their file. */
+qrt_status founding_keeps(const struct cluster *c, const struct recall *log, struct error *e);
 /* Fails if a node's folder is not empty. */
 struct founding *founding_new(const struct deploy_config *c, struct error *e);
 /* Callbacks of struct store_visitor that write to every node's store. founding_end reports their errors. */

@@ -36,9 +36,22 @@
  * part with incarnation 0, and no peer has heard of a later one. Only a new cluster waits for all its members, once: an
  * absent member's folder might hold the only evidence of an earlier cluster.
  *
- * A member that is added later (deploy/live/members.h) is not a founder, so its empty folder is always stale, even at
- * its first start. No peer needs to know whether it has promised anything. After membership changes, a node asks the
- * members of the latest roster that it or a peer knows, and a majority of that roster's voters is enough. */
+ * Changes of members (deploy/live/members.h). Only a cluster that has begun can add or remove a node.
+ *  - Rule 1 rests on the founders holding all the evidence. After a change they do not: an added member may hold all
+ *    data while every founder's folder is new. So a node that knows of a change, from its file, its roster or a peer,
+ *    never founds. It asks the members that it knows, founders or not, until one has data. A founder whose file knows
+ *    no change cannot tell its cluster from a new one, and founds it again if all founders were formatted. The added
+ *    members then stop it (deploy/live/vouchers.h). Writes that it has acknowledged until then are only in its folder.
+ *  - Rule 2 concerns every member, in any place. What was heard of a place is forgotten when another node takes it. A
+ *    node without data may take a lower incarnation than a peer knows that was down. That peer rejects it, so the node
+ *    starts again, and asks that peer too.
+ *  - Rule 3 needs a majority of the voters of the latest roster that the node or a peer knows. An answer brings its
+ *    roster before it is counted. A quorum of an outdated roster may lack the witnesses of a later promise, as may a
+ *    quorum of founders; an empty folder is stale without a witness. A removed node is not asked, and its answer is no
+ *    evidence. A node that only the file lists is asked for its roster, so a member finds the successors of its peers.
+ *  - Rule 4. An added member is not a founder, so its empty folder is always stale, even at its first start. No peer
+ *    needs to know whether it has promised anything. It takes the founders' numbers from a peer, so a formatted founder
+ *    is found stale even if only added members answer. */
 #include "deploy/join_rules.h"
 
 #include <stdio.h>
@@ -59,6 +72,13 @@ static uint16_t founders(const struct join_facts *j) {
 
 static bool joins(const struct join_facts *j) {
     return j->joins || j->self > founders(j);
+}
+
+/* Whether the members have changed, which proves that the cluster has begun. */
+static bool has_changed(const struct join_facts *j) {
+    bool changed = j->changed || j->added || joins(j);
+    for (size_t i = 0; i < QUORUM_WORDS; i++) changed = changed || j->gone[i] || j->voters[i];
+    return changed;
 }
 
 static bool heard(const struct join_facts *j, uint16_t peer) {
@@ -137,7 +157,7 @@ static struct join_verdict judge_old(const struct join_facts *j, bool patient) {
     uint16_t unheard = first_in(j, JOIN_UNHEARD);
     if (patient && unheard) return verdict(JOIN_WAITS, JOIN_ASKS, unheard);
     if (!enough_answered(j)) return too_few(j);
-    bool added = joins(j), empty = j->lost || (added && !j->own.begun);
+    bool added = joins(j), empty = j->lost || (has_changed(j) && !j->own.begun);
     if (empty && !any_peer_began(j)) return verdict(JOIN_WAITS, JOIN_NOBODY, 0);
     struct join_verdict v = witness(j);
     if (j->lost) return verdict(JOIN_STALE, added && v.step == JOIN_SOUND ? JOIN_ADDED : JOIN_LOST, 0);
@@ -175,7 +195,7 @@ static struct join_verdict judge_new(const struct join_facts *j, bool patient) {
 struct join_verdict join_judge(const struct join_facts *j, bool patient) {
     for (uint16_t i = 1; i <= j->members; i++)
         if (heard(j, i) && j->answers[i].doubled) return verdict(JOIN_WAITS, JOIN_DOUBLED, i);
-    bool old = joins(j) || j->own.begun || j->lost || any_peer_began(j) || witness(j).step == JOIN_STALE;
+    bool old = has_changed(j) || j->own.begun || j->lost || any_peer_began(j) || witness(j).step == JOIN_STALE;
     return old ? judge_old(j, patient) : judge_new(j, patient);
 }
 
@@ -222,9 +242,11 @@ void join_text(struct join_verdict v, char *out, size_t size) {
     case JOIN_FINE: snprintf(out, size, "it takes part"); break;
     case JOIN_ASKS: snprintf(out, size, "it asks n%u what it knows about this node", who); break;
     case JOIN_FEW:
-        snprintf(out, size,
-                 "it waits for n%u or another node: it takes part when enough nodes have answered to elect a leader",
-                 who);
+        snprintf(
+            out, size,
+            "it waits for n%u or another node: it takes part when enough nodes have answered to elect a leader; if "
+            "the members have changed, it needs the current cluster file",
+            who);
         break;
     case JOIN_UNMET:
         snprintf(out, size,
@@ -242,8 +264,10 @@ void join_text(struct join_verdict v, char *out, size_t size) {
                  who);
         break;
     case JOIN_NOBODY:
-        snprintf(out, size,
-                 "its data is lost, and no node that answers has any: if the cluster is new, format this node");
+        snprintf(
+            out, size,
+            "it has no data, and no node that answers has any: start the other nodes, and give this one the current "
+            "cluster file; if all data is lost, restore a backup");
         break;
     case JOIN_DOUBLED:
         snprintf(out, size,

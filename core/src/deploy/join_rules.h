@@ -24,6 +24,7 @@ struct join_facts {
     uint16_t self, members;
     uint16_t added; /* how many of them, at the end, joined after the cluster began */
     bool joins;     /* this node joins a running cluster, in any place */
+    bool changed;   /* a member that this node does not know has shown that the cluster has begun */
     /* Bit i - 1 is place i. gone: no longer members. voters: set if the membership has changed; a majority of them then
      * elects. */
     uint64_t gone[QUORUM_WORDS], voters[QUORUM_WORDS];

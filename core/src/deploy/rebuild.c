@@ -57,16 +57,20 @@ static qrt_status open_source(struct source *s, struct store **store, struct err
     return store_open_repaired(store, disk, s->id, &s->wiped, &s->damaged, e);
 }
 
-static qrt_status read_source(struct source *s, const struct cluster *c, struct error *e) {
+static qrt_status read_source(struct source *s, const struct deploy_config *new, const struct cluster *c,
+                              struct error *e) {
     uint16_t members[DEPLOY_PLACES];
     const struct protocol_config config = founding_reads(c, members);
     struct store *store = NULL;
     bool told = member_read(s->path, &s->member) && s->member.terms.count;
     qrt_status status = open_source(s, &store, e);
+    if (!status)
+        status = founding_fits(new, c->config.protocol, &s->member.terms, s->member.cluster, s->id.cluster_id, e);
     if (!status && !told)
         status = recall_suits(store, c->config.protocol, &config, c->config.machine,
                               (uint32_t)c->config.options.sessions, RECALL_PROTOCOL | RECALL_KIND | RECALL_MACHINE, e);
     if (!status) status = recall_read(&s->recall, store, c->config.protocol, &config, e);
+    if (!status) status = founding_keeps(c, &s->recall, e);
     store_free(&store);
     lineage_file_load(s->path, &s->lineage);
     lineage_cut(&s->lineage, s->recall.last);
@@ -143,13 +147,27 @@ static const struct source *first_doubted(const struct rebuild *r) {
     return NULL;
 }
 
+/* Whether the folder has never been the node's memory: it was formatted again, or made for lost data. Its empty log
+ * says nothing about what the node had acknowledged, or about its cluster. */
+static bool is_blank(const struct source *s) {
+    return s->wiped || (s->member.standing.number && !s->member.standing.begun);
+}
+
+/* A store's id comes from the name that the cluster had when the store was made. The founders survive a renaming. */
+static bool same_cluster(const struct source *a, const struct source *b) {
+    const struct standing *one = &a->member.standing, *other = &b->member.standing;
+    bool kin = one->founded && other->founded && one->founders[1] == other->founders[1];
+    return (kin || a->id.cluster_id == b->id.cluster_id) && one->life == other->life;
+}
+
 static qrt_status choose(struct rebuild *r, struct error *e) {
-    const struct source *first = r->sources;
+    const struct source *first = NULL;
     r->best = r->sources;
-    for (size_t i = 1; i < r->count; i++) {
-        struct source *s = &r->sources[i];
-        if (s->id.cluster_id != first->id.cluster_id || s->member.standing.life != first->member.standing.life)
+    for (struct source *s = r->sources; s < r->sources + r->count; s++) {
+        bool tells = !is_blank(s) || s->recall.last;
+        if (tells && first && !same_cluster(first, s))
             return error_set(e, QRT_EFOREIGN, "%.200s and %.200s belong to different clusters", first->path, s->path);
+        if (tells && !first) first = s;
         if (is_better(s, r->best)) r->best = s;
     }
     for (size_t i = 0; i < r->count; i++) CHECK(!r->best->doubted || r->sources[i].doubted);
@@ -162,16 +180,11 @@ static qrt_status choose(struct rebuild *r, struct error *e) {
     if (!is_usable(r->best))
         return error_set(e, QRT_ECORRUPT, "the log in %.300s has a gap: add the folder of another node", r->best->path);
     if (r->best->recall.last) return QRT_OK;
-    return error_set(e, QRT_ENOTFOUND, "%.300s has no data: format the nodes instead", r->best->path);
+    return error_set(e, QRT_ENOTFOUND, "%.300s has no data: give the folders of other nodes, or restore a backup",
+                     r->best->path);
 }
 
 /* ---- the report -------------------------------------------------------------------------- */
-
-/* Whether the folder has never been the node's memory: it was formatted again, or made for lost data. Its empty log
- * says nothing about what the node had acknowledged. */
-static bool is_blank(const struct source *s) {
-    return s->wiped || (*s->member.cluster && !s->member.standing.begun);
-}
 
 /* Whether the folder is intact and allowed to vote. */
 static bool may_vote(const struct source *s) {
@@ -331,13 +344,10 @@ struct rebuild *rebuild_read(const struct deploy_file *f, const char *const *fol
     r->sources = mem_zero(count, sizeof *r->sources);
     for (; r->count < count && !status; r->count++) {
         r->sources[r->count].path = folders[r->count];
-        status = read_source(&r->sources[r->count], c, e);
+        status = read_source(&r->sources[r->count], &f->config, c, e);
     }
     if (!status) status = choose(r, e);
     if (!status) status = refuse_parted(r, e);
-    if (!status)
-        status = founding_fits(&f->config, c->config.protocol, &r->best->member.terms, r->best->member.cluster,
-                               r->best->id.cluster_id, e);
     if (!status) report(r, out);
     cluster_free(c);
     if (!status) return r;

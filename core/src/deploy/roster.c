@@ -85,6 +85,16 @@ void deploy_merge(struct deploy_config *c, const struct roster *r) {
     }
 }
 
+bool deploy_unchanged(struct deploy_config *c) {
+    bool differed = false;
+    for (uint16_t i = 1; i <= c->last && !c->since; i++) {
+        uint8_t part = c->nodes[i].node && c->nodes[i].node <= c->node_count ? DEPLOY_VOTER : DEPLOY_UNKNOWN;
+        differed = differed || c->nodes[i].part != part;
+        c->nodes[i].part = part;
+    }
+    return differed;
+}
+
 /* ---- as JSON ----------------------------------------------------------------------------- */
 
 json_t *roster_write(const struct deploy_config *c) {

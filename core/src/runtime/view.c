@@ -31,7 +31,7 @@ bool view_version_text(const struct node_view *v, char *out, size_t size) {
 
 bool view_warning_text(const struct node_view *v, char *out, size_t size) {
     char text[4][ERROR_TEXT_MAX] = {"", "", "", ""};
-    const char *const all[] = {text[0], text[1], text[2], text[3], v->unserved, v->differs};
+    const char *const all[] = {text[0], text[1], text[2], text[3], v->unserved, v->differs, v->unapplied};
     size_t used = 0;
     if (*v->damage) snprintf(text[0], sizeof text[0], "damaged: %s", v->damage);
     view_full_text(v, text[1], sizeof text[1]);

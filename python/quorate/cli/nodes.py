@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import argparse
 import os
+import threading
 from typing import NoReturn
 
 import quorate as q
@@ -20,7 +21,7 @@ from quorate.cli.flags import (
     add_node_id,
     add_timeout,
 )
-from quorate.cli.output import show
+from quorate.cli.output import show, tell
 
 
 def keygen_arguments(sub: Parser) -> None:
@@ -159,8 +160,13 @@ def backup(arguments: argparse.Namespace) -> int:
     if arguments.check:
         held = q.read_backup(arguments.file)
     else:
-        with q.connect(arguments.config, arguments.key) as remote:
-            held = remote.backup(arguments.file)
+        note = threading.Timer(5, tell, ["quorate: waits: the leader saves a checkpoint, and then sends it"])
+        note.start()
+        try:
+            with q.connect(arguments.config, arguments.key) as remote:
+                held = remote.backup(arguments.file)
+        finally:
+            note.cancel()
     show(arguments, vars(held), held)
     return 0
 

@@ -294,7 +294,7 @@ def test_a_removed_key_is_cut_off(hand: ByHand) -> None:
         what = "read again; restart the node to apply: data, log, client_retry\n"
         assert eventually(lambda: what in hand.said(1))
         hand.file.write_text(before.replace('name = "orders"', 'name = "others"'))
-        assert eventually(lambda: "not applied" in hand.said(1))
+        assert eventually(lambda: "restart the node to apply: name\n" in hand.said(1))
         assert alice.get("x", timeout=PATIENCE) == "1"
 
 
@@ -403,7 +403,7 @@ def test_a_node_that_lost_its_data_and_one_with_another_key_come_back(hand: ByHa
         hand.kill(2)
         r.put("x", "2", timeout=PATIENCE)
         assert q.keygen(hand.file, "n1")[0].name == "n1"
-        assert eventually(lambda: "the node's own key has changed: restart it" in hand.said(1))
+        assert eventually(lambda: "restart the node to apply: the nodes' keys" in hand.said(1))
         assert eventually(lambda: "read again" in hand.said(3))
         assert hand.kill(1, signal.SIGTERM) == 0
         hand.start(1)

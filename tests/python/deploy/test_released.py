@@ -20,7 +20,7 @@ import quorate as q
 import rolling
 from checkout import ROOT
 from coded_nodes import EARLIER, UNSAVABLE, Coded, lua, python
-from live_support import PATIENCE, ByHand, by_hand, eventually, ports
+from live_support import PATIENCE, ByHand, by_hand, eventually, ports, transfer
 from quorate.remote import node_command
 
 ARCHIVES = sorted((ROOT / "tests/released").glob("*.tar.xz"))
@@ -394,6 +394,18 @@ def test_members_change_during_an_upgrade(mixed: Mixed) -> None:
         assert eventually(lambda: r.members == dict.fromkeys((1, 2, 3, 4), "voter"))
         r.put("x", "1", timeout=PATIENCE)
         assert eventually(lambda: len({n.applied for n in r.status().nodes}) == 1)  # the older one, too
+        mixed.old.add(5)
+        words[-1] = f"tcp://127.0.0.1:{ports(1)[0]}"
+        assert add().returncode == 0
+        mixed.start(5)
+        assert eventually(lambda: r.members.get(5) == "voter")
+        for node, leader in (("1", 3), ("3", 4)):  # under a leader of each release
+            transfer(r, leader)
+            words[-2:] = ["remove", node]
+            assert add().returncode == 0
+        r.put("x", "2", timeout=PATIENCE)
+        assert r.members == dict.fromkeys((2, 4, 5), "voter")
+        assert eventually(lambda: len({n.applied for n in r.status().nodes if n.part}) == 1)
 
 
 @pytest.mark.slow

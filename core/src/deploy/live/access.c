@@ -4,7 +4,8 @@
  * its sender. A client's request also has to pass admission.h.
  *
  * Roles: reads need "read", and all other client requests need "write". control.c has the roles for control requests. A
- * refusal is an answer with the reason as its data. In a cluster without keys, every connection may do everything.
+ * refusal is an answer with the reason as its data. In a cluster without keys, every connection may do everything. The
+ * holder of a voucher has no role (vouchers.h).
  *
  * A sender's clock may be ahead of this host's. Its timestamp advances the trace's time (live.h) only by a small
  * amount, so that a peer with a wrong clock cannot delay this node's timers. */
@@ -60,6 +61,8 @@ bool deploy_knows(struct net *n, const char *public_key, char user[USER_TEXT]) {
         if ((known = same_key(public_key, c->clients[i].public_key)))
             snprintf(user, USER_TEXT, "%s=%s", public_key, c->clients[i].name);
     pthread_mutex_unlock(&deploy_of(l)->mutex);
+    if (!known && (known = same_key(public_key, deploy_of(l)->voucher_key)))
+        snprintf(user, USER_TEXT, "%s=", public_key);
     return known;
 }
 
@@ -93,7 +96,7 @@ static bool recognize(struct actor *a, const char *user, struct caller *c) {
     if (user[size] == '=') {
         snprintf(c->name, sizeof c->name, "%.63s", user + size + 1);
         c->role = role_of(deploy_of(l), c->name, key);
-        return c->role != 0;
+        return c->role || same_key(key, deploy_of(l)->voucher_key);
     }
     c->node = (uint16_t)strtoul(user + size, NULL, 10);
     return c->node != a->id && is_node(deploy_of(l), c->node, key);
@@ -188,7 +191,7 @@ static enum access take_request(struct actor *a, const struct caller *c, struct 
 static enum access admit(struct actor *a, const struct caller *c, uint32_t kind, const struct arrival *in) {
     if (kind == DEPLOY_CONTROL) return take_request(a, c, in->frame);
     if (kind) return ACCESS_REJECTED;
-    if (!c->node) return admit_client(a, c, in);
+    if (!c->node) return c->role ? admit_client(a, c, in) : ACCESS_REJECTED;
     bool held = join_holds_back(a, c->node); /* first, so that admit_node knows the answer that ends the hold */
     return !admit_node(a, c, in) ? ACCESS_REJECTED : held ? ACCESS_HANDLED : ACCESS_GRANTED;
 }

@@ -23,6 +23,7 @@
 #define PART ".part"
 #define AGAIN_NS INT64_C(5000000)
 #define HELD_UP_NS INT64_C(120000000000) /* more than a Python method may block by default */
+#define SAVING_NS (5 * HELD_UP_NS)
 enum { TRIES = 5 };
 
 enum phase { CONFIRMS, SAVES, FETCHES };
@@ -34,6 +35,7 @@ struct taking {
     uint64_t ticket, index;
     struct open_question *question; /* whether the snapshot is saved; NULL between questions */
     int64_t until;                  /* deadline for the answer to the read, or to that question */
+    int64_t asked, saving;          /* when the node was first asked for a checkpoint, and last seen saving one */
     uint16_t node;
     bool custom; /* that node was asked for a snapshot of a user's machine, and has not finished it */
     int32_t pid; /* of that node */
@@ -95,6 +97,7 @@ static qrt_status hear_confirmed(struct cluster *c, struct taking *t, int64_t sl
     if (status != QRT_MORE && check_survived(c, t, e)) return e->status;
     if (status || result.status) return status ? status : result.status;
     t->phase = SAVES;
+    t->asked = t->saving = cluster_now(c);
     t->index = result.index;
     t->node = result.node;
     struct node_view v = cluster_view(c, live_place(c->runtime, t->node));
@@ -129,6 +132,21 @@ static qrt_status ask_omitted(struct cluster *c, struct taking *t, struct error 
     return status;
 }
 
+/* The node may have been restarted, paused or cut off since it has confirmed the index, or its disk may hang. */
+static qrt_status await_checkpoint(struct cluster *c, struct taking *t, struct error *e) {
+    struct node_view v = cluster_view(c, live_place(c->runtime, t->node));
+    int64_t now = cluster_now(c);
+    if (v.status.saving && !v.paused) t->saving = now;
+    if (now - t->asked > SAVING_NS)
+        return error_set(e, QRT_ETIMEOUT,
+                         "no backup was made, because n%u still saves its checkpoint after %lld s: see its log",
+                         t->node, (long long)(SAVING_NS / 1000000000));
+    if (now - t->saving > DEPLOY_ASK_NS)
+        return error_set(e, QRT_EDOWN, "no backup was made, because n%u saves no checkpoint: see `quorate status`",
+                         t->node);
+    return c->class->run(c->runtime, now + AGAIN_NS, NULL, 0);
+}
+
 /* A node answers nothing while a user's snapshot() runs. It tells of a failure only once, so the question stays open. */
 static qrt_status ask_saved(struct cluster *c, struct taking *t, struct error *e) {
     if (!t->question) {
@@ -137,6 +155,7 @@ static qrt_status ask_saved(struct cluster *c, struct taking *t, struct error *e
         t->until = cluster_now(c) + (t->custom ? HELD_UP_NS : DEPLOY_ASK_NS);
     }
     if (!t->question) return e->status;
+    if (deploy_is_held_up(c->runtime, t->node)) t->saving = cluster_now(c);
     if (!question_await(t->question, AGAIN_NS) && cluster_now(c) < t->until) return QRT_OK;
     json_t *answer = question_end(t->question, e);
     t->question = NULL;
@@ -147,7 +166,7 @@ static qrt_status ask_saved(struct cluster *c, struct taking *t, struct error *e
         status = error_set(e, QRT_ECORRUPT, "n%u: its answer is invalid", t->node);
     json_decref(answer);
     if (status) return status;
-    if (!ready) return c->class->run(c->runtime, cluster_now(c) + AGAIN_NS, NULL, 0);
+    if (!ready) return await_checkpoint(c, t, e);
     t->phase = FETCHES;
     t->custom = false;
     return ask_omitted(c, t, e) ? e->status : begin_file(t, e);
@@ -232,6 +251,7 @@ static qrt_status take(struct cluster *c, struct taking *t, int64_t slice_ns, st
             error_clear(e);
             status = confirm(c, t, e);
         }
+        if (status == QRT_ENOTFOUND) return e->status = QRT_EIO; /* the node's failure, not the caller's */
         if (status) return status;
         if (slice_ns && stopwatch_ns() > deadline) return QRT_MORE;
     }

@@ -25,7 +25,7 @@ struct member_change {
     struct deploy_file *file;
     struct deploy_config *known; /* the members according to the cluster */
     struct cluster *cluster;
-    int64_t until;
+    int64_t until, said; /* said: when it began, or last said why it waits */
     uint16_t leader;
 };
 
@@ -33,7 +33,12 @@ static bool late(const struct member_change *c) {
     return cluster_now(c->cluster) >= c->until;
 }
 
-static void pause_shortly(void) {
+static void pause_shortly(struct member_change *c, const char *why) {
+    int64_t now = cluster_now(c->cluster);
+    if (now - c->said > DEPLOY_SILENCE_NS) {
+        fprintf(stderr, "quorate-node: waits: %s\n", why);
+        c->said = now;
+    }
     nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
 }
 
@@ -45,8 +50,10 @@ static qrt_status ask(struct member_change *c, uint16_t node, struct error *e) {
     json_t *answer = text_to_json(text, strlen(text), 0, NULL);
     if (!roster_read(json_object_get(answer, "roster"), r))
         error_set(e, QRT_ECORRUPT, "n%u: its answer is invalid", node);
-    else if (r->since >= c->known->since)
+    else if (r->since > c->known->since)
         deploy_merge(c->known, r);
+    else if (!r->since && node == c->leader)
+        (void)deploy_unchanged(c->known);
     json_decref(answer);
     free(r);
     return e->status;
@@ -54,7 +61,7 @@ static qrt_status ask(struct member_change *c, uint16_t node, struct error *e) {
 
 /* Asks the leader for the members. */
 static qrt_status look(struct member_change *c, struct error *e) {
-    for (;; pause_shortly()) {
+    for (;; pause_shortly(c, e->text)) {
         *e = (struct error){0};
         if (!cluster_leader(c->cluster, &c->leader, e) && !ask(c, c->leader, e)) return QRT_OK;
         if (e->status == QRT_EDENIED || e->status == QRT_EUNSUPPORTED || e->status == QRT_ECORRUPT || late(c))
@@ -96,7 +103,7 @@ static qrt_status carry_out(struct member_change *c, json_t *question, uint16_t 
     while (!look(c, e)) {
         const struct deploy_node *there = &c->known->nodes[deploy_place(c->known, node)];
         uint8_t part = there->node == node ? there->part : there->node > node ? DEPLOY_REMOVED : DEPLOY_UNKNOWN;
-        done = adds ? part == DEPLOY_LEARNER || part == DEPLOY_VOTER : part == DEPLOY_REMOVED;
+        done = c->known->since && (adds ? part == DEPLOY_LEARNER || part == DEPLOY_VOTER : part == DEPLOY_REMOVED);
         if (done || late(c)) break;
         struct error why = {0};
         bool taken = deploy_ask(c->cluster->runtime, c->leader, text, &why) != NULL;
@@ -108,7 +115,7 @@ static qrt_status carry_out(struct member_change *c, json_t *question, uint16_t 
         }
         asked = asked || taken;
         if (!taken && !asked) refusal = why;
-        pause_shortly();
+        pause_shortly(c, refusal.status ? refusal.text : "the cluster has not committed the change yet");
     }
     free(text);
     if (e->status || done) return e->status;
@@ -174,7 +181,8 @@ static qrt_status add(struct member_change *c, const char *endpoint, uint16_t *n
     struct deploy_node new = {.part = DEPLOY_LEARNER};
     uint16_t wanted = *node, before = added_before(c, endpoint);
     bool taken = true;
-    if (strlen(endpoint) >= sizeof new.endpoint || strpbrk(endpoint, "\"\\\n"))
+    if (deploy_check_endpoint(endpoint, e)) return e->status;
+    if (strpbrk(endpoint, "\"\\\n"))
         return error_set(e, QRT_EINVAL, "'%.64s' is not an address: write tcp://HOST:PORT", endpoint);
     text_format(new.endpoint, sizeof new.endpoint, "%s", endpoint);
     if (!wanted) wanted = before;
@@ -219,7 +227,7 @@ static qrt_status begin(struct member_change *c, const char *key, enum deploy_ch
     c->known = mem_copy(&c->file->config, sizeof *c->known);
     c->cluster = deploy_cluster(c->file, e);
     if (!c->cluster) return e->status;
-    int64_t now = cluster_now(c->cluster);
+    int64_t now = c->said = cluster_now(c->cluster);
     if (patience <= 0) patience = c->cluster->config.options.timeout;
     c->until = now + (what == DEPLOY_LIST && patience > ELECTION_NS ? ELECTION_NS : patience);
     return look(c, e) && passes(e->status) && what == DEPLOY_LIST ? look_around(c, e) : e->status;

@@ -166,14 +166,15 @@ static void show_members(struct actor *a) {
 }
 
 /* Applies membership changes since the cluster file was written, or since the last answer. */
-static void hear_members(struct actor *a, const json_t *answer) {
+static void hear_members(struct actor *a, const json_t *answer, bool leads) {
     struct live *l = a->live;
     struct deploy_config *c = remote_of(l)->config;
     struct roster *r = mem_alloc(sizeof *r);
     struct error e = {0};
     bool room = live_node_count(l) >= DEPLOY_PLACES; /* if not, our cluster file differs from the nodes' */
-    if (room && roster_read(json_object_get(answer, "roster"), r) && r->since > c->since) {
-        deploy_merge(c, r);
+    bool later = room && roster_read(json_object_get(answer, "roster"), r) && r->since > c->since;
+    if (later) deploy_merge(c, r);
+    if (later || (room && leads && deploy_unchanged(c))) {
         deploy_connect(a, c, &e);
         show_members(a);
         if (c->last > live_there(l)) live_fault_grow(l, c->last);
@@ -197,7 +198,7 @@ static bool show(struct actor *a, uint16_t node, const json_t *answer) {
     reach_other(&a->sockets, node, other);
     if (other) show_silent(a, node);
     if (other) return false;
-    hear_members(a, answer); /* may reveal that another node has this place now */
+    hear_members(a, answer, v.up && v.status.role == QRT_ROLE_LEADER); /* may give this place to another node */
     if (v.node != live_number(a->live, node)) return false;
     v.part = remote_of(a->live)->config->nodes[node].part;
     if (!a->sockets.out[node]) return true; /* it was just removed */
@@ -510,8 +511,16 @@ static bool concerns(const struct plan *p, uint16_t node) {
     return false;
 }
 
-/* Sends the question to every node. Fails only if a node refuses, a node that the plan names does not answer, or no
- * node answers. */
+/* Whether a member's process may be running, and so may keep a fault, although it has not answered. */
+static bool may_run(struct live *l, uint16_t place) {
+    enum reach_state state = reach_state(&l->clients.actor.sockets, place);
+    struct node_view v;
+    live_class.view(l, place, &v);
+    return (v.part == DEPLOY_VOTER || v.part == DEPLOY_LEARNER) && state != REACH_ABSENT && state != REACH_NONE;
+}
+
+/* Sends the question to every node. Fails if a node refuses, if no node answers, or if one does not that the plan names
+ * or that may be running. */
 static qrt_status tell_all(struct live *l, const struct plan *plan, json_t *question, struct error *e) {
     struct error missed = {0};
     uint16_t told = 0, named = 0;
@@ -522,8 +531,9 @@ static qrt_status tell_all(struct live *l, const struct plan *plan, json_t *ques
         json_decref(answer);
         if (answer) continue;
         if (e->status != QRT_EDOWN && reach_state(&l->clients.actor.sockets, i) != REACH_REFUSED) return e->status;
-        if (concerns(plan, i) || !missed.status) missed = *e;
-        if (concerns(plan, i)) named = i;
+        bool needed = concerns(plan, i) || may_run(l, i);
+        if (needed || !missed.status) missed = *e;
+        if (needed) named = i;
     }
     if (!told) return error_set(e, missed.status, "no node received it: %.480s", missed.text);
     if (named) return error_set(e, missed.status, "%.440s; the nodes that answer have received it", missed.text);

@@ -15,6 +15,7 @@
  *   trace    read   events: the latest events; last: how many (default 50, at most 2,000)
  *   fault    admin  applies this node's part of `plan` (fault/plan.h), now or at its time
  *   copy     admin  its newest checkpoint, for a backup (copy.h)
+ *   voucher  none   shows that this node has founded its cluster before (vouchers.h)
  *   stop     admin  the process ends once all pending writes are on the disk */
 #include <jansson.h>
 #include <stdlib.h>
@@ -29,6 +30,7 @@
 #include "deploy/live/skips.h"
 #include "deploy/live/verify.h"
 #include "deploy/live/view.h"
+#include "deploy/live/vouchers.h"
 #include "deploy/roster.h"
 
 #define TRACE_LINE 256
@@ -58,6 +60,7 @@ static void ask_status(struct question *q) {
     text_format(v.machine, sizeof v.machine, "%s", q->live->config.machine->name);
     members_show(q->live, &v);
     injected_show(q->live, &v);
+    memcpy(v.unapplied, deploy_of(q->live)->unapplied, sizeof v.unapplied);
     members_answer(q->live, q->asked, q->answer);
     put_text(q->answer, "version", version_text());
     put_text(q->answer, "cluster", deploy_of(q->live)->config->cluster);
@@ -184,6 +187,11 @@ static void ask_restored(struct question *q) {
     if (machine->inventory && !machine->make_exact) put_bool(q->answer, "own_restore", true);
 }
 
+static void ask_voucher(struct question *q) {
+    uint64_t number = vouchers_number(q->live, q->asked);
+    if (number) join_founded_before(q->live, number, (uint16_t)whole_at(q->asked, "node"));
+}
+
 static void ask_stop(struct question *q) {
     deploy_of(q->live)->stops = live_now(q->live) + LAST_WORD_NS;
 }
@@ -199,6 +207,7 @@ static const struct {
     {"member", DEPLOY_ADMIN, ask_member},  {"holds", DEPLOY_READ, ask_holds},
     {"copy", DEPLOY_ADMIN, ask_copy},      {"fields", DEPLOY_READ, ask_fields},
     {"omitted", DEPLOY_READ, ask_omitted}, {"restored", DEPLOY_READ, ask_restored},
+    {"voucher", 0, ask_voucher},
 };
 
 /* ---- */

@@ -86,6 +86,7 @@ static void begin(struct live *l, uint64_t index, json_t *answer, struct error *
     live_class.view(l, deploy_of(l)->self, &v);
     const struct protocol_status *st = &v.status;
     bool ready = st->saved >= index && st->saved && open_checkpoint(l, st->saved);
+    int why = errno;
     json_object_set_new(answer, "ready", json_boolean(ready));
     if (ready)
         describe(l, answer);
@@ -95,6 +96,8 @@ static void begin(struct live *l, uint64_t index, json_t *answer, struct error *
         error_set(
             e, QRT_EFULL,
             "its disk had no room for its newest checkpoint: free some space, and try again after the next write");
+    else if (st->saved >= index && st->saved && !st->saving)
+        error_set(e, QRT_ENOTFOUND, "its newest checkpoint cannot be opened: %s", strerror(why));
     else if (st->applied >= index && !st->saving)
         save(l, e);
 }

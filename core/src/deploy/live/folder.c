@@ -4,7 +4,7 @@
  * removed before the node takes part, because protocols that write nothing must still know that a later start is not
  * the first. A node starts
  *   with the mark   as formatted
- *   with a store    as recovered
+ *   with a store    as recovered, unless its member file says that it has never taken part: then as without data
  *   with neither    not at all, unless it is told that its data was lost
  * and in each case only as its peers' answers allow (join_rules.h). Writes are held back until the sync (disk_held.c),
  * so that kill -9 loses what a power failure would. The folder's lock refuses a second process. */
@@ -115,11 +115,16 @@ static bool may_be_empty(const struct deploy_config *c) {
 }
 
 static qrt_status refuse_empty(const struct deploy_config *c, struct error *e) {
+    char founding[128] = "";
+    bool changed = c->last > c->node_count;
+    for (uint16_t i = 1; i <= c->last; i++) changed = changed || !deploy_is_member(c, i);
+    if (!changed)
+        text_format(founding, sizeof founding, ". Only a cluster that has never run needs: quorate-node format FILE %u",
+                    deploy_own(c));
     return error_set(e, QRT_ENOTFOUND,
-                     "%s/n%u has no data of node %u. If the data is elsewhere, set `data` in the cluster file. If the "
-                     "cluster is new, format the node once: quorate-node format FILE %u. If its data was lost, run it "
-                     "with --lost-data: it catches up from the others before it votes",
-                     c->data, deploy_own(c), deploy_own(c), deploy_own(c));
+                     "%s/n%u has no data of node %u. If the data is elsewhere, set `data` in the cluster file. If its "
+                     "data was lost, run it with --lost-data: it catches up from the others before it votes%s",
+                     c->data, deploy_own(c), deploy_own(c), founding);
 }
 
 /* A cluster may be renamed and keep its data. The node's key, or its address if there are no keys, shows that it is the
@@ -176,11 +181,12 @@ static qrt_status take_fixed_options(const struct deploy_config *c, struct membe
 static qrt_status judge(const struct deploy_config *c, const struct found *found, struct folder *f, struct error *e) {
     struct member *m = &f->member;
     bool empty = !found->root && !found->log;
-    if (empty && !may_be_empty(c)) return refuse_empty(c, e);
+    bool waited = !found->mark && m->standing.number && !m->standing.begun && !m->standing.founded;
+    if (empty && !waited && !may_be_empty(c)) return refuse_empty(c, e);
     if (!m->store) m->store = c->cluster_id;
     if (!m->standing.number) m->standing.number = draw_number();
     f->marked = found->mark;
-    f->lost = (c->begin == DEPLOY_LOST && (found->mark || empty)) || (may_be_empty(c) && empty && !found->mark);
+    f->lost = found->mark ? c->begin == DEPLOY_LOST : empty || waited;
     m->standing.begun = !f->marked && !f->lost;
     if (f->lost) m->standing = (struct standing){.number = draw_number()};
     return check_owner(c, m, e) ? e->status : take_fixed_options(c, m, e);
@@ -228,7 +234,13 @@ static qrt_status read_member(const struct deploy_config *c, const char *path, s
         f->member = (struct member){0};
         status = QRT_OK;
     }
-    return status ? status : judge(c, &found, f, e);
+    if (status || judge(c, &found, f, e)) return e->status;
+    if (!f->lost || f->marked || !f->file) return QRT_OK;
+    struct member *m = mem_zero(1, sizeof *m); /* before there is a store, which would count as used */
+    *m = (struct member){.store = f->member.store, .standing = f->member.standing};
+    status = member_save(f->file, m, e);
+    free(m);
+    return status;
 }
 
 static qrt_status open_disk(struct live *l, struct live_node *n, const struct deploy_config *c, const char *path,

@@ -39,6 +39,7 @@
 #include "deploy/live/skips.h"
 #include "deploy/live/upgrade.h"
 #include "deploy/live/verify.h"
+#include "deploy/live/vouchers.h"
 #include "node/recall.h"
 #include "runtime/live/log.h"
 #include "runtime/live/net/reach.h"
@@ -71,6 +72,8 @@ struct join {
     char why[ERROR_TEXT_MAX]; /* why it does not take part */
     char differs[ERROR_TEXT_MAX];
     uint16_t rebuilt; /* a peer whose cluster was rebuilt without our folder's data, or 0 */
+    uint16_t earlier; /* a member of the cluster that this folder has founded a second time, or 0 */
+    int64_t outdated; /* since when a peer knows a later start than this one; 0: none does */
     bool claimed;     /* this start has an incarnation */
     bool unreached;   /* the log has said that too few peers accept this start */
     /* Since when a second process has asked to be that node. 0: there is no second process; -1: it has been logged. */
@@ -376,6 +379,7 @@ static void hear_answer(struct live *l, uint16_t node, const json_t *o) {
         upgrade_hear(l, node, o);
         skips_hear(l, node, o);
         members_hear(l, node, o);
+        vouchers_hear(l, node, o);
     }
     if (j->phase != ASKS || !json_is_true(json_object_get(o, "whole"))) return;
     see_members(l);
@@ -433,6 +437,8 @@ static void hear_question(struct live *l, const struct request *r, const json_t 
     json_object_set_new(answer, "you", you);
     verify_say(l, r, answer);
     members_answer(l, o, answer);
+    const struct standing *own = &j->folder.member.standing;
+    if (ours && own->begun && own->founded) vouchers_give(l, r->node, own->founders[deploy_of(l)->self], answer);
     deploy_reply_to(l, r, answer);
     json_decref(answer);
 }
@@ -583,6 +589,26 @@ void join_contradicted(struct live *l, const char *why) {
     if (save(j, &e)) log_line(l->log, LOG_ERROR, deploy_of(l)->self, "cannot save the reason: %s", e.text);
 }
 
+void join_founded_before(struct live *l, uint64_t number, uint16_t member) {
+    struct join *j = deploy_of(l)->join;
+    const struct member *m = &j->folder.member;
+    if (number == m->standing.number || *m->contradicted) return;
+    j->joining.changed = true;
+    if (m->standing.begun && !m->caught_up && m->standing.number == m->standing.founders[deploy_of(l)->self])
+        j->earlier = member;
+}
+
+static qrt_status refuse_second(struct live *l, struct error *e) {
+    char why[MEMBER_WHY_MAX];
+    text_format(why, sizeof why,
+                "it was formatted again, and has founded a second cluster beside that of n%u, which its cluster file "
+                "lacks: move its folder away, which alone has the writes since then, copy the current file here, and "
+                "start it with --lost-data",
+                deploy_of(l)->join->earlier);
+    join_contradicted(l, why);
+    return error_set(e, QRT_EDENIED, "%s", why);
+}
+
 /* The process keeps running, so that its status can say why it does not take part. */
 static qrt_status stay_out(const struct live *l) {
     struct join *j = deploy_of(l)->join;
@@ -705,6 +731,7 @@ static qrt_status ask_again(struct live *l) {
     struct join *j = deploy_of(l)->join;
     for (uint16_t i = 1; i <= deploy_of(l)->config->last; i++)
         if (has_ended(l, i)) j->answered[i] = 0;
+    j->outdated = 0;
     j->joining.own.incarnation = j->folder.member.standing.incarnation; /* some peers may have accepted it */
     pthread_mutex_lock(&deploy_of(l)->mutex);
     j->phase = ASKS;
@@ -725,8 +752,10 @@ qrt_status join_tick(struct live *l, struct error *e) {
     struct join *j = deploy_of(l)->join;
     int64_t now = live_now(l);
     quarantine_save_again(j->quarantine);
+    if (j->earlier) return refuse_second(l, e);
     if (j->phase == ASKS) return ask(l, now, e);
     struct echo echo = hear_echo(l);
+    j->outdated = !echo.later ? 0 : j->outdated ? j->outdated : now;
     if (2 * echo.later > echo.own.members) return superseded(l, echo.who, e);
     if (j->phase == TELLS) return tell(l, &echo.own, now, e);
     skips_tick(l);
@@ -747,6 +776,16 @@ qrt_status join_tick(struct live *l, struct error *e) {
     pthread_mutex_unlock(&deploy_of(l)->mutex);
     members_again(l);
     return QRT_OK;
+}
+
+/* The pause lets a majority tell a process that it is superseded. */
+bool join_starts_again(const struct live *l) {
+    const struct join *j = deploy_of(l)->join;
+    if (j->phase == ASKS || !j->outdated || live_now(l) - j->outdated < HOLDER_NS) return false;
+    log_line(l->log, LOG_WARN, deploy_of(l)->self,
+             "starts again: n%u knows a later start of this node, and was not there to be asked",
+             deploy_of(l)->config->nodes[hear_echo(l).who].node);
+    return true;
 }
 
 void join_show(const struct live *l, struct node_view *v) {

@@ -14,6 +14,10 @@ qrt_status join_new(struct live *l, struct error *e);
 void join_free(struct deploy *h);
 /* Call this often. An error means that the node cannot or must not take part. */
 qrt_status join_tick(struct live *l, struct error *e);
+/* Whether a peer rejects this start for good, so that the node must ask all peers again, with its host down. */
+bool join_starts_again(const struct live *l);
+/* That member has shown that this node's cluster was founded with that number (vouchers.h). */
+void join_founded_before(struct live *l, uint64_t number, uint16_t member);
 void join_hear(struct live *l, struct request *r); /* a question or answer from a node */
 /* Records in the folder that the majority has contradicted its data. An empty `why` clears that.
  * why: for the operator. */

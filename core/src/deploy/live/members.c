@@ -19,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <zmq.h>
 
 #include "base/text.h"
 #include "cluster/json/values.h"
@@ -340,9 +341,13 @@ static qrt_status add(struct live *l, uint16_t node, const json_t *asked, struct
     struct deploy_node new = {0};
     char place[ROSTER_TEXT_MAX];
     size_t key_size = c->curve ? DEPLOY_KEY_TEXT - 1 : 0;
-    if (!is_plain(endpoint, 1, sizeof new.endpoint - 1) || !is_plain(key, key_size, key_size))
+    if (!is_plain(endpoint, 1, sizeof new.endpoint - 1) || !is_plain(key, key_size, key_size) ||
+        (key_size && !zmq_z85_decode((uint8_t[32]){0}, key)))
         return error_set(e, QRT_EINVAL, "a new member needs an endpoint, and a key if the others have keys");
-    if (deploy_refuses(c, node, e)) return e->status;
+    if (deploy_check_endpoint(endpoint, e) || deploy_refuses(c, node, e)) return e->status;
+    if (key_size && deploy_key_known(c, key) && strcmp(c->nodes[deploy_place(c, node)].public_key, key) != 0)
+        return error_set(e, QRT_EINVAL, "another node or a client has the key of n%u: move keys/n%u.key away", node,
+                         node);
     for (uint16_t i = 1; i <= c->last; i++)
         if (deploy_is_member(c, i) && c->nodes[i].node != node && text_same_endpoint(c->nodes[i].endpoint, endpoint))
             return error_set(e, QRT_EINVAL, "n%u already has the address %s: remove that node first", c->nodes[i].node,
@@ -390,10 +395,10 @@ qrt_status members_new(struct live *l, const char *folder, struct error *e) {
 
 qrt_status members_fit(const struct live *l, struct error *e) {
     if (!members_of(l)->differs) return QRT_OK;
-    return error_set(
-        e, QRT_EDENIED,
-        "the members of %s have changed, which does not work with `capture`: remove it from the cluster file",
-        deploy_of(l)->config->cluster);
+    return error_set(e, QRT_EDENIED,
+                     "the members of %s have changed, which does not work with `capture` or another `quorum`: remove "
+                     "it from the cluster file",
+                     deploy_of(l)->config->cluster);
 }
 
 void members_merge(const struct live *l, struct deploy_config *c) {

@@ -10,7 +10,7 @@
  * it to every node. A crash abandons the host, and unsynced writes are lost; the process stays up to answer questions
  * and to restart the host. A pause stops the host between two inputs.
  *
- * Keys. A reload applies new keys and roles. When a key is removed, the guard closes that key's connections and no
+ * Keys. A reload applies new keys and roles (reload.c). When a key is removed, the guard closes that key's connections and no
  * others (runtime/live/net/guard.c), and messages still queued from it are rejected. When a peer's key changes, this
  * node reconnects to it. */
 #include "base/text.h"
@@ -23,6 +23,7 @@
 #include "deploy/live/skips.h"
 #include "deploy/live/upgrade.h"
 #include "deploy/live/verify.h"
+#include "deploy/live/vouchers.h"
 #include "runtime/live/log.h"
 
 #include <stdlib.h>
@@ -132,6 +133,7 @@ static qrt_status begin(struct live *l, struct error *e) {
     char folder[DEPLOY_FOLDER_MAX];
     deploy_folder(deploy_of(l)->config, deploy_own(deploy_of(l)->config), "", folder);
     if (!status) status = members_new(l, folder, e);
+    vouchers_new(l, folder);
     /* Bind before opening the folder, so that a refused start changes nothing there. */
     int obstacle = status ? 0 : path_obstacle(l->net.peers.endpoints[self]);
     if (obstacle) status = say_unbound(l, obstacle, e);
@@ -185,6 +187,7 @@ static void stop(struct live *l) {
     copy_close(&h->copy);
     join_free(h);
     members_free(h);
+    vouchers_free(h);
     verify_free(h);
     deploy_unpark(h);
     for (uint16_t i = 1; i <= live_node_count(l); i++)
@@ -242,8 +245,10 @@ enum deploy_state deploy_tick(void *runtime, struct error *e) {
     live_merge(l, false);
     inbox_serve(l);
     members_tick(l);
+    vouchers_tick(l);
     copy_tick(l);
     if (join_tick(l, e)) return DEPLOY_DEAD;
+    if (join_starts_again(l)) return DEPLOY_AGAIN;
     robust_lock(&n->shown->mutex);
     v = n->shown->view;
     pthread_mutex_unlock(&n->shown->mutex);
@@ -294,7 +299,7 @@ bool deploy_leaves(void *runtime) {
 
 /* ---- other keys ---- */
 
-static bool key_known(const struct deploy_config *c, const char *key) {
+bool deploy_key_known(const struct deploy_config *c, const char *key) {
     bool known = false;
     for (uint16_t i = 1; i <= c->last; i++) known = known || !strcmp(c->nodes[i].public_key, key);
     for (size_t i = 0; i < c->client_count; i++) known = known || !strcmp(c->clients[i].public_key, key);
@@ -302,7 +307,7 @@ static bool key_known(const struct deploy_config *c, const char *key) {
 }
 
 static void expel_unknown(struct live *l, const struct deploy_config *c, const char *key) {
-    if (*key && !key_known(c, key)) auth_expel(&l->net, guard_key(key));
+    if (*key && !deploy_key_known(c, key)) auth_expel(&l->net, guard_key(key));
 }
 
 /* Closes the connections of keys that the new config no longer has. */
@@ -341,32 +346,6 @@ void deploy_take(struct live *l, struct deploy_config *new) {
     expel_gone(l, old, new);
     free(old);
     deploy_call(l, reconnect);
-}
-
-static bool same_members(const struct deploy_config *a, const struct deploy_config *b) {
-    bool same = a->node_count == b->node_count && a->curve == b->curve && !strcmp(a->cluster, b->cluster);
-    for (uint16_t i = 1; same && i <= a->last; i++) {
-        const struct deploy_node *one = &a->nodes[i], *other = &b->nodes[i];
-        bool both = one->node == other->node && *one->endpoint && *other->endpoint;
-        same =
-            !both || (text_same_endpoint(one->endpoint, other->endpoint) && text_same_endpoint(one->bind, other->bind));
-    }
-    return same;
-}
-
-qrt_status deploy_reload(void *runtime, const struct deploy_config *config, struct error *e) {
-    struct live *l = runtime;
-    struct deploy *h = deploy_of(l);
-    if (!same_members(h->config, config))
-        return error_set(
-            e, QRT_EUNSUPPORTED,
-            "more than keys and roles has changed: restart the node to apply the cluster's name, nodes or endpoints");
-    if (strcmp(h->config->public_key, config->nodes[config->self].public_key))
-        return error_set(e, QRT_EUNSUPPORTED, "the node's own key has changed: restart it with its new secret key");
-    struct deploy_config *new = mem_copy(config, sizeof *config);
-    members_merge(l, new);
-    deploy_take(l, new);
-    return QRT_OK;
 }
 
 static int64_t tick(struct actor *a) {

@@ -125,7 +125,10 @@ struct deploy {
     struct deploy_skips skips;
     struct deploy_upgrade upgrade;
     struct deploy_locks locks;
-    struct members *members; /* members.h */
+    struct members *members;           /* members.h */
+    struct vouchers *vouchers;         /* vouchers.h */
+    char voucher_key[DEPLOY_KEY_TEXT]; /* the public key that admits a voucher's holder; constant */
+    char unapplied[UNAPPLIED_MAX];     /* what the cluster file says in vain, for the status */
     struct copy copy;
     char injected[INJECTED_MAX]; /* injected.c: the active faults, as text */
     bool more;                   /* a plan has more faults to come */
@@ -146,10 +149,12 @@ static inline struct deploy *deploy_of(const struct live *l) {
     return l->own;
 }
 
-/* peers.c: copies addresses and keys to the net. A node that is not a member gets no address. */
+/* peers.c: copies addresses and keys to the net. A removed node gets no address. One that only the file lists does,
+ * because it may know a later roster. */
 void deploy_take_peers(struct live *l, const struct deploy_config *c);
 /* On the sockets' thread: connects to the config's members, and reconnects if an address or a key has changed. */
 qrt_status deploy_connect(struct actor *a, const struct deploy_config *c, struct error *e);
+bool deploy_key_known(const struct deploy_config *c, const char *key); /* a node or a client has that public key */
 /* Makes `new` the node's config, and takes ownership of it. */
 void deploy_take(struct live *l, struct deploy_config *new);
 /* From the main thread: has the node's thread run `call`. */

@@ -26,7 +26,7 @@ void deploy_take_peers(struct live *l, const struct deploy_config *c) {
     copy_text(l->net.peers.public_keys[0], c->public_key, KEY_TEXT);
     for (uint16_t i = 1; i <= c->last; i++) {
         const struct deploy_node *n = &c->nodes[i];
-        const char *endpoint = i == c->self ? n->bind : deploy_is_member(c, i) ? n->endpoint : "";
+        const char *endpoint = i == c->self ? n->bind : n->part != DEPLOY_REMOVED ? n->endpoint : "";
         if (n->node) l->members[i - 1] = n->node;
         copy_text(l->net.peers.public_keys[i], n->public_key, KEY_TEXT);
         copy_text(l->net.peers.endpoints[i], endpoint, ENDPOINT_MAX);

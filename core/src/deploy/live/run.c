@@ -7,7 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/unicode.h"
 #include "deploy/deploy.h"
+#include "deploy/live/node.h"
 #include "deploy/live/saving.h"
 #include "deploy/live/signals.h"
 #include "runtime/live/log.h"
@@ -20,7 +22,7 @@ struct process {
     struct deploy_file *file;
     struct cluster *cluster;
     struct stat about; /* of the file, when it was last read */
-    bool quit;
+    bool quit, again;
     bool mute; /* the log file is gone, and could not be created again */
 };
 
@@ -83,25 +85,23 @@ static qrt_status bring_machine(struct deploy_file *f, const struct machine_clas
     return QRT_OK;
 }
 
-/* Keeps the node's secret key: a reload changes which keys it admits, not its own identity. */
 static void reload(struct process *p) {
     struct deploy_file *new = mem_zero(1, sizeof *new);
+    char *unapplied = deploy_of(p->cluster->runtime)->unapplied;
     struct buffer names = {0};
     struct error e = {0};
     char text[ERROR_TEXT_MAX + 64];
-    qrt_status status = deploy_file_read(new, p->path, true, &e);
-    new->config.self = p->file->config.self;
-    new->config.begin = p->file->config.begin;
-    memcpy(new->config.public_key, p->file->config.public_key, DEPLOY_KEY_TEXT);
-    memcpy(new->config.secret_key, p->file->config.secret_key, DEPLOY_KEY_TEXT);
-    if (!status) status = bring_machine(new, p->file->machine, &e);
-    if (!status) status = deploy_reload(p->cluster->runtime, &new->config, &e);
-    if (!status) names_changed(p->file, new, &names);
-    if (status)
+    *unapplied = 0;
+    if (deploy_file_read(new, p->path, true, &e)) {
         snprintf(text, sizeof text, "the cluster file is not applied: %s", e.text);
-    else
+        text_fit(unapplied, UNAPPLIED_MAX, "%s", text);
+    } else {
+        deploy_reload(p->cluster->runtime, &new->config, &names);
+        names_changed(p->file, new, &names);
         snprintf(text, sizeof text, "the cluster file was read again%s%.400s",
                  names.size ? "; restart the node to apply: " : "", buffer_text(&names));
+    }
+    if (names.size) text_fit(unapplied, UNAPPLIED_MAX, "restart it to apply: %s", buffer_text(&names));
     say(p, text);
     buffer_free(&names);
     free(new);
@@ -161,6 +161,8 @@ static int serve(struct process *p, struct error *e) {
         if (tick % LOOKS == 0 && file_changed(p)) reload(p);
         enum deploy_state state = deploy_tick(p->cluster->runtime, e);
         if (state == DEPLOY_DEAD) return died(p, e);
+        p->again = state == DEPLOY_AGAIN && !p->quit;
+        if (p->again) break;
         p->quit = p->quit || state == DEPLOY_STOPS;
     }
     saving_at_stop(p->cluster->runtime);
@@ -187,7 +189,7 @@ static int run(struct process *p, uint16_t node, const char *key, uint8_t begin,
     p->cluster = NULL;
     if (code != DEPLOY_FINE) return code;
     *e = (struct error){0}; /* it may tell of damage that the node has repaired */
-    say(p, "stopped");
+    if (!p->again) say(p, "stopped");
     return DEPLOY_FINE;
 }
 
@@ -196,7 +198,9 @@ int deploy_run(const char *path, uint16_t node, const char *key, uint8_t begin, 
     struct process p = {.path = path};
     if (node_signals_take(signals, machine != NULL, e)) return DEPLOY_FAILED;
     p.file = mem_zero(1, sizeof *p.file);
-    int code = run(&p, node, key, begin, machine, e);
+    int code;
+    do code = run(&p, node, key, begin, machine, e);
+    while (code == DEPLOY_FINE && p.again);
     node_signals_leave();
     free(p.file);
     return code;

@@ -77,6 +77,7 @@ static const struct field fields[] = {
     FIELD("unserved", unserved, WORDS),
     FIELD("differs", differs, WORDS),
     FIELD("injected", injected, WORDS),
+    FIELD("unapplied", unapplied, WORDS),
     FIELD("machine", machine, WORDS),
 };
 #undef FIELD

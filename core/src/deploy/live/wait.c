@@ -25,6 +25,7 @@ struct waiting {
     int64_t compares; /* the earliest time of the next comparison */
     int64_t apart;    /* since when the digests have no index in common; 0: they have */
     int64_t until;    /* the timeout */
+    int64_t said;     /* when it began, or last said why it waits */
     uint64_t wanted;  /* the index whose digest the members are asked for; 0: none */
     uint64_t reached; /* the commit index at the last comparison */
     bool hashing;     /* a member is taking such a digest */
@@ -313,6 +314,14 @@ static void tell(const struct waiting *w, struct buffer *out) {
                 JSON_INDENT(1), out);
 }
 
+static void say_why(struct waiting *w) {
+    int64_t now = cluster_now(w->cluster);
+    if (!w->said) w->said = now + 1;
+    if (now - w->said < DEPLOY_SILENCE_NS) return;
+    w->said = now;
+    fprintf(stderr, "quorate-node: waits: %s\n", w->why);
+}
+
 qrt_status deploy_wait(const char *path, const char *key, int64_t patience, struct buffer *out, struct error *e) {
     struct deploy_file *f = mem_zero(1, sizeof *f);
     struct waiting w = {0};
@@ -321,8 +330,10 @@ qrt_status deploy_wait(const char *path, const char *key, int64_t patience, stru
     if (!w.cluster) return e->status;
     w.until = cluster_now(w.cluster) + patience;
     bool back = false;
-    while (!(back = all_are_back(&w)) && cluster_now(w.cluster) < w.until && !is_refused(w.cluster))
+    while (!(back = all_are_back(&w)) && cluster_now(w.cluster) < w.until && !is_refused(w.cluster)) {
+        say_why(&w);
         cluster_run(w.cluster, cluster_now(w.cluster) + LOOK_NS, NULL, 0, e);
+    }
     if (back && w.fields_differ) /* until the nodes have compared themselves, and their status says so */
         cluster_run(w.cluster, cluster_now(w.cluster) + 2 * COMPARE_NS, NULL, 0, e);
     if (back)

@@ -47,6 +47,7 @@ struct reach {
     struct name *names[FAULT_NODES_MAX + 1];  /* NULL: its endpoint has an address */
     bool missed[FAULT_NODES_MAX + 1];         /* since the last check, no node answered at the address */
     atomic_bool unnamed[FAULT_NODES_MAX + 1]; /* its name does not resolve */
+    atomic_bool invalid[FAULT_NODES_MAX + 1]; /* libzmq refuses its address or key */
     uint32_t breaks[FAULT_NODES_MAX + 1];
     uint32_t watches; /* monitors created so far; makes their names unique in the context */
 };
@@ -215,6 +216,11 @@ void reach_other(struct sockets *s, uint16_t peer, bool other) {
     atomic_store(&s->reach->state[peer], other ? REACH_OTHER : REACH_OPEN);
 }
 
+void reach_invalid(struct sockets *s, uint16_t peer, bool invalid) {
+    atomic_store(&s->reach->invalid[peer], invalid);
+    if (invalid) set_state(s, peer, REACH_ABSENT);
+}
+
 enum reach_state reach_state(const struct sockets *s, uint16_t peer) {
     return s->reach ? (enum reach_state)atomic_load(&s->reach->state[peer]) : REACH_NONE;
 }
@@ -245,8 +251,9 @@ void reach_why(const struct sockets *s, uint16_t peer, char *out, size_t size) {
     case REACH_OPEN: snprintf(out, size, "it does not answer, though it is connected"); break;
     case REACH_ABSENT:
         snprintf(out, size, "it does not answer: %s %s",
-                 atomic_load(&s->reach->unnamed[peer]) ? "no address is known for the name in"
-                                                       : "no process listens at",
+                 atomic_load(&s->reach->invalid[peer])   ? "libzmq refuses its key or its address,"
+                 : atomic_load(&s->reach->unnamed[peer]) ? "no address is known for the name in"
+                                                         : "no process listens at",
                  at);
         break;
     case REACH_NONE: snprintf(out, size, "it does not answer"); break;

@@ -37,7 +37,8 @@ void reach_look(struct sockets *s, uint16_t peer);
 void reach_pace(struct sockets *s, uint16_t peer);
 /* Checks all peers every REACH_LOOK_NS, so that events do not pile up without sends. Returns when to call it next. */
 int64_t reach_tick(struct sockets *s);
-void reach_other(struct sockets *s, uint16_t peer, bool other); /* other: it reports a different cluster */
+void reach_other(struct sockets *s, uint16_t peer, bool other);     /* other: it reports a different cluster */
+void reach_invalid(struct sockets *s, uint16_t peer, bool invalid); /* invalid: libzmq refuses its address or key */
 enum reach_state reach_state(const struct sockets *s, uint16_t peer);
 uint32_t reach_breaks(const struct sockets *s, uint16_t peer); /* how often the connection was lost */
 /* "it does not answer: ..." */

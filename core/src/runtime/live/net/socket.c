@@ -212,12 +212,28 @@ qrt_status sockets_connect_to(struct sockets *s, uint16_t peer, struct error *e)
     char address[ENDPOINT_MAX];
     address_of(s->net, peer, address);
     void *out = s->out[peer] = zmq_socket(s->net->context, s->net->apart ? ZMQ_DEALER : ZMQ_PUSH);
-    if (!out || !set_number(out, ZMQ_SNDHWM, LIVE_HIGH_WATER) || !set_number(out, ZMQ_LINGER, 0) ||
-        !set_outbox(s, out, peer))
-        return socket_fail(s, "the connecting", e);
+    if (!out) return socket_fail(s, "the connecting", e);
+    bool set =
+        set_number(out, ZMQ_SNDHWM, LIVE_HIGH_WATER) && set_number(out, ZMQ_LINGER, 0) && set_outbox(s, out, peer);
     reach_watch(s, peer);
     const char *place = s->reach ? reach_place(s, peer) : address;
-    return place && zmq_connect(out, place) ? socket_fail(s, "the connecting", e) : QRT_OK;
+    bool refused = !set || (place && zmq_connect(out, place));
+    if (s->reach) reach_invalid(s, peer, refused); /* the log may have named that peer, so it must not end the node */
+    return refused && !s->reach ? socket_fail(s, "the connecting", e) : QRT_OK;
+}
+
+void sockets_send_as(struct sockets *s, uint16_t peer, const char *secret_key, struct bytes message) {
+    char public_key[KEY_TEXT];
+    const char *place = reach_place(s, peer);
+    void *out = zmq_socket(s->net->context, ZMQ_DEALER);
+    if (!out) return;
+    bool set =
+        set_outbox(s, out, peer) && set_number(out, ZMQ_IMMEDIATE, 0) && set_number(out, ZMQ_LINGER, HANDSHAKE_MS);
+    if (s->net->peers.curve)
+        set = set && !zmq_curve_public(public_key, secret_key) && set_text(out, ZMQ_CURVE_PUBLICKEY, public_key) &&
+              set_text(out, ZMQ_CURVE_SECRETKEY, secret_key);
+    if (set && place && !zmq_connect(out, place)) zmq_send(out, message.data, message.size, ZMQ_DONTWAIT);
+    zmq_close(out);
 }
 
 void sockets_disconnect(struct sockets *s, uint16_t peer) {

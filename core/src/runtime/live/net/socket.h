@@ -54,6 +54,8 @@ qrt_status sockets_bind(struct sockets *s, int listener, struct error *e); /* ta
 bool sockets_listen_again(struct sockets *s);
 qrt_status sockets_connect(struct sockets *s, struct error *e);
 qrt_status sockets_connect_to(struct sockets *s, uint16_t peer, struct error *e);
+/* Sends one message to a standalone node over a connection of its own, with another key. It may get lost. */
+void sockets_send_as(struct sockets *s, uint16_t peer, const char *secret_key, struct bytes message);
 void sockets_disconnect(struct sockets *s, uint16_t peer);
 void sockets_free(struct sockets *s);
 
