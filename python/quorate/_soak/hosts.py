@@ -107,6 +107,12 @@ class Host:
             process.send_signal(number)
             process.wait(PATIENCE)
 
+    def await_end(self) -> None:
+        """Waits until the node has ended by itself."""
+        process, self.process = self.process, None
+        if process:
+            process.wait(PATIENCE)
+
     def said(self, words: str) -> int:
         """How often its node has printed a match for a regular expression."""
         files = [self.folder / "said", *self.folder.glob("node.log*")]
@@ -118,6 +124,10 @@ def end_all(hosts: Iterable[Host]) -> None:
     for host in hosts:
         with suppress(UnmendedError):
             host.end()
+
+
+def _node_tables(nodes: int) -> str:
+    return "".join(f'[node.{i}]\nendpoint = "tcp://127.0.0.1:{free_port()}"\n' for i in range(1, nodes + 1))
 
 
 class Operator:
@@ -134,10 +144,8 @@ class Operator:
         lines += [f'timeout = "{PATIENCE}s"', "sessions = 1024"]
         lines += ["[options]", "snapshot_threshold = 500", "snapshot_keep = 100"]
         lines += [f'election_timeout = "{ELECTION}s"']  # a busy machine delays processes
-        for i in self.hosts:
-            lines += [f"[node.{i}]", f'endpoint = "tcp://127.0.0.1:{free_port()}"']
         lines += ["[client.operator]", 'role = "admin"', "[client.writer]", 'role = "write"']
-        self.file.write_text("\n".join(lines) + "\n", encoding="utf-8")
+        self.file.write_text("\n".join(lines) + "\n" + _node_tables(nodes), encoding="utf-8")
         keygen(self.file)
         for host in self.hosts.values():
             host.folder.mkdir()
@@ -153,6 +161,39 @@ class Operator:
     def others(self, host: Host) -> list[Host]:
         """All hosts except this one."""
         return [other for other in self.hosts.values() if other is not host]
+
+    def command(self, verb: str, *words: str, fails: str = "") -> str:
+        """Runs a command, and returns what it prints. It has to succeed, or to fail with a match for `fails`."""
+        program = node_command(verb, self.file, 1)[:3]
+        key = [] if verb in ("rebuild", "restore") else ["--key", str(self.folder / "keys" / "operator.key")]
+        done = subprocess.run(
+            [*program, *words, *key], capture_output=True, text=True, timeout=2 * PATIENCE, check=False
+        )
+        if bool(done.returncode) != bool(fails) or not re.search(fails, done.stderr):
+            raise UnmendedError(f"{verb} {' '.join(words)} ended with {done.returncode}: {done.stderr}")
+        return done.stdout
+
+    # --- a new cluster in place of this one, whose nodes have ended ---
+
+    def describe_anew(self, nodes: int) -> None:
+        """Gives the file another name and new nodes, and deletes the hosts and their keys."""
+        for folder in self.folder.glob("n[0-9]*"):
+            shutil.rmtree(folder)
+        for key in self.folder.glob("keys/n[0-9]*.key"):
+            key.unlink()
+        text = re.sub(r"(?m)^\[node\.\d+\]\n([^[\n].*\n)*", "", self.file.read_text("utf-8"))
+        self.save(text + _node_tables(nodes), self.file)
+        self.rename()
+        keygen(self.file)
+
+    def start_anew(self, nodes: int) -> None:
+        """Moves the folders of a rebuild or a restore to new hosts, and starts those."""
+        self.hosts = {i: Host(self.folder / f"n{i}", i) for i in range(1, nodes + 1)}
+        for host in self.hosts.values():
+            host.data.parent.mkdir(parents=True)
+            (self.folder / "data" / host.data.name).rename(host.data)
+            self.bring([host])
+            host.start()
 
     # --- the cluster file ---
 
@@ -180,11 +221,15 @@ class Operator:
             host.start()
             self.up(host)
 
-    def _edit(self, pattern: str, by: str, file: Path | None = None) -> None:
+    def edit(self, pattern: str, by: str, file: Path | None = None) -> None:
         """Changes the first match in the operator's file or a host's."""
         file = file or self.file
         text, count = re.subn(pattern, by, file.read_text("utf-8"), count=1, flags=re.MULTILINE)
         assert count, pattern
+        self.save(text, file)
+
+    def save(self, text: str, file: Path) -> None:
+        """Replaces the operator's file or a host's."""
         new = file.with_name("new.toml")
         new.write_text(text, encoding="utf-8")
         new.replace(file)
@@ -192,22 +237,22 @@ class Operator:
 
     def add(self, line: str, file: Path) -> None:
         """Adds a line to [cluster], or whole tables, and makes the keys that new tables need."""
-        self._edit(r"^\[options\]", f"{line}\n[options]", file)
+        self.edit(r"^\[options\]", f"{line}\n[options]", file)
         keygen(file)
 
     def rename(self) -> None:
         """Gives the cluster another name."""
         self._renames += 1
-        self._edit(r"^name = .*", f'name = "orders-{self._renames}"')
+        self.edit(r"^name = .*", f'name = "orders-{self._renames}"')
 
     def set_sessions(self, number: int) -> None:
         """Sets how many client sessions the nodes remember."""
-        self._edit(r"^sessions = .*", f"sessions = {number}")
+        self.edit(r"^sessions = .*", f"sessions = {number}")
 
     def readdress(self, node: int, file: Path | None = None) -> None:
         """Gives a node another port."""
         where = rf"^(\[node\.{node}\]\n(?:key.*\n)?endpoint = ).*"
-        self._edit(where, rf'\1"tcp://127.0.0.1:{free_port()}"', file)
+        self.edit(where, rf'\1"tcp://127.0.0.1:{free_port()}"', file)
 
     def rekey(self, node: int) -> None:
         """Gives a node another pair of keys."""

@@ -13,17 +13,16 @@ import random
 import re
 import shutil
 import signal
-import subprocess
 import time
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor, as_completed
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from quorate._deploy.remote import connect, node_command
+from quorate._deploy.remote import connect
+from quorate._soak import member_mistakes
 from quorate._soak.hosts import PATIENCE, Host, Operator, UnmendedError, end_all, free_port, until
-from quorate.errors import OperatingError
+from quorate.errors import OperatingError, QuorateError
 
 Mistake = Callable[[Operator, Host, random.Random], None]
 USAGE, FAILED = 2, 4  # exit codes of a node that refuses to start, and of one that cannot
@@ -208,7 +207,7 @@ def line_changed(o: Operator, host: Host, choose: random.Random) -> None:
     more = f'[node.{len(o.hosts) + 1}]\nendpoint = "tcp://127.0.0.1:{free_port()}"'
     lines = ('machine = "register"', 'quorum = "two-thirds"', more)
     # After a change of members, the other lines would make the file invalid.
-    changed = choose.choice(lines[: 3 if max(o.hosts) == len(o.hosts) else 1])
+    changed = choose.choice(lines[: 1 if o.members_changed else 3])
     for one in hosts:
         one.end(signal.SIGTERM)
         o.add(changed, one.file)
@@ -265,14 +264,38 @@ def rekeyed(o: Operator, host: Host, choose: random.Random) -> None:
     o.bring([forgotten])  # the node reloads the file by itself
 
 
-def _command(o: Operator, verb: str, *words: str) -> str:
-    """Runs a command of the operator, which has to succeed. Returns what it prints."""
-    program = node_command(verb, o.file, 1)[:3]
-    key = str(o.folder / "keys" / "operator.key")
-    done = subprocess.run([*program, *words, "--key", key], capture_output=True, text=True, check=False)
-    if done.returncode:
-        raise UnmendedError(f"{verb} {' '.join(words)}: {done.stderr}")
-    return done.stdout
+def revoked(o: Operator, host: Host, choose: random.Random) -> None:
+    """A client is deleted from a file that also has a change for which the nodes must be restarted."""
+    text = o.file.read_text("utf-8")
+    old, new = choose.choice(
+        (
+            ('name = "', 'name = "other-'),
+            ("[options]", 'data = "other"\n[options]'),
+            ("127.0.0.1", "localhost"),
+        )
+    )
+
+    def writes() -> bool:
+        with suppress(QuorateError):
+            return bool(guest.propose("guest", timeout=1))
+        return False
+
+    def all_name_it() -> bool:
+        nodes = o.remote.status().nodes
+        return all("restart it to apply" in nodes[node - 1].warning for node in o.hosts)
+
+    o.add('[client.guest]\nrole = "write"', o.file)
+    o.bring(o.hosts.values())
+    with o.connect("guest") as guest:
+        until("the guest writes", writes)
+        for one in o.hosts.values():
+            o.save(text.replace(old, new), one.file)
+        until("the status names what waits", all_name_it)
+        if writes():
+            raise UnmendedError("a revoked key still writes")
+    (o.folder / "keys" / "guest.key").unlink()
+    o.save(text, o.file)
+    o.bring(o.hosts.values())
 
 
 # --- restarts ---
@@ -312,55 +335,7 @@ def stopped(o: Operator, host: Host, choose: random.Random) -> None:
         one.start()
         if before and before.wait(PATIENCE):
             raise UnmendedError(f"{one} was stopped, and ended with {before.returncode}")
-        _command(o, "wait")
-
-
-# --- members that come and go ---
-
-
-def _add(o: Operator) -> int:
-    """Adds a host to the cluster. Returns the number of its node."""
-    o.members_changed = True
-    return int(_command(o, "member", "add", f"tcp://127.0.0.1:{free_port()}").split()[0][1:])
-
-
-def _join(o: Operator, node: int) -> None:
-    """Starts a node that was added, and returns when it votes."""
-    new = o.hosts[node] = Host(o.folder / f"n{node}", node)
-    new.folder.mkdir()
-    o.bring([new])
-    new.start()
-    until(f"{new} votes", lambda: o.remote.members.get(node) == "voter")
-
-
-def replaced(o: Operator, host: Host, choose: random.Random) -> None:
-    """A host is retired, and a new one joins before or after that. Only the new host gets the new file."""
-    first, away = choose.random() < 0.5, choose.random() < 0.5
-    if first:
-        _join(o, _add(o))
-    with o.named(host, "was removed from"):
-        if away:
-            host.end()
-        _command(o, "member", "remove", str(host.node))
-        if away:
-            host.start()
-    del o.hosts[host.node]
-    host.end()
-    if not first:
-        _join(o, _add(o))
-
-
-def added(o: Operator, host: Host, choose: random.Random) -> None:
-    """Two hosts are added at the same moment; then two others are removed at the same moment."""
-    old = (host, choose.choice(o.others(host)))
-    with ThreadPoolExecutor() as admins:
-        for new in as_completed([admins.submit(_add, o) for _ in old]):
-            _join(o, new.result())
-        with o.named(old[0], "was removed from"), o.named(old[1], "was removed from"):
-            list(admins.map(lambda one: _command(o, "member", "remove", str(one.node)), old))
-    for one in old:
-        del o.hosts[one.node]
-        one.end()
+        o.command("wait")
 
 
 # --- injected faults ---
@@ -462,7 +437,7 @@ def ran_apart(o: Operator, host: Host, choose: random.Random) -> None:
 
 KINDS = (
     emptied, formatted, put_back, log_removed, root_removed, unlocked, moved, line_changed, sessions_changed,
-    renamed, readdressed, rekeyed, rotated, killed, restarted, replaced, cloned, ran_apart, stopped, added,
-    forgotten, power_cut,
+    renamed, readdressed, rekeyed, rotated, killed, restarted, cloned, ran_apart, stopped, forgotten,
+    power_cut, revoked, *member_mistakes.KINDS,
 )  # fmt: skip
 MISTAKES: dict[str, Mistake] = {kind.__name__: kind for kind in KINDS}
