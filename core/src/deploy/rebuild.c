@@ -289,6 +289,18 @@ static void report_earlier_loss(const struct rebuild *r, struct buffer *out) {
     }
 }
 
+/* nodes: how many voters the chosen log knows. */
+static bool has_all_folders(const struct rebuild *r, unsigned nodes) {
+    const struct recall *log = &r->best->recall;
+    unsigned there = 0;
+    for (uint16_t i = 0; i < nodes; i++) {
+        bool given = false;
+        for (size_t k = 0; k < r->count; k++) given |= r->sources[k].id.node == (log->voters ? log->voter[i] : i + 1);
+        there += given;
+    }
+    return nodes && there == nodes;
+}
+
 static void report_loss(const struct rebuild *r, struct buffer *out) {
     unsigned nodes;
     bool compared = !report_doubts(r, out);
@@ -309,7 +321,7 @@ static void report_loss(const struct rebuild *r, struct buffer *out) {
                   first_doubted(r) && !r->best->doubted ? "A refused log may have some of them."
                                                         : "No log here has them.");
     if (nodes) buffer_printf(out, "There were %u nodes. ", nodes);
-    buffer_printf(out, nodes && r->count >= nodes
+    buffer_printf(out, has_all_folders(r, nodes)
                            ? "These are the folders of all nodes, so no more can be recovered.\n"
                            : "If more of them can be started, or more folders are available, use those.\n");
 }

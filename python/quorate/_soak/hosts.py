@@ -163,7 +163,7 @@ class Operator:
         return [other for other in self.hosts.values() if other is not host]
 
     def command(self, verb: str, *words: str, fails: str = "") -> str:
-        """Runs a command, and returns what it prints. It has to succeed, or to fail with a match for `fails`."""
+        """Runs a command, and returns its output. It has to succeed, or fail with a match for `fails`."""
         program = node_command(verb, self.file, 1)[:3]
         key = [] if verb in ("rebuild", "restore") else ["--key", str(self.folder / "keys" / "operator.key")]
         done = subprocess.run(

@@ -177,9 +177,12 @@ def refounded(o: Operator, host: Host, choose: random.Random) -> None:
     if outdated:
         founder.file.write_text(first_file, encoding="utf-8")
     founder.format()
+    led = founder.said("leads")
     with o.named(founder, "has founded a second cluster" if outdated else "folder was formatted again"):
         founder.start()
         time.sleep(2)
+        if not outdated and founder.said("leads") > led:
+            raise UnmendedError(f"SPLIT: {founder} leads a second cluster")
         for one in o.others(founder):
             one.start()
     if outdated:
@@ -227,5 +230,6 @@ def overtaken(o: Operator, host: Host, choose: random.Random) -> None:
 
 
 KINDS = (
-    replaced, added, resized, marked, mistyped, outlived, rebuilt, restored, refounded, interrupted, overtaken,
+    replaced, added, resized, marked, mistyped, outlived, rebuilt, restored, refounded, interrupted,
+    overtaken,
 )  # fmt: skip

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import warnings
 from contextlib import suppress
 from typing import Any
 
@@ -15,10 +16,11 @@ from quorate.cli.flags import (
     add_key,
     add_node_id,
 )
-from quorate.cli.output import NOT_DONE, NOT_SO
+from quorate.cli.output import NOT_DONE, NOT_SO, tell
 from quorate.errors import (
     ArgumentError,
     NotFoundError,
+    OperatingError,
     ParseError,
 )
 
@@ -127,11 +129,17 @@ def fault(remote: q.Remote, arguments: argparse.Namespace) -> Answer:
     """Injects one directive, or a whole plan."""
     if arguments.plan.lstrip()[:1] in ("", "["):
         raise ArgumentError(f"{DIRECTIVE_FORM}, or PLAN names a plan's file, which may have several")
-    if arguments.plan.lstrip().startswith("{"):
-        verb, fields = _directive(arguments.plan)
-        remote.fault(verb, **fields)
-    else:
-        remote.apply(q.Plan.load(arguments.plan))
+    with warnings.catch_warnings(record=True) as doubts:  # such as that there is no leader to crash
+        warnings.simplefilter("always")
+        if arguments.plan.lstrip().startswith("{"):
+            verb, fields = _directive(arguments.plan)
+            remote.fault(verb, **fields)
+        else:
+            remote.apply(q.Plan.load(arguments.plan))
+    for doubt in doubts:
+        if "does nothing" in str(doubt.message):
+            raise OperatingError(str(doubt.message))
+        tell(f"quorate: {doubt.message}")
     return {"ok": True}, "told", 0
 
 

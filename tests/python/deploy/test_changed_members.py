@@ -9,6 +9,7 @@ from contextlib import closing
 import pytest
 import quorate as q
 from live_support import PATIENCE, ByHand, eventually, ports
+from quorate.cli import main
 
 pytestmark = pytest.mark.linux("standalone nodes")
 
@@ -117,6 +118,8 @@ def test_added_members_stop_a_founder_whose_file_is_too_old(one, keys):
     one.start(1)
     one.put("second cluster")
     one.file = current
+    with one.connect() as r, pytest.raises(q.QuorateError):
+        r.get("x", timeout=0.3)
     one.start(2)
     assert one.running.pop(1).wait(PATIENCE) == 2
     assert "has founded a second cluster beside that of n2" in one.said(1)
@@ -171,6 +174,7 @@ def test_changed_members_are_not_rebuilt_or_restored_into_a_fixed_cluster(three,
     for words in (["rebuild", *old.iterdir(), "--yes"], ["restore", three.folder / "backup"]):
         assert "the members of the old cluster have changed" in three.run(*words, code=2)
     three.edit(f"{line}\n", "")
+    assert "If more of them can be started" in three.run("rebuild", old / "n1", old / "n3", code=2)
     assert "No acknowledged write is lost" in three.run("rebuild", *old.iterdir(), "--yes")
     three.start(1)
     three.start(3)
@@ -280,6 +284,10 @@ def test_the_status_names_a_file_that_cannot_be_read(one):
     with one.connect() as r:
         one.edit("[cluster]\n", "[cluster]\nquorom = 1\n")
         assert eventually(lambda: "the cluster file is not applied" in str(r.status()))
+    broken = one.file
+    one.file = broken.with_name("good.toml")
+    one.file.write_text(broken.read_text().replace("quorom = 1\n", ""))
+    assert "n1 would not start again" in one.run("wait", "--timeout", 0.5, code=4)
 
 
 # ---- commands confirm their effect ----
@@ -309,8 +317,20 @@ def test_healing_fails_if_a_running_node_has_not_confirmed_it(three):
     with three.connect() as r:
         r.loss(0.01)
         three.pause(3)
-        with pytest.raises(q.NodeDownError, match="n3: .*the nodes that answer have received it"):
+        with pytest.raises(q.NodeDownError, match=r"n3: .*the nodes that answer have received it"):
             r.heal()
+    with three.connect() as r, pytest.raises(q.NodeDownError, match="n3: "):  # its handshake never ends
+        r.heal()
+
+
+@pytest.mark.slow
+def test_a_fault_without_a_target_fails(three, capfd):
+    three.close()
+    three.start(1)
+    assert eventually(lambda: "it waits for" in three.said(1))
+    words = ["--config", str(three.file), "--key", str(three.folder / "keys/alice.key")]
+    assert main(["fault", *words, '{"do": "crash", "node": "leader"}']) == 4
+    assert "there is no leader now" in capfd.readouterr().err
 
 
 @pytest.mark.slow

@@ -471,3 +471,17 @@ def test_a_machine_whose_field_the_last_release_omitted_is_upgraded(tmp_path, la
         nodes.restart()
         assert nodes.ask() == "55"
         assert not any("differs" in nodes.said(node) for node in (1, 2, 3))
+
+
+@pytest.mark.slow
+@with_source
+def test_wait_stops_an_upgrade_that_would_lose_an_omitted_field(tmp_path):
+    with Coded(tmp_path, UNSAVABLE["python"], "python", 3, ("snapshot_threshold = 10",), (1, 2, 3)) as nodes:
+        nodes.call(*range(30))
+        nodes.old.remove(1)
+        nodes.restart(1)
+        assert nodes.ask()
+        key = tmp_path / "keys" / "alice.key"
+        wait = [*node_command("wait", nodes.file, 1)[:3], "--key", key, "--timeout", "6"]
+        done = subprocess.run(wait, capture_output=True, text=True)
+        assert done.returncode == 4 and "n1 has started from an incomplete snapshot" in done.stderr, done

@@ -284,3 +284,15 @@ def test_a_dropped_field_gets_no_warning(tmp_path, case):
         nodes.backup()
         nodes.restart(code=nodes.code.replace(*case))
         assert (nodes.ask(), nodes.warnings()) == ("1", "")
+
+
+@pytest.mark.parametrize("transient", ["", "transient = ['rows.db']"])
+def test_a_database_that_a_command_opens_is_in_no_backup(tmp_path, transient):
+    apply = f"sqlite3.connect({str(tmp_path / 'rows.db')!r}).execute('create table if not exists t (x)')"
+    with Coded(tmp_path, python("pass", apply, "0", "import sqlite3", transient)) as nodes:
+        nodes.call(1)
+        if transient:
+            assert nodes.backup().index
+            return
+        with pytest.raises(q.QuorateError, match=r"a command opens the database rows\.db"):
+            nodes.backup()

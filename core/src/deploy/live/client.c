@@ -187,6 +187,13 @@ static void hear_members(struct actor *a, const json_t *answer, bool leads) {
     free(r);
 }
 
+/* Whether the node leads, or may soon, without knowing of the members that the file has as added (vouchers.h). */
+static bool is_founded_again(const struct deploy_config *c, const struct node_view *v, const json_t *answer) {
+    bool has_roster = json_object_get(answer, "roster") || (c->since && !has(answer, "unchanged"));
+    bool follows = v->status.leader && v->status.leader != v->node;
+    return c->last > c->node_count && v->up && !follows && !has_roster;
+}
+
 /* Shows a node's status. False: the answer is not a status, or it comes from a node of another cluster, which answers
  * questions but takes no requests. */
 static bool show(struct actor *a, uint16_t node, const json_t *answer) {
@@ -194,7 +201,8 @@ static bool show(struct actor *a, uint16_t node, const json_t *answer) {
     const char *cluster = json_string_value(json_object_get(answer, "cluster"));
     struct node_view v;
     if (!cluster || !view_read(json_object_get(answer, "node"), &v)) return false;
-    bool other = strcmp(cluster, remote_of(a->live)->config->cluster) != 0;
+    const struct deploy_config *c = remote_of(a->live)->config;
+    bool other = strcmp(cluster, c->cluster) != 0 || is_founded_again(c, &v, answer);
     reach_other(&a->sockets, node, other);
     if (other) show_silent(a, node);
     if (other) return false;
@@ -516,7 +524,7 @@ static bool may_run(struct live *l, uint16_t place) {
     enum reach_state state = reach_state(&l->clients.actor.sockets, place);
     struct node_view v;
     live_class.view(l, place, &v);
-    return (v.part == DEPLOY_VOTER || v.part == DEPLOY_LEARNER) && state != REACH_ABSENT && state != REACH_NONE;
+    return (v.part == DEPLOY_VOTER || v.part == DEPLOY_LEARNER) && state != REACH_ABSENT;
 }
 
 /* Sends the question to every node. Fails if a node refuses, if no node answers, or if one does not that the plan names

@@ -62,6 +62,7 @@ static void ask_status(struct question *q) {
     injected_show(q->live, &v);
     memcpy(v.unapplied, deploy_of(q->live)->unapplied, sizeof v.unapplied);
     members_answer(q->live, q->asked, q->answer);
+    if (!deploy_of(q->live)->config->since) put_bool(q->answer, "unchanged", true);
     put_text(q->answer, "version", version_text());
     put_text(q->answer, "cluster", deploy_of(q->live)->config->cluster);
     json_object_set_new(q->answer, "node", view_write(&v, live_there(q->live)));

@@ -93,7 +93,7 @@ static void reload(struct process *p) {
     char text[ERROR_TEXT_MAX + 64];
     *unapplied = 0;
     if (deploy_file_read(new, p->path, true, &e)) {
-        snprintf(text, sizeof text, "the cluster file is not applied: %s", e.text);
+        snprintf(text, sizeof text, UNAPPLIED_FILE "%s", e.text);
         text_fit(unapplied, UNAPPLIED_MAX, "%s", text);
     } else {
         deploy_reload(p->cluster->runtime, &new->config, &names);

@@ -33,6 +33,8 @@ struct waiting {
     uint16_t members;
     bool fields_differ;                  /* in a way that stops no node */
     bool rewritten[FAULT_NODES_MAX + 1]; /* by place: the replay of its log has given other data */
+    bool omits[FAULT_NODES_MAX + 1];     /* by place: its snapshots lack a field */
+    bool earlier[FAULT_NODES_MAX + 1];   /* by place: it runs a release that saves such snapshots */
     bool obliges[FAULT_NODES_MAX + 1];   /* by place: it takes a digest on request */
     char uncompared[256];                /* why not all data was compared */
     char omitted[sizeof((struct inventory *)0)->omitted], failure[256]; /* of a member's machine */
@@ -68,6 +70,8 @@ static bool is_back(struct waiting *w, uint16_t place, const struct node_view *v
         text_format(w->why, sizeof w->why, "n%u %s%s%s", v->node, missing, *v->why_down ? ": " : "", v->why_down);
     else if (view_diverged(v) || view_contradicted(v))
         text_format(w->why, sizeof w->why, "n%u: %s", v->node, v->differs);
+    else if (!strncmp(v->unapplied, UNAPPLIED_FILE, strlen(UNAPPLIED_FILE)))
+        text_format(w->why, sizeof w->why, "n%u would not start again: %s", v->node, v->unapplied);
     else if (!logless && s->applied < w->target)
         text_format(w->why, sizeof w->why, "n%u has applied %llu of %llu entr(ies)%s%s", v->node,
                     (unsigned long long)s->applied, (unsigned long long)w->target, full ? "; " : "", disk);
@@ -105,6 +109,8 @@ static void hear_wanted(struct waiting *w, uint16_t place, const json_t *answer)
     if (*failure)
         text_fit(w->failure, sizeof w->failure, "n%u cannot write it: %.*s", node, (int)strcspn(failure, "\n"),
                  failure);
+    w->omits[place] = *text_at(answer, "omitted");
+    w->earlier[place] = !json_object_get(answer, "at");
     if (!*w->omitted) text_format(w->omitted, sizeof w->omitted, "%s", text_at(answer, "omitted"));
 }
 
@@ -224,6 +230,24 @@ static bool is_rewritten_alone(struct waiting *w, uint16_t last, uint16_t place)
     return false;
 }
 
+/* A node that has started from an incomplete snapshot lacks data, which a node that has run for longer still has. */
+static bool has_lost_fields(struct waiting *w, uint16_t last) {
+    struct cluster *c = w->cluster;
+    for (uint16_t i = 1; i <= last; i++) {
+        struct node_view lacks = cluster_view(c, i);
+        for (uint16_t k = 1; k <= last && *cluster_part(c, i) && w->omits[i]; k++) {
+            struct node_view has = cluster_view(c, k);
+            if (!*cluster_part(c, k) || !w->earlier[k] || started_from(&has) >= started_from(&lacks)) continue;
+            text_fit(w->why, sizeof w->why,
+                     "n%u has started from an incomplete snapshot, and n%u has the rest only in memory: let n%u lead, "
+                     "and copy the data with a client; or list the field in `transient` if it may be lost: %s",
+                     lacks.node, has.node, has.node, w->omitted);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* For digests without a conflict: whether they show that the members agree, as far as digests can. */
 static bool are_compared(struct waiting *w, const struct digests *all, uint16_t last) {
     struct cluster *c = w->cluster;
@@ -264,7 +288,7 @@ static bool all_agree(struct waiting *w) {
     for (uint16_t i = 1; agree && i <= last; i++) agree = !*cluster_part(c, i) || ask_digests(w, i, &all[i]);
     for (uint16_t i = 1; agree && i <= last; i++) agree = agrees(w, all, last, i);
     if (!agree) w->apart = 0;
-    agree = agree && are_compared(w, all, last);
+    agree = agree && !has_lost_fields(w, last) && are_compared(w, all, last);
     w->fields_differ = fields_differ(all, last);
     free(all);
     w->compares = cluster_now(c) + (w->apart ? AGAIN_NS : COMPARE_NS);
@@ -306,8 +330,9 @@ static void tell(const struct waiting *w, struct buffer *out) {
                              ? "; but the replay of a log has changed data: see `quorate status`"
                          : w->fields_differ ? "; but their machines have different values: see `quorate status`"
                                             : "";
-    snprintf(text, sizeof text, "%s, and all %u members have caught up: the next node can be restarted%s%s%s%s%s", who,
-             w->members, caveat, *w->uncompared ? "; but not all their data was compared: " : "", w->uncompared,
+    snprintf(text, sizeof text, "%s, and all %u members have caught up: the next node can be restarted%s%s%s%s%s%s",
+             who, w->members, w->members < 3 ? ", though writes may wait meanwhile" : "", caveat,
+             *w->uncompared ? "; but not all their data was compared: " : "", w->uncompared,
              *w->reset ? "; but loading a snapshot may have undone writes to " : "", w->reset);
     print_value(json_pack("{s:i, s:i, s:I, s:s}", "leader", leader, "members", w->members, "applied",
                           (json_int_t)w->target, "text", text),

@@ -243,7 +243,7 @@ class Machines(Callbacks):
             if self._scope and roots == self._roots and not self._live:
                 self._scope.variables.begin()
                 return self._scope
-            variables = Variables(roots, StateMachine, transient_names(made))
+            variables = Variables(roots, StateMachine, transient_names(made), bool(self._live))
             old = OldVariables(code, variables, made) if self._live else None
         self._scope, self._roots = Scope(code, variables, old), roots
         return self._scope

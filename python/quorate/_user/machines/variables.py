@@ -2,14 +2,17 @@
 
 The program around the machine may change a variable too. So a small one is compared around each command. A
 large one is compared with its first value, so any change counts. A handle such as a database connection
-shows no change, so it always counts.
+shows no change, so it always counts. So does a file of SQLite that a live node's command opens.
 """
 
 from __future__ import annotations
 
+import os
 import sys
+import threading
 from collections.abc import Callable, Collection, Iterator
 from contextlib import suppress
+from functools import cache
 from types import FunctionType, GeneratorType, ModuleType
 from typing import Any
 
@@ -24,6 +27,20 @@ from quorate._user.sharing.shared_watch import SharedWatch, is_cache, is_frozen
 
 _GUARDED = 4096  # bytes, or marks, that are compared around each command
 _LARGE = 1 << 16  # a variable of more bytes is compared only for a snapshot that is kept
+_command = threading.local()  # `databases`: the set of the machine whose command runs
+
+
+@cache
+def _hear_of_databases() -> None:
+    """An audit hook slows down the whole process, and cannot be removed."""
+
+    def hear(event: str, given: tuple[Any, ...]) -> None:
+        if event == "sqlite3.connect" and (found := getattr(_command, "databases", None)) is not None:
+            path = os.fsdecode(given[0])
+            if path and not any(mark in path for mark in (":memory:", "mode=memory", "mode=ro")):
+                found.add(os.path.basename(path.partition("?")[0]))
+
+    sys.addaudithook(hear)
 
 
 def value_at(place: Place) -> Any:
@@ -95,11 +112,12 @@ class Variables(SharedWatch):
     `written`: the variables that are known to hold data, by name. `loaded`: those of an old snapshot.
     """
 
-    def __init__(self, roots: list[Any], base: type, transient: Collection[str]) -> None:
+    def __init__(self, roots: list[Any], base: type, transient: Collection[str], live: bool = False) -> None:
         super().__init__(roots)
         self._base, self._transient = base, transient
         self.written: dict[str, Place] = {}
         self.loaded: set[str] = set()
+        self._live, self._databases = live, set[str]()
         places = {(id(one.holder), one.key): one for one in self.places() if self.counts(one.name)}
         mutable = [one for one in places.values() if self._may_hold_data(value_at(one))]
         self.all = [Variable(one, self._is_closed) for one in mutable]
@@ -160,7 +178,18 @@ class Variables(SharedWatch):
         self._divide()
 
     def watch(self, command: Callable[..., Any], args: tuple[Any, ...]) -> Any:
-        """Executes a command, and notes the small variables that it changes."""
+        """Executes a command, and notes the databases that it opens."""
+        if not self._live or "sqlite3" not in sys.modules:
+            return self._watch_variables(command, args)
+        _hear_of_databases()
+        _command.databases = self._databases
+        try:
+            return self._watch_variables(command, args)
+        finally:
+            _command.databases = None
+
+    def _watch_variables(self, command: Callable[..., Any], args: tuple[Any, ...]) -> Any:
+        """Notes the small variables that the command changes."""
         if not self._guarded:
             return command(*args)
         before = [(one, one.look()) for one in self._guarded]
@@ -195,4 +224,7 @@ class Variables(SharedWatch):
         found = {one.place.name: f"holds a {one.handle}" for one in self.all if one.handle}
         found |= dict.fromkeys(self.written, "has changed")
         found |= dict.fromkeys(filter(self.counts, self.loaded), "has data until migrate() moves it")
-        return [f"the variable {name} {found[name]}" for name in sorted(found)]
+        opened = [
+            f"a command opens the database {name}" for name in sorted(self._databases - {*self._transient})
+        ]
+        return [f"the variable {name} {found[name]}" for name in sorted(found)] + opened

@@ -281,7 +281,8 @@ static bool send_now(zmq_msg_t *m, void *socket) {
 
 bool sockets_send(struct sockets *s, uint16_t peer, const struct parcel *p) {
     zmq_msg_t m;
-    if (!s->out[peer] || !parcel_pack(&m, p, s->pool)) return false;
+    if (!s->out[peer] || (s->net->hears && reach_state(s, peer) == REACH_OTHER)) return false;
+    if (!parcel_pack(&m, p, s->pool)) return false;
     TSAN_RELEASE(s->out[peer]); /* ThreadSanitizer cannot see into libzmq's queues */
     TSAN_RELEASE(&s->net->all[peer]);
     if (send_now(&m, s->out[peer])) return true;
