@@ -536,8 +536,7 @@ typedef enum qrt_kind {
     QRT_KIND_APPLY = 20, /* index applied; term of the entry; value: prefix hash; link: hash of the machine's reply */
     QRT_KIND_CHECKPOINT = 21, /* a snapshot up to index, term is durable; value: prefix hash there */
     QRT_KIND_RESTORE = 22,    /* a peer's snapshot up to index replaced the machine; value: prefix hash */
-    QRT_KIND_CAUGHT_UP = 23,  /* a wiped or damaged member has caught up to index and votes again. detail 1: all nodes
-                                 have answered, and it votes for logs that reach the best one: peer's, up to link */
+    QRT_KIND_CAUGHT_UP = 23,  /* a wiped or damaged member has caught up to index and votes again */
     QRT_KIND_INVOKE = 24, /* node: client; link: operation number. Of a transaction, index: its number; term: the try */
     QRT_KIND_RETURN = 25, /* the same; detail: 0 ok, 1 failed, 2 unknown */
     QRT_KIND_REJECT = 26, /* the node rejected bytes from peer; detail: why (qrt_drop) */

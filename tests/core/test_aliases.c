@@ -60,39 +60,10 @@ static void test_aliases_in_use_stay(void **state) {
     aliases_free(&t);
 }
 
-/* Whether a client still counts as opening that long after it got its session. */
-static bool is_opening_after(struct aliases *t, int64_t *now, int64_t ns) {
-    struct alias *a = aliases_take(t, bytes_text("a"), 1, *now);
-    aliases_set_state(t, a, ALIAS_OPENING, *now);
-    aliases_take(t, bytes_text("a"), 2, *now += ns);
-    return a->state == ALIAS_OPENING;
-}
-
-static void test_new_sessions_wait_for_slow_clients(void **state) {
-    (void)state;
-    const int64_t second = 1000000000;
-    struct aliases t = {.limit = 2};
-    int64_t now = 0;
-    assert_true(is_opening_after(&t, &now, second));
-    assert_false(is_opening_after(&t, &now, 2 * second));
-    aliases_note_first_write(&t, now - 3600 * second, now); /* one stalled client changes little */
-    assert_false(is_opening_after(&t, &now, 4 * second));
-    for (int i = 0; i < 20; i++) aliases_note_first_write(&t, now - 3 * second, now);
-    assert_true(is_opening_after(&t, &now, 5 * second));
-    now += 10 * second; /* without slow clients */
-    assert_false(is_opening_after(&t, &now, 2 * second));
-    for (int i = 0; i < 99; i++) aliases_note_first_write(&t, now - 3600 * second, now);
-    assert_false(is_opening_after(&t, &now, ALIAS_SILENT_NS + 1));
-    for (int i = 0; i < 30; i++) aliases_note_first_write(&t, now, now);
-    assert_false(is_opening_after(&t, &now, 2 * second));
-    aliases_free(&t);
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_aliases_never_confuse_requests),
         cmocka_unit_test(test_aliases_in_use_stay),
-        cmocka_unit_test(test_new_sessions_wait_for_slow_clients),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

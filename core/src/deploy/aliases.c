@@ -34,22 +34,9 @@ static struct alias *oldest_before(const struct aliases *t, enum alias_state sta
     return a && a->since < time ? a : NULL;
 }
 
-/* While clients are slow, their first writes keep arriving. Without them, the average is out of date. */
-static int64_t first_write_ns(const struct aliases *t, int64_t now) {
-    return now - t->first_written <= 4 * t->first_write_ns + ALIAS_OPENING_NS ? t->first_write_ns : 0;
-}
-
-void aliases_note_first_write(struct aliases *t, int64_t opened, int64_t now) {
-    int64_t average = first_write_ns(t, now), most = ALIAS_SILENT_NS / 2;
-    t->first_write_ns = average + ((now - opened < most ? now - opened : most) - average) / 8;
-    t->first_written = now;
-}
-
 static void aliases_expire(struct aliases *t, int64_t now) {
-    int64_t opening_ns = 2 * first_write_ns(t, now);
-    if (opening_ns < ALIAS_OPENING_NS) opening_ns = ALIAS_OPENING_NS;
     struct alias *a;
-    while ((a = oldest_before(t, ALIAS_OPENING, now - opening_ns)))
+    while ((a = oldest_before(t, ALIAS_OPENING, now - ALIAS_OPENING_NS)))
         aliases_set_state(t, a, a->last.pending ? ALIAS_ASKING : ALIAS_IDLE, now);
     while ((a = oldest_before(t, ALIAS_ASKING, now - ALIAS_SILENT_NS))) aliases_set_state(t, a, ALIAS_IDLE, now);
     while ((a = oldest_before(t, ALIAS_PARKED, now - ALIAS_SILENT_NS))) aliases_set_state(t, a, ALIAS_IDLE, now);

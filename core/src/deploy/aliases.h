@@ -9,8 +9,7 @@
  *     request that caused it, or is dropped, however late it comes.
  *  2. An alias passes to another client only when it is idle. If no alias is idle, the new client has to wait.
  *  3. A client that has been silent for ALIAS_SILENT_NS has given up, and its alias is idle.
- *  4. An alias is opening for twice the time that clients have lately needed to use a new session, and at least
- *     ALIAS_OPENING_NS. With a fixed time, slower clients would evict each other's sessions without end. */
+ *  4. An alias is opening until its client uses the new session, or for ALIAS_OPENING_NS. */
 #pragma once
 
 #include "machine/tree.h"
@@ -36,7 +35,6 @@ struct last_request { /* of a client, to recognise its copies; zeroed for a new 
     uint8_t operation;
     bool pending;
     uint64_t term;        /* the node's, when the host got it */
-    int64_t opened;       /* when the client was sent its new session; 0: it was not */
     struct buffer answer; /* the frame, if it is kept */
 };
 
@@ -57,7 +55,6 @@ struct aliases { /* zero it, and set the first two fields */
     struct alias **all;
     size_t count, capacity;
     struct tree by_key;
-    int64_t first_write_ns, first_written; /* invariant 4: a moving average, and the time of its last sample */
     struct {
         struct alias *oldest, *newest;
         size_t count;
@@ -70,8 +67,6 @@ struct alias *aliases_take(struct aliases *t, struct bytes route, uint16_t clien
 /* The alias whose current client has sent that number; NULL: that client is gone. */
 struct alias *aliases_find(const struct aliases *t, uint16_t id, uint64_t number);
 void aliases_set_state(struct aliases *t, struct alias *a, enum alias_state state, int64_t now);
-/* A client's first write arrives now. It was sent its session at the time `opened`. */
-void aliases_note_first_write(struct aliases *t, int64_t opened, int64_t now);
 
 uint64_t alias_number_in(struct alias *a, uint64_t own);
 uint64_t alias_number_out(const struct alias *a, uint64_t number);

@@ -9,6 +9,7 @@
 #include "machine/command.h"
 #include "node/expiry.h"
 #include "node/lineage.h"
+#include "node/new_sessions.h"
 #include "node/replicas.h"
 #include "node/scans.h"
 #include "node/skip.h"
@@ -115,6 +116,7 @@ static void instance_clone(struct instance *to, const struct instance *from) {
     to->held_bytes = buffer_clone(&from->held_bytes);
     if (from->machine_state) to->machine_state = from->machine->clone(from->machine_state);
     if (from->sessions) to->sessions = sessions_clone(from->sessions);
+    to->new_sessions = new_sessions_clone(from->new_sessions);
     blob_ref(to->addresses);
     to->shard = shard_state_clone(from->shard, to->machine_state);
     to->leases = leases_clone(&from->leases);
@@ -148,7 +150,7 @@ uint64_t host_state_fingerprint(const struct host *h) {
         const struct instance *in = &h->instances[i];
         f = hash_fold(f, in->protocol->fingerprint(in->state));
         f = hash_fold(f, in->machine->fingerprint(in->machine_state));
-        f = hash_fold(f, sessions_fingerprint(in->sessions));
+        f = new_sessions_fold(hash_fold(f, sessions_fingerprint(in->sessions)), in->new_sessions);
         if (in->addresses) f = hash_bytes(in->addresses->data, in->addresses->size, f);
         f = shard_state_fingerprint(in->shard, f);
         if (in->leases.term) f = hash_fold(f, leases_fingerprint(&in->leases));

@@ -75,7 +75,6 @@ static bool reply_to_alias(struct actor *a, struct envelope head, struct bytes f
     uint64_t number = alias_number_out(to, r->number);
     bool last = r->number == to->last.number && !to->last.pending;
     if (last) aliases_set_state(t, to, state_after_reply(t, to->last.operation, r), a->time);
-    if (last && to->state == ALIAS_OPENING && !to->last.opened) to->last.opened = a->time;
     if (last && is_read(to->last.operation) && frame.size > KEPT_ANSWER_MAX && is_behind(a, to->fd)) {
         struct message asked = {.from = to->client,
                                 .to = reply.from,
@@ -123,12 +122,6 @@ static void forget_pending(struct live_node *n, int64_t now) {
     }
 }
 
-/* Each new session evicts the one used least recently. It must not evict those whose first writes are on their way. */
-static bool may_open(const struct live_node *n, const struct alias *from) {
-    size_t others = deploy_of(n->actor.live)->aliases.in[ALIAS_OPENING].count - (from->state == ALIAS_OPENING);
-    return 2 * others < sessions_limit(n->host.instances->sessions);
-}
-
 static bool handles_copy(struct live_node *n, const struct alias *from, const struct last_request *r) {
     const struct last_request *last = &from->last;
     if (r->number != last->number || r->hash != last->hash) return false;
@@ -158,8 +151,6 @@ bool admission_take(struct live_node *n, const struct connection_to *c, struct a
     if (arrives && !(r->number & HOLDS_NUMBER) && request.number >= from->last.number) {
         if (handles_copy(n, from, &request)) return false;
         if (is_read(r->operation) && is_behind(a, c->fd)) return push_back(a, c, &m, LIMIT_READS);
-        if (r->operation == CLIENT_OPEN && !may_open(n, from)) return push_back(a, c, &m, LIMIT_SESSIONS);
-        if (r->operation == CLIENT_WRITE && from->last.opened) aliases_note_first_write(t, from->last.opened, now);
         buffer_free(&from->last.answer);
         from->last = request;
         aliases_set_state(t, from, r->operation == CLIENT_OPEN ? ALIAS_OPENING : ALIAS_ASKING, now);

@@ -7,11 +7,15 @@
 #include "node/shard/locks.h"
 #include "node/shard/slots.h"
 
+#define MOVED_RECORD_MAX (511u * 1024u) /* with the headers of a move, it fits into the largest proposal */
+
 struct last { /* the head of a record; the answer follows it */
     uint64_t session, sequence;
     int32_t status;
     uint32_t slot; /* of the command; KEY_SLOTS: it has no slot, or its answer is in another group */
 };
+
+_Static_assert(sizeof(struct last) == SLOT_SESSION_HEAD, "the stored format");
 
 static struct last last_read(struct bytes record, struct bytes *answer) {
     struct last last = {0};
@@ -94,9 +98,13 @@ qrt_status slot_sessions_apply(struct shard_state *shard, const struct entry *en
     return last.status;
 }
 
-struct bytes slot_sessions_export(struct bytes record, uint16_t slot) {
+struct bytes slot_sessions_export(struct bytes record, uint16_t slot, uint8_t head[SLOT_SESSION_HEAD]) {
     struct bytes answer;
-    return last_read(record, &answer).slot == slot ? record : bytes_of(record.data, sizeof(struct last));
+    struct last last = last_read(record, &answer);
+    if (last.slot == slot && record.size <= MOVED_RECORD_MAX) return record;
+    last.slot = KEY_SLOTS;
+    memcpy(head, &last, sizeof last);
+    return bytes_of(head, sizeof last);
 }
 
 bool slot_sessions_take(struct shard_state *shard, struct bytes record, uint16_t slot, uint64_t mover) {

@@ -141,11 +141,12 @@ static qrt_status export(struct shard_state *shard, const struct move_command *o
     buffer_append(reply, &count, sizeof count);
     buffer_append(reply, &(uint8_t){1}, 1);
     size_t begin = reply->size;
+    uint8_t head[SLOT_SESSION_HEAD];
     for (uint8_t part = o->data.size ? *o->data.data : PART_PAIRS; part < PART_EXPIRY; part++, last = (struct bytes){0})
         for (tree_seek(tree_of(shard, part), last, &c); next_item(&c, part, o->slot, &key, &value);) {
             if (last.data && bytes_equal(key, last)) continue; /* the previous answer ended with this key */
             if (!is_in_lane(key, o->group)) continue;
-            if (part == PART_SESSIONS) value = slot_sessions_export(value, o->slot);
+            if (part == PART_SESSIONS) value = slot_sessions_export(value, o->slot, head);
             if (reply->size > begin && reply->size + value.size > most) return QRT_OK;
             append_item(reply, part, key, value);
         }

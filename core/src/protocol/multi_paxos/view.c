@@ -113,7 +113,7 @@ static uint64_t fold_snapshots(uint64_t f, const struct multi *p) {
 static uint64_t fold_changes(uint64_t f, const struct multi *p) {
     const struct waiting_change *w = &p->wish;
     for (int i = 0; i < p->members.count && p->config.index; i++) f = hash_fold(f, p->peers[i].fetched);
-    if (p->vacant_beats) f = hash_fold(f, (uint64_t)p->vacant_beats);
+    if (p->unpromoted) f = hash_fold(f, 1);
     if (p->yields) f = hash_fold(hash_fold(f, p->successor), p->yields_round);
     if (!w->what) return f;
     return set_fold(hash_fold(hash_fold(hash_fold(hash_fold(f, w->what), w->round), w->target), w->progress), &w->who);

@@ -56,14 +56,13 @@ static void reset_member(struct raft *r, uint16_t member_index, uint16_t node) {
     set_remove(&r->refused, member_index);
     set_remove(&r->confirmed, member_index);
     set_remove(&r->active, member_index);
-    set_remove(&r->recover_answered, member_index);
     raft_snapshot_unref(&p->transfer);
     *p = (struct raft_peer){.flow = RAFT_PROBE, .next = r->log.last + 1};
 }
 
 void raft_config_note(struct raft *r) {
     configuration_note(&r->config, &r->members, r->out, r->term);
-    if (raft_may_have_grown(r)) r->out->effects[r->out->count - 1].flags = FX_MEMBERS_CHANGED; /* majority_recovery.c */
+    if (r->members.count > r->quorum.nodes) r->out->effects[r->out->count - 1].flags = FX_MEMBERS_CHANGED;
 }
 
 static void use_last(struct raft *r) {
@@ -154,6 +153,7 @@ static void append_only(struct raft *r, const struct configuration *c) {
 static void append_config(struct raft *r, const struct configuration *c) {
     append_only(r, c);
     raft_replicate_all(r);
+    raft_advance_round(r); /* the new voters may have answered already */
 }
 
 void raft_config_reset(struct raft *r) {

@@ -153,7 +153,6 @@ void raft_probe_from(struct raft *r, struct raft_peer *p, uint64_t next) {
 
 /* 3.4: a new leader's first entry commits what earlier terms left, and gives reads a point to wait for. */
 void raft_lead(struct raft *r) {
-    if (r->asks) raft_forget_questions(r);
     r->term_start = r->log.last + 1;
     r->round = r->round_confirmed = 0;
     r->granted = r->refused = r->active = (struct member_set){0};

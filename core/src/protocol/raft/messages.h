@@ -36,14 +36,9 @@
      * answers under the same number with the index that the follower must apply before it serves its waiting
      * reads. */ \
     M(19, read_point, READ_POINT, "read index", F(uint64_t, term) F(uint64_t, number) F(uint64_t, index)) \
-    /* A recovering member asks every voter where its log ends, and which entry holds its configuration
-     * (majority_recovery.c). life: 0 if the sender's acknowledgements count; else a number that changes when it loses
-     * data again. A question with life 0 is a candidate's, who has votes confirmed (late_votes.c). */ \
+    /* A candidate has votes confirmed (late_votes.c). config and life are 0. With another life, a recovering member of
+     * 0.11.0 asks for the best log; it gets no answer. Kind 84 belonged to that question, and stays reserved. */ \
     M(82, muster, MUSTER, "log survey", \
       F(uint64_t, nonce) F(uint64_t, term) F(uint64_t, last_index) F(uint64_t, last_term) F(uint64_t, config) \
-      F(uint64_t, life) F(uint8_t, answer)) \
-    /* The answer to a log survey from a member whose recovery began without any data. */ \
-    M(84, blank_muster, BLANK_MUSTER, "log survey of an empty disk", \
-      F(uint64_t, nonce) F(uint64_t, term) F(uint64_t, last_index) F(uint64_t, last_term) F(uint64_t, config) \
-      F(uint64_t, life))
+      F(uint64_t, life) F(uint8_t, answer))
 /* clang-format on */

@@ -13,7 +13,8 @@
  *
  * A follower lets the leader do 1 and 2, and does 3 itself. It requests a read index (WIRE_READ_POINT), one request at
  * a time, and reads that arrive meanwhile share the next request. An answer is valid only for the reads that arrived
- * before its request. So requests are numbered, and no number may repeat, even across restarts. */
+ * before its request. So requests are numbered, and no number may repeat, even across restarts. A follower's reads fail
+ * when its term ends, because the next leader's log may never reach their read index. */
 #include "protocol/raft/raft.h"
 
 #define UNKNOWN UINT64_MAX
@@ -54,15 +55,18 @@ static bool answer_questions(struct raft *r) {
 
 void raft_advance_round(struct raft *r) {
     uint64_t echoed[MEMBERS_MAX];
-    r->peers[r->member_index].round = r->round;
-    for (uint16_t i = 0; i < r->members.count; i++) echoed[i] = r->peers[i].round;
-    /* Any later leader needs the vote of a member of this quorum, and that member answered before it voted. */
-    uint64_t confirmed = raft_reached(r, echoed);
-    if (confirmed <= r->round_confirmed) return;
-    r->round_confirmed = confirmed;
-    raft_serve_reads(r);
-    bool more = __builtin_expect(r->asked, 0) && answer_questions(r);
-    if (confirmed == r->round && (more || reads_want_more(&r->reads, r->round))) raft_begin_round(r);
+    for (;;) { /* a sole voter confirms the next round at once */
+        r->peers[r->member_index].round = r->round;
+        for (uint16_t i = 0; i < r->members.count; i++) echoed[i] = r->peers[i].round;
+        /* Any later leader needs the vote of a member of this quorum, and that member answered before it voted. */
+        uint64_t confirmed = raft_reached(r, echoed);
+        if (confirmed <= r->round_confirmed) return;
+        r->round_confirmed = confirmed;
+        raft_serve_reads(r);
+        bool more = __builtin_expect(r->asked, 0) && answer_questions(r);
+        if (confirmed != r->round || !(more || reads_want_more(&r->reads, r->round))) return;
+        raft_begin_round(r);
+    }
 }
 
 /* An index that covers everything that any leader has committed so far. */

@@ -6,11 +6,10 @@
  * every record, so that a crash on the way leaves it recovering.
  *
  * The rule. It asks all members, with a nonce drawn for this incarnation, until
- *  1. a (write) quorum of the members, none recovering itself, has answered: it adopts the highest term that it
- *     hears;
- *  2. among them a leader, which has appended a fresh entry f after the question and told its index;
- *  3. f (same index and term) is in its own durable log, and it has learnt that f is committed.
- * Then it counts again, and spends its vote of the current term on itself.
+ *  1. a leader has appended a fresh entry f after the question, and has told its index;
+ *  2. f (same index and term) is in its own durable log, and it has learnt that f is committed.
+ * Then it counts again, and spends its vote of the current term on itself. If the other members form no quorum, it
+ * waits for ever: only an operator may give up acknowledged writes (raft_pardon).
  *
  * Why that is safe. Let t be the term in which f was committed and R the quorum that made it so; W, the
  * recovering member, is not in R, because its answers did not count.
@@ -20,10 +19,10 @@
  *    wrote e itself, or was elected by votes each checked against a log that still held what its voter had
  *    acknowledged. It has f too, and e comes before f, because the leader of s was elected before f was created, and a
  *    log that holds e agrees with that leader's up to e. So W's log, which reaches f, holds whatever may be committed
- *    with W's acknowledgement. (Catching up with the answering majority would not be enough: an acknowledgement of W
+ *    with W's acknowledgement. (Catching up with the logs of a majority would not be enough: an acknowledgement of W
  *    may still be in flight, and others may complete its majority later.)
  *  - Votes. Let W have voted for C in term s before the wipe. If s <= t, W knows t when it learns of the commit, and
- *    votes only above it. If s > t, the members that answered may not know of s, so no answer can warn W; but C cannot
+ *    votes only above it. If s > t, the leader may not know of s, so no answer can warn W; but C cannot
  *    win any more. It needs a majority, which shares a member X other than W with R. X acknowledged f before it voted
  *    in s, and so votes only for a log that reaches f's; but C sent its vote requests before the wipe, before f was
  *    created. If C has lost its disk too, it may ask for votes in s a second time: late_votes.c covers that.
@@ -71,21 +70,16 @@ void raft_recover_begin(struct raft *r) {
     raft_set_role(r, QRT_ROLE_RECOVERING);
     r->unsaved = true;
     raft_save(r);
-    r->majority_recovery = (struct raft_majority_recovery){.since_mono = r->now};
     ask_anew(r);
 }
 
 void raft_on_recover_timer(struct raft *r) {
-    if (!r->recovering) return;
-    ask(r);
-    raft_majority_recovery_ask(r);
+    if (r->recovering) ask(r);
 }
 
+/* A follower answers too: it may know a later term, and a member of 0.11.0 waits for a quorum of answers. */
 void raft_on_recover_request(struct raft *r, const struct message *m, int member_index) {
-    if (r->recovering) {
-        if (member_index >= 0) set_add(&r->majority_recovery.asks, member_index);
-        return;
-    }
+    if (r->recovering) return;
     struct raft_peer *p = &r->peers[member_index];
     uint64_t nonce = m->as.recover_request.nonce, last = r->log.last;
     if (raft_leads(r)) {
@@ -108,12 +102,11 @@ void raft_on_recover_request(struct raft *r, const struct message *m, int member
     outbox_send(r->out, m->from, &a, 0, r->term, last);
 }
 
-void raft_on_recover_reply(struct raft *r, const struct message *m, int member_index) {
+void raft_on_recover_reply(struct raft *r, const struct message *m) {
     const struct wire_recover_reply *a = &m->as.recover_reply;
     bool corrupt = a->term > RAFT_NUMBER_MAX || a->last_index > RAFT_NUMBER_MAX || a->leader > 1;
     if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, corrupt)) return;
     if (!r->recovering || a->nonce != r->recover_nonce) return;
-    set_add(&r->recover_answered, member_index);
     if (a->term > r->term) {
         become_follower(r, a->term, 0);
         raft_save(r);
@@ -125,27 +118,18 @@ void raft_on_recover_reply(struct raft *r, const struct message *m, int member_i
     raft_maybe_caught_up(r);
 }
 
-void raft_count_again(struct raft *r, uint64_t index) {
-    r->recovering = r->blank = false;
-    r->unsaved = true;
-    r->caught_up = index; /* the note waits for the record: until it is durable a crash would undo it */
-    outbox_timer(r->out, RAFT_TIMER_RECOVER, INT64_MAX);
-    raft_set_role(r, QRT_ROLE_FOLLOWER);
-    raft_start_election_timer(r);
-}
-
 void raft_maybe_caught_up(struct raft *r) {
     uint64_t target = r->recover_target;
-    if (r->recovering && raft_has_floor(r)) {
-        raft_count_again(r, r->durable);
-        return;
-    }
-    if (!r->recovering || !target || !raft_met(r, QUORUM_WRITE, &r->recover_answered)) return;
-    if (r->restoring || r->commit < target || r->durable < target) return;
+    if (!r->recovering || !target || r->restoring || r->commit < target || r->durable < target) return;
     if (!log_knows(&r->log, target) || log_term(&r->log, target) != r->recover_term) {
         ask_anew(r); /* another entry replaced it, or a snapshot covers it */
         return;
     }
     r->vote = r->node;
-    raft_count_again(r, target);
+    r->recovering = false;
+    r->unsaved = true;
+    r->caught_up = target; /* the note waits for the record: until it is durable a crash would undo it */
+    outbox_timer(r->out, RAFT_TIMER_RECOVER, INT64_MAX);
+    raft_set_role(r, QRT_ROLE_FOLLOWER);
+    raft_start_election_timer(r);
 }

@@ -2,7 +2,7 @@
  *
  * Only the election timer fires, so each timeout begins one candidacy. Pre-vote and check-quorum are off, because they
  * prevent elections that the search should try. The few entries of a search fill no window and cause no snapshot, and
- * there are no reads. At most one disk is lost, so majority recovery never runs. */
+ * there are no reads. */
 #include "protocol/untimed.h"
 
 #include "protocol/raft/raft.h"
@@ -32,10 +32,7 @@ static void raft_save_untimed(const void *state, struct buffer *out) {
         buffer_append(out, &r->refused, sizeof r->refused);
     }
     if (r->survey) buffer_append(out, (const uint64_t[]){r->survey, r->confirmed.words[0]}, 16);
-    if (r->recovering) {
-        buffer_append(out, (const uint64_t[]){r->recover_nonce, r->recover_term, r->recover_target}, 24);
-        buffer_append(out, &r->recover_answered, sizeof r->recover_answered);
-    }
+    if (r->recovering) buffer_append(out, (const uint64_t[]){r->recover_nonce, r->recover_term, r->recover_target}, 24);
     if (raft_leads(r)) save_leader(r, out);
 }
 

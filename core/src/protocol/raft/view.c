@@ -201,14 +201,6 @@ static uint64_t sum_config(const struct raft *r) {
     return r->wish.what ? set_fold(hash_fold(hash_fold(sum, r->wish.round), r->wish.target), &r->wish.who) : sum;
 }
 
-static uint64_t sum_majority_recovery(const struct raft_majority_recovery *u) {
-    uint64_t sum = set_fold(set_fold(set_fold(u->progress, &u->asks), &u->now.heard), &u->now.counts);
-    sum = hash_fold(hash_fold(hash_fold(sum, u->now.sum), u->now.term), u->now.unfit);
-    if (!set_is_empty(&u->now.blank)) sum = set_fold(sum, &u->now.blank);
-    sum = hash_fold(hash_fold(hash_fold(sum, u->before), u->cut), u->votes);
-    return hash_fold(hash_fold(sum, u->floor.term), u->floor.index);
-}
-
 uint64_t raft_fingerprint(const void *state) {
     const struct raft *r = state;
     struct sum s = {0};
@@ -217,7 +209,7 @@ uint64_t raft_fingerprint(const void *state) {
     sum_add(&s, (uint64_t)r->vote | (uint64_t)r->leader << 16 | (uint64_t)r->role << 32 |
                     (uint64_t)r->recovering << 40 | (uint64_t)r->snapshotting << 41 | (uint64_t)r->gathering << 42 |
                     (uint64_t)r->full << 43 | (uint64_t)r->clocked << 44 | (uint64_t)r->contradicted << 45 |
-                    (uint64_t)r->blank << 46 | (uint64_t)r->needed << 47);
+                    (uint64_t)r->needed << 47);
     for (size_t i = 0; i < 4; i++) sum_add(&s, r->random.s[i]);
     if (r->entropy) sum_add(&s, r->entropy);
     sum_add(&s, sum_log(r));
@@ -232,15 +224,11 @@ uint64_t raft_fingerprint(const void *state) {
     sum_add(&s, r->incoming.checksum);
     sum_add(&s, r->recover_term);
     sum_add(&s, r->recover_target);
-    for (size_t i = 0; i < QUORUM_WORDS; i++) sum_add(&s, r->recover_answered.words[i]);
     sum_add(&s, (uint64_t)r->silence.limit);
-    if (raft_may_have_grown(r) && r->had_change) sum_add(&s, 1);
     if (r->survey) sum_add(&s, set_fold(r->survey, &r->confirmed));
     if (r->yields) sum_add(&s, hash_fold(r->successor, r->yields_round));
     if (r->config.index || r->wish.what) sum_add(&s, sum_config(r));
     if (r->asks || r->asked) sum_add(&s, sum_questions(r));
-    if (r->recovering && (r->majority_recovery.now.nonce || r->majority_recovery.votes))
-        sum_add(&s, sum_majority_recovery(&r->majority_recovery));
     if (r->options.lease) sum_add(&s, hash_fold(r->timed, (uint64_t)r->leased | (uint64_t)r->barred << 1));
     return s.total;
 }
@@ -274,7 +262,6 @@ bool raft_invariants(const void *state, struct error *e) {
     HOLDS(r->log.last_term <= r->term);
     HOLDS(r->log.last == r->log.base || log_term(&r->log, r->log.base + 1) >= r->log.base_term);
     HOLDS((r->role == QRT_ROLE_RECOVERING) == r->recovering);
-    HOLDS(r->recovering || !r->blank);
     HOLDS((r->leader == r->node) == (r->role == QRT_ROLE_LEADER));
     HOLDS(r->role != QRT_ROLE_CANDIDATE || r->vote == r->node);
     HOLDS(r->role == QRT_ROLE_CANDIDATE || !r->survey);
