@@ -6,6 +6,7 @@
  *   quorate-node run FILE ID [--key KEYFILE] [--lost-data]
  *   quorate-node check FILE...                        validate the cluster file; compare the files of several hosts
  *   quorate-node rebuild FILE FOLDER... [--yes]       create a new cluster from the data folders of an old one
+ *   quorate-node rebuild DATA --to NEW [--yes]        the same for the data folder of a live cluster
  *   quorate-node member FILE add ENDPOINT [--id N] | remove ID | list [--key KEYFILE] [--timeout S] [--json]
  *   quorate-node wait FILE [--key KEYFILE] [--timeout S] [--json]       wait until the next node may be restarted
  *   quorate-node backup FILE BACKUP [--key KEYFILE]   write all data of the running cluster to one file
@@ -24,6 +25,7 @@
 
 #include "base/text.h"
 #include "deploy/backup.h"
+#include "deploy/live/rebuild_live.h"
 #include "deploy/rebuild.h"
 #include "guest/server/server.h"
 #include "runtime/live/log.h"
@@ -42,6 +44,8 @@ static int help(FILE *out, int code) {
         "  quorate-node rebuild FILE DIR... [--yes]\n"
         "                                    creates a new cluster from the data of one that has lost its majority or\n"
         "                                    needs more nodes; says which writes may be lost, and asks for consent\n"
+        "  quorate-node rebuild DATA --to NEW [--yes]\n"
+        "                                    the same for the data directory of a live cluster; creates NEW\n"
         "  quorate-node member FILE list | add ENDPOINT [--id N] | remove ID   [--key KEYFILE] [--timeout S] [--json]\n"
         "                                    lists the members of the running cluster, adds a node, or removes one\n"
         "  quorate-node wait FILE [--key KEYFILE] [--timeout S] [--json]\n"
@@ -181,17 +185,47 @@ static int rebuild(const char *path, const char *const *folders, size_t count, b
     return code;
 }
 
+static int rebuild_data(const char *data, const char *to, bool yes) {
+    struct error e = {0};
+    struct buffer report = {0};
+    struct rebuild_live *r = rebuild_live_read(data, to, &report, &e);
+    if (r) fputs(buffer_text(&report), stdout);
+    bool goes = r && (yes || agreed());
+    if (goes && !rebuild_live_write(r, &e))
+        printf("Open the cluster with data=\"%s\", and its other options as before.\n", to);
+    int code = r && !goes ? DEPLOY_USAGE : deploy_ended(&e);
+    rebuild_live_free(r);
+    buffer_free(&report);
+    return code;
+}
+
+/* A node's own folder has a copy of made-with too. */
+static bool is_live_data(const char *path) {
+    char *settings = mem_format("%s/made-with", path), *root = mem_format("%s/root", path);
+    bool live = !access(settings, F_OK) && access(root, F_OK);
+    free(settings);
+    free(root);
+    return live;
+}
+
 static int rebuild_asked(int argc, char **argv) {
     size_t count = 0;
     bool yes = false;
+    const char *to = NULL;
     for (int i = 3; i < argc; i++) {
         if (!strcmp(argv[i], "--yes"))
             yes = true;
+        else if (!strcmp(argv[i], "--to") && i + 1 < argc && *argv[i + 1])
+            to = argv[++i];
         else if (*argv[i] == '-')
             return misuse("is not an option of rebuild", argv[i]);
         else
             argv[3 + count++] = argv[i];
     }
+    if (to && count) return misuse("takes one directory: the one that the live cluster had as `data`", "rebuild --to");
+    if (to) return rebuild_data(argv[2], to, yes);
+    if (is_live_data(argv[count ? 3 : 2]))
+        return misuse("is the data of a live cluster: name its new directory with --to", argv[count ? 3 : 2]);
     if (!count) return misuse("needs a cluster file, and after it the data folders of old nodes", "rebuild");
     return rebuild(argv[2], (const char *const *)argv + 3, count, yes);
 }

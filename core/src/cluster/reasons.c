@@ -140,6 +140,9 @@ static bool all_run_connected(struct cluster *c) {
 static const char *remedy_after_loss(struct cluster *c, const struct presence *s) {
     if (s->up < s->members || !s->recovering) return NULL;
     if (c->remote) return "`quorate rebuild` makes a new cluster with the data that is left";
+    const struct protocol_deployment *d = c->config.protocol->deployment;
+    if (all_run_connected(c) && c->config.options.disk == DISK_FOLDER && d && d->pardon)
+        return "close the cluster: `quorate rebuild DATA --to NEW` makes a new one with the data that is left";
     if (all_run_connected(c)) return "only a new cluster can go on";
     if (!c->config.founders && !c->config.shards.change) return NULL;
     return "start and connect all nodes that were ever members, or make a new cluster";

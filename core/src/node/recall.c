@@ -16,7 +16,9 @@ struct reading {
     void *state;
     struct outbox out;
     uint64_t records;
-    bool foreign; /* the protocol has rejected the first record */
+    bool foreign;                     /* the protocol has rejected the first record */
+    uint16_t shard;                   /* the only group that is read; 0: any */
+    const struct store_visitor *copy; /* gets what is read; may be NULL */
 };
 
 /* False: the protocol has rejected it. */
@@ -40,6 +42,8 @@ static void on_checkpoint(void *context, const struct store_checkpoint *c) {
     e.as.checkpoint.blob = c->blob;
     e.as.checkpoint.recovered = true;
     struct reading *r = context;
+    if (r->shard && (c->group != r->shard || !c->index)) return; /* index 0 marks a deletion */
+    if (r->copy) r->copy->checkpoint(r->copy->context, c);
     r->checkpoint_index = c->index;
     r->checkpoint_term = c->term;
     blob_unref(&r->snapshot);
@@ -50,6 +54,8 @@ static void on_checkpoint(void *context, const struct store_checkpoint *c) {
 static void on_record(void *context, const struct store_record *record) {
     struct reading *r = context;
     struct event e = {.kind = EVENT_RECORD};
+    if (r->shard && record->group != r->shard) return;
+    if (r->copy) r->copy->record(r->copy->context, record);
     e.as.record.data = record->data;
     if (!take(r, &e) && !r->records) r->foreign = true;
     r->records++;
@@ -73,7 +79,8 @@ static void on_field(void *recall, const char *name, const char *value) {
 static void read_pardon(struct recall *r, struct reading *reading) {
     const struct protocol *p = reading->protocol;
     struct outbox *out = &reading->out;
-    if (!p->deployment || !p->deployment->pardon || !p->deployment->pardon(reading->state, out)) return;
+    if (!p->deployment || !p->deployment->pardon || !p->deployment->pardon(reading->state, &(struct pardon){0}, out))
+        return;
     for (size_t i = 0; i < out->count; i++) {
         const struct effect *e = &out->effects[i];
         if (e->kind == FX_PERSIST) buffer_append(&r->pardon, out->arena.data + e->offset, e->size);
@@ -83,7 +90,7 @@ static void read_pardon(struct recall *r, struct reading *reading) {
 
 qrt_status recall_read(struct recall *r, struct store *s, const struct protocol *protocol,
                        const struct protocol_config *config, struct error *e) {
-    struct reading reading = {.protocol = protocol, .state = protocol->create(config)};
+    struct reading reading = {.protocol = protocol, .state = protocol->create(config), .shard = config->group};
     const struct store_visitor visitor = {on_checkpoint, on_record, &reading};
     const struct event start = {.kind = EVENT_START, .as.start.how = QRT_START_RECOVERED};
     struct protocol_status status;
@@ -102,10 +109,27 @@ qrt_status recall_read(struct recall *r, struct store *s, const struct protocol 
     take(&reading, &start);
     protocol->status(reading.state, &status);
     r->behind = status.role == QRT_ROLE_RECOVERING;
+    if (status.voters) r->members = status.voting | status.learning;
     if (status.voters) protocol->inspect(reading.state, on_field, r);
     if (r->behind || status.voters) read_pardon(r, &reading);
     reading_end(&reading);
     return read;
+}
+
+qrt_status recall_copy(struct store *s, const struct protocol *protocol, const struct protocol_config *config,
+                       const struct pardon *how, const struct store_visitor *to, struct error *e) {
+    struct reading r = {.protocol = protocol, .state = protocol->create(config), .shard = config->group, .copy = to};
+    qrt_status status = s ? store_visit(s, &(struct store_visitor){on_checkpoint, on_record, &r}, e) : QRT_OK;
+    if (!status && !protocol->deployment->pardon(r.state, how, &r.out))
+        status = error_set(e, QRT_ECORRUPT, "the log has a gap");
+    for (size_t i = 0; i < r.out.count; i++) {
+        const struct effect *f = &r.out.effects[i];
+        if (f->kind == FX_PERSIST)
+            to->record(to->context, &(struct store_record){config->group, f->index, f->term,
+                                                           bytes_of(r.out.arena.data + f->offset, f->size)});
+    }
+    reading_end(&r);
+    return status;
 }
 
 /* ---- whose data it is ---- */
@@ -196,6 +220,27 @@ qrt_status recall_suits(struct store *s, const struct protocol *protocol, const 
     if (!status && protocol->log && !protocol->values && !protocol->versioned)
         status = try_machine(&reading, machine, sessions, doubts, e);
     reading_end(&reading);
+    return status;
+}
+
+qrt_status recall_slots(struct store *s, const struct protocol *protocol, const struct protocol_config *config,
+                        const struct shards *layout, const struct machine_class *machine,
+                        struct shard_slot table[KEY_SLOTS], struct error *e) {
+    struct reading r = {.protocol = protocol, .state = protocol->create(config), .shard = config->group};
+    struct instance trial = {
+        .machine = machine, .machine_state = machine->create(machine->context), .sessions = sessions_new(SESSIONS_MAX)};
+    struct entry entry;
+    trial.shard = shard_state_new(layout, &(struct shard_state_config){config->group, machine, trial.machine_state});
+    qrt_status status = s ? store_visit(s, &(struct store_visitor){on_checkpoint, on_record, &r}, e) : QRT_OK;
+    if (!status && r.snapshot && !service_load(&trial, blob_bytes(r.snapshot), e)) status = e->status;
+    for (uint64_t i = r.checkpoint_index + 1; !status && protocol->log->entry(r.state, i, &entry); i++) {
+        if (entry.kind == ENTRY_COMMAND) (void)!shard_state_apply(trial.shard, &entry, &trial.reply);
+        buffer_clear(&trial.reply);
+    }
+    memcpy(table, shard_state_table(trial.shard).data, KEY_SLOTS * sizeof *table);
+    buffer_free(&trial.reply);
+    service_end(&trial);
+    reading_end(&r);
     return status;
 }
 

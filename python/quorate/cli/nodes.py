@@ -181,10 +181,15 @@ def restore(arguments: argparse.Namespace) -> int:
 def rebuild_arguments(sub: Parser) -> None:
     add_config(sub)
     sub.add_argument("folders", metavar="DIR", nargs="+", help="the data directory of an old node")
+    sub.add_argument("--to", metavar="NEW", help="DIR is the `data` of a live cluster; create this new one")
     sub.add_argument("--yes", action="store_true", help="do not ask for confirmation")
 
 
 def rebuild(arguments: argparse.Namespace) -> int:
     """Replaces this process by quorate-node, which says what may be lost and asks for confirmation."""
-    command = [*node_command("rebuild", arguments.config, 1)[:3], *arguments.folders]
+    program, verb, config, _ = node_command("rebuild", arguments.config, 1)
+    if arguments.to is None:
+        command = [program, verb, config, *arguments.folders]
+    else:
+        command = [program, verb, *arguments.folders, "--to", arguments.to]
     os.execv(command[0], command + ["--yes"] * arguments.yes)

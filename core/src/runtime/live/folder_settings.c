@@ -38,6 +38,8 @@
 #define MARKS_KEPT 32
 #define ADOPTED "adopted"   /* an earlier release made the folder, so a node's own data may lack the copy */
 #define REPLACES "replaces" /* the cluster has replace_after, so a shard's members may have changed */
+#define REGIONS \
+    "regions" /* with spread=regions: a letter for each first node. The shards' first members follow from it */
 /* Follows the number of shards, except in folders of 0.3.0. */
 #define SHARDS_FORMAT ", format 2"
 #define DIALECT_FIRST "xxh3" /* of a folder that records no dialect */
@@ -150,7 +152,8 @@ static void read_record(const struct live *l, struct record *r) {
         if (fixed_options_value(&r->keys, IDENTITY)) r->source = i;
     }
     const char *placement = fixed_options_value(&r->keys, "placement");
-    if (l->config.protocol->versioned) add_missing(&r->keys, "dialect", placement ? placement : DIALECT_FIRST);
+    if (l->config.protocol && l->config.protocol->versioned)
+        add_missing(&r->keys, "dialect", placement ? placement : DIALECT_FIRST);
     add_missing(&r->keys, "shards", "0"); /* earlier releases left these out if they were not used */
     add_missing(&r->keys, "witnesses", "0");
 }
@@ -173,6 +176,18 @@ static unsigned number_at(const struct fixed_options *t, const char *name, unsig
     return number ? number : otherwise;
 }
 
+/* Only which nodes share a region matters, so the regions get their letters in the order of the nodes. */
+static void add_regions(const struct runtime_config *c, struct fixed_options *t) {
+    char text[FAULT_NODES_MAX + 1] = "", letters[UINT8_MAX + 1] = "";
+    const char *next = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+    for (uint16_t node = 1; node <= c->shards.nodes; node++) {
+        uint8_t region = network_region(c->network, node);
+        if (!letters[region]) letters[region] = *next++;
+        text[node - 1] = letters[region];
+    }
+    fixed_options_add(t, REGIONS, text, 0);
+}
+
 /* The fixed options of this cluster, without the number of nodes. */
 static void list_own(const struct live *l, struct fixed_options *t) {
     const struct runtime_config *c = &l->config;
@@ -180,6 +195,7 @@ static void list_own(const struct live *l, struct fixed_options *t) {
     fixed_options_put(t, FIXED_OPTION_MACHINE, c->machine->name);
     if (machine_find(c->machine->name) != c->machine) fixed_options_set_own(t, c->machine->name);
     fixed_options_remove(t, FIXED_OPTION_NODES);
+    if (c->shards.homes) add_regions(c, t);
     if (c->shards.count || c->protocol->versioned) /* a shard's limit is in its log, and versions need no sessions */
         fixed_options_remove(t, FIXED_OPTION_SESSIONS);
 }
@@ -283,6 +299,9 @@ static qrt_status check_options(const struct live *l, const struct fixed_options
                           "some nodes lack writes; first run it with the old value until all have caught up", e);
         fixed_options_put(&is, old->name, old->value);
     }
+    if (now && !strcmp(now->name, REGIONS))
+        return refuse(l, REGIONS, old->value, now->value, "each letter is the region of a node; use the same network",
+                      e);
     if (now) return refuse(l, now->name, old->value, now->value, fixed_options_advice(was, &is, now->name), e);
     if (replaced == l->config.shards.change) return QRT_OK;
     return error_set(e, QRT_EINVAL, "the data in %.200s was created %s replace_after=: %s, or use another folder",
@@ -459,6 +478,83 @@ qrt_status folder_settings_save(const struct live *l, struct error *e) {
     if (saved || r.last) return QRT_OK;
     return error_set(e, errno == ENOSPC || errno == EDQUOT ? QRT_EFULL : QRT_EIO, "%s cannot be written: %s",
                      path_of(l, 0, SETTINGS_FILE).text, strerror(errno));
+}
+
+/* ---- a rebuild ---- */
+
+/* The caller frees it. */
+static struct live *unstarted_in(const char *data, struct error *e) {
+    if (strlen(data) >= OPTION_TEXT_MAX) {
+        error_set(e, QRT_ETOOLARGE, "the path %.300s has more than %d bytes: choose a shorter one", data,
+                  OPTION_TEXT_MAX - 1);
+        return NULL;
+    }
+    struct live *l = mem_zero(1, sizeof *l);
+    text_format(l->config.options.data, sizeof l->config.options.data, "%s", data);
+    return l;
+}
+
+static qrt_status describe_record(const struct live *l, const struct record *r, struct folder_record *f,
+                                  struct error *e) {
+    const char *data = l->config.options.data, *spread = fixed_options_value(&r->keys, "spread");
+    const char *regions = fixed_options_value(&r->keys, REGIONS);
+    *f = (struct folder_record){.keys = r->keys,
+                                .nodes = number_at(&r->keys, FIXED_OPTION_NODES, 0),
+                                .founders = number_at(&r->keys, FOUNDERS, 0),
+                                .replaces = fixed_options_value(&r->keys, REPLACES) != NULL,
+                                .spread = spread && !strcmp(spread, REGIONS)};
+    if (!r->last)
+        return error_set(e, QRT_ENOTFOUND,
+                         "%.300s has no node's data: name the directory that the cluster had as `data`", data);
+    if (!f->nodes || !fixed_options_value(&r->keys, FIXED_OPTION_PROTOCOL) || (f->spread && !regions))
+        return error_set(e, QRT_ENOTFOUND,
+                         "%.300s does not record all settings of a live cluster: open the cluster once with this "
+                         "release, and close it. For standalone nodes, leave out --to",
+                         data);
+    unsigned added = f->founders ? highest_in(l, ADDED_FILE) : 0;
+    if (f->founders && f->nodes < r->last) f->nodes = r->last;
+    if (f->nodes < added) f->nodes = added;
+    if (f->nodes > (f->founders || f->replaces ? SHARD_NODES_MAX : FAULT_NODES_MAX) || f->founders > f->nodes)
+        return error_set(e, QRT_ECORRUPT,
+                         "%.300s records %u nodes, which no cluster can have: restore its files " SETTINGS_FILE
+                         " and " ADDED_FILE,
+                         data, f->nodes);
+    if (f->spread) memcpy(f->regions + 1, regions, strnlen(regions, FAULT_NODES_MAX));
+    return QRT_OK;
+}
+
+qrt_status folder_settings_read(const char *data, struct folder_record *f, struct error *e) {
+    struct record r;
+    struct live *l = unstarted_in(data, e);
+    if (!l) return e->status;
+    read_record(l, &r);
+    qrt_status status = describe_record(l, &r, f, e);
+    for (unsigned i = 1; i <= r.last && !status; i++) status = check_identity(l, &r.keys, r.source, i, e);
+    free(l);
+    return status;
+}
+
+qrt_status folder_settings_found(const char *data, const struct folder_record *f, struct error *e) {
+    static const char *const past[] = {FIXED_OPTION_NODES, ADOPTED, STARTS, MARKS, FORMER, IDENTITY};
+    struct fixed_options t = f->keys;
+    struct buffer text = {0};
+    char shards[32];
+    struct live *l = unstarted_in(data, e);
+    if (!l) return e->status;
+    for (size_t i = 0; i < sizeof past / sizeof *past; i++) fixed_options_remove(&t, past[i]);
+    text_format(shards, sizeof shards, "%s" SHARDS_FORMAT, fixed_options_value(&t, "shards"));
+    if (number_at(&t, "shards", 0)) fixed_options_put(&t, "shards", shards);
+    add_number(&t, FIXED_OPTION_NODES, f->nodes);
+    add_identity(&t, NULL);
+    fixed_options_print(&t, &text);
+    qrt_status status = QRT_OK;
+    for (unsigned i = 0; i <= f->nodes && !status; i++)
+        if (!replace(l, i, SETTINGS_FILE, &text))
+            status =
+                error_set(e, QRT_EIO, "%s cannot be written: %s", path_of(l, i, SETTINGS_FILE).text, strerror(errno));
+    buffer_free(&text);
+    free(l);
+    return status;
 }
 
 /* ---- while the cluster runs ---- */

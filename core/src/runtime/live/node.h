@@ -4,6 +4,7 @@
 #pragma once
 
 #include "node/clock.h"
+#include "runtime/fixed_options.h"
 #include "runtime/life.h"
 #include "runtime/live/actor.h"
 
@@ -89,6 +90,16 @@ bool folder_settings_option(const struct runtime_config *config, const char *nam
 qrt_status folder_settings_save(const struct live *l, struct error *e);
 /* Before a node of a running cluster opens its store: refuses the folder of another cluster, and marks an empty one. */
 qrt_status folder_settings_enter(const struct live *l, uint16_t node, struct error *e);
+struct folder_record { /* what a data folder says of its cluster */
+    struct fixed_options keys;
+    unsigned nodes, founders;             /* nodes: with those that were added. founders 0: there are no spares */
+    bool replaces, spread;                /* it has replace_after; it has spread=regions */
+    uint8_t regions[FAULT_NODES_MAX + 1]; /* with spread, by node */
+};
+/* Fails if the folder is no live cluster's, or if a node has another cluster's data. */
+qrt_status folder_settings_read(const char *data, struct folder_record *f, struct error *e);
+/* Records the same cluster under a new identity, in a folder whose nodes' folders exist. */
+qrt_status folder_settings_found(const char *data, const struct folder_record *f, struct error *e);
 
 /* ---- life.c ---- */
 
