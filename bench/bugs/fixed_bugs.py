@@ -1,4 +1,4 @@
-"""Bugs that the built-in protocols and their services had in 0.10.0, each as one edit that undoes its fix."""
+"""Bugs that the built-in protocols and their services had in 0.10.0 or 0.11.0, each as one edit that undoes its fix."""
 
 from __future__ import annotations
 
@@ -24,9 +24,6 @@ PRIMARY = "protocol/primary_backup/"
 BUGS = [
     Bug("raft", "waiting-snapshot", True, RAFT + "snapshot.c", "commit_if_held(r, in->index, in->term);", ""),
     unless("raft", "late-vote", RAFT + "late_votes.c", "two_may_be_missing(r)", safety=True),
-    unless("raft", "forgotten-change", RAFT + "majority_recovery.c",
-           "(r->config.index || (r->recovering && r->had_change))", safety=True),
-    unless("raft", "former-replicas", RAFT + "raft.c", "(r->blank || !r->recalled)", safety=True),
     unless("raft", "guard-counts-nodes", "runtime/life.c", "c->quorum.kind != QUORUM_MAJORITY", safety=True),
     Bug("raft", "lease-margin", True, RAFT + "lease.c", "2 * lease / (parts - 1)", "lease / parts"),
     unless("raft", "repeated-request", "runtime/sim/client.c",
@@ -42,6 +39,20 @@ BUGS = [
         "m->forgot && !m->recovered", "m->forgot"),
     Bug("raft", "full-disk-start", False, "runtime/life.c", "n->filled && disk->class->clone ?", "false ?"),
     Bug("raft", "isolated-replica", False, "runtime/replace_replicas.c", ": g->shunned", ": g->doubted"),
+    Bug("raft", "removed-replacement", False, "runtime/replace_replicas.c",
+        "> judges)", "> __builtin_popcountll(g->voters))"),
+    Bug("raft", "unheard-learner", False, "runtime/replace_replicas.c",
+        "s->suspects[leader] & ~g->voters", "0"),
+    unless("raft", "unheard-spare", "runtime/repair.c", "is_cut_off(m, seen_leader(seen), suspects)"),
+    Bug("raft", "unmovable-answer", False, "node/shard/sessions.c",
+        "record.size <= MOVED_RECORD_MAX", "true"),
+    Bug("raft", "last-voters-read", False, RAFT + "read.c",
+        "if (confirmed != r->round ||",
+        "if (r->config.index && set_count(&r->config.voters) == 1) return raft_begin_round(r);"
+        " if (confirmed != r->round ||"),
+    Bug("raft", "former-read-index", False, RAFT + "election.c", "if (r->asks)", "if (r->asks && vote)"),
+    Bug("raft", "endless-question", False, "runtime/repair.c", "|| p->declined ||", "||"),
+    unless("raft", "resent-opening", "node/new_sessions.c", "r->number == who.number"),
     Bug("raft", "full-deposed-leader", False, "client/exchange.c",
         "++c->seat.setbacks < DETOUR_SETBACKS", "true"),
     unless("raft", "wasted-spare", "runtime/repair.c", "m->there + 1 == m->places"),
@@ -49,7 +60,12 @@ BUGS = [
     Bug("raft", "endless-crash", False, "fault/faults.c",
         "settle_endless(f, action, node);", "(void)settle_endless;"),
     unless("multi-paxos", "deaf-candidate", MULTI + "prepare.c", "!p->peers[slot].hears"),
-    unless("multi-paxos", "missed-promotion", MULTI + "ballots.c", "multi_may_be_promoted(p)"),
+    unless("multi-paxos", "missed-promotion", MULTI + "ballots.c",
+           "(multi_may_be_promoted(p) && !p->unpromoted)"),
+    Bug("multi-paxos", "eager-ballot", False, MULTI + "ballots.c", "}\n\nbool multi_follow(",
+        "if (led && !a->served && multi_may_lead(p) && reaches_quorum(p)) multi_begin_ballot(p);"
+        "}\n\nbool multi_follow("),
+    Bug("multi-paxos", "restless-learner", False, MULTI + "prepare.c", "p->unpromoted = true;", ""),
     Bug("multi-paxos", "flexible-leader", False, MULTI + "ballots.c",
         "multi_leads(p) && !reaches(p, QUORUM_WRITE)", "multi_leads(p) && !reaches_quorum(p)"),
     Bug("multi-paxos", "silent-recovery", False, MULTI + "ballots.c",

@@ -9,7 +9,7 @@
 
 #define NEW_NS_MIN INT64_C(1000000000)
 #define NEW_NS_MAX INT64_C(30000000000) /* also for a request that gets no answer */
-#define NEW_SEARCH_NS (NEW_NS_MIN / 16)      /* between two searches of a full table */
+#define NEW_SEARCH_NS (NEW_NS_MIN / 16) /* between two searches of a full table */
 
 struct request {
     uint16_t client;
@@ -21,9 +21,10 @@ struct request {
 struct new_sessions {
     struct request *list; /* by client, ascending */
     size_t count, capacity;
+    size_t batch; /* the requests since the list was last empty */
     uint64_t term;
     uint8_t role;
-    int64_t swept, opened; /* when the table was last searched, and a session last opened */
+    int64_t swept, opened;                 /* when the table was last searched, and a session last opened */
     int64_t first_write_ns, first_written; /* rule 3: a moving average, and the time of its last sample */
 };
 
@@ -99,8 +100,10 @@ enum new_session_verdict new_sessions_ask(const struct host *h, struct instance 
         return r->session ? NEW_SESSION_OPEN : NEW_SESSION_WAITS;
     }
     if (r) drop_request(t, r);
-    if (2 * t->count >= sessions_limit(in->sessions)) drop_old_requests(t, h->mono);
-    if (2 * t->count >= sessions_limit(in->sessions)) return NEW_SESSION_POSTPONE;
+    if (2 * t->batch >= sessions_limit(in->sessions)) drop_old_requests(t, h->mono);
+    if (!t->count) t->batch = 0;
+    if (2 * t->batch >= sessions_limit(in->sessions)) return NEW_SESSION_POSTPONE;
+    t->batch++;
     add_request(t, (struct request){.client = who.client, .number = who.number, .since = h->mono});
     return NEW_SESSION_PROPOSE;
 }
@@ -136,7 +139,7 @@ struct new_sessions *new_sessions_clone(const struct new_sessions *t) {
 uint64_t new_sessions_fold(uint64_t hash, const struct new_sessions *t) {
     for (size_t i = 0; t && i < t->count; i++)
         hash = hash_fold(hash_fold(hash_fold(hash, t->list[i].client), t->list[i].number), t->list[i].session);
-    return hash;
+    return t && t->count ? hash_fold(hash, t->batch) : hash;
 }
 
 void new_sessions_free(struct new_sessions **t) {

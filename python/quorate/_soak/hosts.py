@@ -126,7 +126,6 @@ class Operator:
     def __init__(self, folder: Path, nodes: int) -> None:
         self.folder, self.file = folder, folder / "cluster.toml"
         self.hosts = {i: Host(folder / f"n{i}", i) for i in range(1, nodes + 1)}
-        self.members_changed = False
         self._former_hosts: list[Host] = []  # hosts from which a node has moved
         self._remote: Remote | None = None
         self._renames = 0

@@ -115,9 +115,7 @@ def put_back(o: Operator, host: Host, choose: random.Random) -> None:
 
 
 def power_cut(o: Operator, host: Host, choose: random.Random) -> None:
-    """The power fails. Every disk except the leader's loses its last writes, each a different amount.
-    Once the members have changed, only a minority does: a majority would wait for `quorate rebuild`.
-    """
+    """The power fails. A minority of the disks loses its last writes, each a different amount."""
 
     def term() -> int:
         return o.remote.status().nodes[host.node - 1].term
@@ -134,7 +132,7 @@ def power_cut(o: Operator, host: Host, choose: random.Random) -> None:
     time.sleep(0.5)  # until the leader's disk has what the others have acknowledged
     lacking = term() == led  # else another node led meanwhile, and its disk is needed
     host.end()
-    losers = others[: len(others) // 2] if o.members_changed else others
+    losers = others[: len(others) // 2]
     for one in others:
         if lacking and one in losers:
             shutil.rmtree(one.data)
@@ -320,7 +318,6 @@ def stopped(o: Operator, host: Host, choose: random.Random) -> None:
 
 def _add(o: Operator) -> int:
     """Adds a host to the cluster. Returns the number of its node."""
-    o.members_changed = True
     return int(_command(o, "member", "add", f"tcp://127.0.0.1:{free_port()}").split()[0][1:])
 
 

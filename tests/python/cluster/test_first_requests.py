@@ -2,6 +2,8 @@
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
+from schedules import step_until
 
 LOGS = ["raft", "multi-paxos", "primary-backup", "chain-replication"]
 
@@ -51,3 +53,50 @@ def test_a_restart_before_the_first_write_does_no_harm(protocol, node):
         c.run(3)
         c.propose("a")
         assert c.check().ok
+
+
+def first_writes(c, clients):
+    """Raises UnknownOutcome if a client's session is evicted before its first write."""
+    c.client().put("ready", "1", timeout=60)
+    writers = [c.client() for _ in range(clients)]
+    for request in [one.start("put", f"k{i}", "v") for i, one in enumerate(writers)]:
+        request.result()
+
+
+@pytest.mark.parametrize("protocol", LOGS)
+def test_a_resent_request_opens_one_session(protocol):
+    """The client resends while the commit is in flight."""
+    with q.Cluster(protocol, delay="15ms", client_retry="10ms") as c:
+        c.client().put("ready", "1")
+        c.run(1)
+        before, client = max(node.last for node in c.status().nodes), c.client()
+        client.start("put", "a", "1")
+        step_until(c, lambda: any(m.get("says") == "write" for m in c.under_way()))
+        assert max(node.last for node in c.status().nodes) == before + 1
+
+
+@pytest.mark.parametrize("protocol", LOGS)
+@pytest.mark.parametrize(
+    ("clients", "sessions"), [(60, 64), (200, 64), pytest.param(1000, 1024, marks=pytest.mark.slow)]
+)
+def test_new_clients_do_not_evict_each_others_sessions(protocol, clients, sessions):
+    with q.Cluster(protocol, profile="wan", sessions=sessions, record="none", timeout=60) as c:
+        first_writes(c, clients)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("protocol", ["raft", "chain-replication"])
+def test_nor_do_they_in_a_live_cluster(protocol):
+    options = {"sessions": 64, "client_retry": "1ms", "timeout": 120, "log": "off"}
+    with PatientCluster(protocol, runtime="live", **options) as c:
+        first_writes(c, 60)
+
+
+def test_a_client_that_never_writes_does_not_block_the_only_session():
+    with q.Cluster("raft", sessions=1, delay="10ms") as c:
+        leader, first = c.wait_leader(), c.client()
+        last = c.node(leader).last
+        first.start("put", "a", "1")
+        step_until(c, lambda: c.node(leader).last > last)
+        c.isolate(first.name)
+        c.client().put("b", "2", timeout=3)

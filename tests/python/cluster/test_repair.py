@@ -118,3 +118,37 @@ def test_a_function_replaces_a_failed_spare_by_the_next(protocol: str) -> None:
         c.crash(4, disk="gone")
         c.run(2)
         assert c.members == {node: "voter" for node in (1, 2, 3, 5) if node != gone}
+
+
+@pytest.mark.parametrize("seed", range(1, 5))
+def test_a_repair_function_that_leaves_one_node_alone_is_asked_about_the_others(seed):
+    asked = []
+
+    def decide(request):
+        asked.append(request.node)
+        return None if request.tried else "restart"
+
+    with q.Cluster("raft", nodes=5, spares=1, seed=seed, repair=decide) as c:
+        leader = c.wait_leader()
+        gone, crashed = [node for node in c.nodes if node != leader][:2]
+        c.crash(gone, disk="gone")
+        c.run(1)
+        c.crash(crashed)
+        c.run(4)
+        assert c.node(crashed).up
+        assert asked.count(gone) <= 7  # once for the restart, and then once a second
+
+
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+@pytest.mark.parametrize("towards_leader", [True, False])
+def test_a_replacement_that_is_cut_off_from_the_leader_gives_way_to_the_next_spare(protocol, towards_leader):
+    with q.Cluster(protocol, nodes=3, spares=2, repair="replace") as c:
+        leader = c.wait_leader()
+        gone = leader % 3 + 1
+        c.crash(gone, disk="gone")
+        while 4 not in c.nodes:
+            assert c.now < 20
+            c.step()
+        c.cut((4, leader) if towards_leader else (leader, 4), one_way=True)
+        c.run(10)
+        assert {n for n, part in c.members.items() if part == "voter"} == {1, 2, 3, 5} - {gone}

@@ -324,6 +324,25 @@ def test_other_protocols_serve_in_each_stage_of_an_upgrade(tmp_path: Path, proto
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("old", [{3}, {1, 2}], ids=["earlier", "present"])
+@pytest.mark.parametrize("mixed", ["raft", "multi-paxos"], indirect=True)
+def test_a_node_of_one_release_catches_up_with_those_of_the_other(mixed: Mixed, old: set[int]) -> None:
+    with mixed.connect() as r:
+        r.put("a", "kept", timeout=PATIENCE)
+        assert eventually(lambda: all(n.ready for n in r.status().nodes))
+        mixed.old = old
+        for node in (1, 2, 3):
+            mixed.kill(node)
+        shutil.rmtree(mixed.folder / "data" / "n3")
+        for node in (1, 2, 3):
+            mixed.start(node, *["--lost-data"] * (node == 3))
+        assert eventually(lambda: (n := r.node(3)).ready and n.pid == mixed.running[3].pid)
+        mixed.kill(1)
+        r.put("b", "served", timeout=PATIENCE)
+        assert r.get("a", timeout=PATIENCE) == "kept"
+
+
+@pytest.mark.slow
 def test_a_node_that_has_lost_its_data_is_elected_by_earlier_nodes(tmp_path: Path) -> None:
     """Among five voters it has their votes confirmed."""
     if not Mixed.earlier:

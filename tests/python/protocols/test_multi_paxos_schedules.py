@@ -221,3 +221,54 @@ def test_a_learner_that_alone_reaches_a_quorum_does_not_lead_and_blocks_no_voter
         assert c.value(c.leader, "a") == "new"
         assert c.node(learner).leader == c.leader
         assert c.check().verdict == "ok"
+
+
+@pytest.mark.parametrize(
+    "options", [{"delay": "10ms"}, {"delay": "25ms", "election_timeout": "500ms"}], ids=["10ms", "25ms"]
+)
+def test_two_nodes_that_do_not_reach_each_other_stop_deposing_each_other(options):
+    """Steady delays add no random time to a duel."""
+    for seed in range(1, 61):
+        with q.Cluster("multi-paxos", nodes=3, seed=seed, **options) as c:
+            c.cut((1, 3))
+            c.run(3)
+            c.client().put("a", "new", timeout=2)
+
+
+def cut_voters_apart(c):
+    for link in ((1, 2), (1, 3), (2, 3)):
+        c.cut(link)
+
+
+@seeds
+def test_a_leader_is_elected_beside_learners_that_started_one_after_the_other(seed):
+    """All nodes are up and all links are healed, so a write must succeed."""
+    with q.Cluster("multi-paxos", nodes=3, spares=3, seed=seed) as c:
+        client = c.client()
+        client.put("a", "old")
+        learners = [c.add() for _ in range(3)]
+        c.run(0.5)
+        c.crash(learners)
+        cut_voters_apart(c)
+        c.run(0.5)
+        for node in learners:
+            c.restart(node)
+            c.run(0.11)
+        c.run(1)
+        c.heal()
+        client.put("a", "new", timeout=2)
+
+
+@seeds
+def test_a_leader_is_elected_beside_one_learner_on_long_links(seed):
+    """Two of three voters reach each other, so a write must succeed."""
+    with q.Cluster("multi-paxos", nodes=3, spares=1, seed=seed, delay="30ms") as c:
+        client = c.client()
+        client.put("a", "old")
+        c.add()
+        c.run(0.5)
+        c.crash("leader")
+        cut_voters_apart(c)
+        c.run(1)
+        c.heal()
+        client.put("a", "new", timeout=2)

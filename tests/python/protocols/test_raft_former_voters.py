@@ -1,12 +1,10 @@
-"""Raft's recovery of a majority must not revive an earlier configuration, and must go on if there is none."""
+"""Members of Raft that have lost data must not revive an earlier configuration."""
 
 import contextlib
 
 import pytest
 import quorate as q
 from schedules import seeds, step_until, written
-
-SHARD = {"spares": 2, "shards": 1, "replace_after": "60s"}
 
 
 def fill(client):
@@ -86,48 +84,17 @@ def damage_all_but_one(c):
     c.crash(leader)
     c.crash(others, disk="damaged")
     c.restart([leader, *others])
-    return all(c.node(n).last for n in others)  # an empty log may be that of a wrong disk
-
-
-@seeds
-@pytest.mark.parametrize("options", [{"spares": 2}, SHARD], ids=["spares", "shard"])
-def test_a_cluster_that_could_have_grown_but_did_not_goes_on_with_the_best_log(seed, options):
-    with q.Cluster("raft", nodes=3, seed=seed + 1, **options) as c:
-        if damage_all_but_one(c):
-            assert_kept(c)
-        else:
-            c.run(3)
-            assert "may not vote yet" in c.status().summary
 
 
 def test_after_a_change_of_members_the_status_says_what_to_do():
     with q.Cluster("raft", nodes=2, spares=1) as c:
         c.promote(c.add())
-        assert damage_all_but_one(c)
+        damage_all_but_one(c)
         c.run(3)
         assert c.leader is None
         assert "only a new cluster can go on" in c.status().summary
         c.isolate(1)
         assert "start and connect all nodes that were ever members" in c.status().summary
-
-
-@seeds
-def test_one_wiped_and_one_damaged_founder_go_on_too(seed):
-    """The leader fills the empty log before it is damaged. Its store shows that no change was ever made."""
-    with q.Cluster("raft", nodes=3, spares=1, seed=seed) as c:
-        client, leader, (wiped, intact) = written(c)
-        fill(client)
-        c.isolate(wiped)
-        client.put("a", "new")
-        c.crash(intact)
-        c.crash(wiped, disk="wiped")
-        c.heal()
-        c.restart(wiped)
-        step_until(c, lambda: c.node(wiped).last == c.node(leader).last)
-        c.run(0.01)
-        c.crash(leader, disk="damaged")
-        c.restart([leader, intact])
-        assert_kept(c)
 
 
 def pause_leader(c, client):
@@ -199,3 +166,53 @@ def test_removed_nodes_with_empty_disks_do_not_start_the_cluster_again(seed, res
         assert all(c.node(n).last for n in others)
         assert c.check().verdict == "ok"
         assert c.client().get("a") == "new"
+
+
+def attempt(call, *arguments):
+    """Returns the answer, or "no answer". A cluster that waits is safe."""
+    try:
+        return call(*arguments, timeout=2)
+    except q.QuorateError:
+        return "no answer"
+
+
+@pytest.mark.parametrize("founders, spares", [(2, 2), (4, 3)])
+@seeds
+def test_founders_stay_out_after_half_of_them_have_committed_a_removal(seed, founders, spares):
+    """A minority of the voters loses its disks, so no read may be stale, and no answered write may be lost."""
+    with q.Cluster("raft", nodes=founders, spares=spares, seed=seed) as c:
+        client = c.client()
+        for _ in range(3):
+            client.put("padding", "x" * 60_000)  # so catching up takes several messages
+        client.put("a", "old")
+        c.run(0.1)
+        first = sorted(c.nodes, key=lambda n: n != c.leader)
+        wiped, unaware = first[: founders // 2], first[founders // 2 :]
+        for node in unaware:
+            c.isolate(node)
+        for node in unaware:
+            c.remove(node)
+        added = [c.add() for _ in range(spares)]
+        for node in added:
+            c.promote(node)
+        client.put("a", "new")
+        c.run(0.1)
+
+        c.crash(wiped, disk="wiped")
+        step_until(c, lambda: c.leader in added)
+        for node in wiped:  # each receives the beginning of the log, which has no change of members
+            c.restart(node)
+            step_until(c, lambda: c.node(node).last > 1)
+            c.isolate(node)
+        c.heal()
+        local = c.client()
+        c.partition([*first, local.name], added)
+        c.run(3)
+        read, write = attempt(local.get, "a"), attempt(local.put, "b", "kept")
+        c.heal()
+        c.run(3)
+
+        stale = read not in ("new", "no answer")
+        lost = write != "no answer" and c.client().get("b") != "kept"
+        assert {"stale read": stale, "lost write": lost} == {"stale read": False, "lost write": False}
+        assert c.check().verdict == "ok"

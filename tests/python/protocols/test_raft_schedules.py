@@ -181,3 +181,60 @@ def test_a_follower_answers_a_read_that_has_waited_for_a_snapshot():
         reads = [c.client().start("get", "a", read="follower") for _ in range(6)]
         step_until(c, lambda: c.node(late).pending_reads != 0)
         assert [read.result(timeout=1) for read in reads] == ["new"] * 6
+
+
+@seeds
+def test_the_last_voter_of_raft_answers_a_read_at_once(seed):
+    """The other voter is down, and was removed."""
+    with q.Cluster("raft", nodes=2, spares=1, seed=seed) as c:
+        client, _, others = written(c)
+        c.crash(others[0])
+        c.remove(others[0])
+        c.run(2)
+        for _ in range(3):
+            assert client.get("a", timeout=0.05) == "old"
+
+
+@seeds
+def test_a_follower_answers_although_a_former_leaders_read_index_is_beyond_the_log(seed):
+    """The leader names its first entry, after 20 uncommitted ones, and crashes. The client reaches one follower."""
+    with q.Cluster("raft", nodes=3, seed=seed) as c:
+        _, old, (near, third) = written(c)
+        reader = c.client()
+        c.cut((reader.name, old))
+        c.cut((reader.name, third))
+        assert reader.get("a", read="follower") == "old"
+        c.crash([near, third])
+        for i in range(20):
+            c.propose_later(i, node=old)
+        c.run(0.5)
+        c.restart(near)
+        step_until(c, lambda: c.node(near).leader == old)
+        read = reader.start("get", "a", read="follower")
+        while not in_flight(c, old, near, "read_point"):
+            for message in in_flight(c, old, near, "append_request"):
+                if "count 0" not in message["all"]:
+                    c.lose(message)
+            c.step()
+        for message in in_flight(c, old, near, "append_request"):
+            c.lose(message)
+        step_until(c, lambda: not in_flight(c, old, near))
+        c.crash(old)
+        c.restart(third)
+        c.lose(on="send:vote_request", link=(near, third), count=1000)
+        assert c.wait_leader() == third
+        assert read.result(timeout=4) == "old"
+
+
+@seeds
+def test_a_wiped_node_that_reaches_only_the_leader_catches_up(seed):
+    with q.Cluster("raft", nodes=3, seed=seed) as c:
+        client, leader, (wiped, other) = written(c)
+        c.cut((wiped, other))
+        c.crash(wiped, disk="wiped")
+        c.restart(wiped)
+        c.run(1)
+        c.crash(other)
+        client.put("a", "new", timeout=1)
+        assert c.leader == leader
+        assert c.check().verdict == "ok"

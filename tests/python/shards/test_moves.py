@@ -229,3 +229,18 @@ def test_a_try_that_others_abort_is_followed_by_the_next():
     transfer.result()
     assert [(e.index, e.term) for e in c.trace if e.kind == "return" and e.index] == [(1, 2)]
     assert client.get_many(["a", "b"]) == ["95", "105"] and not unfinished(c)
+
+
+@pytest.mark.parametrize("size", [262_000, 262_120])
+def test_a_slot_moves_after_a_read_of_nearly_the_largest_allowed_size(size):
+    """The session keeps that answer, and sessions move with the slot."""
+    with q.Cluster("raft", nodes=6, shards=2, seed=1) as c:
+        client, keys = c.client(), keys_of(0, 2)
+        for key in keys:
+            client.put(key, "v" * size)
+        client.get_many(keys)
+        c.move(keys[0], to=2)
+        c.run(10)
+        assert c.balance().cancelled == []
+        assert c.balance().shards[1]["keys"] == 2
+        assert len(client.get(keys[1])) == size

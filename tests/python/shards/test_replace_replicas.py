@@ -7,6 +7,7 @@ from collections import Counter
 import pytest
 import quorate as q
 from checkout import ROOT
+from schedules import seeds, step_until
 from sharded import place
 from sizes import cases, sized
 
@@ -351,3 +352,50 @@ def test_a_newcomer_that_hears_no_node_is_passed_over(protocol, chosen):
             c.cut(from_=node, to=4, one_way=True)
         c.run(2)
         assert c.status().shards[0]["nodes"] == [1, 3, 5]
+
+
+def first_shard(c):
+    return c.status().shards[0]
+
+
+@BOTH
+@seeds
+def test_a_shard_removes_the_replica_that_it_has_lost_and_not_its_replacement(seed, protocol):
+    """Both other replicas suspect n3, so it counts as lost, although the nodes of the other shard reach it."""
+    with q.Cluster(protocol, nodes=6, shards=2, replace_after="1s", seed=seed) as c:
+        c.wait_leader()
+        assert first_shard(c)["nodes"] == [1, 2, 3]
+        c.cut((3, 1))
+        c.cut((3, 2))
+        c.run(10)
+        assert 3 not in first_shard(c)["nodes"]
+
+
+def begin_replacement(c):
+    """Crashes a follower of the first shard. Returns it, the leader, the other voter and the new learner."""
+    c.wait_leader()
+    leader = first_shard(c)["leader"]
+    lost, other = (n for n in first_shard(c)["nodes"] if n != leader)
+    c.crash(lost)
+    return lost, leader, other, step_until(c, lambda: first_shard(c)["learners"])[0]
+
+
+@BOTH
+@seeds
+def test_a_shard_takes_another_learner_if_the_leader_does_not_hear_the_first(seed, protocol):
+    """That learner can never catch up, and two other nodes are free."""
+    with q.Cluster(protocol, nodes=6, shards=2, replace_after="1s", seed=seed) as c:
+        lost, leader, _, learner = begin_replacement(c)
+        c.cut((learner, leader), one_way=True)
+        c.run(10)
+        assert lost not in first_shard(c)["nodes"]
+
+
+@seeds
+def test_a_shard_of_raft_replaces_a_replica_although_the_learner_reaches_only_the_leader(seed):
+    """The learner has the whole log, and the leader has a quorum."""
+    with q.Cluster("raft", nodes=6, shards=2, replace_after="1s", seed=seed) as c:
+        lost, _, other, learner = begin_replacement(c)
+        c.cut((learner, other))
+        c.run(10)
+        assert lost not in first_shard(c)["nodes"]

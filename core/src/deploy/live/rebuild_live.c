@@ -32,7 +32,6 @@ struct rebuild_live {
     struct folder_record record;
     struct cluster *cluster; /* only its configuration */
     struct shards shards;
-    uint8_t *homes;
     uint64_t cluster_id;
     struct store *old[FAULT_NODES_MAX + 1], *new[FAULT_NODES_MAX + 1];
     bool forgot[FAULT_NODES_MAX + 1];
@@ -64,7 +63,6 @@ static qrt_status configure_as_recorded(struct rebuild_live *r, struct error *e)
     r->cluster = cluster_configured(p->name, options, count, NULL, &(struct cluster_extras){0}, e);
     if (!r->cluster) return e->status;
     r->shards = r->cluster->config.shards;
-    if (f->spread) r->shards.homes = r->homes = shards_spread(&r->shards, f->regions);
     return QRT_OK;
 }
 
@@ -239,7 +237,6 @@ void rebuild_live_free(struct rebuild_live *r) {
         buffer_free(&r->commands[i]);
     }
     cluster_free(r->cluster);
-    free(r->homes);
     free(r->to);
     free(r);
 }

@@ -38,8 +38,6 @@
 #define MARKS_KEPT 32
 #define ADOPTED "adopted"   /* an earlier release made the folder, so a node's own data may lack the copy */
 #define REPLACES "replaces" /* the cluster has replace_after, so a shard's members may have changed */
-#define REGIONS \
-    "regions" /* with spread=regions: a letter for each first node. The shards' first members follow from it */
 /* Follows the number of shards, except in folders of 0.3.0. */
 #define SHARDS_FORMAT ", format 2"
 #define DIALECT_FIRST "xxh3" /* of a folder that records no dialect */
@@ -176,18 +174,6 @@ static unsigned number_at(const struct fixed_options *t, const char *name, unsig
     return number ? number : otherwise;
 }
 
-/* Only which nodes share a region matters, so the regions get their letters in the order of the nodes. */
-static void add_regions(const struct runtime_config *c, struct fixed_options *t) {
-    char text[FAULT_NODES_MAX + 1] = "", letters[UINT8_MAX + 1] = "";
-    const char *next = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
-    for (uint16_t node = 1; node <= c->shards.nodes; node++) {
-        uint8_t region = network_region(c->network, node);
-        if (!letters[region]) letters[region] = *next++;
-        text[node - 1] = letters[region];
-    }
-    fixed_options_add(t, REGIONS, text, 0);
-}
-
 /* The fixed options of this cluster, without the number of nodes. */
 static void list_own(const struct live *l, struct fixed_options *t) {
     const struct runtime_config *c = &l->config;
@@ -195,7 +181,6 @@ static void list_own(const struct live *l, struct fixed_options *t) {
     fixed_options_put(t, FIXED_OPTION_MACHINE, c->machine->name);
     if (machine_find(c->machine->name) != c->machine) fixed_options_set_own(t, c->machine->name);
     fixed_options_remove(t, FIXED_OPTION_NODES);
-    if (c->shards.homes) add_regions(c, t);
     if (c->shards.count || c->protocol->versioned) /* a shard's limit is in its log, and versions need no sessions */
         fixed_options_remove(t, FIXED_OPTION_SESSIONS);
 }
@@ -299,9 +284,6 @@ static qrt_status check_options(const struct live *l, const struct fixed_options
                           "some nodes lack writes; first run it with the old value until all have caught up", e);
         fixed_options_put(&is, old->name, old->value);
     }
-    if (now && !strcmp(now->name, REGIONS))
-        return refuse(l, REGIONS, old->value, now->value, "each letter is the region of a node; use the same network",
-                      e);
     if (now) return refuse(l, now->name, old->value, now->value, fixed_options_advice(was, &is, now->name), e);
     if (replaced == l->config.shards.change) return QRT_OK;
     return error_set(e, QRT_EINVAL, "the data in %.200s was created %s replace_after=: %s, or use another folder",
@@ -496,17 +478,15 @@ static struct live *unstarted_in(const char *data, struct error *e) {
 
 static qrt_status describe_record(const struct live *l, const struct record *r, struct folder_record *f,
                                   struct error *e) {
-    const char *data = l->config.options.data, *spread = fixed_options_value(&r->keys, "spread");
-    const char *regions = fixed_options_value(&r->keys, REGIONS);
+    const char *data = l->config.options.data;
     *f = (struct folder_record){.keys = r->keys,
                                 .nodes = number_at(&r->keys, FIXED_OPTION_NODES, 0),
                                 .founders = number_at(&r->keys, FOUNDERS, 0),
-                                .replaces = fixed_options_value(&r->keys, REPLACES) != NULL,
-                                .spread = spread && !strcmp(spread, REGIONS)};
+                                .replaces = fixed_options_value(&r->keys, REPLACES) != NULL};
     if (!r->last)
         return error_set(e, QRT_ENOTFOUND,
                          "%.300s has no node's data: name the directory that the cluster had as `data`", data);
-    if (!f->nodes || !fixed_options_value(&r->keys, FIXED_OPTION_PROTOCOL) || (f->spread && !regions))
+    if (!f->nodes || !fixed_options_value(&r->keys, FIXED_OPTION_PROTOCOL))
         return error_set(e, QRT_ENOTFOUND,
                          "%.300s does not record all settings of a live cluster: open the cluster once with this "
                          "release, and close it. For standalone nodes, leave out --to",
@@ -519,7 +499,6 @@ static qrt_status describe_record(const struct live *l, const struct record *r, 
                          "%.300s records %u nodes, which no cluster can have: restore its files " SETTINGS_FILE
                          " and " ADDED_FILE,
                          data, f->nodes);
-    if (f->spread) memcpy(f->regions + 1, regions, strnlen(regions, FAULT_NODES_MAX));
     return QRT_OK;
 }
 

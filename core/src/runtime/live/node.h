@@ -92,9 +92,8 @@ qrt_status folder_settings_save(const struct live *l, struct error *e);
 qrt_status folder_settings_enter(const struct live *l, uint16_t node, struct error *e);
 struct folder_record { /* what a data folder says of its cluster */
     struct fixed_options keys;
-    unsigned nodes, founders;             /* nodes: with those that were added. founders 0: there are no spares */
-    bool replaces, spread;                /* it has replace_after; it has spread=regions */
-    uint8_t regions[FAULT_NODES_MAX + 1]; /* with spread, by node */
+    unsigned nodes, founders; /* nodes: with those that were added. founders 0: there are no spares */
+    bool replaces;            /* it has replace_after */
 };
 /* Fails if the folder is no live cluster's, or if a node has another cluster's data. */
 qrt_status folder_settings_read(const char *data, struct folder_record *f, struct error *e);
