@@ -1,4 +1,4 @@
-"""Bugs that the built-in protocols and their services had in 0.10.0 or 0.11.0, each as one edit that undoes its fix."""
+"""Bugs of the built-in protocols and their services up to 0.11.0, each as one edit that undoes its fix."""
 
 from __future__ import annotations
 

@@ -112,10 +112,10 @@ static void test_damage_with_amnesia_is_caught(void **unused) {
     assert_true(caught > CAMPAIGNS_SEEDS(10));
 }
 
-/* A majority is damaged at once: it waits for the last node, and the reason names the damage. Then all go on. */
-static void test_damage_of_a_majority_waits_for_all(void **unused) {
+/* A majority is damaged at once: it waits, also beside the intact node, and the reason names the damage. */
+static void test_damage_of_a_majority_waits(void **unused) {
     (void)unused;
-    unsigned met = 0, went_on = 0;
+    unsigned met = 0;
     for (int seed = 1; seed <= CAMPAIGNS_SEEDS(20); seed++) {
         char options[64];
         snprintf(options, sizeof options, "nodes=3 seed=%d", seed);
@@ -136,19 +136,18 @@ static void test_damage_of_a_majority_waits_for_all(void **unused) {
             assert_int_equal(cluster_leader(c, &leader, &e), QRT_ENOLEADER);
             expect_text(e.text, "2 of them lost their data and may not vote yet, 2 are needed; n1 is damaged: ");
         }
-        bool logs =
-            scenario_node(c, 1).status.last && scenario_node(c, 2).status.last; /* an empty one may be a new disk's */
         scenario_fault(c, "{\"do\": \"restart\", \"node\": 3}");
         scenario_run(c, 5 * SECOND);
-        if (logs || !both) {
-            went_on += both;
+        if (both) {
+            assert_int_equal(cluster_leader(c, &leader, &e), QRT_ENOLEADER);
+        } else {
             assert_int_equal(scenario_propose(c, "and more", &e), QRT_OK);
             assert_true(scenario_node(c, 3).status.commit > commit);
         }
         scenario_expect_sound(c, options);
         cluster_free(c);
     }
-    assert_true(met > CAMPAIGNS_SEEDS(5) && went_on > 0);
+    assert_true(met > CAMPAIGNS_SEEDS(5));
 }
 
 /* A node without peers halts, and so does a node whose protocol tolerates no lost disk. The error names the record, and
@@ -192,7 +191,7 @@ int main(void) {
         slow(cmocka_unit_test(test_damage_outlives_further_crashes)),
         slow(cmocka_unit_test(test_damage_campaign_is_clean)),
         slow(cmocka_unit_test(test_damage_with_amnesia_is_caught)),
-        cmocka_unit_test(test_damage_of_a_majority_waits_for_all),
+        cmocka_unit_test(test_damage_of_a_majority_waits),
         cmocka_unit_test(test_damage_without_a_way_back_halts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -179,7 +179,7 @@ def attempt(call, *arguments):
 @pytest.mark.parametrize("founders, spares", [(2, 2), (4, 3)])
 @seeds
 def test_founders_stay_out_after_half_of_them_have_committed_a_removal(seed, founders, spares):
-    """A minority of the voters loses its disks, so no read may be stale, and no answered write may be lost."""
+    """Only a minority loses its disks, so no read may be stale, and no answered write may be lost."""
     with q.Cluster("raft", nodes=founders, spares=spares, seed=seed) as c:
         client = c.client()
         for _ in range(3):
@@ -202,7 +202,7 @@ def test_founders_stay_out_after_half_of_them_have_committed_a_removal(seed, fou
         step_until(c, lambda: c.leader in added)
         for node in wiped:  # each receives the beginning of the log, which has no change of members
             c.restart(node)
-            step_until(c, lambda: c.node(node).last > 1)
+            step_until(c, lambda node=node: c.node(node).last > 1)
             c.isolate(node)
         c.heal()
         local = c.client()

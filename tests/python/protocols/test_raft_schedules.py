@@ -197,7 +197,7 @@ def test_the_last_voter_of_raft_answers_a_read_at_once(seed):
 
 @seeds
 def test_a_follower_answers_although_a_former_leaders_read_index_is_beyond_the_log(seed):
-    """The leader names its first entry, after 20 uncommitted ones, and crashes. The client reaches one follower."""
+    """The leader names its first entry, after 20 uncommitted ones, and crashes."""
     with q.Cluster("raft", nodes=3, seed=seed) as c:
         _, old, (near, third) = written(c)
         reader = c.client()

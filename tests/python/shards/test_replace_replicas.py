@@ -361,7 +361,7 @@ def first_shard(c):
 @BOTH
 @seeds
 def test_a_shard_removes_the_replica_that_it_has_lost_and_not_its_replacement(seed, protocol):
-    """Both other replicas suspect n3, so it counts as lost, although the nodes of the other shard reach it."""
+    """Both other replicas suspect n3, so it counts as lost, although other nodes reach it."""
     with q.Cluster(protocol, nodes=6, shards=2, replace_after="1s", seed=seed) as c:
         c.wait_leader()
         assert first_shard(c)["nodes"] == [1, 2, 3]
