@@ -20,8 +20,8 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[1]
 HASHES = {  # as Linux prints them; a test compares them with the development build
     "readme": "cc08cc3f30836cae",
-    "demo": "f9060f25387694a4",
-    "campaign": "24d8b9792ea2cfe4",
+    "demo": "ead61a87dac13bc0",
+    "campaign": "ada16076c1332e56",
     "own": "ba470ca8270ae6bc",
 }
 STATIC = ("libzmq", "libsodium", "libjansson", "liblua")
