@@ -68,7 +68,7 @@ struct store_past {
     bool members_changed; /* store_note_change was called since it began */
 };
 struct store_past store_past(const struct store *s);
-/* Records that a log of this store holds a change of members. Raft of 0.11.0 needs that after a downgrade, or it may
+/* Records that a log of this store holds a change of members. Release 0.11.0 needs that after a downgrade, or it may
  * elect a leader among former voters. The record is durable when the call returns, unless the disk
  * has no room even for an empty file. Any other error stops the store. */
 qrt_status store_note_change(struct store *s, struct error *e);

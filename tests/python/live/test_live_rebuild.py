@@ -187,7 +187,7 @@ def test_refusals_create_nothing(tmp_path):
     assert "takes one directory" in refusal(old / "n1", old / "n2", "--to", new)
     with opened(tmp_path / "chain", "chain-replication") as c:
         c.client().put("a", "1")
-    assert "only raft and multi-paxos" in refusal(tmp_path / "chain", "--to", new, "--yes")
+    assert "that protocol has no rebuild" in refusal(tmp_path / "chain", "--to", new, "--yes")
 
 
 def test_the_new_directory_refuses_an_old_node(tmp_path):

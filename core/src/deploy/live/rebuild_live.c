@@ -58,7 +58,7 @@ static qrt_status configure_as_recorded(struct rebuild_live *r, struct error *e)
     const struct protocol *p = protocol_find(fixed_options_value(&f->keys, FIXED_OPTION_PROTOCOL));
     if (!p || !p->deployment || !p->deployment->pardon)
         return error_set(e, QRT_EUNSUPPORTED,
-                         "the data in %.300s is of %.64s: only raft and multi-paxos can be rebuilt", r->data,
+                         "the data in %.300s is of %.64s: that protocol has no rebuild; start a new cluster", r->data,
                          fixed_options_value(&f->keys, FIXED_OPTION_PROTOCOL));
     r->cluster = cluster_configured(p->name, options, count, NULL, &(struct cluster_extras){0}, e);
     if (!r->cluster) return e->status;

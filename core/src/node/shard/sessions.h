@@ -27,7 +27,7 @@
 /* Executes a client's command, unless it was executed before or belongs to another group. */
 qrt_status slot_sessions_apply(struct shard_state *shard, const struct entry *entry, struct buffer *reply);
 /* The part of a session's record that moves with a slot; it may be in `head`. An answer that is too large for a
- * proposal stays behind. A repetition of its command then gets QRT_ESESSION, and is not executed. */
+ * proposal does not move. A repetition of its command then gets QRT_ESESSION, and is not executed. */
 struct bytes slot_sessions_export(struct bytes record, uint16_t slot, uint8_t head[SLOT_SESSION_HEAD]);
 /* Stores such a part in the slot's new group. mover: the session that moves the slot. False: malformed. */
 bool slot_sessions_take(struct shard_state *shard, struct bytes record, uint16_t slot, uint64_t mover);
