@@ -1,6 +1,6 @@
 """Mistakes of operators who change a cluster's members, or make a new cluster from its data.
 
-Later rounds run on the cluster that these leave behind.
+Later rounds run on the cluster that results.
 """
 
 from __future__ import annotations

@@ -27,10 +27,8 @@ class Account:
     orders: list = field(default_factory=list)
 
 class M(q.StateMachine):
-    numbers = []
-
     def __init__(self):
-        self.accounts = {}
+        self.accounts, self.numbers = {}, []
 
     def apply(self, index, command):
         self.accounts.setdefault(int(command) % 7, Account()).orders.append(Order(int(command), command))

@@ -125,10 +125,10 @@ def test_a_large_node_is_refused_if_only_its_replay_has_changed_data(tmp_path):
         nodes.call(1)
         nodes.tool("wait")  # a node learns its size when it hashes
         nodes.call(1)
-        assert UNCOMPARED in nodes.tool("wait")
+        assert nodes.tool("wait").endswith(APPROVED)
         follower = follower_of(nodes)
         nodes.restart(follower, code=large(2))
-        assert eventually(lambda: is_refused_for(nodes, f"has changed the data of n{follower}"))
+        assert eventually(lambda: is_refused_for(nodes, f"n{follower}: its data differs"))
         nodes.restart(follower, code=large(1))
         assert "replay" not in nodes.tool("wait")
         nodes.restart(code=large(2))
@@ -138,7 +138,7 @@ def test_a_large_node_is_refused_if_only_its_replay_has_changed_data(tmp_path):
             r.checkpoint()
         for node in (1, 2, 3):  # each forgets its own replay
             nodes.restart(node)
-            assert UNCOMPARED in nodes.tool("wait")
+            assert UNCOMPARED not in nodes.tool("wait")
 
 
 def test_wait_says_that_two_kinds_of_snapshots_are_not_compared(tmp_path):

@@ -133,7 +133,7 @@ def test_a_node_keeps_its_log_if_a_field_cannot_be_saved(tmp_path, language):
         assert eventually(lambda: "takes no snapshot, and keeps its log" in nodes.said(1))
         with pytest.raises(q.ScriptError, match=r"no backup was made.*self\.ids"):
             nodes.backup()
-        assert "its snapshots fail" in nodes.warnings()
+        assert "it takes no snapshot" in nodes.warnings()
         nodes.restart()
         nodes.call(1)
         assert nodes.ask() == "21" and not list(tmp_path.glob("data/n1/checkpoint-*"))

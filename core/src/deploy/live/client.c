@@ -540,7 +540,7 @@ static qrt_status tell_all(struct live *l, const struct plan *plan, json_t *ques
         if (answer) continue;
         if (e->status != QRT_EDOWN && reach_state(&l->clients.actor.sockets, i) != REACH_REFUSED) return e->status;
         bool needed = concerns(plan, i) || may_run(l, i);
-        if (needed || !missed.status) missed = *e;
+        if ((needed && !named) || !missed.status) missed = *e;
         if (needed) named = i;
     }
     if (!told) return error_set(e, missed.status, "no node received it: %.480s", missed.text);

@@ -150,7 +150,8 @@ static void read_record(const struct live *l, struct record *r) {
         if (fixed_options_value(&r->keys, IDENTITY)) r->source = i;
     }
     const char *placement = fixed_options_value(&r->keys, "placement");
-    if (l->config.protocol->versioned) add_missing(&r->keys, "dialect", placement ? placement : DIALECT_FIRST);
+    if (l->config.protocol && l->config.protocol->versioned)
+        add_missing(&r->keys, "dialect", placement ? placement : DIALECT_FIRST);
     add_missing(&r->keys, "shards", "0"); /* earlier releases left these out if they were not used */
     add_missing(&r->keys, "witnesses", "0");
 }
@@ -459,6 +460,80 @@ qrt_status folder_settings_save(const struct live *l, struct error *e) {
     if (saved || r.last) return QRT_OK;
     return error_set(e, errno == ENOSPC || errno == EDQUOT ? QRT_EFULL : QRT_EIO, "%s cannot be written: %s",
                      path_of(l, 0, SETTINGS_FILE).text, strerror(errno));
+}
+
+/* ---- a rebuild ---- */
+
+/* The caller frees it. */
+static struct live *unstarted_in(const char *data, struct error *e) {
+    if (strlen(data) >= OPTION_TEXT_MAX) {
+        error_set(e, QRT_ETOOLARGE, "the path %.300s has more than %d bytes: choose a shorter one", data,
+                  OPTION_TEXT_MAX - 1);
+        return NULL;
+    }
+    struct live *l = mem_zero(1, sizeof *l);
+    text_format(l->config.options.data, sizeof l->config.options.data, "%s", data);
+    return l;
+}
+
+static qrt_status describe_record(const struct live *l, const struct record *r, struct folder_record *f,
+                                  struct error *e) {
+    const char *data = l->config.options.data;
+    *f = (struct folder_record){.keys = r->keys,
+                                .nodes = number_at(&r->keys, FIXED_OPTION_NODES, 0),
+                                .founders = number_at(&r->keys, FOUNDERS, 0),
+                                .replaces = fixed_options_value(&r->keys, REPLACES) != NULL};
+    if (!r->last)
+        return error_set(e, QRT_ENOTFOUND,
+                         "%.300s has no node's data: name the directory that the cluster had as `data`", data);
+    if (!f->nodes || !fixed_options_value(&r->keys, FIXED_OPTION_PROTOCOL))
+        return error_set(e, QRT_ENOTFOUND,
+                         "%.300s does not record all settings of a live cluster: open the cluster once with this "
+                         "release, and close it. For standalone nodes, leave out --to",
+                         data);
+    unsigned added = f->founders ? highest_in(l, ADDED_FILE) : 0;
+    if (f->founders && f->nodes < r->last) f->nodes = r->last;
+    if (f->nodes < added) f->nodes = added;
+    if (f->nodes > (f->founders || f->replaces ? SHARD_NODES_MAX : FAULT_NODES_MAX) || f->founders > f->nodes)
+        return error_set(e, QRT_ECORRUPT,
+                         "%.300s records %u nodes, which no cluster can have: restore its files " SETTINGS_FILE
+                         " and " ADDED_FILE,
+                         data, f->nodes);
+    return QRT_OK;
+}
+
+qrt_status folder_settings_read(const char *data, struct folder_record *f, struct error *e) {
+    struct record r;
+    struct live *l = unstarted_in(data, e);
+    if (!l) return e->status;
+    read_record(l, &r);
+    qrt_status status = describe_record(l, &r, f, e);
+    for (unsigned i = 1; i <= r.last && !status; i++) status = check_identity(l, &r.keys, r.source, i, e);
+    free(l);
+    return status;
+}
+
+qrt_status folder_settings_found(const char *data, const struct folder_record *f, struct error *e) {
+    static const char *const past[] = {FIXED_OPTION_NODES, ADOPTED, STARTS, MARKS, FORMER, IDENTITY};
+    struct fixed_options t = f->keys;
+    struct buffer text = {0};
+    char shards[32];
+    struct live *l = unstarted_in(data, e);
+    if (!l) return e->status;
+    for (size_t i = 0; i < sizeof past / sizeof *past; i++) fixed_options_remove(&t, past[i]);
+    text_format(shards, sizeof shards, "%s" SHARDS_FORMAT, fixed_options_value(&t, "shards"));
+    if (number_at(&t, "shards", 0)) fixed_options_put(&t, "shards", shards);
+    add_number(&t, FIXED_OPTION_NODES, f->nodes);
+    add_identity(&t, NULL);
+    fixed_options_print(&t, &text);
+    qrt_status status = QRT_OK;
+    for (unsigned i = 0; i <= f->nodes && !status; i++)
+        if (!replace(l, i, SETTINGS_FILE, &text))
+            status =
+                error_set(e, QRT_EIO, "%s cannot be written: %s", path_of(l, i, SETTINGS_FILE).text, strerror(errno));
+    buffer_free(&text);
+    free(l);
+    return status;
 }
 
 /* ---- while the cluster runs ---- */
