@@ -6,6 +6,7 @@
 
 #include "base/unicode.h"
 #include "check/histories/judge.h"
+#include "check/lemmas/lemmas.h"
 #include "check/outcome.h"
 #include "check/versioned.h"
 #include "cluster/anomalies.h"
@@ -167,6 +168,7 @@ static const char *rule_of(const char *name) {
         {DETERMINISM, "two runs of one seed have the same events"},
         {NO_SHARING, "nodes share no variables"},
         {INTERNAL_INVARIANTS, "the state of each node is consistent after every step"},
+        {LEMMAS, "each election, commit, read, lease and truncation has what the protocol's proof relies on"},
         {SAME_LEADER, "nodes that name a running leader come to name the same one"},
         {CRASH_SUSPECTED, "every running node eventually suspects a crashed node"},
         {TIMELY_TRUSTED, "a node with timely heartbeats does not stay suspected"},

@@ -56,6 +56,8 @@ enum theme {
     THEME_TWO_NODES,
     THEME_DETECTOR,
     THEME_REPAIR,
+    THEME_HEAVY_TAILS, /* of the delays of all messages and syncs */
+    THEME_COPIED_REQUESTS,
     THEME_COUNT
 };
 

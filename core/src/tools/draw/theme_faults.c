@@ -251,6 +251,41 @@ static void add_late_messages(struct troubling *t) {
     }
 }
 
+/* Most messages and syncs are quick, and a few take a hundred times as long. So any of them may be overtaken. */
+static void add_heavy_tails(struct troubling *t) {
+    struct directive late = fault_at(FAULT_REORDER, 0, t->end);
+    late.probability = 1;
+    late.delay = (struct distribution){DIST_PARETO, span(t, 1, 8) / 4, .shape = 1};
+    inflict(t, late);
+    for (uint16_t node = 1; node <= t->nodes; node++)
+        for (int64_t at = span(t, 10, 400); at < t->end; at += span(t, 50, 800)) {
+            struct directive slow = fault_of(FAULT_SLOW, node, at, span(t, 5, 100));
+            slow.slows_disk = true;
+            slow.delay = (struct distribution){DIST_CONSTANT, span(t, 2, 200)};
+            inflict(t, slow);
+            at += slow.hold;
+        }
+}
+
+/* A client's request is repeated as it arrives, and its copy comes after other requests. The first answer may be
+ * lost. */
+static void add_copied_requests(struct troubling *t) {
+    struct directive loss = fault_at(FAULT_LOSS, 0, t->end);
+    loss.probability = (double)random_between(&t->random, 5, 20) / 100;
+    inflict(t, loss);
+    for (int64_t at = span(t, 200, 400); may_trigger(t) && at < t->end - t->unit; at += span(t, 50, 100)) {
+        struct directive hold = fault_at(FAULT_HOLD, at, 0), copy = fault_at(FAULT_DELIVER, at + span(t, 5, 25), 0);
+        hold.draw = copy.draw = -1;
+        inflict(t, hold);
+        text_format(copy.name, sizeof copy.name, "client request");
+        copy.copy = true;
+        inflict(t, copy);
+        hold.at = copy.at;
+        hold.end = true;
+        inflict(t, hold);
+    }
+}
+
 /* Links, or the steps of a node, are for a while nearly too slow for the timeouts. */
 static void add_slowness(struct troubling *t) {
     for (int64_t at = span(t, 50, 400); at < t->end;) {
@@ -307,9 +342,15 @@ static void disturb_change(struct troubling *t, uint16_t newcomer, int64_t at) {
     if (shifts) inflict(t, cut);
 }
 
+/* All spares become learners, and stay so. */
+static void add_learners(struct troubling *t) {
+    for (int64_t at = 2 * t->unit; at < t->end; at += t->unit) inflict(t, fault_at(FAULT_ADD, at, 0));
+}
+
 /* Requests are repeated, because there may be no leader. */
 static void add_member_changes(struct troubling *t) {
     uint16_t added = 0, spares = t->spec->spares;
+    if (odds(t, 0.3)) return add_learners(t);
     for (int64_t at = span(t, 200, 400); at < t->end; at += span(t, 100, 500)) {
         uint16_t newest = (uint16_t)(t->nodes + (added < spares ? ++added : random_between(&t->random, 1, spares)));
         uint16_t other = odds(t, 0.3) ? any_node(t) : 0, leaving = any_node(t);
@@ -357,6 +398,8 @@ void themes_draw_faults(struct run_spec *spec, const struct draw_request *reques
     if (has_theme(themes, THEME_FULL_DISKS)) add_full_disks(&t);
     if (has_theme(themes, THEME_LOST_DISKS)) add_lost_disks(&t);
     if (has_theme(themes, THEME_LATE_MESSAGES)) add_late_messages(&t);
+    if (has_theme(themes, THEME_HEAVY_TAILS)) add_heavy_tails(&t);
+    if (has_theme(themes, THEME_COPIED_REQUESTS)) add_copied_requests(&t);
     if (has_theme(themes, THEME_SLOWNESS) && !p->model->synchrony) add_slowness(&t);
     if (has_theme(themes, THEME_READS) && spec_get(spec, "lease")) add_drifting_clocks(&t);
     if (changes) add_member_changes(&t);

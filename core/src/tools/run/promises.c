@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/breach.h"
+#include "tools/run/lemmas.h"
 #include "tools/run/run.h"
 
 #define PROMISES_STREAM 170
@@ -267,8 +268,6 @@ void promises_test(struct runner *r) {
     int64_t held = r->last_arrival - cluster_now(r->cluster);
     bool detects = c->watch.on && !c->founders; /* a detector ignores nodes that are no members */
     detects &= !c->protocol->versioned;         /* its run must end while the copies are equal, not amid a collection */
-    bool queues = c->options.message_time || c->options.processor || c->options.card; /* heartbeats may be late */
-    detects &= c->protocol->watches || !queues;
     if (held > 0 && detects) pass_time(r, held);
     await_same_leader(r);
     bool disturbs = promises_same_leader(c->protocol) && allows_crash(r);
@@ -302,12 +301,19 @@ static void tell_invariants(struct runner *r) {
     cluster_tell(r->cluster, &p);
 }
 
+static void tell_lemmas(struct runner *r) {
+    struct property p;
+    if (run_lemmas_verdict(r, &p) && (p.verdict == VERDICT_VIOLATED || was_violated(r, LEMMAS)))
+        cluster_tell(r->cluster, &p);
+}
+
 /* A report lists the protocol's own promises. The others are listed only if they are broken, or were in the saved
  * run. */
 void promises_tell(struct runner *r) {
     const struct protocol *protocol = r->cluster->config.protocol;
     const struct promises *s = &r->promises;
     tell_invariants(r);
+    tell_lemmas(r);
     for (enum promise i = 0; i < PROMISES && tests_promises(r); i++) {
         bool broken = s->broken && s->which == i;
         bool own = i == PROMISE_LEADER ? promises_same_leader(protocol) : protocol->watches;

@@ -37,7 +37,8 @@ struct runner {
     const struct protocol *own; /* a script's; NULL: the one that the spec names */
     struct cluster *cluster;
     struct coverage coverage;
-    struct pace *pace; /* owned; may be NULL */
+    struct lemmas *lemmas; /* owned; NULL: they are not checked */
+    struct pace *pace;     /* owned; may be NULL */
     enum run_phase phase;
     int64_t began;    /* stopwatch_ns */
     uint64_t give_up; /* the run ends if nothing is violated after that many events; 0: no limit */

@@ -19,8 +19,8 @@ static const void *option_in(const struct runtime_config *c, const char *name) {
 struct lasting_promise lasting_promised(const struct runtime_config *c, const struct workload *w) {
     const struct protocol *p = c->protocol;
     struct lasting_promise promise = {0};
-    if (!workload_is_endless(w) || c->shards.count || runtime_workload(c) || c->options.nodes > LASTING_NODES_MAX)
-        return promise;
+    if (!workload_is_endless(w) || runtime_workload(c) || c->options.nodes > LASTING_NODES_MAX) return promise;
+    if (c->shards.count && (c->quorum.kind != QUORUM_MAJORITY || runtime_witnesses(c))) return promise;
     if (p->model->lasting_faults) promise.links = p->model->tolerates_partition ? LASTING_CUTS : LASTING_WHOLE;
     if (p->user || !p->campaign) return promise;
     promise = p->campaign->lasting;
@@ -41,10 +41,6 @@ int lasting_down(const struct runtime_config *c, const struct lasting_promise *p
 
 static uint64_t all_nodes(const struct runner *r) {
     return (UINT64_C(1) << r->result.nodes) - 1;
-}
-
-static int size_of_set(uint64_t nodes) {
-    return __builtin_popcountll(nodes);
 }
 
 uint64_t connected_running(struct runner *r) {
@@ -88,8 +84,9 @@ static bool holds_quorum(struct runner *r, uint64_t nodes) {
     const struct runtime_config *c = &r->cluster->config;
     const struct lasting *l = r->lasting;
     if (l->needed & ~nodes || (size_of_set(nodes) < 2 && liveness_needs_two(r))) return false;
+    if (c->shards.count) return shards_hold_quorums(r, nodes);
     if (c->founders && c->quorum.kind != QUORUM_MAJORITY) return l->voters && !(l->voters & ~nodes);
-    if (c->founders) return 2 * size_of_set(nodes & l->voters) > size_of_set(l->voters);
+    if (c->founders) return is_majority(nodes, l->voters) && is_majority(nodes, l->next_voters);
     if (protocol_votes(c->protocol)) return holds_fixed_quorum(r, nodes);
     if (r->own && !holds_reported_quorums(r, nodes)) return false;
     return size_of_set(nodes) >= r->result.nodes - lasting_down(c, &l->promise);
@@ -124,6 +121,19 @@ static size_t faults_from(const struct plan *p, int64_t time) {
     return count;
 }
 
+/* Whether a change takes effect may stay open until the quorum is connected, so that needs a majority of both. */
+static uint64_t voters_after(const struct runner *r, const struct protocol_status *led) {
+    const struct plan *p = &r->spec.plan;
+    uint64_t voters = voters_in(r, led);
+    for (const struct directive *d = p->directives; d && d < p->directives + p->count; d++)
+        for (uint16_t i = 1; d->at >= r->lasting->begins && i <= r->result.nodes; i++) {
+            if (!d->group_of[i]) continue;
+            if (d->verb == FAULT_PROMOTE) voters |= led->learning & lasting_bit(i);
+            if (d->verb == FAULT_REMOVE && voters != lasting_bit(i)) voters &= ~lasting_bit(i);
+        }
+    return voters;
+}
+
 /* A participant that is in doubt may have restarted since it voted, however long ago. */
 static void note_restarts(struct runner *r) {
     struct runtime_counts counts;
@@ -143,7 +153,9 @@ void connected_look_before(struct runner *r) {
     uint16_t leader = seen_settled(&seen), stores = (uint16_t)(r->result.nodes - runtime_witnesses(c));
     const struct protocol_status *led = &seen.node[leader].status;
     note_restarts(r);
-    if (leader && c->founders) l->voters = voters_in(r, led), l->last = led->last;
+    if (leader && c->founders)
+        l->voters = voters_in(r, led), l->next_voters = voters_after(r, led), l->last = led->last;
+    shards_look_before(r);
     l->needed = all_nodes(r) & ~(all_nodes(r) >> protocol_overseers(c->protocol));
     for (uint16_t i = 1; i <= r->result.nodes; i++) /* such a node often has a job that no other node can do */
         if (model_spares(c->protocol->model, i) && !node_list_has(protocol_byzantine(c->protocol), i))
@@ -192,6 +204,11 @@ static void connect_nodes(struct runner *r, uint64_t nodes) {
         }
 }
 
+/* Shards change their voters by themselves: shards.c. */
+static bool changes_voters(const struct runner *r) {
+    return r->cluster->config.founders && !r->cluster->config.shards.count;
+}
+
 void connected_choose(struct runner *r) {
     struct random random = random_stream(r->spec.seed, 2, RANDOM_PLAN);
     uint64_t quorum = 0, unfit = unfit_nodes(r);
@@ -202,7 +219,8 @@ void connected_choose(struct runner *r) {
         unfit |= unfit_nodes(r);
     } while (quorum & unfit);
     connect_nodes(r, quorum);
-    uint64_t running = connected_running(r) & (r->cluster->config.founders ? r->lasting->voters : UINT64_MAX);
+    uint64_t running = connected_running(r);
+    if (changes_voters(r)) running &= r->lasting->voters | r->lasting->next_voters;
     r->lasting->connected = quorum && !has_cuts(r, running) ? running : quorum;
 }
 
@@ -229,9 +247,11 @@ static bool has_poor_links(struct runner *r) {
 }
 
 static bool voters_have_changed(struct runner *r) {
-    for (uint16_t i = 1; r->cluster->config.founders && i <= r->result.nodes; i++) {
+    const struct lasting *l = r->lasting;
+    for (uint16_t i = 1; changes_voters(r) && i <= r->result.nodes; i++) {
         struct node_view v = cluster_view(r->cluster, i);
-        if (v.up && v.status.last > r->lasting->last && voters_in(r, &v.status) != r->lasting->voters) return true;
+        uint64_t voters = voters_in(r, &v.status);
+        if (v.up && v.status.last > l->last && voters != l->voters && voters != l->next_voters) return true;
     }
     return false;
 }

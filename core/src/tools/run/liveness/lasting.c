@@ -6,7 +6,10 @@
  *   FAULTY    the plan is over: cancel its triggers, and connect a quorum (connected.c)
  *   OWING     the clients end their operations, and the connected nodes do what they owe without a new request
  *   PROBING   some node serves a new request
- *   OVER      heal all faults, and start the clients again. The run goes on as any other
+ *   BEHIND    the clients of a built-in log start again, and also ask the nodes that are left behind
+ *   OVER      heal all faults, and start the clients if they have not. The run goes on as any other
+ *
+ * With shards, OWING waits for what shards.c demands, and there is no PROBING.
  *
  * A run that is stuck ends at once, without the healing, so that its replay shows the faults and the nodes of that time.
  *
@@ -20,6 +23,7 @@
 #include "tools/run/liveness/parts.h"
 
 #define CALM_UNITS 2 /* in which the clients end their operations */
+#define BEHIND_UNITS 3
 
 static int64_t last_beginning(const struct plan *p) {
     int64_t last = 0;
@@ -64,6 +68,12 @@ static void end_test(struct runner *r) {
     r->lasting->stage = LASTING_OVER;
 }
 
+static void pass_test(struct runner *r) {
+    if (r->own || !r->cluster->config.protocol->reads) return end_test(r);
+    load_again(r);
+    r->lasting->stage = LASTING_BEHIND;
+}
+
 /* The promise is checked again, because nodes may have failed or members may have changed meanwhile. */
 static void give_up(struct runner *r, const char *what) {
     count_nodes(r);
@@ -87,7 +97,9 @@ static bool holds_open_request(struct runner *r, uint16_t node) {
     uint16_t leader = r->cluster->class->leader(r->cluster->runtime);
     if (leader && !lasting_is_connected(r, leader) && cluster_view(r->cluster, node).status.leader != leader)
         return false;
-    return lasting_is_connected(r, node) && runner_holds_requests(r, node);
+    bool stays =
+        !r->lasting->voters || r->lasting->next_voters & lasting_bit(node); /* a removed node is told nothing */
+    return stays && lasting_is_connected(r, node) && runner_holds_requests(r, node);
 }
 
 static uint64_t latest_term(struct runner *r) {
@@ -110,7 +122,9 @@ static bool misses_leader(struct runner *r, uint16_t node) {
 
 static void say_debt(struct runner *r, struct buffer *out) {
     struct atomic_counts votes;
-    if (stuck_say_nodes(r, "requests that were open at ", holds_open_request, out))
+    if (r->cluster->config.shards.count)
+        shards_say_debt(r, out);
+    else if (stuck_say_nodes(r, "requests that were open at ", holds_open_request, out))
         buffer_printf(out, " were not answered");
     else if (stuck_say_nodes(r, "the failure detectors of ", misses_leader, out))
         buffer_printf(out, " led to no new leader");
@@ -130,7 +144,9 @@ static void await_debts(struct runner *r) {
     struct buffer debt = {0};
     if (clients_are_busy(r)) return;
     say_debt(r, &debt);
-    if (!debt.size || (r->own && runner_now(r) - l->since >= runner_patience(r)))
+    if (!debt.size && r->cluster->config.shards.count)
+        pass_test(r);
+    else if (!debt.size || (r->own && runner_now(r) - l->since >= runner_patience(r)))
         begin_wait(r, LASTING_PROBING);
     else if (runner_now(r) >= l->deadline)
         give_up(r, buffer_text(&debt));
@@ -194,7 +210,7 @@ static bool client_was_served(struct runner *r) {
 static void await_probe(struct runner *r) {
     struct lasting *l = r->lasting;
     int64_t now = runner_now(r);
-    if (probe_was_served(r) || client_was_served(r)) return end_test(r);
+    if (probe_was_served(r) || client_was_served(r)) return pass_test(r);
     if (now >= l->deadline) return give_up(r, r->reader ? "no node answered a read" : "no node answered a proposal");
     if (r->own && now - l->since > l->deadline - now) load_again(r);
     if (!l->probes.size || now - l->asked_at >= runner_patience(r) / 2) ask(r);
@@ -240,6 +256,7 @@ static int64_t stage_due(const struct runner *r) {
     const struct lasting *l = r->lasting;
     if (l->stage == LASTING_CALM) return l->begins - CALM_UNITS * r->spec.election_timeout;
     if (l->stage == LASTING_LOADED) return l->begins - 1;
+    if (l->stage == LASTING_BEHIND) return l->looked + BEHIND_UNITS * r->spec.election_timeout;
     return l->stage == LASTING_FAULTY ? r->heals : l->looked + spec_recovery_unit(&r->spec) / 2;
 }
 
@@ -253,6 +270,7 @@ int64_t lasting_step(struct runner *r, int64_t until) {
         case LASTING_FAULTY: begin_test(r); break;
         case LASTING_OWING: await_debts(r); break;
         case LASTING_PROBING: await_probe(r); break;
+        case LASTING_BEHIND: end_test(r); break;
         case LASTING_OVER: break;
         }
     }

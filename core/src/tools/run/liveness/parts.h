@@ -52,7 +52,15 @@ void drained_begin(struct runner *r);
 bool drained_step(struct runner *r); /* as liveness_step */
 
 /* lasting.c */
-enum lasting_stage { LASTING_CALM, LASTING_LOADED, LASTING_FAULTY, LASTING_OWING, LASTING_PROBING, LASTING_OVER };
+enum lasting_stage {
+    LASTING_CALM,
+    LASTING_LOADED,
+    LASTING_FAULTY,
+    LASTING_OWING,
+    LASTING_PROBING,
+    LASTING_BEHIND,
+    LASTING_OVER,
+};
 struct lasting { /* its sets of nodes have lasting_bit for each */
     struct lasting_promise promise;
     enum lasting_stage stage;
@@ -63,15 +71,25 @@ struct lasting { /* its sets of nodes have lasting_bit for each */
     int64_t reloaded;        /* when the clients began again; 0: not yet */
     uint64_t restarts;       /* how many restarts before `begins` have left no node in doubt */
     uint64_t voters, last;   /* with spares: the leader's voters and last index at `begins`; 0: they are not known */
+    uint64_t next_voters;    /* the same voters after the changes among the plan's last steps */
     uint64_t term;           /* the latest, when the quorum was connected */
     uint64_t needed;         /* every quorum has these nodes */
     uint64_t connected;      /* the quorum; all running voters, if no link between them is cut */
     uint16_t turn;           /* the last node that was asked in its turn */
     struct buffer probes;    /* the tickets of those without an answer */
     bool stuck;              /* the test has failed */
+
+    uint64_t shard_voters[SHARDS_MAX + 1]; /* by group: at `begins`; 0: they are not known */
+    bool shard_done[SHARDS_MAX + 1];       /* by group: it owes nothing any more */
 };
 static inline uint64_t lasting_bit(uint16_t node) {
     return UINT64_C(1) << (node - 1);
+}
+static inline int size_of_set(uint64_t nodes) {
+    return __builtin_popcountll(nodes);
+}
+static inline bool is_majority(uint64_t nodes, uint64_t voters) {
+    return 2 * size_of_set(nodes & voters) > size_of_set(voters);
 }
 bool lasting_is_connected(struct runner *r, uint16_t node);
 
@@ -80,6 +98,11 @@ uint64_t connected_running(struct runner *r); /* all nodes that are neither down
 void connected_look_before(struct runner *r); /* at lasting.begins: notes what a quorum will need */
 void connected_choose(struct runner *r);      /* and heals the quorum's nodes, and the links between them */
 bool connected_owe_progress(struct runner *r);
+
+/* shards.c */
+void shards_look_before(struct runner *r);                  /* as connected_look_before */
+bool shards_hold_quorums(struct runner *r, uint64_t nodes); /* of all shards, and enough nodes for their replicas */
+void shards_say_debt(struct runner *r, struct buffer *out); /* of the first shard that has one; `out` is empty */
 
 /* lasting_words.c */
 void lasting_say_stuck(struct runner *r, const char *what); /* into runner.stuck */
