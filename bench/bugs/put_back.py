@@ -39,9 +39,12 @@ class Copy:
 
     def __init__(self, directory: Path) -> None:
         self.source, self.tree = directory / "source", directory / "cmake"
-        listed = subprocess.check_output(["git", "ls-files"], cwd=ROOT, text=True)
-        for name in listed.splitlines():
+        listed = set(subprocess.check_output(["git", "ls-files"], cwd=ROOT, text=True).splitlines())
+        for name in listed:
             self.write(name, (ROOT / name).read_bytes())
+        for path in self.source.glob("core/**/*.[ch]"):
+            if path.relative_to(self.source).as_posix() not in listed:
+                path.unlink()
         options = ["LTO=OFF", "PYTHON=ON", "LUA=OFF", "PLAY=OFF"]
         self.cmake(
             *("-S", self.source, "-B", self.tree, "-G", "Ninja", "-DCMAKE_BUILD_TYPE=Release"),

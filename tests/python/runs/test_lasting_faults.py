@@ -73,6 +73,17 @@ HARD_CASES = {
         "multi-paxos", CRASH_LEADER | BRIEFLY, *(deaf(n, on="candidate", by=n, until=3) for n in (1, 2, 3))
     ),
     "a deaf primary": run_of("primary-backup", deaf("leader"), nodes=2, witnesses=1),
+    "a lost replica": run_of(
+        "raft", *({"do": "cut", "from": 3, "to": n} for n in (1, 2)), nodes=6, shards=2, replace_after="1s"
+    ),
+    "a shard without its leader": run_of("multi-paxos", CRASH_LEADER, nodes=6, shards=2),
+    "a promotion": run_of(
+        "raft",
+        {"do": "add", "at": 1},
+        {"do": "promote", "node": 4},
+        {"do": "crash", "on": "append", "until": 3},
+        spares=1,
+    ),
     "an open request": run_of(
         "benor",
         {"do": "crash", "node": 3},
@@ -115,6 +126,13 @@ def test_a_stuck_run_ends_while_its_faults_last():
 )
 def test_raft_is_tested_only_as_far_as_its_options_promise(options, fault):
     assert progress(run_of("raft", fault, **options)).verdict == "ok"
+
+
+def test_a_shard_owes_its_replacement_while_faults_last():
+    """The detector is so patient that it suspects no crashed node in time."""
+    patient = {"detector": "phi-exponential", "detector_threshold": 100, "detector_interval": "1s"}
+    run = run_of("raft", {"do": "crash", "node": 3}, nodes=6, shards=2, replace_after="1s", **patient)
+    assert "shard 1 did not replace a lost replica" in str(progress(run))
 
 
 def test_a_link_that_loses_messages_is_outside_the_promise():

@@ -1,6 +1,7 @@
 /* The promises of built-in protocols that no checker of events can judge.
  *
  *   internal-invariants  after every step, a node's state is consistent (protocol.invariants)
+ *   lemmas               each step has what the protocol's proof relies on (lemmas.h)
  *   same-leader          in elections with bounded delays, the nodes that name a running leader come to name the same,
  *                        and an election without faults chooses the highest id
  *   crash-suspected      with a failure detector, every running node comes to suspect a crashed node

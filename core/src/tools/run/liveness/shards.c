@@ -11,6 +11,12 @@ static uint64_t voters_seen(const struct runner *r, uint16_t group, const struct
     return s->voters ? s->voting : first;
 }
 
+/* A longer replace_after would not pass within the test. */
+static bool owes_replacements(const struct runner *r) {
+    int64_t after = r->cluster->config.options.replace_after;
+    return after && after <= runner_patience(r);
+}
+
 void shards_look_before(struct runner *r) {
     struct cluster_seen seen;
     for (uint16_t g = 1; g <= r->cluster->config.shards.count; g++) {
@@ -24,7 +30,7 @@ bool shards_hold_quorums(struct runner *r, uint64_t nodes) {
     const struct shards *s = &r->cluster->config.shards;
     for (uint16_t g = 1; g <= s->count; g++)
         if (!is_majority(nodes, r->lasting->shard_voters[g])) return false;
-    return !r->cluster->config.options.replace_after || size_of_set(nodes) >= s->replicas;
+    return !owes_replacements(r) || size_of_set(nodes) >= s->replicas;
 }
 
 /* The running nodes among `others` that the node's messages reach. */
@@ -43,7 +49,7 @@ static const char *lack_of(struct runner *r, uint16_t group, const struct cluste
     const struct protocol_status *led = &seen->node[leader].status;
     uint64_t voters = leader ? voters_seen(r, group, led) : 0, running = voters & connected_running(r);
     if (!leader || !is_majority(hearers(r, leader, voters), voters)) return "had no leader";
-    if (!c->options.replace_after) return led->changing ? "committed nothing" : NULL;
+    if (!owes_replacements(r)) return led->changing ? "committed nothing" : NULL;
     if (led->changing || led->learning || size_of_set(voters) != c->shards.replicas) return "completed no replacement";
     for (uint16_t i = 1; i <= r->result.nodes; i++)
         if (voters & lasting_bit(i) && is_majority(running & ~hearers(r, i, voters), voters))
