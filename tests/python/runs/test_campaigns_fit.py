@@ -56,4 +56,4 @@ def test_a_cost_of_messages_skips_no_check_of_the_detector():
     """A replay lists the properties that its file calls violated."""
     run = run_file({"protocol": "raft", "options": {"detector": "timeout", "message_time": "1ms"}}, 1)
     with q.replay(run | {"violated": ["timely-trusted"]}) as c:
-        assert c.check()["timely-trusted"].evidence.judged
+        assert c.check()["timely-trusted"].judged
