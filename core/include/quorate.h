@@ -472,6 +472,8 @@ QRT_API qrt_status qrt_cluster_check(qrt_cluster *c, double seconds, size_t memo
 /* After a check of your own protocol: adds to the report what only a second run can show, such as the step that has
  * violated an invariant. If it needs that run, it creates new nodes and calls their callbacks. */
 QRT_API qrt_status qrt_cluster_second_run(qrt_cluster *c);
+/* For bindings: the nodes have changed a variable that they share, so the verdict cannot be ok. variable: its name. */
+QRT_API qrt_status qrt_cluster_shares(qrt_cluster *c, const char *variable);
 /* The report of the last complete check:
  *   {"verdict","hash","events","time","properties":[{"name","says","verdict","text","event","time","node",
  *    "judged" (how much; 0: nothing),"evidence" (the same in words)}],"not_judged":{name: reason},"raised":[nodes],
@@ -1010,21 +1012,18 @@ typedef struct qrt_script {
  * comes with a text, which is named here. */
 typedef enum qrt_returned {
     QRT_RETURNED_TRUE,
-    QRT_RETURNED_FALSE,         /* the reason, if it gave one */
-    QRT_RETURNED_TRUTHY,        /* a number, a container or another object, as text */
-    QRT_RETURNED_FALSY,         /* the same, if the language takes it for false */
-    QRT_RETURNED_TEXT,          /* that text */
-    QRT_RETURNED_ASSERTION,     /* one has failed: its message */
-    QRT_RETURNED_ERROR,         /* "NAME() raised TYPE: ..." */
-    QRT_RETURNED_MISUSE,        /* it did what it must not, such as change a node: the whole message */
-    QRT_RETURNED_GENERATOR,     /* the function's file and line */
-    QRT_RETURNED_PAIR,          /* that begins with false; likewise */
-    QRT_RETURNED_NOTHING,       /* and there is no source to read. In the cases below, the source says why: */
-    QRT_RETURNED_NONE_HOLDS,    /* the function says only what is wrong */
-    QRT_RETURNED_NONE_GUARDED,  /* it returns a value in some branches, and nothing in the others */
-    QRT_RETURNED_NONE_VALUE,    /* it is a result like any other, such as that of `a and b` */
-    QRT_RETURNED_NONE_PASSED,   /* a result too, but it may be that of a function which only asserts */
-    QRT_RETURNED_NONE_FORGOTTEN /* the function returns nothing else, and asserts nothing */
+    QRT_RETURNED_FALSE,          /* the reason, if it gave one */
+    QRT_RETURNED_TRUTHY,         /* a number, a container or another object, as text */
+    QRT_RETURNED_FALSY,          /* the same, if the language takes it for false */
+    QRT_RETURNED_TEXT,           /* that text */
+    QRT_RETURNED_ASSERTION,      /* one has failed: its message */
+    QRT_RETURNED_ERROR,          /* "NAME() raised TYPE: ..." */
+    QRT_RETURNED_MISUSE,         /* it did what it must not, such as change a node: the whole message */
+    QRT_RETURNED_GENERATOR,      /* the function's file and line */
+    QRT_RETURNED_PAIR,           /* that begins with false; likewise */
+    QRT_RETURNED_NOTHING,        /* from a function that can also return a computed value */
+    QRT_RETURNED_NONE_HOLDS,     /* nothing, from one that can only assert or return a complaint */
+    QRT_RETURNED_NONE_VALUE = 13 /* nothing, from one that can also return true */
 } qrt_returned;
 /* Within a callback `judge`: the text in the reply belongs to this answer. */
 QRT_API void qrt_reply_returned(qrt_reply *r, qrt_returned what);
@@ -1043,14 +1042,14 @@ QRT_API bool qrt_reply_known(qrt_reply *r, const uint8_t *key, size_t size);
 QRT_API void qrt_failed_at(const char *type, const char *place);
 /* Describes the same failure for qrt_cluster_raised. place: the file and the line, for people. Each may be NULL. */
 QRT_API void qrt_failed_with(const char *function, const char *type, const char *message, const char *place);
-/* What violates a campaign's property that gave this answer; "": it holds. Thread-local. May set qrt_last_warning. */
+/* What violates a campaign's property that gave this answer; "": it holds. Thread-local. */
 QRT_API const char *qrt_returned_violation(const char *property, qrt_returned what, const char *text);
 
 /* What a protocol may have besides. Its callbacks get the script's context, and each may be NULL. */
 typedef struct qrt_extension {
     /* What must hold (docs/guides/specification.md), or NULL: {"invariants": [names], "eventually": [names],
      * "sometimes": [names], and so for "must_reach", "steps" and "leads_to"; "settle": "5s", "deadlock": false}.
-     * qrt_arguments also lists "places", "lenient" and "affirms", which qrt_reply_returned uses. */
+     * qrt_arguments also lists "places", which messages use. */
     const char *specification;
     /* Judges a name. They count from 0 in that order, each "leads_to" twice. nodes: by id - 1, 0 if down or Byzantine;
      * for "steps" those before, then after. A text in reply says why it is false. qrt_reply_raise violates it. */
@@ -1230,6 +1229,7 @@ QRT_API void qrt_campaign_free(qrt_campaign **c);
 QRT_API qrt_status qrt_campaign_run(qrt_campaign *c, uint64_t *done, uint64_t *total);
 /* Ends the campaign early, once the seeds under way are done. It is then a campaign of the seeds that have run. */
 QRT_API qrt_status qrt_campaign_stop(qrt_campaign *c);
+QRT_API qrt_status qrt_campaign_shares(qrt_campaign *c, const char *variable); /* as qrt_cluster_shares */
 /* Runs the seeds that are left, and returns when the verdict is known: the worst of all seeds, in the order violated,
  * stuck, unknown, ok. */
 QRT_API qrt_status qrt_campaign_verdict(qrt_campaign *c, qrt_verdict *verdict);

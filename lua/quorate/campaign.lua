@@ -148,6 +148,19 @@ local function prepare(given)
    return spec, own
 end
 
+--- Runs the seeds in this process, and tells the core of a variable that the nodes share.
+local function run_here(made, progress, own, seeds)
+   local done, message, name = campaign.finish(made, progress, own, seeds)
+   local watch = done and own and not own.graded and own.driver and own.driver.watch
+   if watch then
+      watch:catch_up()
+   end
+   if watch and watch.variable then
+      made:_shares(watch.variable)
+   end
+   return done, message, name
+end
+
 --- What a worker returns: the results of its seeds, as text.
 function campaign.part(given)
    local spec, own = prepare(given)
@@ -155,7 +168,7 @@ function campaign.part(given)
    if not made then
       return nil, message, name
    end
-   return results.through(function() return made:_part() end, campaign.finish(made, nil, own, spec.seeds))
+   return results.through(function() return made:_part() end, run_here(made, nil, own, spec.seeds))
 end
 
 --- What workers need, if the campaign has any.
@@ -172,7 +185,7 @@ local function run_seeds(made, given, spec, own, progress)
    if cargo then
       return workers.run(made, cargo, spec, progress)
    end
-   return campaign.finish(made, progress, own, spec.seeds)
+   return run_here(made, progress, own, spec.seeds)
 end
 
 function campaign.run(given, progress)

@@ -97,13 +97,10 @@ local function answer_of(constraint, driver, nodes)
    return what, text
 end
 
---- One search. affirms: the functions that are known to return true, so that their nil is false. spent: the
---- seconds of earlier searches of the same call.
-local function search(given, progress, affirms, spent)
+local function search(given, progress)
    local spec, watcher, told, answer, driver = arguments.copy(given), {}, true, nil, nil
    local class = node.mixed(spec.protocol, spec.byzantine)
    if type(class) == "table" then
-      spec.affirms = affirms
       class = node.specified(class, spec)
       driver, spec.protocol, spec.byzantine = searched(class), nil, nil
       spec.code = owncode.code(given.protocol, {}, {}, given.byzantine, nil, class)
@@ -117,9 +114,6 @@ local function search(given, progress, affirms, spent)
    end
    spec.timeouts = spec.timeouts == math.huge and "any" or spec.timeouts
    spec.properties, spec.constraint = spec.properties and true, spec.constraint and true
-   if spent > 0 and spec.seconds and core.to_ns(spec.seconds) > 0 then
-      spec.seconds = math.max(core.to_ns(spec.seconds) / 1e9 - spent, 1e-6)
-   end
    function watcher.progress(...)
       if progress and told then
          told, answer = (driver and driver.aside or pcall)(progress, ...)
@@ -157,13 +151,6 @@ local function search(given, progress, affirms, spent)
          end
       end
    end
-   if report and report.wavering then -- an earlier nil has passed
-      local known = arguments.copy(affirms)
-      for _, one in ipairs(report.wavering) do
-         known[one] = true
-      end
-      return search(given, progress, known, spent + report.seconds)
-   end
    return results.as("exploration", report and results.checked(report), message, name)
 end
 
@@ -174,7 +161,7 @@ function explore.run(given, progress)
    arguments.is(given, "table", "explore takes its arguments by name, { protocol = \"paxos\" }, not a")
    arguments.is(progress, "function nil", "explore's progress is a function, not a")
    arguments.is(given.constraint, "function nil", "explore's constraint is a function of the nodes, not a")
-   return search(arguments.with_protocol(given), progress, nil, 0)
+   return search(arguments.with_protocol(given), progress)
 end
 
 --- For `quorate explore`: returns the report as JSON. The file has the arguments as JSON, in which the protocol, the

@@ -397,19 +397,21 @@ local function is_near(a, b)
    return a:sub(2) == b:sub(2) or a:sub(2) == b or a == b:sub(2) or a:sub(1, 2):reverse() .. a:sub(3) == b
 end
 
---- Warns of a field that is nearly one of DECLARED. Nothing would be judged by it.
-local function warn_of_misspelt(class, title)
-   for name in pairs(class) do
+--- Refuses a property whose name is nearly one of DECLARED, and warns of another such field.
+local function refuse_misspelt(class, title)
+   for name, value in pairs(class) do
       local own = type(name) ~= "string" or name:find "^_" or name:find "ed$" -- such as "settled"
       for _, meant in ipairs(own and {} or DECLARED) do
          if rawget(class, meant) == nil and is_near(name:lower(), meant) then
-            warn_once("%s has %s, which Quorate never reads; did you mean '%s'?", title, name, meant)
+            local text = ("%s has %s, which Quorate never reads; did you mean '%s'?"):format(title, name, meant)
+            arguments.need(not specification.would_check(meant, value), "%s If not, rename it", text)
+            warn_once("%s", text)
          end
       end
    end
    local meta = getmetatable(class)
    if type(meta) == "table" and type(meta.__index) == "table" and meta.__index ~= Base and meta.__index ~= class then
-      warn_of_misspelt(meta.__index, title)
+      refuse_misspelt(meta.__index, title)
    end
 end
 
@@ -467,8 +469,8 @@ end
 function node.specified(class, named)
    local given = arguments.copy(specification.given[class])
    local any
-   for _, name in ipairs { specification.arguments("settle", "deadlock", "affirms") } do
-      local is_kind = name ~= "settle" and name ~= "deadlock" and name ~= "affirms"
+   for _, name in ipairs { specification.arguments("settle", "deadlock") } do
+      local is_kind = name ~= "settle" and name ~= "deadlock"
       if named[name] ~= nil and (name ~= "eventually" or type(named[name]) ~= "string") then
          given[name] = is_kind and specification.named(name, named[name], class) or named[name]
          any, named[name] = name, nil
@@ -508,7 +510,7 @@ node.Base, node.judged_by = Base, judged_by
 function node.driver(class, copied)
    validate(class)
    warn_of_unheard(class)
-   warn_of_misspelt(class, class.name or "the protocol")
+   refuse_misspelt(class, class.name or "the protocol")
    local made, model, opinion = 0, model_of(class)
    local instance, liars = { __index = class }, {} -- the metatables of the nodes
    local owners = { { "protocol", class }, { "node", instance } }

@@ -159,7 +159,7 @@ function owncode.code(class, names, functions, byzantine, machine, specified)
    end
    local code = {
       language = "lua", protocol = class and place_of(class.name or "script", class), properties = places,
-      byzantine = liars[1] and liars, specification = places_of_claims(given), affirms = given.affirms,
+      byzantine = liars[1] and liars, specification = places_of_claims(given),
       machine = machine and place_of(type(machine) == "table" and machine.name or "machine", machine),
    }
    code.settings = settings.to_save(roots_of(code))
@@ -258,7 +258,7 @@ end
 
 --- The protocol with the claims that were arguments of the saved run, or with those that are given now.
 local function with_claims(class, code, given, beside)
-   local named = { settle = given.settle, affirms = type(code.affirms) == "table" and code.affirms or nil }
+   local named = { settle = given.settle }
    arguments.need(type(code.specification or {}) == "table", UNSOUND)
    for _, kind in ipairs(specification.KINDS) do
       named[kind] = given[kind]

@@ -4,6 +4,7 @@ local cluster = require "quorate.cluster"
 local core = require "quorate.core"
 local machine = require "quorate.machine"
 local node = require "quorate.node"
+local returns = require "quorate.returns"
 local shared = require "quorate.shared"
 local running = require "quorate.running"
 local specification = require "quorate.specification"
@@ -100,9 +101,13 @@ end
 --- that asks about other runs of its seeds. own_machine: nil, or a state machine of your own.
 function ownruns.new(class, properties, graded, own_machine)
    arguments.need(not (class and own_machine), "a protocol of your own has no state machine: leave out machine")
+   local names, nothing = ownruns.names(properties), {}
+   for _, name in ipairs(names) do
+      nothing[name] = returns.of_nothing(name, properties[name], class)
+   end
    return setmetatable({
       machine = own_machine, driver = class and node.driver(class) or own_machine and machine.driver(own_machine),
-      names = ownruns.names(properties),
+      names = names, nothing = nothing,
       functions = properties or {}, graded = graded,
       pristine = graded and node.quietly(shared.copier, class), -- which copies the globals
    }, Runs)
@@ -170,7 +175,7 @@ function Runs:finish(made)
       if (what == core.returned.error or what == core.returned.assertion) and terminal.is_interrupt(text) then
          error(text, 0) -- Ctrl-C is no verdict
       end
-      made:_judge_returned(property, what, text)
+      made:_judge_returned(property, what == core.returned.nothing and self.nothing[property] or what, text)
    end
    local difference = asked.determinism and self.differs and self.differs(run.seed, self.graded)
    if difference then -- otherwise the core repeats the seed in this process

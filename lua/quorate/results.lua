@@ -98,7 +98,7 @@ function results.each(kind, reports)
    return setmetatable(reports, list)
 end
 
--- For `quorate run --strict`: the file QUORATE_CHECKS gets a line for each outcome. Checks of one cluster share an id.
+-- For `quorate run`: the file QUORATE_CHECKS gets a line for each outcome. Checks of one cluster share an id.
 local CHECKS <const> = (os.getenv "QUORATE_CHECKS" or ""):match ".+"
 local ids, noted = setmetatable({}, { __mode = "k" }), 0
 

@@ -33,7 +33,7 @@ local function is_pair(value)
    return type(value) == "table" and #value == 2 and type(value[1]) == "function" and type(value[2]) == "function"
 end
 
---- A protocol may have other uses for these names.
+--- A protocol may use these names for data without functions, such as a count of steps.
 local ORDINARY <const> = { must_reach = true, steps = true, leads_to = true }
 
 --- The functions in a function, or in tables of any shape. `depth` ends a cycle.
@@ -45,41 +45,27 @@ local function functions_in(value, depth, found)
    return found
 end
 
-local function warn_of_self(name, f)
-   io.stderr:write(("quorate: warning: %s takes self, so it is not judged; let it take the nodes (%s)\n")
-      :format(name, place_of(f)))
+--- Whether this value would declare something to check, if it had that name.
+function specification.would_check(name, value)
+   if name == "judged_by" or name == "deadlock" then
+      return value == true or type(value) == "string"
+   end
+   return name ~= "settle" and name ~= "fault_model" and name ~= "symmetric" and functions_in(value, 4, {})[1] ~= nil
 end
 
---- Whether a field with such a name belongs to the specification. Warns if it only seems meant to.
-local function is_claimed(name, value)
-   local firsts, seconds, two, any = {}, {}, true, nil
-   for _, one in ipairs(functions_in(value, 4, {})) do
-      firsts[debug.getlocal(one, 1) or ""], seconds[debug.getlocal(one, 2) or ""], any = one, one, one
-      two = two and debug.getinfo(one, "u").nparams == 2
-   end
-   if firsts.self and (firsts.nodes or firsts.before or seconds.nodes or seconds.before) then
-      warn_of_self(name, firsts.self)
-   elseif name ~= "steps" or firsts.before or firsts.self then
-      return any and not firsts.self
-   elseif any and two then
-      io.stderr:write(("quorate: warning: steps is not judged; if it should be, name its parameters `before` and "
-         .. "`after` (%s)\n"):format(place_of(any)))
-   end
-end
-
---- A method is the protocol's own, and no specification.
+--- A method `settle` or `deadlock` is the protocol's own, and no specification.
 local function declared(class, name)
    local value = class[name]
-   if ORDINARY[name] and not is_claimed(name, value) then
-      return nil
+   if name == "settle" or name == "deadlock" then
+      return (type(value) ~= "function" or nil) and value
    end
-   local method = type(value) == "function" and (name == "settle" or name == "deadlock"
-      or debug.getlocal(value, 1) == "self")
-   if not method then
-      return value
-   elseif name ~= "settle" and name ~= "deadlock" then
-      warn_of_self(name, value)
+   local functions = functions_in(value, 4, {})
+   for _, one in ipairs(functions) do
+      arguments.need(debug.getlocal(one, 1) ~= "self",
+         "%s takes self, but Quorate reads properties by that name; let it take the nodes instead, or rename it (%s)",
+         name, place_of(one))
    end
+   return (functions[1] or not ORDINARY[name] or nil) and value
 end
 
 --- Functions by their names. One function alone is called `alone`.
@@ -153,8 +139,7 @@ local function caught(why)
    return { text = tostring(why), meant = meant }
 end
 
-local function described(name, f, done, ...)
-   local answer, message = ...
+local function described(name, f, done, answer, message)
    if answer == true then
       return RETURNED["true"], ""
    elseif not done and answer.misuse then
@@ -164,8 +149,8 @@ local function described(name, f, done, ...)
          answer.meant and answer.text or ("%s() raised %s"):format(name, answer.text)
    elseif answer == false or answer == nil and type(message) == "string" then
       return RETURNED["false"], type(message) == "string" and message or ""
-   elseif answer == nil then -- `return a and b` gives a nil; a function that just ends gives no value
-      return select("#", ...) == 0 and RETURNED.nothing or RETURNED["none-passed"], ""
+   elseif answer == nil then
+      return RETURNED.nothing, ""
    elseif type(answer) == "string" then
       return RETURNED.text, answer
    elseif type(answer) == "function" or type(answer) == "thread" then
@@ -191,8 +176,7 @@ function specification.new(class, known)
    project.record()
    for _, claim in ipairs(self.claims) do
       names.places[claim.name] = place_of(claim.call)
-      local no_value, a_nil = returns.meanings(claim.call, class, claim.kind ~= "invariants" and claim.kind ~= "steps")
-      claim.by_source = { [RETURNED.nothing] = RETURNED[no_value], [RETURNED["none-passed"]] = RETURNED[a_nil] }
+      claim.nothing = returns.of_nothing(claim.name, claim.call, class)
       names[claim.kind] = names[claim.kind] or {}
       names[claim.kind][#names[claim.kind] + 1] = not claim.second and claim.name or nil
    end
@@ -203,7 +187,6 @@ function specification.new(class, known)
    if given.deadlock == nil then
       names.deadlock = declared(class, "deadlock")
    end
-   names.affirms = arguments.names(given.affirms or {})
    self.json = core.json_encode(names, true)
    self.each, self.given = COMPARED_EACH, arguments.names(given)
    self:begin()
@@ -269,7 +252,7 @@ function Specification:judge(number, nodes, count, compares)
       error(("%s() changes n%d, but may only read the nodes (%s)")
          :format(claim.name, (at - 1) % count + 1, place_of(claim.call)), 0)
    end
-   return claim.by_source[what] or what, text
+   return what == RETURNED.nothing and claim.nothing or what, text
 end
 
 return specification

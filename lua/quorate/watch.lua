@@ -1,4 +1,4 @@
---- Warns once if a handler changes a variable that all nodes share. The watch looks before and after a call that runs
+--- Notices if a handler changes a variable that all nodes share. The watch looks before and after a call that runs
 --- nodes, never between two steps, so it can tell a handler's change from one that the script made. After the first
 --- calls it looks less often.
 local arguments = require "quorate.arguments"
@@ -147,8 +147,8 @@ local function holder_of(graph, entry, functions)
    return info and place(info, info.linedefined)
 end
 
---- The warning about one of the changes, or nil. sure: the script has not run since the last look. Otherwise only a
---- variable counts that a handler seems to change.
+--- The warning about one of the changes and its variable, or nil. sure: the script has not run since the last look.
+--- Otherwise only a variable counts that a handler seems to change.
 local function warning(graph, owners, changes, sure, excused)
    local reached, functions, uses = reached_from(graph, owners)
    for _, change in ipairs(changes) do
@@ -157,9 +157,10 @@ local function warning(graph, owners, changes, sure, excused)
       local at, writes, made = places_of(change, counts and functions or {})
       if counts and (sure or writes) then
          at = at or holder_of(graph, change.entry, functions)
-         return ("all nodes share %s%s, and a node changes it%s. Nodes on different machines cannot share a variable, "
-            .. "so this run may hide a bug. Keep the data in a field of self, and make it there"):format(change.text,
-            made and " (" .. made .. ")" or "", at and " (" .. at .. ")" or "")
+         local variable = change.text .. (made and " (" .. made .. ")" or "")
+         return ("all nodes share %s, and a node changes it%s. Nodes on different machines cannot share a variable, "
+            .. "so this run may hide a bug. Keep the data in a field of self, and make it there"):format(variable,
+            at and " (" .. at .. ")" or ""), variable
       end
    end
 end
@@ -183,10 +184,13 @@ end
 --- Looks for changes. by: who has run since the last look: "nodes", "script" or "both".
 function Watch:look(by)
    local changes = self.graph and shared.changes(self.graph) or {}
-   local text = changes[1] and by ~= "script" and warning(self.graph, self.owners, changes, by == "nodes", self.excused)
+   local text, variable
+   if changes[1] and by ~= "script" then
+      text, variable = warning(self.graph, self.owners, changes, by == "nodes", self.excused)
+   end
    self.blind = false
    if text then
-      self.graph = nil
+      self.graph, self.variable = nil, variable
       watch.warn(text)
    elseif changes[1] then
       self.graph, self.credit = shared.now(self.owners), self.credit - self.size

@@ -34,6 +34,7 @@ from quorate._system import relative_path, system
 
 TRIES = 200  # the most runs of a test while its failure is shrunk
 SETTLINGS = 3  # how often a cluster runs on for `eventually`; a fault or a request begins the wait again
+FIRST_WAIT = 0.1  # seconds for pending work; it doubles, so that a live cluster need not wait to the end
 # Exceptions that end a seed without a failure.
 ENDS = (pytest.skip.Exception, pytest.xfail.Exception, unittest.SkipTest)
 # In a traceback of Python: each frame, and after the last the exception's type.
@@ -54,14 +55,23 @@ def hidden() -> Iterator[None]:
 
 
 def _settled(cluster: Cluster) -> CheckResult:
-    """Checks a cluster, after the time that its `eventually` needs."""
+    """Checks a cluster, after the time that its `eventually` and its pending work need."""
     result = cluster.check()
     for _ in range(SETTLINGS):
         if result.violations or not result.settles_in:
             break
         cluster.run(result.settles_in)
         result = cluster.check()
+    deadline, step = cluster.now + _patience(result), FIRST_WAIT
+    while _patience(result) and not result.violations and (left := deadline - cluster.now) > 1e-6:
+        cluster.run(min(step, left))
+        result, step = cluster.check(), 2 * step
     return result
+
+
+def _patience(result: CheckResult) -> float:
+    """How long a campaign would wait for what the nodes still owe, such as a delivery."""
+    return float(vars(result).get("patience", 0))
 
 
 def _violations(result: CheckResult) -> str:
@@ -227,7 +237,8 @@ class Clusters:
         caveats = [caveat["text"] for caveat in outcome["caveats"]]
         if outcome["exit_code"]:
             pytest.fail("\n".join(caveats), pytrace=False)
-        if outcome["strict_exit_code"] and item.config.getoption("--quorate-strict"):
+        caveats += [self._sum["warning"]] if self._sum["warning"] else []
+        if caveats and item.config.getoption("--quorate-strict"):
             pytest.fail("--quorate-strict: " + "\n".join(caveats), pytrace=False)
         for text in caveats:
             _summarize(item, text)

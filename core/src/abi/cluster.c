@@ -6,6 +6,7 @@
 #include "client/client.h"
 #include "cluster/bind.h"
 #include "cluster/breach.h"
+#include "cluster/caveats.h"
 #include "cluster/hosts.h"
 #include "cluster/json/check.h"
 #include "cluster/json/faces.h"
@@ -662,9 +663,19 @@ QRT_API qrt_status qrt_cluster_verdict(qrt_cluster *c, qrt_verdict *verdict) {
         cluster_write_report(c->cluster);
     else if (!s && !judged)
         s = check(c, c->checked.seconds, c->checked.memory, 0);
-    if (!s)
-        *verdict = is_runners(c) ? (qrt_verdict)c->runner->result.verdict : (qrt_verdict)cluster_verdict(c->cluster);
+    if (s) LEAVE(c, s);
+    struct outcome outcome = cluster_outcome(c->cluster);
+    *verdict = outcome_end_verdict(&outcome);
+    if (is_runners(c) && c->runner->result.verdict == RUN_STUCK) *verdict = QRT_VERDICT_STUCK;
     LEAVE(c, s);
+}
+
+QRT_API qrt_status qrt_cluster_shares(qrt_cluster *c, const char *variable) {
+    if (!variable) return handle_null(c, "variable");
+    ENTER(c);
+    text_fit(c->cluster->shared, sizeof c->cluster->shared, "%s", variable);
+    if (c->cluster->report.size) cluster_write_report(c->cluster);
+    LEAVE(c, QRT_OK);
 }
 
 QRT_API const char *qrt_cluster_report(qrt_cluster *c) {

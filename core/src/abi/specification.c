@@ -47,15 +47,6 @@ static qrt_status read_required(const struct reading *r, const char *field, json
     return status;
 }
 
-/* The claims whose names are in the list. */
-static uint64_t claims_named(const struct specification *s, const json_t *names) {
-    uint64_t found = 0;
-    for (size_t k = 0; k < json_array_size(names); k++)
-        for (size_t i = 0; i < s->count; i++)
-            if (!strcmp(s->claims[i].name, text_of(json_array_get(names, k)))) found |= claim_bit(i);
-    return found;
-}
-
 #define AT(member) OPTION_MEMBER(struct specification, member)
 /* clang-format off */
 static const struct option_spec fields[] = {
@@ -66,9 +57,6 @@ static const struct option_spec fields[] = {
     {"steps", OPTION_LIST, .read = read_names, .help = "the names of what must hold of every step"},
     {"leads_to", OPTION_LIST, .read = read_names, .help = "the names of pairs: where the first is true, the second must follow"},
     {"places", OPTION_OBJECT, .help = "the file and line of each function, by its name"},
-    {"lenient", OPTION_LIST, .help = "the invariants for which nothing is always true"},
-    {"affirms", OPTION_LIST, .help = "the functions that are known to return true"},
-    {"stripped", OPTION_LIST, .internal = true, .help = "the functions whose assertions were removed"},
     {"settle", OPTION_DURATION, AT(settle), 1e-9, SETTLE_MAX_NS / 1e9, .help = "the time that `eventually` and `leads_to` have"},
     {"deadlock", OPTION_BOOL, AT(deadlock), .help = "a search reports a state in which nothing can happen"},
     {0},
@@ -82,9 +70,6 @@ qrt_status specification_read(struct specification *s, const char *text, struct 
     json_t *root = option_parse_json(&specification_table, bytes_text(text), e);
     qrt_status status = root ? option_read_json(&specification_table, s, root, e) : QRT_EPARSE;
     s->settle_given = json_object_get(root, "settle");
-    s->lenient = claims_named(s, json_object_get(root, "lenient"));
-    s->affirms = claims_named(s, json_object_get(root, "affirms"));
-    s->stripped = claims_named(s, json_object_get(root, "stripped"));
     for (struct claim *c = s->claims; c < s->claims + s->count; c++)
         text_format(c->place, sizeof c->place, "%s", text_at(json_object_get(root, "places"), c->name));
     json_decref(root);
@@ -92,7 +77,7 @@ qrt_status specification_read(struct specification *s, const char *text, struct 
 }
 
 QRT_API void qrt_reply_returned(qrt_reply *r, qrt_returned what) {
-    if (r && (unsigned)what > QRT_RETURNED_NONE_FORGOTTEN) qrt_reply_raise(r, "the answer is no qrt_returned");
+    if (r && (unsigned)what > QRT_RETURNED_NONE_VALUE) qrt_reply_raise(r, "the answer is no qrt_returned");
     if (r) r->told = true, r->returned = what;
 }
 

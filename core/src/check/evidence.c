@@ -27,10 +27,7 @@ struct evidence_words evidence_words(struct evidence e) {
         buffer_printf(&out, "a run that stops early, as at a violation, does not test it");
     else
         print_count(&out, e.judged, e.unit);
-    if (e.silent == SILENCE_STRIPPED && !e.cut_short)
-        buffer_printf(&out, " without its assertions");
-    else if (e.silent && !e.cut_short)
-        buffer_printf(&out, e.silent == SILENCE_INFERRED ? " without a return value" : " in which it returned nothing");
+    if (e.silent && !e.cut_short) buffer_printf(&out, " without a return value");
     if (e.judged && e.among_unit) {
         buffer_printf(&out, " in ");
         print_count(&out, e.among, e.among_unit);

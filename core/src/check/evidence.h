@@ -7,10 +7,6 @@
 
 #define EVIDENCE_TEXT_MAX 120
 
-/* Whether a user's function has only ever returned nothing. INFERRED: its source says what that means.
- * STRIPPED: whatever it has returned, the interpreter has removed its assertions. */
-enum evidence_silence { SILENCE_NONE, SILENCE_INFERRED, SILENCE_UNEXPLAINED, SILENCE_STRIPPED };
-
 /* A unit is written for any number, as in "append(s) by a leader". It lives as long as the process. */
 struct evidence {
     uint64_t judged;
@@ -18,7 +14,7 @@ struct evidence {
     uint64_t among;         /* in how many instances, transactions, ... */
     const char *among_unit; /* NULL: the text has no such part */
     bool of_runs;           /* the property is checked once, at the end of a run */
-    uint8_t silent;         /* enum evidence_silence */
+    bool silent, affirmed;  /* a user's function has returned nothing, and never true; it has returned true */
     bool cut_short;         /* it is checked at the end, as liveness is, but the run stopped early */
     uint32_t stale, scans;  /* stale reads and scans that it left out */
     /* Sets of kinds of operation. lacks is not empty if the property is unknown only because these never succeeded. */

@@ -11,19 +11,16 @@ enum { CODE_OK = 0, CODE_VIOLATED = 1, CODE_UNKNOWN = 3, CODE_NOT_DONE = 4 };
 
 /* What a caveat does to a run without a violation. Each effect includes those before it. */
 enum effect {
-    EFFECT_PASS,  /* only a strict check fails */
-    EFFECT_EXIT,  /* the exit code is CODE_UNKNOWN */
-    EFFECT_DOUBT, /* the verdict is unknown */
-    EFFECT_FAIL,  /* "ok" is false */
-    EFFECT_ERROR, /* the exit code is CODE_NOT_DONE, also after a violation */
+    EFFECT_PASS,    /* only a strict check fails */
+    EFFECT_UNKNOWN, /* the verdict is unknown */
+    EFFECT_ERROR,   /* the exit code is CODE_NOT_DONE, also after a violation */
 };
 
 static const struct {
     const char *name;
-    enum effect on[OF_COUNT];
+    enum effect effect;
 } CAVEAT_ROWS[] = {
-#define X(id, name, a, b, c, d, e, f, g, h) \
-    {name, {EFFECT_##a, EFFECT_##b, EFFECT_##c, EFFECT_##d, EFFECT_##e, EFFECT_##f, EFFECT_##g, EFFECT_##h}},
+#define X(id, name, effect) {name, EFFECT_##effect},
     CAVEAT_KINDS(X)
 #undef X
 };
@@ -52,7 +49,6 @@ static qrt_verdict verdict_named(const char *name) {
 /* ---- facts ---- */
 
 void outcome_found(struct outcome *o, qrt_verdict verdict) {
-    if (verdict == QRT_VERDICT_STUCK && o->of != OF_CAMPAIGN) verdict = QRT_VERDICT_VIOLATED;
     if (VERDICT_ROWS[verdict].rank > VERDICT_ROWS[o->found].rank) o->found = verdict;
 }
 
@@ -82,7 +78,7 @@ void outcome_caveat(struct outcome *o, enum caveat_kind kind, const char *format
     add_caveat(o, CAVEAT_ROWS[kind].name, text);
 }
 
-/* These properties have evidence even if the nodes did nothing. That counts only if the run has no others. */
+/* These properties have evidence even if the nodes did nothing. Only `progress` counts, if the run has no others. */
 static bool is_of_every_run(const struct property *p) {
     return text_lists(NO_EXCEPTION " " DETERMINISM " " NO_SHARING " " PROGRESS, p->name);
 }
@@ -95,23 +91,33 @@ void outcome_properties(struct outcome *o, const struct verdicts *v) {
         if (p->verdict == VERDICT_UNKNOWN)
             outcome_caveat(o, of_history ? CAVEAT_HISTORY_UNKNOWN : CAVEAT_PROPERTY_UNKNOWN,
                            "%s could not be checked\n  %s", p->name, p->text);
-        if (p->verdict == VERDICT_OK && p->evidence.silent == SILENCE_STRIPPED)
-            outcome_caveat(o, CAVEAT_PARTLY_CHECKED,
-                           "the assertions of %s were skipped\n  python -O removes assertions: run without -O and "
-                           "PYTHONOPTIMIZE, or let the function return False",
-                           p->name);
         if (!has_others) decisions = p->evidence.unit && !strcmp(p->evidence.unit, "decision(s)"); /* of the first */
         has_others |= !is_of_every_run(p);
         checked |= p->verdict != VERDICT_OK || (p->evidence.judged && !is_of_every_run(p));
         progressed |= p->evidence.judged && !strcmp(p->name, PROGRESS);
     }
-    if (!v->count)
-        outcome_caveat(o, CAVEAT_NO_PROPERTY, "no property was checked");
-    else if (has_others && !checked && o->found == QRT_VERDICT_OK)
-        outcome_caveat(o, CAVEAT_NOTHING_CHECKED, "%s",
-                       progressed ? "only progress was checked\n  nothing happened that could violate a safety property"
+    if (checked || o->found != QRT_VERDICT_OK) return;
+    if (!has_others && !progressed)
+        outcome_caveat(o, CAVEAT_NO_PROPERTY,
+                       "no property was checked\n  name a checker in `judged_by`, or declare `invariants`. A cluster "
+                       "with `check` off checks only its clients' history");
+    else if (has_others)
+        outcome_caveat(o, CAVEAT_NOTHING_CHECKED, "%s\n  %s",
+                       progressed  ? "only progress was checked"
                        : decisions ? "there were no decisions to check"
-                                   : "nothing was checked");
+                                   : "nothing was checked",
+                       decisions ? "propose a value, and let the nodes `decide`. If the protocol is not for consensus, "
+                                   "name its checker in `judged_by`, or declare `invariants`"
+                                 : "nothing happened that could violate a safety property: send requests, and run "
+                                   "longer. A custom protocol must make the calls that its `judged_by` reads, or "
+                                   "declare `invariants`");
+}
+
+void outcome_shared(struct outcome *o, const char *variable) {
+    outcome_caveat(o, CAVEAT_SHARED_VARIABLE,
+                   "the nodes share %s, and have changed it\n  nodes on different machines share no variable, so the "
+                   "run may hide a bug: keep the data in a field of the node, and create it when the node starts",
+                   variable);
 }
 
 void outcome_idle(struct outcome *o, const json_t *idle) {
@@ -164,7 +170,6 @@ static void add_without_outcome(struct outcome *o, const json_t *r) {
     add_timeout_hints(o, r);
 }
 
-/* Whether a part is unknown follows from its caveats again, because their effects depend on the kind of run. */
 void outcome_add_report(struct outcome *o, const json_t *report) {
     const json_t *part = json_object_get(report, "outcome");
     qrt_verdict verdict = verdict_named(text_at(part, "verdict"));
@@ -172,7 +177,7 @@ void outcome_add_report(struct outcome *o, const json_t *report) {
     json_t *caveat;
     if (!has(report, "outcome"))
         add_without_outcome(o, report);
-    else if (verdict != QRT_VERDICT_UNKNOWN || !has(part, "caveats"))
+    else
         outcome_found(o, verdict);
     json_array_foreach(json_object_get(part, "caveats"), i, caveat) outcome_add_caveat(o, caveat);
 }
@@ -189,20 +194,17 @@ static enum effect worst_effect(const struct outcome *o) {
     json_t *caveat;
     json_array_foreach(o->caveats, i, caveat) {
         for (size_t k = 0; k < CAVEAT_KIND_COUNT; k++)
-            if (caveat_is(caveat, (enum caveat_kind)k) && CAVEAT_ROWS[k].on[o->of] > worst)
-                worst = CAVEAT_ROWS[k].on[o->of];
+            if (caveat_is(caveat, (enum caveat_kind)k) && CAVEAT_ROWS[k].effect > worst) worst = CAVEAT_ROWS[k].effect;
     }
     return worst;
 }
 
 qrt_verdict outcome_verdict(const struct outcome *o) {
-    return o->found == QRT_VERDICT_OK && worst_effect(o) >= EFFECT_DOUBT ? QRT_VERDICT_UNKNOWN : o->found;
+    return o->found == QRT_VERDICT_OK && worst_effect(o) >= EFFECT_UNKNOWN ? QRT_VERDICT_UNKNOWN : o->found;
 }
 
 static int exit_code_of(const struct outcome *o) {
-    if (worst_effect(o) == EFFECT_ERROR) return CODE_NOT_DONE;
-    if (o->found == QRT_VERDICT_OK && worst_effect(o) >= EFFECT_EXIT) return CODE_UNKNOWN;
-    return VERDICT_ROWS[o->found].exit_code;
+    return worst_effect(o) == EFFECT_ERROR ? CODE_NOT_DONE : VERDICT_ROWS[outcome_verdict(o)].exit_code;
 }
 
 /* A failure is the news of its headline, so that has no caveats. */
@@ -224,7 +226,7 @@ json_t *outcome_end(struct outcome *o) {
     json_t *value = json_object(), *headline = headline_value(o);
     int code = exit_code_of(o), strict = code == CODE_OK && o->caveats ? CODE_UNKNOWN : code;
     put_text(value, "verdict", verdict_name(outcome_verdict(o)));
-    put_bool(value, "ok", o->found == QRT_VERDICT_OK && worst_effect(o) < EFFECT_FAIL);
+    put_bool(value, "ok", outcome_verdict(o) == QRT_VERDICT_OK);
     put_int(value, "exit_code", code);
     put_int(value, "strict_exit_code", strict);
     json_object_set_new(value, "failure",
@@ -250,20 +252,16 @@ void outcome_put(struct outcome *o, json_t *report) {
 /* ---- readers ---- */
 
 json_t *outcome_join(const json_t *request) {
-    static const char *const names[OF_COUNT] = {"check",   "campaign", "exploration", "history",
-                                                "capture", "test",     "script",      "pytest"};
-    struct outcome o = {OF_CHECK};
+    struct outcome o = {0};
     size_t i;
     json_t *part;
-    for (i = 0; i < OF_COUNT; i++)
-        if (!strcmp(names[i], text_at(request, "of"))) o.of = (enum outcome_of)i;
     json_array_foreach(json_object_get(request, "parts"), i, part) outcome_add_report(&o, part);
-    if (!has(request, "parts")) outcome_caveat(&o, CAVEAT_NO_PROPERTY, "no cluster's check() was called");
+    if (!has(request, "parts")) outcome_caveat(&o, CAVEAT_NO_PROPERTY, "the script has no result");
     return outcome_end(&o);
 }
 
-json_t *outcome_at(const json_t *report, enum outcome_of of) {
-    struct outcome o = {of};
+json_t *outcome_at(const json_t *report) {
+    struct outcome o = {0};
     outcome_add_report(&o, report);
     return outcome_end(&o);
 }

@@ -4,7 +4,7 @@
  *   verdict            "ok", "violated", "unknown", "stuck" or "differs"
  *   caveats            [{"kind", "text"}]; the first line of a text is a clause of the headline
  *   headline           "ok", "ok, but 1 of 2 faults never happened"
- *   ok, exit_code      these overlook most caveats
+ *   ok, exit_code      ok and 0 only for the verdict ok
  *   strict_exit_code   0 only for ok without a caveat
  *   failure            the message of a failed assertion; "" if strict_exit_code is 0 */
 #pragma once
@@ -13,46 +13,42 @@
 
 #include "check/verdicts.h"
 
-enum outcome_of { OF_CHECK, OF_CAMPAIGN, OF_SEARCH, OF_HISTORY, OF_CAPTURE, OF_TEST, OF_SCRIPT, OF_PYTEST, OF_COUNT };
-
-/* Each kind of caveat, its stable name, and its effect (outcome.c) on each kind of run, in the order of outcome_of.
- * Released programs depend on these effects, so a new kind has PASS in every column. */
+/* Each kind of caveat, its stable name, and its effect (outcome.c), which is the same in every tool. A kind may have
+ * PASS only if it describes a true "ok". */
 /* clang-format off */
 #define CAVEAT_KINDS(X) \
-    /*                                              check campaign search history capture test script pytest */ \
-    X(PROPERTY_UNKNOWN,     "property-unknown",     FAIL, FAIL,    FAIL,  FAIL,   FAIL,   FAIL, FAIL,  PASS) \
-    X(HISTORY_UNKNOWN,      "history-unknown",      FAIL, DOUBT,   FAIL,  FAIL,   FAIL,   FAIL, FAIL,  PASS) \
-    X(INCOMPLETE,           "incomplete",           FAIL, FAIL,    FAIL,  FAIL,   FAIL,   FAIL, FAIL,  PASS) \
-    X(NO_PROPERTY,          "no-property",          FAIL, PASS,    PASS,  PASS,   PASS,   FAIL, PASS,  PASS) \
-    X(FAULT_IMPOSSIBLE,     "fault-impossible",     PASS, EXIT,    PASS,  PASS,   PASS,   FAIL, PASS,  PASS) \
-    X(NEVER_REACHED,        "never-reached",        PASS, FAIL,    PASS,  PASS,   PASS,   PASS, PASS,  FAIL) \
-    X(NEVER_EXERCISED,      "never-exercised",      PASS, EXIT,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
-    X(NOT_CONFIRMED,        "not-confirmed",        PASS, PASS,    ERROR, PASS,   PASS,   PASS, PASS,  PASS) \
-    X(NOT_REPRODUCED,       "not-reproduced",       ERROR, PASS,   PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
-    X(FAULT_NEVER_HAPPENED, "fault-never-happened", PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
-    X(NOTHING_CHECKED,      "nothing-checked",      PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
-    X(PARTLY_CHECKED,       "partly-checked",       PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
-    X(ASSUMPTION_BROKEN,    "assumption-broken",    PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
-    X(NOT_MODELLED,         "not-modelled",         PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
-    X(OTHER_SETTINGS,       "other-settings",       PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
-    X(NOT_DRAINED,          "not-drained",          PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
-    X(REQUEST_IGNORED,      "request-ignored",      PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
-    X(NODE_DIED,            "node-died",            PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  FAIL) \
-    X(WRITES_LOST,          "writes-lost",          PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
-    X(TIMER_NOT_OUTLASTED,  "timer-not-outlasted",  PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
-    X(FAULT_KIND_MISSING,   "fault-kind-missing",   PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
-    X(UNCLEAN_STOP,         "unclean-stop",         PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
-    X(NOT_REPEATABLE,       "not-repeatable",       PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
-    X(BLOCKED,              "blocked",              PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS)
+    X(PROPERTY_UNKNOWN,     "property-unknown",     UNKNOWN) \
+    X(HISTORY_UNKNOWN,      "history-unknown",      UNKNOWN) \
+    X(INCOMPLETE,           "incomplete",           UNKNOWN) \
+    X(NO_PROPERTY,          "no-property",          UNKNOWN) \
+    X(NOTHING_CHECKED,      "nothing-checked",      UNKNOWN) \
+    X(SHARED_VARIABLE,      "shared-variable",      UNKNOWN) \
+    X(FAULT_IMPOSSIBLE,     "fault-impossible",     UNKNOWN) \
+    X(NEVER_REACHED,        "never-reached",        UNKNOWN) \
+    X(NOT_CONFIRMED,        "not-confirmed",        ERROR) \
+    X(NOT_REPRODUCED,       "not-reproduced",       ERROR) \
+    X(NEVER_EXERCISED,      "never-exercised",      PASS) \
+    X(FAULT_NEVER_HAPPENED, "fault-never-happened", PASS) \
+    X(PARTLY_CHECKED,       "partly-checked",       PASS) \
+    X(ASSUMPTION_BROKEN,    "assumption-broken",    PASS) \
+    X(NOT_MODELLED,         "not-modelled",         PASS) \
+    X(OTHER_SETTINGS,       "other-settings",       PASS) \
+    X(NOT_DRAINED,          "not-drained",          PASS) \
+    X(REQUEST_IGNORED,      "request-ignored",      PASS) \
+    X(WRITES_LOST,          "writes-lost",          PASS) \
+    X(TIMER_NOT_OUTLASTED,  "timer-not-outlasted",  PASS) \
+    X(FAULT_KIND_MISSING,   "fault-kind-missing",   PASS) \
+    X(UNCLEAN_STOP,         "unclean-stop",         PASS) \
+    X(NOT_REPEATABLE,       "not-repeatable",       PASS) \
+    X(BLOCKED,              "blocked",              PASS)
 /* clang-format on */
 
 #define X(id, ...) CAVEAT_##id,
 enum caveat_kind { CAVEAT_KINDS(X) CAVEAT_KIND_COUNT };
 #undef X
 
-/* Set `of` and leave the rest zero. End it with outcome_end, outcome_end_verdict or outcome_put. */
+/* It begins as zero. End it with outcome_end, outcome_end_verdict or outcome_put. */
 struct outcome {
-    enum outcome_of of;
     qrt_verdict found; /* the worst that outcome_found was told */
     json_t *caveats;
 };
@@ -64,6 +60,7 @@ void outcome_caveat(struct outcome *o, enum caveat_kind kind, const char *format
 void outcome_properties(struct outcome *o, const struct verdicts *v);
 void outcome_idle(struct outcome *o, const json_t *idle);         /* of fault/idle.h, or NULL */
 void outcome_missed(struct outcome *o, const json_t *names);      /* of must_reach, or NULL */
+void outcome_shared(struct outcome *o, const char *variable);     /* its name and place */
 void outcome_add_caveat(struct outcome *o, const json_t *caveat); /* one of another outcome */
 void outcome_add_report(struct outcome *o, const json_t *report); /* the outcome of a part of the run */
 
@@ -72,9 +69,9 @@ qrt_verdict outcome_end_verdict(struct outcome *o);
 json_t *outcome_end(struct outcome *o);
 void outcome_put(struct outcome *o, json_t *report); /* sets "outcome" and "verdict" */
 
-/* The outcome of {"of": a kind of run such as "test", "parts": [reports]}. */
+/* The outcome of {"parts": [reports]}. */
 json_t *outcome_join(const json_t *request);
 /* A new reference to a report's outcome. For a report of a release before 0.7, it is made from the other fields. */
-json_t *outcome_at(const json_t *report, enum outcome_of of);
+json_t *outcome_at(const json_t *report);
 bool caveat_is(const json_t *caveat, enum caveat_kind kind);
 const char *outcome_colour(const json_t *outcome); /* "ok" (green), "violated" (red) or "unknown" (yellow) */

@@ -13,7 +13,6 @@
 #include "cluster/program.h"
 #include "cluster/program_disks.h"
 #include "cluster/rpc.h"
-#include "cluster/specified.h"
 #include "fault/idle.h"
 #include "fault/verbs.h"
 #include "guest/server/run_log.h"
@@ -136,25 +135,13 @@ static void add_process_endings(const struct cluster *c, struct outcome *o) {
     if (n.log->unclean_stop) outcome_caveat(o, CAVEAT_UNCLEAN_STOP, "%s", n.log->unclean_stop);
     if (n.log->hidden_failure) outcome_caveat(o, CAVEAT_PARTLY_CHECKED, "%s", n.log->hidden_failure);
     if (n.log->all_skipped)
-        outcome_caveat(o, CAVEAT_PARTLY_CHECKED,
+        outcome_caveat(o, CAVEAT_NOTHING_CHECKED,
                        "all tests were skipped\n  the command '%s' reported no test as passed: see test.log",
                        n.log->all_skipped);
     if (n.log->none_passed)
-        outcome_caveat(o, CAVEAT_PARTLY_CHECKED,
+        outcome_caveat(o, CAVEAT_NOTHING_CHECKED,
                        "no test passed\n  the command '%s' skipped its tests, or found none: see test.log",
                        n.log->none_passed);
-}
-
-/* A dead node violates nothing. The workload of a program has a property for it. */
-static void add_dead_nodes(struct cluster *c, struct outcome *o) {
-    struct runtime_counts n;
-    int dead = 0;
-    if (c->judged.workload && protocol_is_program(c->config.protocol)) return;
-    c->class->counts(c->runtime, &n);
-    for (size_t i = 0; i < SIM_NODE_WORDS; i++) dead += __builtin_popcountll(n.raisers[i]);
-    if (dead)
-        outcome_caveat(o, CAVEAT_NODE_DIED, "%d node(s) died of an exception\n  %.*s", dead,
-                       (int)strcspn(n.why_raised, "\n"), n.why_raised);
 }
 
 static void add_missed_skew(const struct cluster *c, struct outcome *o) {
@@ -188,13 +175,6 @@ static void add_unsent(struct cluster *c, struct outcome *o) {
                    "with run() or result()");
 }
 
-static void add_unreached(const struct cluster *c, struct outcome *o) {
-    json_t *claims = json_object();
-    specified_report(c, claims);
-    outcome_missed(o, json_object_get(claims, "missed"));
-    json_decref(claims);
-}
-
 static void add_mapped_files(const struct cluster *c, struct outcome *o) {
     struct buffer paths = {0};
     size_t i;
@@ -219,13 +199,14 @@ void caveat_of_breach(const struct cluster *c, struct breach b, struct outcome *
 }
 
 struct outcome cluster_outcome(struct cluster *c) {
-    struct outcome o = {OF_CHECK};
+    struct outcome o = {0};
     if (*c->unreproduced)
         outcome_caveat(&o, CAVEAT_NOT_REPRODUCED, "the replay did not reproduce the saved run\n  %s", c->unreproduced);
     if (c->other_settings)
         outcome_caveat(&o, CAVEAT_OTHER_SETTINGS,
                        "the replay used other settings than the saved run\n  to test a fix, give them their saved "
                        "values in your code");
+    if (*c->shared) outcome_shared(&o, c->shared);
     if (c->second.differs)
         outcome_caveat(
             &o, CAVEAT_NOT_REPEATABLE,
@@ -236,13 +217,11 @@ struct outcome cluster_outcome(struct cluster *c) {
     add_unreached_files(c, &o);
     add_test_calls(c, &o);
     add_process_endings(c, &o);
-    add_dead_nodes(c, &o);
     add_lost_writes(c, &o);
     add_blocked(c, &o);
     add_unsent(c, &o);
     add_liveness(c, &o);
     outcome_properties(&o, &c->judged.verdicts);
-    add_unreached(c, &o);
     caveat_of_breach(c, cluster_breach(c), &o);
     add_mapped_files(c, &o);
     add_missed_skew(c, &o);
@@ -250,7 +229,7 @@ struct outcome cluster_outcome(struct cluster *c) {
 }
 
 json_t *cluster_seed_caveats(const struct cluster *c) {
-    struct outcome o = {OF_CAMPAIGN};
+    struct outcome o = {0};
     add_idle_nemesis(c, &o);
     add_unreached_links(c, &o);
     add_unreached_files(c, &o);

@@ -6,13 +6,15 @@
 
 #include "base/unicode.h"
 #include "check/histories/judge.h"
-#include "check/outcome.h"
 #include "check/versioned.h"
 #include "cluster/anomalies.h"
 #include "cluster/own_machine.h"
 #include "cluster/rpc.h"
 #include "cluster/specified.h"
 #include "protocol/shard_bugs.h"
+
+#define SYNC_ROUNDS 3             /* of the slowest timer, in which replicas may converge */
+#define SYNC_MOST (10 * DEBTS_NS) /* a slower timer counts as this slow */
 
 void judged_clone(struct judged *to, const struct judged *from) {
     *to = *from;
@@ -137,6 +139,19 @@ static void judge_workload(struct cluster *c, double seconds) {
 
 /* ---- all ---- */
 
+/* A campaign's run has this property also if it holds, and the workload of a program has its own. */
+static void judge_exceptions(struct cluster *c) {
+    struct runtime_counts n;
+    if (c->judged.workload && protocol_is_program(c->config.protocol)) return;
+    if (verdicts_violate(&c->judged.verdicts, NO_EXCEPTION)) return;
+    c->class->counts(c->runtime, &n);
+    n.why_raised[strcspn(n.why_raised, "\n")] = 0; /* where a traceback begins */
+    if (n.untested || !(cluster_machine_raised(c, n.why_raised, sizeof n.why_raised) || n.raised)) return;
+    struct property p = property_of_run(c, BY_RUN, NO_EXCEPTION, n.why_raised);
+    p.origin = n.origin;
+    cluster_tell(c, &p);
+}
+
 qrt_status cluster_judge(struct cluster *c, struct check_budget budget, int64_t slice_ns, struct error *e) {
     const struct trace *t = cluster_trace(c); /* live: merges what its nodes have written, which feeds the checkers */
     bool inherited = c->class->inherited && c->class->inherited(c->runtime);
@@ -144,14 +159,25 @@ qrt_status cluster_judge(struct cluster *c, struct check_budget budget, int64_t 
         checkers_end(c->checkers, cluster_rests(c) ? DEBTS_DUE : DEBTS_OPEN, cluster_now(c));
     if (cluster_workload(c)) judge_workload(c, budget.seconds);
     qrt_status s = cluster_judge_history(c, t, cluster_history(c), inherited, budget, slice_ns, e);
+    if (!s) judge_exceptions(c);
     if (!s) cluster_verdicts(c);
     return s;
 }
 
 enum verdict cluster_verdict(const struct cluster *c) {
-    struct outcome o = {OF_CHECK};
-    outcome_properties(&o, &c->judged.verdicts);
-    return (enum verdict)outcome_end_verdict(&o);
+    return verdicts_worst(&c->judged.verdicts);
+}
+
+static void keep_latest(void *latest, uint16_t node, uint32_t timer, const char *name, int64_t due) {
+    (void)node, (void)timer, (void)name;
+    if (due > *(int64_t *)latest) *(int64_t *)latest = due;
+}
+
+int64_t cluster_patience(struct cluster *c, int64_t settle, bool by_timers) {
+    int64_t latest = cluster_now(c);
+    if (by_timers && c->class->timers) c->class->timers(c->runtime, keep_latest, &latest);
+    int64_t slowest = latest - cluster_now(c) < SYNC_MOST ? latest - cluster_now(c) : SYNC_MOST;
+    return time_add(settle > DEBTS_NS ? settle : DEBTS_NS, SYNC_ROUNDS * (slowest > 0 ? slowest : 0));
 }
 
 /* ---- whole runs ---- */

@@ -50,6 +50,11 @@ qrt_status cluster_judge_history(struct cluster *c, const struct trace *t, const
 /* The verdict of a whole check. It is unknown if nothing was judged. */
 enum verdict cluster_verdict(const struct cluster *c);
 
+#define DEBTS_NS INT64_C(10000000000) /* the least time for what the nodes owe, such as a delivery */
+/* How long a test waits for that. by_timers: whether to wait also for some
+ * rounds of the slowest timer, which may be that of anti-entropy. */
+int64_t cluster_patience(struct cluster *c, int64_t settle, bool by_timers);
+
 /* A verdict on the whole run as it is now, for cluster_tell. name: kept. text: the violation; NULL: it holds. */
 struct property property_of_run(struct cluster *c, enum judged_by judge, const char *name, const char *text);
 void cluster_tell(struct cluster *c, const struct property *p);

@@ -7,10 +7,9 @@
  *  3. A generator, an uncalled method, or a pair that begins with false, is a mistake in the function. So is an error,
  *     except in `eventually` and the second function of `leads_to`, which need not make sense in every state; and in
  *     its first function while a node is missing.
- *  4. Nothing means what the function's source says. Without a source it counts as true, until the function returns a
- *     truth value. The evidence then says so, `sometimes` warns, and `eventually` and `leads_to` are unknown. But
- *     it never begins a wait: for the first function of `leads_to` it counts as false. The source can be misread, so the
- *     evidence also mentions a claim that has held only by its source.
+ *  4. Nothing holds, unless the function can also return true. Then it is false, and in an invariant it is a mistake.
+ *     The binding says what the compiled function can return. A computed value may be a complaint, so an invariant's
+ *     nothing holds until that function has returned true. A goal's does not, because no later state may show the bug.
  *  5. A constraint only counts by its truth, also if it is a text.
  *  6. An answer that can be read in two ways is shown in the report's warnings: a count of offenders and a leader's id
  *     are the same number. */
@@ -22,6 +21,7 @@
 #include "protocol/specification.h"
 
 #define RETURNED_NOTHING "it returns nothing, not true"
+#define RETURNED_BOTH "returns nothing in some cases, and true in others; let it return true or false on every path"
 #define RETURNED_BY_IDENTITY                                                                                        \
     "it tells a node from its copy, and `before` is a copy. An object without __eq__, or a Lua table, equals only " \
     "itself; compare the contents"
@@ -37,16 +37,11 @@ double returned_clock(uint16_t node, bool wall); /* see qrt_judged_clock */
 enum claim_answer returned_property(const char *name, qrt_returned what, struct buffer *why);
 enum claim_answer returned_constraint(qrt_returned what, struct buffer *why);
 
-/* The claims for which nothing has counted as true, although they return truth values too. */
-uint64_t returned_wavering(const struct specification *s, const struct claims_heard *h);
-uint64_t returned_only_nothing(const struct claims_heard *h);
-enum evidence_silence returned_silence(const struct specification *s, const struct claims_heard *h, size_t claim);
-/* The goals for which nothing may have counted as true by mistake. */
-uint64_t returned_unsure(const struct specification *s, const struct claims_heard *h);
-const char *returned_why_unsure(const struct claim *c);
+/* Whether the claim has held only by returning nothing. */
+bool returned_silent(const struct claims_heard *h, size_t claim);
 
 /* A tally counts runs or searches: for each claim, those in which it was reached, and so on. */
-enum { TALLY_REACHED, TALLY_ASSUMED, TALLY_VALUED, TALLY_WAVERED, TALLY_CLEAR, TALLY_ROWS };
+enum { TALLY_REACHED, TALLY_CLEAR, TALLY_ROWS };
 struct claims_tally {
     uint64_t rows[CLAIMS_MAX][TALLY_ROWS];
     struct odd_answer odd[CLAIMS_MAX];

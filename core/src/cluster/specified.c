@@ -160,8 +160,6 @@ static void look(struct cluster *c) {
         p->verdict = VERDICT_UNKNOWN;
         if (!s->running)
             text_format(p->text, sizeof p->text, "no honest node runs; restart one");
-        else if (returned_unsure(s->of, &s->heard) & claim_bit(i))
-            text_format(p->text, sizeof p->text, "%s", returned_why_unsure(&s->of->claims[i]));
         else if (!(s->unmet & claim_bit(i)) && !waits)
             excuse(c, claim_bit(i));
         else if (is_disturbed(s))
@@ -263,14 +261,8 @@ static void judge_wait(struct cluster *c, size_t i, int64_t now, uint16_t node) 
 static void judge_claim(struct cluster *c, size_t i, int64_t now, uint16_t node) {
     struct specified *s = c->specified;
     struct buffer why = {0};
-    uint64_t assumed = s->heard.silent & ~s->heard.valued & s->of->of[CLAIM_EVENTUALLY] & claim_bit(i);
     enum claim_answer answer = returned_claim(s->of, i, s->shown, s->count, c, &s->heard, &why);
     uint8_t kind = s->of->claims[i].kind;
-    if (assumed & s->heard.valued) { /* its first truth value shows that it was false so far */
-        s->unmet |= claim_bit(i);
-        text_format(s->claims[i].why, sizeof s->claims[i].why, RETURNED_NOTHING);
-        pass_time(c, now);
-    }
     if (kind != CLAIM_SOMETIMES && !s->between_steps) property_of(c, i)->evidence.judged++;
     if (answer == CLAIM_FAILED || (answer == CLAIM_FALSE && kind == CLAIM_INVARIANT)) {
         refute(c, i, now, node, answer, &why, origin_take());
@@ -489,7 +481,7 @@ void specified_put(struct cluster *c, struct verdicts *v) {
     look(c);
     for (size_t i = 0; s && i < s->of->count; i++) {
         struct property *p = property_of(c, i);
-        p->evidence.silent = (uint8_t)returned_silence(s->of, &s->heard, i);
+        p->evidence.silent = returned_silent(&s->heard, i);
         p->evidence.unit = s->of->claims[i].kind == CLAIM_STEP ? "step(s)" : "state(s)";
         if ((claims_of_safety(s->of) | claims_of_progress(s->of)) & claim_bit(i) || p->failed) verdicts_put(v, p);
     }

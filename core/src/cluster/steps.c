@@ -56,10 +56,8 @@ void cluster_steps_note_replay(struct cluster *c, const struct plan *plan, const
 }
 
 bool cluster_has_failed(struct cluster *c) {
-    struct runtime_counts counts;
-    c->class->counts(c->runtime, &counts);
     cluster_judge(c, (struct check_budget){JUDGING_SECONDS, JUDGING_MEMORY}, 0, &(struct error){0});
-    return verdicts_first(cluster_verdicts(c)) || counts.raised;
+    return verdicts_first(cluster_verdicts(c));
 }
 
 /* ---- a stuck run ---- */

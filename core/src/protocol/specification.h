@@ -27,9 +27,6 @@ struct specification {
     size_t count;
     uint64_t of[CLAIM_KINDS]; /* the claims of each kind */
     uint64_t required;        /* the `sometimes` that a test must reach: must_reach */
-    uint64_t lenient;         /* invariants for which nothing is always true */
-    uint64_t affirms;         /* claims that are known to return truth values */
-    uint64_t stripped;        /* claims whose assertions the interpreter has removed */
     int64_t settle;           /* ns */
     bool settle_given;        /* else it is the default, which a campaign may scale */
     bool deadlock;            /* a search looks for one */
@@ -49,13 +46,11 @@ struct odd_answer {
 
 /* What the claims have answered so far, in a run or a search (cluster/returned.h). Each number is a set of claims. */
 struct claims_heard {
-    uint64_t reached;        /* were true */
-    uint64_t valued, worded; /* returned a truth value; a reason */
-    uint64_t silent;         /* returned nothing, and it counted as true without a sign that it is */
-    uint64_t doubted;        /* those of them that get a warning if they return nothing else */
-    uint64_t clear;          /* returned true or false, or held by returning nothing */
-    uint64_t inferred;       /* returned nothing, and their source says that this is true */
-    uint64_t timed;          /* read a clock */
+    uint64_t reached;  /* were true */
+    uint64_t affirmed; /* returned true */
+    uint64_t silent;   /* held by returning nothing */
+    uint64_t clear;    /* returned true or false, or held by returning nothing */
+    uint64_t timed;    /* read a clock */
     struct odd_answer odd[CLAIMS_MAX];
 };
 

@@ -7,16 +7,15 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from quorate._bridge.ffi import warn
 from quorate._results.display import Report, report_text
 
 Outcome = Mapping[str, Any]
 
 
-def joined(of: str, reports: Iterable[Mapping[str, Any]]) -> Outcome:
-    """The outcome of a run of the kind `of`, such as "test", that consists of these reports."""
+def joined(reports: Iterable[Mapping[str, Any]]) -> Outcome:
+    """The outcome of a run that consists of these reports."""
     parts = [{"outcome": one["outcome"]} if "outcome" in one else one for one in reports]
-    return dict(json.loads(report_text("outcome", {"of": of, "parts": parts})))
+    return dict(json.loads(report_text("outcome", {"parts": parts})))
 
 
 @dataclass(frozen=True)
@@ -40,7 +39,7 @@ class Checked:
 
     def _outcome(self) -> Outcome:
         fields = vars(self)
-        return fields.get("outcome") or joined("check", [{k: fields.get(k) for k in ("verdict", "idle")}])
+        return fields.get("outcome") or joined([{k: fields.get(k) for k in ("verdict", "idle")}])
 
     @property
     def caveats(self) -> tuple[Caveat, ...]:
@@ -54,10 +53,5 @@ class Checked:
             raise AssertionError(f"{failure}\n\n{self}")
 
     def __bool__(self) -> bool:
-        """Always true, because released programs write ``if result:`` to test for None."""
-        if (outcome := self._outcome())["exit_code"]:
-            warn(
-                f"{outcome['failure']}, but every {type(self).__name__} counts as true. "
-                "Call assert_ok() to check it, or compare it with None"
-            )
-        return True
+        """Whether the verdict is "ok"."""
+        return bool(self._outcome()["ok"])

@@ -173,9 +173,6 @@ class CheckResult(Report, Checked, kind="check"):
     def __iter__(self) -> Iterator[Property]:
         return iter(self.properties)
 
-    def __bool__(self) -> bool:
-        return self.ok
-
     def __repr__(self) -> str:
         if self.verdict == "ok" and self.caveats:
             return f"<CheckResult {self._outcome()['headline']}; trace hash {self.hash}>"

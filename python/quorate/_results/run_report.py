@@ -32,9 +32,10 @@ def stop_watching() -> None:
 
 
 def note_outcome(report: Mapping[str, Any], cluster: Hashable = None) -> None:
-    """Keeps the outcome of every result, for --strict. A cluster's check replaces its earlier one."""
+    """Keeps the outcome of every result, in their order. A cluster's check replaces its earlier one."""
     if last.get("watching") and "outcome" in report:
-        last.setdefault("results", {})[cluster or object()] = {"outcome": report["outcome"]}
+        last.setdefault("results", {}).pop(cluster, None)
+        last["results"][cluster or object()] = {"outcome": report["outcome"]}
 
 
 def note(trace_hash: str, verdicts: dict[str, str], **more: object) -> None:

@@ -32,7 +32,8 @@ from quorate._user.objects.attributes import form_of
 from quorate._user.objects.canonical import Form
 from quorate._user.objects.state import attributes
 from quorate._user.objects.state_bytes import Keys
-from quorate._user.properties.returns import answer_of, place_of, unwrapped
+from quorate._user.properties.compiled import unwrapped
+from quorate._user.properties.returns import answer_of, place_of
 from quorate._user.properties.specification import changed
 from quorate._user.protocols.node import Node
 from quorate._user.protocols.scripts import Scripts, node_of, popping, tell

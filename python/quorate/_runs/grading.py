@@ -119,7 +119,7 @@ class Grade(Report, Checked, kind="grade"):
         raise KeyError(f"no property {name!r} was judged; there are {[p.name for p in self.properties]}")
 
     def _outcome(self) -> Outcome:
-        return joined("check", [self.data()])
+        return joined([self.data()])
 
     def data(self) -> dict[str, Any]:
         """The whole grade as plain data."""

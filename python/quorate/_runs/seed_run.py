@@ -239,13 +239,13 @@ def names_of(properties: Iterable[PropertyFunction]) -> list[str]:
 
 def judge_one(function: Callable[[Any], object], run: object) -> str:
     """Calls one property. Returns the violation that it reports, or ""."""
-    return violation(name_of(function), *property_answer(function, run))
+    return violation(name_of(function), *property_answer(function, run, lib.QRT_RETURNED_NOTHING))
 
 
-def property_answer(function: Callable[[Any], object], run: object) -> tuple[int, str]:
-    """Calls one property. Returns a qrt_returned, and its text."""
+def property_answer(function: Callable[[Any], object], run: object, none: int) -> tuple[int, str]:
+    """Calls one property. Returns a qrt_returned, which is `none` for None, and its text."""
     try:
-        return answer_of(function, run, lib.QRT_RETURNED_NOTHING)
+        return answer_of(function, run, none)
     except UsageError:  # a mistake in the property itself, which would recur in every run
         raise
     except Exception as error:  # a node's state may be anything, so this is a violation; other runs continue

@@ -250,7 +250,7 @@ class Soak(Result, Checked):
             parts.append({"verdict": "violated"})
         elif self.replay is not None and self.result.ok:  # a step that differs must not hide a violation
             parts.append(self.replay.report)
-        return joined("check", parts)
+        return joined(parts)
 
     def __str__(self) -> str:
         ordered = sorted(self.outages) or [0.0]

@@ -68,7 +68,7 @@ def check(arguments: argparse.Namespace) -> int:
     model, initial = _model(arguments.model, arguments.initial)
     entries = [_check_file(arguments, path, model, initial) for path in system.expanded(arguments.histories)]
     read = [entry for entry in entries if entry["verdict"]]
-    outcome = joined("history", read)
+    outcome = joined(read)
     if arguments.json and read:
         single = {name: entries[0][name] for name in entries[0] if name != "file"}
         several = {

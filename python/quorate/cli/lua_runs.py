@@ -210,6 +210,8 @@ def run_lua(script: Path, arguments: list[str], to_stderr: bool) -> tuple[int, d
         if code < 0:
             return 128 - code, {}  # its files may be half written
         report = json.loads(path.read_text(encoding="utf-8")) if path.exists() else {}
-        if checks.exists():
-            report["results"] = {one["id"]: one for one in map(json.loads, checks.read_bytes().splitlines())}
+        results = report["results"] = {}
+        for one in map(json.loads, checks.read_bytes().splitlines() if checks.exists() else ()):
+            results.pop(one["id"], None)  # so that the last result is last
+            results[one["id"]] = one
     return (NOT_DONE if code == 1 else code), report

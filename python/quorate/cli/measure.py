@@ -39,7 +39,7 @@ def compare(arguments: argparse.Namespace) -> int:
     show(arguments, {"protocols": result}, result)
     # A protocol that runs without clients has no verdict.
     loaded = [report for report in result.values() if report["unavailable"] is not None]
-    return exit_code(arguments, joined("check", loaded)) if loaded else 0
+    return exit_code(arguments, joined(loaded)) if loaded else 0
 
 
 def sweep_arguments(sub: Parser) -> None:

@@ -207,7 +207,7 @@ def test(arguments: argparse.Namespace) -> int:
             report = {**report, "workload": {**report["workload"], "crash_points": many.crash_points}}
         data["causes"] = [{k: v for k, v in cause.items() if k != "run"} for cause in many.causes]
         lines += _campaign_lines(many, len(failures), data["seed"], worded("causes", data))
-    outcome = data["outcome"] = joined("test", parts)
+    outcome = data["outcome"] = joined(parts)
     data["verdict"] = outcome["verdict"]
     data["seeds"] = arguments.seeds
     data["violations"] = [{k: v for k, v in f.items() if k != "run"} for f in failures] or data["violations"]

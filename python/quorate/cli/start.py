@@ -156,8 +156,8 @@ def run_arguments(sub: Parser) -> None:
 
 
 def run(arguments: argparse.Namespace) -> int:
-    """Runs a script. The exit code is the script's own, or else that of its last check.
-    With --strict, all its results count.
+    """Runs a script. The exit code is the script's own, or else that of its last check() and its last
+    result. With --strict, all its results count.
     """
     script = Path(arguments.script)
     # Directly after the script's name, this flag is for `quorate run`.
@@ -170,18 +170,13 @@ def run(arguments: argparse.Namespace) -> int:
     if script.suffix not in runners:
         raise ArgumentError(f"{script} is neither a Python (.py) nor a Lua (.lua) script")
     code, report = runners[script.suffix](script, arguments.arguments, arguments.json)
-    last = [report] if "outcome" in report else []
-    of_all = joined("script", report.get("results", {}).values())
-    outcome = of_all if arguments.strict else joined("script", last)
-    if of_all["exit_code"] and not (code or outcome["exit_code"]):
-        text = f"a result of the script is {of_all['verdict']}; without --strict only its last check() counts"
-        caveats = [{"kind": "partly-checked", "text": text}, *outcome["caveats"]]
-        outcome = joined("script", [{"outcome": {**outcome, "caveats": caveats}}])
-        tell(f"quorate: {text}")
+    results = list(report.get("results", {}).values())
+    last = [one for one in (report, *results[-1:]) if "outcome" in one]
+    outcome = joined(results) if arguments.strict else joined(last) if last else None
     data = {"hash": report.get("hash"), "verdicts": report.get("verdicts", {}), "outcome": outcome}
     if arguments.json:
         print(json.dumps(data))
-    return code or exit_code(arguments, outcome)
+    return code or (exit_code(arguments, outcome) if outcome else EXIT["ok"])
 
 
 @contextlib.contextmanager

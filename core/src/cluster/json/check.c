@@ -189,6 +189,13 @@ static void add_notes(struct cluster *c, const struct runtime_counts *counts, js
     json_object_set_new(root, "notes", notes);
 }
 
+/* For pytest's fixture, which lets pending work end. */
+static void add_patience(struct cluster *c, json_t *root) {
+    const struct specification *s = protocol_specification(c->config.protocol);
+    bool given = s && s->settle_given;
+    if (checkers_owed(c->checkers)) put_seconds(root, "patience", cluster_patience(c, given ? s->settle : 0, !given));
+}
+
 void cluster_write_report(struct cluster *c) {
     const struct trace *t = cluster_trace(c);
     struct runtime_counts counts; /* taken once: a live cluster goes on */
@@ -211,6 +218,7 @@ void cluster_write_report(struct cluster *c) {
     if (c->judged.workload) json_object_set(root, "workload", c->judged.workload);
     impure_warn(protocol_impure(c->config.protocol), root);
     specified_report(c, root);
+    add_patience(c, root);
     unjudged_warn(checkers_unjudged(c->checkers, 0), root);
     add_notes(c, &counts, root);
     if (counts.limits && (cluster_verdict(c) != VERDICT_OK || counts.raised))

@@ -139,7 +139,7 @@ static void write_unknown(struct sheet *s, const json_t *why) {
 void write_campaign(struct sheet *s, const json_t *r) {
     const json_t *violations = json_object_get(r, "violations"), *stuck = json_object_get(r, "stuck");
     double seconds = real_at(r, "seconds"), events = real_at(r, "events");
-    json_t *outcome = outcome_at(r, OF_CAMPAIGN);
+    json_t *outcome = outcome_at(r);
     write_campaign_headline(s, r, outcome);
     write_remarks(s, r, "limits");
     write_causes(s, r);

@@ -22,12 +22,12 @@ void write_property(struct sheet *s, const json_t *r) {
 
 void write_history(struct sheet *s, const json_t *r) {
     const char *level = text_at(r, "isolation"), *evidence = text_at(r, "evidence");
-    json_t *outcome = outcome_at(r, OF_HISTORY);
-    bool empty = *evidence && !whole_at(r, "judged") && has(outcome, "ok");
+    json_t *outcome = outcome_at(r);
+    bool empty = caveat_is(json_array_get(json_object_get(outcome, "caveats"), 0), CAVEAT_NOTHING_CHECKED);
     const char *verdict = text_at(outcome, has(outcome, "ok") ? "headline" : "verdict");
     const char *name = *level ? level : *text_at(r, "model") ? text_at(r, "model") : "linearizability";
     sheet_headline(s, outcome_colour(outcome), "%s: %s (%lld %s, judged in %s)%s%s", name,
-                   empty ? "nothing to judge" : verdict, whole_at(r, "operations"),
+                   empty ? "unknown, nothing to judge" : verdict, whole_at(r, "operations"),
                    *level ? "transactions" : "operations", seconds_words(real_at(r, "seconds")).text,
                    *evidence ? "; evidence: " : "", evidence);
     write_caveats(s, outcome, "property-unknown history-unknown nothing-checked");
@@ -302,10 +302,11 @@ static void say_other_caveats(const json_t *outcome, struct buffer *line) {
 
 static void write_check_headline(struct sheet *s, const json_t *r, const json_t *outcome) {
     struct buffer line = {0};
-    bool by_caveats = has(outcome, "caveats") && (has(outcome, "ok") || !has(r, "properties"));
+    const char *verdict = text_at(outcome, "verdict");
+    bool by_caveats = has(outcome, "caveats") && strcmp(verdict, "violated") && !with_verdict(r, "unknown", NULL);
     buffer_printf(&line, "%s", text_at(outcome, by_caveats ? "headline" : "verdict"));
     if (!by_caveats) say_summary(r, &line);
-    if (!by_caveats && !strcmp(text_at(outcome, "verdict"), "unknown")) say_other_caveats(outcome, &line);
+    if (!by_caveats && !strcmp(verdict, "unknown")) say_other_caveats(outcome, &line);
     sheet_headline(s, outcome_colour(outcome), "%s", buffer_text(&line));
     buffer_free(&line);
 }
@@ -348,7 +349,7 @@ void write_check(struct sheet *s, const json_t *r) {
     const char *hash = text_at(r, "hash");
     struct words time = seconds_words(real_at(r, "time"));
     bool violated = !strcmp(text_at(r, "verdict"), "violated");
-    json_t *outcome = outcome_at(r, OF_CHECK);
+    json_t *outcome = outcome_at(r);
     if (has(r, "headline")) /* of a test, of which this run is one seed */
         sheet_line(s, "%s", text_at(r, "headline"));
     else
@@ -358,7 +359,7 @@ void write_check(struct sheet *s, const json_t *r) {
     write_texts(s, r, UNSAFE);
     write_texts(s, r, STUCK_OR_UNKNOWN);
     write_raised(s, r);
-    write_caveats(s, outcome, "property-unknown history-unknown never-reached node-died assumption-broken");
+    write_caveats(s, outcome, "property-unknown history-unknown assumption-broken");
     json_decref(outcome);
     write_remarks(s, r, "warnings");
     write_remarks(s, r, "notes");

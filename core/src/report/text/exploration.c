@@ -69,7 +69,7 @@ void write_exploration(struct sheet *s, const json_t *r) {
     if (!layout || !answer++) return sheet_line(s, "%s", bounds);
     const char *figures = skip_lines(answer, 1 + whole_at(layout, "answer"));
     const char *run = has(layout, "figures") ? skip_lines(figures, whole_at(layout, "figures")) : strchr(figures, 0);
-    json_t *outcome = outcome_at(r, OF_SEARCH);
+    json_t *outcome = outcome_at(r);
     sheet_headline(s, outcome_colour(outcome), "%.*s", (int)(figures - answer) - (*figures != 0), answer);
     json_decref(outcome);
     sheet_line(s, "%.*s", (int)(answer - bounds), bounds);

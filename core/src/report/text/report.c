@@ -32,7 +32,7 @@ static void write_text(struct sheet *s, const json_t *report) {
 
 /* The `text` of a capture's replay begins with its headline. */
 static void write_capture(struct sheet *s, const json_t *report) {
-    json_t *outcome = outcome_at(report, OF_CAPTURE);
+    json_t *outcome = outcome_at(report);
     const char *text = text_at(report, "text");
     size_t first = strcspn(text, "\n");
     sheet_headline(s, outcome_colour(outcome), "%.*s", (int)first, text);

@@ -2,7 +2,9 @@
  *
  * The request is {"sum": the last answer or {}, "seed": its text, "checks": [reports]}. The answer is the new sum, as
  * JSON, with its "outcome". As in a campaign, something is missing only if all seeds lack it: a fault, evidence, or a
- * state of `sometimes`. Of each other kind of caveat, the sum keeps the first. */
+ * state of `sometimes`. Of each other kind of caveat, the sum keeps the first.
+ *
+ * A test has its own assertions. So if no seed has checked anything, that is only the sum's "warning". */
 #include "base/json.h"
 #include "check/outcome.h"
 #include "fault/idle.h"
@@ -61,8 +63,8 @@ static void add_caveats(json_t *sum, const json_t *check, const char *seed) {
     size_t i;
     json_array_foreach(json_object_get(json_object_get(check, "outcome"), "caveats"), i, caveat) {
         const char *kind = text_at(caveat, "kind");
-        if (caveat_is(caveat, CAVEAT_FAULT_NEVER_HAPPENED) || caveat_is(caveat, CAVEAT_NEVER_REACHED)) continue;
-        if (caveat_is(caveat, CAVEAT_NOTHING_CHECKED)) {
+        if (caveat_is(caveat, CAVEAT_FAULT_NEVER_HAPPENED)) continue;
+        if (caveat_is(caveat, CAVEAT_NOTHING_CHECKED) || caveat_is(caveat, CAVEAT_NO_PROPERTY)) {
             checked = false;
             json_object_set(sum, "unchecked", caveat);
         } else if (!json_object_get(first, kind)) {
@@ -85,7 +87,7 @@ static void add_reached(json_t *sum, const json_t *check) {
 }
 
 static void put_outcome(json_t *sum) {
-    struct outcome o = {OF_PYTEST};
+    struct outcome o = {0};
     json_t *idle = idle_value(json_object_get(sum, "directives")), *one;
     const char *name;
     if (!has(sum, "all_happened")) {
@@ -93,7 +95,7 @@ static void put_outcome(json_t *sum) {
         if (has(sum, "nemesis")) outcome_add_caveat(&o, json_object_get(sum, "nemesis"));
     }
     json_decref(idle);
-    if (has(sum, "unchecked") && !has(sum, "checked")) outcome_add_caveat(&o, json_object_get(sum, "unchecked"));
+    put_text(sum, "warning", has(sum, "checked") ? "" : text_at(json_object_get(sum, "unchecked"), "text"));
     json_object_foreach(object_at(sum, "reached"), name, one) {
         if (json_integer_value(one)) continue;
         if (has(object_at(sum, "required"), name))

@@ -295,6 +295,13 @@ static void enter_caveats(struct campaign *c, uint64_t seed, const json_t *cavea
     }
 }
 
+void campaign_shares(struct campaign *c, const char *variable) {
+    struct outcome o = {0};
+    outcome_shared(&o, variable);
+    enter_caveat(c, seed_of_row(c, 0), 0, json_array_get(o.caveats, 0));
+    outcome_end_verdict(&o);
+}
+
 static void enter_causes(struct campaign *c, uint64_t seed, const struct run_result *r) {
     if (c->asked.grade || !protocol_is_program(c->asked.request.protocol)) return;
     json_t *example = failure_value(seed, r, "");
@@ -779,13 +786,6 @@ static bool is_claim(const struct campaign *c, const char *property) {
     return false;
 }
 
-static bool is_stripped(const struct campaign *c, const char *property) {
-    const json_t *names = json_object_get(c->asked.root, "stripped");
-    for (size_t i = 0; i < json_array_size(names); i++)
-        if (!strcmp(text_of(json_array_get(names, i)), property)) return true;
-    return false;
-}
-
 /* Adds what each property has judged. */
 static void add_totals(const struct campaign *c, json_t *root) {
     json_t *judged = json_object(), *evidence = json_object(), *why_unknown = json_object();
@@ -795,6 +795,7 @@ static void add_totals(const struct campaign *c, json_t *root) {
         char why[TOTAL_WHY_MAX];
         put_int(judged, name, t->judged);
         put_text(evidence, name, evidence_words(total_evidence(t)).text);
+        if (t->silent && t->affirmed) put_text(why_unknown, name, "it " RETURNED_BOTH);
         if (!t->unknown) continue;
         total_why(t, t->first_unknown, why);
         put_text(why_unknown, name, why);
@@ -813,10 +814,9 @@ static void add_properties(const struct campaign *c, const json_t *root, struct 
     for (size_t i = 0; i < c->property_count; i++) {
         const char *name = c->properties[i].name, *why = text_at(json_object_get(root, "why_unknown"), name);
         const struct total *t = &c->properties[i].total;
-        struct property p = {name, .evidence = {t->judged, .silent = t->silent},
+        struct property p = {name, .evidence = {t->judged, t->unit},
                              .judge = checkers_acts(name) || is_claim(c, name) ? BY_CHECKER : BY_HISTORY};
-        if (is_stripped(c, name)) p.evidence.silent = SILENCE_STRIPPED;
-        if (*why && !(excuses && total_has_evidence(t))) property_set(&p, VERDICT_UNKNOWN, why);
+        if (*why && !(excuses && t->unknown && total_has_evidence(t))) property_set(&p, VERDICT_UNKNOWN, why);
         verdicts_put(&all, &p);
         only_lacks = only_lacks && t->lacking == t->unknown;
         always_lacks = always_lacks || t->lacking == c->seeds;
@@ -828,7 +828,7 @@ static void add_properties(const struct campaign *c, const json_t *root, struct 
 
 /* root: has the fields of add_counts and add_totals. */
 static struct outcome outcome_of_seeds(const struct campaign *c, const json_t *root) {
-    struct outcome o = {OF_CAMPAIGN};
+    struct outcome o = {0};
     const char *name, **kinds = names_of(c->caveats);
     json_t *seeds;
     for (uint64_t i = 0; i < c->seeds; i++)
@@ -847,8 +847,9 @@ static struct outcome outcome_of_seeds(const struct campaign *c, const json_t *r
         outcome_caveat(&o, CAVEAT_TIMER_NOT_OUTLASTED, "timeouts that read the clock may be untested\n  %s", timer);
     if (!c->failure_count) fault_tally_judge(&c->faults, &c->asked, &o);
     /* A failure names its own broken assumption. */
-    for (size_t i = 0; kinds[i] && !c->failure_count; i++) {
+    for (size_t i = 0; kinds[i]; i++) {
         const json_t *caveat = json_object_get(c->caveats, kinds[i]);
+        if (c->failure_count && !caveat_is(caveat, CAVEAT_SHARED_VARIABLE)) continue;
         if (!caveat_is(caveat, CAVEAT_FAULT_NEVER_HAPPENED) || (uint64_t)whole_at(caveat, "seeds") == c->seeds)
             outcome_add_caveat(&o, caveat);
     }

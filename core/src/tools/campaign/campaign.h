@@ -37,7 +37,8 @@ qrt_status campaign_run(struct campaign *c, int64_t wait_ns, uint64_t *done, uin
 const char *campaign_refused(const struct campaign *c);
 /* Ends the campaign early, after the workers' current seeds. It then reports only the seeds that are done. */
 void campaign_stop(struct campaign *c);
-const char *campaign_generation(struct campaign *c); /* of qrt_campaign_generation */
+void campaign_shares(struct campaign *c, const char *variable); /* see qrt_campaign_shares */
+const char *campaign_generation(struct campaign *c);            /* of qrt_campaign_generation */
 /* campaign_part returns the results so far as text. campaign_add enters that text into another campaign that has the
  * same spec and includes those seeds. So parts of a campaign can run in other processes and on other machines. */
 const char *campaign_part(struct campaign *c);

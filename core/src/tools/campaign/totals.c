@@ -9,10 +9,11 @@
 static void add_judged(struct total *t, struct evidence e, uint64_t seeds) {
     t->judged += e.judged;
     t->seeds += seeds;
-    if (!e.unit || !*e.unit || (*t->unit && t->silent <= e.silent)) return;
+    t->silent |= e.silent;
+    t->affirmed |= e.affirmed;
+    if (!e.unit || !*e.unit || *t->unit) return;
     text_format(t->unit, sizeof t->unit, "%s", e.unit);
     t->of_runs = e.of_runs;
-    t->silent = e.silent;
 }
 
 static void add_unknown(struct total *t, uint64_t seeds, uint64_t first, const char *why) {
@@ -44,23 +45,24 @@ bool total_has_evidence(const struct total *t) {
 }
 
 json_t *total_part(const struct total *t) {
-    return json_pack("[I, I, s, I, I, o, b, b, i, I, I, I]", (json_int_t)t->judged, (json_int_t)t->seeds, t->unit,
+    return json_pack("[I, I, s, I, I, o, b, b, b, b, I, I, I]", (json_int_t)t->judged, (json_int_t)t->seeds, t->unit,
                      (json_int_t)t->unknown, (json_int_t)t->first_unknown, words_value(t->why), t->cut_short,
-                     t->of_runs, t->silent, (json_int_t)t->lacking, (json_int_t)t->lacks, (json_int_t)t->succeeded);
+                     t->of_runs, t->silent, t->affirmed, (json_int_t)t->lacking, (json_int_t)t->lacks,
+                     (json_int_t)t->succeeded);
 }
 
 bool total_add(struct total *t, json_t *part) {
     json_int_t judged, seeds, unknown, first, lacking, lacks, succeeded;
     const char *unit, *why;
-    int cut_short, of_runs, silent;
-    if (json_unpack(part, "[I, I, s, I, I, s, b, b, i, I, I, I]", &judged, &seeds, &unit, &unknown, &first, &why,
-                    &cut_short, &of_runs, &silent, &lacking, &lacks, &succeeded))
+    int cut_short, of_runs, silent, affirmed;
+    if (json_unpack(part, "[I, I, s, I, I, s, b, b, b, b, I, I, I]", &judged, &seeds, &unit, &unknown, &first, &why,
+                    &cut_short, &of_runs, &silent, &affirmed, &lacking, &lacks, &succeeded))
         return false;
     t->lacking += (uint64_t)lacking;
     t->lacks |= (uint64_t)lacks;
     t->succeeded |= (uint64_t)succeeded;
     t->cut_short = t->cut_short || cut_short;
-    add_judged(t, (struct evidence){(uint64_t)judged, unit, .of_runs = of_runs, .silent = (uint8_t)silent},
+    add_judged(t, (struct evidence){(uint64_t)judged, unit, .of_runs = of_runs, .silent = silent, .affirmed = affirmed},
                (uint64_t)seeds);
     if (unknown) add_unknown(t, (uint64_t)unknown, (uint64_t)first, why);
     return true;
@@ -69,7 +71,8 @@ bool total_add(struct total *t, json_t *part) {
 struct evidence total_evidence(const struct total *t) {
     if (t->cut_short && !t->judged) return EVIDENCE_CUT_SHORT;
     if (!*t->unit) return evidence_of_runs(t->judged);
-    return (struct evidence){t->judged, t->unit, t->seeds, t->of_runs ? NULL : "seed(s)", t->of_runs, t->silent};
+    return (struct evidence){
+        t->judged, t->unit, t->seeds, t->of_runs ? NULL : "seed(s)", t->of_runs, t->silent && !t->affirmed};
 }
 
 void total_why(const struct total *t, uint64_t seed, char why[TOTAL_WHY_MAX]) {

@@ -12,7 +12,7 @@ struct total {
     uint64_t judged, seeds; /* seeds: those that gave it something to judge */
     char unit[EVIDENCE_TEXT_MAX];
     bool of_runs;                    /* as in struct evidence */
-    uint8_t silent;                  /* likewise; the least of all seeds */
+    bool silent, affirmed;           /* in some seed, the user's function returned only nothing; true */
     bool cut_short;                  /* some seed stopped before it was judged */
     uint64_t unknown, first_unknown; /* how many seeds; the lowest of them */
     char why[PROPERTY_TEXT_MAX];     /* in that seed */

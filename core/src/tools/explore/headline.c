@@ -1,6 +1,8 @@
 /* See headline.h. */
 #include "tools/explore/headline.h"
 
+#include <string.h>
+
 #include "base/json.h"
 #include "base/text.h"
 #include "check/outcome.h"
@@ -86,6 +88,12 @@ static void say_cut(const struct extent *e, const struct left_out *list, size_t 
     for (size_t i = 0; i < count; i++) buffer_printf(text, ", %s%s", i ? "and " : "", list[i].remedy);
 }
 
+static void say_caveats(const json_t *outcome, struct buffer *text) {
+    const char *first = text_at(json_array_get(json_object_get(outcome, "caveats"), 0), "text");
+    const char *reason = strstr(first, "\n  ");
+    buffer_printf(text, "%s%s%s", text_at(outcome, "headline"), reason ? "; " : "", reason ? reason + 3 : "");
+}
+
 static void say_complete(const struct extent *e, const char *shown, struct buffer *text) {
     buffer_printf(text, "complete: %s", shown);
     if (e->floats) buffer_printf(text, ", if drawn floats only set the delays of timers, as they did in all samples");
@@ -95,7 +103,7 @@ static void say_complete(const struct extent *e, const char *shown, struct buffe
 
 static struct outcome outcome_of_search(const struct extent *e, const struct verdicts *v, const struct left_out *list,
                                         size_t count) {
-    struct outcome o = {OF_SEARCH};
+    struct outcome o = {0};
     if (e->end == SEARCH_VIOLATED) {
         outcome_found(&o, QRT_VERDICT_VIOLATED);
     } else if (e->end != SEARCH_COMPLETE) { /* every property that is not violated is unknown for this reason */
@@ -116,6 +124,7 @@ void headline_report(const struct extent *e, const struct verdicts *v, json_t *r
     const char *shown = e->shown ? e->shown : "no order of events violates a property";
     json_t *cuts = json_array();
     struct outcome o = outcome_of_search(e, v, list, count);
+    if (extent_is_complete(e)) outcome_missed(&o, json_object_get(report, "missed"));
     enum verdict verdict = (enum verdict)outcome_verdict(&o);
     for (size_t i = 0; i < count; i++) json_array_append_new(cuts, json_string(list[i].what));
     outcome_put(&o, report);
@@ -127,6 +136,8 @@ void headline_report(const struct extent *e, const struct verdicts *v, json_t *r
         say_violated(v, text);
     else if (e->end != SEARCH_COMPLETE)
         say_spent(e, text);
+    else if (verdict == VERDICT_UNKNOWN && verdicts_worst(v) == VERDICT_OK)
+        say_caveats(outcome, text);
     else if (count)
         say_cut(e, list, count, verdict == VERDICT_UNKNOWN, text);
     else if (verdict == VERDICT_UNKNOWN)
@@ -136,7 +147,7 @@ void headline_report(const struct extent *e, const struct verdicts *v, json_t *r
 }
 
 void headline_confirm(json_t *report) {
-    struct outcome o = {OF_SEARCH};
+    struct outcome o = {0};
     if (!json_is_false(json_object_get(report, "confirmed"))) return;
     outcome_add_report(&o, report);
     outcome_caveat(&o, CAVEAT_NOT_CONFIRMED, "the simulator could not repeat the counterexample");

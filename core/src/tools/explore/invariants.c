@@ -236,14 +236,11 @@ bool invariants_need_order(struct invariants *v, bool (*goes_on)(void *context),
 static struct evidence evidence_of(const struct invariants *v, size_t i) {
     uint8_t kind = v->of->claims[i].kind;
     uint64_t count = v->evidence[i - (kind == CLAIM_THEN)];
-    uint8_t silent = (uint8_t)returned_silence(v->of, &v->heard, i);
+    bool silent = returned_silent(&v->heard, i);
     return (struct evidence){count, kind == CLAIM_STEP ? "different step(s)" : "different state(s)", .silent = silent};
 }
 
 static const char *why_unknown(const struct invariants *v, size_t i, uint64_t cut) {
-    if (returned_wavering(v->of, &v->heard) & ~v->of->lenient & claim_bit(i))
-        return "it returns nothing, and true or false for other states; let it return true or false";
-    if (returned_unsure(v->of, &v->heard) & claim_bit(i)) return returned_why_unsure(&v->of->claims[i]);
     if (v->by_identity & claim_bit(i)) return RETURNED_BY_IDENTITY;
     if (!(cut & claim_bit(i))) return NULL;
     return v->of->claims[i].kind == CLAIM_THEN ? "it still waits where a bound cuts a run off; raise the bound"

@@ -34,23 +34,13 @@ static void judge_required(const struct specification *s, const struct claims_he
         bool reached = h->reached & claim_bit(i);
         struct property p = {s->claims[i].name, .evidence = {reached, "state(s)"}, .judge = BY_CLAIM};
         if (verdicts_find(&all->verdicts, p.name)) continue; /* its function is wrong */
-        const char *violated = NULL, *unknown = NULL;
-        if (!reached && h->silent & ~h->valued & claim_bit(i))
-            unknown = returned_why_unsure(&s->claims[i]);
-        else if (!reached && complete)
-            violated = "no run within these bounds reaches it";
-        else if (!reached)
-            unknown = "no run that was tried reaches it";
-        findings_put(&all->verdicts, p, violated, unknown);
+        if (reached || !complete)                            /* else the outcome has a caveat for it */
+            findings_put(&all->verdicts, p, NULL, reached ? NULL : "no run that was tried reaches it");
     }
 }
 
 static void report_heard(const struct specification *s, const struct claims_heard *h, bool violated, json_t *root) {
     struct claims_tally tally = {0};
-    for (uint64_t left = returned_wavering(s, h) & ~s->lenient & ~s->affirms; left; left &= left - 1) {
-        if (!json_object_get(root, "wavering")) json_object_set_new(root, "wavering", json_array());
-        json_array_append_new(json_object_get(root, "wavering"), words_value(s->claims[__builtin_ctzll(left)].name));
-    }
     returned_tally(s, h, &tally);
     returned_report(s, &tally, violated ? NULL : "in this search", root);
 }

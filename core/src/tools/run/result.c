@@ -236,7 +236,8 @@ void runner_end(struct runner *r) {
 static void amend(struct runner *r, enum judged_by judge, const char *name, const char *violation, bool silent) {
     struct property p = property_of_run(r->cluster, judge, name, violation);
     p.origin = origin_take();
-    p.evidence.silent = silent ? SILENCE_UNEXPLAINED : SILENCE_NONE;
+    p.evidence.silent = silent && !violation;
+    p.evidence.affirmed = !silent && !violation;
     cluster_tell(r->cluster, &p);
     result_put(&r->result, &p);
     if (replay_fails_again(r)) *r->cluster->unreproduced = 0;

@@ -84,7 +84,7 @@ class Callbacks:
             signal.signal(signal.SIGINT, note)
         try:
             output = silenced() if self.quiet else contextlib.nullcontext()
-            with output, self.settings():
+            with output, self.settings(), self.watch.running() if self.watch else contextlib.nullcontext():
                 yield
         finally:
             if callable(before):

@@ -5,7 +5,7 @@ A claim is one function of `KINDS`. The core decides when to call it, and what i
 
 An unnamed lambda or pair replaces no declared function: a number is appended to its default name if that is
 in use. Nodes of more than 1 KB are compared before and after only some calls; a campaign compares them
-throughout every 32nd run, and at the start of the others. A `steps` that is an iterator is not checked.
+throughout every 32nd run, and at the start of the others.
 """
 
 from __future__ import annotations
@@ -32,20 +32,13 @@ from quorate._bridge.ffi import lib, to_ns, warn
 from quorate._user.calls.callbacks import explain, is_library
 from quorate._user.calls.watchdog import EndlessLoop
 from quorate._user.objects.state_bytes import glance
-from quorate._user.properties.returns import (
-    answer_of,
-    may_be_guarded,
-    meaning_for_safety,
-    meaning_of_none,
-    place_of,
-)
-from quorate._user.properties.stripped import is_stripped
+from quorate._user.properties.returns import answer_of, none_of, place_of
 from quorate._user.protocols.derived import as_written, derive, given_to
 from quorate._user.protocols.node import Node
 from quorate._user.source.lines import line_of_attribute
 from quorate.errors import ArgumentError, OptionError, UsageError, WrongTypeError
 
-# A class or an exam may have other uses for these names: see `_is_claimed`.
+# A class or an exam may use these names for data without functions, such as a count of steps.
 _ORDINARY = ("must_reach", "steps", "leads_to")
 KINDS = ("invariants", "eventually", "sometimes", *_ORDINARY)  # in the order in which the core numbers them
 _DECLARED = (*KINDS, "settle", "deadlock", "judged_by", "fault_model", "symmetric")
@@ -155,28 +148,19 @@ def _parameters(function: Any) -> list[str]:
         return [""]
 
 
-def _is_claimed(name: str, value: Any) -> bool:
-    """Whether a value of an `_ORDINARY` name belongs to a specification. Warns if it only seems meant to."""
-    functions = functions_in(value)
-    firsts = {_parameters(one)[0] for one in functions}
-    if isinstance(value, Iterator):
-        warn(f"{name} is an iterator, so it is not judged; if it should be, make it a list")
-    elif "self" in firsts:
-        if meant := [one for one in functions if {"nodes", "before"} & {*_parameters(one)}]:
-            warn(f"{name} takes self, so it is not judged; let it take the nodes ({place_of(meant[0])})")
-    elif name != "steps" or "before" in firsts:
-        return bool(functions)
-    elif functions and all(inspect.isfunction(one) and _takes(one, 2) for one in functions):
-        where = place_of(functions[0])
-        warn(f"steps is not judged; if it should be, name its parameters `before` and `after` ({where})")
-    return False
-
-
 def claimed(name: str, value: Any) -> Any:
     """What a class or an exam declares by a name of `KINDS`, in a form that can be read again; or None."""
-    if isinstance(value, Iterator) and name != "steps":  # a class's own steps may be endless
-        value = list(value)
-    return value if name not in _ORDINARY or _is_claimed(name, value) else None
+    if isinstance(value, Iterator) and name == "steps":  # it may be endless
+        raise ArgumentError("steps is an iterator; if it holds properties, make it a list, or else rename it")
+    value = list(value) if isinstance(value, Iterator) else value
+    functions = functions_in(value)
+    for one in functions:
+        if _parameters(one)[0] == "self":
+            raise ArgumentError(
+                f"{name} takes self, but Quorate reads properties by that name; let it take the nodes "
+                f"instead, or rename it ({place_of(one)})"
+            )
+    return value if functions or name not in _ORDINARY else None
 
 
 def regrouped(claims: Iterable[tuple[str, str, Function]]) -> dict[str, dict[str, Any]]:
@@ -193,19 +177,14 @@ def _place_in(kind: type, name: str) -> str:
 
 
 def _declared(kind: type, name: str) -> Any:
-    """A class's attribute. A method or property of that name is the class's own, and no specification."""
+    """A class's attribute. A slot or a property is the class's own, and so is a method `settle`."""
     if (written := getattr(kind, name, None)) is None:
         return None
     value = claimed(name, written) if name in KINDS else written
     if value is not None and value is not written:  # an iterator can be read only once
         setattr(next(base for base in kind.__mro__ if name in vars(base)), name, value)
-    code = getattr(value, "__code__", None)
-    method = code is not None and code.co_varnames[:1] == ("self",) and not inspect.ismethod(value)
-    if method and name in KINDS:
-        where = place_of(value)
-        warn(f"{kind.__name__}.{name} takes self, so it is not judged; let it take the nodes ({where})")
     own = isinstance(value, property | MemberDescriptorType) or (name not in KINDS and callable(value))
-    return None if method or own else value
+    return None if own else value
 
 
 def claims_of(protocol: type[Node]) -> list[Claim]:
@@ -245,8 +224,15 @@ def _nearest(name: str, known: tuple[str, ...]) -> str:
     return "".join(difflib.get_close_matches(name.lower(), known, 1, 0.85))
 
 
-def warn_of_misspelt(kind: type[Node]) -> None:
-    """Warns of an attribute that is nearly one of `_DECLARED`. Nothing would be judged by it."""
+def _would_check(meant: str, value: Any) -> bool:
+    """Whether this value would declare something to check, if it had that name."""
+    if meant in KINDS:
+        return bool(functions_in(value))
+    return (meant == "judged_by" and isinstance(value, str)) or (meant == "deadlock" and value is True)
+
+
+def refuse_misspelt(kind: type[Node]) -> None:
+    """Refuses a property whose name is nearly one of `_DECLARED`, and warns of another such attribute."""
     for base in as_written(kind).__mro__:
         missing = tuple(name for name in _DECLARED if name not in vars(base))
         for name in vars(base) if base not in Node.__mro__ else ():
@@ -257,18 +243,18 @@ def warn_of_misspelt(kind: type[Node]) -> None:
                 _parameters(one)[0] == "before" for one in functions_in(vars(base)[name])
             ):
                 continue
-            if meant:
-                warn(
-                    f"{base.__name__} has {name}, which Quorate never reads ({_place_in(base, name)}); "
-                    f"did you mean '{meant}'?"
-                )
+            if not meant:
+                continue
+            text = f"{base.__name__} has {name}, which Quorate never reads ({_place_in(base, name)})"
+            if _would_check(meant, vars(base)[name]):
+                raise ArgumentError(f"{text}; did you mean '{meant}'? If not, rename it")
+            warn(f"{text}; did you mean '{meant}'?")
 
 
 class Specification:
     """The claims of a class, for the runs or the search of one call."""
 
     def __init__(self, kind: type[Node], searched: bool) -> None:
-        """In a search, None is true for all invariants that are arguments."""
         self.claims = claims_of(kind)
         self.fields: dict[str, Any] = {
             one: [*dict.fromkeys(c.name for c in self.claims if c.kind == one)] for one in KINDS
@@ -278,12 +264,7 @@ class Specification:
             if value is not None:
                 self.fields[name] = f"{to_ns(value)}ns" if name == "settle" else value
         self.fields["places"] = {claim.name: place_of(claim.function) for claim in self.claims}
-        invariants = [c for c in self.claims if c.kind == KINDS[0]]
-        excused = [c for c in invariants if (searched and c.given) or may_be_guarded(c.function)]
-        self.fields["lenient"] = [c.name for c in excused]
-        self.fields["stripped"] = [c.name for c in self.claims if is_stripped(c.function, kind)]
-        readers = dict.fromkeys(("invariants", "steps"), meaning_for_safety)
-        self._none_means = [readers.get(c.kind, meaning_of_none)(c.function, kind) for c in self.claims]
+        self._none_means = [none_of(claim.name, claim.function, kind) for claim in self.claims]
         self._each = _COMPARED_IN_SEARCH if searched else _COMPARED_EACH
         self.begin()
 

@@ -34,7 +34,7 @@ from quorate._user.objects.canonical import Form
 from quorate._user.objects.class_data import copy_class_data
 from quorate._user.objects.state import attributes
 from quorate._user.objects.value_text import text_of
-from quorate._user.properties.specification import Specification, warn_of_misspelt
+from quorate._user.properties.specification import Specification, refuse_misspelt
 from quorate._user.protocols import requests
 from quorate._user.protocols.byzantine import classes_of
 from quorate._user.protocols.node import OPERATIONS, Node, how_text
@@ -81,7 +81,7 @@ class Scripts(Callbacks):
         clients = requests.declared(kind, _overrides(kind, "on_propose"))
         self.operations = [name[3:] for name in OPERATIONS if _serves(kind, name, bool(clients))]
         _warn_of_unheard(kind, self.shared, bool(self.operations or clients))
-        warn_of_misspelt(kind)
+        refuse_misspelt(kind)
         self._ids: list[int] = []
         model = (
             {**kind.fault_model, "byzantine": list(self.byzantine)} if self.byzantine else kind.fault_model

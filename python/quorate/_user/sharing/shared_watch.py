@@ -1,4 +1,4 @@
-"""Notices when a variable changes that all nodes share. A search refuses that, and a run warns."""
+"""Notices when a variable changes that all nodes share. A search refuses that, and a run is unknown."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ import os
 import re
 from collections import namedtuple
 from collections.abc import Collection, Iterable, Iterator
+from contextlib import contextmanager
 from itertools import chain
 from types import FunctionType, MemberDescriptorType
 from typing import Any
@@ -25,6 +26,9 @@ from quorate._user.source.lines import line_of_attribute
 # Attributes of a class that no node runs.
 JUDGES = ("invariants", "eventually", "sometimes", "must_reach", "model")
 _FROZEN = (*HOLDERS, property, MemberDescriptorType, type(vars(namedtuple("Any", "field"))["field"]))
+# The sizes that may be compared around calls, to tell the script's changes from the nodes': at first, and
+# more with each call.
+_CREDIT_FIRST, _CREDIT_EACH = 1 << 18, 64
 _DEFAULTS = operator.attrgetter("__defaults__", "__kwdefaults__")
 _WRITES = r"\b({})(\[.*\] *[-+|]?=[^=]|\.(add|append|clear|discard|extend|pop\w*|remove|update)\()"
 
@@ -76,6 +80,8 @@ class SharedWatch(Shared):
         marks = [mark for marks, _ in self._data.values() for mark in marks]
         self.size = sum(len(mark[0]) if type(mark) is tuple else 1 for mark in marks)
         self.warning, self.silent, self._looks = "", False, 0
+        self.variable = ""  # the name and place of one that the nodes have changed
+        self._credit, self._is_blind = _CREDIT_FIRST, False
         self.excused: set[str] = set()  # the names of variables that get no warning
 
     def changes(self) -> Iterator[tuple[Any, Key]]:
@@ -128,11 +134,28 @@ class SharedWatch(Shared):
         }
         return bool(names and re.search(_WRITES.format("|".join(sorted(names))), self.source()))
 
+    @contextmanager
+    def running(self) -> Iterator[None]:
+        """The context in which nodes run. What has changed outside of it is the work of the script."""
+        self._credit += _CREDIT_EACH - self.size
+        self._is_blind |= self._credit < 0
+        self.accept()
+        try:
+            yield
+        finally:
+            self._is_blind = self._is_blind or any(map(self.differs, self._data))
+
+    def accept(self) -> None:
+        """Takes the present data for unchanged, if no node can have changed it."""
+        for number in () if self._is_blind else list(filter(self.differs, self._data)):
+            self._data[number] = contents(self._data[number][1][0])
+
     def look(self, may_skip: bool = False) -> None:
         """Warns once of a change. With `may_skip`, it looks only the 1st, 2nd, 4th, ... time."""
         self._looks += may_skip
         if self.warning or (may_skip and self._looks & (self._looks - 1)):
             return
+        self.accept()
         for holder, key in self.changes():
             value = self.read(holder).get(key)
             if is_global_random(value):  # the printed result names the call
@@ -142,8 +165,9 @@ class SharedWatch(Shared):
             in_place = value is self.holders[id(holder)][1].get(key)
             # What no node assigns to has been replaced by the caller.
             if not is_cache(value) and (in_place or self.may_assign(key)):
+                self.variable = f"{path_of(holder, key)} ({_line_of(holder, key)})"
                 self.tell(
-                    f"{path_of(holder, key)} ({_line_of(holder, key)}) has changed during the run, and all "
+                    f"{self.variable} has changed during the run, and all "
                     "nodes share it. Nodes on different machines would not: keep what a node knows in the "
                     "node itself, and create it when the node starts"
                 )

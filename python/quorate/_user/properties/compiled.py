@@ -1,0 +1,106 @@
+"""What a user's function can return, by its bytecode. So a verdict does not depend on a source file.
+
+lua/quorate/returns.lua is the same for Lua.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import dis
+import inspect
+import sys
+from collections.abc import Iterator
+from functools import partial
+from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
+from typing import Any
+
+from quorate._user.objects.state import CACHE
+from quorate._user.sharing.shared_code import codes
+
+_COMPARES = ("COMPARE_OP", "IS_OP", "CONTAINS_OP", "UNARY_NOT")
+_WRAPPERS = (partial, MethodType, staticmethod, classmethod, CACHE)
+_FORMATS = ("BUILD_STRING", "FORMAT_")
+_TIDIES = ("SWAP", "ROT_", "POP_TOP", "POP_ITER", "POP_BLOCK", "NOP", "EXTENDED_ARG")  # as a loop is left
+
+
+def results_of(function: FunctionType) -> set[str]:
+    """Which of "nothing", "complaint" (False or a string), "truth" and "computed" it can return."""
+    steps = list(dis.get_instructions(function))
+    exits = {step.offset for step in steps if step.opname == "RETURN_VALUE"}
+    found = set()
+    for at, step in enumerate(steps):
+        jumps = step.opcode in dis.hasjrel + dis.hasjabs and step.argval in exits
+        if step.opname == "RETURN_CONST":
+            found.add(_constant(step.argval))
+        elif step.offset in exits or (jumps and step.opname in ("JUMP_FORWARD", "JUMP_ABSOLUTE")):
+            found.add(_value(steps[:at]))
+        elif jumps:  # the first part of `a and b`
+            found.add("computed")
+    return found
+
+
+def _constant(value: object) -> str:
+    if value is False or isinstance(value, str):
+        return "complaint"
+    return "nothing" if value is None else "truth" if value is True else "computed"
+
+
+def _value(steps: list[dis.Instruction]) -> str:
+    """What these instructions leave on the stack."""
+    while steps[-1].opname.startswith(_TIDIES):
+        steps.pop()
+    last, depth = steps[-1], 0
+    if last.opname == "LOAD_CONST":
+        return _constant(last.argval)
+    if last.opname in _COMPARES:
+        return "truth"
+    for step in reversed(steps):  # to the start of the expression, as in "n%d lags" % id
+        depth += dis.stack_effect(step.opcode, step.arg, jump=False)
+        if depth > 0:
+            break
+    is_text = last.opname.startswith(_FORMATS) or (step.opname == "LOAD_CONST" and type(step.argval) is str)
+    return "complaint" if is_text else "computed"
+
+
+def may_raise(function: FunctionType, kind: type, seen: set[FunctionType]) -> bool:
+    """Whether it asserts or raises, or code does that it names. `kind` is the class of the nodes."""
+    seen.add(function)
+    parts = list(codes(function.__code__))
+    names = {name for code in parts for name in code.co_names}
+    if any(name.startswith("assert") for name in names):  # as of unittest
+        return True
+    if any(step.opname == "RAISE_VARARGS" for code in parts for step in dis.get_instructions(code)):
+        return True
+    for one in _named(function, kind, names):
+        helper = one.fget if isinstance(one, property) else one
+        helper = unwrapped(helper) if isinstance(helper, _WRAPPERS) else helper
+        if isinstance(helper, FunctionType) and helper not in seen and may_raise(helper, kind, seen):
+            return True
+    return False
+
+
+def _named(function: FunctionType, kind: type, names: set[str]) -> Iterator[Any]:
+    """The variables that it uses, and the attributes with these names of what may be at hand."""
+    used = [function.__globals__[name] for name in names if name in function.__globals__]
+    used += [*(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values()]
+    for cell in function.__closure__ or ():
+        with contextlib.suppress(ValueError):  # the cell is empty
+            used.append(cell.cell_contents)
+    used += [item for one in used if type(one) in (list, tuple, dict) for item in _items(one)]
+    spaces = [function.__globals__, vars(sys.modules.get(kind.__module__, kind))]
+    classes = [one for space in spaces for one in space.values() if isinstance(one, type)]
+    yield from used
+    for owner in (kind, *classes, *used):
+        if not isinstance(owner, BuiltinFunctionType | FunctionType):
+            own = names if isinstance(owner, type | ModuleType) else {*names, "__call__"}
+            yield from (inspect.getattr_static(owner, name, None) for name in own)
+
+
+def _items(container: Any) -> Iterator[Any]:
+    return filter(callable, container.values() if isinstance(container, dict) else container)
+
+
+def unwrapped(function: Any) -> Any:
+    """The function within a partial, a method or a decorator's wrapper."""
+    function = getattr(function, "func", function)
+    return inspect.unwrap(getattr(function, "__func__", function))
