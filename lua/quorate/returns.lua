@@ -8,7 +8,7 @@ local returns = {}
 -- Of lopcodes.h. These numbers are the same in Lua 5.4 and 5.5.
 local LOADK <const>, LOADFALSE <const>, LOADTRUE <const>, LOADNIL <const> = 3, 5, 7, 8
 local GETFIELD <const>, SELF <const>, NOT <const>, CONCAT <const> = 14, 20, 51, 53
-local JMP <const>, TEST <const>, TESTSET <const> = 56, 66, 67
+local JMP <const>, CALL <const> = 56, 68
 local TAILCALL <const>, RETURN <const>, RETURN0 <const>, RETURN1 <const> = 69, 70, 71, 72
 local KINDS <const> = { -- of the value that an instruction gives. A comparison ends with LOADTRUE too
    [LOADK] = "complaint", [LOADFALSE] = "complaint", [CONCAT] = "complaint", [LOADTRUE] = "truth", [NOT] = "truth",
@@ -46,29 +46,44 @@ local function names_in(dump)
    return names
 end
 
---- Whether the call at that place is of a field or method, and has a constant string first: ("n%d"):format(id).
-local function formats(code, at)
-   for i = at - 1, 2, -1 do
-      if code[i].a == code[at].a and (code[i].op == SELF or code[i].op == GETFIELD) then
-         return code[code[i].op == SELF and i - 1 or i + 1].op == LOADK
+--- The last instruction before that place with the same register, and its place.
+local function setter(code, at)
+   for i = at - 1, 1, -1 do
+      if code[i].a == code[at].a then
+         return code[i], i
       end
    end
+   return {}
+end
+
+--- Whether the call at that place is of a field or method, and has a constant string first: ("n%d"):format(id).
+local function formats(code, at)
+   local callee, place = setter(code, at)
+   local first = callee.op == SELF and code[place - 1] or callee.op == GETFIELD and code[place + 1]
+   return first and first.op == LOADK
+end
+
+--- How many values an instruction returns; -1: those of a call; nil: it is no return.
+local function count_of(step)
+   return step.op == RETURN and step.b - 1 or step.op == RETURN1 and 1 or step.op == RETURN0 and 0 or nil
 end
 
 --- Which of "nothing", "complaint" (false or a string), "truth" and "computed" it can return, as keys.
 local function results_of(dump)
    local code, found = code_of(dump), {}
    for at, step in ipairs(code) do
-      local before, target = code[at - 1] or {}, step.op == JMP and code[step.to] or {}
-      local count = step.op == RETURN and step.b - 1 or step.op == RETURN1 and 1 or step.op == RETURN0 and 0
-      if step.op == TAILCALL then
-         found[names_in(dump).format and formats(code, at) and "complaint" or "computed"] = true
+      local count = count_of(step)
+      local value, place = setter(code, count and at or 0)
+      if count == 0 then
+         found.nothing = true
+      elseif count and (value.op == CALL or value.op == TAILCALL) then
+         found[names_in(dump).format and formats(code, place) and "complaint" or "computed"] = true
       elseif count == 1 then
-         found[before.a == step.a and KINDS[before.op] or "computed"] = true
-      elseif count and before.op ~= TAILCALL then -- several values are false or nil, and a reason
-         found[count == 0 and "nothing" or count > 1 and "complaint" or "computed"] = true
-      elseif target.op == RETURN1 and (before.op == TEST or before.op == TESTSET) and before.a == target.a then
-         found.computed = true -- the first part of `a and b`
+         found[place == at - 1 and KINDS[value.op] or "computed"] = true
+      elseif count then -- a value and a reason
+         found[value.op == LOADNIL and "complaint" or KINDS[value.op] or "computed"] = true
+      elseif step.op == JMP and count_of(code[step.to]) == 1 then
+         found.computed = true -- as the first part of `a and b`
       end
    end
    return found

@@ -99,17 +99,17 @@ void outcome_properties(struct outcome *o, const struct verdicts *v) {
     if (checked || o->found != QRT_VERDICT_OK) return;
     if (!has_others && !progressed)
         outcome_caveat(o, CAVEAT_NO_PROPERTY,
-                       "no property was checked\n  name a checker in `judged_by`, or declare `invariants`. A cluster "
-                       "with `check` off checks only its clients' history");
+                       "no property was checked\n  name a checker in `judged_by`, or declare `invariants`; a cluster "
+                       "also needs `check` on");
     else if (has_others)
         outcome_caveat(o, CAVEAT_NOTHING_CHECKED, "%s\n  %s",
                        progressed  ? "only progress was checked"
                        : decisions ? "there were no decisions to check"
                                    : "nothing was checked",
-                       decisions ? "propose a value, and let the nodes `decide`. If the protocol is not for consensus, "
-                                   "name its checker in `judged_by`, or declare `invariants`"
+                       decisions ? "no node decided: propose a value, and run longer. A custom protocol must call "
+                                   "`decide`, name another checker in `judged_by`, or declare `invariants`"
                                  : "nothing happened that could violate a safety property: send requests, and run "
-                                   "longer. A custom protocol must make the calls that its `judged_by` reads, or "
+                                   "longer. A custom protocol must make the calls that `judged_by` needs, or "
                                    "declare `invariants`");
 }
 

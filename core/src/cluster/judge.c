@@ -142,11 +142,16 @@ static void judge_workload(struct cluster *c, double seconds) {
 /* A campaign's run has this property also if it holds, and the workload of a program has its own. */
 static void judge_exceptions(struct cluster *c) {
     struct runtime_counts n;
+    bool died = false;
     if (c->judged.workload && protocol_is_program(c->config.protocol)) return;
     if (verdicts_violate(&c->judged.verdicts, NO_EXCEPTION)) return;
     c->class->counts(c->runtime, &n);
     n.why_raised[strcspn(n.why_raised, "\n")] = 0; /* where a traceback begins */
-    if (n.untested || !(cluster_machine_raised(c, n.why_raised, sizeof n.why_raised) || n.raised)) return;
+    for (size_t i = 0; i < SIM_NODE_WORDS; i++) died |= n.raisers[i] != 0; /* a node may also stop for its disk */
+    if (died)
+        cluster_machine_raised(c, n.why_raised, sizeof n.why_raised);
+    else if (!own_query_raised(c, n.why_raised, sizeof n.why_raised))
+        return;
     struct property p = property_of_run(c, BY_RUN, NO_EXCEPTION, n.why_raised);
     p.origin = n.origin;
     cluster_tell(c, &p);

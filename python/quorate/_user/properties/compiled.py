@@ -11,9 +11,10 @@ import inspect
 import sys
 from collections.abc import Iterator
 from functools import partial
-from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
+from types import FunctionType, MethodType
 from typing import Any
 
+from quorate._user.calls.callbacks import is_library
 from quorate._user.objects.state import CACHE
 from quorate._user.sharing.shared_code import codes
 
@@ -55,7 +56,7 @@ def _value(steps: list[dis.Instruction]) -> str:
     if last.opname in _COMPARES:
         return "truth"
     for step in reversed(steps):  # to the start of the expression, as in "n%d lags" % id
-        depth += dis.stack_effect(step.opcode, step.arg, jump=False)
+        depth += dis.stack_effect(step.opcode, step.arg, jump=False) + (step.opname == "END_FOR")
         if depth > 0:
             break
     is_text = last.opname.startswith(_FORMATS) or (step.opname == "LOAD_CONST" and type(step.argval) is str)
@@ -65,39 +66,47 @@ def _value(steps: list[dis.Instruction]) -> str:
 def may_raise(function: FunctionType, kind: type, seen: set[FunctionType]) -> bool:
     """Whether it asserts or raises, or code does that it names. `kind` is the class of the nodes."""
     seen.add(function)
-    parts = list(codes(function.__code__))
-    names = {name for code in parts for name in code.co_names}
-    if any(name.startswith("assert") for name in names):  # as of unittest
+    steps = [step for code in codes(function.__code__) for step in dis.get_instructions(code)]
+    attributes = {step.argval for step in steps if step.opname in ("LOAD_ATTR", "LOAD_METHOD")}
+    if any(step.opname in ("RAISE_VARARGS", "IMPORT_NAME") for step in steps):  # that may be of a helper
         return True
-    if any(step.opname == "RAISE_VARARGS" for code in parts for step in dis.get_instructions(code)):
+    if any(name.startswith("assert") for name in attributes):  # as of unittest
         return True
-    for one in _named(function, kind, names):
+    variables = _variables(function, {step.argval for step in steps if step.opname == "LOAD_GLOBAL"})
+    for one in (*variables, *_members(function, kind, variables, attributes)):
         helper = one.fget if isinstance(one, property) else one
         helper = unwrapped(helper) if isinstance(helper, _WRAPPERS) else helper
-        if isinstance(helper, FunctionType) and helper not in seen and may_raise(helper, kind, seen):
+        if _is_helper(helper) and helper not in seen and may_raise(helper, kind, seen):
             return True
     return False
 
 
-def _named(function: FunctionType, kind: type, names: set[str]) -> Iterator[Any]:
-    """The variables that it uses, and the attributes with these names of what may be at hand."""
-    used = [function.__globals__[name] for name in names if name in function.__globals__]
-    used += [*(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values()]
+def _is_helper(value: Any) -> bool:
+    """The errors of Quorate and of the standard library are about their arguments, and check no property."""
+    if not isinstance(value, FunctionType) or is_library(value.__code__.co_filename):
+        return False
+    return value.__globals__.get("__name__", "").partition(".")[0] not in sys.stdlib_module_names
+
+
+def _variables(function: FunctionType, names: set[str]) -> list[Any]:
+    """Its globals with these names, its defaults and its closure; and the items of those."""
+    found = [function.__globals__.get(name) for name in names]
+    found += [*(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values()]
     for cell in function.__closure__ or ():
         with contextlib.suppress(ValueError):  # the cell is empty
-            used.append(cell.cell_contents)
-    used += [item for one in used if type(one) in (list, tuple, dict) for item in _items(one)]
+            found.append(cell.cell_contents)
+    lists = [one.values() if type(one) is dict else one for one in found if type(one) in (list, tuple, dict)]
+    return found + [item for items in lists for item in items if callable(item)]
+
+
+def _members(function: FunctionType, kind: type, variables: list[Any], names: set[str]) -> Iterator[Any]:
+    """The attributes with these names: of the variables, and of the classes that a node's fields may have."""
     spaces = [function.__globals__, vars(sys.modules.get(kind.__module__, kind))]
     classes = [one for space in spaces for one in space.values() if isinstance(one, type)]
-    yield from used
-    for owner in (kind, *classes, *used):
-        if not isinstance(owner, BuiltinFunctionType | FunctionType):
-            own = names if isinstance(owner, type | ModuleType) else {*names, "__call__"}
-            yield from (inspect.getattr_static(owner, name, None) for name in own)
-
-
-def _items(container: Any) -> Iterator[Any]:
-    return filter(callable, container.values() if isinstance(container, dict) else container)
+    for owner in (kind, *classes):
+        yield from (inspect.getattr_static(owner, name, None) for name in names)
+    for owner in variables:
+        yield from (inspect.getattr_static(owner, name, None) for name in (*names, "__call__", "__init__"))
 
 
 def unwrapped(function: Any) -> Any:
