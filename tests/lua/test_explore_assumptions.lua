@@ -41,7 +41,7 @@ do
    has(c:check(), "Counting assumes that no message is lost")
 end
 
-result = q.explore { protocol = Reliable, nodes = 2, depth = 2 }
+result = q.explore { protocol = Reliable, nodes = 2, depth = 2, invariants = ORDER }
 assert(result.ok and not result.complete and result.cut[1] == "depth 2" and result.distinct == 3)
 result = q.explore { protocol = Reliable, nodes = 2, invariants = ORDER,
    constraint = function(nodes) return nodes[2].state == "" end }

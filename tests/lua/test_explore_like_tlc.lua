@@ -31,7 +31,7 @@ end
 
 local whole = search { timeouts = math.huge, must_reach = { zero = at(0) } }
 assert(whole.ok and whole.complete and whole.within == 4 and whole.properties.zero == "ok")
-assert(search { timeouts = "any", must_reach = { four = at(4) } }.verdict == "violated")
+assert(search { timeouts = "any", must_reach = { four = at(4) } }.missed[1] == "four")
 
 local stepped = search { timeouts = "any", steps = { rises = rises } }
 assert(stepped.confirmed and #stepped.steps == 4 and replayed(stepped, "rises") == "violated")
@@ -43,7 +43,7 @@ assert(starved.confirmed and replayed(starved, "never") == "violated")
 local function never(nodes)
    if nodes[1].count == 9 then return true end
 end
-assert(search { leads_to = { idle = { never, at(9) } } }.ok)
+assert(search { leads_to = { idle = { never, at(9) } } }.properties.idle == "ok")
 assert(search { leads_to = { unsure = { at(1), never } } }.verdict == "violated")
 
 local function holding(make, step)
@@ -64,7 +64,7 @@ assert(holding(function() return {} end, same_table) == "unknown")
 
 local Declared = setmetatable({ steps = { rises = rises } }, { __index = Wraps })
 assert(search { protocol = Declared, timeouts = 5 }.properties.rises == "violated")
-assert(search { protocol = setmetatable({ steps = 0 }, { __index = Wraps }), timeouts = 5 }.ok)
+assert(search { protocol = setmetatable({ steps = 0 }, { __index = Wraps }), timeouts = 5 }.caveats[1].kind == "no-property")
 
 local function declaring(named)
    return setmetatable(named, { __index = Wraps })
@@ -75,7 +75,7 @@ assert(both.properties.eventually == "violated" and replayed(both, "eventually-2
 local _, refusal = pcall(search, { protocol = declaring { leads_to = { p = { when = at(1), after = at(9) } } } })
 assert(tostring(refusal):find "p is not a pair")
 assert(search { timeouts = "any", must_reach = function(nodes) assert(nodes[1].count == 3) end }.verdict == "ok")
-assert(search { timeouts = "any", must_reach = load "assert((...)[1].count == 3)" }.verdict == "unknown")
+assert(search { timeouts = "any", must_reach = load "assert((...)[1].count == 3)" }.verdict == "ok")
 
 local Idles = declaring { on_propose = function(self, _, ticket) self:reply(ticket) end }
 function Idles.steps(before, after)

@@ -102,7 +102,7 @@ function TestLiveScript:test_lives_dies_and_comes_back()
    lu.assertNotEquals(c:status().nodes[1].pid, old)
    lu.assertStrContains(c:node(1).state, 'how = "recovered", stored = "first"')
    assert(c:run_until(shows(2, "suspects_n1 = false")))
-   lu.assertTrue(assert(c:check()).ok)
+   lu.assertEquals(assert(c:check()).violations, {})
 end
 
 TestLiveScript.test_no_ticket_comes_twice = require "slow"(function()

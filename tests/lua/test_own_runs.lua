@@ -95,7 +95,7 @@ function TestOwnRuns:test_a_replay_finds_a_module_and_judges_its_fix()
    write(path .. ".lua", "return { eager = true }")
    write(path, ([[local rules = require %q
       return { name = "Mine", on_propose = function(self, value, ticket)
-         if rules.eager then self:decide(1, value) end
+         self:decide(rules.eager and 1 or ticket * 8 + self.id, value)
          self:reply(ticket)
       end }]]):format(rules))
    local mine = assert(require("quorate.project").loadfile(path))()
@@ -109,7 +109,7 @@ function TestOwnRuns:test_a_replay_finds_a_module_and_judges_its_fix()
 end
 
 function TestOwnRuns:test_no_property_hides_a_checker()
-   local hiding = { seeds = 1, events = 300, properties = { linearizability = function() end } }
+   local hiding = { seeds = 1, events = 300, properties = { linearizability = function() return true end } }
    lu.assertErrorMsgContains("judged already", q.campaign, hiding)
    hiding.properties = { crashes = function(run)
       return #run:events "crashes" == 0

@@ -26,8 +26,7 @@ local function returning(...)
    return function() return table.unpack(values, 1, values.n) end
 end
 
--- ok: it holds. says: it holds, and its evidence says that it returned nothing. warns: it holds with a warning.
--- no: it is false. wrong: it is refused, or violated, with its name. A star marks where 0.4.0 differs.
+-- ok: it holds. warns: it holds with a warning. no: it is false. wrong: it is refused, or violated, with its name.
 local ROLES <const> = { "invariants", "eventually", "sometimes", "constraint", "properties" }
 local TABLE <const> = {
    ["true"] = { returning(true), "ok ok ok ok ok" },
@@ -35,36 +34,36 @@ local TABLE <const> = {
    ["false and why"] = { returning(false, "why"), "no no no no no" },
    ["nil and why"] = { returning(nil, "why"), "no no no no no" },
    text = { returning "why", "no no no ok no" },
-   ["empty text"] = { returning "", "warns warns warns no* ok*" },
+   ["empty text"] = { returning "", "warns warns warns no ok" },
    ["0"] = { returning(0), "no warns warns ok no" },
    ["empty table"] = { returning {}, "no warns warns ok no" },
-   pair = { returning { false, "why" }, "wrong* wrong* wrong* wrong* wrong*" },
-   iterator = { function(given) return pairs(given) end, "wrong* wrong* wrong* wrong* wrong*" },
+   pair = { returning { false, "why" }, "wrong wrong wrong wrong wrong" },
+   iterator = { function(given) return pairs(given) end, "wrong wrong wrong wrong wrong" },
    assertion = { function() assert(false) end, "no no no wrong no" },
-   error = { function(given) return #given + {} end, "wrong wrong* wrong wrong wrong*" },
-   asserts = { function(given) assert(given) end, "says* ok ok no says*" },
-   forgets = { function(given) asked(given) end, "warns* unknown* warns* no says*" },
-   objects = { function(given) if not given then return "return true" end end, "says ok ok no says" },
-   ["objects with nil"] = { function(given) if not given then return nil, "no" end end, "says ok ok no says" },
-   ["never a value"] = { function(given) if not given then return given end end, "says unknown* warns no says" },
-   ["words in a comment"] = { function(it) if not it then return true end --[[ assert ]] end, "warns no no no says" },
-   ["no source"] = { load "assert(...)", "says unknown* warns no says" },
-   conjunction = { function(given) return assert(given) and nil end, "warns* no* no* no ok" },
-   ["affirms late"] = { function(given) if asked(given) then return true end end, "wrong* ok ok no ok" },
-   ["affirms early"] = { function(given) if not asked(given) then return true end end, "wrong* no ok ok says*" },
+   error = { function(given) return #given + {} end, "wrong wrong wrong wrong wrong" },
+   asserts = { function(given) assert(given) end, "ok ok ok no ok" },
+   forgets = { function(given) asked(given) end, "wrong wrong wrong no wrong" },
+   objects = { function(given) if not given then return "return true" end end, "ok ok ok no ok" },
+   ["objects with nil"] = { function(given) if not given then return nil, "no" end end, "ok ok ok no ok" },
+   ["never a value"] = { function(given) if not given then return given end end, "ok no no no ok" },
+   ["never affirms"] = { function(it) assert(it) if not it then return true end end, "wrong no no no wrong" },
+   ["no source"] = { load "assert(...)", "ok ok ok no ok" },
+   conjunction = { function(given) return assert(given) and nil end, "ok no no no ok" },
+   ["affirms late"] = { function(given) if asked(given) then return true end end, "wrong ok ok no ok" },
+   ["affirms early"] = { function(given) if not asked(given) then return true end end, "wrong no ok ok wrong" },
 }
 
-local function cell(holds, text, warnings, evidence)
+local function cell(holds, text, warnings)
    if not holds then
       return (text:gsub("warning: it", ""):find "it%(%) r" or text:find "constraint.* failed") and "wrong" or "no"
    end
-   return next(warnings or {}) and "warns" or (evidence or ""):find "returned nothing" and "says" or "ok"
+   return next(warnings or {}) and "warns" or "ok"
 end
 
-local function of_report(result, text, evidence)
+local function of_report(result, text)
    local reached = (result.sometimes or {}).it -- a `sometimes` has no verdict of its own
    local holds = result.verdict == "ok" and not reached or result.verdict ~= "violated" and reached == 1
-   return text:find "may mean true or false" and result.verdict or cell(holds, text, result.warnings, evidence)
+   return cell(holds, text, result.warnings)
 end
 
 local function in_a_run(role, f)
@@ -72,7 +71,7 @@ local function in_a_run(role, f)
    assert(c:propose "a")
    c:run(0.3)
    local result = c:check()
-   return of_report(result, tostring(result), tostring(result))
+   return of_report(result, tostring(result))
 end
 
 local function in_a_search(role, f)
@@ -82,12 +81,12 @@ local function in_a_search(role, f)
    if not done or not result or spec.constraint then
       return cell(done and result, tostring(message or result))
    end
-   return of_report(result, tostring(result), result.evidence.it)
+   return of_report(result, tostring(result))
 end
 
 local function in_a_campaign(_, f)
    local result = q.campaign { protocol(), seeds = 1, first = 1, nodes = 1, events = 20, properties = { it = f } }
-   return cell(result.ok, result.ok and "" or result.violations[1].text, result.warnings, result.evidence.it)
+   return cell(result.ok, result.ok and "" or result.violations[1].text, result.warnings)
 end
 
 TestReturns.test_the_table = slow(function()
@@ -97,7 +96,8 @@ TestReturns.test_the_table = slow(function()
       for at, role in ipairs(ROLES) do
          local expected = cells()
          for _, tool in ipairs(at <= 3 and { in_a_run, in_a_search } or { at == 4 and in_a_search or in_a_campaign }) do
-            local found = tool(role, row[1])
+            local done, found = pcall(tool, role, row[1])
+            found = done and found or cell(false, tostring(found))
             wrong[#wrong + 1] = found ~= expected and ("%s, %s: %s"):format(name, role, found) or nil
          end
       end
@@ -118,12 +118,9 @@ function TestReturns.test_a_run_that_never_affirms_replays_as_a_violation()
    lu.assertEquals(c:check().verdicts.it, "violated")
 end
 
-function TestReturns.test_the_row_of_a_function_that_held_by_its_source_says_so()
-   local function guarded(nodes) if not asked(nodes) then return end return nodes[1].id > 0 end
-   local c <close> = q.cluster { protocol("invariants", guarded), nodes = 1 }
+function TestReturns.test_the_row_of_a_function_that_returned_nothing_says_so()
+   local c <close> = q.cluster { protocol("invariants", function(nodes) assert(nodes[1]) end), nodes = 1 }
    lu.assertStrContains(tostring(c:check()), "1 state without a return value")
-   assert(c:propose "a")
-   lu.assertNotStrContains(tostring(c:check()), "return value")
 end
 
 function TestReturns.test_an_invariant_whose_search_finds_nothing_is_violated()
@@ -134,13 +131,11 @@ function TestReturns.test_an_invariant_whose_search_finds_nothing_is_violated()
    } do
       lu.assertEquals(in_a_run("invariants", search), "wrong")
    end
-   local function guarded(nodes) if not asked(nodes) then return end return nodes[1].id > 0 end
-   lu.assertEquals(in_a_run("invariants", guarded), "ok")
 end
 
 function TestReturns.test_an_invariant_may_call_a_helper_in_a_table()
    local checks = { has_nodes = function(nodes) assert(nodes[1]) end }
-   lu.assertEquals(in_a_run("invariants", function(nodes) checks.has_nodes(nodes) end), "says")
+   lu.assertEquals(in_a_run("invariants", function(nodes) checks.has_nodes(nodes) end), "ok")
 end
 
 --- Lua's compiler says on which lines each function begins and ends.

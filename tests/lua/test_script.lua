@@ -72,7 +72,7 @@ function TestScript:test_runs_and_answers()
    lu.assertEquals(assert(c:propose "\xff\0").answer, "\xff\0")
    lu.assertEquals(c:status().protocol, "Echo")
    lu.assertStrContains(c:node(1).state, "missing = 0")
-   lu.assertTrue(assert(c:check()).ok)
+   lu.assertEquals(assert(c:check()).violations, {})
 end
 
 -- The page shows the run, even after its cluster is closed.

@@ -89,14 +89,14 @@ end)
 function TestSpecification:test_deadlock()
    local Silent = { judged_by = "", on_propose = function() end }
    lu.assertEquals(q.explore { Silent, proposals = { "a" }, deadlock = true }.properties["no-deadlock"], "violated")
-   lu.assertTrue(q.explore { grab "Answers", proposals = { "a" }, deadlock = true }.ok)
+   lu.assertEquals(q.explore { grab "Answers", proposals = { "a" }, deadlock = true }.properties["no-deadlock"], "ok")
 end
 
 function TestSpecification:test_wrong_functions_are_named_with_their_line()
    local line = debug.getinfo(1, "l").currentline
    local wrong = {
       raises = function(nodes) return nodes[1].missing.field end,
-      changes = function(nodes) table.insert(nodes[2].peers, 2) end,
+      changes = function(nodes) table.insert(nodes[2].peers, 2) return true end,
    }
    for _, kind in ipairs { "invariants", "eventually", "sometimes" } do
       local c <close> = q.cluster { grab "Grab", [kind] = wrong }
@@ -155,20 +155,55 @@ function TestSpecification.test_what_is_false_at_a_bound_is_unknown()
    lu.assertEquals({ result.verdict, result.complete, result.cut[1] }, { "unknown", false, "timeouts 1" })
 end
 
-function TestSpecification.test_a_misspelt_field_warns()
+function TestSpecification.test_a_property_is_checked_or_refused()
+   local refused = {
+      invariant = { LOCK, "has invariant, which Quorate never reads; did you mean 'invariants'?" },
+      Eventually = { LOCK, "did you mean 'eventually'?" },
+      eventually = { function(self, nodes) return self == nodes end, "eventually takes self" },
+      sometimes = { function(nodes) local _ = nodes[1] end, "returns nothing and asserts nothing" },
+   }
+   for name, row in pairs(refused) do
+      local Typo = grab "Typo"
+      Typo[name] = row[1]
+      lu.assertErrorMsgContains(row[2], q.cluster, { Typo })
+   end
+   local Steps = grab "Steps"
+   Steps.steps = { never = function(old, new) return old == nil and new == nil end }
+   local c <close> = q.cluster { Steps }
+   assert(c:propose "a")
+   lu.assertEquals(c:check().verdicts.never, "violated")
+end
+
+function TestSpecification.test_another_misspelt_field_warns()
    local Typo, stderr, said = grab "Typo", io.stderr, {}
-   Typo.invariant, Typo.Eventually, Typo.fault_modle, Typo.settled = LOCK, LOCK, {}, false
+   Typo.fault_modle, Typo.settled = {}, false
    rawset(io, "stderr", { write = function(_, text) said[#said + 1] = text end })
    q.cluster { Typo }:close()
    rawset(io, "stderr", stderr)
-   lu.assertEquals(#said, 3)
-   lu.assertStrContains(table.concat(said), "has invariant, which Quorate never reads; did you mean 'invariants'?")
+   lu.assertEquals(#said, 1)
+   lu.assertStrContains(said[1], "has fault_modle, which Quorate never reads; did you mean 'fault_model'?")
+end
+
+function TestSpecification.test_a_variable_that_nodes_share_is_no_ok()
+   local Shares, seen = { name = "Shares" }, {}
+   function Shares:on_propose(value, ticket)
+      seen[#seen + 1] = value
+      self:decide(ticket * 8 + self.id, value)
+      self:reply(ticket)
+   end
+   local c <close> = q.cluster { Shares }
+   assert(c:propose "a")
+   local function campaign(jobs) return q.campaign { Shares, seeds = 4, events = 100, jobs = jobs } end
+   for _, result in ipairs { c:check(), campaign(1), campaign(2) } do
+      lu.assertEquals({ result.verdict, result.caveats[1].kind }, { "unknown", "shared-variable" })
+      lu.assertStrContains(result.caveats[1].text, "seen")
+   end
 end
 
 function TestSpecification.test_unjudged_notes_and_history_warn()
    local Enters, calls = grab "Enters", 0
    function Enters:on_start() self:note_enter() end
-   local counts = { counts = function() calls = calls + 1 end }
+   local counts = { counts = function() calls = calls + 1 return true end }
    local result = q.explore { protocol = Enters, proposals = { "a" }, invariants = counts }
    lu.assertStrContains(result.warnings[1], "no checker judges note_enter()")
    lu.assertStrContains(result.warnings[2], "keep history in the nodes")

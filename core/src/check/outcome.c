@@ -115,7 +115,7 @@ void outcome_properties(struct outcome *o, const struct verdicts *v) {
 
 void outcome_shared(struct outcome *o, const char *variable) {
     outcome_caveat(o, CAVEAT_SHARED_VARIABLE,
-                   "the nodes share %s, and have changed it\n  nodes on different machines share no variable, so the "
+                   "the nodes share and change %s\n  nodes on different machines share no variable, so the "
                    "run may hide a bug: keep the data in a field of the node, and create it when the node starts",
                    variable);
 }

@@ -146,7 +146,7 @@ static void judge_exceptions(struct cluster *c) {
     if (c->judged.workload && protocol_is_program(c->config.protocol)) return;
     if (verdicts_violate(&c->judged.verdicts, NO_EXCEPTION)) return;
     c->class->counts(c->runtime, &n);
-    n.why_raised[strcspn(n.why_raised, "\n")] = 0; /* where a traceback begins */
+    n.why_raised[strcspn(n.why_raised, "\n")] = 0;                         /* where a traceback begins */
     for (size_t i = 0; i < SIM_NODE_WORDS; i++) died |= n.raisers[i] != 0; /* a node may also stop for its disk */
     if (died)
         cluster_machine_raised(c, n.why_raised, sizeof n.why_raised);
@@ -154,6 +154,11 @@ static void judge_exceptions(struct cluster *c) {
         return;
     struct property p = property_of_run(c, BY_RUN, NO_EXCEPTION, n.why_raised);
     p.origin = n.origin;
+    const struct trace *t = cluster_trace(c);
+    for (uint64_t i = trace_first(t); died && !p.node && i < t->count; i++) {
+        const qrt_event *e = trace_at(t, i);
+        if (e->kind == QRT_KIND_RAISE) p.event = i, p.time = e->time, p.node = e->node;
+    }
     cluster_tell(c, &p);
 }
 

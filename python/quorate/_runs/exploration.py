@@ -212,8 +212,8 @@ def explore(
         invariants: Functions of the nodes that must be true in every state.
         sometimes: Functions of the nodes that should be true in at least one state. A function that is never
             true gives a warning.
-        must_reach: Functions of the nodes that must be true in at least one state. A function that is never
-            true is a violation.
+        must_reach: Functions of the nodes that must be true in at least one state. If a function is never
+            true, the verdict is "unknown".
         steps: Rules for how a node's state may change, such as "a term never decreases". Each rule is a
             function ``f(before, after)`` that gets the nodes as they were before and after a handler ran, and
             returns True if that change is allowed.

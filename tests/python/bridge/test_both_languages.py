@@ -130,8 +130,8 @@ RULES = {
     ),
     "a goal that asserts": (
         goal(
-            "if 99 in nodes: return True\n    assert 99 not in nodes",
-            "if nodes[99] then return true end\nassert(not nodes[99])",
+            "if 99 in nodes: return\n    assert 99 not in nodes",
+            "if nodes[99] then return end\nassert(not nodes[99])",
         ),
         "true 1",
     ),

@@ -154,6 +154,7 @@ def test_a_constraint_ends_an_endless_search():
         nodes=2,
         timeouts=9,
         constraint=lambda n: n[1].state["last"] < 4,
+        invariants=[lambda n: n[1].state["last"] >= 0],
     )
     assert result.ok and result.cut == ["the constraint"] and "ok only within the constraint" in str(result)
     assert arrivals(links="reliable", constraint=lambda nodes: True)[1].complete
@@ -310,8 +311,8 @@ def test_the_command_takes_the_same_arguments(capsys):
     ]
     assert main(["explore", f"{__file__}:Central", *flags]) == 0
     assert json.loads(capsys.readouterr().out)["cut"] == ["depth 2"]
-    assert main(["explore", f"{__file__}:Counting", "--constraint", "in_order"]) == 0
-    assert "ok only within the constraint" in capsys.readouterr().out
+    assert main(["explore", f"{__file__}:Counting", "--constraint", "in_order"]) == 3  # it has no property
+    assert "runs beyond the constraint were left out" in capsys.readouterr().out
 
 
 # ---- symmetry ----

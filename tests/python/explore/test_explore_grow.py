@@ -138,7 +138,7 @@ def test_a_recovering_node_counts_as_down(role):
 
 
 def test_a_passing_campaign_names_it():
-    assert "q.explore and grow=True" in str(q.campaign(Beats, seeds=1))
+    assert "q.explore and grow=True" in str(q.campaign(Beats, seeds=1, invariants=[lambda nodes: True]))
 
 
 def test_in_lua():

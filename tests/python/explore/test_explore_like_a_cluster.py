@@ -13,6 +13,7 @@ from typing import Any, ClassVar
 
 import pytest
 import quorate as q
+from verdict_support import finds_nothing
 
 
 def handlers(**named: Any) -> type[q.Node]:
@@ -164,7 +165,7 @@ def test_a_node_that_recognises_a_retry_by_its_ticket_is_refused():
 
 def test_a_byzantine_node_owes_no_answer():
     kind = handlers(on_propose=lambda self, value, ticket: self.reply(ticket))
-    assert q.explore(kind, proposals=["a"], byzantine={1: handlers()}, eventually="decided").ok
+    assert finds_nothing(q.explore(kind, proposals=["a"], byzantine={1: handlers()}, eventually="decided"))
 
 
 # --- state ---
@@ -320,7 +321,7 @@ def test_shared_constants_and_a_library_s_caches_are_allowed():
 
         self.state = [bool(re.match(value + "+", "aa")), Colour(1), os.path.basename(__file__), len(SHARING)]
 
-    assert q.explore(handlers(on_propose=on_propose), proposals=["a", "b"]).ok
+    assert finds_nothing(q.explore(handlers(on_propose=on_propose), proposals=["a", "b"]))
 
 
 # --- faults ---

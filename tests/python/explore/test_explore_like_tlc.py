@@ -4,6 +4,7 @@ import math
 
 import pytest
 import quorate as q
+from verdict_support import finds_nothing
 
 
 class Counter(q.Node):
@@ -137,7 +138,7 @@ def test_steps_that_compare_objects_by_identity_are_unknown():
     assert "__eq__" in str(searched) and "__eq__" in str(ran)
 
 
-@pytest.mark.parametrize("own", [0, ["prepare"], {"tick": Counter.on_timer}, lambda self: 1])
+@pytest.mark.parametrize("own", [0, ["prepare"]])
 def test_a_class_may_have_steps_of_its_own(own):
     kind = type("Own", (Counter,), {"steps": own, "leads_to": {"a": "b"}})
     assert list(q.explore(kind, nodes=1, timeouts=1).properties) == ["no-exception"]
@@ -208,14 +209,15 @@ def test_a_crash_of_the_only_node_does_not_end_a_wait():
         assert (c.check()["strict"].verdict, c.check()["lenient"].verdict) == ("violated", "ok")
 
 
-def test_none_from_a_function_without_a_source_begins_no_wait_and_proves_no_end():
+def test_none_beside_true_begins_no_wait_and_ends_none():
     made = {}
     exec("def never(nodes):\n    if nodes[1].count == 9:\n        return True", made)
     pairs = {"first": (made["never"], at(9)), "second": (at(1), made["never"])}
-    searched, ran = q.explore(Counter, nodes=1, leads_to=pairs), after_running(Counter, 11, leads_to=pairs)
-    assert [searched.properties[name] for name in pairs] == ["ok", "unknown"]
-    assert [ran[name].verdict for name in pairs] == ["ok", "unknown"]
-    assert any("first" in line for line in searched.warnings)
+    for name, verdict in {"first": "ok", "second": "violated"}.items():
+        one = {name: pairs[name]}
+        searched, ran = q.explore(Counter, nodes=1, leads_to=one), after_running(Counter, 11, leads_to=one)
+        assert searched.properties[name] == ran[name].verdict == verdict
+        assert any("first" in line for line in searched.warnings) == (name == "first")
 
 
 @pytest.mark.slow
@@ -235,7 +237,8 @@ def test_marks_have_the_new_properties():
 def test_what_must_be_reached():
     wanted = {"nodes": 1, "must_reach": {"top": at(3)}}
     assert q.explore(Counter, **wanted, timeouts=3).properties["top"] == "ok"
-    assert q.explore(Counter, **wanted, timeouts=2).verdict == "violated"
+    missed = q.explore(Counter, **wanted, timeouts=2)
+    assert missed.verdict == "unknown" and "never-reached" in [one.kind for one in missed.caveats]
     assert q.explore(Counter, **wanted, timeouts=3, depth=1).verdict == "unknown"
     result = q.campaign(Counter, seeds=1, events=100, must_reach={"top": at(3), "beyond": at(4)})
     assert not result.ok and list(result.missed) == ["beyond"]
@@ -327,7 +330,7 @@ def test_a_constraint_may_name_a_node_that_is_down():
 
     endless = type("Endless", (Counter,), {"top": math.inf})
     result = q.explore(endless, nodes=2, crashes=1, timeouts="any", constraint=low)
-    assert result.ok and result.cut == ["the constraint"]
+    assert finds_nothing(result) and result.cut == ["the constraint"]
     with pytest.raises(q.ArgumentError, match="KeyError"):
         q.explore(endless, nodes=2, crashes=1, timeouts=1, constraint=lambda nodes: nodes[3])
 
@@ -362,7 +365,9 @@ def test_a_wait_that_never_begins_warns():
 @pytest.mark.parametrize(("name", "false"), [("must_reach", at(9)), ("leads_to", (at(1), at(9)))])
 def test_a_class_declares_in_any_container(form, name, false):
     kind = type("Declared", (Counter,), {name: form([false])})
-    assert [q.explore(kind, nodes=1, timeouts="any").verdict for _ in range(2)] == ["violated"] * 2
+    for _ in range(2):
+        result = q.explore(kind, nodes=1, timeouts="any")
+        assert result.missed if name == "must_reach" else result.verdict == "violated"
 
 
 @pytest.mark.parametrize("shape", [[("name", at(1), at(9))], {"p": {"when": at(1), "then": at(9)}}])
@@ -372,11 +377,23 @@ def test_functions_in_a_wrong_shape_are_refused(shape):
 
 
 @pytest.mark.parametrize(
-    "fields", [{"steps": iter([rises])}, {"step": [rises]}, {"must_reach": lambda self, nodes: False}]
+    "fields",
+    [
+        {"steps": iter([rises])},
+        {"steps": {"tick": Counter.on_timer}},
+        {"steps": [lambda nodes: False]},
+        {"step": [rises]},
+        {"must_reach": lambda self, nodes: False},
+    ],
 )
-def test_what_only_looks_like_a_claim_warns(fields):
-    with pytest.warns(Warning, match="not judged|never reads"):
+def test_what_looks_like_a_claim_and_cannot_be_checked_is_refused(fields):
+    with pytest.raises(q.QuorateError, match=r"rename it|must take two arguments"):
         after_running(type("Declared", (Counter,), fields), 1)
+
+
+def test_steps_are_checked_whatever_their_parameters_are_called():
+    kind = type("Declared", (Counter,), {"steps": {"never": lambda old, new: False}})
+    assert after_running(kind, 1)["never"].verdict == "violated"
 
 
 def test_only_a_name_replaces_a_declared_pair():

@@ -274,7 +274,8 @@ def test_eventually_each_proposal_is_answered():
 def test_a_search_that_judged_nothing_says_so():
     silent = handlers(judged_by="consensus", on_propose=lambda *_: None)
     result = q.explore(silent, proposals=["a"])
-    assert result.ok and result.judged["agreement"] == 0 and "agreement      nothing to judge" in str(result)
+    assert result.verdict == "unknown" and result.judged["agreement"] == 0
+    assert "agreement      nothing to judge" in str(result)
     assert "agreement      ok  3 different decisions" in str(q.explore(Vote, proposals=["a"]))
 
 

@@ -300,7 +300,7 @@ def test_the_headline_names_a_draw_that_was_sampled():
         kind = handlers(
             on_start=lambda self: self.set_timer("t", draw(self.random)), on_timer=lambda *_: None
         )
-        result = q.explore(kind, nodes=1, timeouts=1)
+        result = q.explore(kind, nodes=1, timeouts=1, invariants=[lambda nodes: True])
         assert result.ok
         return result.complete, str(result).splitlines()[0]
 

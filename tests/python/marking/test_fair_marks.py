@@ -110,7 +110,6 @@ def test_the_cache_of_a_pure_function_costs_nothing(tmp_path, loaded):
     assert examined(tmp_path, SPREAD, loaded(SHARES % (code, "state", "square(self.id)"))).ok
 
 
-@pytest.mark.filterwarnings("ignore:.*asserts nothing")
 @pytest.mark.parametrize("chatty", [False, True])
 def test_decisions_of_one_node_are_no_evidence_in_an_exam(tmp_path, chatty):
     class Dictator(q.Node):
@@ -122,7 +121,7 @@ def test_decisions_of_one_node_are_no_evidence_in_an_exam(tmp_path, chatty):
 
         def on_message(self, sender, message): ...
 
-    grade = examined(tmp_path, "judged_by = 'consensus'\ndef holds(run): pass", Dictator)
+    grade = examined(tmp_path, "judged_by = 'consensus'\ndef holds(run): return True", Dictator)
     assert [grade[name].points for name in ("agreement", "progress", "holds", "validity")] == [
         0,
         0,

@@ -91,7 +91,6 @@ def test_only_progress_earns_a_share(tmp_path):
     assert (grade["odd"].held, grade["odd"].points) == (7, 0)
 
 
-@pytest.mark.filterwarnings("ignore:.*asserts nothing")
 def test_code_that_does_nothing_earns_nothing_in_an_exam(tmp_path):
     class Chatty(q.Node):
         def on_start(self):
@@ -108,7 +107,7 @@ def test_code_that_does_nothing_earns_nothing_in_an_exam(tmp_path):
     grade = examined(tmp_path, SAME_TOTAL, Chatty)
     assert (grade.points, grade.of) == (0, 4) and "no on_propose" in grade["progress"].text
     assert examined(tmp_path, SAME_TOTAL + "points = {'progress': 0}", Chatty).points == 3
-    assert examined(tmp_path, "def holds(run): pass", Dies)["holds"].points == 0
+    assert examined(tmp_path, "def holds(run): return True", Dies)["holds"].points == 0
 
 
 def test_hints_name_only_methods_that_nothing_calls():

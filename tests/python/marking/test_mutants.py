@@ -56,7 +56,7 @@ def test_an_exam_that_ignores_the_disk_lets_a_dropped_persist_pass(tmp_path):
 def test_the_model_must_get_full_marks(tmp_path, capsys):
     model, exam = write(tmp_path, {"model.py": NODE + PROPOSE + "1 / 0", "exam.py": SMALL})
     assert main(["grade", "--mutants", str(model), "--checks", str(exam)]) == 2
-    assert "loses points itself (progress, no-exception)" in capsys.readouterr().err
+    assert "loses points itself (no-exception, progress)" in capsys.readouterr().err
 
 
 def test_a_model_without_mutants_is_refused(tmp_path):

@@ -4,6 +4,7 @@ import pytest
 import quorate as q
 from live_support import PATIENCE, PatientCluster
 from sizes import sized
+from verdict_support import finds_nothing
 
 
 def test_commit_and_abort():
@@ -60,7 +61,7 @@ def test_blocking_is_named_and_measured(form: str):
         assert all(1.5 < seconds < 2 for seconds in result.blocked.values())
         assert "n1, which coordinates the transaction, is down; 2 of 3 participants wait" in result.why
         assert "blocked: n" in str(result)
-        assert c.check().ok and c.check().transactions["undecided"] == 2
+        assert finds_nothing(c.check()) and c.check().transactions["undecided"] == 2
         c.run(2)
         verdict = c.check()
         assert verdict.ok and verdict.transactions["undecided"] == 0

@@ -98,8 +98,8 @@ def test_nothing_to_judge_is_not_printed_as_ok():
     with q.Cluster("paxos", nodes=3) as c:
         c.run(1)
         result = c.check()
-    assert result.ok and (result["agreement"].verdict, result["agreement"].judged) == ("ok", 0)
-    assert str(result).startswith("ok, but there were no decisions to check\n") and "held" not in str(result)
+    assert not result.ok and (result["agreement"].verdict, result["agreement"].judged) == ("ok", 0)
+    assert str(result).startswith("unknown: there were no decisions to check\n") and "held" not in str(result)
     assert str(result["agreement"]).startswith("agreement: nothing to judge (no decisions; no two nodes")
     assert "no decisions to check" in result._repr_html_() and ">ok<" not in result._repr_html_()
 
@@ -219,14 +219,13 @@ def test_a_mode_that_may_lose_writes_says_that_linearizability_is_not_judged(mod
     assert ("linearizability" in found.not_judged) == ("by design" in str(found)) == (mode != "sync")
 
 
-def test_a_property_that_cannot_fail_gets_a_warning(recwarn):
+def test_a_property_that_cannot_fail_is_refused():
     def forgotten(run):
         len(run.decisions) > 10**9  # noqa: B015
 
     def asserts(run):
         assert run.seed
 
-    assert q.campaign("raft", 1, events=100, properties=[forgotten, asserts, lambda run: run.seed > 0]).ok
-    assert [str(told.message) for told in recwarn] == [
-        "the property forgotten returns nothing and asserts nothing, so it holds: add `return`"
-    ]
+    assert q.campaign("raft", 1, events=100, properties=[asserts, lambda run: run.seed > 0]).ok
+    with pytest.raises(q.ArgumentError, match=r"forgotten\(\) returns nothing and asserts nothing"):
+        q.campaign("raft", 1, events=100, properties=[forgotten])

@@ -313,8 +313,8 @@ def test_a_verdict_shows_its_evidence():
 )
 def test_nothing_to_judge_is_not_called_ok(text, model):
     verdict = q.History.parse(text).check(model)
-    assert verdict.ok and verdict.judged == 0
-    assert ": nothing to judge (" in str(verdict) and ": ok" not in str(verdict)
+    assert verdict.verdict == "unknown" and verdict.judged == 0
+    assert ": unknown, nothing to judge (" in str(verdict) and ": ok" not in str(verdict)
 
 
 def test_a_client_keeps_its_order_where_times_are_equal():

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import copy
+import functools
 import json
+import logging
 import re
 import runpy
 import shutil
 import sys
-import warnings
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -81,11 +82,7 @@ def in_asserts(want, result):
         assert str(result) in str(raised.value)
     else:
         result.assert_ok()
-    with warnings.catch_warnings(record=True) as warned:
-        warnings.simplefilter("always")
-        truth = bool(result)
-    by_ok = isinstance(result, q.CheckResult | q.HistoryVerdict)
-    assert (truth, bool(warned)) == ((want.ok, False) if by_ok else (True, bool(want.code)))
+    assert bool(result) == want.ok
 
 
 def in_python(want, result):
@@ -169,6 +166,12 @@ class Dies(Agrees):
 class Misses(Agrees):
     must_reach = {"far": lambda nodes: False}
 
+class Shares(Agrees):
+    seen = []
+
+    def on_start(self):
+        self.seen.append(self.id)
+
 class Waits(q.Node):
     def on_propose(self, value, ticket):
         pass
@@ -183,7 +186,7 @@ class Unsure(q.Node):
 EARLY = [{"do": "crash", "node": "leader", "at": 0}]
 SPLIT = [{"do": "partition", "groups": [[1], [2, 3]], "at": 0}]
 LOSSY = [{"do": "loss", "probability": 1e-9, "at": 0}]
-pytestmark = pytest.mark.filterwarnings("ignore:.*(has no|never|leader):UserWarning")
+pytestmark = pytest.mark.filterwarnings("ignore:.*(has no|never|leader|share it):UserWarning")
 
 
 def protocol_of(name):
@@ -222,20 +225,21 @@ CHECKS = table(
     (Want("unknown", "no-property", 3), {"protocol": "paxos", "check": False}),
     (Want("ok", "fault-never-happened"), {"protocol": "raft", "plan": EARLY}),
     (Want("ok", "fault-never-happened"), {"protocol": "floodset", "plan": [{**SPLIT[0], "at": 9}]}),
-    (Want("ok", "fault-impossible"), {"protocol": "2pc", "plan": EARLY}),
-    (Want("ok", "nothing-checked"), {"protocol": "paxos", "proposals": []}),
+    (Want("unknown", "fault-impossible", 3), {"protocol": "2pc", "plan": EARLY}),
+    (Want("unknown", "nothing-checked", 3), {"protocol": "paxos", "proposals": []}),
     (Want("ok", "assumption-broken"), {"protocol": "floodset", "plan": LOSSY}),
     (Want("ok", "assumption-broken"), {"protocol": "floodset", "delay": "200ms"}),
     (
-        Want("ok", "blocked nothing-checked"),
+        Want("unknown", "blocked nothing-checked", 3),
         {"protocol": "2pc", "plan": [{"do": "crash", "node": 1, "on": "receive:vote"}]},
     ),
     (
         Want("ok", "writes-lost"),
         {"protocol": "primary-backup", "mode": "async", "plan": [{**SPLIT[0], "on": "append"}]},
     ),
-    (Want("ok", "node-died"), {"protocol": "Dies"}),
-    (Want("ok", "never-reached"), {"protocol": "Misses"}),
+    (VIOLATED, {"protocol": "Dies"}),
+    (OK, {"protocol": "Misses"}),
+    (Want("unknown", "shared-variable", 3), {"protocol": "Shares"}),
 )
 
 
@@ -251,7 +255,7 @@ def test_a_check(want, given, in_shell, monkeypatch):
     for one in made["result"]:
         assert (f" {one.name} " in repr(made["result"])) == (one.verdict != "ok")
         in_asserts({"ok": OK, "violated": VIOLATED, "unknown": Want("unknown", code=3)}[one.verdict], one)
-    in_shell(Want("ok", "no-property") if "no-property" in want.kinds else want, "run", "script.py")
+    in_shell(want, "run", "script.py")
     monkeypatch.setattr("quorate.demo.play", lambda *_: Story(made["result"], True, "", ""))
     assert main(["demo"]) == want.code  # it has no --strict
     if not given["protocol"].istitle():
@@ -271,9 +275,10 @@ def test_the_checks_in_pytest(strict, pytester, monkeypatch):
     failed = {one.head_line for one in done.getfailures()}
     warned = {one.nodeid.rpartition(":")[2] for one in done.getcalls("pytest_warning_recorded")}
     for i, (want, given) in enumerate(rows):
-        always = want.verdict == "violated" or want.kinds & {"node-died", "never-reached"}
+        is_missed, is_empty = given["protocol"] == "Misses", want.kinds & {"nothing-checked", "no-property"}
+        always = is_missed or not (want.ok or is_empty)
         assert (f"test_{i}" in failed) == bool(always or (strict and want.strict)), given
-        assert (f"test_{i}" in failed | warned) == bool(want.strict), given
+        assert (f"test_{i}" in failed | warned) == bool(want.strict or is_missed), given
 
 
 def test_a_node_that_dies_under_a_named_workload():
@@ -283,7 +288,7 @@ def test_a_node_that_dies_under_a_named_workload():
 
     with q.Cluster(Raises, nodes=1, workload="echo", time_limit=1) as c:
         c.load()
-        assert "node-died" in {one.kind for one in c.check().caveats}
+        assert c.check()["no-exception"].verdict == "violated"
 
 
 @pytest.fixture
@@ -345,10 +350,13 @@ def test_strict_reads_the_other_results_of_a_script(want, given, language, scrip
 
 
 @pytest.mark.parametrize("language", ["py", "lua"])
-def test_a_failed_campaign_is_a_caveat_of_its_script(language, script):
-    fails = 'q.campaign(protocol="2pc", seeds=1, events=100, bug="refuse-after-yes")'
-    code, data = script(language, fails)
-    assert code == 0 and data["outcome"]["headline"].startswith("ok, but a result of the script is violated")
+def test_a_script_fails_by_its_last_check_or_its_last_result(language, script):
+    passes = 'q.campaign(protocol="2pc", seeds=1, events=100)\n'
+    fails = passes.replace(")", ', bug="refuse-after-yes")')
+    agrees = 'b = q.Cluster("paxos"); b.propose("x"); b.check()\n'
+    codes = {"": 0, fails: 1, fails + passes: 0, agrees + fails: 1, DISAGREES + passes: 1}
+    codes[agrees + fails + "b.check()"] = 0
+    assert {source: script(language, source)[0] for source in codes} == codes
 
 
 def flags(given):
@@ -369,9 +377,10 @@ BRIEF = {"seeds": 2, "events": 100}
     (Want("unknown", "property-unknown", 3), {"protocol": "Unsure", **BRIEF}),
     (Want("unknown", "never-reached", 3), {"protocol": "Misses", **BRIEF}),
     (Want("ok", "fault-never-happened"), {"protocol": "raft", "plan": EARLY, **BRIEF}),
-    (Want("ok", "fault-impossible", 3), {"protocol": "2pc", "plan": EARLY, **BRIEF}),
-    (Want("ok", "nothing-checked"), {"protocol": "Silent", **BRIEF}),
+    (Want("unknown", "fault-impossible", 3), {"protocol": "2pc", "plan": EARLY, **BRIEF}),
+    (Want("unknown", "nothing-checked", 3), {"protocol": "Silent", **BRIEF}),
     (Want("ok", "assumption-broken"), {"protocol": "floodset", "plan": LOSSY, **BRIEF}),
+    (Want("unknown", "shared-variable", 3), {"protocol": "Shares", **BRIEF}),
 )
 def test_a_campaign(want, given, in_shell):
     protocol, word = protocol_of(given["protocol"])
@@ -390,8 +399,9 @@ def test_a_campaign(want, given, in_shell):
         {"protocol": "paxos", "proposals": ["a", "b"], "timeouts": 2, "memory": 1 << 20},
     ),
     (Want("unknown", "property-unknown", 3), {"protocol": "Unsure", "proposals": ["a"]}),
+    (Want("unknown", "never-reached", 3), {"protocol": "Misses", "proposals": ["a"]}),
     (Want("ok", "partly-checked"), {"protocol": "2pc", "proposals": ["a"], "depth": 7}),
-    (Want("ok", "nothing-checked"), {"protocol": "Silent", "proposals": ["a"]}),
+    (Want("unknown", "nothing-checked", 3), {"protocol": "Silent", "proposals": ["a"]}),
 )
 def test_model_checking(want, given, in_shell):
     protocol, word = protocol_of(given["protocol"])
@@ -420,7 +430,7 @@ WRITE = ("write", 1, "ok")
     (OK, (history(WRITE, ("read", 1, "ok")), 0)),
     (VIOLATED, (history(WRITE, ("read", 2, "ok")), 0)),
     (Want("unknown", "history-unknown", 3), (history(*[WRITE, ("read", 1, "ok")] * 50), 1)),
-    (Want("ok", "nothing-checked"), (history(("read", "nil", "ok")), 0)),
+    (Want("unknown", "nothing-checked", 3), (history(("read", "nil", "ok")), 0)),
 )
 def test_a_history(want, given, in_shell):
     text, memory = given
@@ -564,7 +574,7 @@ def test_a_grade_repeats_only_some_seeds(in_shell):
 
 @pytest.mark.slow
 def test_a_large_campaign():
-    want = Want("ok", "never-exercised", 3)
+    want = Want("ok", "never-exercised")
     in_python(want, q.campaign("bully", 1000, nodes=2, events=1, plan=q.Plan().crash(1, at=0), jobs=1))
 
 
@@ -582,30 +592,95 @@ def test_a_soak(want, given):
     in_asserts(want, result)
 
 
-# --- every cell of the manual's table ---
-
-RUNS = ["check", "campaign", "exploration", "history", "capture", "test", "script"]
-CELLS = {
-    "": ("ok", True, 0),
-    "exit code 3": ("ok", True, 3),
-    "fails; `ok` is true unless all seeds lack operations": ("unknown", True, 3),
-    "fails": ("unknown", False, 3),
-    "exit code 4": ("unknown", False, 4),
-}
+# --- the manual's tables ---
 
 
 def test_each_caveat_has_the_effect_that_the_manual_says():
     page = (ROOT / "docs/reference/verdicts.md").read_text()
-    rows = [[cell.strip() for cell in line.split("|")[1:-1]] for line in page.splitlines()]
-    effects = {row[0].strip("`"): row[1:] for row in rows if len(row) == len(RUNS) + 1}
+    failing = page.partition("\n## Caveats of an `ok`")[0]
     kinds = re.findall(r'X\(\w+, +"(.+?)"', (ROOT / "core/src/check/outcome.h").read_text())
-    assert len(kinds) > 15 and all(f"\n| `{kind}` | " in page for kind in kinds)
+    assert len(kinds) > 15
     for kind in kinds:
-        for of, cell in zip(RUNS, effects.get(kind, [""] * len(RUNS)), strict=True):
-            part = {"outcome": {"verdict": "ok", "caveats": [{"kind": kind, "text": "this\n  why"}]}}
-            got, failed = joined(of, [part]), joined(of, [part, {"verdict": "violated"}])
-            assert (got["verdict"], got["ok"], got["exit_code"]) == CELLS[cell], (kind, of)
-            assert got["strict_exit_code"] == (got["exit_code"] or 3)
-            assert got["headline"] == ("ok, but this" if got["verdict"] == "ok" else "unknown: this")
-            assert (failed["headline"], failed["ok"]) == ("violated", False)
-            assert failed["exit_code"] == (4 if got["exit_code"] == 4 else 1)
+        row = re.search(f"\\n\\| `{kind}` \\| .*", page)[0]
+        code = 4 if "exit code is 4" in row else 3 if row in failing else 0
+        part = {"outcome": {"verdict": "ok", "caveats": [{"kind": kind, "text": "this\n  why"}]}}
+        got, failed = joined([part]), joined([part, {"verdict": "violated"}])
+        assert (got["ok"], got["exit_code"], got["strict_exit_code"]) == (not code, code, code or 3), kind
+        assert got["headline"] == ("unknown: this" if code else "ok, but this")
+        assert (failed["headline"], failed["ok"], failed["exit_code"]) == (
+            "violated",
+            False,
+            4 if code == 4 else 1,
+        )
+
+
+# --- what makes a check fail ---
+
+
+class Typo(q.StateMachine):
+    def apply(self, index, command):
+        return str(1 // len(command.strip()))
+
+    def query(self, command):
+        return self.stat
+
+
+@pytest.mark.parametrize("read", [False, True])
+def test_an_exception_of_a_machine_is_a_violation(read):
+    with q.Cluster("raft", machine=Typo) as c:
+        c.client().call("fine")
+        assert c.check().ok
+        with pytest.raises(q.QuorateError):
+            c.client().call(" ", read=read, timeout=1)
+        assert [one.name for one in c.check().violations] == ["no-exception"]
+
+
+def test_a_logger_a_cache_and_data_of_the_script_are_not_shared_variables():
+    logger, doubled, limits = logging.getLogger("outcomes"), functools.cache(lambda n: 2 * n), [1]
+
+    class Reads(q.Node):
+        def on_propose(self, value, ticket):
+            logger.debug("%s of %s", doubled(ticket), limits[-1])
+            self.decide(ticket * 8 + self.id, value)
+            self.reply(ticket)
+
+    with q.Cluster(Reads) as c:
+        for limit in range(3):
+            c.propose("a")
+            limits.append(limit)
+        c.check().assert_ok()
+
+
+PENDING = """
+import quorate as q
+
+class Late(q.Node):
+    judged_by = "reliable-broadcast"
+
+    def on_propose(self, value, ticket):
+        self.note_broadcast(value)
+        self.note_delivery(value)
+        self.value, self.ticks = value, 0
+        self.set_timer("tick", 0.5)
+        self.reply(ticket)
+
+    def on_timer(self, name):
+        self.ticks += 1
+        self.set_timer("tick", 0.5)
+        if self.ticks == 2 * int(self.value):
+            self.send_all(self.value)
+
+    def on_message(self, sender, message):
+        self.note_delivery(message)
+
+def test_in_time(cluster): cluster(Late).propose("9")
+def test_too_late(cluster): cluster(Late).propose("30")
+def test_settle(cluster): cluster(Late, settle=31).propose("30")
+"""
+
+
+def test_the_fixture_waits_for_pending_work_and_then_fails(pytester, monkeypatch):
+    pytester.makepyfile(PENDING)
+    monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
+    done = pytester.inline_run("-pquorate.pytest_plugin", "--tb=no")
+    assert [one.head_line for one in done.getfailures()] == ["test_too_late"]

@@ -23,14 +23,16 @@ def test_a_property_without_evidence_is_only_in_the_details(protocol):
     assert re.findall(r"^([a-z-]+)  ", result.details(), re.M) == tested + untested
 
 
-def test_a_pass_that_checked_nothing_says_so_and_no_more():
+def test_a_run_that_checked_nothing_says_so_and_no_more():
     c = watchers()
     c.crash(3, at=1.5)
     c.run(9)
     result = c.check()
-    assert re.fullmatch(r"ok, but nothing was checked\n\n\d+ events in 9 s, trace hash \w+", str(result))
+    assert re.fullmatch(
+        r"unknown: nothing was checked\n  .*\n\n\d+ events in 9 s, trace hash \w+", str(result)
+    )
     assert result.details().splitlines()[5:] == ["mean time to detect a failure: 2.5 s"]
-    assert "nothing was checked" in repr(result) and "nothing was checked" in result._repr_html_()
+    assert "unknown" in repr(result) and "nothing was checked" in result._repr_html_()
 
 
 def test_a_custom_protocol_is_told_of_a_property_without_evidence():
@@ -56,7 +58,7 @@ def test_a_commit_mentions_blocking_only_if_it_happened():
     blocked = c.transaction([2, 3], coordinator=1, timeout=1)
     assert str(blocked).startswith("transaction n1:1 has no answer after 1 s; blocked: n2 for ")
     result = c.check()
-    assert str(result).startswith("ok, but a transaction is blocked, and there were no decisions to check\n")
+    assert str(result).startswith("unknown: a transaction is blocked, and there were no decisions to check\n")
     assert "2 votes are waiting for a decision; participants were blocked 2 times" in str(result)
     assert [caveat.kind for caveat in result.caveats] == ["blocked", "nothing-checked"]
 

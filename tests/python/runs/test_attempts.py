@@ -4,6 +4,7 @@ import pytest
 import quorate as q
 from other_raft import Raft
 from stage import example
+from verdict_support import finds_nothing
 
 ATTEMPTS = 1_000_000  # the first number of their habits
 
@@ -63,7 +64,7 @@ def test_a_fork_in_an_attempt_continues_alike():
         with c.fork() as twin:
             c.run(20)
             twin.run(20)
-            assert twin.hash == c.hash and c.check().ok
+            assert twin.hash == c.hash and finds_nothing(c.check())
 
 
 @pytest.mark.slow

@@ -12,6 +12,7 @@ def crashed(protocol, **arguments):
 
     def note(run):
         nodes.update(event["node"] for event in run.events("crash"))
+        return True
 
     q.campaign(protocol, 3, nodes=3, events=1, jobs=1, disk="memory", properties=[note], **arguments)
     return nodes

@@ -4,6 +4,7 @@ from typing import ClassVar
 
 import pytest
 import quorate as q
+from verdict_support import finds_nothing
 
 KINDS = {"crash", "restart", "pause", "partition", "loss", "delay", "reorder", "duplicate", "corrupt", "skew"}
 
@@ -91,7 +92,7 @@ def test_a_kind_that_never_took_effect_is_a_caveat():
     options = {"jobs": 1, "events": 1, "nodes": 5, "workload": {"clients": 1, "operations": 1}}
     result = q.campaign(Early, 30, **options)
     assert set(result.faults) == {"pause", "duplicate"}
-    assert result.ok and lacks_a_kind(result) and "no seed tested duplicate," in str(result)
+    assert finds_nothing(result) and lacks_a_kind(result) and "no seed tested duplicate," in str(result)
     assert not lacks_a_kind(q.campaign(Early, 29, **options))
     for chosen in ({"plan": q.Plan()}, {"aim": True}):
         assert not lacks_a_kind(q.campaign(Early, 30, **options, **chosen))

@@ -10,6 +10,7 @@ import pytest
 import quorate as q
 from abilities import TAKE_REQUESTS
 from quorate.cli import main
+from verdict_support import finds_nothing
 
 PROTOCOLS = [p["name"] for p in q.protocols()]
 MOMENTS = ["leader", "candidate", "follower", "role", "term", "append", "ack", "commit", "ballot", "decide"]
@@ -22,7 +23,7 @@ def test_the_verdict_begins_with_the_fault_that_never_happened():
         c.lose(on="send:promise")
         c.propose("a")
         first, second, *rest = str(c.check()).splitlines()
-        assert c.check().ok and first == "ok, but 1 of 2 faults never happened"
+        assert not c.check().ok and first == "unknown: 1 of 2 faults never happened"
         assert "send:promis" in second and second in str(c.faults()) and "send:promis" not in str(rest)
 
 
@@ -69,7 +70,7 @@ def test_the_counts_are_the_drops_of_the_trace(transport):
 def test_a_link_fault_happens_once_time_passes():
     with q.Cluster("paxos") as c:
         c.isolate(1)
-        assert c.check().ok and c.check().idle
+        assert finds_nothing(c.check()) and c.check().idle
         c.run(0.001)
         assert not c.check().idle
 
@@ -194,7 +195,8 @@ def test_parts_that_run_elsewhere_add_up():
 def test_only_a_proof_changes_the_exit_code(protocol, code, tmp_path, capsys):
     (path := tmp_path / "plan.json").write_text(json.dumps([{"at": 0, "do": "crash", "node": "leader"}]))
     assert main(["campaign", protocol, "--seeds", "2", "--events", "1", "--plan", str(path)]) == code
-    assert capsys.readouterr().out.startswith("ok, but the fault never happened")
+    verdict = "unknown:" if code else "ok, but"
+    assert capsys.readouterr().out.startswith(f"{verdict} the fault never happened")
 
 
 @pytest.mark.parametrize(("option", "figure"), [("delay", "30 ms"), ("jitter", "10 ms")])

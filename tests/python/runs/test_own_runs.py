@@ -134,7 +134,9 @@ def test_the_commands_take_a_file_and_say_when_it_has_changed_or_is_gone(tmp_pat
     file = json.loads(command(1, "campaign", *spec, "--json"))["violations"][0]["file"]
     assert json.loads(command(1, "replay", file, "--json"))["same"]
     assert json.loads(command(0, "shrink", file, "--json"))["code"]["protocol"]["name"] == "FirstWins"
-    own.write_text(own.read_text().replace("self.decide(1, value)", "pass"))
+    own.write_text(
+        own.read_text().replace("self.decide(1, value)", "self.decide(ticket * 8 + self.id, value)")
+    )
     assert main(["replay", file]) == 0 and "has changed since this run was saved" in capsys.readouterr().err
     own.rename(runs / own.name)  # beside the run
     assert main(["replay", file]) == 0 and "quorate: warning: " in capsys.readouterr().err
@@ -153,10 +155,9 @@ def test_a_class_of_a_notebook_is_handed_over():
 
 
 def agreement(run):
-    """Has the name of a checker."""
+    return True
 
 
-@pytest.mark.filterwarnings("ignore:.*asserts nothing")
 def test_no_verdict_hides_another():
     """Two properties of one name, or one with a checker's name, would hide a verdict, and are refused."""
     for given, text in (([agreement], "judged already"), ([few_events, few_events], "two properties")):

@@ -295,11 +295,11 @@ def test_a_fault_is_known_by_its_call(run):
 @pytest.mark.parametrize("action", ["always", "error"])
 def test_a_caveat_warns_once_for_each_test(run, action):
     result = run(CAVEATS, f"-W{action}::UserWarning", "-Wignore::pytest.PytestWarning")
-    result.assert_outcomes(passed=9, failed=1)
-    result.stdout.fnmatch_lines(["state is in must_reach, but *", "* in any seed: *", "*first in seed 2"])
+    result.assert_outcomes(passed=8, failed=2)
+    result.stdout.fnmatch_lines(["*first in seed 2", "state is in must_reach, but *", "* in any seed: *"])
     calls = result.reprec.getcalls("pytest_warning_recorded")
     warned = [call.nodeid.rpartition("::test_")[2] for call in calls if call.nodeid]
-    assert warned == ["unmarked", "idle", "idle_elsewhere", "nothing", "unknown", "unreached"]
+    assert warned == ["unmarked", "idle", "idle_elsewhere", "nothing", "unreached"]
 
 
 @pytest.mark.slow

@@ -9,6 +9,7 @@ import pytest
 import quorate as q
 from other_raft import Raft
 from quorate.museum.paxos import Synod
+from verdict_support import finds_nothing
 
 
 def scenes_of(run):
@@ -201,7 +202,7 @@ def test_a_fork_in_a_scene_continues_alike():
         with c.fork() as twin:
             c.run(20)
             twin.run(20)
-            assert twin.hash == c.hash and c.check().ok
+            assert twin.hash == c.hash and finds_nothing(c.check())
         assert c.propose("after the scenes")
 
 

@@ -62,6 +62,8 @@ def test_a_campaign_ends_early_as_one_of_fewer_seeds(jobs, properties):
 @pytest.mark.parametrize("awake, stuck", [(8, 0), (99, 1)])
 def test_a_slow_recovery_is_not_stuck(awake, stuck):
     class Sleeper(q.Node):
+        judged_by = ""
+
         def on_start(self):
             self.state = False
             self.set_timer("wake", awake)

@@ -58,7 +58,7 @@ def test_the_check_reads_what_the_test_wrote_after_the_faults():
 
 def test_a_test_that_no_server_answers_has_checked_nothing():
     result = checked(CALL + "true")
-    assert result.ok and [caveat.kind for caveat in result.caveats] == ["nothing-checked"]
+    assert not result.ok and [caveat.kind for caveat in result.caveats] == ["nothing-checked"]
     assert "address and port" in str(result)
 
 

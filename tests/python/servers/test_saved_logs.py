@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from program_support import virtual
+from verdict_support import finds_nothing
 
 pytestmark = virtual
 CALL = "bash -c ': </dev/tcp/{address}/1' 2>/dev/null || :; "  # the server refuses it
@@ -83,7 +84,7 @@ def test_the_verdict_names_each_type_of_stack_trace_of_the_nodes():
         ("panic: nil map", 1),
         ("thread 'pool' panicked at a.rs:1:2:", 1),
     ]
-    assert result.ok and "n0 logged KeyError: 7" in str(result)
+    assert finds_nothing(result) and "n0 logged KeyError: 7" in str(result)
 
 
 def test_the_files_of_the_test_replace_only_those_of_an_earlier_run():

@@ -12,6 +12,7 @@ from lua_support import run_lua
 from program_support import virtual
 from quorate.cli import main
 from quorate.testing import Clusters
+from verdict_support import finds_nothing
 
 pytestmark = virtual
 slow = pytest.mark.slow
@@ -66,14 +67,14 @@ def test_a_service_has_its_own_name_variables_and_replicas():
         [services.db]
         command = "echo $A$B; sleep 99"
     """)
-    assert checked(q.Server("app.toml", "-x")).ok
+    assert finds_nothing(checked(q.Server("app.toml", "-x")))
     assert (log("db"), log("worker-2")) == ("12\n", "worker-2 2/2 127.1.0.2 13 sub -x\n")
     assert log("test") == "127.1.0.2 worker-1 worker\n127.1.0.3 worker-2 worker\n"
 
 
 def test_a_service_starts_after_the_init_of_its_dependency():
     app = {"command": "date +%S; sleep 99", "depends_on": ["db"], "start_timeout": 2}
-    assert run("true", {"app": app, "db": {**IDLE, "init": "sleep 5"}}).ok
+    assert finds_nothing(run("true", {"app": app, "db": {**IDLE, "init": "sleep 5"}}))
     assert log("app") == "06\n"
 
 
@@ -200,7 +201,7 @@ def test_the_test_crashes_a_service_and_waits_for_it():
     test += "(sleep 3; quorate-fault restart worker) & "
     test += "env -i /bin/sh -c 'quorate-fault wait_ready worker'; date +%S"
     result = run(test)
-    assert result.ok and not caveat(result), result
+    assert finds_nothing(result) and not caveat(result), result
     late = "quorate-fault: worker-2 is not ready after 2 s: it has crashed; restart it first"
     assert log("test").splitlines() == [late, "03", "07"]
     assert steps(result) == ["crash worker-2", "restart worker-1", "restart worker-2"]
@@ -454,7 +455,7 @@ def test_a_service_that_is_named_like_a_role_restarts_without_a_warning():
         c.crash("primary")
         c.restart("primary")
         c.load()
-        assert c.check().ok and not log("test")
+        assert finds_nothing(c.check()) and not log("test")
 
 
 @slow

@@ -10,6 +10,7 @@ import pytest
 import quorate as q
 from lua_support import run_lua
 from program_support import virtual
+from verdict_support import finds_nothing
 
 pytestmark = virtual
 CALL = "bash -c ': </dev/tcp/{address}/1' 2>/dev/null || :; "  # the server refuses it
@@ -45,7 +46,7 @@ def cluster(command, **fields):
 def ending(c):
     """The faults with their rounded ends, and the node's log."""
     c.load()
-    assert c.check().verdict == "ok", c.check()
+    assert finds_nothing(c.check()), c.check()
     faults = [(f["fault"], round(f["end"], 1)) for f in c.check().workload["faults"]]
     return faults, Path("logs/n0.log").read_text().split()
 

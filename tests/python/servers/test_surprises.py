@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from program_support import virtual
+from verdict_support import finds_nothing
 
 pytestmark = virtual
 IDLE = {"command": "sleep 1000", "ready": "true"}
@@ -55,7 +56,7 @@ def test_the_users_own_merged_log_stays():
         checked(server, ".", nodes=1)
     assert Path("merged.log").read_text() == "mine"
     Path("merged.log").unlink()
-    assert checked(server, ".", nodes=1).ok and checked(server, ".", nodes=1).ok
+    assert finds_nothing(checked(server, ".", nodes=1)) and finds_nothing(checked(server, ".", nodes=1))
 
 
 def test_the_report_has_the_warning_of_a_tests_fault():
@@ -69,7 +70,7 @@ def test_a_hole_needs_room_on_a_full_disk():
     write = "dd if=/dev/zero of=$f bs=1K seek=9 count=1 conv=notrunc 2>/dev/null || echo $f"
     command = f"sleep 3; for f in hole reserved written; do {write}; done; sleep 99"
     server = q.Server(setup=setup, command=command, ready="true", test=CALL + "sleep 4")
-    assert checked(server, plan=q.Plan().at(1, "fill", node=1), nodes=1).ok
+    assert finds_nothing(checked(server, plan=q.Plan().at(1, "fill", node=1), nodes=1))
     assert Path("logs/n0.log").read_text().split() == ["hole"]
 
 
@@ -100,7 +101,9 @@ def test_the_users_own_test_log_stays():
             checked(server, ".")
     assert Path("test.log").read_text() == "mine"
     Path("test.log").unlink()
-    assert checked(server, ".").ok and checked(q.Server(**IDLE, test=CALL), ".", nodes=1).ok
+    assert finds_nothing(checked(server, ".")) and finds_nothing(
+        checked(q.Server(**IDLE, test=CALL), ".", nodes=1)
+    )
 
 
 def test_a_test_log_beside_the_logs_of_a_run_is_not_taken_for_a_result():
@@ -141,7 +144,7 @@ def test_a_compose_file_is_refused_with_the_right_format():
 def test_a_failure_that_a_pipeline_hides_is_a_caveat(test, hidden):
     result = checked(q.Server(**IDLE, test=CALL + test), nodes=1)
     said = "".join(c.text for c in result.caveats if c.kind == "partly-checked")
-    assert result.ok and (hidden in said if hidden else not said)
+    assert finds_nothing(result) and (hidden in said if hidden else not said)
 
 
 def test_a_campaign_has_the_hidden_failure_of_a_check():
@@ -179,7 +182,7 @@ def test_a_suite_that_only_skips_has_a_caveat(runner, skips):
     with Path("output").open("w") as output:
         subprocess.run([*command, file], stdout=output, stderr=output, check=True)
     result = checked(q.Server(**IDLE, test=CALL + "cat output"), nodes=1)
-    assert result.ok and ("all tests were skipped" in str(result)) == skips
+    assert finds_nothing(result) and ("all tests were skipped" in str(result)) == skips
 
 
 @pytest.mark.slow

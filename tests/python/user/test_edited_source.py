@@ -72,7 +72,7 @@ def test_a_file_that_was_edited_before_its_first_use_is_not_believed(goal, tmp_p
     (file := tmp_path / "late_goal.py").write_text(SOURCE[SOURCE.index("def done") :])
     late = importlib.import_module("late_goal")
     file.write_text(ASSERTING[ASSERTING.index("def done") :])
-    assert verdict(goal.Idle, late.done) == "unknown"
+    assert verdict(goal.Idle, late.done) == "violated"
     assert not parcel_of(late.done).sources  # it is copied
     del sys.modules["late_goal"]
 

@@ -160,11 +160,8 @@ def forgets_with_a_module(nodes):
 
 @pytest.mark.parametrize("invariant", [forgets_with_a_set, forgets_with_a_module])
 def test_a_bare_condition_is_a_forgotten_return(invariant):
-    with q.Cluster(type("Judged", (Keeps,), {"invariants": [invariant]}), nodes=1) as c:
-        c.run(1)
-        report = c.check()
-    assert report.verdict == "violated"
-    assert "`return`" in str(report)
+    with pytest.raises(q.ArgumentError, match="returns nothing and asserts nothing"):
+        q.Cluster(type("Judged", (Keeps,), {"invariants": [invariant]}), nodes=1)
 
 
 REGISTRY = """import quorate as q

@@ -78,10 +78,8 @@ def test_a_check_names_dead_nodes_first():
 
     with q.Cluster(Peer) as c:
         c.run(1)
-        first, second, *_ = str(c.check()).splitlines()
-        assert first.startswith("ok, but 3 nodes died of an exception") and second.startswith(
-            "n1, n2, n3 died"
-        )
+        first, *rest = str(c.check()).splitlines()
+        assert first.startswith("violated: no-exception") and rest[2].startswith("n1, n2, n3 died")
 
 
 @pytest.mark.parametrize("library", ["loguru", "structlog"])

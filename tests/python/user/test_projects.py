@@ -19,6 +19,7 @@ from quorate._user.source.parcel import parcel_of
 from quorate._user.source.project import home_of_file
 from quorate._user.source.record import place_of
 from quorate.cli import main
+from verdict_support import finds_nothing
 
 RULES = "EAGER = True\n"
 CHOOSER = """
@@ -377,7 +378,7 @@ def test_a_replay_of_changed_code_only_names_the_settings(tmp_path):
     write(tmp_path, {"chooser.py": VARIANTS + "# edited"})
     with pytest.warns(UserWarning, match="has changed"), pytest.warns(match="present values: CONFIG was"):
         result = q.replay(run).check()
-    assert result.ok and "other-settings" in [caveat.kind for caveat in result.caveats]
+    assert finds_nothing(result) and "other-settings" in [caveat.kind for caveat in result.caveats]
 
 
 def test_a_setting_may_have_the_name_of_an_attribute(tmp_path):

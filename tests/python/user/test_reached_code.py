@@ -8,6 +8,7 @@ import warnings
 
 import pytest
 import quorate as q
+from verdict_support import finds_nothing
 
 USER = """
 import quorate as q
@@ -53,7 +54,7 @@ def test_a_marker_survives_a_restart(user):
 
 
 def test_an_import_is_no_change_of_a_shared_variable(user):
-    assert q.explore(user.Node, nodes=1, proposals=["a"], jobs=1).ok
+    assert finds_nothing(q.explore(user.Node, nodes=1, proposals=["a"], jobs=1))
 
 
 @pytest.mark.slow(but=["False"])
@@ -96,4 +97,4 @@ def test_assigning_to_a_field_is_not_assigning_to_a_global():
         warnings.simplefilter("error")
         key += "a"
         c.propose(key)
-        assert c.check().ok
+        assert finds_nothing(c.check())

@@ -19,19 +19,23 @@ PLAIN = {
     "return assert": (None, "return assert(n.ok, 'not ok')"),
     "numpy assert": ("numpy.testing.assert_equal(bad(n), [])", None),
     "reason or nothing": ("if bad(n): return f'not {n.id}'", "if not n.ok then return 'not ok' end"),
+    "formatted reason": (
+        "for id in bad(n): return 'not {}'.format(id)",
+        "for _, id in ipairs(bad(n)) do return ('not %d'):format(id) end",
+    ),
     "condition or reason": ("return n.ok or 'not ok'", "return n.ok or 'not ok'"),
     "condition, reason": (None, "return n.ok, 'not ok'"),
     "nil, reason": (None, "if not n.ok then return nil, 'not ok' end return true"),
     "false or nothing": ("if bad(n): return False", "if not n.ok then return false end"),
-    "guard": (
-        "if not n.asked: return\n return not bad(n)",
-        "if not n.asked then return end return #bad(n) == 0",
-    ),
     "helper": ("return fine(n)", "return fine(n)"),
     "helper asserts": ("insist(n)", "insist(n)"),
     "method asserts": ("n.check()", "n:check()"),
 }
 ODD = {
+    "guard": (
+        "if not n.asked: return\n return not bad(n)",
+        "if not n.asked then return end return #bad(n) == 0",
+    ),
     "raise": ("if bad(n): raise ValueError('not ok')", "if not n.ok then error 'not ok' end"),
     "reason or empty": ("return ', '.join(map(str, bad(n)))", "return table.concat(bad(n), ', ')"),
     "reason in a variable": (
@@ -52,10 +56,10 @@ ODD = {
     "flag or nothing": ("return n.ok or None", "return n.ok or nil"),
     "value or nothing": ("return n.decided", "return n.decided"),
     "value or empty": ("return n.value", "return n.value"),
-    "no return": ("all([n.ok])", "local _ = n.ok"),
-    "helper's result dropped": ("fine(n)", "fine(n)"),
-    "method's result dropped": ("n.is_ok()", "n:is_ok()"),
-    "assert, result dropped": ("assert n.id\n fine(n)", None),
+    "assert, true or nothing": (
+        "assert n.id\n if n.ok: return True",
+        "assert(n.id) if n.ok then return true end",
+    ),
     "generator without all": ("return (one.ok for one in [n])", None),
     "list without all": ("return [n.ok]", "return { n.ok }"),
     "method not called": ("return n.is_ok", "return n.is_ok"),
@@ -68,7 +72,7 @@ CASES = [  # with whether n is ok at first, and after a proposal
     for role in (*SAFETY, "eventually", "sometimes", "must_reach", "leads_to")
     for holds in (True, False)
 ]
-ADVICE = re.compile(r"let it return|add `return`")
+ADVICE = re.compile("let it return")
 
 PYTHON = """
 def bad(n): return [] if n.ok else [n.id]
@@ -187,25 +191,24 @@ def test_workers_give_the_same_advice():
     assert one == two and "counts as true" in one[0]
 
 
-class Log:
-    def is_empty(self):
-        return True
+def test_a_goal_that_returns_a_method_is_violated():
+    assert result_of("run", Flips, eventually=[lambda nodes: nodes[1].is_ok]).verdict == "violated"
 
 
-def drops_a_result(nodes):
-    Log().is_empty()
-
-
-@pytest.mark.parametrize("goal", [drops_a_result, lambda nodes: nodes[1].is_ok])
-def test_a_goal_that_cannot_be_false_is_violated(goal):
-    assert result_of("run", Flips, eventually=[goal]).verdict == "violated"
+@pytest.mark.parametrize("body", ["all([n.ok])", "fine(n)", "n.is_ok()", "n.id in n.peers", "pass"])
+@pytest.mark.parametrize("role", ["invariants", "eventually", "sometimes", "must_reach"])
+@pytest.mark.parametrize("tool", ["run", "explore", "campaign"])
+def test_a_function_that_can_neither_fail_nor_object_is_refused(tool, role, body):
+    exec(PYTHON.replace("BODY", body), scope := {})
+    with pytest.raises(q.ArgumentError, match="returns nothing and asserts nothing"):
+        result_of(tool, Flips, **{role: [scope["of_state"]]})
 
 
 def test_an_empty_list_of_offenders_has_advice_in_its_verdict():
     assert "let it return true" in result_of("run", Flips, invariants={"it": lambda nodes: []})["it"].text
 
 
-@pytest.mark.parametrize("form", [form for form, (body, _) in PLAIN.items() if body and form != "guard"])
+@pytest.mark.parametrize("form", [form for form, (body, _) in PLAIN.items() if body])
 def test_a_goal_needs_no_source(form):
     """As in `python -c`."""
     scope = {"numpy": pytest.importorskip("numpy")} if "numpy" in form else {}
@@ -222,21 +225,9 @@ class Stores(Flips):
         super().on_start()
         self.log, self.then = ["a"], self.is_ok
 
-    def first_entry(self):
-        return self.log[0]
-
 
 def has_an_entry(nodes):
-    nodes[1].first_entry()
-
-
-def drops_a_flag(nodes):
-    nodes[1].is_ok()
-
-
-def test_an_invariant_may_call_a_method_for_its_error():
-    results = [result_of("run", Stores, invariants=[one]) for one in (has_an_entry, drops_a_flag)]
-    assert [(one.verdict, len(one.warnings)) for one in results] == [("ok", 0), ("ok", 1)]
+    assert nodes[1].log
 
 
 @pytest.mark.parametrize(

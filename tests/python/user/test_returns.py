@@ -5,12 +5,16 @@ from __future__ import annotations
 
 import dataclasses
 import enum
+import subprocess
+import sys
 import warnings
 from collections import Counter
-from functools import partial
+from functools import partial, wraps
+from types import FunctionType
 
 import pytest
 import quorate as q
+from verdict_support import finds_nothing
 
 
 class Asked(q.Node):
@@ -126,8 +130,8 @@ class Callable:
 # Lambdas in one line are told apart.
 IN_ONE_LINE = [lambda given: given and None, lambda given: None if given else "empty"]
 
-# ok: it holds. says: it holds, and its evidence says that it returned nothing. warns: it holds with a
-# warning. no: it is false. wrong: it is refused, or violated with its line. A star marks where 0.4.0 differs.
+# ok: it holds. warns: it holds with a warning. no: it is false. wrong: it is refused, or violated with its
+# line.
 ROLES = ("invariants", "eventually", "sometimes", "constraint", "properties")
 TABLE = {
     "true": (returning(True), "ok ok ok ok ok"),
@@ -138,12 +142,12 @@ TABLE = {
     "0": (returning(0), "no no no no no"),
     "list": (returning([False, 2]), "no warns warns ok no"),
     "empty list": (returning([]), "no no no no no"),
-    "numpy true": (partial(numpy, lambda np: np.all([1])), "ok* ok ok ok ok*"),
+    "numpy true": (partial(numpy, lambda np: np.all([1])), "ok ok ok ok ok"),
     "numpy false": (partial(numpy, lambda np: np.all([0])), "no no no no no"),
-    "pair": (returning((False, "why")), "wrong* wrong* wrong* wrong* wrong*"),
+    "pair": (returning((False, "why")), "wrong wrong wrong wrong wrong"),
     "true pair": (returning((True, "why")), "no warns warns ok no"),
-    "generator": (yields, "wrong* wrong* wrong* wrong* wrong*"),
-    "iterator": (lambda given: map(bool, [0]), "wrong* wrong* wrong* wrong* wrong*"),
+    "generator": (yields, "wrong wrong wrong wrong wrong"),
+    "iterator": (lambda given: map(bool, [0]), "wrong wrong wrong wrong wrong"),
     "assertion": (fails, "no no no wrong no"),
     "error": (raises, "wrong wrong wrong wrong wrong"),
     "asserts": (asserts, "ok ok ok no ok"),
@@ -153,34 +157,44 @@ TABLE = {
     "objects": (objects, "ok ok ok no ok"),
     "objects in a lambda": (IN_ONE_LINE[1], "ok ok ok no ok"),
     "formats": (lambda given: None if given else "no " + ", ".join(given), "ok ok ok no ok"),
-    "skips": (skips, "ok ok ok ok ok"),
-    "guarded": (guarded, "ok no no no ok"),
+    "skips": (skips, "wrong no ok ok ok"),
+    "guarded": (guarded, "wrong no no no wrong"),
     "affirms late": (affirms_late, "wrong ok ok no ok"),
-    "asserts, never affirms": (asserts_and_never_affirms, "ok no* no* no ok"),
-    "conjunction": (IN_ONE_LINE[0], "warns* no no no ok"),
-    "call": (lambda given: asserts(given), "says* no no no ok"),
-    "forgets": (forgets, "wrong wrong wrong no warns"),
-    "forgets beside a list": (forgets_beside_a_list, "wrong* wrong* wrong* no warns*"),
-    "forgets a helper": (forgets_a_helper, "wrong wrong wrong no warns"),
-    "forgets a method": (forgets_a_method, "wrong wrong wrong no warns"),
+    "asserts, never affirms": (asserts_and_never_affirms, "wrong no no no wrong"),
+    "conjunction": (IN_ONE_LINE[0], "ok no no no ok"),
+    "call": (lambda given: asserts(given), "ok no no no ok"),
+    "forgets": (forgets, "wrong wrong wrong no wrong"),
+    "forgets beside a list": (forgets_beside_a_list, "wrong wrong wrong no wrong"),
+    "forgets a helper": (forgets_a_helper, "wrong wrong wrong no wrong"),
+    "forgets a method": (forgets_a_method, "wrong wrong wrong no wrong"),
     "no source, asserts": (without_source("assert given"), "ok ok ok no ok"),
-    "no source, forgets": (without_source("bool(given)"), "warns* unknown* warns* no says*"),
-    "no source, lambda": (eval("lambda given: given and None"), "says* no no no ok"),
+    "no source, forgets": (without_source("bool(given)"), "wrong wrong wrong no wrong"),
+    "no source, lambda": (eval("lambda given: given and None"), "ok no no no ok"),
 }
 
 
-def cell(holds, text, warned, evidence=""):
-    if not holds and "may mean true or false" in text:
-        return "unknown"
+def cell(holds, text, warned):
     if not holds:
-        return "wrong" if "test_returns.py, line" in text else "no"
-    return "warns" if warned else "says" if "returned nothing" in evidence else "ok"
+        return "wrong" if "test_returns.py, line" in text or "<string>, line" in text else "no"
+    return "warns" if warned else "ok"
+
+
+def or_refused(tool):
+    @wraps(tool)
+    def call(role, function):
+        try:
+            return tool(role, function)
+        except q.ArgumentError as error:
+            return cell(False, str(error), False)
+
+    return call
 
 
 def declaring(role, function):
     return type("Declares", (Asked,), {role: {"it": function}, "settle": 0.1})
 
 
+@or_refused
 def in_a_run(role, function):
     with q.Cluster(declaring(role, function), nodes=1) as c:
         c.propose("a")
@@ -188,27 +202,27 @@ def in_a_run(role, function):
         result = c.check()
     if role == "sometimes":  # it has no verdict of its own
         return cell(result.verdict != "violated" and result.sometimes["it"], str(result), result.warnings)
-    return cell(result.ok, str(result), result.warnings, result["it"].evidence)
+    return cell(result.ok, str(result), result.warnings)
 
 
+@or_refused
 def in_a_search(role, function):
     if role == "constraint":
-        try:
-            return cell(q.explore(Asked, nodes=1, proposals=["a"], constraint=function), "", False)
-        except q.ArgumentError as error:
-            return cell(False, str(error), False)
+        given = {"constraint": function, "invariants": [lambda nodes: True]}
+        return cell(q.explore(Asked, nodes=1, proposals=["a"], **given).verdict != "violated", "", False)
     result = q.explore(declaring(role, function), nodes=1, proposals=["a"])
-    holds = result.ok and result.sometimes.get("it", 1)
-    return cell(holds, str(result), result.warnings, result.evidence.get("it", ""))
+    holds = finds_nothing(result) and result.sometimes.get("it", 1)
+    return cell(holds, str(result), result.warnings)
 
 
+@or_refused
 def in_a_campaign(role, function):
     kind, properties = (Asked, [function]) if role == "properties" else (declaring(role, function), [])
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
         result = q.campaign(kind, 1, nodes=1, events=20, jobs=1, properties=properties)
-    text, evidence = "".join(one.text for one in result.violations) or str(result), str(result.evidence)
-    return cell(result.ok and result.sometimes.get("it", 1), text, caught or result.warnings, evidence)
+    text = "".join(one.text for one in result.violations) or str(result)
+    return cell(result.ok and result.sometimes.get("it", 1), text, caught or result.warnings)
 
 
 @pytest.mark.slow
@@ -218,29 +232,44 @@ def test_the_table(row):
     function = function() if isinstance(function, partial) else function
     if isinstance(function, Callable):
         function.__name__ = "it"
-    expected = dict(zip(ROLES, cells.replace("*", "").split(), strict=True))
+    expected = dict(zip(ROLES, cells.split(), strict=True))
     tools = {in_a_run: ROLES[:3], in_a_search: ROLES[:4], in_a_campaign: ROLES[4:]}
     found = {(tool.__name__, role): tool(role, function) for tool, roles in tools.items() for role in roles}
     assert found == {key: expected[key[1]] for key in found}
 
 
-@pytest.mark.parametrize("role", ROLES[:3])
-def test_a_campaign_tells_of_a_function_that_only_returned_nothing(role):
-    function, cells = TABLE["no source, forgets"]
-    assert in_a_campaign(role, function) == cells.split()[ROLES.index(role)].rstrip("*")
+@pytest.mark.parametrize(
+    "function", [asserts, objects, skips, guarded, affirms_late, asserts_and_never_affirms, forgets]
+)
+def test_a_verdict_does_not_depend_on_the_source(function):
+    copy = FunctionType(function.__code__.replace(co_filename="<string>"), globals())
+    assert [in_a_run(role, copy) for role in ROLES[:3]] == [in_a_run(role, function) for role in ROLES[:3]]
 
 
-def test_without_a_source_a_truth_value_makes_nothing_false():
-    late = without_source("if asked(given): return True")
-    assert [in_a_run(role, late) for role in ROLES[:3]] == ["no", "ok", "ok"]
-    assert in_a_search("eventually", late) == "no"
-    early = without_source("if not asked(given): return True")
-    assert in_a_run("eventually", early) == in_a_search("eventually", early) == "no"
+@pytest.mark.parametrize("first", ["pass", "assert given"])
+@pytest.mark.parametrize("result", ["True", "node.id > 0", "bool(node.id)"])
+def test_a_passing_assertion_hides_no_violation(first, result):
+    """The function looks for an idle node, and finds none after the proposal."""
+    body = f"{first}\n    for node in given.values():\n        if not node.asked: return {result}"
+    for tool in (in_a_run, in_a_search, in_a_campaign):
+        assert tool("invariants", without_source(body)) == "wrong"
 
 
-def test_without_a_source_a_guard_in_an_invariant_holds_with_a_warning():
-    guarded = without_source("if not asked(given): return\n    return asked(given) > 0")
-    assert in_a_run("invariants", guarded) == "warns"
+def test_a_property_that_is_true_in_one_seed_and_none_in_another_is_no_ok():
+    def odd(run):
+        return bool(run.seed % 2) or None
+
+    for jobs in (1, 2):
+        result = q.campaign(Asked, 4, nodes=1, events=20, jobs=jobs, properties=[odd])
+        assert result.verdict == "unknown" and "returns nothing in some cases" in str(result)
+
+
+@pytest.mark.parametrize("call", ["Cluster(Own)", "explore(Own)", "campaign('raft', 1, properties=[never])"])
+def test_properties_are_refused_if_python_removes_assertions(call):
+    source = "import quorate as q\ndef never(given): assert not given\n"
+    source += f"class Own(q.Node): invariants = [never]\nq.{call}"
+    done = subprocess.run([sys.executable, "-O", "-c", source], capture_output=True, text=True, check=False)
+    assert done.returncode and "the property never cannot be checked, because python -O" in done.stderr
 
 
 def test_a_late_truth_value_shows_that_nothing_was_false():
@@ -257,8 +286,8 @@ def test_a_late_truth_value_shows_that_nothing_was_false():
 
 
 @pytest.mark.parametrize("tool", [q.Cluster, q.explore, q.campaign])
-def test_the_row_of_a_function_that_held_by_its_source_says_so(tool):
-    given = {"nodes": 1, "invariants": [asserts, skips]}
+def test_the_row_of_a_function_that_returned_nothing_says_so(tool):
+    given = {"nodes": 1, "invariants": [asserts, lambda nodes: True]}
     if tool is q.Cluster:
         with q.Cluster(Asked, **given) as c:
             result = c.check()

@@ -11,6 +11,7 @@ from checkout import ROOT
 from live_support import PatientCluster
 from quorate._user.protocols.byzantine import mixed
 from quorate._user.source.locate import loaded
+from verdict_support import finds_nothing
 
 EXAMPLES = ROOT / "examples"
 abd, bracha, gossip = (loaded(str(EXAMPLES / f"{name}.py")) for name in ("register", "bracha", "push_gossip"))
@@ -195,7 +196,7 @@ def test_a_byzantine_node_forges_no_sender_and_is_not_judged():
     with q.Cluster(Listener, byzantine={1: Impostor}) as c, c.fork() as fork:
         fork.run(1)
         assert fork.state(3) == 1
-        assert fork.check().ok and "Byzantine: n1" in str(fork.check())
+        assert finds_nothing(fork.check()) and "Byzantine: n1" in str(fork.check())
     with q.Cluster(Listener, byzantine={1: Listener}) as c:
         assert c.propose("x").answer == b"n2"
 

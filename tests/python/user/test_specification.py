@@ -9,6 +9,7 @@ import random
 
 import pytest
 import quorate as q
+from verdict_support import finds_nothing
 
 pytest_plugins = ["pytester"]
 SMALL = {"events": 200, "nodes": 3}
@@ -385,7 +386,7 @@ def test_a_deadlock_is_a_violation_and_a_bound_is_none():
         def on_timer(self, name):
             self.set_timer("again", 1)
 
-    assert q.explore(Polite, nodes=2, proposals=["a", "b"]).ok
+    assert finds_nothing(q.explore(Polite, nodes=2, proposals=["a", "b"]))
     assert q.explore(Polite, nodes=2, proposals=["a"], deadlock=True).properties["no-deadlock"] == "ok"
     result = q.explore(Polite, nodes=2, proposals=["a", "b"], deadlock=True)
     assert result.confirmed and "n1 and n2 have open requests" in str(result)
@@ -414,14 +415,17 @@ def raises(nodes):
 
 def assigns(nodes):
     nodes[1].holds = "seen"
+    return True
 
 
 def appends(nodes):
     nodes[2].peers.append(2)
+    return True
 
 
 def sends(nodes):
     nodes[1].send(2, "x")
+    return True
 
 
 @pytest.mark.parametrize("kind", ["invariants", "sometimes", "eventually"])
@@ -469,13 +473,8 @@ def test_a_node_that_is_down_is_explained():
         assert "n1 is down" in c.check()["first"].text
 
 
-def test_methods_with_these_names_stay_methods():
-    class Bank(Grab):
-        def settle(self):
-            pass
-
-        def eventually(self):
-            pass
-
-    with pytest.warns(UserWarning, match="Bank.eventually takes self"), q.Cluster(Bank) as c:
+def test_a_method_may_be_called_settle_but_not_eventually():
+    with q.Cluster(type("Bank", (Grab,), {"settle": lambda self: None})) as c:
         assert c.propose("a")
+    with pytest.raises(q.ArgumentError, match="eventually takes self"):
+        q.Cluster(type("Bank", (Grab,), {"eventually": lambda self: None}))

@@ -85,19 +85,15 @@ def or_none(nodes):
     return nodes[1].x == 0 or getattr(nodes[1], "leader", None)
 
 
-def forgets(nodes):
-    all(node.x == 0 for node in nodes.values())
-
-
-@pytest.mark.parametrize("function", [or_none, forgets])
-def test_a_doubtful_none_is_no_ok(function):
-    place = f"test_specification_mistakes.py, line {function.__code__.co_firstlineno}"
-    result = check(Once, invariants=[function])
+def test_none_beside_true_is_no_ok():
+    place = f"test_specification_mistakes.py, line {or_none.__code__.co_firstlineno}"
+    result = check(Once, invariants=[or_none])
     assert not result.ok and place in str(result)
-    declared = search(type("Declares", (Once,), {"invariants": [function]}))
-    assert declared.verdict == "violated" and declared.confirmed
-    released = search(Once, invariants=[function])
-    assert released.ok and place in released.warnings[0] and place in str(released)
+    for found in (
+        search(type("Declares", (Once,), {"invariants": [or_none]})),
+        search(Once, invariants=[or_none]),
+    ):
+        assert found.verdict == "violated" and found.confirmed
 
 
 def test_none_is_not_true_for_eventually_and_sometimes():
@@ -105,9 +101,7 @@ def test_none_is_not_true_for_eventually_and_sometimes():
         if nodes[1].x > 5:
             return nodes[2].x > 5
 
-    for function in (forgets, guarded):
-        assert search(Once, eventually=[function]).verdict == "violated"
-    assert search(Once, sometimes=[forgets]).verdict == "violated"
+    assert search(Once, eventually=[guarded]).verdict == "violated"
     assert search(Once, sometimes=[guarded]).sometimes == {"guarded": 0}
 
 
@@ -124,7 +118,7 @@ def test_functions_that_only_object_may_return_none():
 
     def skips(nodes):
         if not nodes[1].x:
-            return True
+            return
         assert nodes[1].x < 9
 
     functions = [asserts, delegates, says, skips, lambda nodes: "large" if nodes[1].x > 9 else None]
@@ -134,10 +128,21 @@ def test_functions_that_only_object_may_return_none():
     assert result.ok and not result.warnings
 
 
-@pytest.mark.parametrize("name", ["invariant", "Invariants", "eventualy", "judge_by", "deadlocks"])
-def test_a_misspelt_attribute_warns(name):
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [
+        ("invariant", [zero]),
+        ("Invariants", [zero]),
+        ("eventualy", zero),
+        ("judge_by", ""),
+        ("deadlocks", True),
+    ],
+)
+def test_a_misspelt_property_is_refused_and_other_data_only_warns(name, value):
+    with pytest.raises(q.ArgumentError, match=f"has {name}, which Quorate never reads"):
+        search(type("Typo", (Once,), {name: value}))
     with pytest.warns(UserWarning, match=f"has {name}, which Quorate never reads"):
-        search(type("Typo", (Once,), {name: [zero]}))
+        search(type("Typo", (Once,), {name: 0}))
 
 
 def test_ordinary_attributes_do_not_warn():

@@ -17,6 +17,7 @@ import pytest
 import quorate as q
 from object_graphs import NO, YES, Term, draw, execute, term, told
 from sizes import sized
+from verdict_support import finds_nothing
 
 try:
     import numpy as np
@@ -188,7 +189,7 @@ def test_looking_assigns_to_no_class():
         c.propose("0", node=1)
         with c.fork() as f:
             assert f.fingerprint == c.fingerprint
-    assert q.explore(kind, nodes=1, proposals=["0"]).ok and vars(Own) == before
+    assert finds_nothing(q.explore(kind, nodes=1, proposals=["0"])) and vars(Own) == before
 
 
 # --- shared variables ---

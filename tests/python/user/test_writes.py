@@ -4,6 +4,7 @@ from typing import ClassVar
 
 import pytest
 import quorate as q
+from verdict_support import finds_nothing
 
 
 class DurableSet(q.Node):
@@ -161,7 +162,7 @@ class TellsAhead(Tells):
 
 def test_the_model_checker_names_its_assumption_of_atomic_writes():
     result = q.explore(TwoWrites, nodes=1, proposals=["a"], crashes=1, jobs=1)
-    assert result.ok
+    assert finds_nothing(result)
     assert "atomic_writes" in str(result) and any("atomic_writes" in line for line in result.never)
     assert "atomic_writes" not in str(q.explore(TwoWrites, nodes=1, proposals=["a"], jobs=1))
     assert "atomic_writes" not in str(q.explore(DurableSet, nodes=1, proposals=["a"], crashes=1, jobs=1))
@@ -176,7 +177,7 @@ def test_the_model_checker_crashes_a_node_between_two_writes(protocol, nodes):
 
 def test_a_message_waits_for_each_split_write_before_it():
     result = q.explore(Tells, nodes=2, proposals=["a"], crashes=1, jobs=1)
-    assert result.ok and "atomic_writes" not in str(result), str(result)
+    assert finds_nothing(result) and "atomic_writes" not in str(result), str(result)
 
 
 def test_a_scripted_crash_falls_between_two_writes():

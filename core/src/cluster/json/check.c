@@ -176,7 +176,6 @@ static void add_notes(struct cluster *c, const struct runtime_counts *counts, js
     if (say_forgotten(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (c->remote && say_dropped(cluster_history(c), note, sizeof note))
         json_array_append_new(notes, json_string(note));
-    if (own_query_raised(c, note, sizeof note)) json_array_append_new(notes, words_value(note));
     if (c->judged.workload && rpc_say_thin(c, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (c->steps && *c->steps->note) json_array_append_new(notes, json_string(c->steps->note));
     if (c->judged.note) json_array_append_new(notes, json_string(c->judged.note));
