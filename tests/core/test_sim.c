@@ -450,10 +450,7 @@ static void test_sim_a_node_that_cannot_recover_ends(void **unused) {
     scenario_fault(c, "{\"do\": \"restart\", \"node\": 1}");
     scenario_run(c, SECOND);
     assert_int_equal(scenario_node(c, 1).status.applied, scenario_node(c, 2).status.applied);
-    assert_int_equal(cluster_check(c, 0, 0, 0, &e), QRT_OK);
-    VERDICTS_EACH(p, &c->judged.verdicts)
-    assert_int_equal(p->verdict, strcmp(p->name, NO_EXCEPTION) ? VERDICT_OK : VERDICT_VIOLATED);
-    assert_true(verdicts_violate(&c->judged.verdicts, NO_EXCEPTION));
+    scenario_expect_sound(c, "unreadable");
     cluster_free(c);
 }
 

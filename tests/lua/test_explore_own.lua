@@ -130,7 +130,7 @@ local early = judged_with(function(nodes) return nodes[3].asked end)
 assert(early.verdict == "violated" and #early.steps == 1 and early.confirmed)
 local asserting = judged_with(function(nodes) assert(#nodes == 3) end)
 assert(asserting.verdict == "ok" and asserting.judged.mine == 4)
-assert(asserting.evidence.mine == "4 different states in which it returned nothing")
+assert(asserting.evidence.mine == "4 different states without a return value")
 
 -- Lua's usual way to fail, nil and a message, is a violation in searches and in campaigns.
 local function fails() return nil, "broken" end

@@ -74,7 +74,7 @@ function TestSpecification:test_nil_replays_as_a_violation()
 end
 
 TestSpecification.test_eventually_and_sometimes = slow(function()
-   local good = q.campaign { Gossip, seeds = 4, events = 200, sometimes = { never = function() end } }
+   local good = q.campaign { Gossip, seeds = 4, events = 200, sometimes = { never = function() return false end } }
    lu.assertTrue(good.ok)
    lu.assertEquals(good.sometimes, { differ = 4, never = 0 })
    lu.assertStrContains(tostring(good), "never was never reached")

@@ -20,7 +20,9 @@ bool own_query_raised(struct cluster *c, char *out, size_t size) {
         out[strcspn(out, "\n")] = 0; /* where a traceback begins */
         return true;
     }
-    return false;
+    if (!h || !*c->query_raised) return false;
+    text_format(out, size, "%.*s", (int)strcspn(c->query_raised, "\n"), c->query_raised);
+    return true;
 }
 
 enum answers { UNANSWERED, SAME, DIFFERENT };

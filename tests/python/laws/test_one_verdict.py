@@ -108,9 +108,9 @@ def test_a_seed_of_a_campaign_has_one_verdict(number):
     choose = random.Random(number)
     protocol = choose.choice(["raft", "paxos", "2pc", "primary-backup", "floodset", "bully"])
     spec = {"protocol": protocol, "events": choose.choice([1, 300])}
-    if number % 2 and (bugs := [bug["name"] for bug in q.bugs(protocol) if not bug.get("needs")]):
+    if number % 2 and (bugs := [bug["name"] for bug in q.bugs(protocol)]):
         spec["bug"] = choose.choice(bugs)
-    campaign = q.campaign(**spec, seeds=1, first=number, jobs=1)
+    campaign = q.campaign(**spec, seeds=range(number, number + 1), jobs=1)
     Path("run.json").write_bytes(ffi.string(lib.qrt_campaign_run_file(json.dumps(spec).encode(), number)))
     with q.replay("run.json") as c:
         found = by_cluster(c)

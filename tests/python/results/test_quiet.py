@@ -31,7 +31,7 @@ def test_a_run_that_checked_nothing_says_so_and_no_more():
     assert re.fullmatch(
         r"unknown: nothing was checked\n  .*\n\n\d+ events in 9 s, trace hash \w+", str(result)
     )
-    assert result.details().splitlines()[5:] == ["mean time to detect a failure: 2.5 s"]
+    assert result.details().splitlines()[6:] == ["mean time to detect a failure: 2.5 s"]
     assert "unknown" in repr(result) and "nothing was checked" in result._repr_html_()
 
 

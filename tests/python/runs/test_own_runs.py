@@ -135,7 +135,7 @@ def test_the_commands_take_a_file_and_say_when_it_has_changed_or_is_gone(tmp_pat
     assert json.loads(command(1, "replay", file, "--json"))["same"]
     assert json.loads(command(0, "shrink", file, "--json"))["code"]["protocol"]["name"] == "FirstWins"
     own.write_text(
-        own.read_text().replace("self.decide(1, value)", "self.decide(ticket * 8 + self.id, value)")
+        own.read_text().replace("self.decide(1, value)", "self.decide(self.random.getrandbits(60), value)")
     )
     assert main(["replay", file]) == 0 and "has changed since this run was saved" in capsys.readouterr().err
     own.rename(runs / own.name)  # beside the run

@@ -103,8 +103,8 @@ def _members(function: FunctionType, kind: type, variables: list[Any], names: se
     """The attributes with these names: of the variables, and of the classes that a node's fields may have."""
     spaces = [function.__globals__, vars(sys.modules.get(kind.__module__, kind))]
     classes = [one for space in spaces for one in space.values() if isinstance(one, type)]
-    for owner in (kind, *classes):
-        yield from (inspect.getattr_static(owner, name, None) for name in names)
+    for owner in (kind, *classes):  # `nodes.values()` calls no method of the user's
+        yield from (inspect.getattr_static(owner, name, None) for name in names - {"keys", "values", "items"})
     for owner in variables:
         yield from (inspect.getattr_static(owner, name, None) for name in (*names, "__call__", "__init__"))
 
