@@ -17,10 +17,10 @@ local KINDS <const> = { -- of the value that an instruction gives. A comparison 
 local IS_54 <const> = _VERSION == "Lua 5.4"
 
 local function varint(dump, at)
-   local value, byte = 0, nil
+   local value = 0
    repeat
-      byte, at = dump:byte(at), at + 1
-      value = value << 7 | byte & 127
+      local byte = dump:byte(at)
+      value, at = value << 7 | byte & 127, at + 1
    until (byte > 127) == IS_54
    return value, at
 end
@@ -28,9 +28,8 @@ end
 --- The instructions of a stripped dump (ldump.c), without those of inner functions.
 local function code_of(dump)
    local at = select(2, varint(dump, select(2, varint(dump, IS_54 and 34 or 42)))) -- its first and last line
-   local code, count = {}, nil
-   count, at = varint(dump, at + 3)
-   at = IS_54 and at or (at + 2) // 4 * 4 + 1
+   local code, count, first = {}, varint(dump, at + 3)
+   at = IS_54 and first or (first + 2) // 4 * 4 + 1
    for i = 1, count do
       local word = string.unpack("I4", dump, at + 4 * (i - 1))
       code[i] = { op = word & 127, a = word >> 7 & 255, b = word >> 16 & 255, to = i + 1 + (word >> 7) - 0xffffff }

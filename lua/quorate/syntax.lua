@@ -24,8 +24,7 @@ local function token_end(source, at)
    return at and at + 1
 end
 
---- The functions of a source, by "FIRST:LAST" of their lines. Each is the list of its tokens. Its field `own` has
---- those that are in no inner function.
+--- The functions of a source, by "FIRST:LAST" of their lines. Each is the list of its tokens.
 local function functions_in(source)
    local found, open, line, depth, at = {}, {}, 1, 0, 1
    while at and source:find("%S", at) do
@@ -33,11 +32,10 @@ local function functions_in(source)
       local after = token_end(source, from)
       local token = source:sub(from, (after or 0) - 1)
       line, at = line + select(2, (source:sub(at, from - 1) .. token):gsub("\n", "")), after
-      open[#open + 1] = token == "function" and { own = {}, line = line, depth = depth } or nil
+      open[#open + 1] = token == "function" and { line = line, depth = depth } or nil
       depth = depth + (DEPTH[token] or 0)
       local inner = open[#open]
       if inner and not token:find "^%-%-" then
-         table.insert(inner.own, token)
          for _, one in ipairs(open) do
             table.insert(one, token)
          end

@@ -64,7 +64,8 @@ assert(holding(function() return {} end, same_table) == "unknown")
 
 local Declared = setmetatable({ steps = { rises = rises } }, { __index = Wraps })
 assert(search { protocol = Declared, timeouts = 5 }.properties.rises == "violated")
-assert(search { protocol = setmetatable({ steps = 0 }, { __index = Wraps }), timeouts = 5 }.caveats[1].kind == "no-property")
+local Counts = setmetatable({ steps = 0 }, { __index = Wraps })
+assert(search { protocol = Counts, timeouts = 5 }.caveats[1].kind == "no-property")
 
 local function declaring(named)
    return setmetatable(named, { __index = Wraps })

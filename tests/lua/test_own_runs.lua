@@ -193,7 +193,8 @@ TestOwnRuns.test_jobs_give_the_result_of_one_process = slow(function()
    lu.assertEquals(several, found(1))
    lu.assertEquals(found(2, function(done) return done < 2 end).seeds, 2)
    lu.assertErrorMsgContains("a worker process died", q.campaign, {
-      protocol = own.FirstWins, seeds = 2, events = 100, jobs = 2, properties = { ends = function() return os.exit() end },
+      protocol = own.FirstWins, seeds = 2, events = 100, jobs = 2,
+      properties = { ends = function() return os.exit(0) end },
    })
 end)
 

@@ -173,6 +173,8 @@ def run(arguments: argparse.Namespace) -> int:
     results = list(report.get("results", {}).values())
     last = [one for one in (report, *results[-1:]) if "outcome" in one]
     outcome = joined(results) if arguments.strict else joined(last) if last else None
+    if outcome and not (code or outcome["ok"]):
+        tell(f"quorate: a result of the script fails: {outcome['failure']}")
     data = {"hash": report.get("hash"), "verdicts": report.get("verdicts", {}), "outcome": outcome}
     if arguments.json:
         print(json.dumps(data))

@@ -12,7 +12,7 @@ import sys
 from collections.abc import Iterator
 from functools import partial
 from types import FunctionType, MethodType
-from typing import Any
+from typing import Any, TypeGuard
 
 from quorate._user.calls.callbacks import is_library
 from quorate._user.objects.state import CACHE
@@ -81,7 +81,7 @@ def may_raise(function: FunctionType, kind: type, seen: set[FunctionType]) -> bo
     return False
 
 
-def _is_helper(value: Any) -> bool:
+def _is_helper(value: Any) -> TypeGuard[FunctionType]:
     """The errors of Quorate and of the standard library are about their arguments, and check no property."""
     if not isinstance(value, FunctionType) or is_library(value.__code__.co_filename):
         return False
@@ -90,7 +90,7 @@ def _is_helper(value: Any) -> bool:
 
 def _variables(function: FunctionType, names: set[str]) -> list[Any]:
     """Its globals with these names, its defaults and its closure; and the items of those."""
-    found = [function.__globals__.get(name) for name in names]
+    found: list[Any] = [function.__globals__.get(name) for name in names]
     found += [*(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values()]
     for cell in function.__closure__ or ():
         with contextlib.suppress(ValueError):  # the cell is empty
