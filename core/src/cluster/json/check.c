@@ -176,7 +176,6 @@ static void add_notes(struct cluster *c, const struct runtime_counts *counts, js
     if (say_forgotten(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (c->remote && say_dropped(cluster_history(c), note, sizeof note))
         json_array_append_new(notes, json_string(note));
-    if (own_query_raised(c, note, sizeof note)) json_array_append_new(notes, words_value(note));
     if (c->judged.workload && rpc_say_thin(c, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (c->steps && *c->steps->note) json_array_append_new(notes, json_string(c->steps->note));
     if (c->judged.note) json_array_append_new(notes, json_string(c->judged.note));
@@ -187,6 +186,13 @@ static void add_notes(struct cluster *c, const struct runtime_counts *counts, js
     if (program_in_real_time(c))
         json_array_append_new(notes, json_string("the programs ran in real time, so this run cannot be repeated"));
     json_object_set_new(root, "notes", notes);
+}
+
+/* For pytest's fixture, which lets pending work end. */
+static void add_patience(struct cluster *c, json_t *root) {
+    const struct specification *s = protocol_specification(c->config.protocol);
+    bool given = s && s->settle_given;
+    if (checkers_owed(c->checkers)) put_seconds(root, "patience", cluster_patience(c, given ? s->settle : 0, !given));
 }
 
 void cluster_write_report(struct cluster *c) {
@@ -211,6 +217,7 @@ void cluster_write_report(struct cluster *c) {
     if (c->judged.workload) json_object_set(root, "workload", c->judged.workload);
     impure_warn(protocol_impure(c->config.protocol), root);
     specified_report(c, root);
+    add_patience(c, root);
     unjudged_warn(checkers_unjudged(c->checkers, 0), root);
     add_notes(c, &counts, root);
     if (counts.limits && (cluster_verdict(c) != VERDICT_OK || counts.raised))
