@@ -153,7 +153,6 @@ static qrt_status judge(qrt_history *h, const struct model_choice *choice, int64
     qrt_status status = history_judge(&h->history, choice, &h->judgement, slice_ns, &h->handle.error);
     if (status == QRT_OK) status = unread_judge(&h->history, &h->unread, &h->choice, &h->judgement, &h->handle.error);
     if (status == QRT_OK) {
-        nil_reads_judge(&h->history, &h->choice, &h->judgement);
         h->verdict = (qrt_verdict)h->judgement.result.verdict;
         dump_value(judgement_value(&h->history, &h->judgement), &h->report, 15);
     }

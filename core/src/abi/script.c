@@ -635,8 +635,10 @@ struct own_script *own_script_new(const qrt_script *user, struct error *e) {
     s->protocol.model = &s->model;
     own_launch_copy(&s->launch, user->launch, user->cargo, user->cargo_size);
     if (!take_extension(s, e) && !parse_model(s, user->fault_model, e) &&
-        !find_checkers(s, user->judged_by ? user->judged_by : "consensus", e))
+        !find_checkers(s, user->judged_by ? user->judged_by : "consensus", e)) {
+        s->class.has_log = text_lists(s->judged_by, "replicated-log") || text_lists(s->judged_by, "acknowledged-log");
         return s;
+    }
     own_script_free(s);
     return NULL;
 }

@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "base/unicode.h"
 
-enum { HEADING_MAX = 4096, HEADING_LINES = 20 };
+enum { HEADING_MAX = 1 << 18, HEADING_LINES = 20 }; /* the heading ends within these bytes, and begins in these lines */
 
 /* ---- cells ---- */
 
@@ -16,28 +16,27 @@ bool csv_row(struct csv *c) {
     return c->more = c->at < c->text.data + c->text.size;
 }
 
-/* Only a cell that begins with a quotation mark can span lines, so a stray mark does not hide the rows after it. */
+/* As in Python's csv module, a mark quotes a cell only at its beginning. Any other is a part of the cell. */
 bool csv_cell(struct csv *c) {
     const uint8_t *end = c->text.data + c->text.size;
-    bool inside = false;
     size_t kept = 0; /* blanks between quotation marks belong to the cell */
     if (!c->more) return false;
     buffer_clear(&c->cell);
     while (c->at < end && is_blank(c, *c->at)) c->at++;
-    c->quoted = c->at < end && *c->at == '"';
-    for (; c->at < end; c->at++) {
+    bool inside = c->quoted = c->at < end && *c->at == '"';
+    for (c->at += inside; c->at < end; c->at++) {
         uint8_t byte = *c->at;
-        if (byte == '\n' ? !inside || !c->quoted : !inside && byte && byte == (uint8_t)c->separator) break;
-        if (byte != '"')
+        if (!inside && (byte == '\n' || (byte && byte == (uint8_t)c->separator))) break;
+        if (!inside || byte != '"')
             *buffer_extend(&c->cell, 1) = byte;
-        else if (inside && c->at + 1 < end && c->at[1] == '"')
+        else if (c->at + 1 < end && c->at[1] == '"')
             *buffer_extend(&c->cell, 1) = *c->at++;
         else
-            inside = !inside;
-        if (inside && c->quoted) kept = c->cell.size;
+            inside = false;
+        if (inside) kept = c->cell.size;
     }
     while (c->cell.size > kept && is_blank(c, c->cell.data[c->cell.size - 1])) c->cell.size--;
-    c->unclosed |= inside && c->quoted;
+    c->unclosed |= inside;
     c->more = c->at < end && *c->at != '\n';
     if (c->at < end) c->at++;
     buffer_text(&c->cell);
@@ -70,14 +69,18 @@ static struct bytes normalised(struct bytes text, bool returns, struct buffer *r
     return bytes_of(room->data, room->size);
 }
 
-static bool line_is_heading(struct csv *c, struct bytes line, csv_heading_fn *is_heading, void *context) {
+/* The row may span lines. */
+static bool row_is_heading(struct csv *c, const uint8_t *row, csv_heading_fn *is_heading, void *context) {
     static const char separators[] = ",;\t|"; /* its final zero stands for a heading of one cell */
     for (size_t i = 0; i < sizeof separators; i++) {
-        if (separators[i] && !memchr(line.data, separators[i], line.size)) continue;
-        c->text = line;
-        c->at = line.data;
+        c->at = row;
         c->separator = separators[i];
-        if (csv_row(c) && is_heading(context, c)) return true;
+        if (!csv_row(c) || !csv_cell(c) || (separators[i] && !c->more)) continue;
+        c->at = row;
+        c->unclosed = false;
+        if (!csv_row(c) || !is_heading(context, c)) continue;
+        while (csv_cell(c)) continue;
+        if (!c->unclosed) return true;
     }
     return false;
 }
@@ -86,19 +89,16 @@ static bool line_is_heading(struct csv *c, struct bytes line, csv_heading_fn *is
 bool csv_open(struct csv *c, struct bytes text, csv_heading_fn *is_heading, void *context) {
     *c = (struct csv){0};
     bool returns = has_returns_only(text), found = false;
-    uint32_t lines = 0;
-    for (uint32_t at = 0; !found && lines < HEADING_LINES && at < text.size; lines++) {
-        size_t most = text.size - at < HEADING_MAX ? text.size - at : HEADING_MAX;
-        const uint8_t *line = text.data + at, *next = memchr(line, returns ? '\r' : '\n', most);
-        if (!next && most == HEADING_MAX) return false;
-        if (!next) next = line + most;
-        found =
-            line_is_heading(c, normalised(bytes_of(line, (size_t)(next - line)), false, &c->room), is_heading, context);
-        at = (uint32_t)(next + 1 - text.data);
-    }
+    uint32_t size = text.size < HEADING_MAX ? text.size : HEADING_MAX, lines = 0;
+    while (size && size < text.size && text.data[size - 1] != (returns ? '\r' : '\n')) size--;
+    if (!size) return false;
+    c->text = normalised(bytes_of(text.data, size), returns, &c->room);
+    const uint8_t *row = c->text.data, *end = row + c->text.size;
+    for (int i = 0; row && i < HEADING_LINES && !(found = row_is_heading(c, row, is_heading, context)); i++)
+        if ((row = memchr(row, '\n', (size_t)(end - row)))) row++;
+    for (const uint8_t *at = c->text.data; found && at < c->at; at++) lines += *at == '\n' || at + 1 == end;
     if (!found) return false;
     c->text = normalised(text, returns, &c->room);
-    c->unclosed = false;
     for (c->at = c->text.data; lines && c->at < c->text.data + c->text.size; c->at++) lines -= *c->at == '\n';
     return true;
 }

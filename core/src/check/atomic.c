@@ -301,7 +301,7 @@ static void judge_late_vote(struct step *s, bool first) {
     const struct seen *t = s->seen;
     if (!a->votes && a->unvoted) unknown_participants(s, COMMIT_VALIDITY, &a->list[a->unvoted - 1]);
     a->votes = true;
-    if (t->outcome == 1 && first && s->event->detail == QRT_VOTE_NO && !t->participants) {
+    if (t->outcome == 1 && first && s->event->detail == QRT_VOTE_NO) {
         judge_count(s->judge, COMMIT_VALIDITY);
         judge_violate(s->judge, COMMIT_VALIDITY,
                       (struct counterpart){.kinds = KIND(DECIDE), .node = t->first, .detail = 1},

@@ -8,7 +8,8 @@
  *   total-order          no two nodes deliver two messages in opposite orders
  *
  * A node is correct if it never crashed. The orders hold for all nodes. A node that restarts counts as a new sender, and
- * may deliver a message again; what it delivered before still counts for the orders.
+ * may deliver a message again; what it delivered before still counts for the orders. In one life it may leave messages
+ * out, but those that it delivers must keep the order.
  *
  * Why direct causes suffice. A message keeps only its sender's previous message, and what the sender delivered since.
  * A node that has delivered these was checked for their causes then.
@@ -44,6 +45,8 @@ struct message {
 struct mark {       /* of a message at a node */
     uint32_t place; /* among the node's first deliveries; 0: it has not delivered the message */
     uint32_t life;  /* in which it last did */
+    /* FIFO and CAUSAL: a later message that the node has delivered in its present life, if passed_in is that life */
+    uint32_t passed_by, passed_in;
 };
 
 struct delivery {
@@ -53,6 +56,7 @@ struct delivery {
 struct member {
     struct past past;
     uint32_t broadcasts, places, crashes;
+    uint32_t last; /* the last message that it has delivered in its present life */
 };
 
 struct broadcasts {
@@ -194,6 +198,39 @@ static void judge_total(struct broadcasts *b, struct judge *j, const qrt_event *
     if (compared) judge_count(j, 0);
 }
 
+/* Marks all direct and indirect causes of a message as passed. Each is visited once in a life. */
+static void causes_pass(struct broadcasts *b, unsigned node, uint32_t id) {
+    uint32_t *stack = NULL, life = b->members[node - 1].crashes;
+    size_t depth = 0, capacity = 0;
+    for (uint32_t next = id; next; next = depth ? stack[--depth] : 0) {
+        const struct past *past = &message_at(b, next)->past;
+        for (uint32_t i = 0, at = past->latest; i <= past->fresh; i++) {
+            uint32_t cause = i < past->fresh ? b->deliveries[at - 1].message : past->previous;
+            if (i < past->fresh) at = b->deliveries[at - 1].before;
+            struct mark *mark = cause ? mark_at(b, cause, node) : NULL;
+            if (!mark || mark->passed_in == life) continue;
+            mark->passed_by = id, mark->passed_in = life;
+            stack = mem_grow(stack, &capacity, depth + 1, sizeof *stack);
+            stack[depth++] = cause;
+        }
+    }
+    free(stack);
+}
+
+/* A restarted node delivers a message for the first time in its present life. */
+static void judge_replay(struct broadcasts *b, struct judge *j, const qrt_event *e, uint32_t id) {
+    const struct member *member = &b->members[e->node - 1];
+    const struct mark *mark = mark_at(b, id, e->node);
+    uint32_t later = mark->passed_in == member->crashes ? mark->passed_by : 0;
+    if (b->order != TOTAL) causes_pass(b, e->node, id);
+    if (b->order == TOTAL && member->last && mark_at(b, member->last, e->node)->place > mark->place)
+        later = member->last;
+    if (later)
+        judge_violate(j, 0, event_of(KIND(DELIVER), e->node, message_at(b, later)->value),
+                      "n%u has restarted, and delivers %s again after %s, which must follow it", e->node,
+                      name_of(b, id).text, name_of(b, later).text);
+}
+
 static void on_deliver(struct broadcasts *b, struct judge *j, const qrt_event *e) {
     struct member *member = &b->members[e->node - 1];
     uint32_t id = message_find(b, e->value);
@@ -206,7 +243,10 @@ static void on_deliver(struct broadcasts *b, struct judge *j, const qrt_event *e
         judge_causes(b, j, e, id);
     struct mark *mark = mark_at(b, id, e->node);
     bool again = mark->place && mark->life == member->crashes;
-    *mark = (struct mark){mark->place ? mark->place : ++member->places, member->crashes};
+    if (!mark->place) mark->place = ++member->places;
+    mark->life = member->crashes;
+    if (member->crashes && !again && b->order != RELIABLE) judge_replay(b, j, e, id);
+    if (!again) member->last = id;
     if (b->order != CAUSAL || again) return;
     b->deliveries = mem_grow(b->deliveries, &b->delivery_capacity, b->delivery_count + 1, sizeof *b->deliveries);
     b->deliveries[b->delivery_count++] = (struct delivery){id, member->past.latest};
@@ -224,6 +264,7 @@ static void broadcasts_event(void *state, struct judge *j, const qrt_event *e) {
     if (e->kind == QRT_KIND_CRASH) {
         b->members[e->node - 1].crashes++;
         b->members[e->node - 1].past = (struct past){0};
+        b->members[e->node - 1].last = 0;
     }
     j->spent = broadcasts_memory(b) > b->config->memory;
 }
@@ -331,8 +372,8 @@ static void broadcasts_save(const void *state, struct buffer *out) {
         past_save(b, message_at(b, id)->past, out);
         for (unsigned node = 1; node <= b->size; node++) {
             const struct mark *mark = mark_at(b, id, node);
-            put(out,
-                b->order == TOTAL || !mark->place ? mark->place : 1u + (mark->life == b->members[node - 1].crashes));
+            uint64_t place = b->order == TOTAL ? mark->place : mark->place > 0;
+            put(out, place << 1 | (place && mark->life == b->members[node - 1].crashes));
         }
     }
     for (unsigned node = 1; node <= b->size; node++) {

@@ -70,6 +70,7 @@ struct check_config {
     const void *rule;
     size_t rule_size;
     const char *judged_by; /* names of the checkers that judge, separated by spaces; NULL: all */
+    bool custom;           /* the events are a user's notes, which say less than those of built-in protocols */
     bool coordinates;      /* its clients may use what checkers `on_use` judge */
     struct noted *noted;   /* the commands and answers of a user's machine, by the hashes of their events; or NULL */
 };

@@ -44,6 +44,8 @@ struct decision { /* of one node */
 struct instance { /* with its first decision */
     uint64_t number, value;
     uint16_t node;   /* 0: no node has decided */
+    uint16_t closer; /* the first node that gave an outcome, or 0 */
+    uint8_t outcome;
     uint32_t latest; /* its newest decision, as position + 1 */
 };
 
@@ -189,6 +191,15 @@ static struct instance *instance_of(struct group *g, uint64_t number) {
     return &g->instances[g->instance_count++];
 }
 
+/* A decision on a transaction also has an outcome. */
+static void judge_outcome(struct judge *j, struct instance *i, const qrt_event *e) {
+    if (!i->closer) i->closer = e->node, i->outcome = e->detail;
+    if (i->outcome != e->detail)
+        judge_violate(j, AGREEMENT, (struct counterpart){KIND(DECIDE), .node = i->closer, .detail = i->outcome},
+                      "n%u decides instance %" PRIu64 " with another outcome than n%u did", e->node, e->index,
+                      i->closer);
+}
+
 static void on_decide(struct consensus *c, struct judge *j, const qrt_event *e) {
     struct group *g = group_of(c, e->group);
     struct instance *i = instance_of(g, e->index);
@@ -204,6 +215,7 @@ static void on_decide(struct consensus *c, struct judge *j, const qrt_event *e) 
         judge_violate(j, AGREEMENT, (struct counterpart){.kinds = KIND(DECIDE), .node = i->node, .other = true},
                       "n%u and n%u decide differently in instance %" PRIu64, i->node, e->node, e->index);
     }
+    if (e->detail) judge_outcome(j, i, e);
     bool proposed = was_proposed(g, e->value);
     if (proposed || !c->continued) judge_count(j, VALIDITY);
     if (!proposed && !c->continued)

@@ -4,15 +4,14 @@
  *   one leader an epoch        epochs_event: all nodes name the same leader for an epoch, at all times
  *   one leader at a time       on_role: while a node that is up leads, no other node begins to lead
  *
- * Why there is no false alarm. A node that decides names the leader, and a node that begins to lead names the epoch.
- * The protocol itself notes both, and an epoch's leader never changes. A leader stops leading when it takes another
+ * Why there is no false alarm. A node that begins to lead names the epoch. Other nodes name its leader: in a built-in
+ * protocol by a decision, and in a custom one with their role. The protocol itself notes both, and an epoch's leader never changes. A leader stops leading when it takes another
  * role, crashes or restarts. A paused leader still counts, because it would act as the leader when it resumes. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/memory.h"
-#include "base/text.h"
 #include "check/checker.h"
 
 struct epoch_leader {
@@ -36,7 +35,7 @@ struct election {
     struct group *groups; /* by number */
     size_t group_count, group_capacity;
     uint64_t memory;
-    bool values; /* the checker of consensus judges too, so a decision is a value, and names no leader */
+    bool custom;
 };
 
 static struct group *group_of(struct election *c, uint16_t number) {
@@ -53,7 +52,7 @@ static void name_leader(struct election *c, struct judge *j, const qrt_event *e,
     const struct epoch_leader *known = i > 0 && g->epochs[i - 1].epoch == e->term ? &g->epochs[i - 1] : NULL;
     judge_count(j, 0);
     if (known) {
-        uint64_t claims = c->values ? KIND(ROLE) : KIND(DECIDE) | KIND(ROLE);
+        uint64_t claims = c->custom ? KIND(ROLE) : KIND(DECIDE) | KIND(ROLE);
         if (known->leader != leader)
             judge_violate(j, 0, against(claims, known->named_by, e->term, 0),
                           "n%u takes n%" PRIu64 " for the leader of epoch %" PRIu64 ", n%u took n%" PRIu64, e->node,
@@ -71,10 +70,18 @@ static void name_leader(struct election *c, struct judge *j, const qrt_event *e,
     judge_among(j, 0);
 }
 
+/* A follower that gives no term says nothing about an epoch, unless the leaders give no terms either. */
+static bool follows(struct election *c, const qrt_event *e) {
+    const struct group *g = group_of(c, e->group);
+    bool follower = e->detail == (e->kind == QRT_KIND_ROLE ? QRT_ROLE_FOLLOWER : QRT_NAMED_ROLE);
+    return follower && e->peer && (e->term || !g->epoch_count || !g->epochs[g->epoch_count - 1].epoch);
+}
+
 static void epochs_event(void *state, struct judge *j, const qrt_event *e) {
     if (j->spent || e->node == 0 || e->node >= QRT_CLIENT) return;
     struct election *c = state;
-    if (e->kind == QRT_KIND_DECIDE && !c->values) name_leader(c, j, e, e->value);
+    if (e->kind == QRT_KIND_DECIDE && !c->custom) name_leader(c, j, e, e->value);
+    if (e->kind != QRT_KIND_DECIDE && c->custom && follows(c, e)) name_leader(c, j, e, e->peer);
     if (e->kind == QRT_KIND_ROLE && e->detail == QRT_ROLE_LEADER) name_leader(c, j, e, e->node);
 }
 
@@ -114,7 +121,7 @@ static void leaders_event(void *state, struct judge *j, const qrt_event *e) {
 static void *election_create(const struct check_config *config) {
     struct election *c = mem_zero(1, sizeof *c);
     c->memory = config->memory;
-    c->values = config->judged_by && text_lists(config->judged_by, "consensus");
+    c->custom = config->custom;
     return c;
 }
 
@@ -163,7 +170,7 @@ static const struct property_entry leaders_properties[] = {
 
 const struct checker election_checker = {
     .name = "election",
-    .kinds = KIND(DECIDE) | KIND(ROLE),
+    .kinds = KIND(DECIDE) | KIND(ROLE) | KIND(NOTE),
     .properties = epochs_properties,
     .property_count = 1,
     .create = election_create,

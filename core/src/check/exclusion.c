@@ -2,7 +2,10 @@
  *
  * A node is inside from the event in which it enters until it leaves or crashes. A paused node stays inside, because it
  * goes on there when it resumes. Until the first violation at most one node is inside, so that node is the whole
- * state. */
+ * state.
+ *
+ * A section that ends in the step in which it began cannot overlap another such section, so it is no evidence. Its entry
+ * has the link 1. */
 #include <stdlib.h>
 
 #include "check/checker.h"
@@ -17,7 +20,7 @@ static void exclusion_event(void *state, struct judge *j, const qrt_event *e) {
         if (x->inside == e->node) x->inside = 0;
         return;
     }
-    judge_count(j, 0);
+    if (!e->link) judge_count(j, 0);
     if (x->inside && x->inside != e->node)
         judge_violate(j, 0, (struct counterpart){KIND(CRITICAL), .node = x->inside, .detail = QRT_CRITICAL_ENTER},
                       "n%u enters the critical section while n%u is in it", e->node, x->inside);

@@ -100,6 +100,11 @@ void outcome_properties(struct outcome *o, const struct verdicts *v) {
                            "the assertions of %s were skipped\n  python -O removes assertions: run without -O and "
                            "PYTHONOPTIMIZE, or let the function return False",
                            p->name);
+        if (p->verdict == VERDICT_OK && p->evidence.inexact)
+            outcome_caveat(o, CAVEAT_PARTLY_CHECKED,
+                           "%s has no proof\n  no anomaly was found, but the search for an order reached its limit of "
+                           "work: check a history with fewer clients or operations",
+                           p->name);
         if (!has_others) decisions = p->evidence.unit && !strcmp(p->evidence.unit, "decision(s)"); /* of the first */
         has_others |= !is_of_every_run(p);
         checked |= p->verdict != VERDICT_OK || (p->evidence.judged && !is_of_every_run(p));

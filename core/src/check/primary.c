@@ -22,6 +22,7 @@
 #include "base/memory.h"
 #include "check/checker.h"
 #include "check/log_tree.h"
+#include "check/own_logs.h"
 
 enum property_number { ONE_PRIMARY, NO_ACKNOWLEDGED_LOST, BACKUPS_PREFIX, LOST_WINDOW, PROPERTIES };
 
@@ -72,6 +73,8 @@ struct primary {
     size_t group_count, group_capacity;
     struct log_budget budget;
     size_t unverified; /* how many members have such an index */
+    bool custom;
+    struct own_logs own;
 };
 
 struct step { /* the event being judged, with its context */
@@ -80,6 +83,7 @@ struct step { /* the event being judged, with its context */
     struct group *group;
     struct member *member;
     const qrt_event *event;
+    struct own_note note; /* of a custom protocol; else zero */
 };
 
 /* ---- groups and members ---- */
@@ -280,7 +284,7 @@ static void on_apply(struct step *s) {
     struct member *m = s->member;
     struct log_place place;
     judge_count(s->judge, BACKUPS_PREFIX);
-    if (e->index != m->applied + 1)
+    if (e->index != m->applied + 1 && !s->note.resumes)
         judge_violate(s->judge, BACKUPS_PREFIX, against(KIND(APPLY) | KIND(RESTORE) | KIND(START), e->node, 0, 0),
                       "n%u applied index %" PRIu64 " after index %" PRIu64, e->node, e->index, m->applied);
     m->applied = e->index;
@@ -313,6 +317,12 @@ static void primary_event(void *state, struct judge *j, const qrt_event *e) {
     if (__builtin_expect(j->spent, 0) || e->node == 0 || e->node >= QRT_CLIENT) return;
     struct group *g = group_of(c, e->group);
     struct step s = {c, j, g, member_of(g, e->node), e};
+    if (c->custom && !own_logs_read(&c->own, e, &s.note)) return;
+    if (c->custom) s.event = &s.note.event;
+    if (s.note.nameless)
+        judge_unknown(j, e->kind == QRT_KIND_APPLY ? BACKUPS_PREFIX : NO_ACKNOWLEDGED_LOST,
+                      "n%u does not say which entry it has at index %" PRIu64 ": note its appends, or give a value",
+                      e->node, e->index);
     switch (e->kind) {
     case QRT_KIND_START: on_start(&s); break;
     case QRT_KIND_ROLE: on_role(&s); break;
@@ -330,6 +340,7 @@ static void primary_event(void *state, struct judge *j, const qrt_event *e) {
 static void *primary_create(const struct check_config *config) {
     struct primary *c = mem_zero(1, sizeof *c);
     c->budget.limit = config->memory;
+    c->custom = config->custom;
     return c;
 }
 
@@ -343,6 +354,7 @@ static void group_free(struct group *g) {
 static void primary_destroy(void *state) {
     struct primary *c = state;
     for (size_t i = 0; i < c->group_count; i++) group_free(&c->groups[i]);
+    own_logs_free(&c->own);
     free(c->groups);
     free(c);
 }
@@ -359,6 +371,7 @@ static void *primary_clone(const void *state) {
     struct primary *c = mem_copy(from, sizeof *from);
     c->groups = mem_copy_array(from->groups, from->group_count, &c->group_capacity, sizeof *from->groups);
     for (size_t i = 0; i < from->group_count; i++) group_clone(&c->groups[i], &from->groups[i], c);
+    own_logs_clone(&c->own, &from->own);
     return c;
 }
 
@@ -378,7 +391,8 @@ struct primary_losses primary_losses_of(const struct checkers *checkers) {
 
 const struct checker primary_checker = {
     .name = "acknowledged-log",
-    .kinds = KIND(START) | KIND(ROLE) | KIND(APPEND) | KIND(TRUNCATE) | KIND(COMMIT) | KIND(APPLY) | KIND(RESTORE),
+    .kinds = KIND(START) | KIND(TERM) | KIND(ROLE) | KIND(APPEND) | KIND(TRUNCATE) | KIND(COMMIT) | KIND(APPLY) |
+             KIND(RESTORE),
     .properties = properties,
     .property_count = PROPERTIES,
     .create = primary_create,

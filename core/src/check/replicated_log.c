@@ -39,6 +39,7 @@
 #include "check/agreement.h"
 #include "check/checker.h"
 #include "check/log_tree.h"
+#include "check/own_logs.h"
 #include "check/replicated_log.h"
 #include "user/noted.h"
 
@@ -88,7 +89,7 @@ struct member {
     uint64_t vote_term; /* of the last vote that it sent; 0 with vote_peer 0: no vote binds it */
     /* the index up to which it has promised a leader that its log is durable, and the term of that promise */
     uint64_t acked, acked_term;
-    uint64_t ever_acked; /* the highest index that it ever acknowledged, even if truncated since */
+    uint64_t ever_acked; /* the highest index that it ever acknowledged, even if truncated since; see on_append */
     uint64_t forgot_term, forgot_index, kept_index; /* with `forgot`: the promise that it broke by restarting */
     uint64_t recovered; /* with `forgot`: the end of its log when it left the role `recovering` */
     uint32_t incarnation;
@@ -127,6 +128,7 @@ struct logs {
     const struct check_config *config;
     struct log_budget budget;
     struct agreement_clock clock;
+    struct own_logs own;
     bool raised[2]; /* whether a machine has raised an exception; by `restored` */
 };
 
@@ -137,6 +139,7 @@ struct step {
     struct group *group;
     struct member *member;
     const qrt_event *event;
+    struct own_note note; /* of a custom protocol; else zero */
 };
 
 #define COMMITS (KIND(COMMIT) | KIND(RESTORE))
@@ -226,6 +229,14 @@ static bool place_named(struct step *s, uint64_t index, uint64_t hash, struct lo
     if (log_tree_named(&s->group->tree, index, hash, place)) return true;
     s->judge->spent = true;
     return false;
+}
+
+static bool is_named(struct step *s) {
+    if (s->note.nameless)
+        judge_unknown(s->judge, STATE_MACHINE_SAFETY,
+                      "n%u does not say which entry it has at index %" PRIu64 ": note its appends, or give a value",
+                      s->event->node, s->event->index);
+    return !s->note.nameless;
 }
 
 /* ---- a log is replaced ---- */
@@ -443,10 +454,10 @@ static void on_commit(struct step *s) {
         judge_violate(s->judge, COMMIT_IN_LOG, against(KIND(APPEND) | KIND(TRUNCATE) | KIND(START), e->node, 0, 0),
                       "n%u committed up to index %" PRIu64 ", but its log ends at index %" PRIu64, e->node, e->index,
                       m->tip.index);
-    if (!place_named(s, e->index, e->value, &place)) return;
-    commit_judge(s, place, e->term, "committed");
-    if (e->detail == 1 && s->logs->config->fixed_members) commit_quorum(s);
     m->commit = e->index;
+    if (!is_named(s) || !place_named(s, e->index, e->value, &place)) return;
+    commit_judge(s, place, e->term, "committed");
+    if (e->detail == 1 && s->logs->config->fixed_members && !s->note.uncountable) commit_quorum(s);
 }
 
 /* ---- the log ---- */
@@ -473,6 +484,8 @@ static void truncate_judge(struct step *s, uint64_t from) {
     if (!log_tree_at(&s->group->tree, lowest)->decided) return;
     const struct decision *d = decision_of(s->group, lowest);
     if (m->term < d->term) return; /* it still follows an older leader: allowed, see above */
+    /* A custom node's note has waited for the disk, and meanwhile its term may have risen. */
+    if (s->logs->config->custom && s->event->term && s->event->term < d->term) return;
     judge_violate(s->judge, COMMITTED_NEVER_TRUNCATED, against(COMMITS, d->node, 0, from),
                   "n%u, in " TERM_WORD " %" PRIu64 ", truncated index %" PRIu64
                   ", which n%u had committed in " TERM_WORD " %" PRIu64,
@@ -545,6 +558,7 @@ static void on_append(struct step *s) {
     if (e->index == 0) return;
     if (!s->group->appends) judge_early_commits(s);
     s->group->appends = true;
+    if (s->logs->config->custom && m->ever_acked < e->index) m->ever_acked = e->index; /* it need not note acks */
     judge_count(s->judge, LOG_MATCHING);
     if (member_leads(m)) judge_count(s->judge, LEADER_APPEND_ONLY);
     if (log_reaches_snapshot(m, e->index - 1)) log_settle(s);
@@ -629,13 +643,13 @@ static void on_apply(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     struct log_place place;
-    if (e->index != m->applied + 1)
+    if (e->index != m->applied + 1 && !s->note.resumes)
         judge_violate(s->judge, STATE_MACHINE_SAFETY, against(KIND(APPLY) | KIND(RESTORE) | KIND(START), e->node, 0, 0),
                       "n%u applied index %" PRIu64 " after index %" PRIu64, e->node, e->index, m->applied);
-    if (!place_named(s, e->index, e->value, &place)) return;
-    commit_judge(s, place, m->term, "applied");
-    reply_judge(s, place);
     m->applied = e->index;
+    if (!is_named(s) || !place_named(s, e->index, e->value, &place)) return;
+    commit_judge(s, place, s->logs->config->custom ? s->note.term : m->term, "applied");
+    reply_judge(s, place);
     member_value(s, e->value);
 }
 
@@ -829,12 +843,12 @@ static void on_start(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     struct log_place tip;
-    if (m->incarnation++ && (has_voted(m) || m->ever_acked)) judge_count(s->judge, DURABILITY);
+    if (m->incarnation++ && (has_voted(m) || m->ever_acked) && !s->note.resumes) judge_count(s->judge, DURABILITY);
     m->voters[0] = m->voters[1] = m->recovered = 0;
     if (m->role == QRT_ROLE_LEADER) m->role = QRT_ROLE_NONE; /* killed: no crash was noted */
     if (!place_named(s, e->index, e->value, &tip)) return;
     m->snapshot = (struct log_place){0};
-    start_votes(s);
+    if (!s->note.resumes) start_votes(s);
     start_log(s, tip);
     m->term = e->term;
     m->commit = m->applied = e->link;
@@ -862,6 +876,8 @@ static void logs_event(void *state, struct judge *j, const qrt_event *e) {
     struct group *g = group_of(logs, e->group);
     group_reach(logs, g, e->node);
     struct step s = {logs, j, g, &g->members[e->node], e};
+    if (logs->config->custom && !own_logs_read(&logs->own, e, &s.note)) return;
+    if (logs->config->custom) s.event = &s.note.event;
     switch (e->kind) {
     case QRT_KIND_START: on_start(&s); break;
     case QRT_KIND_TERM: on_term(&s); break;
@@ -894,6 +910,7 @@ static void *logs_create(const struct check_config *config) {
 static void logs_destroy(void *state) {
     struct logs *logs = state;
     for (size_t i = 0; i < logs->group_count; i++) group_free(&logs->groups[i]);
+    own_logs_free(&logs->own);
     free(logs->groups);
     free(logs);
 }
@@ -903,6 +920,7 @@ static void *logs_clone(const void *state) {
     struct logs *logs = mem_copy(from, sizeof *from);
     logs->groups = mem_copy_array(from->groups, from->group_count, &logs->group_capacity, sizeof *from->groups);
     for (size_t i = 0; i < from->group_count; i++) group_clone(&logs->groups[i], &from->groups[i], logs);
+    own_logs_clone(&logs->own, &from->own);
     return logs;
 }
 
@@ -960,6 +978,7 @@ static void logs_save(const void *state, struct buffer *out) {
     const struct logs *logs = state;
     for (size_t i = 0; i < logs->group_count; i++)
         if (logs->groups[i].tree.budget) group_save(&logs->groups[i], out);
+    own_logs_save(&logs->own, out);
 }
 
 static uint64_t logs_memory(const void *state) {

@@ -22,6 +22,7 @@ static void transactions_take(const struct history *h, const char *level, struct
     struct buffer text = {0};
     text_format(j->level, sizeof j->level, "%s", level + (*level == ':'));
     j->result.seconds = r->seconds;
+    j->inexact |= r->verdict == VERDICT_OK && !r->exact;
     transactions_print_evidence(h, r, &text);
     text_format(j->result.evidence, sizeof j->result.evidence, "%s", buffer_text(&text));
     buffer_clear(&text);
@@ -94,14 +95,14 @@ qrt_status by_isolation(const struct history *h, const struct model_choice *c, s
 
 /* ---- a store ---- */
 
-/* Cycles explain a violation best. Where they do not decide a run without shards, its log indices make a search quick. */
+/* Cycles explain a violation best. Where they do not decide, the log indices of a run can make this search quick. */
 static qrt_status store_or_prefixes_check(const struct history *h, const struct model_choice *c,
                                           struct transactions_result *r) {
     struct transactions_result searched = {0};
     if (history_first_spanning(h) || history_scans(h)) return prefixes_check(h, c, r);
     qrt_status status = store_check(h, c->inherited, r);
     bool decided = r->verdict == VERDICT_VIOLATED || (r->verdict == VERDICT_OK && r->exact);
-    if (status != QRT_OK || decided || !h->spanning) return status;
+    if (status != QRT_OK || decided) return status;
     status = prefixes_check(h, c, &searched);
     if (status != QRT_OK) return status;
     decided = searched.verdict != VERDICT_UNKNOWN;
@@ -115,7 +116,6 @@ qrt_status by_store(const struct history *h, const struct model_choice *c, struc
     if (status == QRT_OK) status = store_or_prefixes_check(h, c, &j->transactions);
     if (status != QRT_OK) return status;
     transactions_take(h, isolation_name(STRICT_SERIALIZABLE), j);
-    if (j->result.verdict == VERDICT_OK && !j->transactions.exact) j->unit = "operation(s), by cycles alone";
     return QRT_OK;
 }
 

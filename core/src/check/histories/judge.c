@@ -57,7 +57,7 @@ qrt_status clients_required(const struct history *h, const char *what, struct er
 static qrt_status workload_check(const struct history *h, const struct model_choice *c, struct judgement *j,
                                  struct error *e) {
     const struct history_model *m = j->model;
-    struct workloads_options options = {m->name, c->initial, c->seconds, c->memory};
+    struct workloads_options options = {m->name, c->initial, c->seconds, c->memory, .settles = c->workload};
     for (size_t i = 0; i < h->count; i++) {
         uint8_t function = h->operations[i].function;
         if (m->functions >> function & 1) continue;
@@ -91,13 +91,15 @@ qrt_status by_workload(const struct history *h, const struct model_choice *c, st
 
 /* NULL: the choice names no model. */
 static const struct history_model *model_chosen(const struct history *h, const struct model_choice *c) {
-    bool kv = !strcmp(c->model, "kv");
-    /* These two are the defaults of the front ends. They would overlook what the errors of lin-kv say. */
-    if (c->workload && (kv || !strcmp(c->model, "cas-register"))) return model_named(c->workload);
+    const struct history_model *m = model_named(c->model), *own = c->workload ? model_named(c->workload) : NULL;
+    bool kv = !strcmp(c->model, "kv"),
+         values = m && m->linear && m->linear != LINEAR_COUNTER && m->linear != LINEAR_LOCK;
+    /* kv and cas-register are the defaults of the front ends. All models of values would overlook what the errors of
+     * lin-kv say. */
+    if (c->workload && values && (kv || m->linear == LINEAR_CAS_REGISTER || (own && own->linear))) return own;
     if (kv && !c->isolation && !c->initial && history_first_spanning(h)) return model_named(STRICT_SERIALIZABILITY);
     if (kv && !c->isolation && !c->initial && first_transaction(h) && (c->of_cluster || store_recognises(h)))
         return model_named(STRICT_SERIALIZABILITY);
-    const struct history_model *m = model_named(c->model);
     return m && m->traits & UNNAMED && !(m->checker == by_own_model && c->own) ? NULL : m;
 }
 
@@ -182,6 +184,7 @@ static void property_add(const struct history *h, const struct judgement *j, str
                          .operation = r->bad,
                          .judge = j->workload || own ? BY_WORKLOAD : BY_HISTORY};
     if (j->unit) p.evidence.unit = j->unit;
+    p.evidence.inexact = j->inexact && r->verdict == VERDICT_OK;
     property_set(&p, r->verdict, r->verdict == VERDICT_OK ? "" : r->text);
     if (m->checker == by_store && !h->dropped.count) store_tell(h, &j->transactions, &p);
     if (p.verdict == VERDICT_UNKNOWN && (r->idle || none_succeeded(h))) p.evidence.lacks = SOME_OPERATION;

@@ -51,8 +51,9 @@ struct judgement {
     bool searching;                 /* it is under way */
     bool scans_checked;             /* beside the search for each key */
     struct transactions_result transactions;
-    char level[48];    /* the isolation level that they were judged at; "": the model has no levels */
-    uint32_t nil_line; /* of a read of nil that may hide a violation (unread.h), or 0 */
+    char level[48]; /* the isolation level that they were judged at; "": the model has no levels */
+    bool inexact;   /* a search has found neither an order nor a violation; see struct evidence */
+    size_t tied;    /* the operation that ties_check accuses, or SIZE_MAX */
 
     const struct history_model *model;
     const char *unit, *remark; /* of the property's evidence; about the name of the level */

@@ -14,7 +14,7 @@ workload_judge echo_judge, ids_judge, set_judge, set_full_judge, counter_final_j
 #define READS_WRITES (READS | F(WRITE) | F(PUT))
 #define SET_SAYS "an element that was acknowledged or read stays in the set, and the set has no other elements"
 #define SET_IDLE "no element is in the last read"
-#define SUM_SAYS "each final read is the sum of the acknowledged adds and of some adds with an unknown outcome"
+#define SUM_SAYS "all final reads are the same sum of the acknowledged adds and of some adds with an unknown outcome"
 #define SUM_IDLE "no final read (with the field final? set to true) was answered after an add"
 #define TXN_SAYS "the transactions have their isolation level"
 #define NO_READ "no read was answered"

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "check/linear/committed.h"
+#include "check/linear/ties.h"
 
 #define OWN_STEPS 20000 /* for each second of a budget; counted, so that a verdict is the same on every machine */
 
@@ -67,9 +68,20 @@ qrt_status by_order(const struct history *h, const struct model_choice *c, struc
     if (j->model->traits & ALL_READS) clone_without_stale_marks(h, &j->observed);
     if ((status = scans_check(j->observed.count ? &j->observed : h, c, j)) != QRT_OK) return status;
     options.scans_checked = j->scans_checked;
-    j->linear = linear_new(j->workload || j->observed.count ? &j->observed : h, &options);
+    if (j->workload || j->observed.count) h = &j->observed;
+    j->inexact = ties_check(h, &options, &j->tied) == VERDICT_UNKNOWN;
+    j->linear = linear_new(h, &options);
     j->searching = true;
     return QRT_OK;
+}
+
+static void ties_tell(const struct history *h, struct judgement *j) {
+    struct buffer text = {0};
+    linear_name(h, j->tied, &text);
+    buffer_printf(&text, " fits no order of all keys. Each key has an order, but together these orders would swap two "
+                         "operations of a client, of which one ends at the time when the other begins");
+    judgement_set(j, VERDICT_VIOLATED, j->tied, j->result.judged, buffer_text(&text));
+    buffer_free(&text);
 }
 
 void judgement_take_order(const struct history *h, struct judgement *j) {
@@ -78,6 +90,7 @@ void judgement_take_order(const struct history *h, struct judgement *j) {
     j->result.seconds = r->seconds;
     text_format(j->result.evidence, sizeof j->result.evidence, "%s", r->evidence);
     judgement_set(j, r->verdict, r->bad, r->judged, r->explanation);
+    if (r->verdict == VERDICT_OK && j->tied != SIZE_MAX) ties_tell(h, j);
     if (r->verdict == VERDICT_VIOLATED) transactions_free(&j->transactions); /* one key explains it better */
     if (j->transactions.count) {
         struct property p = {0};

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "check/linear/model.h"
 #include "record/history/text.h"
 
 #define RETRIAL_SECONDS 2 /* for each search, beyond the time that the first one took */
@@ -119,32 +118,4 @@ qrt_status unread_judge(const struct history *h, const struct columns *unread, c
                              column->line, (int)column->name.size, (const char *)column->name.data);
     }
     return QRT_OK;
-}
-
-static bool is_nil_read(const struct history_operation *op) {
-    return op->line && op->outcome == HISTORY_OK && model_unjudged(op) == UNJUDGED_NIL;
-}
-
-void nil_reads_judge(const struct history *h, const struct model_choice *choice, struct judgement *j) {
-    size_t first = 0;
-    if (!h->json || j->result.verdict != VERDICT_OK || !(j->linear || *j->level)) return;
-    while (first < h->count && !is_nil_read(&h->operations[first])) first++;
-    if (first == h->count) return;
-    struct history other;
-    struct judgement again = {0};
-    struct model_choice brief = *choice;
-    brief.seconds = j->result.seconds + RETRIAL_SECONDS;
-    history_clone(&other, h);
-    for (size_t i = first; i < h->count; i++)
-        if (is_nil_read(&h->operations[i])) other.operations[i].function = HISTORY_GET;
-    if (!history_judge(&other, &brief, &again, 0, &(struct error){0}) && again.result.verdict == VERDICT_VIOLATED) {
-        /* If another operation is accused, the last read of nil that began before its end is named. */
-        const struct history_operation *bad = &h->operations[again.result.bad < h->count ? again.result.bad : first];
-        j->nil_line = h->operations[first].line;
-        for (const struct history_operation *op = h->operations + first; op < h->operations + h->count; op++)
-            if (is_nil_read(op) && bytes_equal(op->key, bad->key) && op->invoke_order < bad->return_order)
-                j->nil_line = is_nil_read(bad) ? bad->line : op->line;
-    }
-    judgement_free(&again);
-    history_free(&other);
 }

@@ -12,6 +12,3 @@
  * The violation's text gains the first operation whose two events name different keys. */
 qrt_status unread_judge(const struct history *h, const struct columns *unread, const struct model_choice *choice,
                         struct judgement *j, struct error *e);
-/* A read of nil fits any value, as in Knossos. But the author of a table or of JSON may have meant "no value". Sets
- * j->nil_line if that meaning turns the verdict ok into a violation. */
-void nil_reads_judge(const struct history *h, const struct model_choice *choice, struct judgement *j);

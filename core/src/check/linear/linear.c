@@ -499,7 +499,6 @@ static void evidence_make(struct linear *l) {
     static const char *const words[UNJUDGED_KINDS][2] = {
         [UNJUDGED_SCAN] = {"scan", "scans"},
         [UNJUDGED_STALE] = {"stale read", "stale reads"},
-        [UNJUDGED_NIL] = {"read of nil", "reads of nil"},
         [UNJUDGED_REFUSED] = {"refused operation", "refused operations"},
     };
     size_t counts[UNJUDGED_KINDS] = {0}, keys = 0;

@@ -302,7 +302,7 @@ static struct step step_of_counter(const struct history_operation *op, bool open
     int64_t result = 0;
     struct step impossible = {.kind = STEP_IMPOSSIBLE, .pure = true};
     if (op->function == HISTORY_READ) {
-        if (!number_parse(op->result, &result)) return impossible;
+        if (op->result.data && !number_parse(op->result, &result)) return impossible; /* no value counts as 0 */
         return (struct step){.kind = STEP_SUM, .pure = true, .number = result};
     }
     struct step add = {.kind = STEP_ADD, .checked = !open && op->result.size > 0};
@@ -352,9 +352,7 @@ static bool is_reading(const struct history_operation *op) {
 enum unjudged model_unjudged(const struct history_operation *op) {
     if (op->function == HISTORY_SCAN) return UNJUDGED_SCAN;
     if (op->flags & HISTORY_STALE && is_reading(op)) return UNJUDGED_STALE;
-    if (history_refused(op)) return UNJUDGED_REFUSED;
-    bool told = op->result.data || op->status != QRT_OK || op->function != HISTORY_READ;
-    return told ? JUDGED : UNJUDGED_NIL; /* as knossos reads nil; see record/history/events.h */
+    return history_refused(op) ? UNJUDGED_REFUSED : JUDGED;
 }
 
 enum step_use model_step_of(struct model *m, const struct history_operation *op, struct step *step) {

@@ -100,7 +100,7 @@ struct step model_step_to_see(const struct model *m, uint32_t state); /* a read 
 bool model_knows(enum linear_model kind, uint8_t function);
 
 /* Why an answered operation is not judged. */
-enum unjudged { JUDGED, UNJUDGED_SCAN, UNJUDGED_STALE, UNJUDGED_NIL, UNJUDGED_REFUSED, UNJUDGED_KINDS };
+enum unjudged { JUDGED, UNJUDGED_SCAN, UNJUDGED_STALE, UNJUDGED_REFUSED, UNJUDGED_KINDS };
 enum unjudged model_unjudged(const struct history_operation *op);
 
 enum step_use { STEP_USED, STEP_DROPPED, STEP_UNKNOWN, STEP_NO_ROOM };

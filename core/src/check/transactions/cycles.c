@@ -17,14 +17,14 @@
 #define WORK_MAX ((size_t)1 << 24) /* edges that the searches for one kind may follow */
 
 /* BLIND: anti-dependencies, to the writer of a version that the earlier transaction did not see. PLAIN: all other
- * edges. TIMED adds those that rest on real time. A graph has sessions or real time, never both. */
+ * edges. TIMED adds those that rest on real time or on sessions. A graph has sessions or real time, never both. */
 enum {
     BLIND = READ_WRITE | SEEN_MISS,
     BLIND_TIMED = BLIND | LATE_MISS,
     PLAIN = WRITE_WRITE | WRITE_READ,
     PLAIN_SEEN = PLAIN | SEEN_WRITE,
     PLAIN_TIMED = PLAIN_SEEN | LATE_WRITE | REAL_TIME,
-    PLAIN_SESSION = PLAIN_SEEN | SESSION,
+    PLAIN_SESSION = PLAIN_SEEN | LATE_WRITE | SESSION,
 };
 
 static const struct kind {
@@ -39,9 +39,9 @@ static const struct kind {
     {ANOMALY_G2_ITEM, BLIND, PLAIN_SEEN | BLIND, false},
     {ANOMALY_G0_PROCESS, WRITE_WRITE, WRITE_WRITE | SESSION, false},
     {ANOMALY_G1C_PROCESS, WRITE_READ, PLAIN | SESSION, false},
-    {ANOMALY_G_SINGLE_PROCESS, BLIND | SEEN_WRITE, PLAIN_SESSION, true},
-    {ANOMALY_G_NONADJACENT_PROCESS, BLIND, PLAIN_SESSION | BLIND, true},
-    {ANOMALY_G2_ITEM_PROCESS, BLIND, PLAIN_SESSION | BLIND, false},
+    {ANOMALY_G_SINGLE_PROCESS, BLIND_TIMED | SEEN_WRITE | LATE_WRITE, PLAIN_SESSION, true},
+    {ANOMALY_G_NONADJACENT_PROCESS, BLIND_TIMED, PLAIN_SESSION | BLIND_TIMED, true},
+    {ANOMALY_G2_ITEM_PROCESS, BLIND_TIMED, PLAIN_SESSION | BLIND_TIMED, false},
     {ANOMALY_G0_REALTIME, WRITE_WRITE | LATE_WRITE, WRITE_WRITE | LATE_WRITE | REAL_TIME, false},
     {ANOMALY_G1C_REALTIME, WRITE_READ, PLAIN | LATE_WRITE | REAL_TIME, false},
     {ANOMALY_G_SINGLE_REALTIME, BLIND_TIMED | SEEN_WRITE, PLAIN_TIMED, true},

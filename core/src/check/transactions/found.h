@@ -28,8 +28,8 @@ qrt_status initial_judge(struct transactions *t, const char *initial, struct fou
 /* lists.c and registers.c: single anomalies, and the dependencies that do not rest on real time. */
 void lists_judge(struct transactions *t, struct graph *g, struct found *f);
 void registers_judge(struct transactions *t, struct graph *g, struct found *f);
-/* inferred.c: more dependencies of registers. timed: include those that rest on real time. */
-void orders_infer(struct transactions *t, struct graph *g, bool timed);
+/* inferred.c: more dependencies of registers. They include those that rest on `order`. */
+void orders_infer(struct transactions *t, struct graph *g, enum isolation_order order);
 /* common.c: shared by lists and registers. Adds an edge between two different transactions that may both have
  * committed. */
 void dependency_add(struct graph *g, const struct transactions *t, uint32_t from, uint32_t to, enum relation relation,
@@ -44,10 +44,9 @@ void unseen_connect(struct graph *g, struct transactions *t);
 /* cycles.c: cycles of all kinds that violate the level or a weaker one. */
 void cycles_find(const struct graph *g, enum isolation level, struct found *f);
 
-/* schedule.c: searches for an order of the committed transactions that has the level. Needs snapshot isolation or more,
- * and a history without any anomaly of that level. Unknown: too many transactions, or too many states. */
-#define SCHEDULE_MAX 64 /* transactions */
-enum verdict schedule_find(const struct transactions *t, const struct graph *g, enum isolation level, struct found *f);
+/* groups.c: searches for an order of the committed transactions that has the level. Needs snapshot isolation or more,
+ * and a history without any anomaly of that level. Unknown: the search of a group has reached its limit of work. */
+enum verdict groups_search(const struct transactions *t, const struct graph *g, enum isolation level, struct found *f);
 
 /* words.c: fills in the cases that violate the level, the weakest levels first. */
 void found_tell(const struct transactions *t, const struct found *f, enum isolation level,

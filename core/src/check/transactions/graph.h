@@ -19,7 +19,7 @@ enum relation {
     REAL_TIME = 8,   /* the earlier one had ended before the later one began */
     SEEN_WRITE = 16, /* as WRITE_WRITE and READ_WRITE, where a third transaction shows the order of the versions: */
     SEEN_MISS = 32,  /* by seeing another write of the earlier writer; */
-    LATE_WRITE = 64, /* or where real time shows it. See inferred.c */
+    LATE_WRITE = 64, /* or where sessions or real time show it. See inferred.c */
     LATE_MISS = 128,
     SESSION = 256, /* one client ran both, in this order */
 };

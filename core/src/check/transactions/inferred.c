@@ -3,13 +3,15 @@
  *
  *   T1 wrote x = 1 and y = 1, and T3 read y = 1 and x = 2;
  *   T1 wrote x = 1 and had ended before T3 began, which read x = 2;
- *   T1 wrote x = 1 and had ended before T2 began, which wrote x = 2.
+ *   T1 wrote x = 1 and had ended before T2 began, which wrote x = 2;
+ *   a client wrote or read x = 1, and its next transaction on that key wrote or read x = 2.
  *
- * The first rule holds from snapshot isolation on, the others only if real time counts as well. Then the writer of x =
- * 1 and all its readers come before the writer of x = 2. Each write is compared with those that began next; real time
- * connects it with the others. */
+ * The first rule holds from snapshot isolation on. The next two also need real time, and the last needs sessions. Then
+ * the writer of x = 1 and all its readers come before the writer of x = 2. Each write is compared with those that began
+ * next; real time connects it with the others. */
 #include <stdlib.h>
 
+#include "base/catalog.h"
 #include "check/transactions/found.h"
 
 enum { NEIGHBOURS_MAX = 32 };
@@ -142,7 +144,25 @@ static void late_find(const struct inference *x, uint32_t key, struct list *orde
     }
 }
 
-void orders_infer(struct transactions *t, struct graph *g, bool timed) {
+/* Sessions must not overlap. */
+static void sessions_find(const struct transactions *t, struct list *orders) {
+    struct catalog uses = {0};                                  /* pairs of a client and a key */
+    uint32_t *known = mem_zero(t->action_count, sizeof *known); /* per pair: 1 + the client's last version */
+    for (uint32_t i = 0; i < t->count; i++) {
+        for (uint32_t k = t->items[i].first; t->items[i].outcome == HISTORY_OK && k < actions_end(t, i); k++) {
+            const struct action *a = &t->actions[k];
+            if (a->writes ? t->versions[a->version].passing : !is_external_read(a)) continue;
+            uint32_t *last = &known[catalog_pair(&uses, operation_of(t, i)->process, a->key)];
+            if (*last && *last - 1 != a->version && (!a->writes || a->before == NONE))
+                list_add(orders, *last - 1, a->version);
+            *last = a->version + 1;
+        }
+    }
+    catalog_free(&uses);
+    free(known);
+}
+
+void orders_infer(struct transactions *t, struct graph *g, enum isolation_order order) {
     struct inference x = {.t = t, .g = g};
     struct list seen = {0}, late = {0};
     lists_make(&x);
@@ -150,8 +170,9 @@ void orders_infer(struct transactions *t, struct graph *g, bool timed) {
     for (uint32_t i = 0; i < t->count; i++) x.visited[i] = i; /* means "not visited": reads from itself are skipped */
     for (uint32_t i = 0; i < t->count; i++) seen_find(&x, i, &seen);
     orders_connect(&x, &seen, SEEN_WRITE, SEEN_MISS);
-    for (uint32_t i = 0; i < t->key_count && timed; i++) late_find(&x, i, &late);
-    if (timed) orders_connect(&x, &late, LATE_WRITE, LATE_MISS);
+    for (uint32_t i = 0; i < t->key_count && order == BY_REAL_TIME; i++) late_find(&x, i, &late);
+    if (order == BY_SESSION) sessions_find(t, &late);
+    if (order != UNORDERED) orders_connect(&x, &late, LATE_WRITE, LATE_MISS);
     list_free(&x.writes);
     list_free(&x.readers);
     free(x.visited);

@@ -1,212 +1,450 @@
-/* A search for an order of a small history. Reads do not show the whole order of versions, so a history can have no
- * cycle and yet no order: every way to order its writes closes a different cycle. Deciding that is NP-complete
- * (Papadimitriou 1979); the search follows Biswas and Enea, "On the Complexity of Checking Transactional Consistency"
- * (2019).
+/* See schedule.h.
  *
- * A transaction starts, which takes its snapshot, and later commits. Under serializability it does both at once. Under
- * snapshot isolation two transactions that write the same key do not run at the same time.
+ * A transaction starts, which takes its snapshot, and later commits. Under serializability both are one event. The
+ * search places the commits in the order of completion, each after the events that it waits for. The graph gives most
+ * waits. The others follow from the order in which two writers A and B of one key have started:
+ *
+ *   A commits before B starts, and the readers of A's version start before B commits.
+ *
+ * If events wait for each other in a cycle, one such order is wrong. The search reverses the latest, and keeps the others
+ * as guesses. If a cycle has only orders that were chosen before, the search reverses the latest guess that they rest on
+ * (conflict-directed backjumping; Prosser 1993). If they rest on no guess, there is no order.
  *
  * Invariants:
- *  1. A write does not commit while a reader of the key's present version has yet to start. So every reader finds its
- *     version, and the sets of started and committed transactions are the whole state.
- *  2. A move that closes no other move is made without trying others: any commit, since the transaction's place among
- *     the writers of its keys was fixed when it started; the start of the last writer of its keys; and the start and
- *     commit of a transaction whose versions no reader needs. */
+ *  1. Each placed event comes after all that it waits for. So the placed events are a witness once all have committed.
+ *  2. A choice that is no guess follows from the graph and from its reasons, which are earlier choices. */
+#include "check/transactions/schedule.h"
+
 #include <stdlib.h>
 
-#include "base/catalog.h"
 #include "base/interrupt.h"
-#include "check/transactions/found.h"
+#include "base/order.h"
+#include "record/history/callers.h"
 
-enum { STATES_MAX = 100000 }; /* of one search, and of all searches that shrink a violation together */
+#define UNPLACED NONE
+#define PURSUED (NONE - 1)
 
-/* Transactions are numbered from 0 in order of invocation; a set of them is a mask. */
-struct member {
-    uint32_t transaction;
-    uint64_t after;   /* commit before it starts */
-    uint64_t missing; /* start before it commits: they did not see one of its writes */
-    uint64_t rivals;  /* write one of its keys */
-    /* Of registers, per writer: the readers of that writer's versions of the keys that this member writes. */
-    uint64_t readers[SCHEDULE_MAX];
-    uint64_t writers; /* for which there are such readers */
+/* Member i starts with event i. Further events are commits, links of chains, and "this version has been read". */
+struct point {
+    uint32_t waits; /* its newest wait, or NONE */
+    uint32_t place; /* in `placed`; UNPLACED; or PURSUED: it is on the path */
 };
 
-struct state {
-    uint64_t started, committed;
+struct wait {
+    uint32_t event, awaited, next;
+};
+
+struct rivals { /* members that write the same key */
+    uint32_t earlier, later;
+};
+
+struct choice { /* number i is also the wait fixed + i */
+    struct rivals order;
+    uint32_t first, end; /* its reasons */
+    bool guess, marked;
+};
+
+struct pursuit { /* an event on the path; it waits for the next one there */
+    uint32_t event;
+    uint32_t next; /* the wait to look at next */
+    uint32_t wait; /* the present wait; NONE: it follows from `order` */
+    struct rivals order;
+};
+
+struct numbers {
+    uint32_t *all;
+    size_t count, capacity;
 };
 
 struct schedule {
-    struct member members[SCHEDULE_MAX];
-    uint32_t count;
-    uint64_t guarded; /* writers whose readers hold back another member */
+    const struct transactions *t;
+    const struct graph *g;
+    enum isolation level;
     bool serial;
-    uint64_t wanted;     /* the members that take part; the others are as if they did not exist */
-    struct catalog seen; /* states */
-    size_t left;         /* states that may still be tried */
+    /* These hold NONE between searches. */
+    uint32_t *events;               /* by node of the graph: a member's start, or a link's event */
+    uint32_t *readings;             /* by version: the event that follows the starts of all its readers */
+    uint32_t *latest;               /* by key: the version of the writer that has started last */
+    uint32_t *replaced;             /* by version of a started writer: the one before it */
+    struct numbers nodes, versions; /* that have an event */
+
+    struct schedule_task task;
+    int64_t work;
+    struct point *points;
+    size_t point_count, point_capacity;
+    struct wait *waits;
+    size_t wait_count, wait_capacity, fixed; /* fixed: how many are no choices */
+    struct choice *choices;
+    size_t choice_capacity;
+    struct numbers reasons, conflict, placed;
+    struct pursuit *path;
+    size_t depth, path_capacity;
+    uint32_t *completed, *ranks; /* the members in order of completion, and the place of each there */
+    uint32_t due;                /* the first of them that may not have committed */
 };
 
-static uint64_t bit(uint32_t member) {
-    return UINT64_C(1) << member;
+#define ACTIONS_EACH(a, s, member)                                                                  \
+    for (const struct action *a = (s)->t->actions + (s)->t->items[(s)->task.members[member]].first; \
+         a < (s)->t->actions + actions_end((s)->t, (s)->task.members[member]); a++)
+
+static void numbers_add(struct numbers *n, uint32_t number) {
+    n->all = mem_grow(n->all, &n->capacity, n->count + 1, sizeof *n->all);
+    n->all[n->count++] = number;
 }
 
-static uint32_t member_pop(uint64_t *set) {
-    uint32_t member = (uint32_t)__builtin_ctzll(*set);
-    *set &= *set - 1;
-    return member;
+static const struct history_operation *member_operation(const struct schedule *s, uint32_t member) {
+    return operation_of(s->t, s->task.members[member]);
 }
 
-/* ---- the constraints ---- */
-
-static void edge_take(struct schedule *s, uint32_t from, uint32_t to, uint16_t relation) {
-    if (to == NONE || to == from) return;
-    bool misses = relation & (READ_WRITE | SEEN_MISS | LATE_MISS);
-    *(misses ? &s->members[to].missing : &s->members[to].after) |= bit(from);
+static uint32_t commit_of(const struct schedule *s, uint32_t member) {
+    return s->serial ? member : s->task.count + member;
 }
 
-/* numbers: each transaction's member, or NONE. */
-static void edges_take(struct schedule *s, const struct graph *g, const uint32_t *numbers, uint16_t relations) {
-    for (uint32_t i = 0; i < s->count; i++) s->members[i].after = s->members[i].missing = 0;
-    for (uint32_t i = 0; i < s->count; i++) {
-        uint32_t from = s->members[i].transaction;
-        for (const struct edge *e = &g->edges[g->from[from]]; e < &g->edges[g->from[from + 1]]; e++) {
-            if (!(e->relation & relations)) continue;
-            if (e->to < g->transactions) edge_take(s, i, numbers[e->to], e->relation);
-            for (uint32_t node = e->to; node != NONE && node >= g->transactions; node = graph_link_at(g, node)->next)
-                edge_take(s, i, numbers[graph_link_at(g, node)->transaction], e->relation);
-        }
+/* NONE: the event is no commit. */
+static uint32_t committer_of(const struct schedule *s, uint32_t event) {
+    uint32_t member = event - commit_of(s, 0);
+    return member < s->task.count ? member : NONE;
+}
+
+static bool is_last_write(const struct schedule *s, const struct action *a) {
+    return a->writes && !s->t->versions[a->version].passing;
+}
+
+/* ---- what the history demands ---- */
+
+static uint32_t event_new(struct schedule *s) {
+    s->points = mem_grow(s->points, &s->point_capacity, s->point_count + 1, sizeof *s->points);
+    s->points[s->point_count] = (struct point){NONE, UNPLACED};
+    s->work--;
+    return (uint32_t)s->point_count++;
+}
+
+/* An event pursues its newest wait first. */
+static void wait_add(struct schedule *s, uint32_t event, uint32_t awaited) {
+    s->waits = mem_grow(s->waits, &s->wait_capacity, s->wait_count + 1, sizeof *s->waits);
+    s->waits[s->wait_count] = (struct wait){event, awaited, s->points[event].waits};
+    s->points[event].waits = (uint32_t)s->wait_count++;
+    s->work--;
+}
+
+static void node_name(struct schedule *s, uint32_t node, uint32_t event) {
+    s->events[node] = event;
+    numbers_add(&s->nodes, node);
+}
+
+/* The writers of a chain commit after that event. */
+static void chain_take(struct schedule *s, uint32_t node, uint32_t awaited) {
+    for (; node != NONE && s->events[node] == NONE; node = graph_link_at(s->g, node)->next) {
+        uint32_t event = event_new(s), writer = s->events[graph_link_at(s->g, node)->transaction];
+        node_name(s, node, event);
+        wait_add(s, event, awaited);
+        if (writer != NONE) wait_add(s, commit_of(s, writer), event);
+        awaited = event;
     }
+    if (node != NONE) wait_add(s, s->events[node], awaited);
 }
 
-static void read_take(struct schedule *s, uint32_t reader, uint32_t writer, uint64_t key_writers) {
-    for (uint64_t others = key_writers & ~bit(reader) & ~bit(writer); others;) {
-        struct member *m = &s->members[member_pop(&others)];
-        m->readers[writer] |= bit(reader);
-        m->writers |= bit(writer);
-        s->guarded |= bit(writer);
+static void edges_take(struct schedule *s, uint32_t member) {
+    const struct graph *g = s->g;
+    uint32_t from = s->task.members[member];
+    unsigned relations = WRITE_WRITE | WRITE_READ | READ_WRITE;
+    if (s->task.inferred) relations |= SEEN_WRITE | SEEN_MISS;
+    if (s->task.inferred && isolation_order(s->level) != UNORDERED) relations |= LATE_WRITE | LATE_MISS;
+    for (const struct edge *e = &g->edges[g->from[from]]; e < &g->edges[g->from[from + 1]]; e++) {
+        if (!(e->relation & relations) || (e->to < g->transactions && s->events[e->to] == NONE)) continue;
+        if (e->to >= g->transactions)
+            chain_take(s, e->to, member);
+        else if (e->relation & (READ_WRITE | SEEN_MISS | LATE_MISS))
+            wait_add(s, commit_of(s, s->events[e->to]), member);
+        else
+            wait_add(s, s->events[e->to], commit_of(s, member));
     }
 }
 
 /* The graph has all that reads of lists and of initial values demand. */
-static void actions_take(struct schedule *s, const struct transactions *t, const uint32_t *numbers) {
-    uint64_t *writers = mem_zero(t->key_count, sizeof *writers);
-    for (uint32_t i = 0; i < s->count; i++) {
-        uint32_t transaction = s->members[i].transaction;
-        for (uint32_t k = t->items[transaction].first; k < actions_end(t, transaction); k++)
-            if (t->actions[k].writes) writers[t->actions[k].key] |= bit(i);
+static void reads_take(struct schedule *s, uint32_t member) {
+    ACTIONS_EACH(a, s, member) {
+        if (a->writes || a->before != NONE || a->version == NONE) continue;
+        if (s->readings[a->version] == NONE) {
+            s->readings[a->version] = event_new(s);
+            numbers_add(&s->versions, a->version);
+        }
+        wait_add(s, s->readings[a->version], member);
     }
-    for (uint32_t i = 0; i < s->count; i++) {
-        uint32_t transaction = s->members[i].transaction;
-        for (uint32_t k = t->items[transaction].first; k < actions_end(t, transaction); k++) {
-            const struct action *a = &t->actions[k];
-            if (a->writes)
-                s->members[i].rivals |= writers[a->key] & ~bit(i);
-            else if (t->registers && a->before == NONE && a->version != NONE)
-                read_take(s, i, numbers[t->versions[a->version].writer], writers[a->key]);
+}
+
+static void sessions_take(struct schedule *s) {
+    struct callers callers = {0};
+    for (uint32_t i = 0; i < s->task.count; i++) {
+        const struct history_operation *op = member_operation(s, i);
+        size_t *last = &callers_at(&callers, op->process)->last;
+        if (*last != SIZE_MAX && history_follows(member_operation(s, (uint32_t)*last), op))
+            wait_add(s, i, commit_of(s, (uint32_t)*last));
+        if (op->outcome == HISTORY_OK) *last = i;
+    }
+    callers_free(&callers);
+}
+
+static bool is_writer(const struct schedule *s, uint32_t member) {
+    ACTIONS_EACH(a, s, member) {
+        if (a->writes) return true;
+    }
+    return false;
+}
+
+/* A member starts after the commits of all that had ended when it began. writers: only commits of writers wait, and only
+ * for writers. */
+static void time_take(struct schedule *s, bool writers) {
+    uint32_t ended = 0, last = NONE;
+    for (uint32_t i = 0; i < s->task.count; i++) {
+        for (; ended < s->task.count; ended++) {
+            uint32_t member = s->completed[ended];
+            const struct history_operation *op = member_operation(s, member);
+            if (op->outcome != HISTORY_OK || op->return_order >= member_operation(s, i)->invoke_order) break;
+            if (writers && !is_writer(s, member)) continue;
+            uint32_t event = event_new(s);
+            wait_add(s, event, commit_of(s, member));
+            if (last != NONE) wait_add(s, event, last);
+            last = event;
+        }
+        if (last != NONE && (!writers || is_writer(s, i))) wait_add(s, writers ? commit_of(s, i) : i, last);
+    }
+}
+
+static int completion_order(const void *a, const void *b, void *context) {
+    const struct history_operation *x = member_operation(context, *(const uint32_t *)a),
+                                   *y = member_operation(context, *(const uint32_t *)b);
+    if ((x->outcome == HISTORY_OK) != (y->outcome == HISTORY_OK)) return x->outcome == HISTORY_OK ? -1 : 1;
+    return order_u64(&x->return_order, &y->return_order);
+}
+
+static void schedule_begin(struct schedule *s) {
+    uint32_t count = s->task.count;
+    enum isolation_order order = isolation_order(s->level);
+    for (uint32_t i = 0; i < count; i++) node_name(s, s->task.members[i], event_new(s));
+    for (uint32_t i = 0; i < count && !s->serial; i++) event_new(s);
+    for (uint32_t i = 0; i < count; i++) s->completed[i] = i;
+    sort_stable_with(s->completed, count, sizeof *s->completed, completion_order, s);
+    for (uint32_t i = 0; i < count; i++) s->ranks[s->completed[i]] = i;
+    for (uint32_t i = 0; i < count && !s->serial; i++) wait_add(s, commit_of(s, i), i);
+    for (uint32_t i = 0; i < count; i++) edges_take(s, i);
+    for (uint32_t i = 0; i < count && s->t->registers; i++) reads_take(s, i);
+    if (order != UNORDERED) sessions_take(s);
+    if (order == BY_REAL_TIME || s->task.punctual) time_take(s, order != BY_REAL_TIME);
+    s->fixed = s->wait_count;
+}
+
+/* ---- placing events ---- */
+
+static bool is_placed(const struct schedule *s, uint32_t event) {
+    return s->points[event].place < PURSUED;
+}
+
+static void place(struct schedule *s, uint32_t event) {
+    s->points[event].place = (uint32_t)s->placed.count;
+    numbers_add(&s->placed, event);
+    if (event >= s->task.count) return;
+    ACTIONS_EACH(a, s, event) {
+        if (!is_last_write(s, a)) continue;
+        s->replaced[a->version] = s->latest[a->key];
+        s->latest[a->key] = a->version;
+    }
+}
+
+static void unplace(struct schedule *s, size_t kept) {
+    while (s->placed.count > kept) {
+        uint32_t event = s->placed.all[--s->placed.count], committer = committer_of(s, event);
+        s->points[event].place = UNPLACED;
+        if (committer != NONE && s->ranks[committer] < s->due) s->due = s->ranks[committer];
+        if (event >= s->task.count) continue;
+        ACTIONS_EACH(a, s, event) {
+            if (is_last_write(s, a)) s->latest[a->key] = s->replaced[a->version];
         }
     }
-    free(writers);
+}
+
+/* What a start or a commit waits for because another writer of its keys has started earlier; NONE: nothing. */
+static uint32_t rival_awaited(struct schedule *s, struct pursuit *p) {
+    bool starts = p->event < s->task.count;
+    uint32_t member = starts ? p->event : committer_of(s, p->event);
+    if (member == NONE) return NONE;
+    ACTIONS_EACH(a, s, member) {
+        s->work--;
+        uint32_t version = !is_last_write(s, a) ? NONE : starts ? s->latest[a->key] : s->replaced[a->version];
+        if (version == NONE) continue;
+        const struct version *v = &s->t->versions[version];
+        /* A serial transaction cannot wait for its own read. The graph puts the other readers before it. */
+        if (s->serial && v->update != NONE && s->t->versions[v->update].writer == s->task.members[member]) continue;
+        uint32_t awaited = starts && !s->serial ? commit_of(s, s->events[v->writer]) : s->readings[version];
+        if (awaited == NONE || is_placed(s, awaited)) continue;
+        p->order = (struct rivals){s->events[v->writer], member};
+        return awaited;
+    }
+    return NONE;
+}
+
+/* NONE: the event may be placed. */
+static uint32_t next_awaited(struct schedule *s, struct pursuit *p) {
+    while ((p->wait = p->next) != NONE) {
+        const struct wait *w = &s->waits[p->wait];
+        p->next = w->next;
+        s->work--;
+        if (!is_placed(s, w->awaited)) return w->awaited;
+    }
+    return rival_awaited(s, p);
+}
+
+static void pursue(struct schedule *s, uint32_t event) {
+    s->path = mem_grow(s->path, &s->path_capacity, s->depth + 1, sizeof *s->path);
+    s->path[s->depth++] = (struct pursuit){event, s->points[event].waits};
+    s->points[event].place = PURSUED;
+}
+
+/* ---- choices ---- */
+
+static uint32_t choice_count(const struct schedule *s) {
+    return (uint32_t)(s->wait_count - s->fixed);
+}
+
+static uint32_t choice_find(const struct schedule *s, struct rivals order) {
+    for (uint32_t i = s->points[order.later].waits; i != NONE && i >= s->fixed; i = s->waits[i].next)
+        if (s->waits[i].awaited == commit_of(s, order.earlier)) return i - (uint32_t)s->fixed;
+    return NONE;
+}
+
+/* Unless it is a guess, the choices in s->conflict are its reasons. */
+static uint32_t choice_add(struct schedule *s, struct rivals order, bool guess) {
+    uint32_t number = choice_count(s), first = (uint32_t)s->reasons.count;
+    for (size_t i = 0; i < s->conflict.count && !guess; i++) numbers_add(&s->reasons, s->conflict.all[i]);
+    s->choices = mem_grow(s->choices, &s->choice_capacity, number + 1u, sizeof *s->choices);
+    s->choices[number] = (struct choice){order, first, (uint32_t)s->reasons.count, guess};
+    wait_add(s, order.later, commit_of(s, order.earlier));
+    return number;
+}
+
+static void reverse(struct schedule *s, struct rivals order) {
+    choice_add(s, (struct rivals){order.later, order.earlier}, false);
+    if (is_placed(s, order.earlier)) unplace(s, s->points[order.earlier].place);
+}
+
+/* Replaces the choices in s->conflict by the guesses that they rest on, in ascending order. */
+static void guesses_find(struct schedule *s) {
+    struct numbers *c = &s->conflict;
+    size_t count = 0;
+    for (size_t i = 0; i < c->count; i++, s->work--) {
+        struct choice *one = &s->choices[c->all[i]];
+        for (uint32_t k = one->first; k < one->end && !one->marked; k++) numbers_add(c, s->reasons.all[k]);
+        one->marked = true;
+    }
+    for (size_t i = 0; i < c->count; i++) {
+        struct choice *one = &s->choices[c->all[i]];
+        if (one->marked && one->guess) c->all[count++] = c->all[i];
+        one->marked = false;
+    }
+    c->count = count;
+    sort_stable(c->all, count, sizeof *c->all, order_u32);
+}
+
+/* False: the conflict rests on no guess. */
+static bool guess_reverse(struct schedule *s) {
+    guesses_find(s);
+    if (!s->conflict.count) return false;
+    uint32_t last = s->conflict.all[--s->conflict.count];
+    while (choice_count(s) > last) {
+        const struct wait *w = &s->waits[--s->wait_count];
+        s->points[w->event].waits = w->next;
+    }
+    s->reasons.count = s->choices[last].first;
+    reverse(s, s->choices[last].order);
+    return true;
+}
+
+/* The events on the path, from `event` on, wait for each other. False: no order avoids that. */
+static bool cycle_break(struct schedule *s, uint32_t event) {
+    const struct pursuit *end = s->path + s->depth, *first = end - 1;
+    const struct rivals *latest = NULL;
+    while (first->event != event) first--;
+    while (s->depth) s->points[s->path[--s->depth].event].place = UNPLACED;
+    for (const struct pursuit *p = first; p < end; p++)
+        if (p->wait == NONE && choice_find(s, p->order) == NONE &&
+            (!latest || s->points[p->order.earlier].place > s->points[latest->earlier].place))
+            latest = &p->order;
+    s->conflict.count = 0;
+    for (const struct pursuit *p = first; p < end; p++) {
+        if (p->wait != NONE && p->wait >= s->fixed) numbers_add(&s->conflict, p->wait - (uint32_t)s->fixed);
+        if (p->wait != NONE || (latest && p->order.earlier == latest->earlier && p->order.later == latest->later))
+            continue;
+        uint32_t choice = choice_find(s, p->order);
+        numbers_add(&s->conflict, choice != NONE ? choice : choice_add(s, p->order, true));
+    }
+    if (latest) reverse(s, *latest);
+    return latest || guess_reverse(s);
 }
 
 /* ---- the search ---- */
 
-static bool may_start(const struct schedule *s, struct state at, uint32_t member) {
-    const struct member *m = &s->members[member];
-    return !(m->after & s->wanted & ~at.committed) && !(m->rivals & at.started & ~at.committed);
-}
-
-static bool may_commit(const struct schedule *s, struct state at, uint32_t member) {
-    const struct member *m = &s->members[member];
-    uint64_t readers = m->missing;
-    for (uint64_t writers = m->writers & at.committed; writers;) readers |= m->readers[member_pop(&writers)];
-    return !(readers & s->wanted & ~at.started);
-}
-
-/* The state after the member has started and, if it may, committed. False if it may not start. */
-static bool start(const struct schedule *s, struct state at, uint32_t member, struct state *next) {
-    if (!may_start(s, at, member)) return false;
-    *next = (struct state){at.started | bit(member), at.committed};
-    if (!may_commit(s, *next, member)) return !s->serial;
-    next->committed |= bit(member);
-    return true;
-}
-
-/* Makes the moves of invariant 2. */
-static struct state settle(const struct schedule *s, struct state at) {
-    for (bool moved = true; moved;) {
-        struct state before = at, next;
-        for (uint64_t open = s->wanted & ~at.committed; open;) {
-            uint32_t i = member_pop(&open);
-            if (at.started & bit(i)) {
-                if (may_commit(s, at, i)) at.committed |= bit(i);
-            } else if (start(s, at, i, &next)) {
-                bool last = !(s->members[i].rivals & s->wanted & ~at.committed);
-                if (last || next.committed & ~s->guarded & bit(i)) at = next;
-            }
+static enum verdict schedule_run(struct schedule *s) {
+    while (s->work > 0) {
+        if (!s->depth) {
+            while (s->due < s->task.count && is_placed(s, commit_of(s, s->completed[s->due]))) s->due++, s->work--;
+            if (s->due == s->task.count) return VERDICT_OK;
+            if (interrupt_seen()) break;
+            pursue(s, commit_of(s, s->completed[s->due]));
         }
-        moved = at.started != before.started || at.committed != before.committed;
+        uint32_t awaited = next_awaited(s, &s->path[s->depth - 1]);
+        if (awaited == NONE)
+            place(s, s->path[--s->depth].event);
+        else if (s->points[awaited].place == UNPLACED)
+            pursue(s, awaited);
+        else if (!cycle_break(s, awaited))
+            return VERDICT_VIOLATED;
     }
-    return at;
+    return VERDICT_UNKNOWN;
 }
 
-/* Each level of the recursion starts a member, so it is at most SCHEDULE_MAX deep. */
-static enum verdict search_from(struct schedule *s, struct state at) {
-    at = settle(s, at);
-    if (at.committed == s->wanted) return VERDICT_OK;
-    if (!catalog_add(&s->seen, &at, sizeof at)) return VERDICT_VIOLATED;
-    if (!s->left || interrupt_seen()) return VERDICT_UNKNOWN;
-    s->left--;
-    enum verdict verdict = VERDICT_VIOLATED;
-    struct state next;
-    for (uint64_t waiting = s->wanted & ~at.started; waiting && verdict == VERDICT_VIOLATED;)
-        if (start(s, at, member_pop(&waiting), &next)) verdict = search_from(s, next);
+static void schedule_end(struct schedule *s) {
+    unplace(s, 0);
+    while (s->nodes.count) s->events[s->nodes.all[--s->nodes.count]] = NONE;
+    while (s->versions.count) s->readings[s->versions.all[--s->versions.count]] = NONE;
+    s->point_count = s->wait_count = s->reasons.count = s->depth = s->due = 0;
+}
+
+enum verdict schedule_search(struct schedule *s, const struct schedule_task *task, int64_t *work) {
+    s->task = *task;
+    s->work = *work;
+    schedule_begin(s);
+    enum verdict verdict = schedule_run(s);
+    schedule_end(s);
+    *work = s->work;
     return verdict;
 }
 
-static enum verdict search(struct schedule *s, uint64_t wanted) {
-    s->wanted = wanted;
-    enum verdict verdict = search_from(s, (struct state){0});
-    catalog_free(&s->seen);
-    return verdict;
+static uint32_t *nones_new(size_t count) {
+    uint32_t *all = mem_alloc(count * sizeof *all);
+    for (size_t i = 0; i < count; i++) all[i] = NONE;
+    return all;
 }
 
-/* Reports few transactions: leaves out each one without which there still is no order. */
-static void violation_keep(struct schedule *s, uint64_t kept, struct found *f) {
-    s->left = STATES_MAX;
-    for (uint32_t i = s->count; i-- > 0;)
-        if (search(s, kept & ~bit(i)) == VERDICT_VIOLATED) kept &= ~bit(i);
-    free(f->steps[ANOMALY_NO_ORDER]); /* of a stronger level */
-    f->counts[ANOMALY_NO_ORDER] = 0;
-    struct step *steps = f->steps[ANOMALY_NO_ORDER] = mem_alloc(s->count * sizeof *steps);
-    while (kept)
-        steps[f->counts[ANOMALY_NO_ORDER]++] = (struct step){s->members[member_pop(&kept)].transaction, NONE, 0, 0};
+struct schedule *schedule_open(const struct transactions *t, const struct graph *g, enum isolation level) {
+    struct schedule s = {t,
+                         g,
+                         level,
+                         isolation_base(level) == SERIALIZABLE,
+                         .events = nones_new(g->transactions + g->link_count),
+                         .readings = nones_new(t->version_count),
+                         .latest = nones_new(t->key_count),
+                         .replaced = nones_new(t->version_count),
+                         .completed = nones_new(t->count),
+                         .ranks = nones_new(t->count)};
+    return mem_copy(&s, sizeof s);
 }
 
-enum verdict schedule_find(const struct transactions *t, const struct graph *g, enum isolation level, struct found *f) {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < t->count && count <= SCHEDULE_MAX; i++) count += t->items[i].committed;
-    if (count > SCHEDULE_MAX) return VERDICT_UNKNOWN;
-    struct schedule *s = mem_zero(1, sizeof *s);
-    uint32_t *numbers = mem_alloc(t->count * sizeof *numbers);
-    for (uint32_t i = 0; i < t->count; i++) {
-        numbers[i] = t->items[i].committed ? s->count : NONE;
-        if (t->items[i].committed) s->members[s->count++].transaction = i;
-    }
-    enum isolation_order order = isolation_order(level);
-    uint16_t observed = WRITE_WRITE | WRITE_READ | READ_WRITE, inferred = SEEN_WRITE | SEEN_MISS;
-    if (order == BY_SESSION) observed |= SESSION;
-    if (order == BY_REAL_TIME) observed |= REAL_TIME, inferred |= LATE_WRITE | LATE_MISS;
-    uint64_t all = count == SCHEDULE_MAX ? UINT64_MAX : bit(count) - 1;
-    s->serial = isolation_base(level) == SERIALIZABLE;
-    s->left = STATES_MAX;
-    actions_take(s, t, numbers);
-    edges_take(s, g, numbers, observed | inferred);
-    enum verdict verdict = search(s, all);
-    if (verdict == VERDICT_VIOLATED) {
-        edges_take(s, g, numbers, observed); /* an inferred edge would hide the transaction that shows it */
-        violation_keep(s, all, f);
-        f->unordered = level;
-    }
+void schedule_close(struct schedule *s) {
+    void *arrays[] = {s->events,       s->readings,   s->latest, s->replaced,  s->nodes.all,
+                      s->versions.all, s->points,     s->waits,  s->choices,   s->reasons.all,
+                      s->conflict.all, s->placed.all, s->path,   s->completed, s->ranks};
+    for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++) free(arrays[i]);
     free(s);
-    free(numbers);
-    return verdict;
 }
+
+#undef ACTIONS_EACH

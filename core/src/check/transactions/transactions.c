@@ -55,7 +55,7 @@ static void graph_make(struct transactions *t, enum isolation level, struct grap
     enum isolation_order order = isolation_order(level);
     *g = (struct graph){.transactions = (uint32_t)t->count};
     (t->registers ? registers_judge : lists_judge)(t, g, f);
-    if (t->registers && isolation_base(level) >= SNAPSHOT_ISOLATION) orders_infer(t, g, order == BY_REAL_TIME);
+    if (t->registers && isolation_base(level) >= SNAPSHOT_ISOLATION) orders_infer(t, g, order);
     if (order == BY_SESSION) graph_add_sessions(g, t);
     if (order == BY_REAL_TIME) graph_add_time(g, t);
     graph_finish(g);
@@ -81,13 +81,13 @@ static enum verdict orders_search(const struct transactions *t, const struct gra
                                   struct found *f) {
     static const enum isolation weaker[] = {SNAPSHOT_ISOLATION, SERIALIZABLE, SESSION_SNAPSHOT_ISOLATION};
     enum verdict verdict = VERDICT_VIOLATED;
-    if (!is_violated(f, level)) verdict = cycles_decide(t, level) ? VERDICT_OK : schedule_find(t, g, level, f);
+    if (!is_violated(f, level)) verdict = cycles_decide(t, level) ? VERDICT_OK : groups_search(t, g, level, f);
     for (size_t i = 0; i < sizeof weaker / sizeof *weaker && verdict == VERDICT_VIOLATED; i++) {
         enum isolation one = weaker[i];
         bool in_graph = isolation_order(one) == UNORDERED || isolation_order(one) == isolation_order(level);
         if (one == level || !in_graph || !isolation_implies(level, one)) continue;
         if (is_violated(f, one)) break;
-        if (!cycles_decide(t, one) && schedule_find(t, g, one, f) == VERDICT_VIOLATED) break;
+        if (!cycles_decide(t, one) && groups_search(t, g, one, f) == VERDICT_VIOLATED) break;
     }
     return verdict;
 }
@@ -103,14 +103,6 @@ static void evidence_count(const struct transactions *t, struct transactions_res
     free(used);
 }
 
-static void cycles_alone_tell(const struct transactions_result *r, struct buffer *note) {
-    if (r->exact && r->judged > SCHEDULE_MAX)
-        buffer_printf(note, "the verdict rests on cycles alone, which decide this level exactly\n");
-    if (r->exact) return;
-    buffer_printf(note, "the verdict rests on cycles alone: the history is too large to search for an order, so a "
-                        "violation without a cycle would be missed\n");
-}
-
 /* Gives the verdict of a history in which nothing is violated. unjudged: why its level was lowered, if it was. */
 static void unviolated_tell(const struct transactions *t, const struct found *f, struct buffer *unjudged,
                             struct transactions_result *out, struct buffer *note) {
@@ -123,8 +115,10 @@ static void unviolated_tell(const struct transactions *t, const struct found *f,
         buffer_printf(note, "%s", buffer_text(unjudged));
     else if (f->unfinished)
         buffer_printf(note, "the search for cycles reached its limit of work; check a shorter part of the history\n");
-    else
-        cycles_alone_tell(out, note);
+    else if (!out->exact)
+        buffer_printf(note,
+                      "the verdict rests on cycles alone: the search for an order reached its limit of work, so a "
+                      "violation without a cycle would be missed\n");
 }
 
 static void judge(struct transactions *t, const struct transactions_options *options, struct found *f,

@@ -7,11 +7,12 @@
  *   initial.c     values that no transaction wrote: the initial value of their key, or an anomaly
  *   lists.c       single anomalies and dependencies of lists: reads show the order of the appends
  *   registers.c   the same for registers, where less of the order is known
- *   inferred.c    what other transactions and real time show of that order
+ *   inferred.c    what other transactions, sessions and real time show of that order
  *   common.c      what lists and registers share
  *   graph.c       dependencies as a graph, with sessions and real time in linear size
  *   cycles.c      which kinds of cycles it has, and the shortest of each
- *   schedule.c    a search for an order of a small history that has no cycle
+ *   groups.c      groups of connected transactions, in a history that has no cycle
+ *   schedule.c    a search for an order of one group
  *   words.c       anomalies in words
  *   store.c       a key-value store's mix of single operations and transactions
  *   search.c      the same where values repeat */

@@ -1,6 +1,7 @@
 /* Anomalies in words. T1, T2, ... are the transactions of a finding, in its order. */
 #include <stdlib.h>
 
+#include "base/catalog.h"
 #include "base/unicode.h"
 #include "check/transactions/found.h"
 
@@ -64,6 +65,33 @@ static uint32_t earlier_writer(const struct transactions *t, const struct step *
     return t->versions[t->actions[i].version].writer;
 }
 
+/* The first transaction that has read or written the version after its client had used a version of that writer. */
+static uint32_t session_witness(const struct transactions *t, uint32_t version, uint32_t writer) {
+    struct catalog clients = {0};
+    uint32_t i = 0, key = t->versions[version].key;
+    for (; i < t->count; i++) {
+        struct bytes client = bytes_of(&operation_of(t, i)->process, sizeof(uint32_t));
+        if (t->items[i].outcome != HISTORY_OK) continue;
+        bool uses = t->versions[version].writer == i || has_read(t, i, version, NONE);
+        if (uses && catalog_find(&clients, client) != NO_TEXT) break;
+        for (const struct action *a = t->actions + t->items[i].first; a < t->actions + actions_end(t, i); a++)
+            if (a->key == key && a->version != NONE && t->versions[a->version].writer == writer)
+                catalog_number(&clients, client);
+    }
+    catalog_free(&clients);
+    return i;
+}
+
+static void session_proof_print(const struct transactions *t, const struct step *s, struct buffer *out) {
+    uint32_t witness = session_witness(t, s->version, earlier_writer(t, s));
+    if (witness == t->count) return;
+    buffer_printf(out, " (");
+    transaction_place(t, witness, out);
+    buffer_printf(out, witness == t->versions[s->version].writer ? " wrote " : " read ");
+    unicode_brief(out, t->versions[s->version].text, SHOWN_MAX, 0);
+    buffer_printf(out, " after its client had used the earlier value)");
+}
+
 /* Prints why one version of a register is known to be later than another (inferred.c). next: the later writer's
  * position in the finding. */
 static void proof_print(const struct transactions *t, const struct step *s, size_t next, struct buffer *out) {
@@ -94,7 +122,7 @@ static void value_print(const struct transactions *t, uint32_t key, uint32_t ver
 
 /* Fills in a pattern; the caller frees the text. one, two: positions among the transactions of the finding. */
 static char *sentence(const struct transactions *t, const char *const pattern[2], const struct step *s, size_t one,
-                      size_t two) {
+                      size_t two, enum isolation_order order) {
     struct buffer out = {0};
     uint32_t key = s->version == NONE ? s->key : t->versions[s->version].key;
     for (const char *p = pattern[t->registers]; *p; p++) {
@@ -107,7 +135,10 @@ static char *sentence(const struct transactions *t, const char *const pattern[2]
         if (p[1] == 'v' || p[1] == 'i') value_print(t, key, p[1] == 'v' ? s->version : NONE, &out);
         p += 2;
     }
-    proof_print(t, s, two, &out);
+    if (order == BY_SESSION && s->relation & (LATE_WRITE | LATE_MISS))
+        session_proof_print(t, s, &out);
+    else
+        proof_print(t, s, two, &out);
     return buffer_text(&out);
 }
 
@@ -141,9 +172,9 @@ static void case_make(const struct transactions *t, enum anomaly anomaly, enum i
     out->reasons = mem_alloc(out->reason_count * sizeof *out->reasons);
     for (size_t i = 0; i < count; i++) out->operations[i] = t->items[steps[i].transaction].operation;
     for (size_t i = 0; i < out->reason_count; i++)
-        out->reasons[i] = anomaly == ANOMALY_NO_ORDER
-                              ? no_order_sentence(violates)
-                              : sentence(t, words_of(anomaly, steps[i].relation), &steps[i], i, (i + 1) % count);
+        out->reasons[i] = anomaly == ANOMALY_NO_ORDER ? no_order_sentence(violates)
+                                                      : sentence(t, words_of(anomaly, steps[i].relation), &steps[i], i,
+                                                                 (i + 1) % count, isolation_order(violates));
 }
 
 void initial_tell(const struct transactions *t, struct buffer *out) {

@@ -5,8 +5,8 @@
  *
  *   counter-bounds           each read lies between the least and the greatest sum of the certain adds and some
  *                            possible ones
- *   g-counter, pn-counter    each final read is such a sum exactly. Other reads may lag: to them every add is only
- *                            possible
+ *   g-counter, pn-counter    each final read is such a sum exactly, and those after the last add are equal. Other reads
+ *                            may lag: to them every add is only possible
  *
  * The exact sums are kept as ranges. Small deltas give few ranges; large ones can give exponentially many, so the work
  * has a limit, and beyond it the verdict is unknown. */
@@ -44,6 +44,9 @@ struct counter {
     struct range *sums;
     size_t sum_count, sums_begun, sums_certain;
     int64_t work_left;
+    uint64_t last_add;
+    size_t settled; /* the first final read after that, and its value */
+    int64_t settled_value;
 };
 
 static void adds_sum(struct adds *a) {
@@ -77,6 +80,8 @@ static bool number_of(struct bytes value, int64_t *number) {
 
 static qrt_status counter_begin(struct counter *c, struct trial *t) {
     *c = (struct counter){.trial = t, .sums_begun = SIZE_MAX, .work_left = WORK_LEAST + WORK_EACH * (int64_t)t->count};
+    c->last_add = trial_last_add(t);
+    c->settled = NO_OPERATION;
     c->begun.items = mem_zero(t->count + 1, sizeof(struct add));
     c->acknowledged.items = mem_zero(t->count + 1, sizeof(struct add));
     qrt_status status = trial_initial(t, &c->initial);
@@ -221,6 +226,13 @@ static bool final_judge(struct counter *c, size_t number, int64_t value) {
     return false;
 }
 
+/* For a final read that is a possible sum. Unknown adds must have reached all replicas, or no replica. */
+static void settled_judge(struct counter *c, size_t number, int64_t value) {
+    if (trial_operation(c->trial, number)->invoke_order < c->last_add) return;
+    if (c->settled == NO_OPERATION) c->settled = number, c->settled_value = value;
+    if (value != c->settled_value) trial_diverged(c->trial, number, c->settled, (struct bytes){0});
+}
+
 /* ---- The models ---- */
 
 static qrt_status counter_judge(struct trial *t, bool bounds) {
@@ -231,20 +243,24 @@ static qrt_status counter_judge(struct trial *t, bool bounds) {
         size_t number = t->numbers[i];
         const struct history_operation *op = trial_operation(t, number);
         bool final = op->flags & HISTORY_FINAL;
-        int64_t value;
+        int64_t value = 0; /* of a counter without a value */
         if (!is_reading(op)) continue;
-        if (op->outcome != HISTORY_OK || history_refused(op) || (bounds && !op->result.data)) {
+        if (op->outcome != HISTORY_OK || history_refused(op)) {
             t->unanswered += final;
             continue;
         }
         t->result->judged++;
-        if ((!bounds && !(op->flags & HISTORY_RESULT)) || !number_of(op->result, &value)) {
+        if ((!bounds && !(op->flags & HISTORY_RESULT)) || (op->result.data && !number_of(op->result, &value))) {
             trial_malformed(t, number, "a whole number");
         } else if (bounds) {
             t->decided = true;
             wrong += !bounds_judge(&c, number, value, adds_before(&c.acknowledged, op->invoke_order), "out-of-bounds");
+        } else if (!final) {
+            wrong += !bounds_judge(&c, number, value, 0, "out-of-bounds");
+        } else if (final_judge(&c, number, value)) {
+            settled_judge(&c, number, value);
         } else {
-            wrong += final ? !final_judge(&c, number, value) : !bounds_judge(&c, number, value, 0, "out-of-bounds");
+            wrong++;
         }
     }
     t->things += c.begun.count;

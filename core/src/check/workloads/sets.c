@@ -7,8 +7,8 @@
  *   lost         the last read lacks it, and began after the element was known
  *   never read   neither
  *
- * Beyond that, every final read must have the elements that were known when it began, and no read may have an element
- * without an add that could have taken effect by then.
+ * Beyond that, every final read must have the elements that were known when it began, and the final reads after the
+ * last add must be equal. No read may have an element without an add that could have taken effect by then.
  *
  * No step compares all elements with all reads. An element only counts how many of the last reads have it. */
 #include <stdlib.h>
@@ -239,6 +239,35 @@ static void finals_judge(struct set *s) {
     free(due);
 }
 
+static bool is_settled(const struct set *s, size_t place, uint64_t last_add) {
+    const struct history_operation *read = operation(s, s->reads[place]);
+    return read->flags & HISTORY_FINAL && read->invoke_order > last_add;
+}
+
+/* An element whose add has an unknown outcome must reach all replicas, or no replica. */
+static void equals_judge(struct set *s) {
+    struct sighting {
+        size_t count, read; /* how many of the first reads have it; 1 + the last that has it */
+    } *seen = mem_zero(s->element_count, sizeof *seen);
+    size_t *settled = mem_alloc(s->read_count * sizeof *settled), count = 0;
+    uint64_t last_add = trial_last_add(s->trial);
+    struct edn_form part;
+    for (size_t i = 0; i < s->read_count; i++)
+        if (is_settled(s, i, last_add)) settled[count++] = s->reads[i];
+    for (size_t i = 0; i < count && count > 1; i++) {
+        for (struct edn_reader r = elements_of(s, settled[i]); parts_next(&r, &part);) {
+            struct sighting *x = &seen[catalog_find(&s->texts, trial_part(s->trial, &part))];
+            x->read = i + 1;
+            x->count += x->count == i;
+        }
+    }
+    for (uint32_t id = 0; id < s->element_count; id++)
+        if (seen[id].read && seen[id].count < count && !s->elements[id].missed && !s->elements[id].unexpected)
+            trial_diverged(s->trial, settled[seen[id].read - 1], settled[seen[id].count], catalog_at(&s->texts, id));
+    free(settled);
+    free(seen);
+}
+
 qrt_status set_full_judge(struct trial *t) {
     struct set s;
     set_begin(&s, t);
@@ -246,19 +275,19 @@ qrt_status set_full_judge(struct trial *t) {
     t->result->judged += s.read_count;
     fates_judge(&s);
     finals_judge(&s);
+    equals_judge(&s);
     set_end(&s);
     return QRT_OK;
 }
 
 /* ---- set ---- */
 
-/* Judges only the read that ended last. */
+/* Judges only the read that began last. */
 qrt_status set_judge(struct trial *t) {
     struct set s;
     uint64_t acknowledged = 0, found = 0, lost = 0, recovered = 0;
     set_begin(&s, t);
-    for (size_t i = 1; i < s.read_count; i++)
-        if (operation(&s, s.reads[i])->return_order > operation(&s, s.reads[0])->return_order) s.reads[0] = s.reads[i];
+    if (s.read_count) s.reads[0] = s.reads[s.read_count - 1];
     if (s.read_count) read_take(&s, 0);
     for (uint32_t id = 0; id < s.element_count; id++) {
         const struct element *x = &s.elements[id];
@@ -266,7 +295,11 @@ qrt_status set_judge(struct trial *t) {
         acknowledged += x->acknowledged;
         found += there;
         recovered += there && !x->acknowledged;
-        if (there || !s.read_count || known_at(&s, x) > operation(&s, s.reads[0])->invoke_order) continue;
+        if (there || !x->acknowledged) continue;
+        if (!s.read_count || known_at(&s, x) > operation(&s, s.reads[0])->invoke_order) {
+            t->untested = x->known_by;
+            continue;
+        }
         absence_tell(&s, "lost", id, s.reads[0]);
         lost++;
     }

@@ -10,8 +10,6 @@ void workloads_observed(const struct history *h, struct history *to) {
         struct history_operation *op = &to->operations[i];
         bool cas = op->function == HISTORY_CAS, absent = op->status == QRT_ENOTFOUND && (cas || is_reading(op));
         if (op->outcome == HISTORY_FAILED && (absent || (cas && op->status == QRT_ECAS))) op->outcome = HISTORY_OK;
-        if (op->outcome == HISTORY_OK && op->status == QRT_OK && is_reading(op) && !op->result.data)
-            op->status = QRT_ENOTFOUND;
     }
 }
 

@@ -176,6 +176,33 @@ void trial_tell(struct trial *t, size_t bad, size_t other, const char *format, .
     a->operations[1] = other;
 }
 
+uint64_t trial_last_add(const struct trial *t) {
+    uint64_t last = 0;
+    for (size_t i = 0; i < t->count; i++) {
+        const struct history_operation *op = trial_operation(t, t->numbers[i]);
+        uint64_t at = op->outcome == HISTORY_OK ? op->return_order : op->invoke_order;
+        if (!is_reading(op) && op->outcome != HISTORY_FAILED && at > last) last = at;
+    }
+    return last;
+}
+
+void trial_diverged(struct trial *t, size_t one, size_t other, struct bytes element) {
+    if (t->options->settles ? !trial_finds(t, "diverged", element) : t->unknown.size) return;
+    char *text = element.size ? mem_format("%s returned the element %s, but %s did not", operation_phrase(t, one).text,
+                                           text_phrase(element).text, operation_phrase(t, other).text)
+                              : mem_format("%s returned %s, but %s returned %s", operation_phrase(t, one).text,
+                                           answer_phrase(t, one).text, operation_phrase(t, other).text,
+                                           answer_phrase(t, other).text);
+    if (t->options->settles)
+        trial_tell(t, one, other, "%s", text);
+    else
+        buffer_printf(&t->unknown,
+                      "%s. Either the replicas do not converge, or an add with an unknown outcome took effect late: "
+                      "wait longer before the final reads",
+                      text);
+    free(text);
+}
+
 void trial_malformed(struct trial *t, size_t number, const char *wanted) {
     if (trial_finds(t, "malformed", (struct bytes){0}))
         trial_tell(t, number, NO_OPERATION, "%s returned %s, which is not %s", operation_phrase(t, number).text,

@@ -16,6 +16,7 @@ struct trial {
     size_t count;
     bool by_key;                       /* each key is judged by itself */
     bool decided;                      /* an answer was judged that could have been wrong */
+    size_t untested;                   /* an acknowledged change that no read has tested, or NO_OPERATION */
     bool unread;                       /* a key has final reads, and all of them have failed */
     struct buffer unknown;             /* why something was left unjudged, so that the verdict cannot be ok */
     struct buffer remark;              /* what an ok rests on */
@@ -63,6 +64,10 @@ bool trial_finds(struct trial *t, const char *anomaly, struct bytes element);
 /* bad: the operation that shows it. other: the one that it contradicts, or NO_OPERATION. */
 void trial_tell(struct trial *t, size_t bad, size_t other, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+/* The position from which every add has begun, and every acknowledged add has ended. */
+uint64_t trial_last_add(const struct trial *t);
+/* Two final reads began after that position, and differ. element: what `one` has and `other` lacks, or empty. */
+void trial_diverged(struct trial *t, size_t one, size_t other, struct bytes element);
 /* Reports that the answer of an operation is not what the model wants, such as "a list". */
 void trial_malformed(struct trial *t, size_t number, const char *wanted);
 /* The error for a request that does not fit. why: "adds no whole number". */

@@ -24,6 +24,15 @@ static size_t finals_count(const struct trial *t) {
     return count;
 }
 
+/* The last acknowledged change of the present key, or NO_OPERATION. */
+static size_t change_last(const struct trial *t) {
+    for (size_t i = t->count; i-- > 0;) {
+        const struct history_operation *op = trial_operation(t, t->numbers[i]);
+        if (op->outcome == HISTORY_OK && !is_reading(op) && op->function != HISTORY_GENERATE) return t->numbers[i];
+    }
+    return NO_OPERATION;
+}
+
 /* Gives the checker the operations of one key after another. Returns the number of keys in *key_count. */
 static qrt_status keys_judge(struct trial *t, const struct workloads_checker *m, size_t *key_count) {
     const struct history *h = t->history;
@@ -41,7 +50,11 @@ static qrt_status keys_judge(struct trial *t, const struct workloads_checker *m,
         t->numbers = numbers + start;
         t->count = ends[k] - start;
         size_t before = t->unanswered;
+        bool decided = t->decided;
+        t->decided = false;
         status = m->judge(t);
+        if (!t->decided && t->untested == NO_OPERATION) t->untested = change_last(t);
+        t->decided |= decided;
         t->unread |= t->unanswered > before && t->unanswered - before == finals_count(t);
     }
     catalog_free(&keys);
@@ -82,6 +95,9 @@ static void verdict_tell(struct trial *t, const struct workloads_checker *m, siz
     if (t->unread && t->decided && !t->unknown.size)
         buffer_printf(&t->unknown, "no final read%s was answered, so acknowledged adds may be lost",
                       keys > 1 ? " of one of the keys" : "");
+    if (t->untested != NO_OPERATION && t->decided && !t->unknown.size)
+        buffer_printf(&t->unknown, "no read has tested %s, so it may be lost: end the history with a final read%s",
+                      operation_phrase(t, t->untested).text, keys > 1 ? " of each key" : "");
     r->verdict = r->anomaly_count ? VERDICT_VIOLATED : t->unknown.size || !t->decided ? VERDICT_UNKNOWN : VERDICT_OK;
     if (r->anomaly_count) r->bad = r->anomalies[0].operations[0];
     for (size_t i = 0; i < r->anomaly_count; i++) anomaly_print(&r->anomalies[i], &text);
@@ -116,6 +132,7 @@ qrt_status workloads_check(const struct history *h, const struct workloads_check
     int64_t start = stopwatch_ns();
     size_t keys = 0;
     struct trial t = {.history = h, .options = options, .result = out, .error = e, .by_key = m->keys == EACH_KEY};
+    t.untested = NO_OPERATION;
     *out = (struct workloads_result){.bad = NO_OPERATION};
     qrt_status status = keys_judge(&t, m, &keys);
     if (status == QRT_OK) {

@@ -29,6 +29,7 @@ struct workloads_options { /* as in struct model_choice */
     const char *model, *initial;
     double seconds;
     size_t memory;
+    bool settles; /* Quorate ran the workload, so no add could take effect after the final reads had begun */
 };
 
 struct trial;

@@ -50,6 +50,7 @@ struct script_class {
     /* As `save`, for the model checker. It appends nothing if the query finds the state. */
     bool (*save_unless_known)(void *context, uint64_t own, struct state_query *query, struct buffer *out);
     struct node_list byzantine; /* their notes do not reach the trace, so that checkers see honest nodes only */
+    bool has_log;               /* a checker of logs reads its notes; see check/own_logs.h */
     bool recovers_from_peers;   /* see struct fault_model */
     int32_t topology;           /* for a node that is created without options */
     struct json_t *timers;      /* records the timers that nodes set (timer_log.h); may be NULL */

@@ -72,10 +72,7 @@ static bool print_actions(const struct history_operation *op, struct buffer *out
     if (!op->key.data) return op->function == HISTORY_READ && op->outcome == HISTORY_UNKNOWN; /* invoked with nil */
     switch (op->function) {
     case HISTORY_READ:
-    case HISTORY_GET:
-        if (op->function == HISTORY_READ && !found.data && op->status == QRT_OK) return true; /* nil tells nothing */
-        print_single(out, "r", op, found, HISTORY_RESULT);
-        break;
+    case HISTORY_GET: print_single(out, "r", op, found, HISTORY_RESULT); break;
     case HISTORY_WRITE:
     case HISTORY_PUT: print_single(out, "w", op, op->value, HISTORY_VALUE); break;
     case HISTORY_CAS:

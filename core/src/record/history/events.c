@@ -344,7 +344,6 @@ static void outcome_take(const struct event *v, enum event_type type, struct his
     if (etcd && type == TYPE_FAIL && op->function == HISTORY_CAS && v->value.kind == EDN_SEQUENCE &&
         !is_there(&v->error))
         status = QRT_ECAS;
-    if (etcd && type == TYPE_OK && op->function == HISTORY_READ && v->value.kind == EDN_NIL) status = QRT_ENOTFOUND;
     op->status = status;
     op->outcome = (uint8_t)(type == TYPE_FAIL && status == QRT_ECAS ? HISTORY_OK : outcomes[type]);
     if (op->function == HISTORY_DELETE && status == QRT_OK && (!ours || v->blind.kind)) op->flags |= HISTORY_BLIND;

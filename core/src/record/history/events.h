@@ -4,8 +4,8 @@
  *   :process  the client; any value. Entries of :nemesis, and an :info without an open operation, are not operations
  *   :type     :invoke; then :ok, :fail (it never happened) or :info (it may take effect at any later time, or never)
  *   :f        history_function_find knows it; a completion may leave it out
- *   :value    arguments; a cas has [expected new]. A completed read has what it returned. For a :read,
- *             nil tells nothing; for a :get, it says that the key was absent
+ *   :value    arguments; a cas has [expected new]. A completed read has what it returned. nil says that the
+ *             key had no value
  *   :key      the register or key; or else all values are [key value], which shows in reads that begin with [key nil]
  *   :time     nanoseconds; or seconds, where some have a fraction
  *   :index    the event's number. Without one, events are counted from 0
@@ -20,8 +20,8 @@
  * An operation is named by the event that tells its end. The order of events is that of their lines, or that of their
  * indices and times where these say otherwise (order.c).
  *
- * Two formats have other meanings. In etcd's log lines of 2014 a failed cas has seen another value, and a read of nil
- * that nothing was there. In the output of history_print_edn, :error names a status; :found is what a refused cas,
+ * Two formats have other meanings. In etcd's log lines of 2014 a failed cas has seen another value.
+ * In the output of history_print_edn, :error names a status; :found is what a refused cas,
  * acquire or release saw; :result is the answer to an append, add or acquire; and an :ok deletion says that the key
  * existed, unless it is :blind. */
 #pragma once

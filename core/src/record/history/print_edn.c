@@ -1,5 +1,8 @@
 /* Histories as EDN for Jepsen's tools: the operations' two ends, in order of position. What it writes is
- * read by parse_edn.c; events.h says what each key means. */
+ * read by parse_edn.c; events.h says what each key means.
+ *
+ * In Jepsen, a process is an integer, has one operation in flight, and invokes nothing after an :info. So a client gets a
+ * new number where its own would break these rules. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -15,7 +18,10 @@ struct print {
     struct buffer *out;
     size_t *returns; /* numbers of the operations that returned, in order of their return */
     size_t return_count;
-    struct callers callers; /* open: an operation whose :info line is not written yet */
+    /* open: an operation whose :info line is not written yet. last: the client's last operation, of any outcome */
+    struct callers callers;
+    uint64_t *processes, unused; /* of each operation; the next new number */
+    bool *ended;                 /* by operation: its end is written */
 };
 
 static void value_print(struct buffer *out, struct bytes value, bool form) {
@@ -52,8 +58,7 @@ static void argument_print(struct buffer *out, const struct history_operation *o
 static void event_begin(struct print *p, const struct history_operation *op, const char *type, int64_t time) {
     const char *name = history_function_name(op->function);
     CHECK(name);
-    buffer_printf(p->out, "{:process ");
-    history_print_client(p->history, op->process, p->out);
+    buffer_printf(p->out, "{:process %" PRIu64, p->processes[op - p->history->operations]);
     buffer_printf(p->out, ", :type :%s, :f :%s", type, name);
     if (time != INT64_MAX) buffer_printf(p->out, ", :time %" PRId64, time);
     field_print(p->out, "key", op->key, op->flags & HISTORY_KEY);
@@ -83,6 +88,8 @@ static void error_print(struct buffer *out, const struct history_operation *op) 
 
 static void return_print(struct print *p, const struct history_operation *op) {
     bool ok = op->outcome == HISTORY_OK, mismatch = ok && op->status == QRT_ECAS;
+    if (p->ended[op - p->history->operations]) return;
+    p->ended[op - p->history->operations] = true;
     event_begin(p, op, mismatch || op->outcome == HISTORY_FAILED ? "fail" : ok ? "ok" : "info", op->return_ns);
     if ((ok && returns_value(op)) ||
         (op->function == HISTORY_TRANSACTION && history_told(op).data == op->result.data)) {
@@ -98,12 +105,27 @@ static void return_print(struct print *p, const struct history_operation *op) {
     event_end(p, op);
 }
 
+/* With equal times, the client's previous operation ends after this one begins. Its end can be written first if that
+ * puts it before no other invocation. */
+static uint64_t process_choose(struct print *p, size_t number, size_t last) {
+    const struct history_operation *op = &p->history->operations[number];
+    if (last == SIZE_MAX) return op->process < HISTORY_NAMED ? op->process : p->unused++;
+    const struct history_operation *before = &p->history->operations[last];
+    bool answered = before->outcome == HISTORY_OK || before->outcome == HISTORY_FAILED;
+    bool alone = number + 1 == p->history->count || op[1].invoke_order > before->return_order;
+    if (answered && alone && history_follows(before, op)) return_print(p, before);
+    return answered && p->ended[last] ? p->processes[last] : p->unused++;
+}
+
 /* A client that goes on after an unknown outcome gave up waiting before it did: its :info comes first. */
 static void invoke_print(struct print *p, size_t number) {
     const struct history_operation *op = &p->history->operations[number];
-    size_t *open = &callers_at(&p->callers, op->process)->open;
+    struct caller *caller = callers_at(&p->callers, op->process);
+    size_t *open = &caller->open;
     if (*open != SIZE_MAX) return_print(p, &p->history->operations[*open]);
     *open = SIZE_MAX;
+    p->processes[number] = process_choose(p, number, caller->last);
+    caller->last = number;
     if (op->flags & HISTORY_UNINVOKED) {
         if (op->outcome == HISTORY_UNKNOWN) return_print(p, op);
         return;
@@ -128,8 +150,13 @@ static int process_order(const void *a, const void *b) {
 
 void history_print_edn(const struct history *h, struct buffer *out) {
     struct print p = {.history = h, .out = out, .returns = mem_alloc(h->count * sizeof(size_t))};
-    for (size_t i = 0; i < h->count; i++)
+    p.processes = mem_alloc(h->count * sizeof *p.processes);
+    p.ended = mem_zero(h->count, sizeof *p.ended);
+    for (size_t i = 0; i < h->count; i++) {
+        uint32_t process = h->operations[i].process;
+        if (process < HISTORY_NAMED && process >= p.unused) p.unused = process + 1u;
         if (h->operations[i].return_order != UINT64_MAX) p.returns[p.return_count++] = i;
+    }
     sort_stable_with(p.returns, p.return_count, sizeof *p.returns, return_order, h->operations);
     if (h->dropped.count) buffer_printf(out, DROPPED_EDN "%llu\n", (unsigned long long)h->dropped.count);
     if (h->count == 0) buffer_append(out, "[]\n", 3);
@@ -147,4 +174,6 @@ void history_print_edn(const struct history *h, struct buffer *out) {
         if (p.callers.items[i].open != SIZE_MAX) return_print(&p, &h->operations[p.callers.items[i].open]);
     callers_free(&p.callers);
     free(p.returns);
+    free(p.processes);
+    free(p.ended);
 }

@@ -8,31 +8,34 @@
 #include "base/csv.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/unicode.h"
 #include "record/history/events.h"
 #include "record/history/initials.h"
 #include "record/history/text.h"
 
-enum { COLUMNS = 32 };
-
 /* Columns whose cells are compared with each other. */
 enum group { GROUP_NONE, GROUP_KEYS, GROUP_VALUES, GROUPS };
+
+struct table_column {
+    struct bytes name; /* in the heading; empty: the column is ignored */
+    enum group group;
+    enum role role;
+    bool moment;         /* a start or an end, which tells what the rows are, also where it is empty */
+    bool timed;          /* a time, a start or an end */
+    bool whole, pointed; /* it has 1; has 1.0 */
+    const char *unit;    /* of times; NULL: no heading names one */
+};
 
 struct row {
     struct csv csv;
     struct buffer heading;
-    struct bytes names[COLUMNS]; /* of the heading; empty: the column is ignored */
-    enum group groups[COLUMNS];
-    enum role roles[COLUMNS];
-    bool moment[COLUMNS]; /* a start or an end, which tells what the rows are, also where it is empty */
-    bool whole[COLUMNS], pointed[COLUMNS]; /* the column has 1; has 1.0 */
-    bool timed[COLUMNS];                   /* a time, a start or an end */
-    bool lossy;                 /* the heading is that of History.to_pandas, which leaves out the status of an answer */
-    size_t function;            /* its column */
-    const char *units[COLUMNS]; /* of times; NULL: no heading names one */
+    struct table_column *columns;
+    size_t count, capacity;
+    bool lossy;      /* the heading is that of History.to_pandas, which leaves out the status of an answer */
+    size_t function; /* its column */
     /* How times are written. Index 0 is about points, and 1 about commas. */
-    const uint8_t *unclear[2]; /* the first time whose mark may separate thousands */
-    bool decimal[2], plain;    /* a time shows that the mark is a decimal mark; a time has no mark */
-    size_t count;
+    const uint8_t *unclear[2];          /* the first time whose mark may separate thousands */
+    bool decimal[2], plain;             /* a time shows that the mark is a decimal mark; a time has no mark */
     bool text[GROUPS], numbers[GROUPS]; /* the group has a text; has a cell that is a number: so all are text */
     bool again;                         /* a group or a word has just turned out to be text: start again */
     unsigned written, argument;         /* as bits of initials_word: what the table writes; this row's last value */
@@ -53,29 +56,26 @@ static enum group group_of(enum role role) {
 static bool heading_take(void *row, struct csv *csv) {
     struct row *r = row;
     struct buffer *names = &r->heading;
-    size_t starts[COLUMNS];
     bool has[ROLES + 1] = {false};
     const char *unit = NULL;
     buffer_clear(names);
     for (r->count = 0; csv_cell(csv);) {
-        if (r->count == COLUMNS) return false;
         struct bytes name = bytes_of(csv->cell.data, csv->cell.size);
         enum role role = column_find(name).role;
+        struct table_column c = {{.size = name.size}, group_of(role), role, role == ROLE_START || role == ROLE_END};
         has[role] = true;
-        starts[r->count] = names->size;
-        r->groups[r->count] = group_of(role);
-        r->roles[r->count] = role;
-        r->moment[r->count] = role == ROLE_START || role == ROLE_END;
-        r->timed[r->count] = r->moment[r->count] || role == ROLE_TIME;
+        c.timed = c.moment || role == ROLE_TIME;
+        c.unit = c.timed ? csv_unit(name, NULL) : NULL;
         if (role == ROLE_FUNCTION) r->function = r->count;
-        r->units[r->count] = r->timed[r->count] ? csv_unit(name, NULL) : NULL;
-        if (r->moment[r->count] && r->units[r->count]) unit = r->units[r->count];
-        r->names[r->count++].size = name.size;
+        if (c.moment && c.unit) unit = c.unit;
+        r->columns = mem_grow(r->columns, &r->capacity, r->count + 1, sizeof *r->columns);
+        r->columns[r->count++] = c;
         buffer_append(names, name.data, name.size);
     }
-    for (size_t i = 0; i < r->count; i++) r->names[i].data = (uint8_t *)buffer_text(names) + starts[i];
-    for (size_t i = 0; i < r->count; i++)
-        if (r->moment[i] && !r->units[i]) r->units[i] = unit;
+    for (size_t i = 0, start = 0; i < r->count; start += r->columns[i++].name.size) {
+        r->columns[i].name.data = (uint8_t *)buffer_text(names) + start;
+        if (r->columns[i].moment && !r->columns[i].unit) r->columns[i].unit = unit;
+    }
     r->lossy = strstr(buffer_text(names), "expectedresultoutcomeinvoke_nsreturn_nslatency");
     bool whole = has[ROLE_START] && has[ROLE_END];
     return whole ? has[ROLE_FUNCTION] || has[ROLE_TYPE] : has[ROLE_FUNCTION] && has[ROLE_PROCESS] && has[ROLE_TYPE];
@@ -84,6 +84,7 @@ static bool heading_take(void *row, struct csv *csv) {
 static void row_free(struct row *r) {
     csv_close(&r->csv);
     buffer_free(&r->heading);
+    free(r->columns);
     buffer_free(&r->initials);
 }
 
@@ -96,7 +97,7 @@ static bool cell_is_number(struct row *r, size_t column) {
     for (; p < end; p++)
         if (!*p || !strchr("0123456789.,eE+-", *p)) return false;
     if (!memchr(cell->data, ',', cell->size)) return true;
-    bool compared = r->groups[column] != GROUP_NONE, grouped = memchr(cell->data, '.', cell->size);
+    bool compared = r->columns[column].group != GROUP_NONE, grouped = memchr(cell->data, '.', cell->size);
     if (csv_decimal_mark(bytes_of(cell->data, cell->size)) != ',' || (compared && grouped)) return false;
     if (r->csv.separator == ',') return false;
     csv_plain_number(cell, ',');
@@ -141,12 +142,12 @@ static bool is_nil(struct bytes text) {
 /* alone: it is the whole cell. */
 static void cell_value_print(struct row *r, size_t column, struct bytes text, bool quoted, bool alone,
                              struct buffer *out) {
-    enum group group = r->groups[column];
+    enum group group = r->columns[column].group;
     bool before = r->text[group] && r->numbers[group];
     enum digits digits = quoted ? DIGITS_NONE : digits_of(text);
     bool name = group == GROUP_KEYS && bytes_equal(text, bytes_text("NA")); /* such as a region */
     unsigned initial = group == GROUP_VALUES && !quoted ? initials_word(text) & ~r->written : 0;
-    if (r->roles[column] == ROLE_VALUE) r->argument = quoted ? initials_word(text) & ~r->written : initial;
+    if (r->columns[column].role == ROLE_VALUE) r->argument = quoted ? initials_word(text) & ~r->written : initial;
     if (initial) r->initials.data[r->initials.size - 1] = true;
     if (!quoted && !digits && !name && (is_nil(text) || initial)) {
         buffer_append(out, "null", 4);
@@ -154,10 +155,10 @@ static void cell_value_print(struct row *r, size_t column, struct bytes text, bo
     }
     if (digits == DIGITS_POWER && is_rounded(text))
         r->refuse = "a spreadsheet has rounded the number in this row: give its column the format text";
-    r->whole[column] |= digits == DIGITS_WHOLE;
-    r->pointed[column] |= digits == DIGITS_POINTED;
-    bool outcome = r->roles[column] == ROLE_RESULT && event_outcome(&(struct edn_form){EDN_ATOM, text});
-    r->text[group] |= (!digits && !outcome) || (r->pointed[column] && r->whole[column]);
+    r->columns[column].whole |= digits == DIGITS_WHOLE;
+    r->columns[column].pointed |= digits == DIGITS_POINTED;
+    bool outcome = r->columns[column].role == ROLE_RESULT && event_outcome(&(struct edn_form){EDN_ATOM, text});
+    r->text[group] |= (!digits && !outcome) || (r->columns[column].pointed && r->columns[column].whole);
     r->numbers[group] |= digits && alone;
     bool mixed = r->text[group] && r->numbers[group];
     r->again |= mixed && !before;
@@ -167,53 +168,96 @@ static void cell_value_print(struct row *r, size_t column, struct bytes text, bo
         unicode_quote(out, text);
 }
 
-/* One string as Python prints it, as a string of JSON. Returns the index of its closing quote. */
-static uint32_t python_string_print(struct bytes cell, uint32_t i, struct buffer *out) {
-    uint8_t quote = cell.data[i];
-    buffer_append(out, "\"", 1);
-    for (i++; i < cell.size && cell.data[i] != quote; i++) {
-        bool escaped = cell.data[i] == '\\' && i + 1 < cell.size;
-        uint8_t c = cell.data[i += escaped];
-        if (c == '"' || (escaped && c != '\'')) buffer_append(out, "\\", 1);
-        escaped &&c == 'x' ? buffer_append(out, "u00", 3) : buffer_append(out, &c, 1);
+/* The character that these hexadecimal digits name, if there are so many; else UINT32_MAX. */
+static uint32_t code_at(struct bytes cell, uint32_t i, uint32_t digits) {
+    char hex[9] = "";
+    if (cell.size - i < digits) return UINT32_MAX;
+    memcpy(hex, cell.data + i, digits);
+    return strspn(hex, "0123456789abcdefABCDEF") == digits ? (uint32_t)strtoul(hex, NULL, 16) : UINT32_MAX;
+}
+
+/* Decodes the escape after the backslash at i, and returns the index of its last byte. As in Python, an unknown escape
+ * keeps its backslash. */
+static uint32_t python_escape(struct bytes cell, uint32_t i, struct buffer *out) {
+    static const char letters[] = "\\'\"/bfnrt", meanings[] = "\\'\"/\b\f\n\r\t";
+    uint8_t c = cell.data[i + 1];
+    const char *known = c ? strchr(letters, c) : NULL;
+    uint32_t digits = c == 'x' ? 2 : c == 'u' ? 4 : c == 'U' ? 8 : 0, end = i + 2 + digits;
+    uint32_t code = digits ? code_at(cell, i + 2, digits) : UINT32_MAX;
+    if (code >> 10 == 0xd800 >> 10 && cell.size - end >= 2 && !memcmp(cell.data + end, "\\u", 2)) {
+        uint32_t low = code_at(cell, end + 2, 4); /* JSON writes a pair of surrogates */
+        if (low >> 10 == 0xdc00 >> 10) code = 0x10000 + ((code & 0x3ff) << 10) + (low & 0x3ff), end += 6;
     }
-    if (i < cell.size) buffer_append(out, "\"", 1);
+    if (code <= 0x10ffff && code >> 11 != 0xd800 >> 11) {
+        unicode_append(out, code);
+        return end - 1;
+    }
+    buffer_append(out, known ? &meanings[known - letters] : "\\", 1);
+    return i + (known != NULL);
+}
+
+/* Decodes the string that begins at i, as JSON or Python wrote it. Returns the index of its closing quote. */
+static uint32_t python_string(struct bytes cell, uint32_t i, struct buffer *out) {
+    uint8_t quote = cell.data[i];
+    buffer_clear(out);
+    for (i++; i < cell.size && cell.data[i] != quote; i++) {
+        if (cell.data[i] == '\\' && i + 1 < cell.size)
+            i = python_escape(cell, i, out);
+        else
+            buffer_append(out, &cell.data[i], 1);
+    }
+    buffer_text(out);
     return i;
+}
+
+static bool string_begins(struct bytes cell, uint32_t i) {
+    return cell.data[i] == '"' || (cell.data[i] == '\'' && i > 0 && strchr("[({,: \t\n", cell.data[i - 1]));
 }
 
 /* A nested value. Python's csv module and pandas write it with single quotes: [['r', 'x', None]]. */
 static void nested_print(struct bytes cell, struct buffer *out) {
+    struct buffer string = {0};
     for (uint32_t i = 0; i < cell.size; i++) {
-        bool begins = i > 0 && strchr("[({,: ", cell.data[i - 1]);
-        if (cell.data[i] == '"' || (cell.data[i] == '\'' && begins))
-            i = python_string_print(cell, i, out);
-        else
+        if (!string_begins(cell, i)) {
             buffer_append(out, &cell.data[i], 1);
+            continue;
+        }
+        i = python_string(cell, i, &string);
+        unicode_quote(out, bytes_of(string.data, string.size));
+        if (i >= cell.size) out->size--; /* it is not closed, which the reader reports */
     }
+    buffer_free(&string);
+}
+
+/* Whether it is a list or a tuple without further brackets, and all its strings are closed. */
+static bool is_flat_list(struct bytes cell, struct buffer *string) {
+    uint32_t i = 1, last = cell.size - 1;
+    for (; i < last && !strchr("[({", cell.data[i]); i++)
+        if (string_begins(cell, i)) i = python_string(cell, i, string);
+    return i == last && strchr("[(", cell.data[0]) && strchr("])", cell.data[last]);
 }
 
 /* [1, 2] of a cas: its values are of the same kind as those in cells of their own. What is nested deeper stays as it
  * is. */
 static void list_print(struct row *r, size_t column, struct bytes cell, struct buffer *out) {
-    uint32_t i = 1, last = cell.size - 1;
-    for (uint32_t k = 1; k < last; k++)
-        if (strchr("[({", cell.data[k])) i = last; /* nested */
-    bool list = strchr("[(", cell.data[0]) && strchr("])", cell.data[last]) && i < last;
-    if (!list) {
-        nested_print(cell, out);
-        return;
-    }
-    buffer_append(out, "[", 1);
-    for (const char *comma = ""; i < last; comma = ", ") {
-        uint8_t quote = cell.data[i] == '"' || cell.data[i] == '\'' ? cell.data[i] : 0;
-        uint32_t start = quote ? ++i : i;
-        while (i < last && (quote ? cell.data[i] != quote : !strchr(", ", cell.data[i]))) i++;
+    struct buffer string = {0};
+    const char *comma = "";
+    bool flat = is_flat_list(cell, &string);
+    flat ? buffer_append(out, "[", 1) : nested_print(cell, out);
+    for (uint32_t i = 1, last = cell.size - 1; flat && i < last; i++) {
+        if (strchr(", \t\r\n", cell.data[i])) continue;
+        uint32_t start = i;
+        bool quoted = string_begins(cell, i);
+        if (quoted) i = python_string(cell, i, &string);
+        while (!quoted && i + 1 < last && !strchr(", \t\r\n", cell.data[i + 1])) i++;
         buffer_printf(out, "%s", comma);
-        cell_value_print(r, column, bytes_of(cell.data + start, i - start), quote, false, out);
-        i += quote != 0;
-        while (i < last && strchr(", ", cell.data[i])) i++;
+        cell_value_print(r, column,
+                         quoted ? bytes_of(string.data, string.size) : bytes_of(cell.data + start, i + 1 - start),
+                         quoted, false, out);
+        comma = ", ";
     }
-    buffer_append(out, "]", 1);
+    if (flat) buffer_append(out, "]", 1);
+    buffer_free(&string);
 }
 
 /* Notes the mark of a time. Between commas, a point is always a decimal point. */
@@ -240,7 +284,7 @@ static const uint8_t *mark_unclear(const struct row *r) {
 /* With a unit, a time becomes seconds with an exponent. Rounded times would let all
  * operations overlap, and then almost any history is linearizable. */
 static void time_print(struct row *r, size_t column, struct buffer *out) {
-    const char *cell = buffer_text(&r->csv.cell), *unit = r->units[column];
+    const char *cell = buffer_text(&r->csv.cell), *unit = r->columns[column].unit;
     int size = (int)strcspn(cell, "eE");
     long long power = cell[size] ? strtoll(cell + size + 1, NULL, 10) : 0;
     if (power > 0 && cell[size + 1] == '+' && size < (cell[size] == 'E' ? 16 : 9) && size - 2 < power)
@@ -289,15 +333,15 @@ static void cell_print(struct row *r, size_t column, struct buffer *out) {
     uint8_t first = cell->data[0];
     bool number = first < 'A' && cell_is_number(r, column), form = cell_is_form(cell);
     struct bytes text = bytes_of(cell->data, cell->size);
-    if (r->groups[column] != GROUP_NONE && !form)
+    if (r->columns[column].group != GROUP_NONE && !form)
         cell_value_print(r, column, text, false, true, out);
     else if (is_nil(text))
         buffer_append(out, "null", 4);
-    else if (form && r->groups[column] == GROUP_VALUES)
+    else if (form && r->columns[column].group == GROUP_VALUES)
         list_print(r, column, text, out);
     else if (form)
         nested_print(text, out);
-    else if (number && r->timed[column] && is_time(cell, r->units[column]))
+    else if (number && r->columns[column].timed && is_time(cell, r->columns[column].unit))
         time_print(r, column, out);
     else if (number && digits_of(text))
         buffer_append(out, cell->data, cell->size);
@@ -319,16 +363,16 @@ static void row_print(struct row *r, struct buffer *out) {
     for (size_t i = 0; csv_cell(&r->csv); i++, cell = r->csv.at) {
         if (i >= r->count && r->csv.cell.size)
             r->refuse = "this row has more cells than the heading: quote a cell that has the separator in it";
-        if (i >= r->count || !r->names[i].size) continue;
-        if (!r->csv.cell.size && !(any && (r->moment[i] || r->roles[i] == ROLE_EXPECTED))) continue;
+        if (i >= r->count || !r->columns[i].name.size) continue;
+        if (!r->csv.cell.size && !(any && (r->columns[i].moment || r->columns[i].role == ROLE_EXPECTED))) continue;
         if (r->lossy && i == r->function && text_lists("cas acquire release", buffer_text(&r->csv.cell)))
             r->refuse = "the table of to_pandas() does not say whether this operation was refused: save the history "
                         "with save(), and read that file";
-        if (r->roles[i] == ROLE_FUNCTION || r->roles[i] == ROLE_TYPE) writes |= names_write(&r->csv.cell);
-        if (r->timed[i] && r->csv.cell.size) mark_note(r, cell);
+        if (r->columns[i].role == ROLE_FUNCTION || r->columns[i].role == ROLE_TYPE) writes |= names_write(&r->csv.cell);
+        if (r->columns[i].timed && r->csv.cell.size) mark_note(r, cell);
         if (out->size <= r->sought) r->origin = cell;
         buffer_append(out, any ? ", " : "{", any ? 2 : 1);
-        unicode_quote(out, r->names[i]);
+        unicode_quote(out, r->columns[i].name);
         buffer_append(out, ": ", 2);
         if (r->csv.cell.size)
             cell_print(r, i, out);
@@ -363,9 +407,9 @@ static bool is_bracketed(struct bytes text) {
 static bool spellings_differ(const struct row *r) {
     bool pointed = false, whole = false;
     for (size_t i = 0; i < r->count; i++) {
-        if (r->groups[i] != GROUP_VALUES) continue;
-        pointed |= r->pointed[i] && !r->whole[i];
-        whole |= r->whole[i];
+        if (r->columns[i].group != GROUP_VALUES) continue;
+        pointed |= r->columns[i].pointed && !r->columns[i].whole;
+        whole |= r->columns[i].whole;
     }
     return r->text[GROUP_VALUES] && pointed && whole;
 }

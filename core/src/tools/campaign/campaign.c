@@ -813,7 +813,7 @@ static void add_properties(const struct campaign *c, const json_t *root, struct 
     for (size_t i = 0; i < c->property_count; i++) {
         const char *name = c->properties[i].name, *why = text_at(json_object_get(root, "why_unknown"), name);
         const struct total *t = &c->properties[i].total;
-        struct property p = {name, .evidence = {t->judged, .silent = t->silent},
+        struct property p = {name, .evidence = {t->judged, .silent = t->silent, .inexact = t->inexact},
                              .judge = checkers_acts(name) || is_claim(c, name) ? BY_CHECKER : BY_HISTORY};
         if (is_stripped(c, name)) p.evidence.silent = SILENCE_STRIPPED;
         if (*why && !(excuses && total_has_evidence(t))) property_set(&p, VERDICT_UNKNOWN, why);

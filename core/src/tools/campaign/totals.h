@@ -13,6 +13,7 @@ struct total {
     char unit[EVIDENCE_TEXT_MAX];
     bool of_runs;                    /* as in struct evidence */
     uint8_t silent;                  /* likewise; the least of all seeds */
+    bool inexact;                    /* as in struct evidence, in some seed */
     bool cut_short;                  /* some seed stopped before it was judged */
     uint64_t unknown, first_unknown; /* how many seeds; the lowest of them */
     char why[PROPERTY_TEXT_MAX];     /* in that seed */

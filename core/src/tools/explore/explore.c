@@ -120,6 +120,7 @@ static qrt_status run(const struct wanted *w, struct pass *found) {
                                   .byzantine = protocol_byzantine(w->protocol).count,
                                   .byzantine_nodes = protocol_byzantine(w->protocol).ids,
                                   .fixed_members = !protocol_byzantine(w->protocol).count,
+                                  .custom = w->protocol->user,
                                   .judged_by = protocol_judged_by(w->protocol, w->options)};
     int64_t left = w->since + w->bounds.time_ns - stopwatch_ns();
     if (w->bounds.time_ns) s.system.bounds.time_ns = left > 0 ? left : 1;
