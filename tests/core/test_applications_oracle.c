@@ -55,6 +55,19 @@ static bool delivered(const struct run *r, unsigned node, uint64_t value, int en
     return first(r, QRT_KIND_DELIVER, node, value, end) >= 0;
 }
 
+/* Whether one life of the node has delivered a, and later b for the first time. */
+static bool in_one_life(const struct run *r, int node, int a, int b) {
+    bool has_a = false, has_b = false;
+    EACH(i, 0, r->count) {
+        if (is(r, i, QRT_KIND_CRASH, (unsigned)node)) has_a = has_b = false;
+        if (!is(r, i, QRT_KIND_DELIVER, (unsigned)node)) continue;
+        if (r->events[i].value == (uint64_t)b && has_a && !has_b) return true;
+        has_a = has_a || r->events[i].value == (uint64_t)a;
+        has_b = has_b || r->events[i].value == (uint64_t)b;
+    }
+    return false;
+}
+
 /* ---- broadcasts ---- */
 
 /* Mostly plausible deliveries. In half of the traces, the nodes catch up at the end. */
@@ -62,13 +75,13 @@ static void draw_messages(struct run *r, bool invents) {
     unsigned sent = 0;
     for (unsigned steps = 4 + below(r, 16); steps; steps--) {
         unsigned node = 1 + below(r, NODES), what = below(r, 20), value = 1 + below(r, sent ? sent : 1);
-        if (!what)
+        if (what < 2)
             add(r, QRT_KIND_CRASH, node, 0);
         else if (sent < MESSAGES && (!sent || what < 6))
             add(r, QRT_KIND_BROADCAST, node, ++sent);
         else if (invents && !below(r, 40))
             add(r, QRT_KIND_DELIVER, node, sent + 1);
-        else if (!delivered(r, node, value, r->count) || !below(r, 8))
+        else if (!delivered(r, node, value, r->count) || !below(r, crashes(r, node, 0, r->count) ? 2 : 8))
             add(r, QRT_KIND_DELIVER, node, value);
     }
     for (unsigned node = below(r, 2) ? NODES : 0; node; node--)
@@ -133,6 +146,9 @@ static bool overtakes(const struct run *r, bool causal) {
         const qrt_event *e = &r->events[i];
         if (e->kind == QRT_KIND_DELIVER && before[a][e->value] && !delivered(r, e->node, (uint64_t)a, i)) return true;
     }
+    EACH(p, 1, NODES + 1) EACH(a, 1, MESSAGES + 1) EACH(b, 1, MESSAGES + 1) {
+        if (before[a][b] && in_one_life(r, p, b, a)) return true;
+    }
     return false;
 }
 
@@ -146,7 +162,7 @@ static bool breaks_causality(const struct run *r) {
 
 static bool in_order(const struct run *r, int node, int a, int b) {
     int second = first(r, QRT_KIND_DELIVER, (unsigned)node, (uint64_t)b, r->count);
-    return delivered(r, (unsigned)node, (uint64_t)a, second);
+    return delivered(r, (unsigned)node, (uint64_t)a, second) || in_one_life(r, node, a, b);
 }
 
 static bool crosses(const struct run *r) {

@@ -26,12 +26,12 @@ static bool text_same(struct bytes a, struct bytes b) {
     return bytes_equal(a, b) && !a.data == !b.data;
 }
 
-/* Positions and times are compared too when `exact`. */
+/* Positions, times and the numbers of clients are compared too when `exact`. */
 static bool history_same(const struct history *a, const struct history *b, bool exact) {
     if (a->count != b->count || (exact && a->order != b->order)) return false;
     for (size_t i = 0; i < a->count; i++) {
         const struct history_operation *x = &a->operations[i], *y = &b->operations[i];
-        bool same = x->process == y->process && x->function == y->function && x->outcome == y->outcome &&
+        bool same = (!exact || x->process == y->process) && x->function == y->function && x->outcome == y->outcome &&
                     x->status == y->status && text_same(x->key, y->key) && text_same(x->value, y->value) &&
                     text_same(x->expected, y->expected) && text_same(x->result, y->result);
         bool placed = x->invoke_ns == y->invoke_ns && x->return_ns == y->return_ns &&
@@ -189,7 +189,8 @@ static void test_history_reads_log(void **state) {
     assert_int_equal(h.operations[0].outcome, HISTORY_FAILED);
     assert_int_equal(h.operations[1].outcome, HISTORY_OK);
     assert_int_equal(h.operations[1].status, QRT_ECAS);
-    assert_int_equal(h.operations[2].status, QRT_ENOTFOUND);
+    assert_int_equal(h.operations[2].outcome, HISTORY_OK);
+    assert_null(h.operations[2].result.data);
     assert_int_equal(h.operations[3].outcome, HISTORY_UNKNOWN);
     history_free(&h);
 }

@@ -71,9 +71,10 @@ static void verdict_check(const struct verdict_line *v) {
     assert_non_null(path);
     if (!file_parse(path, &h, &e)) fail_msg("%s: %s", v->file, e.text);
     struct linear_options options = {.model = linear_model_find(v->model)};
+    /* The registers of Knossos's histories began as nil. Its tests give 0, and let a read of nil fit any value. */
     if (strcmp(v->initial, "''") == 0)
         options.initial = bytes_text("");
-    else if (strcmp(v->initial, "nil") != 0)
+    else if (strcmp(v->initial, "nil") != 0 && strncmp(v->file, "knossos/", 8) != 0)
         options.initial = bytes_text(v->initial);
     struct linear *l = check_run(&h, &options, INT64_MAX);
     const struct linear_result *r = linear_result(l);

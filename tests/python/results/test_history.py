@@ -21,7 +21,8 @@ def test_published_verdicts():
     for name, model, linearizable, *_ in rows:
         match = re.fullmatch(r"([\w-]+)\((.*)\)", model)
         assert match
-        initial = None if match[2] == "nil" else match[2].strip("'")
+        # The registers of Knossos's histories began as nil. Its tests give 0, and let nil fit any value.
+        initial = None if match[2] == "nil" or name.startswith("knossos/") else match[2].strip("'")
         with q.History.load(folder / name) as history:
             verdict = history.check(match[1], initial)
             states += verdict.states if name.startswith("etcd") else 0

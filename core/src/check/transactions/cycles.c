@@ -65,6 +65,7 @@ struct arrival {
 struct cycle_search {
     const struct graph *graph;
     uint32_t places;
+    bool by_session;
     uint16_t relations;
     bool apart;
     uint32_t *components; /* of each place; 0: it is in no cycle */
@@ -163,7 +164,7 @@ static void components_find(struct cycle_search *s, uint16_t relations, bool apa
 
 /* ---- The shortest cycle through a transaction ---- */
 
-static enum anomaly cycle_name(const struct step *steps, size_t count) {
+static enum anomaly cycle_name(const struct step *steps, size_t count, bool by_session) {
     size_t blind = 0;
     uint16_t all = 0;
     bool adjacent = false;
@@ -173,6 +174,8 @@ static enum anomaly cycle_name(const struct step *steps, size_t count) {
         blind += misses;
         adjacent = adjacent || (misses && steps[(i + 1) % count].relation & BLIND_TIMED);
     }
+    /* An order of versions that a session shows holds only from snapshot isolation on, like one that a read shows. */
+    if (by_session && all & (LATE_WRITE | LATE_MISS)) all = (all & ~(LATE_WRITE | LATE_MISS)) | SEEN_WRITE | SESSION;
     int kind = adjacent ? 4 : blind > 1 ? 3 : blind || all & SEEN_WRITE ? 2 : all & WRITE_READ ? 1 : 0;
     int order = all & (REAL_TIME | LATE_WRITE | LATE_MISS) ? 2 : all & SESSION ? 1 : 0;
     return kinds[order * KINDS_PER_ORDER + kind].anomaly;
@@ -195,7 +198,7 @@ static bool cycle_keep(struct cycle_search *s) {
         s->walked[steps[i].transaction] = s->walk;
         if (i == count - 1 || steps[i].transaction < steps[first].transaction) first = i;
     }
-    enum anomaly anomaly = cycle_name(steps, count);
+    enum anomaly anomaly = cycle_name(steps, count, s->by_session);
     if (!twice && (!known[anomaly] || known[anomaly] > count)) {
         memcpy(steps + count, steps, count * sizeof *steps);
         free(s->found->steps[anomaly]);
@@ -265,6 +268,7 @@ static void kind_find(struct cycle_search *s, const struct kind *k) {
 
 void cycles_find(const struct graph *g, enum isolation level, struct found *f) {
     struct cycle_search s = {.graph = g, .found = f, .places = 2 * (g->transactions + (uint32_t)g->link_count)};
+    s.by_session = isolation_order(level) == BY_SESSION;
     s.components = mem_zero(s.places, sizeof *s.components);
     components_find(&s, PLAIN_TIMED | BLIND_TIMED | SESSION, false);
     if (s.component_count) {
