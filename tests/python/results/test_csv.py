@@ -256,7 +256,7 @@ def test_nil_in_events_pairs_and_counters():
     write = "invoke;write;[7 1]", "ok;write;[7 1]"
     assert events(*write, "invoke;read;[7 NIL]", "ok;read;[7 NIL]") == "violated"
     assert events(*write, "invoke;read;[8 NIL]", "ok;read;[8 NIL]") == "ok"
-    assert events("invoke;write;1", "ok;write;1", "invoke;read;NIL", "ok;read;") == "ok"
+    assert events("invoke;write;1", "ok;write;1", "invoke;read;NIL", "ok;read;") == "violated"
     assert events("invoke;cas;[NIL 1]", "ok;cas;[NIL 1]", "invoke;read;", "ok;read;NIL") == "violated"
     read, add = ("invoke;read;", "ok;read;NIL"), ("invoke;add;1", "ok;add;1")
     assert [events(*read, *add, model="counter"), events(*add, *read, model="counter")] == ["ok", "violated"]
@@ -478,20 +478,19 @@ def test_a_no_that_is_not_judged_is_named():
 
 
 @pytest.mark.parametrize(
-    ("rows", "line"),
+    ("rows", "verdict"),
     [
-        ("a,write,x,1,0,1\nb,read,x,1,2,3\nb,read,x,,4,5", 4),
-        ("b,read,x,,0,1\na,write,x,1,2,3\nb,read,x,,4,5\nc,read,y,,4,5", 4),
-        ("b,read,x,,0,1\na,write,x,1,2,3\nb,read,x,1,4,5", 0),
+        ("a,write,x,1,0,1\nb,read,x,1,2,3\nb,read,x,,4,5", "violated"),
+        ("b,read,x,,0,1\na,write,x,1,2,3\nb,read,x,,4,5\nc,read,y,,4,5", "violated"),
+        ("b,read,x,,0,1\na,write,x,1,2,3\nb,read,x,1,4,5", "ok"),
     ],
 )
-def test_an_empty_read_that_may_hide_a_lost_write_is_a_caveat(rows, line):
+def test_an_empty_read_means_that_the_key_had_no_value(rows, verdict):
     result = q.History.parse("client,op,key,value,start,end\n" + rows).check("kv")
-    assert result.verdict == "ok" and [c.kind for c in result.caveats] == ["partly-checked"] * bool(line)
-    assert not line or (f"read in line {line} " in str(result) and "write `get`" in str(result))
+    assert result.verdict == verdict and not result.caveats
 
 
-def test_a_read_of_nil_in_edn_fits_any_value():
+def test_a_read_of_nil_in_edn_shows_a_lost_write():
     events = [
         "invoke :f :write :value 1",
         "ok :f :write :value 1",
@@ -499,4 +498,4 @@ def test_a_read_of_nil_in_edn_fits_any_value():
         "ok :f :read :value nil",
     ]
     result = q.History.parse("\n".join(f"{{:process 0 :type :{e}}}" for e in events)).check("cas-register")
-    assert result.verdict == "ok" and not result.caveats
+    assert result.verdict == "violated"

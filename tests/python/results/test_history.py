@@ -307,7 +307,6 @@ def test_a_verdict_shows_its_evidence():
 @pytest.mark.parametrize(
     ("text", "model"),
     [
-        ("[0 :invoke :read nil] [0 :ok :read nil]", "cas-register"),
         ("[0 :invoke :scan nil] [0 :ok :scan [1 2]]", "kv"),
         ("[0 :invoke :txn []] [0 :ok :txn []]", "list-append"),
     ],

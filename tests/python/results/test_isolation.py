@@ -450,16 +450,13 @@ def test_what_a_history_cannot_show_is_unknown():
     assert verdict.verdict == "unknown" and "sessions cannot be judged" in str(verdict)
 
 
-def test_a_large_history_rests_on_cycles_alone():
-    """The violation without a cycle is found among 64 transactions, and only its own three are shown."""
+def test_a_violation_without_a_cycle_shows_only_its_own_transactions():
     hidden = edn(REGISTERS["no-order"][1])
-    others = [f"[[:w :z {i}]]" for i in range(62)]
-    verdict = judge(f"{hidden}\n{in_turn(*others[:61])}", "rw-register", "serializable")
+    others = in_turn(*[f"[[:w :z {i}]]" for i in range(62)])
+    verdict = judge(f"{hidden}\n{others}", "rw-register", "serializable")
     assert [t["number"] for t in verdict.anomalies[0]["transactions"]] == [0, 1, 2]
-    verdict = judge(f"{hidden}\n{in_turn(*others)}", "rw-register", "serializable")
-    assert verdict.ok and not verdict.exact and "rests on cycles alone" in str(verdict)
     assert verdict.evidence == "65 transactions on 3 keys"
-    assert judge(f"{hidden}\n{in_turn(*others)}", "rw-register", "read-committed").exact
+    assert judge(f"{hidden}\n{others}", "rw-register", "read-committed").exact
 
 
 def test_a_cluster_mixes_single_operations_and_transactions():
@@ -484,17 +481,15 @@ def test_a_cluster_mixes_single_operations_and_transactions():
         assert judge(stale, model).verdict == "violated"
 
 
-@pytest.mark.parametrize(
-    ("count", "evidence"), [(64, "64 operations"), (65, "65 operations, by cycles alone")]
-)
-def test_a_cluster_says_when_its_verdict_rests_on_cycles_alone(count: int, evidence: str):
+def test_many_transactions_of_shards_have_a_witness():
     with q.Cluster("raft", nodes=3, shards=2, seed=2) as c:
         client = c.client()
-        for i in range(count):
+        for i in range(100):
             with client.transaction() as t:
                 t["a"] = t["b"] = str(i)
-        found = {p.name: p for p in c.check().properties}["strict-serializability"]
-    assert (found.verdict, found.evidence) == ("ok", evidence)
+        result = c.check()
+    result.assert_ok()
+    assert result["strict-serializability"].evidence == "100 operations"
 
 
 def test_a_store_mixes_lists_and_single_values():

@@ -1,5 +1,6 @@
 """An "ok" for transactions, and for keys with equal times, rests on an order. The oracles try all orders."""
 
+import bisect
 import functools
 import itertools
 import random
@@ -158,3 +159,54 @@ def test_a_large_correct_table_with_equal_times_has_a_witness(clients, keys, val
     for seed in range(sized(1, 10)):
         rows = coarse_rows(random.Random(seed), 1000, clients=clients, keys=keys, values=values, unknown=0.01)
         q.History.parse(table_of(rows)).check("kv").assert_ok()
+
+
+class TimeTraveller(q.Node):
+    """Serializable by timestamp ordering, but its timestamps are random. So its order is hard to find."""
+
+    workload = "txn-rw-register"
+    clients = {"consistency_models": "snapshot-isolation", "key_count": 10, "max_writes_per_key": 10**6}
+    clients |= {"rate": 500, "time_limit": 4}
+    fault_model = {"crashes": "0"}
+
+    def on_start(self):
+        self.versions = {}  # of each key, sorted: [written at, last read at, value]
+
+    def version(self, key, at):
+        versions = self.versions.setdefault(key, [[0, 0, None]])
+        return versions[bisect.bisect(versions, [at]) - 1]
+
+    def on_txn(self, request):
+        at, own, told = self.random.random(), {}, []
+        while any(f == "w" and self.version(key, at)[1] > at for f, key, _ in request["txn"]):
+            at = self.random.random()
+        for f, key, value in request["txn"]:
+            if f == "w":
+                own[key] = value
+            elif key not in own:
+                self.version(key, at)[1] = max(self.version(key, at)[1], at)
+            told.append([f, key, own.get(key, self.version(key, at)[2])])
+        for key, value in own.items():
+            bisect.insort(self.versions[key], [at, at, value])
+        self.reply(request, told)
+
+
+@pytest.mark.slow
+def test_every_tool_says_when_it_has_found_neither_an_order_nor_an_anomaly():
+    with q.Cluster(TimeTraveller, nodes=1, seed=1) as cluster:
+        cluster.load()
+        results = [cluster.check(), cluster.history().check()]
+    assert not results[1].exact
+    results.append(q.campaign(TimeTraveller, 2, nodes=1, jobs=2))
+    for result in results:
+        assert result.verdict != "violated" and "partly-checked" in [one.kind for one in result.caveats], result
+
+
+def test_equal_times_that_the_search_cannot_follow_are_a_caveat():
+    """It does not know what a delete finds in a key whose initial value is unknown."""
+    text = "client,op,key,value,start,end,found\n" + "".join(
+        f"{client},delete,{one},,0,1,true\n{client},get,{other},,1,2,\n" for client, one, other in ("axy", "byx")
+    )
+    verdict = q.History.parse(text).check("kv", "any")
+    assert [one.kind for one in verdict.caveats] == ["partly-checked"]
+    assert q.History.parse(text).check("kv", "5").exact

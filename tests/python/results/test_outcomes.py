@@ -542,16 +542,6 @@ def test_a_counterexample_that_the_simulator_does_not_repeat(in_shell):
     in_python(Want("violated", "not-confirmed", 4), result)
 
 
-def test_transactions_that_are_checked_only_for_cycles():
-    text = history(
-        *[("txn", f"[[:r :x {i or 'nil'}] [:w :x {i + 1}]]", "ok") for i in range(2)],
-        *[("txn", f"[[:w :z {i}]]", "ok") for i in range(70)],
-    )
-    in_python(
-        Want("ok", "partly-checked"), q.History.parse(text).check("rw-register", isolation="serializable")
-    )
-
-
 def test_reads_that_succeed_count_as_exercised():
     calm = q.Plan().loss(0)
     assert q.campaign("raft", 1, events=100, plan=calm).sometimes["read-served"] == 1

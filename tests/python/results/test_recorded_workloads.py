@@ -134,7 +134,7 @@ def test_each_anomaly_is_named_with_its_operations(model, name, words, steps):
         ("set", ["1 read -> []", "0 add 5"]),
         ("g-counter", ["0 add 3", "1 read -> 3", "1 read! -> fail"]),
         ("pn-counter", ["0 add 3 -> fail", "1 read! -> 0"]),
-        ("counter-bounds", ["0 add 3", "1 read -> nil"]),
+        ("counter-bounds", ["0 add 3", "1 read -> fail"]),
         ("bank", ["0 transfer {:from 0, :to 1, :amount 1}", "0 read -> {}"]),
         ("kafka", [send(0, 7, "info"), poll(1, "")]),
         ("lin-kv", [W(0, 1, 1) + " -> info"]),

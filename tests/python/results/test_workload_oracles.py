@@ -200,7 +200,7 @@ def judge_set_full(ops):
 
 
 def judge_set(ops):
-    last = sorted(having(ops, "read", "ok"), key=lambda read: read.end)[-1:]
+    last = sorted(having(ops, "read", "ok"), key=lambda read: read.start)[-1:]
     acknowledged = having(ops, "add", "ok")
     lost = {add.value for read in last for add in acknowledged if add.end < read.start} - {
         element for read in last for element in read.result
@@ -421,6 +421,14 @@ MODELS = [
 ]
 
 
+def diverges(ops):
+    """Whether final reads that began after the last add differ."""
+    adds = [op for op in ops if op.f != "read" and op.outcome != "fail"]
+    last = max([op.end if op.ok else op.start for op in adds], default=-1)
+    results = [op.result for op in having(ops, "read", "ok") if op.final and op.start > last]
+    return len({frozenset(one) if isinstance(one, list) else one for one in results}) > 1
+
+
 def essential(names):
     """An offset with two messages has no one message, and an element without an add has no fate."""
     if "inconsistent-offsets" in names:
@@ -443,6 +451,8 @@ def test_a_checker_agrees_with_its_definition(model, draw, judge, anomalies):
         if isinstance(wrong, set):
             assert essential(names) == essential(wrong), case
         assert {name: verdict.measures.get(name) for name in measures} == measures, case
+        if judge in (judge_set_full, judge_final_sums) and not wrong:
+            assert ("do not converge" in str(verdict)) == diverges(ops), case
         verdicts[verdict.verdict] += 1
         shown |= names
     assert min(verdicts["ok"], verdicts["violated"]) >= CASES / 10, verdicts

@@ -105,7 +105,9 @@ static qrt_status store_or_prefixes_check(const struct history *h, const struct 
     if (status != QRT_OK || decided) return status;
     status = prefixes_check(h, c, &searched);
     if (status != QRT_OK) return status;
-    decided = searched.verdict != VERDICT_UNKNOWN;
+    /* The search knows how Quorate's store keeps a list. In a file, another store may keep it in another way. */
+    bool doubted = r->verdict == VERDICT_UNKNOWN && !h->spanning;
+    decided = searched.verdict == VERDICT_OK || (searched.verdict == VERDICT_VIOLATED && !doubted);
     transactions_free(decided ? r : &searched);
     if (decided) *r = searched;
     return QRT_OK;
