@@ -32,7 +32,8 @@ from quorate._user.objects.attributes import form_of
 from quorate._user.objects.canonical import Form
 from quorate._user.objects.state import attributes
 from quorate._user.objects.state_bytes import Keys
-from quorate._user.properties.returns import answer_of, place_of, unwrapped
+from quorate._user.properties.compiled import unwrapped
+from quorate._user.properties.returns import answer_of, place_of
 from quorate._user.properties.specification import changed
 from quorate._user.protocols.node import Node
 from quorate._user.protocols.scripts import Scripts, node_of, popping, tell
@@ -211,8 +212,8 @@ def explore(
         invariants: Functions of the nodes that must be true in every state.
         sometimes: Functions of the nodes that should be true in at least one state. A function that is never
             true gives a warning.
-        must_reach: Functions of the nodes that must be true in at least one state. A function that is never
-            true is a violation.
+        must_reach: Functions of the nodes that must be true in at least one state. If a function is never
+            true, the verdict is "unknown".
         steps: Rules for how a node's state may change, such as "a term never decreases". Each rule is a
             function ``f(before, after)`` that gets the nodes as they were before and after a handler ran, and
             returns True if that change is allowed.
