@@ -111,7 +111,9 @@ def test_a_stronger_level_never_passes_what_a_weaker_one_refuses():
 def test_a_stronger_model_never_passes_what_a_weaker_one_refuses():
     patterns = set()
     for seed in range(10 * len(SEEDS)):
-        found = [verdict(table_of(rows(seed)), model) == "violated" for model in ("causal", "sequential", "kv")]
+        found = [
+            verdict(table_of(rows(seed)), model) == "violated" for model in ("causal", "sequential", "kv")
+        ]
         assert found == sorted(found), seed
         patterns.add(tuple(found))
     assert len(patterns) > 2

@@ -1,5 +1,7 @@
 """Protocols and histories that are wrong in a way that a checker could miss, each beside a correct one."""
 
+from typing import ClassVar
+
 import pytest
 import quorate as q
 
@@ -10,7 +12,9 @@ def is_clean(result):
 
 
 def play(checkers, *steps):
-    """Checks a run of three nodes. A step is (node, what it does in a handler), or a function of the cluster."""
+    """Checks a run of three nodes. A step is (node, what it does in a handler), or a function of the
+    cluster.
+    """
 
     class Puppet(q.Node):
         judged_by = checkers
@@ -38,10 +42,12 @@ def reboot(node):
 
 
 class WriteAll(q.Node):
-    """Sends each add once, and answers when all nodes have it. After a partition, the sums differ for ever."""
+    """Sends each add once, and answers when all nodes have it. After a partition, the sums differ for
+    ever.
+    """
 
     workload = "g-counter"
-    fault_model = {"crashes": "0"}
+    fault_model: ClassVar = {"crashes": "0"}
 
     def on_start(self):
         self.sum, self.open, self.count = 0, {}, 0
@@ -67,7 +73,7 @@ class WriteAll(q.Node):
 
 class GossipCounter(q.Node):
     workload = "g-counter"
-    fault_model = {"crashes": "0"}
+    fault_model: ClassVar = {"crashes": "0"}
 
     def on_start(self):
         self.sums = dict.fromkeys([self.id, *self.peers], 0)
@@ -90,7 +96,9 @@ class GossipCounter(q.Node):
 
 
 def test_a_counter_whose_replicas_never_agree_does_not_pass():
-    """Final reads of 38, 37 and 41, five seconds after the healing, show that the counter does not converge."""
+    """Final reads of 38, 37 and 41, five seconds after the healing, show that the counter does not
+    converge.
+    """
     cluster = q.Cluster(WriteAll, nodes=3, nemesis="partition", seed=1)
     cluster.load()
     assert len({cluster.node(node).sum for node in (1, 2, 3)}) > 1
@@ -111,7 +119,11 @@ class OneBehind(q.Node):
     """A read returns the write before the last one, even to the client that made both."""
 
     workload = "txn-rw-register"
-    clients = {"consistency_models": "strong-session-serializable", "max_txn_length": 1, "key_count": 1}
+    clients: ClassVar = {
+        "consistency_models": "strong-session-serializable",
+        "max_txn_length": 1,
+        "key_count": 1,
+    }
     behind = 2
 
     def on_start(self):
@@ -151,10 +163,15 @@ def transaction(process, asked, told=None):
 
 def test_unrelated_transactions_do_not_hide_a_missed_own_write():
     """A client writes 1, writes 2 and reads 1. Writes of other keys by another client cannot excuse that."""
-    wrong = transaction(0, "[:w :x 1]") + transaction(0, "[:w :x 2]") + transaction(0, "[:r :x nil]", "[:r :x 1]")
+    wrong = (
+        transaction(0, "[:w :x 1]") + transaction(0, "[:w :x 2]") + transaction(0, "[:r :x nil]", "[:r :x 1]")
+    )
     others = "".join(transaction(1, f"[:w {key} 1]") for key in range(62))
     for text in (wrong, wrong + others):
-        assert q.History.parse(text).check("rw-register", isolation="strong-session-serializable").verdict == "violated"
+        assert (
+            q.History.parse(text).check("rw-register", isolation="strong-session-serializable").verdict
+            == "violated"
+        )
 
 
 def event(process, kind, function, key, value=None):
@@ -168,7 +185,9 @@ def operation(process, function, key, value):
 
 
 def test_one_unrelated_transaction_does_not_hide_a_stale_get():
-    """Gets return old, new and old again. That is not linearizable, whatever a transaction does to another key."""
+    """Gets return old, new and old again. That is not linearizable, whatever a transaction does to
+    another key.
+    """
     inversion = (
         event(0, "invoke", "put", "x", "old")
         + operation(2, "get", "x", "old")
@@ -190,13 +209,19 @@ def test_a_vote_that_survives_a_restart_is_not_forgotten():
     """The node has persisted its vote, and makes only the notes that the manual lists."""
 
     def votes(term, peer):
-        return lambda n: (n.persist([term, peer]), n.note("term", term=term), n.note("vote", term=term, peer=peer))
+        return lambda n: (
+            n.persist([term, peer]),
+            n.note("term", term=term),
+            n.note("vote", term=term, peer=peer),
+        )
 
     assert play("raft", (1, votes(1, 2)), reboot(1), (1, votes(2, 3))).verdict != "violated"
 
 
 def test_entries_of_different_terms_differ_even_without_a_value():
-    """Two nodes commit entries of terms 1 and 2 at index 1. Notes without a value must not make them one entry."""
+    """Two nodes commit entries of terms 1 and 2 at index 1. Notes without a value must not make them one
+    entry.
+    """
 
     def commits(term):
         return lambda n: (n.note("append", term=term, index=1), n.note("commit", term=term, index=1))
@@ -226,7 +251,10 @@ def test_a_leader_that_commits_without_any_acknowledgement_does_not_pass():
 def test_two_votes_in_one_term_are_violated_across_a_restart():
     """A node that really forgets its vote must still be caught."""
     result = play(
-        "raft", (1, lambda n: n.note("vote", term=1, peer=2)), reboot(1), (1, lambda n: n.note("vote", term=1, peer=3))
+        "raft",
+        (1, lambda n: n.note("vote", term=1, peer=2)),
+        reboot(1),
+        (1, lambda n: n.note("vote", term=1, peer=3)),
     )
     assert result["durability"].verdict == "violated"
 
@@ -276,12 +304,16 @@ def elected(protocol):
 
 
 def test_an_election_may_decide_the_id_of_its_leader():
-    """The manual says that the checker takes a decided value for the leader. All nodes decide 4, and n4 leads."""
+    """The manual says that the checker takes a decided value for the leader. All nodes decide 4, and n4
+    leads.
+    """
     assert elected(RingThatDecides).verdict == "ok"
 
 
 def test_followers_that_name_different_leaders_violate_the_election():
-    """The rule is "no two nodes accept different leaders for the same epoch", and they accept n4, n1 and n2."""
+    """The rule is "no two nodes accept different leaders for the same epoch", and they accept n4, n1 and
+    n2.
+    """
     assert elected(RingThatFollowsTheSender).verdict == "violated"
 
 
@@ -308,7 +340,13 @@ def test_a_no_after_the_commit_violates_commit_validity():
     """The coordinator counts its own vote among two. A committed transaction has no no-vote, in any order."""
     result = play(
         "atomic-commit",
-        (1, lambda n: (n.note("state", index=1, detail="begun", term=2), n.note("vote", index=1, detail="yes"))),
+        (
+            1,
+            lambda n: (
+                n.note("state", index=1, detail="begun", term=2),
+                n.note("vote", index=1, detail="yes"),
+            ),
+        ),
         (2, lambda n: n.note("vote", index=1, detail="yes")),
         (1, lambda n: n.decide(1, "pay", outcome="commit")),
         (3, lambda n: n.note("vote", index=1, detail="no")),
@@ -321,7 +359,9 @@ def replayed(checker, order):
         return lambda n: [n.note_delivery(message) for message in messages]
 
     broadcasts = (1, lambda n: (n.note_broadcast("a"), n.note_broadcast("b")))
-    return play(checker, broadcasts, *((node, delivers("ab")) for node in (1, 2, 3)), reboot(3), (3, delivers(order)))
+    return play(
+        checker, broadcasts, *((node, delivers("ab")) for node in (1, 2, 3)), reboot(3), (3, delivers(order))
+    )
 
 
 @pytest.mark.parametrize("checker", ["total-order", "fifo-order", "causal-order"])
@@ -338,7 +378,9 @@ def test_a_replay_in_the_correct_order_passes(checker, order):
 
 
 def test_a_lock_that_excludes_no_one_does_not_pass():
-    """Sections that begin and end in one handler cannot overlap, so they are no evidence of mutual exclusion."""
+    """Sections that begin and end in one handler cannot overlap, so they are no evidence of mutual
+    exclusion.
+    """
 
     class NoLock(q.Node):
         judged_by = "mutual-exclusion"
@@ -395,7 +437,9 @@ def test_equal_times_of_different_clients_overlap():
 
 
 def test_a_slow_read_does_not_hide_a_lost_element():
-    """Client 0 adds 2, and then reads a set without it. An older read that ends later does not excuse that."""
+    """Client 0 adds 2, and then reads a set without it. An older read that ends later does not excuse
+    that.
+    """
     history = q.History.parse("""
 [0 :invoke :add 1]
 [0 :ok :add 1]

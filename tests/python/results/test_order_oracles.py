@@ -1,10 +1,10 @@
 """An "ok" for transactions, and for keys with equal times, rests on an order. The oracles try all orders."""
 
-import bisect
 import functools
 import itertools
 import random
 from collections import Counter
+from typing import ClassVar
 
 import pytest
 import quorate as q
@@ -56,7 +56,9 @@ def has_order(transactions, level):
 
 
 def tangle(r):
-    """Blind writers and their readers, all concurrent: few orders of versions are known, so the search guesses."""
+    """Blind writers and their readers, all concurrent: few orders of versions are known, so the search
+    guesses.
+    """
     keys = "abcd"
     writers = [[["w", key, n] for key in r.sample(keys, r.randint(1, 3))] for n in range(1, r.randint(5, 6))]
     versions = {key: [v for actions in writers for _, k, v in actions if k == key] or [None] for key in keys}
@@ -129,14 +131,18 @@ def is_linearizable(rows):
 
 
 def crowded_rows(r):
-    """Most operations begin or end at the instant 1. A client tends to write, and then to read another key."""
+    """Most operations begin or end at the instant 1. A client tends to write, and then to read another
+    key.
+    """
     rows, keys = [], "xyz"[: r.randint(2, 3)]
     for client in range(r.randint(2, 3)):
         times = [0, 1, *sorted(r.choices([1, 2, 2, 3], k=r.randint(1, 2)))]
         for number, (start, end) in enumerate(itertools.pairwise(times)):
             op = "put" if r.random() < (0.2 if number else 0.9) else "get"
             value = r.choice([1, 2] if op == "put" else [None, None, None, 1])
-            rows.append({"client": client, "op": op, "key": keys[(client + number) % len(keys)], "value": value})
+            rows.append(
+                {"client": client, "op": op, "key": keys[(client + number) % len(keys)], "value": value}
+            )
             rows[-1] |= {"start": start, "end": end, "outcome": "ok" if r.random() < 0.9 else "timeout"}
     return rows
 
@@ -161,51 +167,51 @@ def test_a_large_correct_table_with_equal_times_has_a_witness(clients, keys, val
         q.History.parse(table_of(rows)).check("kv").assert_ok()
 
 
-class TimeTraveller(q.Node):
-    """Serializable by timestamp ordering, but its timestamps are random. So its order is hard to find."""
+class Shuffler(q.Node):
+    """Executes a thousand concurrent transactions in a random order, which its answers do not show."""
 
     workload = "txn-rw-register"
-    clients = {"consistency_models": "snapshot-isolation", "key_count": 10, "max_writes_per_key": 10**6}
-    clients |= {"rate": 500, "time_limit": 4}
-    fault_model = {"crashes": "0"}
+    clients: ClassVar = {"consistency_models": "snapshot-isolation", "concurrency": 1000, "rate": 5000}
+    clients |= {"time_limit": 0.5, "key_count": 10, "max_writes_per_key": 100}
+    fault_model: ClassVar = {"crashes": "0"}
 
     def on_start(self):
-        self.versions = {}  # of each key, sorted: [written at, last read at, value]
-
-    def version(self, key, at):
-        versions = self.versions.setdefault(key, [[0, 0, None]])
-        return versions[bisect.bisect(versions, [at]) - 1]
+        self.values, self.waiting = {}, []
 
     def on_txn(self, request):
-        at, own, told = self.random.random(), {}, []
-        while any(f == "w" and self.version(key, at)[1] > at for f, key, _ in request["txn"]):
-            at = self.random.random()
-        for f, key, value in request["txn"]:
-            if f == "w":
-                own[key] = value
-            elif key not in own:
-                self.version(key, at)[1] = max(self.version(key, at)[1], at)
-            told.append([f, key, own.get(key, self.version(key, at)[2])])
-        for key, value in own.items():
-            bisect.insort(self.versions[key], [at, at, value])
-        self.reply(request, told)
+        if not self.waiting:
+            self.set_timer("execute", 0.5)
+        self.waiting.append((request, [list(action) for action in request["txn"]]))
+
+    def on_timer(self, name):
+        for _, actions in self.random.sample(self.waiting, len(self.waiting)):
+            for action in actions:
+                if action[0] == "w":
+                    self.values[action[1]] = action[2]
+                action[2] = self.values.get(action[1])
+        for request, actions in self.waiting:
+            self.reply(request, actions)
+        self.waiting = []
 
 
 @pytest.mark.slow
 def test_every_tool_says_when_it_has_found_neither_an_order_nor_an_anomaly():
-    with q.Cluster(TimeTraveller, nodes=1, seed=1) as cluster:
+    with q.Cluster(Shuffler, nodes=1, seed=1) as cluster:
         cluster.load()
         results = [cluster.check(), cluster.history().check()]
     assert not results[1].exact
-    results.append(q.campaign(TimeTraveller, 2, nodes=1, jobs=2))
+    results.append(q.campaign(Shuffler, 2, nodes=1, jobs=2))
     for result in results:
-        assert result.verdict != "violated" and "partly-checked" in [one.kind for one in result.caveats], result
+        assert result.verdict != "violated" and "partly-checked" in [one.kind for one in result.caveats], (
+            result
+        )
 
 
 def test_equal_times_that_the_search_cannot_follow_are_a_caveat():
     """It does not know what a delete finds in a key whose initial value is unknown."""
     text = "client,op,key,value,start,end,found\n" + "".join(
-        f"{client},delete,{one},,0,1,true\n{client},get,{other},,1,2,\n" for client, one, other in ("axy", "byx")
+        f"{client},delete,{one},,0,1,true\n{client},get,{other},,1,2,\n"
+        for client, one, other in ("axy", "byx")
     )
     verdict = q.History.parse(text).check("kv", "any")
     assert [one.kind for one in verdict.caveats] == ["partly-checked"]

@@ -430,7 +430,10 @@ WRITE = ("write", 1, "ok")
     (OK, (history(WRITE, ("read", 1, "ok")), 0)),
     (VIOLATED, (history(WRITE, ("read", 2, "ok")), 0)),
     (Want("unknown", "history-unknown", 3), (history(*[WRITE, ("read", 1, "ok")] * 50), 1)),
-    (Want("unknown", "nothing-checked", 3), (history(("read", "nil", "ok")), 0)),
+    (
+        Want("unknown", "nothing-checked", 3),
+        (history(("read", "nil", "ok")).replace("}", " :stale true}"), 0),
+    ),
 )
 def test_a_history(want, given, in_shell):
     text, memory = given

@@ -1,4 +1,6 @@
-"""A custom Raft that makes the manual's notes passes, however it makes them. Each property has a wrong one."""
+"""A custom Raft that makes the manual's notes passes, however it makes them. Each property has a wrong
+one.
+"""
 
 import runpy
 
@@ -34,7 +36,9 @@ class Noting(MODEL):
             super().keep()
         if s["term"] != term:
             self.note("term", term=s["term"])
-        same = next((i for i, pair in enumerate(zip(log, s["log"], strict=False)) if pair[0] != pair[1]), None)
+        same = next(
+            (i for i, pair in enumerate(zip(log, s["log"], strict=False)) if pair[0] != pair[1]), None
+        )
         same = min(len(log), len(s["log"])) if same is None else same
         if same < len(log):
             self.note("truncate", term=s["term"], index=same + 1)
@@ -131,8 +135,16 @@ COMMITTED = "1 leads 1, 1 append 1 1, 2 append 1 1, 1 commit 1 1"
         ("raft", "commit-quorum", "1 leads 1, 1 append 1 1, 1 commit 1 1"),
         ("raft", "monotonic", "1 term 2, 1 term 1"),
         ("primary-backup", "one-primary-an-epoch", "1 leads 1, 2 leads 1"),
-        ("primary-backup", "no-acknowledged-write-lost", f"{COMMITTED}, 3 leads 2, 3 append 2 1, 3 commit 2 1"),
-        ("primary-backup", "backups-prefix", "1 leads 1, 1 append 1 1, 2 append 1 1, 2 commit 1 1, 2 apply 1 1"),
+        (
+            "primary-backup",
+            "no-acknowledged-write-lost",
+            f"{COMMITTED}, 3 leads 2, 3 append 2 1, 3 commit 2 1",
+        ),
+        (
+            "primary-backup",
+            "backups-prefix",
+            "1 leads 1, 1 append 1 1, 2 append 1 1, 2 commit 1 1, 2 apply 1 1",
+        ),
     ],
 )
 def test_each_property_is_violated_by_its_notes(checkers, name, steps):
