@@ -1,6 +1,7 @@
 /* The checkers of single operations: linearizability, and what a stale read promises. */
 #include "check/histories/models.h"
 
+#include "base/interrupt.h"
 #include "base/text.h"
 #include "check/linear/committed.h"
 #include "check/linear/ties.h"
@@ -70,6 +71,7 @@ qrt_status by_order(const struct history *h, const struct model_choice *c, struc
     options.scans_checked = j->scans_checked;
     if (j->workload || j->observed.count) h = &j->observed;
     j->inexact = ties_check(h, &options, &j->tied) == VERDICT_UNKNOWN;
+    if (j->inexact && interrupt_seen()) return QRT_MORE;
     j->linear = linear_new(h, &options);
     j->searching = true;
     return QRT_OK;
