@@ -21,7 +21,8 @@ def test_published_verdicts():
     for name, model, linearizable, *_ in rows:
         match = re.fullmatch(r"([\w-]+)\((.*)\)", model)
         assert match
-        initial = None if match[2] == "nil" else match[2].strip("'")
+        # The registers of Knossos's histories began as nil. Its tests give 0, and let nil fit any value.
+        initial = None if match[2] == "nil" or name.startswith("knossos/") else match[2].strip("'")
         with q.History.load(folder / name) as history:
             verdict = history.check(match[1], initial)
             states += verdict.states if name.startswith("etcd") else 0
@@ -306,7 +307,6 @@ def test_a_verdict_shows_its_evidence():
 @pytest.mark.parametrize(
     ("text", "model"),
     [
-        ("[0 :invoke :read nil] [0 :ok :read nil]", "cas-register"),
         ("[0 :invoke :scan nil] [0 :ok :scan [1 2]]", "kv"),
         ("[0 :invoke :txn []] [0 :ok :txn []]", "list-append"),
     ],

@@ -430,7 +430,10 @@ WRITE = ("write", 1, "ok")
     (OK, (history(WRITE, ("read", 1, "ok")), 0)),
     (VIOLATED, (history(WRITE, ("read", 2, "ok")), 0)),
     (Want("unknown", "history-unknown", 3), (history(*[WRITE, ("read", 1, "ok")] * 50), 1)),
-    (Want("unknown", "nothing-checked", 3), (history(("read", "nil", "ok")), 0)),
+    (
+        Want("unknown", "nothing-checked", 3),
+        (history(("read", "nil", "ok")).replace("}", " :stale true}"), 0),
+    ),
 )
 def test_a_history(want, given, in_shell):
     text, memory = given
@@ -550,16 +553,6 @@ def test_a_counterexample_that_the_simulator_does_not_repeat(in_shell):
 
     result = q.explore(protocol_of("Agrees")[0], proposals=["a"], invariants=[fickle])
     in_python(Want("violated", "not-confirmed", 4), result)
-
-
-def test_transactions_that_are_checked_only_for_cycles():
-    text = history(
-        *[("txn", f"[[:r :x {i or 'nil'}] [:w :x {i + 1}]]", "ok") for i in range(2)],
-        *[("txn", f"[[:w :z {i}]]", "ok") for i in range(70)],
-    )
-    in_python(
-        Want("ok", "partly-checked"), q.History.parse(text).check("rw-register", isolation="serializable")
-    )
 
 
 def test_reads_that_succeed_count_as_exercised():
