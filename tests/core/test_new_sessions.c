@@ -23,7 +23,8 @@ static void report_term(const void *state, struct protocol_status *s) {
 
 /* With two sessions, one may be new. */
 static void begin(struct bench *b) {
-    static const struct protocol leader = {.status = report_term};
+    static const struct fault_model model = {.tolerates_loss = true};
+    static const struct protocol leader = {.status = report_term, .model = &model};
     *b = (struct bench){.in = {.protocol = &leader, .state = &b->term, .sessions = sessions_new(2)}};
 }
 

@@ -95,7 +95,8 @@ enum new_session_verdict new_sessions_ask(const struct host *h, struct instance 
     if (in->shard) return NEW_SESSION_PROPOSE;
     struct new_sessions *t = table_in_term(h, in);
     struct request *r = request_of_client(t, who.client);
-    if (r && r->number == who.number && is_new(t, r, h->mono)) {
+    bool lost = r && !r->session && h->mono - r->since > NEW_NS_MIN && !in->protocol->model->tolerates_loss;
+    if (r && r->number == who.number && is_new(t, r, h->mono) && !lost) {
         *session = r->session;
         return r->session ? NEW_SESSION_OPEN : NEW_SESSION_WAITS;
     }

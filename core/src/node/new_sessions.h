@@ -2,7 +2,7 @@
  *
  * Each new session evicts the one used least recently. So the node protects those whose first writes are on their way:
  *  1. A resent request opens no second session. It is dropped while the first copy is in the log, and later gets the
- *     same answer.
+ *     same answer. A protocol that does not tolerate loss may never answer, so there a copy is proposed after a second.
  *  2. When the node has opened half of all sessions, it refuses further requests until no session is new. Their clients
  *     retry. So fast clients cannot push out the session of a slow one.
  *  3. A session is new until its first write arrives. If none arrives, it is new for twice the time that clients have

@@ -100,3 +100,13 @@ def test_a_client_that_never_writes_does_not_block_the_only_session():
         step_until(c, lambda: c.node(leader).last > last)
         c.isolate(first.name)
         c.client().put("b", "2", timeout=3)
+
+
+@pytest.mark.parametrize("link", [(1, 2), (2, 3)])
+def test_a_chain_that_has_lost_a_request_for_a_session_gets_another(link):
+    with q.Cluster("chain-replication", nodes=4) as c:
+        c.client().put("a", "0")
+        c.cut(link)
+        c.apply(q.Plan().at(0.01, "heal"))
+        c.client().put("a", "1", timeout=2)
+        assert c.client().get("a") == "1"

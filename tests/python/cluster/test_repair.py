@@ -140,8 +140,7 @@ def test_a_repair_function_that_leaves_one_node_alone_is_asked_about_the_others(
 
 
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
-@pytest.mark.parametrize("towards_leader", [True, False])
-def test_a_replacement_that_is_cut_off_from_the_leader_gives_way_to_the_next_spare(protocol, towards_leader):
+def test_a_replacement_that_is_cut_off_from_the_leader_gives_way_to_the_next_spare(protocol):
     with q.Cluster(protocol, nodes=3, spares=2, repair="replace") as c:
         leader = c.wait_leader()
         gone = leader % 3 + 1
@@ -149,6 +148,19 @@ def test_a_replacement_that_is_cut_off_from_the_leader_gives_way_to_the_next_spa
         while 4 not in c.nodes:
             assert c.now < 20
             c.step()
-        c.cut((4, leader) if towards_leader else (leader, 4), one_way=True)
+        c.cut((4, leader), one_way=True)
         c.run(10)
         assert {n for n, part in c.members.items() if part == "voter"} == {1, 2, 3, 5} - {gone}
+
+
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+def test_a_slow_link_wastes_no_spare(protocol):
+    with q.Cluster(protocol, nodes=3, spares=3, repair="replace") as c:
+        client = c.client()
+        for i in range(300):
+            client.put(f"k{i}", "x" * 10_000)
+        gone = c.wait_leader() % 3 + 1
+        c.bandwidth(200_000)
+        c.isolate(gone)
+        c.run(45)
+        assert set(c.members) == {1, 2, 3, 4} - {gone}

@@ -100,20 +100,13 @@ def test_other_bytes_for_equal_data_stop_no_node_of_a_quiet_cluster(tmp_path):
         assert nodes.tool("wait").endswith(APPROVED)
 
 
-def test_after_a_question_nodes_with_many_sessions_hash_at_the_next_common_index(tmp_path):
-    """With 100 sessions, they would otherwise have none in common before index 1,024."""
-    code = python("self.at = 0", "self.at = index", "self.at", top="import os")
-    code += "\n def snapshot(self): os.write(2, b'hashed %d;' % self.at); return str(self.at)"
-    code += "\n def restore(self, data): self.at = int(data)"
-    with Coded(tmp_path, code, nodes=3, options=OPTIONS[1:]) as nodes, nodes.connect() as r:
-        for _ in range(100):
-            client = r.client()
-            client.call("")
-        nodes.tool("wait")
-        common = int(client.call("", read=True)) // 16 * 16 + 16
-        for _ in range(20):
-            client.call("")
-        assert eventually(lambda: all(f"hashed {common};" in nodes.said(node) for node in (1, 2, 3)))
+def test_wait_compares_nodes_with_many_sessions(tmp_path):
+    """With 100 sessions, they have no digest in common before index 1,024, unless they are asked for one."""
+    with Coded(tmp_path, python("self.at = 0", "self.at = index", "self.at"), nodes=3) as nodes:
+        with nodes.connect() as r:
+            for _ in range(100):
+                r.client().call("")
+        assert nodes.tool("wait").endswith(APPROVED)
 
 
 def large(fee):

@@ -199,3 +199,22 @@ def test_the_new_directory_refuses_an_old_node(tmp_path):
     shutil.copytree(old / "n2", new / "n2")
     with pytest.raises(q.QuorateError, match="data of another cluster"):
         opened(new)
+
+
+def test_a_slot_stays_with_its_target_if_the_source_remembers_only_its_offer(tmp_path):
+    old, new = tmp_path / "old", tmp_path / "new"
+    options = {"nodes": 2, "shards": 2, "replicas": 1}
+    [key] = keys_of(0, 1)
+    with opened(old, "raft", **options) as c:
+        c.client().put(key, "first")
+        c.crash(2)
+        c.move(key, to=2)
+        c.run(0.5)
+        shutil.copytree(old / "n1", tmp_path / "copy")
+        c.restart(2)
+        assert eventually(lambda: [one["keys"] for one in c.balance().shards] == [0, 1])
+        c.client().put(key, "moved")
+    lose(old, 1)
+    shutil.copytree(tmp_path / "copy", old / "n1")
+    assert "had moved 1 slot" in rebuilt(old, new)
+    assert_serves(new, "raft", {key: "moved"}, **options)

@@ -399,3 +399,17 @@ def test_a_shard_of_raft_replaces_a_replica_although_the_learner_reaches_only_th
         c.cut((learner, other))
         c.run(10)
         assert lost not in first_shard(c)["nodes"]
+
+
+@pytest.mark.parametrize("trouble", ["slow", "cut"])
+def test_a_shard_ends_a_replacement_although_the_learner_suspects_the_leader(trouble):
+    with q.Cluster("raft", nodes=6, shards=2, replace_after="1s") as c:
+        client = c.client()
+        for i in range(600 if trouble == "slow" else 0):
+            client.put(f"k{i}", "x" * 10_000)
+        c.bandwidth(200_000)
+        lost, leader, _, learner = begin_replacement(c)
+        if trouble == "cut":
+            c.cut((leader, learner), one_way=True)
+        c.run(120 if trouble == "slow" else 10)
+        assert lost not in first_shard(c)["nodes"]

@@ -53,8 +53,9 @@ static bool reconcile_slot(const struct shard_slot (*tables)[KEY_SLOTS], uint16_
         struct shard_slot s = tables[group - 1][slot];
         struct claim c = claim_of(tables, group, slot);
         if (!latest.group || s.version > latest.version) latest = (struct claim){s.group, s.version};
-        rivals = rivals || (c.group && best.group && c.group != best.group);
-        if (c.group && (!best.group || c.version > best.version)) best = c;
+        rivals = rivals || (c.group && best.group); /* a move that goes on has one claim at a time */
+        bool has_arrived = c.version == best.version && s.state == SLOT_HERE; /* the source has only offered it */
+        if (c.group && (!best.group || c.version > best.version || has_arrived)) best = c;
     }
     if (best.group && !rivals && best.version == latest.version) return false;
     struct claim owner = {best.group ? best.group : latest.group, latest.version + 2}; /* an offer or a cancel adds 1 */
