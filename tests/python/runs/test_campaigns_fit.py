@@ -15,14 +15,22 @@ def last_verbs(run):
 
 
 SITUATIONS = {
-    "lasting faults with replaced replicas": lambda run: run.get("lasting") and "replace_after" in run["options"],
+    "lasting faults with replaced replicas": lambda run: (
+        run.get("lasting") and "replace_after" in run["options"]
+    ),
     "lasting faults during a change": lambda run: last_verbs(run) & {"promote", "remove"},
-    "lasting faults with learners": lambda run: run.get("lasting") and steps(run, "add") and not steps(run, "promote"),
-    "lasting faults with steady delays": lambda run: run.get("lasting")
-    and run["options"]["delay_kind"] == "constant"
-    and 20 * int(run["options"]["delay"][:-2]) > int(run["options"]["election_timeout"][:-2]),
+    "lasting faults with learners": lambda run: (
+        run.get("lasting") and steps(run, "add") and not steps(run, "promote")
+    ),
+    "lasting faults with steady delays": lambda run: (
+        run.get("lasting")
+        and run["options"]["delay_kind"] == "constant"
+        and 20 * int(run["options"]["delay"][:-2]) > int(run["options"]["election_timeout"][:-2])
+    ),
     "a removal among four founders": lambda run: run["options"]["nodes"] == "4" and steps(run, "remove"),
-    "copied requests with few sessions": lambda run: steps(run, "deliver") and int(run["options"]["sessions"]) <= 2,
+    "copied requests with few sessions": lambda run: (
+        steps(run, "deliver") and int(run["options"]["sessions"]) <= 2
+    ),
 }
 
 
@@ -46,7 +54,9 @@ def test_outside_the_fault_model_a_node_still_slows_down():
 
 @pytest.mark.slow(but=["2pc"])
 @pytest.mark.parametrize("protocol", ["2pc", "paxos", "3pc", "raft"])
-@pytest.mark.parametrize("cost", [{"message_time": "1ms"}, {"processor": "100KiB"}, {"card": "100KiB"}], ids=str)
+@pytest.mark.parametrize(
+    "cost", [{"message_time": "1ms"}, {"processor": "100KiB"}, {"card": "100KiB"}], ids=str
+)
 def test_timers_and_load_fit_the_cost_of_messages(protocol, cost):
     found = q.campaign(protocol, 10, jobs=1, **cost)
     assert found.ok, found

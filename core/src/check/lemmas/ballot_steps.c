@@ -1,4 +1,4 @@
-/* What the two phases of Paxos rely on (Lamport 2001, 2.2). consensus.c checks the quorum of each decision.
+/* What the two phases of a ballot rely on (Lamport 2001, 2.2). consensus.c checks the quorum of each decision.
  *
  *  P1a  An acceptor accepts a ballot only if it has promised no higher one.
  *  P2c  A proposer asks to accept a value only after a quorum's promises have reached it. The value is that of the

@@ -6,8 +6,8 @@
  *
  *   log_steps.c      elections, acknowledgements, commits, truncations, changes of members and views, recoveries
  *   reads.c          reads and leases
- *   ballot_steps.c   the two phases of Paxos
- *   messages.c       what each node has heard from whom
+ *   ballot_steps.c   the two phases of a ballot
+ *   messages.c       what each node has heard from the others
  *
  * The lemmas hold within the fault model, in a simulated run that begins with empty disks. */
 #pragma once
@@ -19,10 +19,10 @@
 
 enum lemmas_family {
     LEMMAS_NONE = 0,
-    LEMMAS_QUORUMS, /* Raft and Multi-Paxos: a leader commits by quorums */
-    LEMMAS_VIEWS,   /* primary-backup: a primary commits by all members of its view */
+    LEMMAS_QUORUMS, /* a leader commits by quorums */
+    LEMMAS_VIEWS,   /* a primary commits by all members of its view */
     LEMMAS_CHAIN,
-    LEMMAS_BALLOTS, /* Paxos */
+    LEMMAS_BALLOTS, /* each instance has ballots of its own */
 };
 
 enum lemma {

@@ -1,4 +1,4 @@
-/* What each node has heard from whom. A message echoes the latest message of its receiver that its sender had got. So
+/* What each node has heard from the others. A message echoes the latest message of its receiver that its sender had got. So
  * an echo proves that the other node was alive, and in that term, after a certain time:
  *
  *   A  --- sent at t --->  B                     B.heard[A] = t

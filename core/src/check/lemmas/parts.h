@@ -61,7 +61,7 @@ struct member {
     uint64_t got_term;             /* of the last entry that it has appended for another leader */
     int64_t got;                   /* when that was */
 
-    /* Paxos */
+    /* ballots */
     uint64_t instance;
     struct promise promises[BY_NODE];
     struct acceptor acceptors[INSTANCES_KEPT];

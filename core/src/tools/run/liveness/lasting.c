@@ -6,7 +6,7 @@
  *   FAULTY    the plan is over: cancel its triggers, and connect a quorum (connected.c)
  *   OWING     the clients end their operations, and the connected nodes do what they owe without a new request
  *   PROBING   some node serves a new request
- *   BEHIND    the clients of a built-in log start again, and also ask the nodes that are left behind
+ *   SERVING   the clients of a built-in log start again, and also ask the nodes outside the quorum
  *   OVER      heal all faults, and start the clients if they have not. The run goes on as any other
  *
  * With shards, OWING waits for what shards.c demands, and there is no PROBING.
@@ -23,7 +23,7 @@
 #include "tools/run/liveness/parts.h"
 
 #define CALM_UNITS 2 /* in which the clients end their operations */
-#define BEHIND_UNITS 3
+#define SERVING_UNITS 3
 
 static int64_t last_beginning(const struct plan *p) {
     int64_t last = 0;
@@ -71,7 +71,7 @@ static void end_test(struct runner *r) {
 static void pass_test(struct runner *r) {
     if (r->own || !r->cluster->config.protocol->reads) return end_test(r);
     load_again(r);
-    r->lasting->stage = LASTING_BEHIND;
+    r->lasting->stage = LASTING_SERVING;
 }
 
 /* The promise is checked again, because nodes may have failed or members may have changed meanwhile. */
@@ -256,7 +256,7 @@ static int64_t stage_due(const struct runner *r) {
     const struct lasting *l = r->lasting;
     if (l->stage == LASTING_CALM) return l->begins - CALM_UNITS * r->spec.election_timeout;
     if (l->stage == LASTING_LOADED) return l->begins - 1;
-    if (l->stage == LASTING_BEHIND) return l->looked + BEHIND_UNITS * r->spec.election_timeout;
+    if (l->stage == LASTING_SERVING) return l->looked + SERVING_UNITS * r->spec.election_timeout;
     return l->stage == LASTING_FAULTY ? r->heals : l->looked + spec_recovery_unit(&r->spec) / 2;
 }
 
@@ -270,7 +270,7 @@ int64_t lasting_step(struct runner *r, int64_t until) {
         case LASTING_FAULTY: begin_test(r); break;
         case LASTING_OWING: await_debts(r); break;
         case LASTING_PROBING: await_probe(r); break;
-        case LASTING_BEHIND: end_test(r); break;
+        case LASTING_SERVING: end_test(r); break;
         case LASTING_OVER: break;
         }
     }

@@ -58,7 +58,7 @@ enum lasting_stage {
     LASTING_FAULTY,
     LASTING_OWING,
     LASTING_PROBING,
-    LASTING_BEHIND,
+    LASTING_SERVING,
     LASTING_OVER,
 };
 struct lasting { /* its sets of nodes have lasting_bit for each */
