@@ -1,4 +1,4 @@
-"""What campaigns of built-in protocols generate: it meets rare situations, and fits the options that were given."""
+"""Campaigns of built-in protocols meet rare situations, and fit the options that were given."""
 
 import pytest
 import quorate as q

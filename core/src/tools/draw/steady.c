@@ -4,7 +4,7 @@
 #define STEADY_STREAM 148
 #define STEADY_SHARE 0.1
 #define STEADY_SHARE_LASTING 0.5 /* a rhythm needs a fault that lasts */
-#define RETRY_DELAYS 6 /* a write takes four, and a client must not resend every one */
+#define RETRY_DELAYS 6           /* a write takes four, and a client must not resend every one */
 
 /* Options that fix the delays, or that need fast links: with a small window, long links carry less than the load. */
 #define FIXING_OPTIONS "delay jitter delay_kind profile network election_timeout"
