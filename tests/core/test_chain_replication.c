@@ -257,7 +257,7 @@ static bool violates(json_t *violation, const char *property) {
  * this, and the report names the broken assumption. */
 static void test_chain_assumes_that_the_silent_have_stopped(void **unused) {
     (void)unused;
-    json_t *report = campaigns_run("{\"protocol\": \"chain-replication\", \"seeds\": 60, \"outside\": true}"),
+    json_t *report = campaigns_run("{\"protocol\": \"chain-replication\", \"seeds\": 120, \"outside\": true}"),
            *violation;
     size_t i, found = 0;
     json_array_foreach(json_object_get(report, "violations"), i, violation) {

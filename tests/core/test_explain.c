@@ -87,7 +87,7 @@ static const struct expected mistakes[] = {
     {"primary-backup", "promise-before-sync", QRT_KIND_ROLE, QRT_KIND_ROLE, EXPLAIN_SHARED},
     {"2pc", "commit-before-decision-durable", QRT_KIND_DECIDE, QRT_KIND_DECIDE, EXPLAIN_NO_QUORUMS},
     {"2pc", "refuse-after-yes", QRT_KIND_DECIDE, QRT_KIND_DECIDE, EXPLAIN_NO_QUORUMS},
-    {"timestamp", "promise-before-sync", QRT_KIND_DECIDE, QRT_KIND_DECIDE, EXPLAIN_SHARED},
+    {"timestamp", "promise-before-sync", QRT_KIND_ROLE, QRT_KIND_DECIDE, EXPLAIN_SHARED},
     {"timestamp", "first-reply-decides", QRT_KIND_ROLE, QRT_KIND_DECIDE, EXPLAIN_APART},
     {"bully", "leads-before-heard", QRT_KIND_ROLE, QRT_KIND_ROLE, EXPLAIN_NO_QUORUMS},
     {"ring", "leads-before-heard", QRT_KIND_ROLE, QRT_KIND_ROLE, EXPLAIN_NO_QUORUMS},
