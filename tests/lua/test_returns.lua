@@ -45,10 +45,10 @@ local TABLE <const> = {
    forgets = { function(given) asked(given) end, "wrong wrong wrong no wrong" },
    objects = { function(given) if not given then return "return true" end end, "ok ok ok no ok" },
    ["objects with nil"] = { function(given) if not given then return nil, "no" end end, "ok ok ok no ok" },
-   ["never a value"] = { function(given) if not given then return given end end, "ok no no no ok" },
+   ["never a value"] = { function(given) if not given then return given end end, "warns no no no ok" },
    ["never affirms"] = { function(it) assert(it) if not it then return true end end, "wrong no no no wrong" },
    ["no source"] = { load "assert(...)", "ok ok ok no ok" },
-   conjunction = { function(given) return assert(given) and nil end, "ok no no no ok" },
+   conjunction = { function(given) return assert(given) and nil end, "warns no no no ok" },
    ["affirms late"] = { function(given) if asked(given) then return true end end, "wrong ok ok no ok" },
    ["affirms early"] = { function(given) if not asked(given) then return true end end, "wrong no ok ok wrong" },
 }

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/text.h"
+#include "base/unicode.h"
 #include "client/client.h"
 #include "cluster/bind.h"
 #include "cluster/breach.h"

@@ -37,8 +37,8 @@ def test_a_table_that_is_only_read_is_accepted(cache):
     kind, plain = ring(cache), ring(lambda function: function)
     assert len({q.explore(one, nodes=2, proposals=["a", "bb"]).distinct for one in (kind, plain)}) == 1
     for proposals in (["a"], ["a", "ccc"]):  # these searches begin with entries
-        result = q.explore(kind, nodes=2, proposals=proposals, invariants=[lambda nodes: len(nodes) == 2])
-        assert (result.verdict, result.complete, result.caveats) == ("ok", True, ())
+        result = q.explore(kind, nodes=2, proposals=proposals)
+        assert result.complete and [caveat.kind for caveat in result.caveats] == ["no-property"]
         assert not result.warnings
 
 

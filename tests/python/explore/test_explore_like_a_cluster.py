@@ -215,7 +215,7 @@ def test_too_many_orders_are_named():
 
     kind = handlers(on_start=on_start, on_message=lambda self, _, key: self.state.update({key: 1}))
     result = q.explore(kind, nodes=2)
-    assert result.ok and not result.complete and "`ordered`" in str(result).splitlines()[0]
+    assert finds_nothing(result) and not result.complete and "`ordered`" in str(result).splitlines()[0]
     assert q.explore(kind, nodes=2, ordered=True).complete
 
 

@@ -9,6 +9,7 @@ import pytest
 import quorate as q
 from plain_nodes import Decides, Forgets, Raises, Watched
 from quorate._bridge.ffi import lib
+from verdict_support import finds_nothing
 
 
 def kinds_of(c: q.Cluster) -> Counter[str]:
@@ -148,7 +149,7 @@ def test_an_event_that_cannot_be_judged_earns_no_ok():
 def test_a_property_that_is_left_out_is_named():
     with q.Cluster(Watched, nodes=4) as c:
         result = c.check()
-    assert result.ok and "ballot-quorum" not in result.verdicts
+    assert finds_nothing(result) and "ballot-quorum" not in result.verdicts
     for found in (
         result,
         q.campaign(Watched, 1, nodes=4, events=200),

@@ -157,19 +157,19 @@ TABLE = {
     "objects": (objects, "ok ok ok no ok"),
     "objects in a lambda": (IN_ONE_LINE[1], "ok ok ok no ok"),
     "formats": (lambda given: None if given else "no " + ", ".join(given), "ok ok ok no ok"),
-    "skips": (skips, "wrong no ok ok ok"),
+    "skips": (skips, "wrong no ok ok wrong"),
     "guarded": (guarded, "wrong no no no wrong"),
     "affirms late": (affirms_late, "wrong ok ok no ok"),
     "asserts, never affirms": (asserts_and_never_affirms, "wrong no no no wrong"),
-    "conjunction": (IN_ONE_LINE[0], "ok no no no ok"),
-    "call": (lambda given: asserts(given), "ok no no no ok"),
+    "conjunction": (IN_ONE_LINE[0], "warns no no no ok"),
+    "call": (lambda given: asserts(given), "warns no no no ok"),
     "forgets": (forgets, "wrong wrong wrong no wrong"),
     "forgets beside a list": (forgets_beside_a_list, "wrong wrong wrong no wrong"),
     "forgets a helper": (forgets_a_helper, "wrong wrong wrong no wrong"),
     "forgets a method": (forgets_a_method, "wrong wrong wrong no wrong"),
     "no source, asserts": (without_source("assert given"), "ok ok ok no ok"),
     "no source, forgets": (without_source("bool(given)"), "wrong wrong wrong no wrong"),
-    "no source, lambda": (eval("lambda given: given and None"), "ok no no no ok"),
+    "no source, lambda": (eval("lambda given: given and None"), "warns no no no ok"),
 }
 
 

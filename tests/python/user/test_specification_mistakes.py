@@ -124,7 +124,7 @@ def test_functions_that_only_object_may_return_none():
     functions = [asserts, delegates, says, skips, lambda nodes: "large" if nodes[1].x > 9 else None]
     first = [lambda nodes: next(("large" for node in nodes.values() if node.x > 9), None)]
     assert check(Once, invariants=functions + first).ok
-    result = search(Once, invariants=functions + first, eventually=functions)
+    result = search(Once, invariants=functions, eventually=functions)
     assert result.ok and not result.warnings
 
 

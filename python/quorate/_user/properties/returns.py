@@ -103,7 +103,7 @@ def none_of(name: str, function: Any, kind: type) -> Any:
         )
     own = unwrapped(function)
     own = own if isinstance(own, FunctionType) else type(own).__call__
-    if not isinstance(own, FunctionType):
+    if not isinstance(own, FunctionType) or inspect.isgeneratorfunction(own):
         return lib.QRT_RETURNED_NOTHING
     can = results_of(own)
     outer = function if isinstance(function, FunctionType) else own  # a decorator may assert
