@@ -49,6 +49,7 @@ def test_campaigns_pass_with_snapshots_and_caches(protocol):
 
     def counted(run):
         count_events(run.cluster.history(), counts)
+        return True
 
     seeds = sized(6, 2000)
     found = q.campaign(

@@ -115,6 +115,7 @@ def test_a_campaign_keeps_to_the_declared_links(links, steps):
 
     def collect(run):
         seen.update(run.states[2]["steps"])
+        return True
 
     assert q.campaign(
         with_model(Streaming, links=links, crashes="0"), seeds=20, events=1, properties=[collect]

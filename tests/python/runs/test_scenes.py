@@ -72,6 +72,7 @@ def observed(model, seeds=range(6, 31), plans=()):
             run_saw.add(f"{len({event['node'] for event in run.events('crash')})} crashed")
         seen.update(run_saw)
         run_saw.clear()
+        return True
 
     run_saw = set()
     for plan in plans:

@@ -10,6 +10,7 @@ from typing import NamedTuple
 import quorate as q
 from quorate._runs.exploration import OwnWatcher
 from quorate._user.properties.specification import specified
+from verdict_support import finds_nothing
 
 VALUES = 3
 EVENTS = ("format", "restart", "proposal", "timer", "x", "y")
@@ -254,8 +255,8 @@ def compare_reduced(case: Case, shown: set) -> str:
         forbidden = (*one[:5], one[5][:: r.choice([1, -1])], r.choice([one, other])[6])
         result = q.explore(class_of(case, forbidden=forbidden), **bounds_of(case))
         reached = forbidden in views
-    assert result.confirmed if reached else result.ok and result.complete, f"{case}\n{result}"
-    return result.verdict
+    assert result.confirmed if reached else finds_nothing(result) and result.complete, f"{case}\n{result}"
+    return "violated" if reached else "ok"
 
 
 def compare(case: Case) -> collections.Counter:

@@ -181,7 +181,8 @@ def test_same_state_sees_the_order_of_a_dict_but_not_of_a_set():
 
         return Orders
 
-    assert same_state(machine(set)).ok
+    assert [caveat.kind for caveat in same_state(machine(set)).caveats] == ["shared-variable"]
+    assert not same_state(machine(set)).violations
     assert "same-state" in str(result := same_state(machine(dict))) and not result.ok
 
 
