@@ -5,7 +5,6 @@ from typing import ClassVar
 import pytest
 import quorate as q
 from lua_support import run_lua
-from verdict_support import finds_nothing
 
 GROW = {"grow": True, "seconds": 1e5, "jobs": 1}
 
@@ -48,8 +47,9 @@ def test_given_bounds_are_upper_limits():
 @pytest.mark.slow
 @pytest.mark.parametrize("protocol", [Tally, "paxos"])
 def test_it_reports_the_bounds_that_it_has_completed(protocol):
-    result = q.explore(protocol, nodes=2, memory=2 << 20, **GROW)
-    assert finds_nothing(result) and not result.complete and result.cut == ["the completed bounds"]
+    holds = {} if protocol == "paxos" else {"invariants": [lambda nodes: True]}
+    result = q.explore(protocol, nodes=2, memory=2 << 20, **GROW, **holds)
+    assert result.ok and not result.complete and result.cut == ["the completed bounds"]
     assert str(result).count("\ncompleted: ") == len(result.completed) > 1 and "raise `memory`" in result.text
     sizes = [
         q.explore(protocol, nodes=2, proposals=list("abcd"[: bounds.pop("requests")]), **bounds).distinct

@@ -214,8 +214,8 @@ def test_too_many_orders_are_named():
             self.send(1, key)
 
     kind = handlers(on_start=on_start, on_message=lambda self, _, key: self.state.update({key: 1}))
-    result = q.explore(kind, nodes=2)
-    assert finds_nothing(result) and not result.complete and "`ordered`" in str(result).splitlines()[0]
+    result = q.explore(kind, nodes=2, invariants=[lambda nodes: True])
+    assert result.ok and not result.complete and "`ordered`" in str(result).splitlines()[0]
     assert q.explore(kind, nodes=2, ordered=True).complete
 
 

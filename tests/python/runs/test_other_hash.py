@@ -88,10 +88,10 @@ def test_lua_restores_its_settings_or_names_them(capfd):
     assert main(["replay", str(file)]) == 1 and file.exists()
     assert re.search("saved values: .*protocol.config.off was nil and is true", capfd.readouterr().err)
     Path("vote.lua").write_text(VOTE % ("", "''"))
-    assert main(["replay", str(file)]) == 0
+    assert main(["replay", str(file)]) == 3  # with these settings, no node decides
     printed = capfd.readouterr()
     assert re.search("present values: .*protocol.config.off", printed.err)
-    assert printed.out.startswith("ok, but the replay used other settings")
+    assert printed.out.startswith("unknown: the replay used other settings")
 
 
 def test_lua_is_replayed_twice(capfd):

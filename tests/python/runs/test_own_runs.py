@@ -215,7 +215,7 @@ local found = assert(q.campaign {{ protocol = own.FirstWins, seeds = 2, events =
 assert(#found.violations > 0)""",
         encoding="utf-8",
     )
-    assert main(["run", str(program)]) == 0, capfd.readouterr().err
+    assert main(["run", str(program)]) == 1 and "a result of the script fails" in capfd.readouterr().err
     file = next(tmp_path.glob("FirstWins-*.run.json"))
     assert main(["replay", str(file)]) == 1 and "decide differently" in capfd.readouterr().out
     assert main(["view", str(file), "--html", str(tmp_path / "run.html")]) == 0
