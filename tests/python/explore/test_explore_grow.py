@@ -47,7 +47,8 @@ def test_given_bounds_are_upper_limits():
 @pytest.mark.slow
 @pytest.mark.parametrize("protocol", [Tally, "paxos"])
 def test_it_reports_the_bounds_that_it_has_completed(protocol):
-    result = q.explore(protocol, nodes=2, memory=2 << 20, **GROW)
+    holds = {} if protocol == "paxos" else {"invariants": [lambda nodes: True]}
+    result = q.explore(protocol, nodes=2, memory=2 << 20, **GROW, **holds)
     assert result.ok and not result.complete and result.cut == ["the completed bounds"]
     assert str(result).count("\ncompleted: ") == len(result.completed) > 1 and "raise `memory`" in result.text
     sizes = [
