@@ -6,6 +6,7 @@ python examples/push_gossip.py [SEEDS]   # single runs differ by rounds: a good 
 import math
 import statistics
 import sys
+from typing import ClassVar
 
 import quorate as q
 
@@ -14,6 +15,8 @@ ROUND = 0.01  # seconds; far more than a message takes
 
 class Gossip(q.Node):
     """A node that knows the rumour tells one random peer in each round."""
+
+    fault_model: ClassVar = {"time_scale": "150ms"}  # for campaigns: its clock times only the rounds
 
     def on_start(self):
         self.state = {"rumour": None, "heard_in": None}
@@ -25,7 +28,7 @@ class Gossip(q.Node):
     def on_message(self, sender, rumour):
         if self.state["rumour"] is None:
             self.state = {"rumour": rumour, "heard_in": int(self.now / ROUND)}
-            self.decide(1, rumour)
+            self.decide(self.hash(rumour), rumour)  # an instance for each rumour
             self.set_timer("round", ROUND - self.now % ROUND)
 
     def on_timer(self, name):

@@ -26,7 +26,8 @@ class View(NamedTuple):
 
 
 class Kafka(q.Node):
-    fault_model: ClassVar = {"never_fail": [CONTROLLER]}  # without it Kafka is safe, but cannot fail over
+    # Without its controller Kafka is safe, but cannot fail over.
+    fault_model: ClassVar = {"never_fail": [CONTROLLER], "time_scale": "400ms"}
 
     log: list[Record]
     watermark: int

@@ -27,7 +27,7 @@ def latest(pairs: Iterable[list[Any]]) -> list[Any]:
 
 
 class Lwt(q.Node):
-    fault_model: ClassVar = {"late_timers": True}
+    fault_model: ClassVar = {"late_timers": True, "time_scale": "150ms"}
 
     def on_start(self) -> None:
         self.everyone = sorted([self.id, *self.peers])
