@@ -173,7 +173,7 @@ static uint32_t code_at(struct bytes cell, uint32_t i, uint32_t digits) {
     char hex[9] = "";
     if (cell.size - i < digits) return UINT32_MAX;
     memcpy(hex, cell.data + i, digits);
-    return strspn(hex, "0123456789abcdefABCDEF") == digits ? (uint32_t)strtoul(hex, NULL, 16) : UINT32_MAX;
+    return strspn(hex, "0123456789abcdefABCDEF") == digits ? (uint32_t)strtoull(hex, NULL, 16) : UINT32_MAX;
 }
 
 /* Decodes the escape after the backslash at i, and returns the index of its last byte. As in Python, an unknown escape
