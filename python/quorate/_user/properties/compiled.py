@@ -12,7 +12,7 @@ import sys
 from collections.abc import Iterator
 from functools import partial
 from types import FunctionType, MethodType
-from typing import Any
+from typing import Any, TypeGuard
 
 from quorate._user.calls.callbacks import is_library
 from quorate._user.objects.state import CACHE
@@ -81,7 +81,7 @@ def may_raise(function: FunctionType, kind: type, seen: set[FunctionType]) -> bo
     return False
 
 
-def _is_helper(value: Any) -> bool:
+def _is_helper(value: Any) -> TypeGuard[FunctionType]:
     """The errors of Quorate and of the standard library are about their arguments, and check no property."""
     if not isinstance(value, FunctionType) or is_library(value.__code__.co_filename):
         return False
@@ -90,7 +90,7 @@ def _is_helper(value: Any) -> bool:
 
 def _variables(function: FunctionType, names: set[str]) -> list[Any]:
     """Its globals with these names, its defaults and its closure; and the items of those."""
-    found = [function.__globals__.get(name) for name in names]
+    found: list[Any] = [function.__globals__.get(name) for name in names]
     found += [*(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values()]
     for cell in function.__closure__ or ():
         with contextlib.suppress(ValueError):  # the cell is empty
@@ -103,8 +103,8 @@ def _members(function: FunctionType, kind: type, variables: list[Any], names: se
     """The attributes with these names: of the variables, and of the classes that a node's fields may have."""
     spaces = [function.__globals__, vars(sys.modules.get(kind.__module__, kind))]
     classes = [one for space in spaces for one in space.values() if isinstance(one, type)]
-    for owner in (kind, *classes):
-        yield from (inspect.getattr_static(owner, name, None) for name in names)
+    for owner in (kind, *classes):  # `nodes.values()` calls no method of the user's
+        yield from (inspect.getattr_static(owner, name, None) for name in names - {"keys", "values", "items"})
     for owner in variables:
         yield from (inspect.getattr_static(owner, name, None) for name in (*names, "__call__", "__init__"))
 
