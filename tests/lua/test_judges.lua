@@ -65,14 +65,21 @@ function Apart:on_propose(value, ticket)
 end
 has(q.campaign { protocol = Apart, seeds = 1, events = 200, nodes = 3 }, "have different values")
 
-for leaves, verdict in pairs { [true] = "ok", [false] = "violated" } do
+for leaves, verdict in pairs { later = "ok", at_once = "unknown", never = "violated" } do
    local Lock = { judged_by = "mutual-exclusion" }
    function Lock:on_propose(_, ticket)
       self:note_enter()
-      if leaves then
+      if leaves == "at_once" then
          self:note_leave()
       end
-      self:reply(ticket)
+      self.ticket = ticket
+      self:set_timer("leave", 0.01)
+   end
+   function Lock:on_timer()
+      if leaves == "later" then
+         self:note_leave()
+      end
+      self:reply(self.ticket)
    end
    local c <close> = q.cluster { protocol = Lock, nodes = 2 }
    assert(c:propose("a", { node = 1 }) and c:propose("b", { node = 2 }))
