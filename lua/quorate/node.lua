@@ -541,6 +541,11 @@ function node.driver(class, copied)
       return made
    end
 
+   function driver.after_step()
+      debug.sethook()
+      driver.watch:after_step()
+   end
+
    function driver.destroy(number)
       driver[number] = nil
    end

@@ -1,5 +1,5 @@
 --- Notices if a handler changes a variable that all nodes share. The watch looks before and after a call that runs
---- nodes, never between two steps, so it can tell a handler's change from one that the script made. After the first
+--- nodes, and after some early steps, so it can tell a handler's change from one that the script made. After the first
 --- calls it looks less often.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
@@ -176,6 +176,8 @@ function watch.new(constants)
    return setmetatable({
       owners = constants.owners, graph = constants.graph, size = size,
       credit = math.min(FIRST_CALLS * size, FIRST_MOST), -- in variables
+      step_credit = math.min(FIRST_CALLS * size, FIRST_MOST),
+      alone = false, -- whether only nodes run until the next look after a call
       excused = {}, -- the names of variables that get no warning, as keys
       blind = false, -- whether nodes have run since the last look
    }, Watch)
@@ -208,6 +210,14 @@ function Watch:begin(work)
    self.credit = self.credit - self.size
    self:look(self.blind and "both" or "script")
    return true
+end
+
+--- Looks for a change that a later step may undo, as in a lock or a queue.
+function Watch:after_step()
+   if self.alone and self.step_credit > self.size then
+      self.step_credit = self.step_credit - self.size
+      self:look "nodes"
+   end
 end
 
 --- Looks at what nodes have done since the last look.

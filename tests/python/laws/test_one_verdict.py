@@ -116,3 +116,23 @@ def test_a_seed_of_a_campaign_has_one_verdict(number):
         found = by_cluster(c)
     assert found == ({"violated", "stuck"} if campaign.verdict == "stuck" else {campaign.verdict})
     assert main(["replay", "run.json"]) == campaign._outcome()["exit_code"]
+
+
+def test_a_shared_variable_that_returns_to_its_first_value_is_noticed():
+    class Lock(q.Node):
+        judged_by = ""
+        invariants = (lambda nodes: len(nodes) > 0,)
+        busy = []  # noqa: RUF012 - the mistake under test
+
+        def on_propose(self, value, ticket):
+            self.busy.append(ticket)
+            self.set_timer("leave", 0.01)
+
+        def on_timer(self, name):
+            self.reply(self.busy.pop())
+
+    c = q.Cluster(Lock)
+    with pytest.warns(UserWarning, match="Lock.busy"):
+        c.propose("a", node=1)
+        result = c.check()
+    assert not Lock.busy and result.verdict == "unknown"

@@ -430,6 +430,8 @@ def _watched_step(step: Any, context: Any, node: int, x: Any, *args: Any) -> Non
     """A set remembers where its last pop has ended. A copy does not, so model checking must know of pops."""
     own, pops = _nodes[node], list[Any]()
     impure.watch(type(own), x, pops if context in popping else None, step, context, node, x, *args)
+    if not (own._scripts.searched or own._scripts.apart):
+        own._scripts.shared.look_after_step()
     if pops:
         with suppress(TypeError):  # the search reports what cannot be state
             form_of(own, form := Form([own], own._scripts.shared))

@@ -29,6 +29,7 @@ _FROZEN = (*HOLDERS, property, MemberDescriptorType, type(vars(namedtuple("Any",
 # The sizes that may be compared around calls, to tell the script's changes from the nodes': at first, and
 # more with each call.
 _CREDIT_FIRST, _CREDIT_EACH = 1 << 18, 64
+_CREDIT_STEPS = 1 << 13  # likewise, after steps
 _DEFAULTS = operator.attrgetter("__defaults__", "__kwdefaults__")
 _WRITES = r"\b({})(\[.*\] *[-+|]?=[^=]|\.(add|append|clear|discard|extend|pop\w*|remove|update)\()"
 
@@ -81,7 +82,7 @@ class SharedWatch(Shared):
         self.size = sum(len(mark[0]) if type(mark) is tuple else 1 for mark in marks)
         self.warning, self.silent, self._looks = "", False, 0
         self.variable = ""  # the name and place of one that the nodes have changed
-        self._credit, self._is_blind = _CREDIT_FIRST, False
+        self._credit, self._step_credit, self._is_blind = _CREDIT_FIRST, _CREDIT_STEPS, False
         self.excused: set[str] = set()  # the names of variables that get no warning
 
     def changes(self) -> Iterator[tuple[Any, Key]]:
@@ -156,6 +157,21 @@ class SharedWatch(Shared):
         if self.warning or (may_skip and self._looks & (self._looks - 1)):
             return
         self.accept()
+        self.variable = self.variable or self._changed_by_nodes()
+        if self.variable:
+            self.tell(
+                f"{self.variable} has changed during the run, and all "
+                "nodes share it. Nodes on different machines would not: keep what a node knows in the "
+                "node itself, and create it when the node starts"
+            )
+
+    def look_after_step(self) -> None:
+        """Notes a change that a later step may undo, as in a lock or a queue."""
+        self._step_credit -= self.size + _CREDIT_EACH
+        if self._step_credit > 0 and not self.variable:
+            self.variable = self._changed_by_nodes()
+
+    def _changed_by_nodes(self) -> str:
         for holder, key in self.changes():
             value = self.read(holder).get(key)
             if is_global_random(value):  # the printed result names the call
@@ -165,13 +181,8 @@ class SharedWatch(Shared):
             in_place = value is self.holders[id(holder)][1].get(key)
             # What no node assigns to has been replaced by the caller.
             if not is_cache(value) and (in_place or self.may_assign(key)):
-                self.variable = f"{path_of(holder, key)} ({_line_of(holder, key)})"
-                self.tell(
-                    f"{self.variable} has changed during the run, and all "
-                    "nodes share it. Nodes on different machines would not: keep what a node knows in the "
-                    "node itself, and create it when the node starts"
-                )
-                return
+                return f"{path_of(holder, key)} ({_line_of(holder, key)})"
+        return ""
 
     def tell(self, warning: str) -> None:
         """Gives a warning, unless it has given one."""
