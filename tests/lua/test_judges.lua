@@ -97,3 +97,20 @@ assert(not lost.ok and lost.measures["lost-count"] == 1 and lost.measures.availa
 assert(lost.anomalies[1].name == "lost" and lost.anomalies[1].operations[1].node == "n1")
 has(lost, "the element 5 is missing from the final read by client 1 at n1")
 has(lost:explain(), "was acknowledged")
+
+do -- A shared variable that returns to its first value is noticed.
+   local Shared = { name = "Shared", judged_by = "mutual-exclusion", busy = {} }
+   function Shared:on_propose(_, ticket)
+      self.busy[1] = ticket
+      self:note_enter()
+      self:set_timer("leave", 0.01)
+   end
+   function Shared:on_timer()
+      self:note_leave()
+      self:reply(table.remove(self.busy))
+   end
+   local c <close> = q.cluster { protocol = Shared }
+   assert(c:propose("a", { node = 1 }) and not Shared.busy[1])
+   assert(c:check().verdict == "unknown")
+   has(c:check(), "the nodes share and change the field busy")
+end
