@@ -21,7 +21,7 @@ ROOT = Path(__file__).resolve().parents[1]
 HASHES = {  # as Linux prints them; a test compares them with the development build
     "readme": "cc08cc3f30836cae",
     "demo": "ead61a87dac13bc0",
-    "campaign": "ada16076c1332e56",
+    "campaign": "73868f37636a636a",
     "own": "ba470ca8270ae6bc",
 }
 STATIC = ("libzmq", "libsodium", "libjansson", "liblua")
