@@ -62,6 +62,12 @@ def test_timers_and_load_fit_the_cost_of_messages(protocol, cost):
     assert found.ok, found
 
 
+@pytest.mark.slow
+def test_the_retries_of_open_transactions_fit_the_cost_of_messages():
+    found = q.campaign("2pc", range(170, 220), message_time="1ms", jobs=1)
+    assert found.ok, found
+
+
 def test_a_cost_of_messages_skips_no_check_of_the_detector():
     """A replay lists the properties that its file calls violated."""
     run = run_file({"protocol": "raft", "options": {"detector": "timeout", "message_time": "1ms"}}, 1)
