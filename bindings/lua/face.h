@@ -163,7 +163,8 @@ const qrt_watcher *watcher_of(lua_State *L, int driver);
 qrt_launch callback_launch(lua_State *L, int driver); /* its `launch`, {program, argument, ..}, and `cargo` */
 qrt_ctx *callback_context(lua_State *L);              /* of the node whose handler runs; raises between handlers */
 int callback_clock(lua_State *L);                     /* core.clock(a node's id, wall), in seconds */
-int callback_is_known(lua_State *L); /* core.is_known(key or nil), within `save`: see qrt_reply_known */
+int callback_is_known(lua_State *L);  /* core.is_known(key or nil), within `save`: see qrt_reply_known */
+int callback_unordered(lua_State *L); /* core.unordered(), likewise: see qrt_reply_unordered */
 int callback_random(lua_State *L);
 int callback_limit(lua_State *L); /* core.limit(coroutine): before it is resumed */
 

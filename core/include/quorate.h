@@ -1036,6 +1036,9 @@ QRT_API double qrt_judged_clock(uint16_t node, bool wall);
  * and `describe` is not called. Nodes with equal keys must get equal bytes from both; equal nodes may have different
  * keys. */
 QRT_API bool qrt_reply_known(qrt_reply *r, const uint8_t *key, size_t size);
+/* Within a script's `save`, in model checking: the state has a collection whose order differs between processes, such as
+ * a set of strings. The result then says that this order was not varied. */
+QRT_API void qrt_reply_unordered(qrt_reply *r);
 /* Says where your code has failed, right before this thread reports that failure. Shrinking then keeps the same type
  * and place, which may be any strings. type: of the exception; NULL: an assertion has failed. */
 QRT_API void qrt_failed_at(const char *type, const char *place);

@@ -49,12 +49,15 @@ local function searched(class)
    end
    local last, described -- a search describes each node right after it has saved it
    function driver.save(number)
-      local text
+      local text, unordered
       debug.sethook() -- the limit of a step does not apply
       known.update()
       last = nil
       if not core.is_known(core.state_key(driver[number], known.name_of)) then
-         last, described, text = number, fields.both(driver[number], known)
+         last, described, text, unordered = number, fields.both(driver[number], known)
+      end
+      if unordered then
+         core.unordered()
       end
       steps = steps + 1
       if size < LARGE or steps < LOOKS or steps % LOOKS == 0 then

@@ -53,10 +53,23 @@ function fields.whole(node, constants)
    return state.form(state.order(whole_graph(node, constants)))
 end
 
---- What `form` and `whole` return, from one walk.
+--- Whether `pairs` may give the keys of a table within the node in another order in another process. The keys of the
+--- graph are in order, so strings and objects are the last.
+local function is_unordered(graph)
+   for _, entry in ipairs(graph) do
+      local keys = entry.kind == "table" and entry ~= graph.root and entry.keys
+      local last = keys and keys[2] ~= nil and type(keys[#keys])
+      if last == "string" or last == "table" then
+         return true
+      end
+   end
+   return false
+end
+
+--- What `form` and `whole` return, from one walk; and whether the order of a table differs between processes.
 function fields.both(node, constants)
    local graph = whole_graph(node, constants)
-   return as_it_is(graph), state.form(state.order(graph))
+   return as_it_is(graph), state.form(state.order(graph)), is_unordered(graph)
 end
 
 --- What a fingerprint hashes. A node with only a plain `self.state` has the same bytes in Python.

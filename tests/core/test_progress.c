@@ -141,6 +141,66 @@ static void test_components_agree_with_the_definition(void **state) {
     assert_true(long_cycles > 100);
 }
 
+struct chain { /* each state has two steps, and each of these draws one of two successors */
+    unsigned waits, owes[STATES], does[STATES][2], to[STATES][2][2];
+};
+
+/* By the definition: the steps that surely stay in some set of waiting states connect it, and neglect no duty. */
+static bool has_end_component(const struct chain *c, const struct small *all) {
+    for (unsigned set = 1; set < 1u << STATES; set++) {
+        struct small kept = {.count = STATES};
+        unsigned neglected = ~0u;
+        bool endless = !(set & ~(c->waits & reached(all, 0, ~0u)));
+        for (unsigned i = 0; i < 2 * STATES; i++) {
+            const unsigned *to = c->to[i / 2][i % 2];
+            if (!(set >> i / 2 & 1)) continue;
+            neglected &= c->owes[i / 2];
+            if (!(set >> to[0] & set >> to[1] & 1)) continue;
+            kept.step[i / 2][to[0]] = kept.step[i / 2][to[1]] = 1;
+            neglected &= ~(1u << c->does[i / 2][i % 2]);
+        }
+        for (unsigned i = 0; endless && i < STATES; i++) endless = !(set >> i & 1) || reached(&kept, i, set) == set;
+        if (endless && !neglected) return true;
+    }
+    return false;
+}
+
+static void test_end_components_agree_with_the_definition(void **state) {
+    (void)state;
+    struct random r = random_stream(2, 0, RANDOM_BENCH);
+    int likely = 0, unlikely = 0;
+    for (int n = 0; n < 2000; n++) {
+        struct chain c = {0};
+        struct small all = {.count = STATES};
+        struct vertex vertices[STATES];
+        struct toss tosses[4 * STATES];
+        struct graph g = {.vertices = vertices, .tosses = tosses, .vertex_count = STATES, .duties = DUTIES + 1};
+        struct lasso l;
+        for (uint32_t i = 0; i < STATES; i++) {
+            uint32_t first = (uint32_t)g.edge_count;
+            c.waits |= (unsigned)random_chance(&r, 0.75) << i;
+            c.owes[i] = 1u << random_below(&r, DUTIES);
+            add_set(&g, EDGE_OWES, c.owes[i]);
+            for (uint32_t k = 0; k < 4; k++) {
+                uint32_t to = c.to[i][k / 2][k % 2] = (uint32_t)random_below(&r, STATES);
+                if (k % 2 == 0) c.does[i][k / 2] = (unsigned)random_below(&r, DUTIES);
+                all.step[i][to] = 1;
+                tosses[g.toss_count++] = (struct toss){i, k / 2, k % 2, (uint32_t)g.edge_count};
+                add(&g, to, c.does[i][k / 2] + 1);
+            }
+            vertices[i] = (struct vertex){first, (uint32_t)g.edge_count - first, c.waits >> i & 1};
+        }
+        for (uint32_t i = 0; i < STATES; i++) vertices[i].waits = (c.waits & reached(&all, 0, ~0u)) >> i & 1;
+        bool found = lasso_find(&g, always, NULL, &l);
+        assert_int_equal(found && !l.unlikely, has_end_component(&c, &all));
+        likely += found && !l.unlikely;
+        unlikely += found && l.unlikely;
+        free(l.edges);
+        free(g.edges);
+    }
+    assert_true(likely > 200 && unlikely > 200);
+}
+
 static bool twice(void *context) {
     return ++*(int *)context <= 2;
 }
@@ -387,7 +447,8 @@ static int by_before(const void *a, const void *b) {
  * decreases. */
 static void test_steps_with_one_normal_form_act_alike(void **state) {
     (void)state;
-    static const char *const specs[] = {TWO "'protocol': 'paxos', 'crashes': 1", TWO "'protocol': 'benor'"};
+    static const char *const specs[] = {TWO "'protocol': 'paxos', 'crashes': 1",
+                                        TWO "'protocol': 'benor', 'memory': 67108864"};
     for (size_t k = 0; k < 2; k++) {
         struct search s;
         struct wanted w;
@@ -463,6 +524,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_cycle_counts_only_if_it_is_fair),
         slow(cmocka_unit_test(test_components_agree_with_the_definition)),
+        slow(cmocka_unit_test(test_end_components_agree_with_the_definition)),
         cmocka_unit_test(test_a_long_ring),
         cmocka_unit_test(test_two_phase_commit_blocks),
         slow(cmocka_unit_test(test_flp)),

@@ -74,3 +74,22 @@ Reliable.symmetric = { 3, 4 }
 has(q.explore { protocol = Reliable, nodes = 4 }, "symmetry: on")
 local unlike = { n3_is_empty = function(nodes) return not nodes[3].state end }
 refused({ protocol = Local, clients = { "write a" }, invariants = unlike }, "n3%-is%-empty %(.*, line %d+%)")
+
+-- The headline names a table whose order differs between processes. The real clock leaves the verdict unknown.
+local function holding(make)
+   local Holder = { name = "Holder", judged_by = "" }
+   function Holder:on_propose()
+      self.held, self.other = make(), 1
+   end
+   local one = function(nodes) return #nodes == 1 end
+   return q.explore { protocol = Holder, nodes = 1, proposals = { "a" }, invariants = { one = one } }
+end
+local UNVARIED = "^complete: [^\n]*the order of sets or tables with strings was not varied"
+has(holding(function() return { { a = true, b = true } } end), UNVARIED)
+has(holding(function() return { 1, a = true } end), UNVARIED)
+for _, make in ipairs { function() return { "a", "b" } end, function() return { a = true } end } do
+   result = holding(make)
+   assert(result.ok and not tostring(result):find "order of sets", tostring(result))
+end
+result = holding(function() return os.time() < 0 end)
+assert(result.verdict == "unknown" and not result.complete, tostring(result))

@@ -204,6 +204,10 @@ QRT_API bool qrt_reply_known(qrt_reply *r, const uint8_t *key, size_t size) {
     return r && r->query && state_cache_find(r->query, key, size);
 }
 
+QRT_API void qrt_reply_unordered(qrt_reply *r) {
+    if (r && r->query) r->query->unordered = true;
+}
+
 static bool own_save_unless_known(void *context, uint64_t own, struct state_query *query, struct buffer *out) {
     struct own_script *s = context;
     struct qrt_reply r = {.out = out, .query = query};

@@ -55,7 +55,8 @@ class Exploration(Report, Checked, kind="exploration"):
     Attributes:
         verdict: "ok" if no run within the bounds violates a property, and "violated" if there is a
             counterexample. It is "unknown" if the time or memory ran out, or if a property could not be
-            checked in some run.
+            checked in some run. It is also "unknown" if only runs of probability 0 violate liveness; `steps`
+            then has one of them.
         complete: Whether every reachable state was explored. It is False if a bound excluded some runs; `cut`
             lists such bounds.
         states: The number of generated states, including repeated states.
@@ -191,7 +192,8 @@ def explore(
         grow: If True, the numbers of requests, timeouts and crashes grow until `seconds` are over, and the
             result lists the bounds that were `completed`. The bounds that you pass are upper limits; the
             others grow to 4 requests, 5 timeouts and 2 crashes. Only safety is checked.
-        duplicates: The maximum number of duplicate deliveries in a run. None sets no limit.
+        duplicates: The maximum number of duplicate deliveries in a run. None sets no limit for safety, and
+            means 0 for `eventually`, `leads_to` and `deadlock`.
         disk_loss: Whether one of the crashes may wipe or damage the node's disk.
         early_timeouts: Whether timers may fire while messages are in flight, in a protocol that assumes
             bounded delays, such as 3pc.
@@ -423,7 +425,12 @@ class Searched(Scripts):
         key = self._keys.of(node)
         if not self._keys.rules_out_pops(key) and self._handle not in popping:
             popping.append(self._handle)  # the step is repeated, and then watched
-        return b"" if key and lib.qrt_reply_known(reply, key, len(key)) else form_of(node)
+        if key and lib.qrt_reply_known(reply, key, len(key)):
+            return b""
+        saved = form_of(node, form := Form([node], self.shared))
+        if form.unordered:
+            lib.qrt_reply_unordered(reply)
+        return saved
 
     def end_watch(self) -> None:
         """After the search."""

@@ -60,7 +60,8 @@ def test_a_class_declares_its_links_and_an_argument_overrides_them():
     orders, result = arrivals(kind)
     assert len(orders) == 4 and "; reliable FIFO links" in str(result) and result.complete
     assert "no message overtook another on its link" in "".join(result.never)
-    assert arrivals(with_model(Counting, reorder=False, loss=False, duplicates=False))[0] == orders
+    faults = ("reorder", "loss", "partition", "corruption", "duplicates")
+    assert arrivals(with_model(Counting, **dict.fromkeys(faults, False)))[0] == orders
     assert "21" in arrivals(kind, links="any")[0]
     assert "11" in arrivals(with_model(Counting, duplicates=True, links="reliable fifo"))[0]
 

@@ -200,7 +200,8 @@ def search(case: Case) -> tuple[q.Exploration, set]:
         seen.add(states_of(nodes))
         return not is_forbidden(case, states_of(nodes))
 
-    model = {"links": "fifo" if case.fifo else "any", "loss": case.loss, "crash_recovers": case.recovers}
+    model = {"links": "fifo" if case.fifo else "any", "crash_recovers": case.recovers}
+    model |= dict.fromkeys(("loss", "partition", "corruption"), case.loss)
     kind = type("Ruled", (Ruled,), {"case": case, "fault_model": model, "symmetric": case.symmetric})
     bounds = {name: getattr(case, name) for name in ("nodes", "crashes", "duplicates", "depth", "capacity")}
     constraint = case.avoided and (lambda nodes: is_admitted(case, states_of(nodes)))

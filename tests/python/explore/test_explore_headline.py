@@ -35,7 +35,7 @@ def headline(protocol, **bounds):
 
 def test_liveness_on_lossy_links_says_that_nothing_was_lost():
     goal = {"told": lambda nodes: nodes[2].knows}
-    assert headline(Order, eventually=goal).endswith("liveness was checked without message loss")
+    assert headline(Order, eventually=goal).endswith("checked without duplicates or message loss")
     assert "loss" not in headline(Order, eventually=goal, links="reliable")
     assert "loss" not in headline(Order)
 

@@ -333,7 +333,7 @@ def test_synchrony_loses_messages_only_if_the_fault_model_has_loss():
 
     named = {"on_start": on_start, "on_message": lambda self, *_: self.clear_timer("silence")}
     named["on_timer"] = lambda self, _: setattr(self, "state", "alone")
-    for model, lost in (({}, True), ({"loss": True}, True), ({"loss": False}, False)):
+    for model, lost in (({}, True), ({"loss": False}, True), ({"links": "reliable"}, False)):
         assert (
             reaches(handlers(**named, fault_model={"synchrony": True, **model}), "alone", timeouts=1) == lost
         )

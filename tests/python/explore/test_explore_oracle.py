@@ -333,7 +333,7 @@ def search(case: Case) -> tuple[q.Exploration, set]:
         seen.add(states)
         return states[:2] != case.forbidden
 
-    model = {"synchrony": case.synchrony, "loss": case.loss}
+    model = {"synchrony": case.synchrony, **dict.fromkeys(("loss", "partition", "corruption"), case.loss)}
     model |= {"crash_recovers": case.recovers, "crash_wipes": case.repairs}
     kind = type("Ruled", (Ruled,), {"case": case, "fault_model": model})
     bounds = {name: getattr(case, name) for name in ("nodes", "crashes", "timeouts", "disk_loss")}

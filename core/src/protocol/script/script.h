@@ -78,6 +78,8 @@ struct script_search {
 /* From now on that search decides the node's draws, and the ids of its timers. It outlives the node. */
 void script_searched(void *state, struct script_search *search);
 uint64_t script_own(const void *state); /* the user's node */
+/* What the node's earlier notes change about its later ones. A search compares that too. */
+uint8_t script_noted(const void *state);
 /* The user's fields, as texts that show what a step has changed. */
 void script_fields(const void *state, inspect_fn *field, void *context);
 /* A clone, or NULL and the reason. why: no error yet. */

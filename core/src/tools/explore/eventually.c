@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "protocol/specification.h"
+#include "tools/explore/headline.h"
 #include "tools/explore/own.h"
 
 static qrt_status refuse_protocol(struct wanted *w) {
@@ -134,6 +135,16 @@ void eventually_verdicts(const struct wanted *w, const struct search *s, const s
     if (w->goals.deadlock)
         findings_put(v, p, why.size && stall->kind == STALL_DEADLOCK ? buffer_text(&why) : NULL, NULL);
     buffer_free(&why);
+}
+
+void eventually_doubt_unlikely(const struct wanted *w, const struct stall *stall, struct verdicts *v) {
+    const struct specification *s = protocol_specification(w->protocol);
+    for (struct property *p = v->all; p < v->all + v->count; p++) {
+        bool missed = stall->unlikely_waits && (p->at_end || !strcmp(p->name, EVENTUALLY_DECIDED));
+        for (uint64_t left = stall->unlikely; left; left &= left - 1)
+            missed = missed || !strcmp(p->name, s->claims[__builtin_ctzll(left)].name);
+        if (missed) property_set(p, VERDICT_UNKNOWN, UNLIKELY_RUN);
+    }
 }
 
 const char *eventually_goal(const struct wanted *w, bool met) {

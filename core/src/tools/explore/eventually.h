@@ -13,6 +13,8 @@ static inline bool eventually_has_goals(const struct wanted *w) {
 }
 /* Adds the properties eventually-decided and no-deadlock, if they are wanted. */
 void eventually_verdicts(const struct wanted *w, const struct search *s, const struct stall *stall, struct verdicts *v);
+/* Makes the properties unknown that only runs of probability 0 violate. */
+void eventually_doubt_unlikely(const struct wanted *w, const struct stall *stall, struct verdicts *v);
 /* What a search of progress has shown, if it is complete (`met`); or else what it leaves open. */
 const char *eventually_goal(const struct wanted *w, bool met);
 /* As untried_list, for a later pass. */

@@ -234,7 +234,31 @@ static bool is_upset(const struct fair *f, struct input input) {
     return early || input.kind == INPUT_CRASH || input.crash;
 }
 
+static bool is_same_step(const struct action *a, const struct action *b) {
+    const struct input *x = &a->input, *y = &b->input;
+    return a->node == b->node && x->kind == y->kind && x->what == y->what && x->stays == y->stays &&
+           x->refusers == y->refusers;
+}
+
+/* A step that uses up a crash is in no cycle anyway. The generous graph must have no lasso at all. */
+static void add_toss(struct fair *f, const struct action *a, uint32_t edge) {
+    struct graph *g = &f->graph;
+    uint32_t step = 0;
+    if (f->system->nodes.fixed_coins || f->system->generous) return;
+    if (a->input.crash || a->input.disk || a->input.write >= WRITE_LOST) return;
+    while (!is_same_step(&f->actions.at[step], a)) step++;
+    g->tosses = mem_grow(g->tosses, &g->toss_capacity, g->toss_count + 1, sizeof *g->tosses);
+    g->tosses[g->toss_count++] = (struct toss){f->number, step, a->input.draw, edge};
+}
+
+static int compare_tosses(const void *one, const void *other) {
+    const struct toss *a = one, *b = other;
+    if (a->step != b->step) return a->step < b->step ? -1 : 1;
+    return (a->outcome > b->outcome) - (a->outcome < b->outcome);
+}
+
 void fair_expand(struct fair *f, bool owes) {
+    size_t tosses = f->graph.toss_count;
     struct graph *g = &f->graph;
     uint64_t base = fair_round(f);
     struct vertex v = {.first = (uint32_t)g->edge_count, .known = owes};
@@ -244,11 +268,11 @@ void fair_expand(struct fair *f, bool owes) {
     for (const struct action *a = f->actions.at; a && a < f->actions.at + f->actions.count; a++) {
         fair_take(f, a);
         const struct reaction *r = nodes_step(&f->system->nodes, f->now.at[a->node - 1], a->input);
-        if (counts && repeats_count(&f->repeats, f->system, f->number, r, &f->to) > f->goals->repeats &&
-            !f->system->generous) {
-            v.cut = true;
-            continue;
-        }
+        bool cut = counts && repeats_count(&f->repeats, f->system, f->number, r, &f->to) > f->goals->repeats &&
+                   !f->system->generous;
+        if (r->draws.count > 1) add_toss(f, a, cut ? TOSS_CUT : (uint32_t)g->edge_count);
+        v.cut = v.cut || cut;
+        if (cut) continue;
         uint64_t next_base = lowest_round(f, &f->to);
         add_edge(g, meet(f, &f->to, next_base, f->met[f->number].upsets + is_upset(f, a->input)), duty_of(f, a, base));
         if (!owes) continue;
@@ -256,6 +280,7 @@ void fair_expand(struct fair *f, bool owes) {
         if (next_base > base) add_overtaken(f, base);
         if (f->system->generous) add_sent_again(f, r);
     }
+    if (g->toss_count > tosses) qsort(g->tosses + tosses, g->toss_count - tosses, sizeof *g->tosses, compare_tosses);
     v.count = (uint32_t)g->edge_count - v.first;
     g->vertices[f->number] = v;
 }
@@ -300,6 +325,7 @@ uint64_t fair_memory(const struct fair *f) {
     uint64_t memory = g->vertex_capacity * (sizeof *g->vertices + sizeof *f->met) +
                       g->edge_capacity * sizeof *g->edges + g->vertex_count * LASSO_STATE_BYTES +
                       f->met_by.size * sizeof *f->met_by.slots + f->late.capacity * sizeof *f->late.at;
+    if (g->toss_count) memory += g->toss_capacity * sizeof *g->tosses + g->edge_count * sizeof(bool);
     for (size_t i = 0; i < f->backlog_count; i++) memory += f->backlogs[i].queue.capacity * sizeof(uint32_t);
     return memory + forms_memory(&f->forms) + repeats_memory(&f->repeats) + nodes_memory(&f->system->nodes);
 }
@@ -312,6 +338,7 @@ void fair_free(struct fair *f) {
     lookup_free(&f->met_by);
     free(f->graph.vertices);
     free(f->graph.edges);
+    free(f->graph.tosses);
     free(f->met);
     free(f->late.at);
     free(f->now.at);

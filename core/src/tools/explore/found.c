@@ -73,7 +73,10 @@ static struct verdicts verdicts_of(const struct wanted *w, const struct search *
                              .judge = BY_CALLER};
         findings_put(&v, p, c->why.size ? buffer_text(&c->why) : NULL, NULL);
     }
+    if (stall->kind == STALL_UNLIKELY) eventually_doubt_unlikely(w, stall, &v);
     if (s->end != SEARCH_COMPLETE) findings_incomplete(&v);
+    if (impure_may_differ(protocol_impure(w->protocol)))
+        findings_doubt(&v, "a handler uses the real clock or a global generator");
     if (stall->owes_again)
         findings_doubt(&v,
                        "in a fair run the nodes agree and differ again for ever, so it has no end to judge; let the "
@@ -98,12 +101,15 @@ static unsigned cuts_of(const struct wanted *w, const struct search *s) {
     if (!w->own) return s->cut;
     bool skips_liveness =
         w->bounds.grows && s->end == SEARCH_COMPLETE && (eventually_has_goals(w) || rest_leaves_debts(s));
-    return s->cut | (skips_liveness ? CUT_LIVENESS : 0u) | (own_sampled_orders(w->own) ? CUT_ORDERS : 0u) |
-           (own_sampled_range(w->own) ? CUT_DRAWS : 0u) | (rest_holds_timers(&s->system) ? CUT_HELD : 0u);
+    bool impure = s->end != SEARCH_VIOLATED && impure_may_differ(protocol_impure(w->protocol));
+    return s->cut | (skips_liveness ? CUT_LIVENESS : 0u) | (impure ? CUT_IMPURE : 0u) |
+           (own_sampled_orders(w->own) ? CUT_ORDERS : 0u) | (own_sampled_range(w->own) ? CUT_DRAWS : 0u) |
+           (rest_holds_timers(&s->system) ? CUT_HELD : 0u);
 }
 
-static bool left_out_loss(const struct wanted *w, const struct system *s) {
-    return w->eventually && !w->goals.debts && !w->bounds.lossless && s->nodes.parcel_count;
+/* Whether the pass has left out the faults of links, apart from a given number of duplicates. */
+static bool spared_links(const struct wanted *w, const struct system *s) {
+    return w->own && w->eventually && !w->goals.debts && s->nodes.parcel_count;
 }
 
 static bool fired_timers_late(const struct system *s) {
@@ -113,14 +119,17 @@ static bool fired_timers_late(const struct system *s) {
     return false;
 }
 
-static struct extent extent_of(const struct wanted *w, const struct search *s) {
+static struct extent extent_of(const struct wanted *w, const struct search *s, const struct stall *stall) {
     const char *pop = s->end == SEARCH_VIOLATED ? NULL : impure_pop(protocol_impure(s->system.nodes.protocol));
     return (struct extent){.end = s->end,
                            .cut = cuts_of(w, s) | (pop ? CUT_POPS : 0u),
                            .pop = pop,
                            .grown = w->bounds.grows,
                            .floats = w->own && own_sampled_draws(w->own),
-                           .no_loss = w->own && left_out_loss(w, &s->system),
+                           .unordered = w->own && own_has_unordered(w->own),
+                           .no_loss = spared_links(w, &s->system) && !w->bounds.lossless,
+                           .no_duplicates = spared_links(w, &s->system) && w->may_repeat,
+                           .unlikely = stall->kind == STALL_UNLIKELY,
                            .late_timers = w->own && fired_timers_late(&s->system),
                            .depth = w->bounds.depth,
                            .capacity = w->bounds.capacity,
@@ -149,6 +158,7 @@ void found_measure(json_t *report, const char *part, const struct buffer *text, 
 }
 
 static const char *run_title(const struct wanted *w, const struct search *s, const struct stall *run) {
+    if (run->kind == STALL_UNLIKELY) return "a fair run of probability 0 that makes no progress";
     if (w->eventually) return run->kind == STALL_UNSAFE ? "a run that does this" : "a fair run that does this";
     bool has_free_losses = s->system.overtakes && path_losses(run->path, run->count);
     if (!s->longer.path && has_free_losses) return "the shortest run that does this, if lost messages do not count";
@@ -176,6 +186,28 @@ static void say_excess_crashes(const struct wanted *w, const struct search *s, c
                   most, allowed);
 }
 
+/* Whether a step loses a message between running nodes, or the run ends although such a message has not arrived. */
+static bool loses_message(struct search *s, const struct stall *run) {
+    struct nodes *n = &s->system.nodes;
+    bool *open = mem_zero(n->parcel_count + 1, sizeof *open), lost = false;
+    unsigned down = 0;
+    for (const struct step *step = run->path; step < run->path + run->count; step++) {
+        const struct reaction *r = nodes_step(n, step->place, step->input);
+        const struct place *p = &n->places[r->to];
+        if (step->input.kind == INPUT_LOSS) lost = lost || !(down >> n->parcels[step->input.what].from & 1);
+        if (step->input.kind == INPUT_MESSAGE || step->input.kind == INPUT_LOSS) open[step->input.what] = false;
+        for (uint32_t i = 0; i < r->sent_count; i++) open[parcel_in(n->sent[r->sent + i])] = true;
+        down = (down & ~(1u << p->node)) | (unsigned)p->down << p->node;
+    }
+    for (size_t i = 0; i < n->parcel_count && run->kind == STALL_UNSAFE && s->system.judges.due; i++) {
+        const struct parcel *p = &n->parcels[i];
+        bool runs = !(down >> p->from & 1) && !(down >> p->to & 1);
+        lost = lost || (open[i] && runs && !parcel_is_own(p));
+    }
+    free(open);
+    return lost;
+}
+
 /* Adds the run to the violation, and has the simulator repeat it. */
 static void put_run(const struct wanted *w, struct search *s, const struct stall *stall, const struct verdicts *v,
                     json_t *root, struct buffer *text) {
@@ -197,14 +229,18 @@ static void put_run(const struct wanted *w, struct search *s, const struct stall
     if (run.kind != STALL_UNSAFE) put_int(root, "repeats_after", run.stem - hidden);
     if (w->own) own_say(w->own, text);
     if (w->own) say_excess_crashes(w, s, &run, text);
-    simulated_report(w, &s->system.nodes, &run, v, root, text);
+    if (w->loses_otherwise && loses_message(s, &run))
+        buffer_printf(text,
+                      "\nthis run loses a message: the fault model rules out `loss`, but partitions and corruption "
+                      "lose messages too; to rule these out, declare \"links\": \"reliable\"");
+    if (run.kind != STALL_UNLIKELY) simulated_report(w, &s->system.nodes, &run, v, root, text);
     free(run.path);
 }
 
 struct pass found_in_pass(const struct wanted *w, struct search *s, const struct stall *stall,
                           const struct growth *growth, double seconds) {
     struct buffer text = {0};
-    struct pass p = {verdicts_of(w, s, stall), extent_of(w, s), json_object()};
+    struct pass p = {verdicts_of(w, s, stall), extent_of(w, s, stall), json_object()};
     json_t *root = p.report;
     bool ended = s->end == SEARCH_COMPLETE;
     if (w->bounds.grows) grow_doubt(growth, w, p.extent.cut, &p.verdicts);
@@ -232,7 +268,7 @@ struct pass found_in_pass(const struct wanted *w, struct search *s, const struct
     json_object_set_new(root, "bug", *w->bug ? json_string(w->bug) : json_null());
     json_object_set_new(root, "never", never);
     if (w->own) warn_of_unjudged(s, root);
-    if (s->end == SEARCH_VIOLATED) {
+    if (s->end == SEARCH_VIOLATED || stall->path) {
         found_measure(root, "figures", &text, p.details);
         put_run(w, s, stall, &p.verdicts, root, &text);
     }

@@ -7,7 +7,11 @@
 #include "base/text.h"
 #include "check/outcome.h"
 
-#define CUTS 12
+#define CUTS 13
+
+static const char *const spent[][2] = {[SEARCH_MEMORY] = {"the memory was used up", "; raise `memory`"},
+                                       [SEARCH_TIME] = {"the time was up", "; raise `seconds`"},
+                                       [SEARCH_INTERRUPTED] = {"interrupted", ""}};
 
 struct left_out {
     char what[64];
@@ -29,6 +33,7 @@ static size_t list_left_out(const struct extent *e, struct left_out list[CUTS]) 
         {CUT_REPEATS, "repeats %u", e->repeats, "raise `repeats`"},
         {CUT_ORDERS, "some orders of dicts", 0, "set `ordered`"},
         {CUT_POPS, "some results of set.pop()", 0, e->pop},
+        {CUT_IMPURE, "some values of a real clock or a global generator", 0, "use timers and the node's own generator"},
         {CUT_DRAWS, "some outcomes of a draw", 0, "let a step draw from at most 256 outcomes"},
         {CUT_HELD, "timers that wait for endless messages", 0, "set `early_timeouts`"},
         {CUT_GROWTH_TIME, "the completed bounds", 0, "raise `seconds`"},
@@ -50,7 +55,10 @@ void extent_add(struct extent *e, const struct extent *later) {
     if (later->pop) e->pop = later->pop;
     e->cut |= later->cut;
     e->floats = e->floats || later->floats;
+    e->unordered = e->unordered || later->unordered;
     e->no_loss = e->no_loss || later->no_loss;
+    e->no_duplicates = e->no_duplicates || later->no_duplicates;
+    e->unlikely = e->unlikely || later->unlikely;
     e->late_timers = e->late_timers || later->late_timers;
     if (later->end == SEARCH_COMPLETE || e->end == SEARCH_VIOLATED) return;
     e->end = later->end;
@@ -66,9 +74,6 @@ static void say_violated(const struct verdicts *v, struct buffer *text) {
 }
 
 static void say_spent(const struct extent *e, struct buffer *text) {
-    static const char *const spent[][2] = {[SEARCH_MEMORY] = {"the memory was used up", "; raise `memory`"},
-                                           [SEARCH_TIME] = {"the time was up", "; raise `seconds`"},
-                                           [SEARCH_INTERRUPTED] = {"interrupted", ""}};
     buffer_printf(text, "not complete: %s; ", spent[e->end][0]);
     if (e->open)
         buffer_printf(text, "%s", e->open);
@@ -88,6 +93,14 @@ static void say_cut(const struct extent *e, const struct left_out *list, size_t 
     for (size_t i = 0; i < count; i++) buffer_printf(text, ", %s%s", i ? "and " : "", list[i].remedy);
 }
 
+static void say_unlikely(const struct extent *e, const struct left_out *list, size_t count, struct buffer *text) {
+    buffer_printf(text, "unknown: " UNLIKELY_RUN);
+    if (e->end != SEARCH_COMPLETE)
+        buffer_printf(text, ". Not all other runs were tried: %s%s", spent[e->end][0], spent[e->end][1]);
+    else if (count)
+        buffer_printf(text, ". Runs beyond %s were not tried; %s", list->what, list->remedy);
+}
+
 static void say_caveats(const json_t *outcome, struct buffer *text) {
     const char *first = text_at(json_array_get(json_object_get(outcome, "caveats"), 0), "text");
     const char *reason = strstr(first, "\n  ");
@@ -97,7 +110,10 @@ static void say_caveats(const json_t *outcome, struct buffer *text) {
 static void say_complete(const struct extent *e, const char *shown, struct buffer *text) {
     buffer_printf(text, "complete: %s", shown);
     if (e->floats) buffer_printf(text, ", if drawn floats only set the delays of timers, as they did in all samples");
-    if (e->no_loss) buffer_printf(text, "; liveness was checked without message loss");
+    if (e->unordered) buffer_printf(text, "; " ORDER_NOT_VARIED);
+    if (e->no_loss || e->no_duplicates)
+        buffer_printf(text, "; liveness was checked without %s%s%s", e->no_duplicates ? "duplicates" : "",
+                      e->no_loss && e->no_duplicates ? " or " : "", e->no_loss ? "message loss" : "");
     if (e->late_timers) buffer_printf(text, "; even the shortest timer waited for all messages (see `early_timeouts`)");
 }
 
@@ -134,6 +150,8 @@ void headline_report(const struct extent *e, const struct verdicts *v, json_t *r
     json_object_set_new(report, "cut", cuts);
     if (verdict == VERDICT_VIOLATED)
         say_violated(v, text);
+    else if (e->unlikely)
+        say_unlikely(e, list, count, text);
     else if (e->end != SEARCH_COMPLETE)
         say_spent(e, text);
     else if (verdict == VERDICT_UNKNOWN && verdicts_worst(v) == VERDICT_OK)

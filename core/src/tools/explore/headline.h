@@ -6,6 +6,9 @@
 #include "check/verdicts.h"
 #include "tools/explore/search.h"
 
+#define ORDER_NOT_VARIED "the order of sets or tables with strings was not varied"
+#define UNLIKELY_RUN "an endless run makes no progress, but it needs the same draws for ever, so its probability is 0"
+
 struct extent {
     enum search_end end;
     unsigned cut;                                /* enum search_cut: all that it has left out */
@@ -15,7 +18,9 @@ struct extent {
     const char *pop;                             /* the remedy for CUT_POPS */
     bool grown;                                  /* the bounds have grown, so `tried` holds only for some of them */
     bool floats;                                 /* a step has drawn a float, which no search can try whole */
-    bool no_loss;                                /* liveness was checked without the loss that the links allow */
+    bool unordered;                              /* a state has a collection whose order differs between processes */
+    bool no_loss, no_duplicates;                 /* liveness was checked without these faults, which the links have */
+    bool unlikely;                               /* an endless run makes no progress, but has the probability 0 */
     bool late_timers;                            /* timers have fired, but only after all messages had arrived */
 };
 

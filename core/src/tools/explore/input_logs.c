@@ -214,7 +214,7 @@ static void look_at(struct input_logs *l, void *node, const struct trial *t, str
     const struct script_class *class = protocol_class(l->protocol);
     uint16_t id = l->states[t->from].node;
     buffer_clear(&l->scratch);
-    struct state_query q = {.cache = &l->cache, .entry.node = id};
+    struct state_query q = {.cache = &l->cache, .entry = {.node = id, .noted = script_noted(node)}};
     if (!script_own(node) || !class->save_unless_known(class->context, script_own(node), &q, &l->scratch))
         refuse(l, t, "cannot be saved");
     if (q.found) {
@@ -222,6 +222,8 @@ static void look_at(struct input_logs *l, void *node, const struct trial *t, str
         o->order = q.entry.order;
         return;
     }
+    l->unordered = l->unordered || q.unordered;
+    buffer_append(&l->scratch, &q.entry.noted, sizeof q.entry.noted);
     size_t saved = l->scratch.size;
     class->describe(class->context, script_own(node), &l->scratch);
     const char *both = buffer_text(&l->scratch);

@@ -102,6 +102,7 @@ struct input_logs {
     bool erratic;        /* a step had different results */
     bool reordered;      /* a step has changed nothing but the order of a dict */
     bool sampled;        /* a state has more than ORDERS_MAX orders */
+    bool unordered;      /* see struct state_query */
     bool wide;           /* a step has drawn one of very many outcomes */
     bool wide_range;     /* one of these draws was from a range of whole numbers */
     struct error refused;

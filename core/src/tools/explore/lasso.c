@@ -3,7 +3,11 @@
  * An endless run stays in one strongly connected component at last, and it can visit all of that component again and
  * again. So a component has a fair run exactly if each duty that all its states owe is done by a step within it
  * (Lichtenstein and Pnueli 1985). The components of the waiting states come from Tarjan's algorithm (1972), with stacks
- * of its own instead of recursion. */
+ * of its own instead of recursion.
+ *
+ * A step that is taken again and again has each of its outcomes, with probability 1. So it can repeat in a component only
+ * if all of them stay there. Without the other steps, components may fall apart. Those that remain in the end are the
+ * maximal end components (de Alfaro 1997). */
 #include "tools/explore/lasso.h"
 
 #include <stdlib.h>
@@ -32,13 +36,16 @@ struct finder {
     uint32_t entry; /* the nearest state of a fair component; NONE */
     bool recurs;    /* the components are those of all known states, and the entry must be unmet */
     bool after;     /* they are those of the known states that `spread` has reached */
+    bool *barred;   /* by entry: its step may leave the component by chance. NULL: draws count as choices */
+    bool open;      /* `spread` has met a cut */
+    bool ended;     /* by goes_on */
 };
 
 static bool is_step(const struct edge *e) {
     return e->to < EDGE_ALSO;
 }
-static bool may_repeat(const struct graph *g, const struct edge *e) {
-    return is_step(e) && (!g->once || e->duty != g->once);
+static bool may_repeat(const struct finder *f, const struct edge *e) {
+    return is_step(e) && (!f->g->once || e->duty != f->g->once) && !(f->barred && f->barred[e - f->g->edges]);
 }
 static const struct edge *edges_begin(const struct graph *g, uint32_t state) {
     return g->edges + g->vertices[state].first;
@@ -68,7 +75,7 @@ static bool is_fair(struct finder *f, const uint32_t *states, size_t count, uint
     for (size_t i = 0; i < count; i++) {
         bool within = false;
         for (const struct edge *e = edges_begin(g, states[i]); e < edges_end(g, states[i]); e++) {
-            if (is_step(e)) within = may_repeat(g, e) && is_within(f, e->to, root);
+            if (is_step(e)) within = may_repeat(f, e) && is_within(f, e->to, root);
             if (!f->tally[e->duty] || f->tally[e->duty] == NONE) continue;
             if (e->to == EDGE_OWES)
                 f->tally[e->duty]++;
@@ -109,7 +116,7 @@ static void move(struct finder *f) {
     struct mark *m = &f->marks[state];
     if (m->next < f->g->vertices[state].count) {
         const struct edge *e = edges_begin(f->g, state) + m->next++;
-        if (!may_repeat(f->g, e) || !takes_part(f, e->to)) return;
+        if (!may_repeat(f, e) || !takes_part(f, e->to)) return;
         if (!f->marks[e->to].order)
             open_state(f, e->to);
         else if (f->marks[e->to].order < m->low)
@@ -132,6 +139,44 @@ static bool find_components(struct finder *f, bool (*goes_on)(void *context), vo
         for (; f->call_count; move(f))
             if (moves++ % ASK_EVERY == 0 && !goes_on(context)) return false;
     }
+    return true;
+}
+
+/* ---- draws ---- */
+
+static bool stays(const struct finder *f, const struct toss *t) {
+    if (t->edge == TOSS_CUT || f->marks[t->state].order != NONE) return false;
+    const struct edge *e = &f->g->edges[t->edge];
+    return may_repeat(f, e) && is_within(f, e->to, f->marks[t->state].low);
+}
+
+/* Bars the entries of one step if an outcome leaves the component. Returns whether the component has lost one. */
+static bool bar_step(struct finder *f, const struct toss *first, const struct toss *end) {
+    bool all = true, some = false;
+    for (const struct toss *t = first; t < end;) {
+        bool within = false;
+        for (uint32_t outcome = t->outcome; t < end && t->outcome == outcome; t++) within = within || stays(f, t);
+        all = all && within;
+        some = some || within;
+    }
+    for (const struct toss *t = first; t < end && !all; t++)
+        if (t->edge != TOSS_CUT) f->barred[t->edge] = true;
+    return some && !all;
+}
+
+/* Returns whether a component has lost a step. Then the components are forgotten, to be found again. */
+static bool split_components(struct finder *f) {
+    const struct toss *last = f->g->tosses + f->g->toss_count;
+    bool lost = false;
+    for (const struct toss *first = f->g->tosses, *end = first; first < last; first = end) {
+        while (end < last && end->state == first->state && end->step == first->step) end++;
+        lost = bar_step(f, first, end) || lost;
+    }
+    if (!lost) return false;
+    for (struct mark *m = f->marks; m < f->marks + f->g->vertex_count; m++)
+        if (m->low != NONE) m->order = m->low = m->next = 0; /* `spread` has left the others out */
+    f->orders = 0;
+    f->entry = NONE;
     return true;
 }
 
@@ -199,7 +244,7 @@ static uint32_t go_on(struct finder *f, uint32_t from, uint32_t *duties, size_t 
         CHECK(i < f->stack_count);
         uint32_t state = f->stack[i];
         for (const struct edge *e = edges_begin(f->g, state); e < edges_end(f->g, state); e++) {
-            if (!may_repeat(f->g, e) || !is_within(f, e->to, f->marks[f->entry].low)) continue;
+            if (!may_repeat(f, e) || !is_within(f, e->to, f->marks[f->entry].low)) continue;
             size_t left = settle(f->g, state, e, duties, *count);
             if (*count ? left == *count : e->to != f->entry) {
                 reach(f, state, e);
@@ -221,14 +266,13 @@ static void append_cycle(struct finder *f, struct lasso *l) {
     for (uint32_t state = f->entry; count || state != f->entry;) state = go_on(f, state, f->tally, &count, l);
 }
 
-static struct finder finder_of(const struct graph *g, bool recurs) {
-    return (struct finder){.g = g,
-                           .marks = mem_zero(g->vertex_count, sizeof(struct mark)),
-                           .stack = mem_zero(g->vertex_count, sizeof(uint32_t)),
-                           .calls = mem_zero(g->vertex_count, sizeof(uint32_t)),
-                           .tally = mem_zero(g->duties, sizeof(uint32_t)),
-                           .entry = NONE,
-                           .recurs = recurs};
+static struct finder finder_of(struct finder f) {
+    f.marks = mem_zero(f.g->vertex_count, sizeof *f.marks);
+    f.stack = mem_zero(f.g->vertex_count, sizeof *f.stack);
+    f.calls = mem_zero(f.g->vertex_count, sizeof *f.calls);
+    f.tally = mem_zero(f.g->duties, sizeof *f.tally);
+    f.entry = NONE;
+    return f;
 }
 
 static void finder_free(struct finder *f) {
@@ -236,26 +280,6 @@ static void finder_free(struct finder *f) {
     free(f->stack);
     free(f->calls);
     free(f->tally);
-}
-
-static bool find(struct finder f, bool (*goes_on)(void *context), void *context, struct lasso *found) {
-    *found = (struct lasso){.depth = measure(&f)};
-    bool fair = find_components(&f, goes_on, context) && f.entry != NONE;
-    if (fair) {
-        append_walk(&f, f.entry, found);
-        found->stem = found->count;
-        append_cycle(&f, found);
-    }
-    finder_free(&f);
-    return fair;
-}
-
-bool lasso_find(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found) {
-    return find(finder_of(g, false), goes_on, context, found);
-}
-
-bool lasso_find_unmet(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found) {
-    return find(finder_of(g, true), goes_on, context, found);
 }
 
 /* Walks from the unmet states through waiting states. All other states get a component that no root has. Returns whether
@@ -293,15 +317,19 @@ static void append_wait(struct finder *f, struct lasso *l) {
     free(wait.edges);
 }
 
-bool lasso_find_after(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found,
-                      bool *open) {
-    struct finder f = finder_of(g, false);
-    f.after = true;
+/* kind: the graph, `recurs`, `after` and `barred`. Sets kind->open and kind->ended. */
+static bool find_one(struct finder *kind, bool (*goes_on)(void *context), void *context, struct lasso *found) {
+    struct finder f = finder_of(*kind);
     *found = (struct lasso){.depth = measure(&f)};
-    *open = spread(&f);
-    bool fair = find_components(&f, goes_on, context) && f.entry != NONE;
+    kind->open = f.after && spread(&f);
+    do kind->ended = !find_components(&f, goes_on, context);
+    while (!kind->ended && f.entry != NONE && f.barred && split_components(&f));
+    bool fair = !kind->ended && f.entry != NONE;
     if (fair) {
-        append_wait(&f, found);
+        if (f.after)
+            append_wait(&f, found);
+        else
+            append_walk(&f, f.entry, found);
         found->stem = found->count;
         append_cycle(&f, found);
     }
@@ -309,8 +337,37 @@ bool lasso_find_after(const struct graph *g, bool (*goes_on)(void *context), voi
     return fair;
 }
 
+static bool find(struct finder *kind, bool (*goes_on)(void *context), void *context, struct lasso *found) {
+    if (!find_one(kind, goes_on, context, found)) return false;
+    if (!kind->g->toss_count) return true;
+    struct lasso likely;
+    kind->barred = mem_zero(kind->g->edge_count, sizeof *kind->barred);
+    found->unlikely = !find_one(kind, goes_on, context, &likely) && !kind->ended;
+    free(kind->barred);
+    if (found->unlikely) return true;
+    free(found->edges);
+    *found = likely;
+    return !kind->ended;
+}
+
+bool lasso_find(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found) {
+    return find(&(struct finder){.g = g}, goes_on, context, found);
+}
+
+bool lasso_find_unmet(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found) {
+    return find(&(struct finder){.g = g, .recurs = true}, goes_on, context, found);
+}
+
+bool lasso_find_after(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found,
+                      bool *open) {
+    struct finder kind = {.g = g, .after = true};
+    bool fair = find(&kind, goes_on, context, found);
+    *open = kind.open;
+    return fair;
+}
+
 void lasso_to(const struct graph *g, uint32_t state, struct lasso *found) {
-    struct finder f = finder_of(g, false);
+    struct finder f = finder_of((struct finder){.g = g});
     *found = (struct lasso){.depth = measure(&f)};
     append_walk(&f, state, found);
     found->stem = found->count;

@@ -5,7 +5,10 @@
  *
  *   entries of a state   | OWES 7 | OWES 9 | to state 4, does 7 | ALSO 9 | to state 5, does 0 | ...
  *
- * A lasso is a path from state 0, and then a cycle that repeats for ever. */
+ * A lasso is a path from state 0, and then a cycle that repeats for ever.
+ *
+ * A step that draws has an entry for each outcome. Whoever orders the steps does not choose the outcome, so a run that
+ * needs certain outcomes for ever has the probability 0. Such a lasso is the result only if there is no other. */
 #pragma once
 
 #include <stdbool.h>
@@ -14,7 +17,8 @@
 
 #define EDGE_OWES UINT32_MAX       /* no step: the state owes the duty. Each duty is listed once */
 #define EDGE_ALSO (UINT32_MAX - 1) /* no step: the step before it also does this duty */
-#define LASSO_STATE_BYTES 32u      /* what lasso_find takes for each state */
+#define TOSS_CUT UINT32_MAX
+#define LASSO_STATE_BYTES 32u /* what lasso_find takes for each state */
 
 struct edge {
     uint32_t to, duty;
@@ -28,10 +32,18 @@ struct vertex {
     bool cut;              /* some of its steps are left out, or all */
 };
 
+struct toss { /* an entry of a step that draws */
+    uint32_t state;
+    uint32_t step;    /* a number that all outcomes of the step have, and no other step of the state */
+    uint32_t outcome; /* several entries may have the same one: then the run can choose among them */
+    uint32_t edge;    /* its place in `edges`; TOSS_CUT: it is left out */
+};
+
 struct graph {
     struct vertex *vertices;
     struct edge *edges;
-    size_t vertex_count, vertex_capacity, edge_count, edge_capacity;
+    struct toss *tosses; /* those of one state are together, sorted by step and outcome */
+    size_t vertex_count, vertex_capacity, edge_count, edge_capacity, toss_count, toss_capacity;
     uint32_t duties; /* all are below this */
     uint32_t once;   /* not 0: a step with this duty is in no cycle */
 };
@@ -41,6 +53,7 @@ struct lasso {
     size_t count, capacity;
     size_t stem;    /* the number of steps before the cycle. If it equals `count`, the run ends there */
     uint32_t depth; /* the most steps that any state is away from state 0 */
+    bool unlikely;  /* it has the probability 0, as have all others */
 };
 
 /* Whether a fair run stays in waiting states for ever. Then `found` is the one with the shortest stem. `goes_on` is

@@ -29,7 +29,7 @@ enum input_kind {
 enum write_fate {
     WRITE_PROMPT, /* the step's records are durable before the node's next step, unless a flush is under way */
     WRITE_LATE,   /* they begin a flush: see place.flushes */
-    WRITE_LOST,   /* they never become durable: see place.stalled */
+    WRITE_LOST,   /* they never become durable: see place.stalled. WRITE_LOST + k: only the first k of them do */
 };
 
 enum disk_fault {
@@ -132,6 +132,7 @@ struct nodes {
     uint64_t noted;      /* bit k: checkers read a user's notes of the kind k */
     struct {
         bool write, at_once, note; /* note: one of `noted` that does not wait for the disk */
+        bool own_message;          /* from a node to itself */
     } met;                         /* in some step of a user's node */
     bool retries;                  /* see nodes_retry */
     bool fixed_coins;              /* struct draws: `fixed` is the node's id, except in a user's first start */
@@ -192,6 +193,9 @@ static inline bool place_is_writing(const struct place *p) {
  * waited for the disk. */
 static inline bool input_reaches(struct input input, bool waited, size_t index) {
     return !input.effects || waited != (input.crash == CRASH_WHEN_DURABLE) || index + 1 < input.effects;
+}
+static inline bool parcel_is_own(const struct parcel *p) {
+    return p->from == p->to;
 }
 static inline uint32_t parcel_in(uint32_t message) {
     return message & ((UINT32_C(1) << WAITS_SHIFT) - 1);

@@ -180,6 +180,10 @@ bool own_sampled_orders(const struct own *o) {
     return o->proxies.logs.sampled || o->invariants.sampled;
 }
 
+bool own_has_unordered(const struct own *o) {
+    return o->proxies.logs.unordered;
+}
+
 bool own_sampled_draws(const struct own *o) {
     return o->proxies.logs.wide;
 }

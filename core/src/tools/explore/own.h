@@ -24,6 +24,8 @@ bool own_needs_replays(const struct own *o, bool suspect);
 void own_show_orders(struct own *o, bool (*goes_on)(void *context), void *context);
 /* Whether handlers or these functions were tested on only some of the orders of dicts. */
 bool own_sampled_orders(const struct own *o);
+/* Whether a state has a collection whose order differs between processes (qrt_reply_unordered). */
+bool own_has_unordered(const struct own *o);
 /* Whether a draw had too many outcomes to try them all. */
 bool own_sampled_draws(const struct own *o);
 bool own_sampled_range(const struct own *o); /* and it was of a whole number */

@@ -45,11 +45,19 @@ static void report_heard(const struct specification *s, const struct claims_hear
     returned_report(s, &tally, violated ? NULL : "in this search", root);
 }
 
-/* A run to a violation comes with the text of its own pass alone. Otherwise the passes follow each other, and the first
+/* The pass with a violation, or else the one with a run of probability 0, or else the first. */
+static struct pass *pass_to_show(struct pass passes[PASSES]) {
+    for (struct pass *p = passes + PASSES - 1; p > passes; p--)
+        if (p->extent.end == SEARCH_VIOLATED) return p;
+    for (struct pass *p = passes + PASSES - 1; p > passes; p--)
+        if (p->extent.unlikely) return p;
+    return passes;
+}
+
+/* A run comes with the text of its own pass alone. Otherwise the passes follow each other, and the first
  * headline speaks for all. */
 static void write_text(struct pass passes[PASSES], struct buffer *text) {
-    struct pass *first = passes, *shown = passes + PASSES - 1;
-    while (shown > first && shown->extent.end != SEARCH_VIOLATED) shown--;
+    struct pass *first = passes, *shown = pass_to_show(passes);
     const char *own = text_at(shown->report, "text");
     buffer_append(text, own, shown->headline);
     headline_report(&first->extent, &first->verdicts, first->report, text);

@@ -20,7 +20,8 @@ struct progress {
     const struct goals *goals;
     struct stall *found;
     struct fair fair;
-    size_t unborn; /* states */
+    struct lasso unlikely; /* the first one of probability 0, if `found` names a goal for it */
+    size_t unborn;         /* states */
     int64_t since;
 };
 
@@ -126,8 +127,9 @@ static void unroll(struct progress *p, const struct lasso *l, enum stall_kind ki
     struct fair *f = &p->fair;
     struct stall *found = p->found;
     size_t lap = l->count - l->stem, all = l->stem + STALL_LAPS * lap;
-    *found = (struct stall){kind, .path = mem_zero(all + 1, sizeof *found->path), .count = l->count, .unrolled = all,
-                            .stem = l->stem};
+    found->kind = kind;
+    found->path = mem_zero(all + 1, sizeof *found->path);
+    found->count = l->count, found->unrolled = all, found->stem = l->stem;
     fair_rewind(f);
     for (size_t i = 0; i < l->stem; i++) found->path[i] = fair_follow(f, &f->graph.edges[l->edges[i]]);
     uint64_t base = fair_round(f);
@@ -147,6 +149,7 @@ static bool end_with(struct progress *p, struct lasso *l, enum stall_kind kind) 
     bool refused = p->goals->own && own_refused(p->goals->own)->status, real = !refused && !p->system->generous;
     p->search->end = refused ? SEARCH_INTERRUPTED : SEARCH_VIOLATED;
     p->search->depth = l->depth;
+    if (real) *p->found = (struct stall){0};
     if (real) unroll(p, l, kind);
     free(l->edges);
     return real;
@@ -170,10 +173,25 @@ static bool goes_on(void *context) {
     return s->end != SEARCH_INTERRUPTED && s->end != SEARCH_TIME;
 }
 
+/* A lasso of probability 0 violates nothing, so the search goes on. Keeps the first one for the report. */
+static bool is_unlikely(struct progress *p, struct lasso *l) {
+    if (!l->unlikely) return false;
+    if (p->unlikely.edges)
+        free(l->edges);
+    else
+        p->unlikely = *l;
+    l->edges = NULL;
+    return true;
+}
+
 static bool finds_wait(struct progress *p, struct lasso *l) {
     struct graph *g = &p->fair.graph;
     for (size_t i = 0; i < g->vertex_count; i++) g->vertices[i].waits = g->vertices[i].known && p->fair.met[i].waits;
     if (!lasso_find(g, goes_on, p, l)) return false;
+    if (is_unlikely(p, l)) {
+        p->found->unlikely_waits = true;
+        return false;
+    }
     if (end_with(p, l, p->goals->debts ? STALL_OWING : STALL_UNDECIDED) && p->goals->debts) {
         p->search->last_account = system_tally(p->system, p->fair.now.at)->account;
         p->system->judges.due = true;
@@ -191,11 +209,22 @@ static bool owes_again(struct progress *p) {
     return found;
 }
 
-static bool finds_unsettled(struct progress *p, struct lasso *l) {
+static bool misses(struct progress *p, uint64_t claims, struct lasso *l) {
     struct graph *g = &p->fair.graph;
-    uint64_t claims = claims_of(p, CLAIM_EVENTUALLY);
     for (size_t i = 0; i < g->vertex_count; i++) g->vertices[i].unmet = p->fair.met[i].unmet & claims;
-    if (!claims || !lasso_find_unmet(g, goes_on, p, l)) return false;
+    return lasso_find_unmet(g, goes_on, p, l);
+}
+
+static bool finds_unsettled(struct progress *p, struct lasso *l) {
+    uint64_t claims = claims_of(p, CLAIM_EVENTUALLY);
+    if (!claims || !misses(p, claims, l)) return false;
+    if (is_unlikely(p, l)) {
+        for (uint64_t left = claims; left; left &= left - 1) {
+            uint64_t claim = left & -left;
+            if (claim == claims || (misses(p, claim, l) && is_unlikely(p, l))) p->found->unlikely |= claim;
+        }
+        return false;
+    }
     if (end_with(p, l, STALL_UNSETTLED)) own_recurs(p->goals->own, &p->system->nodes, p->fair.now.at, claims);
     return true;
 }
@@ -208,7 +237,9 @@ static bool finds_starved(struct progress *p, uint64_t then, struct lasso *l) {
         g->vertices[i].unmet = !(p->fair.met[i].unmet & then >> 1);
         g->vertices[i].waits = p->fair.met[i].unmet & then;
     }
-    if (!lasso_find_after(g, goes_on, p, l, &open)) {
+    bool found = lasso_find_after(g, goes_on, p, l, &open);
+    if (!found || is_unlikely(p, l)) {
+        if (found) p->found->unlikely |= then;
         if (open) p->found->cut_unmet |= then;
         return false;
     }
@@ -309,7 +340,10 @@ static void build(struct progress *p) {
     if (s->end == SEARCH_COMPLETE && is_outdated(p)) return;
     if (s->end == SEARCH_COMPLETE) cut_late(p);
     if (s->end == SEARCH_COMPLETE || s->end == SEARCH_MEMORY) find_lasso(p);
-    if (s->end == SEARCH_COMPLETE && p->goals->debts) p->found->owes_again = owes_again(p);
+    if (p->unlikely.edges && s->end != SEARCH_VIOLATED && s->end != SEARCH_INTERRUPTED)
+        unroll(p, &p->unlikely, STALL_UNLIKELY);
+    else if (s->end == SEARCH_COMPLETE && p->goals->debts)
+        p->found->owes_again = owes_again(p);
     s->depth -= s->depth < nodes_starts(&p->system->nodes) ? s->depth : nodes_starts(&p->system->nodes);
 }
 
@@ -317,6 +351,8 @@ static void search_graph(struct progress *p) {
     struct search *s = p->search;
     for (bool again = true; again; fair_free(&p->fair)) {
         build(p);
+        free(p->unlikely.edges);
+        p->unlikely.edges = NULL;
         again = s->end == SEARCH_COMPLETE && is_outdated(p);
         system_learns(p->system);
         s->count = p->fair.graph.vertex_count - p->unborn;
@@ -355,5 +391,5 @@ void progress_pursue(struct search *s, const struct goals *goals, struct stall *
     struct progress p = {.search = s, .system = &s->system, .goals = goals, .found = found, .since = stopwatch_ns()};
     search_graph(&p);
     bool by_copies = s->cut & (CUT_REPEATS | CUT_TIMEOUTS | CUT_CAPACITY);
-    if (s->end == SEARCH_COMPLETE && by_copies && has_endless(&s->system.nodes)) search_generously(&p);
+    if (s->end == SEARCH_COMPLETE && by_copies && !found->path && has_endless(&s->system.nodes)) search_generously(&p);
 }

@@ -7,14 +7,24 @@ static bool is_down(const struct system *s, const uint32_t *state, uint16_t node
     return s->nodes.places[state[node - 1]].down;
 }
 
+static bool changes_nothing(struct system *s, const uint32_t *state, uint32_t message) {
+    struct action a = {s->nodes.parcels[message].to, {.kind = INPUT_MESSAGE, .what = message}};
+    const struct reaction *r = system_reaction(s, state, &a);
+    return r->to == r->from && !r->sent_count && !r->event_count;
+}
+
+static bool must_arrive(struct system *s, const uint32_t *state, uint32_t message) {
+    const struct parcel *p = &s->nodes.parcels[message];
+    if (is_down(s, state, p->from) || is_down(s, state, p->to)) return false;
+    return s->bounds.lossless || (parcel_is_own(p) && !changes_nothing(s, state, message));
+}
+
 bool rest_violates(struct system *s, const uint32_t *state, size_t count) {
     if (!s->judges.ends) return false;
     for (uint16_t i = 0; i < s->node_count; i++)
         if (s->nodes.places[state[i]].timers || place_is_writing(&s->nodes.places[state[i]])) return false;
-    for (size_t i = system_header(s); i < count && s->bounds.lossless; i++) {
-        const struct parcel *p = &s->nodes.parcels[state[i]];
-        if (!is_down(s, state, p->from) && !is_down(s, state, p->to)) return false;
-    }
+    for (size_t i = system_header(s); i < count && (s->bounds.lossless || s->nodes.met.own_message); i++)
+        if (must_arrive(s, state, state[i])) return false;
     s->judges.rests++;
     return s->judges.due = system_account(s, state)->owes;
 }
@@ -56,7 +66,9 @@ bool rest_leaves_debts(const struct search *s) {
     const struct system *y = &s->system;
     bool owes = false;
     for (size_t i = 0; i < y->judges.account_count; i++) owes = owes || y->judges.accounts[i].owes;
-    return owes && (sets_timers(&y->nodes) || (y->bounds.lossless && (s->cut || messages_may_go_on(&y->nodes))));
+    if (!owes || sets_timers(&y->nodes)) return owes;
+    if (!y->bounds.lossless && !y->nodes.met.own_message) return false;
+    return !nodes_tracked(&y->nodes) || s->cut || messages_may_go_on(&y->nodes);
 }
 
 bool rest_holds_timers(const struct system *s) {

@@ -4,6 +4,9 @@
  * has to arrive. A message need not arrive if links may lose it, or if its sender or its receiver is down. Clients need
  * not propose, and nodes need not restart.
  *
+ * No link loses a node's message to itself. But unless nodes_tracked, a state may keep one that has arrived or is lost. So
+ * such a message keeps the state from rest while it would have an effect, and the search of fair runs judges what is left.
+ *
  * Such a property is unknown if a bound cuts off a run that still owes it, or if replicas agree and differ in turn
  * for ever. */
 #pragma once

@@ -39,6 +39,7 @@ enum search_cut { /* what a search has left out; headline.c has the words */
                   CUT_GROWTH_MEMORY = 512,
                   CUT_LIVENESS = 1024,
                   CUT_POPS = 2048,
+                  CUT_IMPURE = 4096,
 };
 
 enum space_step { SPACE_IDLE, SPACE_MOVED, SPACE_VIOLATED };

@@ -213,9 +213,21 @@ static bool splits_writes(const struct follower *f) {
     return f->nodes->protocol->model->splits_writes;
 }
 
+/* The step's records that become durable before its write stalls. */
+static unsigned kept_in_stall(struct input input) {
+    return input.write > WRITE_LOST ? input.write - (unsigned)WRITE_LOST : 0;
+}
+
 static void queue_records(struct follower *f, const struct reaction *r) {
     const struct place *p = &f->nodes->places[r->to];
-    if (p->flushes && !p->stalled) f->queued[p->node][p->flushes - 1] += r->written;
+    if (p->flushes) f->queued[p->node][p->flushes - 1] += p->stalled ? kept_in_stall(r->input) : r->written;
+}
+
+/* Lets these records become durable, unless they wait for a flush. */
+static void await_stall(struct follower *f, const struct step *step) {
+    if (!kept_in_stall(step->input) || f->nodes->places[step->place].flushes) return;
+    await_writes(f, kept_in_stall(step->input));
+    wait_for(f, 1000);
 }
 
 /* The node's oldest flush ends. */
@@ -272,6 +284,7 @@ static void take(struct follower *f, const struct step *step) {
     if (input.crash == CRASH_WHEN_DURABLE && splits_writes(f)) await_writes(f, r.written - 1u);
     if (input.crash == CRASH_WHEN_DURABLE) direct_crash(f, step);
     if (!input.effects && (input.crash || input.kind == INPUT_CRASH)) crash(f, step, &r);
+    await_stall(f, step);
     set_paused(f, node, place_is_writing(&f->nodes->places[r.to]));
     queue_records(f, &r);
     f->places[node] = r.to;
@@ -358,10 +371,15 @@ static void take_starts(struct follower *f) {
         f->places[p->node] = r->to;
     }
     for (const struct step *step = f->path; step < f->path + f->taken; step++) {
-        if (!step->input.crash) continue;
+        uint16_t node = f->nodes->places[step->place].node;
+        if (!step->input.crash && !kept_in_stall(step->input)) continue;
         wait_for(f, STEP_NS); /* so that the next durable writes are those of this node */
-        set_paused(f, f->nodes->places[step->place].node, false);
-        crash(f, step, nodes_step(f->nodes, step->place, step->input));
+        set_paused(f, node, false);
+        await_stall(f, step);
+        if (step->input.crash)
+            crash(f, step, nodes_step(f->nodes, step->place, step->input));
+        else
+            set_paused(f, node, true);
     }
 }
 

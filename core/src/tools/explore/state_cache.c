@@ -10,7 +10,8 @@ bool state_cache_find(struct state_query *q, const void *key, size_t size) {
     q->has_key = true;
     for (struct probe p = lookup_probe(&q->cache->entries_by, q->entry.key.low); !q->found && lookup_next(&p);) {
         const struct cached_state *entry = &q->cache->entries[p.place];
-        q->found = entry->node == q->entry.node && fingerprint_same(entry->key, q->entry.key);
+        q->found = entry->node == q->entry.node && entry->noted == q->entry.noted &&
+                   fingerprint_same(entry->key, q->entry.key);
         if (q->found) q->entry = *entry;
     }
     return q->found;

@@ -11,6 +11,7 @@ struct cached_state {
     uint64_t order; /* as in struct input_log */
     uint32_t state;
     uint16_t node;
+    uint8_t noted; /* script_noted, which the binding's key lacks */
 };
 
 struct state_cache {
@@ -19,10 +20,11 @@ struct state_cache {
     struct lookup entries_by;
 };
 
-struct state_query { /* for one node after one step; set `cache` and `entry.node` */
+struct state_query { /* for one node after one step; set `cache`, `entry.node` and `entry.noted` */
     struct state_cache *cache;
     struct cached_state entry;
     bool has_key, found;
+    bool unordered; /* see qrt_reply_unordered */
 };
 
 /* Notes the key in the query. If the cache has it, fills in the entry and returns true. */

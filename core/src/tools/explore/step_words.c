@@ -50,6 +50,8 @@ static void say_write(struct input input, struct buffer *out) {
     if (input.disk == DISK_BAD_SECTOR) buffer_printf(out, "; it writes to a bad sector");
     if (input.write == WRITE_LATE) buffer_printf(out, "; its write is slow");
     if (input.write == WRITE_LOST) buffer_printf(out, "; its write does not become durable");
+    if (input.write > WRITE_LOST)
+        buffer_printf(out, "; its write number %u does not become durable", input.write - WRITE_LOST + 1u);
     if (input.crash == CRASH_WHEN_DURABLE)
         buffer_printf(out, "; its write is durable, but it crashes before all is done that waited for it");
     else if (input.effects)

@@ -129,7 +129,8 @@ static uint32_t account_image(struct system *s, uint32_t account, uint32_t renam
     uint32_t from = account_image(s, origin.account, renaming);
     uint32_t reaction = image(y, &y->reactions, origin.reaction, renaming);
     uint32_t to = system_judge(s, from, &s->nodes.reactions[reaction]);
-    if (s->judges.accounts[to].violated) break_at(y, renaming, origin.reaction);
+    const struct account *renamed = &s->judges.accounts[to];
+    if (renamed->violated || renamed->owes != s->judges.accounts[account].owes) break_at(y, renaming, origin.reaction);
     symmetry_note(s, from, reaction, to);
     set_image(y, &y->accounts, account, renaming, to);
     return to;

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cluster/json/values.h"
 #include "protocol/acts.h"
+#include "tools/explore/headline.h"
 #include "tools/explore/own.h"
 #include "tools/explore/rest.h"
 
@@ -47,10 +48,10 @@ static void list_proposals(const struct system *s, json_t *list) {
         add(list, "no client resent a proposal; a campaign tests that");
 }
 
-static bool joins_writes(const struct nodes *n) {
+static bool writes_twice(const struct nodes *n) {
     bool several = false;
     for (size_t i = 0; i < n->reaction_count; i++) several = several || n->reactions[i].written > 1;
-    return several && n->protocol->user && !n->protocol->model->splits_writes;
+    return several && n->protocol->user;
 }
 
 static void list_faults(const struct system *s, json_t *list) {
@@ -62,9 +63,11 @@ static void list_faults(const struct system *s, json_t *list) {
         add(list, "no disk was lost; set `disk_loss`");
     else if (s->bounds.disk_loss && !system_repairs(s))
         add(list, "no node restarted with a damaged disk; that needs a peer, and `crash_wipes` in the fault model");
-    if (s->bounds.crashes && joins_writes(n))
+    if (s->bounds.crashes && !n->protocol->model->splits_writes && writes_twice(n))
         add(list, "no crash fell between two `persist` calls of one handler; set `atomic_writes` to false in the fault "
                   "model");
+    if (s->late && n->protocol->model->splits_writes && writes_twice(n))
+        add(list, "no input arrived between two writes of one handler that both became durable; a campaign tests that");
     if (!n->parcel_count && s->node_count > 1) add(list, "no node sent a message");
     if (n->parcel_count && s->bounds.fifo) add(list, "no message overtook another on its link; set `links` to \"any\"");
     if (n->parcel_count && s->bounds.copies == 1) add(list, "no message arrived twice; raise `duplicates`");
@@ -79,6 +82,7 @@ json_t *untried_list(const struct wanted *w, const struct system *s, struct buff
     list_faults(s, list);
     if (w->own && own_sampled_draws(w->own))
         add(list, "a draw with many outcomes was taken to set only the delay of a timer, as it did in all samples");
+    if (w->own && own_has_unordered(w->own)) add(list, ORDER_NOT_VARIED "; `twice` compares two processes");
     for (size_t i = 0; i < json_array_size(list); i++)
         buffer_printf(text, "%s\n- %s", i ? "" : "\nwithin these bounds:", json_string_value(json_array_get(list, i)));
     return list;

@@ -210,27 +210,30 @@ static qrt_status read_faults(struct wanted *w) {
                          "%s cannot be explored with disk_loss: its untimed mode assumes that synced writes survive; "
                          "leave the option out",
                          w->protocol->name);
-    if (w->pass == PASS_PROGRESS) w->bounds.disk_loss = false;
-    if (w->eventually && w->pass == PASS_FIRST && (w->bounds.disk_loss || w->bounds.copies))
+    if (w->eventually && !w->own && (w->bounds.disk_loss || w->bounds.copies))
         return error_set(w->e, QRT_EOPTION,
-                         "%s cannot be used with eventually: it is a bound of the search for safety; leave it out",
+                         "%s cannot be used with eventually: for a built-in protocol, it is a bound of the search for "
+                         "safety; leave it out",
                          w->bounds.disk_loss ? "disk_loss" : "duplicates");
     if (w->bounds.disk_loss && !w->bounds.crashes)
         return error_set(w->e, QRT_ERANGE, "a disk is lost only in a crash; set crashes to 1 or more");
     return QRT_OK;
 }
 
-/* A user's protocol is searched with the links of its fault model, unless the spec names others. */
+/* A user's protocol is searched with the links of its fault model, unless the spec names others. As in a campaign,
+ * partitions and corruption lose messages too. */
 static qrt_status read_links(struct wanted *w) {
     const json_t *given = json_object_get(w->root, "links");
     struct fault_model model = *w->protocol->model;
     bool assumed = given || w->own;
     if (given && assumption_links(json_string_value(given), &model, w->e)) return w->e->status;
     w->bounds.fifo = assumed && !model.tolerates_reorder;
-    w->bounds.lossless = !model.tolerates_loss;
+    w->bounds.lossless = !model.tolerates_loss && !model.tolerates_partition && !model.tolerates_corruption;
+    w->loses_otherwise = !model.tolerates_loss && !w->bounds.lossless;
+    w->may_repeat = model.tolerates_duplicates && !w->bounds.copies;
     bool duplicates = !w->eventually || w->pass == PASS_DEBTS; /* may happen, if the links have them */
     if (assumed && !model.tolerates_duplicates && !w->bounds.copies && duplicates) w->bounds.copies = 1;
-    if (w->pass == PASS_PROGRESS) w->bounds.copies = w->bounds.lossless;
+    if (w->pass == PASS_PROGRESS && !w->bounds.copies) w->bounds.copies = w->bounds.lossless;
     if (w->bounds.fifo || !w->bounds.capacity) return QRT_OK;
     return error_set(
         w->e, QRT_EOPTION,

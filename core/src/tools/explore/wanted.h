@@ -32,6 +32,8 @@ struct wanted {
     struct bytes proposals[EXPLORE_PROPOSALS_MAX];
     struct bounds bounds;
     bool eventually, fixed_coins; /* see struct nodes */
+    bool loses_otherwise;         /* the fault model rules out `loss`, but has other faults that lose messages */
+    bool may_repeat;              /* it has duplicates, and the spec sets no bound on them */
     struct goals goals;
     enum pass_kind pass;
     struct claims_heard heard; /* in earlier passes */

@@ -39,6 +39,13 @@ def _hashes_by_address(value: object) -> bool:
     return type(value) not in SCALARS and type(value).__hash__ is object.__hash__
 
 
+def _hashes_alike(value: object) -> bool:
+    """Whether a value is sure to have the same hash in every process."""
+    if isinstance(value, tuple | frozenset):
+        return all(map(_hashes_alike, value))
+    return type(value) in (int, float, bool)
+
+
 def _copies_its_lock(kind: type, parts: Parts) -> bool:
     """Whether the owner of a lock says with ``__deepcopy__`` what becomes of it."""
     return (
@@ -84,6 +91,7 @@ class Form:
         # Keeps them alive, so ids are not reused.
         self._seen = {id(one): (number, one) for number, one in enumerate(known)}
         self._digests: dict[int, tuple[str, Any]] = {}  # of frozen objects
+        self.unordered = False  # it has met a set whose order may differ between processes
 
     def of(self, value: Any) -> str:
         """The form of a value."""
@@ -95,7 +103,7 @@ class Form:
         if id(value) in self._seen:
             return f"<object {self._seen[id(value)][0]}>"
         if kind is frozenset:
-            return f"frozenset({self._joined(self._sorted(value))})"
+            return f"frozenset({self._members(value)})"
         if kind is NodeRandom:
             return "self.random"
         parts = self._shared.describe(value)
@@ -114,7 +122,7 @@ class Form:
                 pairs.append(f"{self.of(key)}: {self.of(value[key])}")
             text = "{" + ", ".join(pairs) + "}"
         else:
-            text = "{" + self._joined(self._sorted(value)) + "}" if value else "set()"
+            text = "{" + self._members(value) + "}" if value else "set()"
         # For people, a shared part is written twice; only a cycle is cut. NumPy shares dtypes as it likes.
         if self._for_people or (
             parts and getattr(kind.__base__, "__name__", "").endswith(("dtype", "DType"))
@@ -182,6 +190,10 @@ class Form:
 
     def _joined(self, values: Iterable[Any]) -> str:
         return ", ".join([repr(one) if type(one) in SCALARS else self.of(one) for one in values])
+
+    def _members(self, values: set[Any] | frozenset[Any]) -> str:
+        self.unordered = self.unordered or (len(values) > 1 and not all(map(_hashes_alike, values)))
+        return self._joined(self._sorted(values))
 
     def _sorted(self, values: Iterable[Any]) -> Iterable[Any]:
         """A set of objects that hash by their address has no order that a second run would repeat."""

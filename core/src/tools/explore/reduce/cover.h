@@ -1,6 +1,6 @@
 /* One state covers another if both have the same header (system.h), and the first has all messages of the second, on
  * FIFO links in the same order. A message need never arrive, so the first state can do all that the second can, and the
- * walk skips the second.
+ * walk skips the second. But both must have the same messages that hold their links (system_holds_link).
  *
  * A state is never skipped for one of a deeper level. So each run keeps its length. Zero-initialise, then use. */
 #pragma once
@@ -12,6 +12,7 @@ struct cover_entry {  /* of a state */
     size_t at;        /* in cover.words */
     uint32_t count;
     uint32_t next; /* the number + 1 of an earlier state of its group that nothing covers; 0 ends the list */
+    uint32_t held; /* the number of those messages */
     bool skipped;
 };
 
@@ -25,6 +26,6 @@ struct cover {
 };
 
 /* Adds the state, unless an earlier one covers it. Returns whether it was added. */
-bool cover_add(struct cover *c, size_t header, const uint32_t *state, size_t count);
+bool cover_add(struct cover *c, size_t header, const uint32_t *state, size_t count, uint32_t held);
 uint64_t cover_memory(const struct cover *c);
 void cover_free(struct cover *c); /* and zeroes it */
