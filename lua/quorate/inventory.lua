@@ -2,7 +2,9 @@
 local inventory = {}
 
 --- As in core/src/machine/inventory.h.
-inventory.Kind = { PLAIN = "p", WRITTEN = "w", INITIAL = "i", TRANSIENT = "t", OMITTED = "o", RENAMED = "r" }
+inventory.Kind = {
+   PLAIN = "p", WRITTEN = "w", INITIAL = "i", TRANSIENT = "t", OMITTED = "o", LOADED = "l", RENAMED = "r",
+}
 
 function inventory.line(kind, name, hash)
    return ("%s%08x"):format(kind, (hash or 0) & 0xffffffff) .. name:gsub("\n", " ") .. "\n"

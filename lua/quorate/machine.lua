@@ -110,8 +110,6 @@ function machine.take(given)
    end
 end
 
-local LOADED <const> = "the variable %s has data until migrate() moves it"
-
 local UNMADE <const> = setmetatable({}, {
    __index = function()
       error("the state machine could not be made", 0)
@@ -119,12 +117,11 @@ local UNMADE <const> = setmetatable({}, {
 })
 
 --- The inventory: these lines, and one for each loss.
-local function inventory_of(lines, ...)
-   for _, losses in ipairs { ... } do
-      for _, text in ipairs(losses) do
-         lines[#lines + 1] = inventory.line(inventory.Kind.OMITTED, text)
-      end
+local function inventory_of(lines, omitted, losses)
+   for _, text in ipairs(omitted) do
+      lines[#lines + 1] = inventory.line(inventory.Kind.OMITTED, text)
    end
+   table.move(losses, 1, #losses, #lines + 1, lines)
    return lines[1] and inventory.of(lines) or ""
 end
 
@@ -269,7 +266,7 @@ function machine.live(given, by_hand)
       local names = old:load(saved)
       forget_changes()
       for name in next, names do
-         watched.changed[name] = not watched.transient[name] and LOADED:format(name) or nil
+         watched.changed[name] = not watched.transient[name] and variables.LOADED or nil
       end
       return inventory_of(fields and fields:loaded(saved) or {}, keepers[number].hidden, watched:losses())
    end

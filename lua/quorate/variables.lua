@@ -2,6 +2,7 @@
 --- module. No snapshot has such data. A handle such as a database connection shows no change, so it always counts.
 ---
 --- In the simulator, the script runs between two commands. So small variables are also compared before each command.
+local inventory = require "quorate.inventory"
 local shared = require "quorate.shared"
 local watch = require "quorate.watch"
 
@@ -103,12 +104,17 @@ function Variables:look_in_turn()
    self:look(all_sizes)
 end
 
---- What a snapshot would lack, as a list of texts.
+--- Stands in `changed` for a variable whose data has come from a snapshot.
+variables.LOADED = {}
+
+--- What a snapshot would lack, as lines of the inventory.
 function Variables:losses()
    local found = {}
    for _, some in ipairs { self.handles, self.changed } do
-      for _, text in next, some do
-         found[#found + 1] = text
+      for name, text in next, some do
+         local is_loaded = text == variables.LOADED
+         found[#found + 1] = is_loaded and inventory.line(inventory.Kind.LOADED, name)
+            or inventory.line(inventory.Kind.OMITTED, text)
       end
    end
    table.sort(found)

@@ -42,9 +42,12 @@ static void add_line(struct inventory *i, const uint8_t *line, size_t size) {
     struct field_hash field = {.name = (uint32_t)hash_bytes(line + NAME_AT, size - NAME_AT, 0),
                                .value = number_at(line + 1),
                                .kind = (char)line[0]};
-    text_format(name, sizeof name, "%.*s", (int)(size - NAME_AT), (const char *)line + NAME_AT);
+    bool loaded = field.kind == FIELD_LOADED;
+    text_format(name, sizeof name, loaded ? "the variable %.*s has data until migrate() moves it" : "%.*s",
+                (int)(size - NAME_AT), (const char *)line + NAME_AT);
     unicode_clean(name, sizeof name);
-    if (field.kind == FIELD_OMITTED)
+    i->never_saved |= field.kind == FIELD_OMITTED;
+    if (field.kind == FIELD_OMITTED || loaded)
         list_add(i->omitted, sizeof i->omitted, "; ", name);
     else if (field.kind == FIELD_RENAMED)
         name_add(i->renamed, name);

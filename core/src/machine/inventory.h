@@ -22,6 +22,7 @@ enum field_kind {
     FIELD_TRANSIENT = 't', /* never compared, also if another node's code still saves it */
     /* These have no hash. */
     FIELD_OMITTED = 'o', /* the snapshot lacks data; in place of a name, the line says where and why */
+    FIELD_LOADED = 'l',  /* a variable that the last loaded snapshot has, and the next would lack */
     FIELD_RENAMED = 'r', /* the last snapshot that was loaded has it, and the code seems to have renamed it */
 };
 
@@ -50,6 +51,7 @@ struct inventory {
     char names[FIELDS_MAX][FIELD_NAME_MAX];
     /* Lists. uncompared: the written fields that `hashes` has no room for. */
     char omitted[2 * FIELD_LIST_MAX], renamed[FIELD_LIST_MAX], uncompared[FIELD_LIST_MAX];
+    bool never_saved; /* `omitted` has more than FIELD_LOADED */
 };
 
 /* Moves the inventory from the end of a reply to `out`, which is empty if the reply has none. */

@@ -37,7 +37,7 @@ def _retire(o: Operator, host: Host) -> None:
     o.command("member", "remove", str(host.node))
     o.hosts.pop(host.node).end()
     o.write()
-    if str(host.node) in str(o.remote.node(o.remote.wait_leader(PATIENCE)).voters).split():
+    if str(host.node) in str(o.remote.node(o.remote.wait_leader(PATIENCE))["voters"]).split():
         raise UnmendedError(f"{host} still votes, although `member remove` has succeeded")
 
 

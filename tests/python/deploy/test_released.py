@@ -495,7 +495,8 @@ def test_a_machine_whose_field_the_last_release_omitted_is_upgraded(tmp_path, la
 @pytest.mark.slow
 @with_source
 def test_wait_stops_an_upgrade_that_would_lose_an_omitted_field(tmp_path):
-    with Coded(tmp_path, UNSAVABLE["python"], "python", 3, ("snapshot_threshold = 10",), (1, 2, 3)) as nodes:
+    code = python("self.ids = (n for n in range(999))", "next(self.ids)", "0")
+    with Coded(tmp_path, code, "python", 3, ("snapshot_threshold = 10",), (1, 2, 3)) as nodes:
         nodes.call(*range(30))
         nodes.old.remove(1)
         nodes.restart(1)

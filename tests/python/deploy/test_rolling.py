@@ -121,7 +121,7 @@ def test_a_large_node_is_refused_if_only_its_replay_has_changed_data(tmp_path):
         assert nodes.tool("wait").endswith(APPROVED)
         follower = follower_of(nodes)
         nodes.restart(follower, code=large(2))
-        assert eventually(lambda: is_refused_for(nodes, f"n{follower}: its data differs"))
+        assert eventually(lambda: is_refused_for(nodes, "its data differs"))
         nodes.restart(follower, code=large(1))
         assert "replay" not in nodes.tool("wait")
         nodes.restart(code=large(2))

@@ -235,6 +235,7 @@ static void say_wanted(const struct live *l, json_t *answer) {
     put_bool(answer, "hashes", own->begun.index);
     put_text(answer, "failure", own->failure.text);
     put_text(answer, "omitted", own->inventory.omitted);
+    put_bool(answer, "never_saved", own->inventory.never_saved);
     pthread_mutex_unlock(&h->mutex);
 }
 

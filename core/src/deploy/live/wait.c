@@ -109,7 +109,7 @@ static void hear_wanted(struct waiting *w, uint16_t place, const json_t *answer)
     if (*failure)
         text_fit(w->failure, sizeof w->failure, "n%u cannot write it: %.*s", node, (int)strcspn(failure, "\n"),
                  failure);
-    w->omits[place] = *text_at(answer, "omitted");
+    w->omits[place] = has(answer, "never_saved");
     w->earlier[place] = !json_object_get(answer, "at");
     if (!*w->omitted) text_format(w->omitted, sizeof w->omitted, "%s", text_at(answer, "omitted"));
 }

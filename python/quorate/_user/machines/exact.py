@@ -238,7 +238,7 @@ class Fields:
 
     def _losses(self, all_sizes: bool) -> list[str]:
         """Lines of the inventory. Call it after `_save`."""
-        return [line(Kind.OMITTED, one) for one in self._omitted + self._variables.losses(all_sizes)]
+        return [line(Kind.OMITTED, one) for one in self._omitted] + self._variables.losses(all_sizes)
 
     def save(self, purpose: int = 1) -> bytes:
         """`purpose`: see qrt_reply_purpose."""

@@ -6,7 +6,8 @@ from __future__ import annotations
 class Kind:
     """As in core/src/machine/inventory.h."""
 
-    PLAIN, WRITTEN, INITIAL, TRANSIENT, OMITTED, RENAMED = "p", "w", "i", "t", "o", "r"
+    PLAIN, WRITTEN, INITIAL, TRANSIENT = "p", "w", "i", "t"
+    OMITTED, LOADED, RENAMED = "o", "l", "r"
 
 
 def line(kind: str, name: str, hashed: int = 0) -> str:

@@ -18,6 +18,7 @@ from typing import Any
 
 from quorate._user.calls.impure import is_global_random
 from quorate._user.machines.graph import Code, hashed_by_value, is_any_lock
+from quorate._user.machines.inventory import Kind, line
 from quorate._user.objects.contents import contents, is_bookkeeping
 from quorate._user.objects.state import CONTAINERS, HOLDERS, NotStateError, parts_of, public_name
 from quorate._user.objects.state_bytes import glance
@@ -219,12 +220,13 @@ class Variables(SharedWatch):
                 self.written[place.name] = place
 
     def losses(self, all_sizes: bool = True) -> list[str]:
-        """What a snapshot would lack, in words."""
+        """What a snapshot would lack, as lines of the inventory."""
         self.note_changes(all_sizes)
         found = {one.place.name: f"holds a {one.handle}" for one in self.all if one.handle}
         found |= dict.fromkeys(self.written, "has changed")
-        found |= dict.fromkeys(filter(self.counts, self.loaded), "has data until migrate() moves it")
+        loaded = sorted(filter(self.counts, self.loaded))
         opened = [
             f"a command opens the database {name}" for name in sorted(self._databases - {*self._transient})
         ]
-        return [f"the variable {name} {found[name]}" for name in sorted(found)] + opened
+        lost = [f"the variable {name} {found[name]}" for name in sorted(found) if name not in loaded] + opened
+        return [line(Kind.OMITTED, one) for one in lost] + [line(Kind.LOADED, name) for name in loaded]

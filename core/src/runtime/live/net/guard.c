@@ -51,9 +51,9 @@
 #define PLAIN_BYTES 80
 #define HANDSHAKE_NS INT64_C(3000000000) /* more than a handshake may take (socket.c) */
 #define UNNAMED 0
-#define ROOM_PER_EXTRA 24   /* unnamed connections may exceed `room` by one part in this many */
-#define KEPT_LEAST 64       /* descriptors for peers, files, and connections that libzmq accepts before the guard acts */
-#define PLACES 8            /* addresses of a key */
+#define ROOM_PER_EXTRA 24 /* unnamed connections may exceed `room` by one part in this many */
+#define KEPT_LEAST 64     /* descriptors for peers, files, and connections that libzmq accepts before the guard acts */
+#define PLACES 8          /* addresses of a key */
 #define COUNT_MAX INT32_MAX /* a local connection's peek offset counts down from here */
 
 struct connection {
