@@ -68,6 +68,13 @@ def test_the_retries_of_open_transactions_fit_the_cost_of_messages():
     assert found.ok, found
 
 
+def test_no_backup_owes_what_an_asynchronous_primary_has_lost():
+    run = run_file({"protocol": "primary-backup"}, 8098)
+    assert run["options"]["mode"] == "async"
+    with q.replay(run) as c:
+        assert c.check()["progress"].verdict == "ok"
+
+
 def test_a_cost_of_messages_skips_no_check_of_the_detector():
     """A replay lists the properties that its file calls violated."""
     run = run_file({"protocol": "raft", "options": {"detector": "timeout", "message_time": "1ms"}}, 1)

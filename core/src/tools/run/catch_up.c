@@ -52,7 +52,7 @@ static bool group_catches_up(struct cluster *c, const struct run_spec *spec, uin
     int64_t patience = 10 * spec->patience * spec->election_timeout, until = cluster_now(c) + patience;
     c->class->look(c->runtime, group, &s);
     uint64_t target = committed(&s);
-    for (uint16_t late = 0; (late = laggard(c, spec, &s, target, late)); c->class->look(c->runtime, group, &s)) {
+    for (uint16_t late = 0; (late = laggard(c, spec, &s, target, late));) {
         if (cluster_now(c) >= until) {
             char shard[24] = "";
             if (group) text_format(shard, sizeof shard, " of shard %u", group);
@@ -64,6 +64,8 @@ static bool group_catches_up(struct cluster *c, const struct run_spec *spec, uin
             return false;
         }
         if (!run_for(c, spec->election_timeout / 4)) break;
+        c->class->look(c->runtime, group, &s);
+        if (seen_leader(&s) && committed(&s) < target) target = committed(&s); /* an early answer may be lost */
     }
     return true;
 }
