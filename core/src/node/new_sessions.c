@@ -15,6 +15,7 @@ struct request {
     uint16_t client;
     uint64_t number;
     uint64_t session; /* 0: not answered yet */
+    uint64_t used;    /* by a write that came before the answer, because a chain's tail answers first */
     int64_t since;    /* when it arrived, or was answered */
 };
 
@@ -119,10 +120,12 @@ void new_sessions_answered(struct new_sessions *t, struct asker who, const struc
     if (a->status != QRT_OK || a->data.size != sizeof r->session) return drop_request(t, r);
     memcpy(&r->session, a->data.data, sizeof r->session);
     r->since = t->opened;
+    if (r->session == r->used) drop_request(t, r);
 }
 
 void new_sessions_used(struct new_sessions *t, uint16_t client, uint64_t session, int64_t now) {
     struct request *r = request_of_client(t, client);
+    if (r) r->used = session;
     if (!r || !session || r->session != session) return;
     int64_t average = first_write_ns(t, now), needed = now - r->since;
     t->first_write_ns = average + ((needed < NEW_NS_MAX / 2 ? needed : NEW_NS_MAX / 2) - average) / 8;
@@ -138,8 +141,10 @@ struct new_sessions *new_sessions_clone(const struct new_sessions *t) {
 }
 
 uint64_t new_sessions_fold(uint64_t hash, const struct new_sessions *t) {
-    for (size_t i = 0; t && i < t->count; i++)
-        hash = hash_fold(hash_fold(hash_fold(hash, t->list[i].client), t->list[i].number), t->list[i].session);
+    for (size_t i = 0; t && i < t->count; i++) {
+        const struct request *r = &t->list[i];
+        hash = hash_fold(hash_fold(hash_fold(hash_fold(hash, r->client), r->number), r->session), r->used);
+    }
     return t && t->count ? hash_fold(hash, t->batch) : hash;
 }
 

@@ -110,3 +110,9 @@ def test_a_chain_that_has_lost_a_request_for_a_session_gets_another(link):
         c.apply(q.Plan().at(0.01, "heal"))
         c.client().put("a", "1", timeout=2)
         assert c.client().get("a") == "1"
+
+
+def test_a_session_that_is_used_before_the_head_has_answered_is_not_new():
+    with q.Cluster("chain-replication", nodes=6, sessions=1) as c:
+        for _ in range(20):
+            c.client().put("a", "1", timeout=0.5)
