@@ -257,7 +257,7 @@ static void tail_commits_past_a_server(struct story *s, bool wrong) {
 
 static void server_joins_too_early(struct story *s, bool wrong) {
     starts(s, 3, QRT_START_RECOVERED, QRT_ROLE_RECOVERING);
-    for (uint16_t node = 1; node <= (wrong ? 2 : 3); node++) appends(s, node, 1, 1);
+    for (uint16_t node = 1; node <= (uint16_t)(wrong ? 2 : 3); node++) appends(s, node, 1, 1);
     DOES(s, 2, COMMIT, .detail = 3, .index = 1);
     DOES(s, 3, ROLE, .detail = QRT_ROLE_FOLLOWER);
 }

@@ -62,9 +62,10 @@ static struct member *member_of(struct group *g, uint16_t node) {
 /* ---- events ---- */
 
 static void crash_all_groups(struct lemmas *l, const qrt_event *e, uint64_t number) {
-    for (uint16_t i = 0; i < l->group_count; i++) {
+    for (size_t i = 0; i < l->group_count; i++) {
         qrt_event in_group = *e;
-        struct group *g = l->groups[in_group.group = i];
+        in_group.group = (uint16_t)i;
+        struct group *g = l->groups[i];
         if (g && g->members[e->node]) log_step(&(struct step){l, g, g->members[e->node], &in_group, number});
     }
 }

@@ -112,7 +112,7 @@ static qrt_status open_old_store(struct rebuild_live *r, uint16_t node, struct b
 static qrt_status choose_log(struct rebuild_live *r, uint16_t group, struct error *e) {
     struct best_log *b = &r->best[group];
     struct group_config g;
-    for (uint16_t node = 1; node <= r->record.nodes; node++) {
+    for (uint16_t node = 1; node <= (uint16_t)r->record.nodes; node++) {
         struct recall log;
         if (!r->old[node]) continue;
         qrt_status status =
@@ -184,7 +184,7 @@ static qrt_status reconcile_shards(struct rebuild_live *r, struct buffer *out, s
 
 static qrt_status choose_logs(struct rebuild_live *r, struct buffer *out, struct error *e) {
     bool any = false, loses = false;
-    for (uint16_t node = 1; node <= r->record.nodes; node++)
+    for (uint16_t node = 1; node <= (uint16_t)r->record.nodes; node++)
         if (open_old_store(r, node, out, e)) return e->status;
     for (uint16_t group = shards_first(&r->shards); group <= r->shards.count; group++) {
         if (choose_log(r, group, e)) return e->status;
@@ -274,7 +274,7 @@ static qrt_status write_group(const struct rebuild_live *r, uint16_t group, stru
     struct log_copy c = {.error = e};
     struct group_config g;
     struct error why = {0};
-    for (uint16_t node = 1; node <= r->record.nodes; node++) {
+    for (uint16_t node = 1; node <= (uint16_t)r->record.nodes; node++) {
         bool first = !group || shards_has(&r->shards, group, node);
         if (group && b->log.voters ? (b->log.members & shards_bit(node)) != 0 : first)
             c.to[c.count++] = r->new[node];

@@ -1,6 +1,7 @@
 /* What shards owe while faults last. A shard with a connected majority of its voters has a leader that has committed an
  * entry of its own, and that a majority hears. With replace_after, it also completes its replacements: it comes to have
  * `replicas` voters, no learner, and no voter that a majority cannot hear. */
+#include "fault/faults.h"
 #include "tools/run/liveness/parts.h"
 
 static uint64_t voters_seen(const struct runner *r, uint16_t group, const struct protocol_status *s) {
