@@ -210,7 +210,13 @@ def test_a_counterexample_without_a_loss_does_not_blame_the_links():
     assert result.confirmed and HINT not in str(result)
 
 
-LOSSY = [{}, {"duplicates": 0}, {"partial_order": False}, {"links": "fifo", "duplicates": 0}, {"links": "fifo"}]
+LOSSY = [
+    {},
+    {"duplicates": 0},
+    {"partial_order": False},
+    {"links": "fifo", "duplicates": 0},
+    {"links": "fifo"},
+]
 
 
 @pytest.mark.parametrize("bounds", LOSSY, ids=str)

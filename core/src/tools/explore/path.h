@@ -8,6 +8,7 @@
 struct step *path_to_state(struct search *s, uint32_t state, const struct fingerprint *after, size_t *count);
 /* The same for the violation that has ended the last walk. */
 struct step *path_to_violation(struct search *s, size_t *count);
+/* The losses that are no steps with system.overtakes. */
 size_t path_losses(const struct step *path, size_t count);
 /* Takes these steps without reductions, and gives the states before and after the last one. */
 void path_follow(struct system *s, const struct step *path, size_t count, struct words *before, struct words *after);
