@@ -37,7 +37,7 @@ def holding(make):
 def test_the_real_clock_and_the_global_generator_leave_the_verdict_unknown(make):
     result = holding(make)
     assert result.verdict == result.properties["one"] == "unknown" and not result.complete
-    assert "a real clock or a global generator" in headline(result) and result.warnings
+    assert "the real clock or a global generator" in headline(result) and result.warnings
 
 
 def test_sleeping_changes_no_verdict():

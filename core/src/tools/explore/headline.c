@@ -8,6 +8,7 @@
 #include "check/outcome.h"
 
 #define CUTS 13
+#define IMPURE_REMEDY "use timers and the node's own generator"
 
 static const char *const spent[][2] = {[SEARCH_MEMORY] = {"the memory was used up", "; raise `memory`"},
                                        [SEARCH_TIME] = {"the time was up", "; raise `seconds`"},
@@ -33,7 +34,7 @@ static size_t list_left_out(const struct extent *e, struct left_out list[CUTS]) 
         {CUT_REPEATS, "repeats %u", e->repeats, "raise `repeats`"},
         {CUT_ORDERS, "some orders of dicts", 0, "set `ordered`"},
         {CUT_POPS, "some results of set.pop()", 0, e->pop},
-        {CUT_IMPURE, "some values of a real clock or a global generator", 0, "use timers and the node's own generator"},
+        {CUT_IMPURE, "some values of a clock or generator", 0, IMPURE_REMEDY},
         {CUT_DRAWS, "some outcomes of a draw", 0, "let a step draw from at most 256 outcomes"},
         {CUT_HELD, "timers that wait for endless messages", 0, "set `early_timeouts`"},
         {CUT_GROWTH_TIME, "the completed bounds", 0, "raise `seconds`"},
@@ -156,6 +157,8 @@ void headline_report(const struct extent *e, const struct verdicts *v, json_t *r
         say_spent(e, text);
     else if (verdict == VERDICT_UNKNOWN && verdicts_worst(v) == VERDICT_OK)
         say_caveats(outcome, text);
+    else if (e->cut & CUT_IMPURE)
+        buffer_printf(text, "unknown: " IMPURE_CALL ", whose other values were not tried; " IMPURE_REMEDY);
     else if (count)
         say_cut(e, list, count, verdict == VERDICT_UNKNOWN, text);
     else if (verdict == VERDICT_UNKNOWN)

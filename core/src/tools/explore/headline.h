@@ -6,6 +6,7 @@
 #include "check/verdicts.h"
 #include "tools/explore/search.h"
 
+#define IMPURE_CALL "a handler uses the real clock or a global generator"
 #define ORDER_NOT_VARIED "the order of sets or tables with strings was not varied"
 #define UNLIKELY_RUN "an endless run makes no progress, but it needs the same draws for ever, so its probability is 0"
 
