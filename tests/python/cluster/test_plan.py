@@ -6,6 +6,7 @@ import pytest
 import quorate as q
 from abilities import TAKE_REQUESTS
 from sizes import sized
+from verdict_support import finds_nothing
 
 PLAN = (
     q.Plan()
@@ -107,7 +108,7 @@ def test_drawn_plans_stay_inside_the_fault_model(protocol: str):
             workload = q.Workload(clients=4, operations=0, machine=None if kv(c) else "values")
             c.load(workload, wait=False)
             c.run(3.5)
-            assert c.check().ok, f"{protocol}, seed {seed}"
+            assert finds_nothing(c.check()) if protocol == "null" else c.check().ok, f"seed {seed}"
 
 
 def kv(c: q.Cluster) -> bool:
