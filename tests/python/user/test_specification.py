@@ -321,8 +321,9 @@ def test_equal_messages_are_counted_where_none_is_lost():
     assert q.explore(Twice, nodes=2, eventually=lambda nodes: all(n.got == 2 for n in nodes.values())).ok
 
 
-def has_bad_cycle(steps, good):
-    """The oracle for a node that draws its next state: a reachable bad state is on a cycle, or ends a run."""
+def verdict_of_walk(steps, good):
+    """The oracle for a node that draws its next state: a reachable bad state is on a cycle, or ends a run.
+    A cycle that a draw can leave for good has the probability 0."""
 
     def reach(first):
         found = set(first)
@@ -330,7 +331,10 @@ def has_bad_cycle(steps, good):
             found |= more
         return found
 
-    return any(at not in good and (not steps[at] or at in reach(steps[at])) for at in reach([0]))
+    bad = reach([0]) - good
+    if any(all(at in reach([to]) for to in reach([at])) for at in bad):
+        return "violated"
+    return "unknown" if any(at in reach(steps[at]) for at in bad) else "ok"
 
 
 @pytest.mark.parametrize("seed", range(30))
@@ -352,7 +356,7 @@ def test_fair_cycles_against_an_oracle(seed):
                 self.set_timer("go", 1)
 
     result = q.explore(Walk, nodes=1, eventually=lambda nodes: nodes[1].at in good)
-    assert result.verdict == ("violated" if has_bad_cycle(steps, good) else "ok")
+    assert result.verdict == verdict_of_walk(steps, good)
     assert result.confirmed is not False
 
 

@@ -139,7 +139,9 @@ def test_the_cache_saves_work_and_changes_no_result(monkeypatch, ordered):
         return found.verdict, found.distinct, found.depth
 
     forms, form_of = [], exploration.form_of
-    monkeypatch.setattr(exploration, "form_of", lambda node: forms.append(node.id) or form_of(node))
+    monkeypatch.setattr(
+        exploration, "form_of", lambda node, form: forms.append(node.id) or form_of(node, form)
+    )
     cached, written = explore(), len(forms)
     monkeypatch.setattr(Keys, "of", lambda *_: None)
     assert explore() == cached
