@@ -27,7 +27,8 @@ local BY_HAND = set [[
    qrt_mixture_failed qrt_mixture_info_get qrt_mixture_set qrt_node_number qrt_status_name qrt_strerror
    qrt_ctx_now qrt_ctx_wall qrt_judged_clock
    qrt_ctx_watched qrt_ctx_impure qrt_reply_compares qrt_cluster_raised qrt_failed_with
-   qrt_reply_known qrt_reply_unordered qrt_sweep_values qrt_trace_columns qrt_trace_line]] -- C files beside this one wrap them
+   qrt_reply_known qrt_reply_unordered
+   qrt_sweep_values qrt_trace_columns qrt_trace_line]] -- C files beside this one wrap them
 
 local LEFT_OUT = set [[
    qrt_close qrt_hold qrt_release

@@ -23,7 +23,7 @@ def verdict_of(kind, **bounds):
 
 
 def avoiding(r):
-    """A goal that is false while some node has or has recovered a certain value, or has heard a text twice."""
+    """A goal that is false while some node has or recovers a certain value, or has heard a text twice."""
     value = r.randrange(VALUES)
     is_bad = r.choice(
         [lambda n: n.value == value, lambda n: n.disk == value, lambda n: 2 in n.heard.values()]

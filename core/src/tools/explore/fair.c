@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/order.h"
 
 #define BACKLOG_MAX 255
 #define UPSET_BACKLOG 4 /* of a crash, or of a timeout while messages are under way: each multiplies the states */
@@ -280,7 +281,8 @@ void fair_expand(struct fair *f, bool owes) {
         if (next_base > base) add_overtaken(f, base);
         if (f->system->generous) add_sent_again(f, r);
     }
-    if (g->toss_count > tosses) qsort(g->tosses + tosses, g->toss_count - tosses, sizeof *g->tosses, compare_tosses);
+    if (g->toss_count > tosses)
+        sort_stable(g->tosses + tosses, g->toss_count - tosses, sizeof *g->tosses, compare_tosses);
     v.count = (uint32_t)g->edge_count - v.first;
     g->vertices[f->number] = v;
 }
