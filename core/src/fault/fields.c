@@ -326,7 +326,7 @@ void print_distribution(struct buffer *out, const struct distribution *d) {
     buffer_printf(out, pair ? "]}" : "}");
 }
 
-/* Escapes spaces, so that all spaces can be stripped from a plan's text (cluster/json/play_url.c). */
+/* Escapes spaces, so that all spaces can be stripped from a plan's text. */
 static void print_text(struct buffer *out, const char *text) {
     unicode_quote_coding(out, bytes_text(text), " \"\\\n");
 }
