@@ -136,7 +136,7 @@ static void test_a_lost_disk(void **state) {
     (void)state;
     const char *spec = "'crashes': 1, 'disk_loss': true, ";
     holds(spec, "'protocol': 'paxos', 'proposals': ['a']", 390);
-    holds(spec, "'protocol': 'raft', 'timeouts': 1", 19097);
+    holds(spec, "'protocol': 'raft', 'timeouts': 1", 9047);
     violates(spec, "'protocol': 'raft', 'timeouts': 1, 'bug': 'amnesia-votes'", "durability", 4);
 }
 
