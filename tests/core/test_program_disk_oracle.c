@@ -164,9 +164,63 @@ static void test_the_undo_log_is_bounded(void **state) {
         assert_int_equal(names_make(d, &from, S_IFREG, NULL), 0);
         assert_int_equal(contents_allocate(d, from.inode, 0, 0, UNDO_MAX / 2), 0);
         assert_int_equal(names_rename(d, &from, &to, 0), 0);
-        assert_true(d->used <= 2 * UNDO_MAX);
+        assert_true(d->used <= USED_FREELY + UNDO_MAX);
     }
     node_disk_free(d);
+}
+
+/* ---- syncs of a range ---- */
+
+#define RANGED_MAX (5 * BLOCK_BYTES)
+
+struct platter { /* what the disk has for certain */
+    uint8_t bytes[RANGED_MAX];
+    int64_t size;
+    int64_t shortest,
+        resized; /* the least and the last size of the truncations since the last sync; -1: there was none */
+};
+
+static void sync_pages(struct node_disk *d, struct inode *file, struct platter *p, int64_t from, int64_t to) {
+    sync_end(d, sync_begin_range(d, file, true, from, to));
+    if (p->resized >= 0) memset(p->bytes + p->shortest, 0, (size_t)(RANGED_MAX - p->shortest));
+    if (p->resized >= 0) p->size = p->resized;
+    p->shortest = RANGED_MAX, p->resized = -1;
+    from -= from % BLOCK_BYTES;
+    to = least(file->size, (to + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES);
+    assert_int_equal(pread(backing_file(d, file), p->bytes + from, (size_t)(to - from), from), to - from);
+    if (to > p->size) p->size = to;
+}
+
+static void take_ranged_step(struct node_disk *d, struct inode *file, struct platter *p, struct random *r) {
+    uint8_t bytes[RANGED_MAX];
+    contents_notice(d, file);
+    int64_t kind = random_between(r, 0, 7), offset = kind < 3 ? file->size : random_between(r, 0, file->size);
+    int64_t size = random_between(r, 0, (RANGED_MAX - offset) / 2);
+    memset(bytes, (int)random_between(r, 1, 255), sizeof bytes);
+    if (kind < 5 && size) contents_put(d, file, offset, bytes_of(bytes, (size_t)size));
+    if (kind == 5 && offset < file->size) {
+        contents_resize(d, file, p->resized = offset);
+        p->shortest = least(p->shortest, offset);
+    }
+    if (kind > 5 && offset < file->size) sync_pages(d, file, p, offset, offset + 1 + size / 2);
+}
+
+/* The oracle writes the pages of each range through. The worst cut leaves exactly these. */
+static void test_a_sync_of_a_range_saves_exactly_its_pages(void **state) {
+    (void)state;
+    for (uint64_t seed = 0; seed < SIZED(400, 20000); seed++) {
+        struct random r = random_stream(seed, 0, RANDOM_BENCH);
+        struct node_disk *d = disk_of(seed, seed % 2);
+        struct inode *file = find(d, PATHS[0]).inode;
+        struct platter p = {.shortest = RANGED_MAX, .resized = -1};
+        uint8_t left[RANGED_MAX];
+        for (int step = 0; step < 2 * STEPS; step++) take_ranged_step(d, file, &p, &r);
+        node_disk_crash(d, QRT_DISK_LOST, 0);
+        if (pread(backing_file(d, file), left, sizeof left, 0) != p.size || memcmp(left, p.bytes, (size_t)p.size))
+            fail_msg("seed %d", (int)seed);
+        assert_int_equal(d->undo_bytes, 0);
+        node_disk_free(d);
+    }
 }
 
 /* ---- names ---- */
@@ -310,6 +364,7 @@ int main(void) {
         slow(cmocka_unit_test(test_a_cut_mixes_the_versions_since_the_sync)),
         cmocka_unit_test(test_every_allowed_mix_happens),
         cmocka_unit_test(test_the_undo_log_is_bounded),
+        cmocka_unit_test(test_a_sync_of_a_range_saves_exactly_its_pages),
         slow(cmocka_unit_test(test_a_cut_leaves_exactly_the_allowed_names)),
         cmocka_unit_test(test_a_mapping_is_compared_unless_the_kernel_shows_it_idle),
     };

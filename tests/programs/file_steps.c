@@ -11,12 +11,14 @@
 
 #define NEW_TIME_US 12000 /* the kernel's clock for files may tick only 100 times a second */
 
-/* A zero is "_", and many zeros are "(4093)". */
+/* A zero is "_", and many zeros are "(4093)". A "!" follows the name after the step "chmod". */
 static void print_file(const char *path) {
     static char bytes[1 << 16];
     int fd = open(path, O_RDONLY);
     ssize_t size = read(fd, bytes, sizeof bytes);
-    fprintf(stderr, " %s=", path + 2);
+    struct stat s;
+    fstat(fd, &s);
+    fprintf(stderr, " %s%s=", path + 2, s.st_mode & S_IXUSR ? "!" : "");
     for (int at = 0, run; at < size; at += run) {
         for (run = 1; !bytes[at] && at + run < size && !bytes[at + run];) run++;
         if (run > 4)
@@ -54,7 +56,7 @@ static long carry_out(const char *verb, const char *path, const char *word, long
     if (!strcmp(verb, "link")) return link(path, word);
     if (!strcmp(verb, "remove")) return remove(path);
     if (!strcmp(verb, "mkdir")) return mkdir(path, 0755);
-    if (!strcmp(verb, "chmod")) return chmod(path, 0600);
+    if (!strcmp(verb, "chmod")) return chmod(path, 0700);
     if (!strcmp(verb, "fsync")) return fsync(open(path, O_RDONLY));
     if (!strcmp(verb, "fdatasync")) return fdatasync(open(path, O_RDONLY));
     return strcmp(verb, "syncfs") ? -1 : syncfs(open(".", O_RDONLY));

@@ -512,6 +512,90 @@ def segment_size_and_original_destination():
     return size > 0, original in {"ENOENT", "ENOPROTOOPT"}
 
 
+def rebind(first, old_option, new_option):
+    """Binds a server's port again, after one end of its connection has closed first."""
+    with socket.socket() as server:
+        server.setsockopt(SOL_SOCKET, old_option, 1)
+        server.bind((HERE, 0))
+        server.listen()
+        address = server.getsockname()
+        ends = {"client": socket.create_connection(address), "server": server.accept()[0]}
+    (abort if first == "reset" else socket.socket.close)(
+        ends.pop("client" if first == "client" else "server")
+    )
+    (other,) = ends.values()
+    events(other, POLLRDHUP)
+    if first != "server alone":
+        other.close()
+    with socket.socket() as again:
+        again.setsockopt(SOL_SOCKET, new_option, 1)
+        return outcome(again.bind, address)
+
+
+@probe
+def time_wait():
+    options = socket.SO_KEEPALIVE, socket.SO_REUSEADDR, socket.SO_REUSEPORT
+    firsts = "server", "server alone", "client", "reset"
+    return [rebind(first, old, new) for first in firsts for old in options for new in options]
+
+
+def full_unix_listener():
+    server = socket.create_server("", family=socket.AF_UNIX, backlog=0)
+    (first := socket.socket(socket.AF_UNIX)).connect(server.getsockname())
+    return server, first, socket.socket(socket.AF_UNIX)
+
+
+@probe
+def unix_connect_waits_for_the_backlog():
+    server, _, s = full_unix_listener()
+    s.setblocking(False)
+    at_once = outcome(s.connect, server.getsockname())
+    s.setblocking(True)
+    connects = waiting(s.connect, server.getsockname())
+    server.accept()
+    return at_once, connects(), s.send(b"x"), server.accept()[0].recv(1)
+
+
+@probe
+def unix_connect_ends_otherwise():
+    server, _, s = full_unix_listener()
+    connects = waiting(s.connect, server.getsockname())
+    server.close()
+    found = [connects()]
+    server, _, s = full_unix_listener()
+    s.setsockopt(SOL_SOCKET, socket.SO_SNDTIMEO, struct.pack("ll", 0, 10_000))
+    return found, outcome(s.connect, server.getsockname())
+
+
+@probe
+def unix_connect_and_signals():
+    libc, found = ctypes.CDLL(None, use_errno=True), []
+    before = signal.signal(signal.SIGALRM, lambda *_: None)
+    for interrupts in True, False:
+        server, _, s = full_unix_listener()
+        address = struct.pack("H", socket.AF_UNIX) + server.getsockname()
+        signal.siginterrupt(signal.SIGALRM, interrupts)
+        signal.setitimer(signal.ITIMER_REAL, 0.002, 0.002)
+        if not interrupts:
+            soon(server.accept)
+        found.append(libc.connect(s.fileno(), address, len(address)) and ctypes.get_errno())
+        signal.setitimer(signal.ITIMER_REAL, 0)
+    signal.signal(signal.SIGALRM, before)
+    return found
+
+
+@probe
+def unix_datagram_waits_for_room():
+    a, b = (socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) for _ in range(2))
+    a.bind("")
+    while (full := outcome(b.sendto, b"x", socket.MSG_DONTWAIT, a.getsockname())) == 1:
+        pass
+    sends = waiting(b.sendto, b"last", a.getsockname())
+    while a.recv(9) != b"last":
+        pass
+    return full, sends()
+
+
 if __name__ == "__main__":
     os.chdir(sys.argv[1])
     for one in PROBES:

@@ -175,18 +175,6 @@ static void add_unsent(struct cluster *c, struct outcome *o) {
                    "with run() or result()");
 }
 
-static void add_mapped_files(const struct cluster *c, struct outcome *o) {
-    struct buffer paths = {0};
-    size_t i;
-    json_t *path;
-    json_array_foreach(json_object_get(json_object_get(c->judged.workload, "disks"), "spared"), i, path)
-        buffer_printf(&paths, "%s%s", i ? ", " : "", text_of(path));
-    if (paths.size)
-        outcome_caveat(o, CAVEAT_NOT_MODELLED, "power cuts cannot hit mapped files, such as %s", buffer_text(&paths));
-    buffer_free(&paths);
-    program_disks_caveats(c, o);
-}
-
 static void add_liveness(const struct cluster *c, struct outcome *o) {
     if (*c->liveness.text) outcome_caveat(o, (enum caveat_kind)c->liveness.kind, "%s", c->liveness.text);
 }
@@ -223,7 +211,7 @@ struct outcome cluster_outcome(struct cluster *c) {
     add_liveness(c, &o);
     outcome_properties(&o, &c->judged.verdicts);
     caveat_of_breach(c, cluster_breach(c), &o);
-    add_mapped_files(c, &o);
+    program_disks_caveats(c, &o);
     add_missed_skew(c, &o);
     return o;
 }
@@ -237,7 +225,7 @@ json_t *cluster_seed_caveats(const struct cluster *c) {
     add_process_endings(c, &o);
     add_liveness(c, &o);
     caveat_of_breach(c, cluster_planned_breach(c), &o);
-    add_mapped_files(c, &o);
+    program_disks_caveats(c, &o);
     add_missed_skew(c, &o);
     return o.caveats;
 }

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import ast
+import errno
 import json
 import os
+import re
 import subprocess
 import sys
+import tempfile
 from itertools import pairwise
 from pathlib import Path
 from typing import Any
@@ -77,6 +80,19 @@ def test_calls_on_files_give_what_the_kernel_gives(home: Path, seed: int) -> Non
         assert ours == kernels, number
 
 
+def test_probes_of_files_agree_with_the_kernel(home: Path) -> None:
+    words = command("file_probes.py")
+    names = re.findall(r"@probe\ndef (\w+)", Path(words[-1]).read_text())
+    for name in names:
+        (home / name).write_text("old")
+    before = snapshot(home)
+    with q.Cluster(q.Program(words, cwd=home), logs=str(home.parent / "logs"), **IDLE) as c:
+        c.run(9)
+    assert snapshot(home) == before
+    alone = subprocess.run(words, cwd=home, input="", capture_output=True, text=True, check=True)
+    assert log(home) == alone.stderr.splitlines() and len(log(home)) == len(names)
+
+
 @pytest.mark.slow
 def test_files_are_private_survive_restarts_and_are_saved(home: Path) -> None:
     (home / "given").write_text("host")
@@ -127,7 +143,7 @@ def test_lua_tells_a_kill_from_a_power_cut(home: Path) -> None:
 
 WRITES = """
 from ctypes import CDLL, c_long as Long
-libc = CDLL(None); libc.mmap.restype = Long
+libc = CDLL(None); libc.mmap.restype = libc.strdup.restype = Long
 ways = {
     'write': lambda f: os.write(f, b'new'),
     'pwrite': lambda f: os.pwrite(f, b'new', 0),
@@ -145,6 +161,13 @@ ways = {
     '+RWF_DSYNC': lambda f: os.pwritev(f, [b'new'], 0, os.RWF_DSYNC),
     '+msync': lambda f: (os.write(f, b'new'), libc.msync(Long(libc.mmap(0, 3, 1, 1, f, 0)), 3, 4)),
     'mmap': lambda f: __import__('mmap').mmap(f, 3).write(b'new'),
+    'mprotect': lambda f: (at := Long(libc.mmap(0, 3, 1, 1, f, 0)), libc.mprotect(at, 3, 3),
+                           libc.memcpy(at, b'new', 3), libc.mprotect(at, 3, 1)),
+    'msync of a reader': lambda f: (os.write(f, b'new'),
+        libc.msync(Long(libc.mmap(0, 3, 1, 1, os.open('msync of a reader', os.O_RDONLY), 0)), 3, 4)),
+    'syncfs of memory': lambda f: (os.write(f, b'new'), libc.syncfs(os.open('/dev/shm', 0)), libc.syncfs(-1)),
+    'RWF_NOAPPEND': lambda f: libc.pwritev2(create('RWF_NOAPPEND', os.O_APPEND),
+        (Long * 2)(libc.strdup(b'new'), 3), 1, Long(0), 0x20) == 3 or os.write(f, b'new'),  # before Linux 6.9
 }
 if not read('new'):
     libc.mmap(0, 3, 3, 1, create('/dev/shm/no data'), 0)
@@ -159,23 +182,9 @@ say({name: read(name) for name in ways})
 def test_a_power_cut_takes_every_kind_of_write_unless_it_is_synced(home: Path) -> None:
     with cluster(home, WRITES) as c:
         reboot(c, disk="lost")
-        assert "(mmap) were never lost" not in str(c.check())
     before, after = said(home)
     assert set(before.values()) == {"new"}
     assert after == {name: "new" if "+" in name else "old" for name in before}
-
-
-def test_the_first_line_names_the_mapped_files_that_a_power_cut_spared(home: Path) -> None:
-    """Their mappings became writable only later."""
-    source = f"""{MAPPED}
-for name in 'lock', 'data':
-    os.write(f := create(name), b'x'); libc.mprotect(Long(mapped(f, protection=1)), PAGE, 3)"""
-    with cluster(home, source) as c:
-        c.run(1)
-        assert "mapped" not in str(c.check()).splitlines()[0]
-        reboot(c, disk="lost")
-        assert str(c.check()).splitlines()[0].endswith("cannot hit mapped files, such as data, lock")
-        assert "(mmap) were never lost, such as those to data" in str(c.check())
 
 
 MAPPED = """
@@ -214,7 +223,7 @@ say({{step: pages(step) for step in steps}})"""
     with cluster(home, source) as c:
         reboot(c)
         reboot(c, disk="lost")
-        assert "lost 12288 unsynced bytes of None" in str(c.check()) and "mapped files" not in str(c.check())
+        assert "lost 12288 unsynced bytes of None" in str(c.check())
     written, killed, cut = said(home)
     assert killed == written and cut == AFTER_A_STORE
 
@@ -226,13 +235,6 @@ say(m[0], m[-1]); m[-1] = 1; m.flush(); m[0] = m[-1] = 2"""
     with cluster(home, source) as c:
         reboot(c, disk="lost")
     assert said(home) == [(0, 0), (0, 1)]
-
-
-def test_a_mapping_that_becomes_writable_later_is_a_caveat(home: Path) -> None:
-    source = MAPPED + "os.write(f := create('f'), b'o'); libc.mprotect(Long(mapped(f, 0, 1)), PAGE, 3)"
-    with cluster(home, source) as c:
-        reboot(c, disk="lost")
-        assert "not-modelled" in [caveat.kind for caveat in c.check().caveats]
 
 
 @pytest.mark.parametrize(("model", "left"), [("ext4", "x"), ("posix", None)])
@@ -721,3 +723,128 @@ libc.inotify_add_watch(events := libc.inotify_init(), b'f', IN_MODIFY | IN_ATTRI
 create('f'); os.write(f, b'x'); say(list(os.read(events, 999)[4::16]) == [IN_MODIFY])"""
     cluster(home, source).close()
     assert said(home) == [True]
+
+
+def test_only_a_linked_and_synced_file_without_a_name_survives(home: Path) -> None:
+    source = """
+say({name: read(name) for name in os.listdir()}, os.statvfs('.').f_bavail >> 18)
+for name in ('synced', 'unsynced', None, None, None) * (not os.listdir()):
+    os.write(f := os.open('.', os.O_WRONLY | os.O_TMPFILE), b'x')
+    if name: os.link(f'/proc/self/fd/{f}', name, dst_dir_fd=os.open('.', 0))
+    else: os.posix_fallocate(f, 0, 3 << 30)
+    if name == 'synced': os.fsync(f)
+    os.close(f)"""
+    with cluster(home, source) as c:
+        reboot(c, disk="lost")
+    assert said(home) == [({}, 4), ({"synced": "x"}, 3)]
+
+
+@pytest.mark.parametrize("model", ["ext4", "posix"])
+def test_a_power_cut_sets_permissions_back_unless_fsync_has_saved_them(home: Path, model: str) -> None:
+    source = """
+if not read('a'):
+    for name in 'abc': os.write(f := create(name), b'x'); os.fchmod(f, 0o600)
+    os.sync()
+    os.chmod('a', 0o640); os.chmod('a', 0o644); os.fsync(create('a'))
+    os.chmod('b', 0o644); os.fdatasync(create('b')); os.chown('c', 54321, 54321)
+say([oct(os.stat(name).st_mode)[-3:] for name in 'ab'], os.stat('c').st_uid == os.getuid())"""
+    with cluster(home, source, disk_model=model) as c:
+        reboot(c, disk="lost")
+        assert "lost the unsynced change of permissions of b" in str(c.check())
+    assert said(home) == [(["644", "644"], False), (["644", "600"], True)]
+
+
+@pytest.mark.parametrize(("mebibytes", "left"), [(200, None), (2000, "")])
+def test_a_large_removal_saves_no_data(home: Path, mebibytes: int, left: str | None) -> None:
+    """Beyond a quarter of the disk it saves the names, and the verdict says so."""
+    source = f"""
+say(read('output'))
+os.posix_fallocate(create('segment'), 0, {mebibytes} << 20)
+os.write(create('output'), b'x'); os.unlink('segment'); create('manifest')"""
+    with cluster(home, source) as c:
+        assert not unmodelled(c)
+        reboot(c, disk="lost")
+        assert ("saved by itself" in unmodelled(c)) == (left is not None)
+    assert said(home) == [None, left]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("later", "named"), [(0, True), (42, False)])
+def test_a_large_truncation_saves_only_its_own_file(home: Path, later: int, named: bool) -> None:
+    source = """
+print('{"src": "n0", "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1}}', flush=True)
+say(read('output'))
+if not read('large'):
+    os.write(f := create('large'), b'x' * (130 << 20)); os.fsync(f)
+    os.write(create('output'), b'x'); os.ftruncate(f, 1); create('manifest')"""
+    with cluster(home, source) as c:
+        c.run(later)
+        reboot(c, disk="lost")
+        assert ("large: the disk could not keep" in unmodelled(c)) == named
+    assert said(home) == [None, "" if named else "x"]
+
+
+@pytest.mark.parametrize(
+    ("call", "says"),
+    [
+        ("os.rename(path, 'f')", "EXDEV"),
+        ("os.link(path, 'f')", "EXDEV"),
+        ("libc.syncfs(create('f'))", "syncfs"),
+    ],
+)
+def test_a_call_across_the_hosts_mounts_is_a_caveat(home: Path, call: str, says: str) -> None:
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as elsewhere:
+        if os.stat(elsewhere).st_dev == home.stat().st_dev:
+            pytest.skip("needs two file systems")
+        for folder in elsewhere, home.parent:
+            source = f"{MAPPED}os.write(create(path := '{folder}/new'), b'x'); read('f') or {call}"
+            with cluster(home, source) as c:
+                reboot(c, disk="lost")
+                assert (says in unmodelled(c)) == (folder == elsewhere)
+
+
+def test_no_other_call_changes_a_file_of_the_host(home: Path) -> None:
+    (home / "f").write_text("host")
+    before = snapshot(home)
+    source = f"""{FAILING}
+import ctypes, fcntl, socket, struct
+f, libc = os.open('f', os.O_RDONLY), ctypes.CDLL(None)
+NO_DUMP, SET_FLAGS, SET_ATTRIBUTES, SET_VERSION = 0x40, 0x40086602, 0x401C5820, 0x40087602
+say([error(fcntl.ioctl, f, request, struct.pack('7i', NO_DUMP << (request == SET_ATTRIBUTES), *[0] * 6))
+     for request in (SET_FLAGS, SET_ATTRIBUTES, SET_VERSION)])
+say(error(open, f'/proc/self/../..{{os.getcwd()}}/f', 'w'), read('/proc/self/../loadavg') is not None)
+say(error(socket.socketpair()[0].bind, 'socket'))
+view = mmap.mmap(f, 0, prot=mmap.PROT_READ)
+mapping, = (line.split()[0] for line in open('/proc/self/maps') if line.endswith('/f\\n'))
+os.write(os.open(f'/proc/self/map_files/{{mapping}}', os.O_WRONLY), b'node'); say(read('f'))"""
+    cluster(home, source).close()
+    assert said(home) == [[errno.EOPNOTSUPP] * 3, (errno.EACCES, True), errno.EAFNOSUPPORT, "node"]
+    assert snapshot(home) == before
+
+
+@pytest.mark.parametrize(
+    ("source", "says"),
+    [
+        (
+            "error(os.setxattr, 'f', 'user.a', b'x'); libc.syscall(437, 0, 0, 0, 0)",
+            "(extended attributes, openat2)",
+        ),
+        ("libc.fallocate(create('f'), 8, Long(0), Long(4096))", "a fallocate that moves data"),
+        ("error(os.posix_fallocate, create('g'), 0, 5 << 30)", "more than 4 GiB"),
+        ("libc.syscall(449, 0, 0, 0, 0, 0)", "futex_waitv"),
+        ("libc.socket(2, 1, 0)", "a program has no sockets"),
+        ("view = mapped(os.open('f', 0), protection=1); create('f')", "did not follow (f)"),
+        ("os.dup(os.open('f', 0)); create('f')", "did not follow (f)"),
+        ("libc.flock(os.open('f', 0), 1); create('f')", "did not follow (f)"),
+        (
+            "os.open('f', 0); create('f'); os.system('cp -p f g'); os.open('.', os.O_RDWR | os.O_TMPFILE)",
+            None,
+        ),
+    ],
+)
+def test_a_failure_names_what_only_the_simulator_cannot_do(home: Path, source: str, says: str | None) -> None:
+    (home / "f").write_text("host")
+    with cluster(home, f"{FAILING}{MAPPED}{source}; os._exit(1)") as c:
+        limits = c.check().limits
+    assert [says in line for line in limits] == [True] if says else not limits
+    assert not said(home)

@@ -28,6 +28,7 @@ SEQUENCES = {
     "truncate log 0; rename a b": "a=old log=1 | a=old log= | b=old log=",
     "rename a b; append log 2": "a=old log=1 | b=old log=1 | b=old log=1_ | b=old log=12",
     "rename a b; write log 2": "a=old log=1 | a=old log=2 | b=old log=1 | b=old log=2",
+    "chmod log; remove a": "a=old log=1 | a=old log!=1 | log!=1",
     # These syncs commit the journal.
     "rename a b; fsync .": "b=old log=1",
     "rename a b; fsync d": "b=old log=1",
@@ -39,7 +40,7 @@ SEQUENCES = {
     "rename a b; O_DSYNC log 2 at 1": "b=old log=12",
     "rename a b; write log 2; fsync log": "b=old log=2",
     "rename a b; O_SYNC log 2": "b=old log=2",
-    "rename a b; chmod log; fsync log": "b=old log=1",
+    "rename a b; chmod log; fsync log": "b=old log!=1",
     "rename a b; truncate log 0; fdatasync log": "b=old log=",
     "remove a; fallocate log 9; fdatasync log": "log=1(8)",
     "remove a; create n; fdatasync n": "log=1 n=",
@@ -56,7 +57,7 @@ SEQUENCES = {
     "rename a b; O_DSYNC log 2": "a=old log=2 | b=old log=2",
     "rename a b; write b new; fdatasync b": "a=new log=1 | b=new log=1",
     "rename a b; fsync log": "a=old log=1 | b=old log=1",
-    "remove a; chmod log; fdatasync log": "a=old log=1 | log=1",
+    "remove a; chmod log; fdatasync log": "a=old log=1 | log=1 | log!=1",
     "rename a d/a; syncfs; rename d e; fsync e/a": "d/a=old log=1 | e/a=old log=1",
     "append log 2; fsync .; remove a; fsync log": "a=old log=12 | log=12",
     "fallocate log 999; syncfs; remove a; O_DSYNC log 2 at 998": "a=old log=1(997)2 | log=1(997)2",
@@ -69,6 +70,13 @@ SEQUENCES = {
     "remove a; append n x; rename n a; fsync .": "a= log=1 | a=_ log=1 | a=x log=1",
     "append n xyz; truncate n 2; fsync .": "a=old log=1 n=__ | a=old log=1 n=xy",
     "append log 2; fsync log; remove a": "a=old log=12 | log=12",
+    # A synchronous write saves only its own pages, and the size up to them.
+    "write log 2; O_DSYNC log 3 at 600": "a=old log=2(599)3",
+    "write log 2; O_DSYNC log 3 at 8192": "a=old log=1(8191)3 | a=old log=2(8191)3",
+    "append log 2; O_SYNC log 3 at 8192": "a=old log=1(8191)3 | a=old log=12(8190)3",
+    "truncate log 4096; syncfs; append log 2; O_DSYNC log 3": (
+        "a=old log=3(4095) | a=old log=3(4096) | a=old log=3(4095)2"
+    ),
 }
 
 

@@ -104,6 +104,29 @@ def test_what_a_peer_sees_of_a_fault(tmp_path, fault, expected):
     assert said(tmp_path) == expected
 
 
+@pytest.mark.parametrize(
+    ("disk", "down", "binds"), [("kept", 58, "EADDRINUSE"), ("kept", 61, "None"), ("lost", 0, "None")]
+)
+def test_time_wait_outlasts_a_kill_for_a_minute_but_no_power_cut(tmp_path, disk, down, binds):
+    code = """
+server = socket.socket()
+say(taken := outcome(server.bind, ("", 8)))
+if not taken:
+    server.listen()
+    client = socket.create_connection((me, 8))
+    server.accept()[0].close()
+    client.close()
+"""
+    with cluster(tmp_path, code, nodes=1) as c:
+        c.run(1)
+        c.crash(1, disk=disk)
+        c.run(down)
+        c.restart(1)
+        c.run(0.5)
+    assert said(tmp_path) == ["None", binds]
+    assert ("set SO_REUSEADDR" in (tmp_path / "n0.log").read_text()) == (binds != "None")
+
+
 def test_keep_alive_finds_a_partition(tmp_path):
     code = """
 time.sleep(1)

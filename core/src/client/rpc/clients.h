@@ -6,6 +6,9 @@
  * has one request under way, and takes the reply from any node. After the recovery, a final read goes to every node.
  * Before that, servers that had faults get single requests, until one has changed something.
  *
+ * A program that crashes breaks its clients' connections, and refuses new ones until it runs again. So a client does not
+ * wait for its timeout, unless other nodes may answer it.
+ *
  * The workload test has no requests. It only keeps the times, and is done after the recovery.
  *
  * The final polls of kafka read each log from its start, until three in a row bring nothing new. In the audit, the
@@ -16,6 +19,7 @@
 #include "record/history/history.h"
 
 #define RPC_COMPLAINT_MAX 512
+#define RPC_CLIENT_DELAY_NS 50000 /* between a client and a node */
 
 struct rpc_port {                                   /* what a runtime does for the clients */
     void (*send)(void *runtime, struct message *m); /* from and to are set */
@@ -128,6 +132,7 @@ uint64_t rpc_clients_fingerprint(const struct rpc_clients *w, int64_t now);
 int64_t rpc_clients_due(const struct rpc_clients *w);
 void rpc_clients_timer(struct rpc_clients *w, const struct rpc_io *io);
 void rpc_clients_message(struct rpc_clients *w, const struct rpc_io *io, const struct message *m);
+void rpc_clients_crashed(struct rpc_clients *w, uint16_t node, int64_t now);
 void rpc_clients_restarted(struct rpc_clients *w, const struct rpc_io *io, uint16_t node);
 void rpc_clients_stop(struct rpc_clients *w, int64_t now); /* the time limit is now */
 void rpc_clients_delay(struct rpc_clients *w, int64_t by); /* the time limit, or the end of the recovery */

@@ -1,6 +1,6 @@
 /* The journal of ext4 with its default options: data=ordered, delayed allocation, no fast commits.
  *
- * Each change of a name or a size is an entry of one running transaction, which the whole disk shares. Data is not in it.
+ * Each change of a name, a size or permissions is an entry of one running transaction, which the whole disk shares. Data is not in it.
  *
  *   entries  1 ...... committed ...... closed ...... last
  *            | durable        | a sync waits | running  |
@@ -16,7 +16,7 @@ uint64_t ext4_new_entry(struct node_disk *d) {
     return ++d->journal.last;
 }
 
-/* No cut sets attributes back, so they share the next entry. */
+/* No cut sets times back, so they share the next entry. */
 void ext4_touch(struct node_disk *d, struct inode *inode) {
     d->changed = (struct changed_name){inode->parent, inode->slot};
     inode->changed = d->now;

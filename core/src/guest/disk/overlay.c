@@ -48,6 +48,7 @@ static struct inode *inode_of_host(struct node_disk *d, const char *path) {
     inode->user = s.st_uid;
     inode->group = s.st_gid;
     inode->device = s.st_rdev;
+    inode->mount = s.st_dev;
     inode->links = 1;
     inode->modified = S_ISREG(s.st_mode) ? s.st_mtim : (struct timespec){FOLDER_SECONDS};
     inode->accessed = inode->changed = inode->modified;
@@ -119,9 +120,19 @@ bool inode_is_within(const struct inode *inode, const struct inode *folder) {
     return inode;
 }
 
-bool inode_is_in_memory(const struct inode *inode) {
+static const struct inode *nearest_host_folder(const struct inode *inode) {
     while (inode && !(inode->host && S_ISDIR(inode->mode))) inode = inode->parent;
-    return inode && !strcmp(inode->host, SHARED_MEMORY);
+    return inode;
+}
+
+dev_t inode_mount(const struct inode *inode) {
+    const struct inode *folder = nearest_host_folder(inode);
+    return folder ? folder->mount : 0;
+}
+
+bool inode_is_in_memory(const struct inode *inode) {
+    const struct inode *folder = nearest_host_folder(inode);
+    return folder && !strcmp(folder->host, SHARED_MEMORY);
 }
 
 int inode_stat(struct node_disk *d, struct inode *inode, struct stat *out) {

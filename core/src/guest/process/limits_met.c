@@ -32,6 +32,11 @@ static const struct {
     [LIMIT_CLOCK_JUMP] = {"the wall clock jumped, and a wait on that clock did not notice it at once",
                           "Wait in short steps, or leave out the faults skew and jump"},
     [LIMIT_INOTIFY] = {"an inotify watch misses most events on a simulated disk", "Let the program poll the files"},
+    [LIMIT_REFUSED] = {"a call that Linux allows was refused", "Turn off the feature that needs it"},
+    [LIMIT_COPIED] =
+        {"a file of the host was copied at its first write, and a mapping, lock, shared offset or hard link did "
+         "not follow",
+         "Let the program create the file, or open it for writing first"},
     [LIMIT_REPLICA_DOWN] =
         {"it called a replica that was down",
          "A service's name also leads to such replicas, so a client of that name must try each address"},
@@ -42,6 +47,9 @@ void limit_meet(struct limits_met *all, const char *name, enum our_limit limit, 
     struct limit_meeting *m = &all->of[limit];
     size_t i = 0;
     if (!*m->names[0]) text_format(m->detail, sizeof m->detail, "%s", detail);
+    size_t length = strlen(m->detail);
+    if (limit == LIMIT_REFUSED && !strstr(m->detail, detail) && length + strlen(detail) + 2 < sizeof m->detail)
+        text_format(m->detail + length, sizeof m->detail - length, ", %s", detail);
     while (i < LIMIT_NAMED && *m->names[i] && strcmp(m->names[i], name)) i++;
     if (!*m->names[i]) text_format(m->names[i], sizeof m->names[i], "%s", name);
 }

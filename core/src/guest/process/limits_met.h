@@ -23,6 +23,8 @@ enum our_limit { /* limits_met.c has their sentences */
                  LIMIT_LOOP,
                  LIMIT_CLOCK_JUMP,
                  LIMIT_INOTIFY,
+                 LIMIT_REFUSED, /* its detail lists the calls */
+                 LIMIT_COPIED,
                  LIMIT_REPLICA_DOWN,
                  LIMIT_COUNT,
 };
@@ -34,7 +36,7 @@ enum our_limit { /* limits_met.c has their sentences */
 struct limits_met {
     struct limit_meeting {
         char names[LIMIT_NAMED + 1][LIMIT_NAME_MAX]; /* of the first computers that have met it */
-        char detail[64];                             /* of the first time */
+        char detail[160];                            /* of the first time */
     } of[LIMIT_COUNT];
     bool of_services; /* they get other advice */
 };

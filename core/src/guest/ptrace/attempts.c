@@ -38,7 +38,7 @@ static bool wants_rest(struct thread *t, int64_t got) {
 
 bool attempt(struct tracer *p, struct thread *t) {
     int64_t result;
-    while (wants_rest(t, result = result_at_once(t))) p->moved = true;
+    while (wants_rest(t, result = t->attempt ? t->attempt(p, t) : result_at_once(t))) p->moved = true;
     if (result == -EINTR) return false;
     thread_answer(t, ahead_end(p, t, t->written ? (int64_t)t->written : result));
     return true;

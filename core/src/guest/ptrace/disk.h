@@ -5,6 +5,7 @@
  *   disk_names.c    calls that open files, or change names and attributes
  *   disk_status.c   calls that ask about files and folders
  *   disk_writes.c   writes and syncs
+ *   copy_up.c       descriptors that were opened before the node had its own copy of a file
  *   openings.c      when an open file ends
  *   page_faults.c   whether a mapping may have been touched
  *   crash_points.c  the calls at which a fault may come
@@ -33,6 +34,7 @@ struct file_call {
     int flags;    /* AT_SYMLINK_NOFOLLOW and the like */
     pid_t about;  /* the process whose file in /proc the path names; else 0 */
     char *detour; /* the path in /proc or /sys, if the kernel would not get there by the program's; else NULL */
+    bool climbs;  /* that path has "..", so it may lead on to a file of the host */
 };
 
 /* Returns the call's result, minus an errno, or AHEAD. */
@@ -76,15 +78,21 @@ int disk_socket_path(struct tracer *p, struct thread *t, const char *path, bool 
 /* disk_names.c */
 int64_t second_place(struct file_call *c, struct place *out);
 file_handler on_open, on_execute, on_other_path, on_mkdir, on_mknod, on_symlink, on_link, on_unlink, on_rename,
-    on_chmod, on_chown, on_utime, on_set_attribute;
+    on_chmod, on_chown, on_utime, on_set_attribute, on_control;
 /* disk_status.c */
 file_handler on_stat, on_statx, on_statfs, on_access, on_readlink, on_getcwd, on_list;
 /* disk_writes.c */
 file_handler on_file_write, on_truncate, on_allocate, on_map, on_sync, on_map_sync;
+/* Appends the first bytes that the call would write. False: it has fewer, or they come from a pipe. */
+bool write_peek(const struct file_call *c, size_t size, struct buffer *out);
 FILE *mappings_open(pid_t id); /* its /proc/ID/maps; may be NULL */
+/* copy_up.c */
+int call_own(const struct file_call *c, struct inode *file); /* as contents_own */
+void readers_reopen(struct tracer *p, struct thread *t);     /* it is stopped at a call that is not answered */
 /* openings.c */
-void opening_begin(const struct file_call *c, struct inode *file);     /* the call will open it */
-int file_truncate(struct tracer *p, struct inode *file, int64_t size); /* as contents_resize */
+bool file_is_open_anywhere(const struct tracer *p, struct inode *file); /* or mapped */
+void opening_begin(const struct file_call *c, struct inode *file);      /* the call will open it */
+int file_truncate(struct tracer *p, struct inode *file, int64_t size);  /* as contents_resize */
 bool file_is_mapped(const struct tracer *p, struct inode *file);
 /* Of its process. /proc shows no descriptors or memory under the id of a thread that has ended. */
 bool thread_is_first_alive(const struct tracer *p, size_t i);
@@ -92,6 +100,10 @@ bool thread_is_first_alive(const struct tracer *p, size_t i);
 void crash_point_note_exchange(struct tracer *p, struct thread *t); /* at each stopped call */
 bool crash_point_before(const struct file_call *c,
                         file_handler *handler); /* true: the call is put off to the next step */
+/* True: the call is put off likewise, and a kill meanwhile leaves the first pages of the write. */
+bool crash_point_in_write(const struct file_call *c, struct inode *file, int64_t offset, int64_t size);
+const char *change_words(const struct file_call *c, file_handler *handler); /* NULL: the call is no crash point */
+void crash_point_of_mapping(const struct tracer *p, const struct inode *file);
 void crash_point_of_change(const struct file_call *c, file_handler *handler); /* which has succeeded */
 void crash_point_of_sync(const struct tracer *p, const struct inode *synced); /* NULL: the whole disk */
 /* procfs.c */

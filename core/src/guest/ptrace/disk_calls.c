@@ -12,11 +12,24 @@
 #define CALL_FCHMODAT2 452
 #define CALL_SETXATTRAT 463
 #define CALL_REMOVEXATTRAT 466
+#define CALL_FILE_SETATTR 469
 
-/* It would bypass the disk. Programs then use the older call. */
-static int64_t on_too_new(struct file_call *c) {
-    (void)c;
-    return -ENOSYS;
+/* These would bypass the disk, and reach the host's files. For most, programs then use an older call. */
+static int64_t on_bypass(struct file_call *c) {
+    switch (call_of(c->thread)) {
+    case CALL_OPENAT2: return tracer_refuse(c->tracer, "openat2", ENOSYS);
+    case CALL_FILE_SETATTR: return tracer_refuse(c->tracer, "file_setattr", ENOSYS);
+    case SYS_open_by_handle_at: return tracer_refuse(c->tracer, "open_by_handle_at", EPERM);
+    case SYS_acct: return tracer_refuse(c->tracer, "acct", EPERM);
+    case SYS_swapon: return tracer_refuse(c->tracer, "swapon", EPERM);
+    default: return tracer_refuse(c->tracer, "extended attributes", ENOSYS);
+    }
+}
+
+/* The kernel looks for the directory on the host. */
+static int64_t on_chroot(struct file_call *c) {
+    tracer_meet(c->tracer, LIMIT_REFUSED, "chroot into the node's files");
+    return AHEAD;
 }
 
 /* The same, but some programs have no other way, and fail without a word. */
@@ -64,7 +77,9 @@ static const struct row {
     {SYS_readlink, on_readlink, "p", NOFOLLOW}, {SYS_readlinkat, on_readlink, "dp", NOFOLLOW | AT_EMPTY_PATH},
     {SYS_getdents, on_list, "d"}, {SYS_getdents64, on_list, "d"}, {SYS_getcwd, on_getcwd, ""}, {SYS_sysinfo, on_sysinfo, ""},
 
-    {CALL_OPENAT2, on_too_new, ""}, {SYS_io_setup, on_io_setup, ""}, {CALL_SETXATTRAT, on_too_new, ""}, {CALL_REMOVEXATTRAT, on_too_new, ""},
+    {CALL_OPENAT2, on_bypass, ""}, {SYS_io_setup, on_io_setup, ""}, {CALL_SETXATTRAT, on_bypass, ""}, {CALL_REMOVEXATTRAT, on_bypass, ""},
+    {CALL_FILE_SETATTR, on_bypass, ""}, {SYS_open_by_handle_at, on_bypass, ""}, {SYS_acct, on_bypass, ""}, {SYS_swapon, on_bypass, ""},
+    {SYS_chroot, on_chroot, ""}, {SYS_ioctl, on_control, "d"},
 };
 /* clang-format on */
 #undef NOFOLLOW
@@ -87,9 +102,16 @@ static struct file_call call_by(const struct row *row, struct tracer *p, struct 
     return c;
 }
 
+static bool call_may_change(const struct file_call *c, file_handler *handler) {
+    if (handler == on_open) return call_of(c->thread) == SYS_creat || call_rest(c, 0) & (O_ACCMODE | O_CREAT | O_TRUNC);
+    return handler == on_set_attribute || change_words(c, handler);
+}
+
 void on_disk_call(struct tracer *p, struct thread *t) {
     const struct row *row = CALLS, *end = CALLS + sizeof CALLS / sizeof *CALLS;
     crash_point_note_exchange(p, t);
+    if (p->tear.writer == t) tear_cancel(p);
+    if (t->process->has_host_readers) readers_reopen(p, t);
     while (row < end && row->number != call_of(t)) row++;
     if (row == end) return;
     struct file_call c = call_by(row, p, t);
@@ -99,6 +121,10 @@ void on_disk_call(struct tracer *p, struct thread *t) {
     if (crash_point_before(&c, row->handle)) return;
     p->disk->changed.folder = NULL;
     int64_t result = row->handle(&c);
+    if (result == AHEAD && c.climbs && call_may_change(&c, row->handle))
+        result = tracer_refuse(p, "a change through .. in /proc or /sys", EACCES);
+    if (result == -ENOSPC && !p->disk->full) tracer_meet(p, LIMIT_REFUSED, "more than 4 GiB of files");
+    if (p->disk->changed.folder) tear_cancel(p);
     if (result >= 0 || result == AHEAD) crash_point_of_change(&c, row->handle);
     p->worked |= p->disk->ticks + p->disk->inode_count != before;
     bool redirected = p->next == t; /* see call_borrow */

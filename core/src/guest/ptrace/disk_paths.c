@@ -128,7 +128,7 @@ static struct inode *skip_link(struct file_call *c, const char **path) {
     char link[64], real[DISK_PATH_MAX];
     if (!(c->about = skip_process(c, path))) return NULL;
     const char *name = *path;
-    text_skip(path, "fd/");
+    if (!text_skip(path, "fd/")) text_skip(path, "map_files/");
     *path += strcspn(*path, "/");
     text_format(link, sizeof link, "/proc/%d/%.*s", c->about, (int)(*path - name), name);
     return inode_linked(c->disk, link, real);
@@ -166,6 +166,7 @@ static int64_t resolve(struct file_call *c, char path[DISK_PATH_MAX], bool follo
         if (!out->as_on_host) note_detour(c, out->outside);
         const char *rest = out->outside;
         from = skip_link(c, &rest);
+        c->climbs = !from && strstr(out->outside, "/..");
         if (!from || (!*rest && !follow)) return AHEAD;
         if (!*rest) return place_of(from, out);
         text_format(path, DISK_PATH_MAX, ".%s", rest);

@@ -2,11 +2,13 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "base/status.h"
 #include "guest/tcp/stream.h"
 
 #define EPHEMERAL_FIRST 32768u /* ip_local_port_range */
 #define EPHEMERAL_COUNT 28232u
 #define BACKLOG_MAX 4096 /* somaxconn */
+#define TIME_WAIT_NS (60 * QRT_SECOND)
 
 static const struct socket_options DEFAULTS = {.keep_idle_s = 7200,
                                                .keep_interval_s = 75,
@@ -85,6 +87,7 @@ void tcp_lose_power(struct tcp *t) {
     remove_closed(t);
     buffer_free(&t->outgoing);
     buffer_free(&t->own);
+    buffer_free(&t->time_waits);
 }
 
 void tcp_free(struct tcp *t) {
@@ -94,17 +97,53 @@ void tcp_free(struct tcp *t) {
 
 /* ---- ports ---- */
 
-/* The rule of socket(7). A port that we choose ourselves is never shared. */
+struct port_use {
+    struct endpoint local;
+    bool reuse_address, reuse_port;
+    int64_t until; /* of TIME-WAIT */
+};
+
+static struct port_use use_of(const struct tcp_socket *s) {
+    return (struct port_use){s->local, s->options.reuse_address && s->state != SOCKET_LISTENING, s->options.reuse_port};
+}
+
+/* The rule of socket(7). */
+static bool conflicts(const struct tcp_socket *s, struct endpoint wanted, struct port_use other) {
+    bool apart = wanted.address && other.local.address && wanted.address != other.local.address;
+    bool reused = (s->options.reuse_address && other.reuse_address) || (s->options.reuse_port && other.reuse_port);
+    return wanted.port == other.local.port && !apart && !reused;
+}
+
+/* A port that we choose ourselves is never shared. */
 static bool is_taken(const struct tcp *t, const struct tcp_socket *s, struct endpoint wanted, bool may_share) {
     for (const struct tcp_socket *other = t->sockets; other; other = other->next) {
         if (other == s || other->udp != s->udp || other->local.port != wanted.port || other->state == SOCKET_CLOSED)
             continue;
-        if (!may_share) return true;
-        bool apart = wanted.address && other->local.address && wanted.address != other->local.address;
-        bool reused = s->options.reuse_address && other->options.reuse_address && other->state != SOCKET_LISTENING;
-        if (!other->orphan && !apart && !reused && !(s->options.reuse_port && other->options.reuse_port)) return true;
+        if (!may_share || conflicts(s, wanted, use_of(other))) return true;
     }
     return false;
+}
+
+void port_begin_time_wait(struct tcp *t, const struct tcp_socket *s) {
+    const struct port_use *all = (const void *)t->time_waits.data;
+    size_t count = t->time_waits.size / sizeof *all;
+    struct port_use use = use_of(s);
+    use.until = t->now + TIME_WAIT_NS;
+    if (count && all[count / 2].until <= t->now) buffer_drop(&t->time_waits, (count / 2 + 1) * sizeof *all);
+    buffer_append(&t->time_waits, &use, sizeof use);
+}
+
+static bool is_in_time_wait(const struct tcp *t, const struct tcp_socket *s, struct endpoint wanted) {
+    const struct port_use *all = (const void *)t->time_waits.data;
+    for (size_t i = 0; !s->udp && i < t->time_waits.size / sizeof *all; i++)
+        if (all[i].until > t->now && conflicts(s, wanted, all[i])) return true;
+    return false;
+}
+
+bool tcp_lingers(const struct tcp *t, uint16_t port) {
+    for (const struct tcp_socket *s = t->sockets; s; s = s->next)
+        if (s->orphan && s->state != SOCKET_CLOSED && s->local.port == port) return true;
+    return is_in_time_wait(t, &(struct tcp_socket){0}, (struct endpoint){TCP_ANY_ADDRESS, port});
 }
 
 /* Nodes that share their localhost take turns, so that no two choose the same port. All clients have the last turn. */
@@ -120,7 +159,7 @@ int tcp_bind(struct tcp *t, struct tcp_socket *s, struct endpoint local) {
     bool chooses = !local.port;
     for (unsigned tries = chooses ? EPHEMERAL_COUNT : 1; tries; tries--) {
         if (chooses) local.port = next_port(t);
-        if (is_taken(t, s, local, !chooses)) continue;
+        if (is_taken(t, s, local, !chooses) || (!chooses && is_in_time_wait(t, s, local))) continue;
         s->local = local;
         if (t->misses.localhost.port == local.port) t->misses.localhost.port = 0; /* it has only waited for itself */
         s->asked = (struct endpoint){local.address, chooses ? 0 : local.port};

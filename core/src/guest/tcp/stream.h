@@ -12,6 +12,7 @@ struct tcp {
     struct tcp_socket *sockets;  /* oldest first; tcp_advance removes the closed ones */
     uint32_t connections, ports; /* how many it has chosen */
     struct buffer outgoing, own; /* segments for other computers, and for this one; each before its data */
+    struct buffer time_waits;    /* see ports.c; oldest first */
     bool news;
     struct tcp_misses misses;
 };
@@ -27,6 +28,7 @@ static inline const struct tcp *computer_at(const struct tcp *t, uint32_t addres
 }
 
 void tcp_queue(struct tcp *t, const struct segment *s);
+void port_begin_time_wait(struct tcp *t, const struct tcp_socket *s);
 int miss_outside(struct tcp *t, struct endpoint to); /* returns the errno */
 bool localhost_hides(const struct tcp *t, const struct tcp_socket *s, struct endpoint to);
 void localhost_note_refusal(struct tcp *t, const struct segment *in); /* no socket has taken it */

@@ -154,9 +154,6 @@ static void write_disks(struct sheet *s, const json_t *d) {
     if (has(d, "inherited"))
         sheet_line(s, "  a node began with the data in your file %s: remove it if an earlier run has left it",
                    text_at(d, "inherited"));
-    if (has(d, "mapped"))
-        sheet_line(s, "  writes to files with a shared mapping (mmap) were never lost, such as those to %s",
-                   text_at(d, "mapped"));
 }
 
 #define POINTS_LISTED 4

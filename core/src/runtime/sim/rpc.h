@@ -9,6 +9,7 @@ void sim_rpc_clone(struct sim *to, const struct sim *from);
 void sim_rpc_send(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size);
 void sim_rpc_deliver(struct sim *s, struct bytes frame);
 void sim_rpc_timer(struct sim *s, uint64_t order);
+void sim_rpc_crashed(struct sim *s, uint16_t node);
 void sim_rpc_restarted(struct sim *s, uint16_t node);
 void sim_rpc_stop(struct sim *s);
 

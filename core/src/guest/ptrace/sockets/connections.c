@@ -11,7 +11,6 @@
 #include <sys/utsname.h>
 
 #define SOCKET_FLAGS ((uint64_t)(SOCK_NONBLOCK | SOCK_CLOEXEC))
-#define RESTART_IF_ASKED 512 /* the kernel's ERESTARTSYS */
 
 /* ---- addresses ---- */
 
@@ -65,7 +64,8 @@ static void refuse_family(struct tracer *p, struct thread *t, unsigned family) {
                 "quorate: there are no %s sockets (family %u), only TCP and UDP over IPv4 and Unix sockets\n",
                 family < 64 && names[family] ? names[family] : "such", family);
     if (!(p->sockets->refused >> family % 64 & 1)) pipes_note(p->pipes, note);
-    if (family == AF_INET || family == AF_PACKET) tracer_meet(p, LIMIT_SOCKET_KIND, names[family]);
+    bool probes = family == AF_INET6 || family == AF_NETLINK;
+    if (!probes) tracer_meet(p, LIMIT_SOCKET_KIND, family < 64 && names[family] ? names[family] : "");
     p->sockets->refused |= UINT64_C(1) << family % 64;
     thread_answer(t, family == AF_INET || family == AF_NETLINK ? -EPROTONOSUPPORT : -EAFNOSUPPORT);
 }
@@ -84,6 +84,8 @@ void on_socket(struct tracer *p, struct thread *t) {
     if (family == AF_UNIX) return;
     if (family == AF_NETLINK && protocol == NETLINK_ROUTE) return open_netlink(p, t);
     if (family != AF_INET || (type != SOCK_STREAM && !udp)) return refuse_family(p, t, family);
+    if (protocol == IPPROTO_SCTP || protocol == IPPROTO_ICMP || protocol == IPPROTO_UDPLITE)
+        tracer_meet(p, LIMIT_SOCKET_KIND, "SCTP, ICMP or UDP-Lite");
     if (protocol && protocol != (udp ? IPPROTO_UDP : IPPROTO_TCP)) return thread_answer(t, -EPROTONOSUPPORT);
     struct bridge *b = bridge_open(p, t, SOCK_STREAM | (argument(t, 1) & SOCKET_FLAGS), NULL, &number);
     if (b) b->socket->udp = udp;
@@ -98,17 +100,22 @@ static struct bridge *current_bridge(struct tracer *p, const struct thread *t, i
     return bridge_of(p, t, near);
 }
 
+static void note_taken_port(struct tracer *p, uint16_t port) {
+    char note[160];
+    bool lingers = !tcp_listens(p->sockets->tcp, port) && tcp_lingers(p->sockets->tcp, port);
+    text_format(note, sizeof note, "quorate: the port %u is taken %s\n", port,
+                lingers ? "by a closed connection (TIME-WAIT); set SO_REUSEADDR before each bind"
+                        : "on this node; choose another one");
+    pipes_note(p->pipes, note);
+}
+
 void on_bind(struct tracer *p, struct thread *t) {
     struct endpoint local;
     struct bridge *b = current_bridge(p, t, &(int){0});
     if (!b) return on_local_address(p, t);
     if (b->netlink) return on_netlink(p, t, b);
     int error = address_read(t, argument(t, 1), argument(t, 2), &local);
-    if (!error && (error = tcp_bind(p->sockets->tcp, b->socket, local)) == EADDRINUSE) {
-        char note[100];
-        text_format(note, sizeof note, "quorate: the port %u is taken on this node; choose another one\n", local.port);
-        pipes_note(p->pipes, note);
-    }
+    if (!error && (error = tcp_bind(p->sockets->tcp, b->socket, local)) == EADDRINUSE) note_taken_port(p, local.port);
     thread_answer(t, -error);
 }
 
@@ -119,6 +126,7 @@ void on_listen(struct tracer *p, struct thread *t) {
     if (b->netlink) return on_netlink(p, t, b);
     if (b->socket->udp) return on_udp(p, t, b, near);
     int error = tcp_listen(p->sockets->tcp, b->socket, (int)argument(t, 1));
+    if (b->socket->state == SOCKET_CLOSED) tracer_meet(p, LIMIT_REFUSED, "listen after shutdown");
     if (!error) bridge_plug(b, near);
     thread_answer(t, -error);
 }
@@ -192,6 +200,9 @@ void on_connect(struct tracer *p, struct thread *t) {
     if (b->socket->udp) return on_udp(p, t, b, near);
     if (b->untold && b->socket->state != SOCKET_CONNECTING) return thread_answer(t, end_connect(p, t, 0));
     int error = address_read(t, argument(t, 1), argument(t, 2), &remote);
+    bool dissolves = error == EAFNOSUPPORT && b->socket->state != SOCKET_FRESH;
+    if (dissolves || (!error && b->socket->state == SOCKET_CLOSED))
+        tracer_meet(p, LIMIT_REFUSED, "a second connect of a TCP socket");
     if (!error) error = tcp_connect(p->sockets->tcp, b->socket, remote);
     if (error && error != EALREADY) return thread_answer(t, -error);
     bridge_plug(b, near);
@@ -243,7 +254,9 @@ static void before_read(struct thread *t, const struct bridge *b) {
 }
 
 static void before_write(struct tracer *p, struct thread *t, struct bridge *b, int near) {
-    if (socket_call_has(t, MSG_FASTOPEN)) return thread_answer(t, -EOPNOTSUPP); /* as where it is switched off */
+    if (socket_call_has(t, MSG_FASTOPEN)) return thread_answer(t, tracer_refuse(p, "MSG_FASTOPEN", EOPNOTSUPP));
+    if (call_of(t) == SYS_sendmsg && names_a_receiver(t))
+        tracer_meet(p, LIMIT_REFUSED, "sendmsg with an address over TCP");
     /* A Unix socket is full after a few hundred writes, however small. */
     if (b->far >= 0 && !poll(&(struct pollfd){near, POLLOUT, 0}, 1, 0)) bridges_move(p);
     if (call_of(t) == SYS_sendto && argument(t, 4)) ahead_argument(t, 4, 0); /* TCP ignores the address */

@@ -166,6 +166,7 @@ void on_udp(struct tracer *p, struct thread *t, struct bridge *b, int near) {
     case SYS_recvfrom:
     case SYS_recvmsg:
     case SYS_recvmmsg: return await_datagram(t);
+    case SYS_sendfile: return thread_answer(t, tracer_refuse(p, "sendfile over UDP", EOPNOTSUPP));
     default: return thread_answer(t, -EOPNOTSUPP);
     }
 }

@@ -64,7 +64,7 @@ static int ask_interface(const struct tracer *p, const struct thread *t, uint32_
     for (int index = 1; index <= INTERFACES; index++) {
         struct interface one = interface_at(p, index);
         if (request == SIOCGIFNAME ? r.ifr_ifindex != index : strncmp(r.ifr_name, one.name, IFNAMSIZ)) continue;
-        if (!fill_request(&r, request, &one)) return EOPNOTSUPP;
+        if (!fill_request(&r, request, &one)) return -tracer_refuse(p, "an ioctl on an interface", EOPNOTSUPP);
         thread_write(t, argument(t, 2), &r, sizeof r);
         return 0;
     }

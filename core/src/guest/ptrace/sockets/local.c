@@ -34,7 +34,8 @@ static int translate(struct tracer *p, struct thread *t, struct local_name *n) {
     }
     int result = disk_socket_path(p, t, path, call_of(t) == SYS_bind, real);
     if (result) return result;
-    if (strlen(real) >= sizeof n->real.sun_path) return -ENAMETOOLONG;
+    if (strlen(real) >= sizeof n->real.sun_path)
+        return tracer_refuse(p, "a Unix socket under a long TMPDIR", ENAMETOOLONG);
     strcpy(n->real.sun_path, real);
     n->size = (uint32_t)(PATH_AT + strlen(path) + (strlen(path) < sizeof n->given.sun_path));
     return 0;
@@ -63,19 +64,19 @@ static int64_t connect_to(struct tracer *p, struct thread *t, const struct socka
     return result;
 }
 
-/* We make the other calls on our copy of the socket. No call waits. */
+/* We make the other calls on our copy of the socket. None of them blocks. */
 static int64_t call_with(struct tracer *p, struct thread *t, int copy, const struct local_name *n) {
     const struct sockaddr *to = (const struct sockaddr *)&n->real;
     uint8_t datagram[65536];
     size_t size = argument(t, 2);
     if (call_of(t) == SYS_bind) return bind(copy, to, sizeof n->real) ? -errno : 0;
     if (call_of(t) == SYS_connect) return connect_to(p, t, &n->real);
-    if (size > sizeof datagram) return -EMSGSIZE;
+    if (size > sizeof datagram) return tracer_refuse(p, "a Unix datagram above 64 KiB", EMSGSIZE);
     if (size && !thread_read(t, argument(t, 1), datagram, size)) return -EFAULT;
     return sendto(copy, datagram, size, MSG_NOSIGNAL, to, sizeof n->real) < 0 ? -errno : (int64_t)size;
 }
 
-static bool names_a_receiver(const struct thread *t) {
+bool names_a_receiver(const struct thread *t) {
     size_t count = call_of(t) == SYS_sendmmsg ? (uint32_t)argument(t, 2) : 1;
     struct msghdr m;
     for (size_t i = 0; i < count && thread_read(t, argument(t, 1) + i * sizeof(struct mmsghdr), &m, sizeof m); i++)
@@ -83,23 +84,34 @@ static bool names_a_receiver(const struct thread *t) {
     return false;
 }
 
-void on_local_address(struct tracer *p, struct thread *t) {
+static int address_argument(const struct thread *t) {
+    return call_of(t) == SYS_sendto ? 4 : 1;
+}
+
+/* A full backlog, or a full queue of datagrams, blocks the call. */
+static int64_t attempt_with_address(struct tracer *p, struct thread *t) {
     struct local_name n;
-    int place = call_of(t) == SYS_sendto ? 4 : 1;
-    if (call_of(t) == SYS_sendmsg || call_of(t) == SYS_sendmmsg) {
-        if (names_a_receiver(t)) thread_answer(t, -EOPNOTSUPP);
-        return;
-    }
-    if (!argument(t, place)) return;
     const struct file *f = file_of(t->process, t, (int)argument(t, 0));
-    if (!f || !f->socket) return thread_answer(t, f ? -ENOTSOCK : -EBADF);
-    int copy = f->copy, flags = fcntl(copy, F_GETFL);
+    if (!f || !f->socket) return f ? -ENOTSOCK : -EBADF;
+    int copy = f->copy, flags = fcntl(copy, F_GETFL), place = address_argument(t);
     int64_t result = read_name(p, t, argument(t, place), argument(t, place + 1), &n);
     fcntl(copy, F_SETFL, flags | O_NONBLOCK);
     if (!result) result = call_with(p, t, copy, &n);
     fcntl(copy, F_SETFL, flags);
     if (!result && call_of(t) == SYS_bind) buffer_append(&p->sockets->local_names, &n, sizeof n);
-    thread_answer(t, result);
+    p->moved |= result >= 0;
+    return result == -EAGAIN && !(flags & O_NONBLOCK) && !socket_call_has(t, MSG_DONTWAIT) ? -EINTR : result;
+}
+
+void on_local_address(struct tracer *p, struct thread *t) {
+    if (call_of(t) == SYS_sendmsg || call_of(t) == SYS_sendmmsg) {
+        if (names_a_receiver(t)) thread_answer(t, tracer_refuse(p, "sendmsg to a Unix address", EOPNOTSUPP));
+        return;
+    }
+    if (!argument(t, address_argument(t))) return;
+    const struct file *f = file_of(t->process, t, (int)argument(t, 0));
+    t->attempt = attempt_with_address;
+    attempt_until(p, t, f ? time_after(p, file_timeout(f, SO_SNDTIMEO)) : NEVER);
 }
 
 void on_local_name(struct tracer *p, struct thread *t) {

@@ -68,6 +68,8 @@ void on_set_option(struct tracer *p, struct thread *t) {
     struct bridge *b = bridge_of(p, t, &(int){0});
     const struct kept_option *o = kept_option(t);
     if (b && is_only_for_tcp(t, b)) return thread_answer(t, -ENOPROTOOPT);
+    if (b && is_named(t, IPPROTO_TCP, TCP_ULP)) tracer_meet(p, LIMIT_REFUSED, "TCP_ULP");
+    if (b && is_named(t, SOL_SOCKET, SO_ZEROCOPY)) tracer_meet(p, LIMIT_REFUSED, "SO_ZEROCOPY");
     if (b && o)
         thread_answer(t, -keep(t, o, &b->socket->options));
     else if (b && (int)argument(t, 1) != SOL_SOCKET)

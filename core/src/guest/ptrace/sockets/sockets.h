@@ -121,5 +121,6 @@ void on_netlink(struct tracer *p, struct thread *t, const struct bridge *b);
 
 /* local.c */
 void on_local_address(struct tracer *p, struct thread *t); /* bind, connect, sendto, sendmsg, sendmmsg */
+bool names_a_receiver(const struct thread *t);             /* its sendmsg or sendmmsg has an address */
 void on_local_name(struct tracer *p, struct thread *t);    /* getsockname, getpeername */
 #endif
