@@ -132,11 +132,11 @@ def new_timer(nanoseconds: int) -> int:
 
 
 @probe
-def a_timer_does_not_read_from_the_socket_that_got_its_number(_: str) -> Any:
+def a_socket_is_not_taken_for_the_timer_that_had_its_number(_: str) -> Any:
     """Two threads close its two descriptors at once."""
     found = set()
     for _turn in range(2 * LOOK_EVERY):
-        timer, barrier = new_timer(2_000_000), threading.Barrier(2)
+        timer, barrier = new_timer(900_000_000), threading.Barrier(2)
         threads = [
             threading.Thread(target=lambda fd, both: (both.wait(), os.close(fd)), args=[fd, barrier])
             for fd in (timer, os.dup(timer))
@@ -147,10 +147,10 @@ def a_timer_does_not_read_from_the_socket_that_got_its_number(_: str) -> Any:
             thread.join()
         ends = socket.socketpair()
         for end in ends:
-            end.send(b"x" * 9)
-        time.sleep(0.003)
+            end.send(b"x")
         for end in ends:
-            found.add(outcome(end.recv, 99, socket.MSG_DONTWAIT))
+            found.add(bool(select.select([end], [], [], 0.01)[0]))
+        for end in ends:
             end.close()
     return found
 
