@@ -176,8 +176,7 @@ static void test_the_undo_log_is_bounded(void **state) {
 struct platter { /* what the disk has for certain */
     uint8_t bytes[RANGED_MAX];
     int64_t size;
-    int64_t shortest,
-        resized; /* the least and the last size of the truncations since the last sync; -1: there was none */
+    int64_t shortest, resized; /* the least and the last size of the truncations since the last sync, or -1 */
 };
 
 static void sync_pages(struct node_disk *d, struct inode *file, struct platter *p, int64_t from, int64_t to) {

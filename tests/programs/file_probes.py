@@ -95,7 +95,8 @@ def a_file_without_a_name_gets_one(name: str) -> Any:
     for fd in files:
         found += [os.write(fd, b"data"), os.fstat(fd).st_nlink, stat.filemode(os.fstat(fd).st_mode)]
         found.append(outcome(os.link, f"/proc/self/fd/{fd}", str(fd - folder), dst_dir_fd=folder))
-    found += [os.listdir("folder"), Path("folder/1").read_text(), os.unlink("folder/1")]
+    found += [os.listdir("folder"), Path("folder/1").read_text()]
+    os.unlink("folder/1")
     return (
         found,
         outcome(os.link, f"/proc/self/fd/{files[0]}", "again", dst_dir_fd=folder),
@@ -125,6 +126,11 @@ def a_write_does_not_go_to_the_socket_that_had_its_number(name: str) -> Any:
     return Path(name).read_text()
 
 
+def close_after(fd: int, barrier: threading.Barrier) -> None:
+    barrier.wait()
+    os.close(fd)
+
+
 def new_timer(nanoseconds: int) -> int:
     timer: int = libc.timerfd_create(time.CLOCK_MONOTONIC, 0)
     libc.timerfd_settime(timer, 0, struct.pack("4l", 0, 0, 0, nanoseconds), None)
@@ -137,10 +143,7 @@ def a_socket_is_not_taken_for_the_timer_that_had_its_number(_: str) -> Any:
     found = set()
     for _turn in range(2 * LOOK_EVERY):
         timer, barrier = new_timer(900_000_000), threading.Barrier(2)
-        threads = [
-            threading.Thread(target=lambda fd, both: (both.wait(), os.close(fd)), args=[fd, barrier])
-            for fd in (timer, os.dup(timer))
-        ]
+        threads = [threading.Thread(target=close_after, args=[fd, barrier]) for fd in (timer, os.dup(timer))]
         for thread in threads:
             thread.start()
         for thread in threads:

@@ -28,6 +28,7 @@ ALLOWED = {
     "tests/programs/beacon.py": "a program whose clocks are virtual",
     "tests/python/programs/test_polls_and_loops.py": "its programs have virtual clocks",
     "tests/python/servers/test_limits_met.py": "its programs have virtual clocks",
+    "tests/programs/file_probes.py": "it sets timers, but prints no time",
     "tests/programs/loops.c": "a program whose clocks are virtual",
     "tests/programs/waits.c": "a program whose clocks are virtual",
     **{
