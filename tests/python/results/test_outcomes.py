@@ -506,12 +506,10 @@ def test_a_capture_with_a_violation(in_shell):
 
 NODE = r"""
 import os, sys
-if sys.argv[1] == "maps":
-    import ctypes
-    os.write(file := os.open("data", os.O_RDWR | os.O_CREAT), b"x")
-    libc = ctypes.CDLL(None)
-    libc.mmap.restype = ctypes.c_long
-    libc.mprotect(ctypes.c_long(libc.mmap(0, 1, 1, 1, file, 0)), 1, 3)  # it becomes writable only now
+if sys.argv[1] == "removes":  # so much that the disk saves the names by itself
+    os.posix_fallocate(os.open("data", os.O_RDWR | os.O_CREAT), 0, 2 << 30)
+    os.unlink("data")
+    os.open("next", os.O_CREAT)
 for line in sys.stdin:
     message = eval(line)
     body = message["body"]
@@ -534,7 +532,7 @@ for line in sys.stdin:
     (Want("ok", "fault-never-happened"), ("echoes", {"plan": [{"do": "lose", "on": "send:gossip"}]})),
     (
         Want("ok", "not-modelled"),
-        ("maps", {"plan": [{"do": "crash", "node": 1, "disk": "lost", "at": 0.5, "for": 0.1}]}),
+        ("removes", {"plan": [{"do": "crash", "node": 1, "disk": "lost", "at": 0.5, "for": 0.1}]}),
     ),
 )
 def test_a_program(want, given, seeds, in_shell):

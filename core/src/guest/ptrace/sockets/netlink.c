@@ -46,17 +46,13 @@ static void reply(const struct bridge *b, uint32_t sequence, uint16_t type, void
     sendmsg(b->far, &(struct msghdr){.msg_iov = parts, .msg_iovlen = 2}, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-static int refuse_request(const struct tracer *p) {
-    return tracer_refuse(p, "a netlink request", EOPNOTSUPP);
-}
-
 static int64_t answer(struct tracer *p, const struct thread *t, const struct bridge *b, uint64_t at, uint64_t size) {
     struct nlmsghdr request;
     uint8_t family;
     if (size <= sizeof request || !thread_read(t, at, &request, sizeof request)) return -EINVAL;
     thread_read(t, at + sizeof request, &family, sizeof family);
     bool links = request.nlmsg_type == RTM_GETLINK, any = links || family == AF_UNSPEC || family == AF_INET;
-    if (!(request.nlmsg_flags & NLM_F_DUMP) || (!links && request.nlmsg_type != RTM_GETADDR)) return refuse_request(p);
+    if (!(request.nlmsg_flags & NLM_F_DUMP) || (!links && request.nlmsg_type != RTM_GETADDR)) return -EOPNOTSUPP;
     for (int index = 1; any && index <= INTERFACES; index++) {
         struct buffer body = {0};
         (links ? describe_link : describe_address)(&body, interface_at(p, index));
@@ -73,7 +69,7 @@ static int64_t answer_message(struct tracer *p, const struct thread *t, const st
     struct msghdr m;
     struct iovec part;
     thread_read(t, argument(t, 1), &m, sizeof m);
-    if (m.msg_iovlen != 1 || !thread_read(t, (uint64_t)m.msg_iov, &part, sizeof part)) return refuse_request(p);
+    if (m.msg_iovlen != 1 || !thread_read(t, (uint64_t)m.msg_iov, &part, sizeof part)) return -EOPNOTSUPP;
     return answer(p, t, b, (uint64_t)part.iov_base, part.iov_len);
 }
 
