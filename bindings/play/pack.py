@@ -16,7 +16,7 @@ from unpad import end_of_code, unpadded
 VIEW = Path(__file__).parents[2] / "core/src/report/view"  # files shared with the page of a recorded run
 FIRST_STYLE = "main{opacity:0}"  # the script sets the real style, which is thus compressed with it
 PAGE = [
-    *["touches", "setup", "standing", "run", "address", "challenges"],  # a run
+    *["touches", "setup", "standing", "run", "address", "challenges", "attempts"],  # a run
     *["dom", "stage", "sides", "labels", "nodes", "links", "messages"],
     *["table", "fields", "pending", "diagram", "branches", "verdict"],
     *["page", "carriers", "thread", "runs", "steer", "clock"],

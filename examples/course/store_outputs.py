@@ -40,6 +40,7 @@ LEFT_OUT = re.compile(
     r"|, trace hash [0-9a-f]{16}|, commit [\w-]*(?=, hash)"
 )
 SVG = re.compile(r"<svg .*</svg>\n?", re.S)
+IMAGE = re.compile(r'<img alt="[^"]*" src="data:image/svg\+xml;base64,([^"]*)">')
 VIEWER = re.compile(r'<div style="display:grid">.*</iframe></div>', re.S)
 
 
@@ -147,6 +148,7 @@ class Lesson:
             yield {"name": "stdout", "output_type": "stream", "text": lines(printed.getvalue())}
         # A forge removes scripts and SVG from HTML. So a trace is stored as its diagram, and SVG as PNG.
         html = getattr(value, "_repr_svg_", lambda: "")() or getattr(value, "_repr_html_", lambda: "")() or ""
+        html = IMAGE.sub(lambda image: base64.b64decode(image[1]).decode(), html)
         if rest := SVG.sub("", VIEWER.sub("", html)).strip():
             yield display({"text/html": rest})
         if svg := SVG.search(html):

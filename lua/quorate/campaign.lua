@@ -188,20 +188,31 @@ local function run_seeds(made, given, spec, own, progress)
    return run_here(made, progress, own, spec.seeds)
 end
 
+local function result_of(made)
+   local report = core.json_decode(made:_report())
+   report.rows = made:_rows()
+   results.each("violation", report.violations)
+   return results.as("campaign", results.checked(report))
+end
+
+--- After Ctrl-C, the error prints the seeds so far, and has them as its field `result`.
 function campaign.run(given, progress)
    local spec, own = prepare(given)
    local made <close>, message, name = start(spec, own)
    if not made then
       return nil, message, name
    end
+   local _ <close> = setmetatable({}, { __close = function(_, raised)
+      if terminal.is_interrupt(raised) and made:_stop() then
+         local so_far = result_of(made)
+         error(terminal.interrupt(raised .. "\n" .. tostring(so_far), so_far))
+      end
+   end })
    local done, why, what = run_seeds(made, given, spec, own, progress)
    if not done then
       return nil, why, what
    end
-   local report = core.json_decode(made:_report())
-   report.rows = made:_rows()
-   results.each("violation", report.violations)
-   return results.as("campaign", results.checked(report))
+   return result_of(made)
 end
 
 --- For `quorate campaign`: returns the report as JSON; after Ctrl-C, that of the seeds so far. The file has the

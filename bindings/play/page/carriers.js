@@ -24,16 +24,28 @@ async function toWorker() {
     });
 }
 
-/* The page is in a widget's frame. A message without an answer says that a cell may have changed the cluster. */
+/* The page is in a widget's frame. A message without an answer says that another page has changed the cluster, or that
+ * a cell has run. That may have changed the cluster, or given its name to another one. */
 function toNotebook() {
   let answered;
-  addEventListener('message', ({source, data}) => source === parent && (data.answer ? answered(data.answer) : poll()));
+  addEventListener('message', ({source, data}) => {
+    if (source !== parent) return undefined;
+    if (data.answer) return answered(data.answer);
+    if (data.changer) return state.run && say('Another page has changed the cluster, so this picture is stale. Point at it to renew it.');
+    $('stale').textContent = data.stale ?? '';
+    return poll();
+  });
+  addEventListener('keydown', event => {
+    if (event.key !== 's' || !(event.ctrlKey || event.metaKey)) return;
+    event.preventDefault();
+    parent.postMessage({saves: {ctrlKey: event.ctrlKey, metaKey: event.metaKey}}, '*');
+  });
   const send = request =>
     new Promise(resolve => {
       answered = resolve;
       parent.postMessage({request}, '*');
     });
-  return patiently(send, 'The kernel is busy, or has stopped. The page goes on when it answers.');
+  return patiently(send, 'The kernel is busy, or has stopped. The page goes on when it answers. A handler ends at its time_limit.');
 }
 
 function toServer() {

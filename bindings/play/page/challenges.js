@@ -1,9 +1,10 @@
 /* Tasks that the page checks. `solved` receives the run up to the moment shown: the nodes' states, the events, the
  * touches, the links that are cut, and the properties that are violated. `miss` receives the same for a run that was
- * touched and is not solved, and says why. */
+ * touched and is not solved, and says why. `halts` says what the student must not miss: when that begins, the run
+ * pauses, so that no task needs a quick hand. */
 'use strict';
 
-const TRANSACTION_BLOCKED = 5; /* as in quorate.h */
+const [TRANSACTION_BEGUN, TRANSACTION_PREPARED, TRANSACTION_BLOCKED] = [1, 2, 5]; /* as in quorate.h */
 
 const leadersOf = ({nodes}) => nodes.filter((node, i) => i && node.up && !node.paused && node.life === 'leads');
 const downIn = ({nodes}) => allNodes(nodes.length - 1).filter(id => !nodes[id].up);
@@ -49,6 +50,32 @@ function choseOne(now) {
   const isKnown = ({instance}) =>
     allNodes(now.run.nodes).every(id => decisions.some(e => e.node === id && e.index === instance));
   return rivalsIn(now).some(isKnown);
+}
+
+/* ---- where the run waits ---- */
+
+function haltsPrepared({events, run}) {
+  const states = events.filter(e => e.kind === 'state');
+  const index = states.findLast(e => e.detail === TRANSACTION_BEGUN)?.index;
+  const prepared = states.filter(e => e.index === index && e.detail === TRANSACTION_PREPARED && e.node !== coordinatorOf(index));
+  return prepared.length === run.nodes - 1 && !crashesIn(events).length && 'the participants are prepared';
+}
+function haltsProposed(now) {
+  const open = proposalsIn(now).filter(x => !decisionsIn(now.events).some(e => e.index === x.instance));
+  return open.length === 1 && `n${open[0].node} has begun to propose`;
+}
+function haltsVote({standing: {nodes}, events, cuts}) {
+  const voters = allNodes(nodes.length - 1).filter(id => ![undefined, '', `n${id}`].includes(nodes[id].fields.vote));
+  const writer = voters.find(id => nodes[id].writes.length && nodes[id].life === 'up');
+  const [first, second] = electedIn(events);
+  if (!cuts.size || second) return false;
+  if (first) return crashesIn(events).length > 0 && `n${first.node} leads`;
+  return writer && `n${writer} has sent its vote for ${nodes[writer].fields.vote}, and still writes it`;
+}
+function haltsCutOff({standing: {nodes}, cuts, touches}) {
+  const ids = allNodes(nodes.length - 1);
+  const alone = ids.find(id => nodes[id].life === 'leads' && ids.every(other => other === id || cuts.has(linkName(id, other))));
+  return alone && !hasDone(touches, 'propose') && `the leader n${alone} is cut off`;
 }
 
 /* ---- why an attempt fails ---- */
@@ -139,7 +166,7 @@ const CHALLENGES = [
     nodes: 5,
     solved: ({standing}) => leadersOf(standing).length > 1,
     miss: missesLeaders,
-    hint: 'A leader that hears nothing does not know that it was replaced. Pause it, wait for the next leader, and resume it.',
+    hint: 'A leader that hears nothing does not know that it was replaced. Cut it off, and wait for the next leader.',
     lesson: 'That is legal: the old leader reaches no majority, so it can commit nothing.',
   },
   {
@@ -172,6 +199,7 @@ const CHALLENGES = [
     nodes: 3,
     solved: now => afterCoordinator(now, e => e.kind === 'state' && e.detail === TRANSACTION_BLOCKED),
     miss: missesCoordinator('Not all others have been blocked since the crash. Wait, or crash it when all have voted yes.'),
+    halts: haltsPrepared,
     hint: 'Begin a transaction. Crash the coordinator when the others are prepared, before it sends its decision.',
     lesson: 'They have voted yes, so they may neither commit nor abort until the coordinator is back.',
   },
@@ -182,6 +210,7 @@ const CHALLENGES = [
     nodes: 3,
     solved: now => !now.violated.length && afterCoordinator(now, e => e.kind === 'decide' && !wasTold(now.events, e)),
     miss: missesCoordinator('Not all others have decided since the crash. Wait, or crash it when all have voted yes.'),
+    halts: haltsPrepared,
     hint: 'Begin a transaction. Crash the coordinator when the others are prepared, before it sends commit. Then wait.',
     lesson: 'The third phase tells them enough to decide alone, as long as messages arrive in time.',
   },
@@ -192,7 +221,8 @@ const CHALLENGES = [
     nodes: 3,
     solved: choseOne,
     miss: missesValue,
-    hint: 'Pause, so that the proposals compete. Click n1 and propose, click n2 and propose, and then play.',
+    halts: haltsProposed,
+    hint: 'The proposals must compete. Click n1 and propose, click n2 and propose, and then play.',
     lesson: 'All have the same value: whoever proposes later must adopt what a majority may have accepted.',
   },
   {
@@ -204,7 +234,10 @@ const CHALLENGES = [
     bug: 'vote-before-sync',
     solved: breaks('election-safety'),
     miss: missesTerm,
-    hint: 'Cut the link n2–n3. Crash n1 while it still writes its vote for n3, and restart it at once. Then cut n3 off.',
+    halts: haltsVote,
+    hint:
+      'Go back to the beginning with the key Home, cut the link n2–n3, and play. Crash n1 while it still writes its vote ' +
+      'for n3, and restart it. When n3 leads, cut it off.',
     lesson: 'A node answered before its vote was on disk, crashed, forgot it, and voted again.',
   },
   {
@@ -215,6 +248,7 @@ const CHALLENGES = [
     bug: 'even-quorum',
     solved: breaks('leader-completeness'),
     miss: () => 'Every leader so far had all committed entries.',
+    halts: haltsCutOff,
     hint: 'With this mistake, the leader commits alone. Cut it off, propose there, and let the others elect a leader.',
     lesson: 'The nodes that commit and the nodes that elect must share a node. One and three of four need not.',
   },
@@ -226,7 +260,7 @@ const CHALLENGES = [
     bug: 'read-before-confirm',
     solved: breaks('linearizability'),
     miss: missesRead,
-    hint: 'Let c1 write, and cut the leader off. Let c2 write at the next leader. Then let c1 read at once.',
+    hint: 'Let c1 write. When it has its answer, cut the leader off. Let c2 write at the next leader. Then let c1 read.',
     lesson: 'A leader that is cut off does not know that there is a newer one. It must ask a majority before it answers.',
   },
   {
@@ -247,10 +281,10 @@ const CHALLENGES = [
 function isSetFor({protocol, nodes, bug = ''}, {protocol: given, options}) {
   return protocol === given && nodes === +options.nodes && bug === options.bug && !+options.shards && !options.quorum;
 }
-/* Its cluster, with the options of an address if they suit it. */
+/* Its cluster, with the options of an address if they suit it. A leader that is cut off leads as long as the student needs. */
 function setupFor(challenge, address = '') {
   const {protocol, nodes, seed = 7, bug = ''} = challenge;
-  const own = `protocol=${protocol}&nodes=${nodes}&seed=${seed}&bug=${bug}`;
+  const own = `protocol=${protocol}&nodes=${nodes}&seed=${seed}&bug=${bug}${protocol === 'raft' ? '&check_quorum=false' : ''}`;
   const {setup} = readAddress(`${own}&${address.replace(/^#/, '')}`);
   return isSetFor(challenge, setup) ? setup : readAddress(own).setup;
 }
@@ -261,22 +295,4 @@ function chooseChallenge(name) {
     if (!challenge) return drawVerdict();
     return startNow(setupFor(challenge), [], null);
   });
-}
-function judgeChallenge() {
-  const {run, challenge} = state;
-  if (run.solved || !isSetFor(challenge, run.setup)) return;
-  const [standing, t] = [standingShown(), timeShown()];
-  const events = run.events.slice(0, standing.count);
-  const now = {
-    run,
-    standing,
-    events,
-    touches: run.doneAt(t),
-    cuts: standing.cuts,
-    violated: run.violatedAt(t),
-  };
-  const before = run.miss;
-  run.solved = challenge.solved(now);
-  run.miss = !run.solved && now.touches.length ? challenge.miss(now) : '';
-  if (run.solved || run.miss !== before) drawVerdict();
 }

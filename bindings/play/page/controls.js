@@ -90,11 +90,24 @@ function listenToControls() {
     if (!event.button && !event.target.closest('button')) followPointer(event, way => way, divideAlong);
   });
   on('time', 'click', event => go(Math.min($('time').timeOf(event.offsetY), state.run.seen)));
+  listenToTimeline();
+}
+/* A click goes to a run, and a drag along it. A finger that moves up or down scrolls the page instead. */
+function listenToTimeline() {
+  const FAR = 8; /* pixels */
+  let pressed = null; /* where, until the pointer has moved */
+  const choose = () => {
+    if (pressed) returnTo(...$('runs').find(pressed.x, pressed.y));
+    pressed = null;
+  };
   on('runs', 'pointerdown', event => {
     $('runs').setPointerCapture(event.pointerId);
-    returnTo(...$('runs').find(event.offsetX, event.offsetY));
+    pressed = {x: event.offsetX, y: event.offsetY};
   });
   on('runs', 'pointermove', event => {
-    if (event.buttons) go($('runs').find(event.offsetX, 0)[1]);
+    if (!event.buttons || Math.abs(event.offsetX - pressed?.x) < FAR) return;
+    choose();
+    go($('runs').find(event.offsetX, 0)[1]);
   });
+  on('runs', 'pointerup', choose);
 }

@@ -23,6 +23,7 @@ const KEYS = {
   ArrowRight: () => step(1),
   ArrowLeft: () => step(-1),
   Home: () => go(0),
+  End: () => go(state.run.seen),
   m: () => nextMessage(null),
   c: () => nextClient(),
   a: addNode,
@@ -30,18 +31,21 @@ const KEYS = {
   '/': split,
   h: heal,
 };
+const MOVES = /^(Arrow|Page|Home|End)/; /* the keys that change a list, a number or a slider */
 function pressKey(event) {
   const {key, target} = event;
   if (event.ctrlKey || event.metaKey || event.altKey) return;
   if (state.menu && !/INPUT|SELECT/.test(target.tagName)) {
     if (!pressInMenu(key, nodeOf(key))) return;
-  } else if (/INPUT|SELECT|TEXTAREA/.test(target.tagName) && target.type !== 'range') {
+  } else if (/INPUT|SELECT|TEXTAREA/.test(target.tagName) && (target.type !== 'range' || MOVES.test(key))) {
     if (key === 'Escape') target.blur();
     return;
   } else if (/^\d$/.test(key)) {
     const node = nodeOf(key);
-    if (node) openNode(node);
-  } else if (KEYS[key] && !(key === ' ' && target.tagName === 'BUTTON')) KEYS[key]();
+    if (!node) return;
+    openNode(node);
+  } else if (target.id === 'runs' && state.others.length && /^Arrow(Up|Down)$/.test(key)) turnRuns(key === 'ArrowDown');
+  else if (KEYS[key] && !(key === ' ' && target.tagName === 'BUTTON')) KEYS[key]();
   else return;
   event.preventDefault();
 }
@@ -59,4 +63,14 @@ function pressInMenu(key, number) {
   else if (node && number && number !== node) touchLink(node, number);
   else return false;
   return true;
+}
+
+/* After the pointer has used a control, keys control the run again. A control that was used by keys keeps the focus. */
+function listenToKeys() {
+  let pointed = false;
+  addEventListener('pointerdown', () => (pointed = true), true);
+  addEventListener('keydown', () => (pointed = false), true);
+  addEventListener('change', ({target}) => pointed && target.matches('select, #speed') && target.blur());
+  addEventListener('click', event => event.detail && event.target.closest('button')?.blur(), true);
+  addEventListener('keydown', pressKey);
 }

@@ -16,20 +16,25 @@ function boxOf({x, y}, lines, side) {
   const high = lines.length * (stage.font + 3);
   const [dx, dy] = SIDES[side](wide, high, stage.radius * 1.25 + 3);
   const left = side === 'above' || side === 'below' ? Math.max(0, Math.min(stage.width - wide, x + dx)) : x + dx;
-  return {left, top: y + dy, right: left + wide, bottom: y + dy + high};
+  const top = side === 'left' || side === 'right' ? Math.max(0, Math.min(stage.height - high, y + dy)) : y + dy;
+  return {left, top, right: left + wide, bottom: top + high};
 }
 const isOnStage = box => box.left >= 0 && box.top >= 0 && box.right <= stage.width && box.bottom <= stage.height;
 
-/* labels: {place, lines: [{text, bold}]}, the most important first. Gives each a `box`, a `side` and the `count` of
+/* The first lines of a label. Dots show that it has more, which the node's menu lists. */
+const firstLines = (lines, count) =>
+  lines.slice(0, count).map((line, i) => (i === count - 1 && count < lines.length ? {...line, text: `${line.text} …`} : line));
+
+/* labels: {place, lines: [{text, bold}], most}, the most important first. Gives each a `box`, a `side` and the `count` of
  * lines that fit. All get their first line before any gets its second. */
 function placeLabels(labels, bodies) {
   for (let count = 1; labels.some(label => label.lines.length >= count); count++)
     for (const label of labels) {
-      if (label.lines.length < count || (label.count || 0) < count - 1) continue;
+      if (Math.min(label.lines.length, label.most) < count || (label.count || 0) < count - 1) continue;
       const taken = [...bodies, ...labels.filter(other => other !== label && other.box).map(other => other.box)];
       const {sides, inner = []} = label.place;
-      for (const side of count === 1 || stage.crowd ? [...sides, ...inner] : sides) {
-        const box = boxOf(label.place, label.lines.slice(0, count), side);
+      for (const side of [...sides, ...inner]) {
+        const box = boxOf(label.place, firstLines(label.lines, count), side);
         if (!isOnStage(box) || !isFree(box, taken)) continue;
         Object.assign(label, {box, side, count});
         break;
@@ -38,7 +43,7 @@ function placeLabels(labels, bodies) {
 }
 
 function drawLabel(element, {box, side, count = 0, lines}) {
-  const shown = lines.slice(0, count);
+  const shown = firstLines(lines, count);
   if (!changed(element, [box, side, shown])) return;
   element.className = `about ${side || ''}`;
   element.replaceChildren(

@@ -101,10 +101,9 @@ function shutMenu(resume) {
   if (!state.menu) return;
   const {box, played, from} = state.menu;
   state.menu = null;
+  if (box.contains(document.activeElement)) from?.focus({preventScroll: true});
   box.remove();
-  if (!resume) return;
-  play(played);
-  if (from?.isConnected) from.focus({preventScroll: true});
+  if (resume) play(played);
 }
 
 function openNode(node) {

@@ -66,7 +66,7 @@ function drawNode(id, node) {
   const looks = ['node', life, node.paused && 'still', apart && 'apart', node.up && !shard && !apart && shadeOf(term)].filter(
     Boolean,
   );
-  const writes = node.up && node.writes > 0 && stage.radius > 25;
+  const writes = node.up && node.writes.length > 0 && stage.radius > 25;
   if (changed(button, [looks, place, words, writes])) {
     button.className = looks.join(' ');
     button.style.transform = `translate(${place.x}px, ${place.y}px)`;
@@ -74,7 +74,7 @@ function drawNode(id, node) {
     button.setAttribute('aria-label', (button.title = `n${id}: ${words}`));
   }
   for (const line of lines) line.text = shortened(line.text, stage.narrow ? 22 : 30);
-  return {id, place, lines: lines.slice(0, stage.crowd ? 2 : 6), urgent: life !== 'up'};
+  return {id, place, lines, most: stage.crowd ? 2 : 6, urgent: life !== 'up'};
 }
 
 /* A client's label has its last requests and their replies, the latest first. */
@@ -88,7 +88,7 @@ function drawClient(id, past) {
     button.setAttribute('aria-label', `client ${nameOf(id)}${words.length ? `: ${words.join('; ')}` : ''}`);
   }
   const lines = words.reverse().map((text, i) => ({text: shortened(text, stage.narrow ? 18 : 26), look: i ? 'old' : ''}));
-  return {id, place, lines: lines.slice(0, stage.narrow ? 1 : 3), urgent: false};
+  return {id, place, lines: lines.slice(0, stage.narrow ? 1 : 3), most: 3, urgent: false};
 }
 
 /* The replica of a node whose timeout ends first. */

@@ -36,6 +36,7 @@ class Run {
     this.marks = [this.copyState()]; /* checkpoints, each between two instants */
     this.leaders = []; /* moments in which a leader was elected */
     this.harms = []; /* moments in which a fault began */
+    Object.assign(this, {judged: 0, solved: null, halts: [], halting: ''}); /* attempts.js */
   }
   get count() {
     return this.first + this.events.length;

@@ -1,6 +1,8 @@
 /* Which run the page shows: starting one, touching it, and returning to one that was left. */
 'use strict';
 
+const OTHERS_MAX = 5; /* earlier runs that the timeline has room for */
+
 /* Actions run one at a time, however fast the user is. */
 let turn = Promise.resolve();
 function inTurn(act) {
@@ -22,6 +24,7 @@ async function startNow(setup, touches, at) {
   try {
     if (!(setup.options.nodes >= 1 && setup.options.nodes <= NODES_MAX))
       throw new Error(`this page shows 1 to ${NODES_MAX} nodes, not ${setup.options.nodes}`);
+    if (setup.options.seed === '') throw new Error('the seed is empty: enter a whole number');
     news = await simulator('begin', {setup, touches, now: at ?? 0, until: (at ?? 0) + PORTION});
   } catch (error) {
     if (!state.run) await startNow(plainSetup('raft', {}), [], null);
@@ -29,15 +32,17 @@ async function startNow(setup, touches, at) {
     return say(error.message);
   }
   const run = runOf(setup, touches, news);
+  const dropped = state.others.length ? 'This is a new cluster, so the timeline has dropped the earlier runs.' : '';
   for (const one of [state.run, ...state.others]) if (one) release(one);
   Object.assign(state, {
     run,
     others: [],
     goal: null,
+    visited: null,
     letters: touches.filter(touch => ['propose', 'write'].includes(touch.is)).length,
     rules: news.rules,
   });
-  state.word = news.refused.findLast(Boolean) || '';
+  state.word = news.refused.findLast(Boolean) || dropped;
   if (state.challenge && !isSetFor(state.challenge, setup)) state.challenge = null;
   state.s = at === null ? 0 : Math.min(run.shownAt(at), run.end);
   drawSettings();
@@ -71,14 +76,15 @@ function touch(x) {
   shutMenu();
   play(false);
   $('hash').textContent = '';
-  $('pending').disabled = true;
+  enablePending(false);
   return inTurn(() => (steering.live ? showPresent(x) : touchNow(x, resume))).finally(drawPending);
 }
 async function touchNow(x, resume) {
   const was = state.run;
   const now = steers ? clickTime() : timeShown();
   const touches = [...was.touchesAt(timeShown()), {...x, t: now}];
-  const replaces = was.seen <= state.s + (steers ? 0.1 : 0.5); /* nobody has seen its future */
+  /* Nobody has seen its future, or has acted there. */
+  const replaces = was.seen <= state.s + (steers ? 0.1 : 0.5) && touches.length > was.touches.length;
   was.gone = replaces; /* no request may name it meanwhile */
   const given = {setup: was.setup, touches, run: was.number, replaces, now, stand: steers, ...ahead(now)};
   const news = await simulator('begin', given).finally(() => (was.gone = false));
@@ -87,31 +93,42 @@ async function touchNow(x, resume) {
   const refused = news.refused.at(-1);
   if (refused) {
     release(run);
-    state.word = refused;
     settle();
+    sayRefusal(refused);
     return play(resume);
   }
   run.take(news);
   if (replaces) was.gone = true;
   else state.others = [...state.others, was];
-  while (state.others.length > 5) release(state.others.shift());
-  Object.assign(state, {run, word: news.failed, s: Math.min(run.end, run.shownAt(now))});
+  const drops = state.others.length > OTHERS_MAX;
+  const word = drops ? `The timeline keeps ${OTHERS_MAX} earlier runs, so it has dropped the oldest.` : '';
+  if (drops) release(state.others.shift());
+  Object.assign(state, {run, word, visited: null, s: Math.min(run.end, run.shownAt(now))});
   if (steers) restAfter(news);
   clearMessages();
   settle();
-  play(resume);
+  if (news.failed) sayRefusal(`${news.failed}${word && '. '}${word}`);
+  play(resume && !haltShown());
 }
-function returnTo(run, s) {
+function switchTo(run, others) {
+  play(false);
+  Object.assign(state, {run, others, visited: null, s: Math.min(run.seen, run.end)});
+  clearStage();
+  layOutStage();
+}
+const returnTo = (run, s) =>
   inTurn(() => {
-    if (!state.others.includes(run)) return;
-    play(false);
-    state.others = state.others.map(one => (one === run ? state.run : one));
-    Object.assign(state, {run, s: Math.min(run.seen, run.end)});
-    clearStage();
-    layOutStage();
+    if (state.others.includes(run)) switchTo(run, state.others.map(one => (one === run ? state.run : one)));
+    return goNow(s);
   });
-  return go(s);
-}
+/* Goes to the end of the earlier run that the timeline has first, or last. Repeated, that visits all runs. */
+const turnRuns = downwards =>
+  inTurn(() => {
+    const runs = [state.run, ...state.others];
+    const [run, ...others] = downwards ? [runs.at(-1), ...runs.slice(0, -1)] : [...runs.slice(1), runs[0]];
+    switchTo(run, others);
+    return goNow(run.seen);
+  });
 /* Simulates the current run again, up to a time whose events were discarded. */
 async function recall(s) {
   const was = state.run;

@@ -45,18 +45,42 @@ async function startAnew(setup) {
   play(true);
 }
 
+/* A new setting discards the run. So a value that keys only pass through counts after Enter. */
+function onChoice(id, act) {
+  const ASKS = 'Press Enter to choose this.';
+  let browses = false;
+  const end = () => {
+    const asked = state.word === ASKS;
+    if (asked) say('');
+    return asked;
+  };
+  on(id, 'keydown', event => {
+    browses = !event.altKey && (MOVES.test(event.key) || ($(id).options && /^\S$/.test(event.key)));
+    if (event.key !== 'Enter' || !end()) return;
+    event.preventDefault();
+    act();
+  });
+  on(id, 'pointerdown', () => (browses = false));
+  on(id, 'change', () => {
+    if (browses) return say(ASKS);
+    end();
+    return act();
+  });
+  on(id, 'blur', () => end() && drawSettings());
+}
+
 function listenToSettings() {
   const size = () => ({nodes: $('count').value, seed: $('seed').value});
   /* Options belong to a protocol, with or without shards. So these two settings drop them. */
-  on('protocol', 'change', () => startAnew(plainSetup($('protocol').value, size())));
-  on('shards', 'change', () => {
+  onChoice('protocol', () => startAnew(plainSetup($('protocol').value, size())));
+  onChoice('shards', () => {
     const shards = $('shards').value;
     startAnew(plainSetup($('protocol').value, {...size(), ...(+shards !== 0 && {shards})}));
   });
   for (const id of ['count', 'seed'])
-    on(id, 'change', () => startAnew({protocol: state.run.setup.protocol, options: {...state.run.setup.options, ...size()}}));
-  on('bug', 'change', () => again({bug: $('bug').value, ...needs($('bug').value)}));
-  on('challenge', 'change', async () => {
+    onChoice(id, () => startAnew({protocol: state.run.setup.protocol, options: {...state.run.setup.options, ...size()}}));
+  onChoice('bug', () => again({bug: $('bug').value, ...needs($('bug').value)}));
+  onChoice('challenge', async () => {
     await chooseChallenge($('challenge').value);
     play(true);
   });

@@ -14,8 +14,9 @@ function usual(protocol, {shards, replace_after: replaces, quorum = 'majority'})
   return {...USUAL, spares: grows ? '4' : ''};
 }
 const setupOf = (protocol, options) => ({protocol, options: {...usual(protocol, options), ...options}});
-/* A new run begins with an election as the books have it. */
-const plainSetup = (protocol, options) => setupOf(protocol, {...(protocol === 'raft' && {pre_vote: 'false'}), ...options});
+/* A new run has Raft as the books have it: an election has no pre-vote, and a leader that is cut off goes on leading. */
+const PLAIN_RAFT = {pre_vote: 'false', check_quorum: 'false'};
+const plainSetup = (protocol, options) => setupOf(protocol, {...(protocol === 'raft' && PLAIN_RAFT), ...options});
 
 const isSharded = ({options}) => +options.shards > 0;
 const changesMembers = setup => +setup.options.spares > 0 && !isSharded(setup);

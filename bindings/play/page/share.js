@@ -11,10 +11,13 @@ const linkNow = () => location.href.split('#')[0] + addressNow();
 /* A page in a notebook has no address that others could open. */
 const hasAddress = !steers && /^(https?|file):$/.test(location.protocol);
 
-/* Shows the hash of a paused run, and puts the run into the browser's address. */
+/* Shows the hash of a paused run. */
 function drawHash() {
   const {hash, events} = hashNow();
   $('hash').textContent = `trace ${hash}, ${events.toLocaleString('en-US')} events`;
+}
+/* Puts the run into the browser's address. */
+function keepAddress() {
   try {
     if (hasAddress) history.replaceState(null, '', addressNow());
   } catch {
@@ -22,17 +25,30 @@ function drawHash() {
   }
 }
 
+/* For pages without clipboard permission. If the browser refuses this too, the text stays selected for the user. */
+function copySelected(text) {
+  const from = document.activeElement;
+  const area = html('textarea', {id: 'copying', readonly: true, 'aria-label': 'the text to copy'}, text);
+  $('verdict').append(area);
+  area.select();
+  if (document.execCommand('copy')) {
+    area.remove();
+    from.focus({preventScroll: true});
+    return true;
+  }
+  area.addEventListener('blur', () => {
+    area.remove();
+    say('');
+  });
+  say('The browser does not let this page copy. The text is selected below: copy it yourself.');
+  return false;
+}
 async function copy(text, button) {
   button.label ||= button.textContent;
   try {
     await navigator.clipboard.writeText(text);
   } catch {
-    /* a legacy fallback, for pages without clipboard permission */
-    const area = html('textarea', {}, text);
-    document.body.append(area);
-    area.select();
-    document.execCommand('copy');
-    area.remove();
+    if (!copySelected(text)) return;
   }
   button.textContent = 'copied';
   setTimeout(() => {

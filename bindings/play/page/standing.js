@@ -1,9 +1,10 @@
 /* The state of all nodes and clients after some events. */
 'use strict';
 
-/* replicas: its face (play/faces.h), with the time `since` which each timeout runs. A node that is down keeps its last. */
-const newNode = () => ({fields: {}, replicas: [], up: true, paused: false, writes: 0, life: 'up'});
-const WIPED = 2; /* the detail of a crash */
+/* replicas: its face (play/faces.h), with the time `since` which each timeout runs. A node that is down keeps what its
+ * disk has. writes: its replicas as of each write that is not durable yet; durable: as of the last write that is. */
+const newNode = () => ({fields: {}, replicas: [], up: true, paused: false, writes: [], durable: [], life: 'up'});
+const [KEPT_DISK, WIPED] = [0, 2]; /* details of a crash */
 
 /* The table keeps the outcome of a transaction that the node has forgotten. */
 function cellsAfter(before, {cells, forgets}) {
@@ -12,6 +13,14 @@ function cellsAfter(before, {cells, forgets}) {
   const gone = before.filter(cell => isOver(cell) && !cells.some(one => one.order === cell.order)).slice(-12);
   return [...gone.map(cell => ({...cell, look: 'forgotten', details: `${cell.text}, and forgotten since`})), ...cells];
 }
+
+/* The replicas without the entries of their logs that a crash may lose. */
+const syncedOf = ({replicas, durable}) =>
+  replicas.map(replica => {
+    const stored = durable.find(one => one.shard === replica.shard)?.cells ?? [];
+    const isStored = ({order, term}) => order < stored[0]?.order || stored.some(one => one.order === order && one.term === term);
+    return replica.commit < 0 ? replica : {...replica, cells: replica.cells.filter(isStored)};
+  });
 
 /* The fields of a custom node that have changed, each with its earlier value. */
 function differing(before, after) {
@@ -29,12 +38,18 @@ class Standing {
     this.clients = {};
     this.network = opening?.network ?? {cuts: []}; /* play/network.c */
     opening?.nodes.forEach((node, i) => {
-      Object.assign(this.nodes[i + 1], node, {replicas: node.replicas.map(replica => ({...replica, since: opening.t}))});
+      const replicas = node.replicas.map(replica => ({...replica, since: opening.t}));
+      Object.assign(this.nodes[i + 1], node, {replicas, durable: replicas});
     });
   }
   /* The links that are cut, such as "1 2". */
   get cuts() {
     return new Set(this.network.cuts);
+  }
+  /* What decides whether the cluster takes an action. */
+  get situation() {
+    const nodes = this.nodes.map(({up, paused, life}) => [up, paused, life === 'leads']);
+    return JSON.stringify([nodes, this.network, Object.values(this.clients).map(past => past.at(-1))]);
   }
   clone() {
     const copy = new Standing(0);
@@ -56,10 +71,11 @@ class Standing {
     if (!node) return; /* a spare */
     if (e.life) node.life = e.life;
     if (e.kind === 'start') Object.assign(node, {fields: {}, up: true, paused: false}); /* a crash loses its state */
-    if (e.kind === 'crash') Object.assign(node, {up: false, writes: 0}, e.detail === WIPED && {replicas: []});
+    if (e.kind === 'crash' && node.writes.length && e.detail !== KEPT_DISK) node.replicas = syncedOf(node);
+    if (e.kind === 'crash') Object.assign(node, {up: false, writes: []}, e.detail === WIPED && {replicas: []});
     if (e.kind === 'pause' || e.kind === 'resume') node.paused = e.kind === 'pause';
-    if (e.kind === 'persist') node.writes++;
-    if (e.kind === 'stored') node.writes = Math.max(0, node.writes - 1);
+    if (e.kind === 'persist') node.writes = [...node.writes, {t: e.t, replicas: node.replicas}];
+    if (e.kind === 'stored') Object.assign(node, {durable: (node.writes[0] ?? node).replicas, writes: node.writes.slice(1)});
     Object.assign(node.fields, e.fields);
     node.raised = node.up ? '' : e.raised || node.raised;
     if (!e.replicas || !node.up) return;
@@ -71,6 +87,9 @@ class Standing {
       const runsOn = old && Math.abs(old.due - replica.due) < ROUNDED;
       return {...replica, cells: cellsAfter(old?.cells || [], replica), since: runsOn ? old.since : e.t};
     });
+    /* The replicas come with the last event of an instant. */
+    node.writes = node.writes.map(write => (write.t === e.t ? {...write, replicas: node.replicas} : write));
+    if (!node.writes.length) node.durable = node.replicas;
   }
   takeAnswer(e) {
     const past = this.clients[e.node] || [];

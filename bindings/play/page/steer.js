@@ -33,7 +33,8 @@ async function openCluster(word = '') {
   const news = await (live ? simulator('present') : simulator('begin', {touches: [], now: at, ...ahead(at)}));
   chooseClients(news);
   const run = live ? presentRun(setup, news) : runOf(setup, [], news);
-  Object.assign(state, {run, others: [], goal: null, word: word || note || '', rules: news.rules || {}});
+  const dropped = state.others.length > 0 && 'The cluster was changed elsewhere, so the timeline has dropped the earlier runs.';
+  Object.assign(state, {run, others: [], goal: null, visited: null, word: word || note || dropped || '', rules: news.rules || {}});
   state.s = live ? 0 : Math.min(run.shownAt(at), run.end);
   Object.assign(steering, {at: placeShown(), pending: news.pending});
   showAnew();
@@ -58,6 +59,7 @@ async function rest() {
   if (at !== steering.at) return;
   steering.pending = pending;
   drawPending();
+  drawVerdict();
 }
 /* A click comes before the next instant of the run, which may be that of an earlier click. */
 function clickTime() {
@@ -105,5 +107,7 @@ async function startSteering() {
     complain(event.reason);
   });
   addEventListener('blur', () => play(false)); /* the next cell sees what is shown */
+  addEventListener('focus', poll); /* another page may have changed the cluster */
+  document.documentElement.addEventListener('pointerenter', poll);
   if (steering.live) followLive();
 }

@@ -11,9 +11,9 @@ function drawTable() {
   for (const id of members.filter(one => nodes[one] && title)) {
     const {up, replicas, life} = nodes[id];
     const wiped = !replicas.length && !isSharded(setup) ? [{shard: 0, cells: [], commit: -1}] : [];
-    for (const {shard, cells, commit, leads, apart} of [...replicas, ...wiped]) {
+    for (const {shard, cells, commit, checkpoint = 0, leads, apart} of [...replicas, ...wiped]) {
       if (!shards.has(shard)) shards.set(shard, []);
-      if (!apart) shards.get(shard).push({id, up, leads: up && leads && life === 'leads', cells, commit});
+      if (!apart) shards.get(shard).push({id, up, leads: up && leads && life === 'leads', cells, commit, checkpoint});
     }
   }
   const tables = [...shards].sort(([a], [b]) => a - b);
@@ -34,7 +34,7 @@ function columnsOf(rows, width) {
   const numbered = takenBy(state.run.setup) === 'propose' || isSharded(state.run.setup);
   const wanted = numbered ? 57 : Math.max(100, ...cells.map(cell => widthOf(cell.text, false, 13) + 16));
   const count = Math.max(1, Math.min(12, Math.floor(width / wanted)));
-  const first = Math.max(0, Math.max(0, ...named.keys()) - count);
+  const first = Math.max(0, Math.max(...named.keys(), ...rows.map(row => row.checkpoint)) - count);
   if (numbered) return allNodes(count).map(i => [first + i, `${first + i}`]);
   const last = [...named].sort(([a], [b]) => a - b).slice(-count);
   return [...last, ...allNodes(count - last.length).map(i => [-i, ''])];
@@ -50,11 +50,14 @@ function fillTable(table, rows) {
     head.replaceChildren(html('td', {class: 'corner'}), ...names);
     if (commits) head.append(html('th', {scope: 'col', class: 'commit'}, 'commit'));
   }
-  rows.forEach(({id, up, leads, cells, commit}, i) => {
+  rows.forEach(({id, up, leads, cells, commit, checkpoint}, i) => {
     lines[i].className = up ? (leads ? 'leads' : '') : 'down';
-    if (!changed(lines[i], [id, cells, commit, head.drawn])) return;
+    if (!changed(lines[i], [id, cells, commit, checkpoint, head.drawn])) return;
     const byOrder = new Map(cells.map(cell => [cell.order, cell]));
-    const entries = columns.map(([order]) => cellOf(byOrder.get(order), commit === order));
+    const saved = columns.filter(([order]) => order > 0 && order <= checkpoint && !byOrder.has(order)).length;
+    const entries = columns.slice(saved).map(([order]) => cellOf(byOrder.get(order), commit === order));
+    const words = `checkpoint up to ${checkpoint}`;
+    if (saved) entries.unshift(html('td', {class: 'final term0', colspan: saved, title: words}, words));
     lines[i].replaceChildren(html('th', {scope: 'row'}, `n${id}`), ...entries);
     if (commits) lines[i].append(html('td', {class: 'commit'}, commit < 0 ? '' : commit));
   });

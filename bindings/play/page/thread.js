@@ -31,7 +31,7 @@ function more(run) {
   run.coming ||= simulator('reach', {run: run.number, ...ahead(run.t, 200)}).then(news => {
     run.coming = null;
     run.take(news);
-    if (news.failed && run === state.run) say(news.failed);
+    if (news.failed && run === state.run) sayRefusal(news.failed);
   });
   return run.coming;
 }

@@ -8,26 +8,36 @@ function drawVerdict() {
   const mistake = faceOf(run.setup).bugs.find(one => one.name === run.setup.options.bug);
   const violated = run.violatedAt(timeShown());
   const {stuck, why} = standingShown().network;
+  const explained = stopped() ? run.bad : state.visited;
+  const attempt = challenge && attemptShown();
+  const outcome = outcomeShown();
+  if (state.word === state.refusal?.text && state.refusal.situation !== standingShown().situation) state.word = '';
   const raised = standingShown().nodes.flatMap((node, id) => (node.raised ? `n${id} is down: ${node.raised}` : []));
-  const now = [raised, steers && run.messages.length > 0, stopped(), stuck, why, violated, challenge?.name, run.solved, run.miss, state.hint, state.word, run.setup];
-  if (!changed($('says'), [now, run.touches.length > 0, stopped() && run.number])) return;
-  $('verdict').className = stopped() || violated.length || raised.length ? 'bad' : mistake || stuck ? 'hunt' : '';
-  const lines = challenge ? saysChallenge(challenge, run) : [];
-  if (stopped()) lines.push(...saysViolation(run.bad, mistake));
+  const now = [raised, steers && run.messages.length > 0, explained, stopped(), outcome, stuck, why, violated, challenge?.name, attempt, state.hint, state.word, run.setup];
+  if (!changed($('says'), [now, run.touches.length > 0, explained && run.number])) return;
+  $('verdict').className = explained || violated.length || raised.length ? 'bad' : mistake || stuck || outcome?.ok === false ? 'hunt' : '';
+  const lines = challenge ? saysChallenge(challenge, attempt) : [];
+  if (explained) lines.push(...saysViolation(explained, mistake));
   else if (violated.length) lines.push(saysViolated(violated));
   else if (raised.length) lines.push(html('p', {class: 'verdict'}, html('b', {}, '✗ a handler raised an error')));
   else if (stuck) lines.push(html('p', {class: 'verdict'}, html('b', {}, `safe, but ${stuck}: `), why));
-  else if (!challenge) lines.push(...(mistake && !steers ? [saysHunt(mistake)] : saysOk(run)));
+  else if (!challenge) lines.push(...(mistake && !steers ? [saysHunt(mistake)] : saysOk(run, outcome)));
   else if (mistake) lines.push(html('p', {}, html('small', {}, `The mistake: ${mistake.mistake}.`)));
   lines.push(...raised.map(text => html('p', {class: 'raised'}, text)));
   if (state.word) lines.push(html('p', {class: 'word'}, state.word));
-  $('says').replaceChildren(...lines);
+  refill($('says'), lines);
+}
+/* The outcome of check() for a user's cluster, which is known only at a pause; else undefined. */
+function outcomeShown() {
+  if (steers && !steering.live) return state.playing ? undefined : steering.pending?.outcome;
+  return faceOf(state.run.setup).unchecked ? {ok: false, headline: 'unknown: this protocol has no property'} : {ok: true};
 }
 function saysViolated(violated) {
   const words = violated.map(({name, t}) => `${name} was violated at ${clockOf(t)} ms`);
   return html('p', {class: 'verdict'}, html('b', {}, `✗ ${words.join('; ')}`));
 }
-function saysViolation({name, why, rule, against, event}, mistake) {
+function saysViolation(violation, mistake) {
+  const {name, why, rule, against, event} = violation;
   const mark = (number, point) =>
     point &&
     html(
@@ -36,7 +46,7 @@ function saysViolation({name, why, rule, against, event}, mistake) {
         class: 'mark',
         title: point.says,
         'aria-label': `event ${number}: ${point.says}`,
-        onclick: () => goToEvent(point),
+        onclick: () => goToEvent(point, violation),
       },
       number,
     );
@@ -47,13 +57,13 @@ function saysViolation({name, why, rule, against, event}, mistake) {
       {class: 'jumps'},
       mark('1', against),
       mark('2', event),
-      html('small', {title: rule}, `The rule: ${rule}.`),
+      html('small', {}, `The rule: ${rule}.`),
       mistake && !steers && html('button', {class: 'strong', onclick: () => again({bug: ''})}, 'the same without the mistake'),
-      html('button', {onclick: goOn}, 'go on'),
+      stopped() && html('button', {onclick: goOn}, 'go on'),
     ),
   ];
 }
-function saysChallenge({title, lesson, hint}, {solved, miss}) {
+function saysChallenge({title, lesson, hint}, {solved, later, miss, halt}) {
   if (solved) return [html('p', {class: 'verdict solved'}, html('b', {}, '✓ Solved. '), lesson)];
   const ask = () => {
     state.hint = true;
@@ -62,7 +72,9 @@ function saysChallenge({title, lesson, hint}, {solved, miss}) {
   const button = !state.hint && html('button', {id: 'hint', onclick: ask}, 'hint');
   const task = html('p', {class: 'verdict'}, html('b', {}, 'Challenge: '), `${title}. `, button);
   const why = miss && html('p', {class: 'miss'}, html('b', {}, 'Not solved: '), miss);
-  return [task, why, state.hint && html('p', {class: 'hint'}, `Hint: ${hint}`)].filter(Boolean);
+  const waits = halt && html('p', {class: 'halt'}, html('b', {}, 'The run waits for you: '), `${halt}. Act now, and then press “play”.`);
+  const done = later && html('p', {class: 'solved'}, `This run solves it at ${later} ms.`);
+  return [task, done || waits || why, state.hint && html('p', {class: 'hint'}, `Hint: ${hint}`)].filter(Boolean);
 }
 function saysHunt({mistake, property}) {
   const rule = state.rules[property];
@@ -74,10 +86,11 @@ function saysHunt({mistake, property}) {
     property === 'linearizability' && ' Clients read and write: c.',
   );
 }
-function saysOk({setup, touches, messages, opening}) {
+function saysOk({setup, touches, messages, opening}, outcome) {
   const waits = !touches.length && !hasClients(setup) && !(steers && (messages.length || opening));
   const label = LABELS[takenBy(setup)];
   const next = waits && label !== undefined && html('em', {}, ` The nodes wait for you: press “${label}”.`);
-  const verdict = html('p', {class: 'verdict'}, html('b', {}, '✓ ok '), 'no property is violated so far', next && '.', next);
+  const sign = outcome && html('b', {}, outcome.ok ? '✓ ok ' : outcome.headline);
+  const verdict = html('p', {class: 'verdict'}, sign, outcome?.ok !== false && 'no property is violated so far', next && '.', next);
   return state.word ? [verdict] : [verdict, html('p', {class: 'story'}, html('small', {}, faceOf(setup).story))];
 }

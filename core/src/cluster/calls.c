@@ -151,6 +151,8 @@ static const struct {
      "c:plot() draws the run, and c:faults() and c:leaders() list it"},
     {"cluster", "network links", "faults change the network: c.delay(\"50ms\"), c.loss(0.1); the option network= has regions",
      "faults change the network: c:delay(\"50ms\"), c:loss(0.1); the option network has regions"},
+    {"cluster", "release unhold", "c.hold(over=True) ends a hold, and a client's release() frees a lock",
+     "c:hold { over = true } ends a hold, and a client's release() frees a lock"},
     {"cluster", "inspect", "c.node(1) has the protocol's own fields", "c:node(1) has the protocol's own fields"},
     {"cluster", "metrics", "c.status().counts has the counters, and c.measures() the measures",
      "c:status().counts has the counters, and c:measures() the measures"},

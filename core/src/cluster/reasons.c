@@ -499,9 +499,18 @@ static void add_caught_by(uint8_t verb, const struct fault_log *log, int64_t sin
                 *last->kind ? ": " : "", last->kind, (double)last->since / 1e9);
 }
 
+static void add_hold(const struct fault_log *log, struct error *e) {
+    size_t at = strlen(e->text);
+    for (size_t i = 0; i < log->count; i++)
+        if (log->records[i].verb == FAULT_HOLD && log->records[i].until == INT64_MAX)
+            text_format(e->text + at, sizeof e->text - at,
+                        "; a hold keeps all messages and timers waiting: deliver them, or end it with heal()");
+}
+
 void cluster_add_caught(struct cluster *c, int64_t since, struct error *e) {
     if (!e || c->config.options.runtime == RUNTIME_LIVE || c->remote) return;
     struct fault_log log = c->class->fault_log(c->runtime);
+    add_hold(&log, e);
     add_caught_by(FAULT_LOSE, &log, since, e);
     add_caught_by(FAULT_POSTPONE, &log, since, e);
     fault_log_free(&log);

@@ -119,6 +119,16 @@ void faults_log_scene(struct faults *f, uint16_t focus, uint64_t group, int64_t 
     f->scene_record = record == FAULT_LOG_MAX ? 0 : record + 1;
 }
 
+void faults_log_hold(struct faults *f, bool begins, int64_t now) {
+    size_t last = f->log.count;
+    while (last && f->log.records[last - 1].verb != FAULT_HOLD) last--;
+    bool lasts = last && f->log.records[last - 1].until == INT64_MAX;
+    if (lasts && !begins) f->log.records[last - 1].until = now;
+    if (lasts || !begins) return;
+    size_t record = fault_log_add(f, &(struct directive){.verb = FAULT_HOLD}, 0);
+    if (record != FAULT_LOG_MAX) f->log.records[record].since = now;
+}
+
 void faults_log_tally(struct faults *f, struct scene_tally more) {
     if (!f->scene_record) return;
     struct scene_tally *t = &f->log.records[f->scene_record - 1].scene;

@@ -40,7 +40,7 @@ static bool is_heartbeat(struct bytes frame) {
     if (m.kind == WIRE_APPEND_REQUEST) return !m.as.append_request.count;
     if (m.kind == WIRE_REPLICATE_REQUEST) return !m.as.replicate_request.count;
     if (m.kind == WIRE_CHAIN_UPDATE) return !m.as.chain_update.count;
-    return m.kind == WIRE_MULTI_HEARTBEAT || m.kind == WIRE_HEARTBEAT;
+    return m.kind == WIRE_MULTI_HEARTBEAT || m.kind == WIRE_HEARTBEAT || m.kind == WIRE_PAXOS_ASK;
 }
 
 /* ---- following a cursor ---- */
@@ -141,7 +141,8 @@ static json_t *with_instance(const struct protocol_face *f, const qrt_event *e, 
                          e->detail == 1 ? "commit" : "abort");
     if (e->kind == QRT_KIND_DECIDE && f->instances)
         return play_text("decides instance %" PRIu64 "%s%s", e->index, *value ? ": " : "", value);
-    if (f->instances && e->index > 1 && (e->kind == QRT_KIND_SEND || e->kind == QRT_KIND_BALLOT))
+    bool sends = e->kind == QRT_KIND_SEND && e->detail != WIRE_PAXOS_ASK; /* that instance may never begin */
+    if (f->instances && e->index > 1 && (sends || e->kind == QRT_KIND_BALLOT))
         return play_text("%s, instance %" PRIu64, words, e->index);
     return NULL;
 }

@@ -52,6 +52,7 @@ json_t *play_protocol(const struct protocol *p) {
                   play_has_clients(p), "keyed", p->versioned || protocol_operations(p), "names", names, "bugs", bugs);
     play_put(face, "name", p->name);
     play_put(face, "takes", p->watches ? "" : p->elects ? "elect" : f->transacts ? "transact" : "propose");
+    put_bool(face, "unchecked", !p->user && p->judged_by && !*p->judged_by);
     play_put(face, "table", f->table);
     play_put(face, "story", f->story);
     play_put(face, "leader", f->leader);
@@ -186,6 +187,7 @@ static json_t *replica_value(const struct protocol *p, const struct protocol_sta
     play_put(replica, "role", f->role ? f->role : plain ? "up" : trace_role_name(status->role));
     put_text(replica, "term", replicates && status->term ? face_ballot(status->term).text : "");
     play_put(replica, "timeout", f->timeout);
+    put_int(replica, "checkpoint", replicates ? status->saved : 0);
     for (size_t i = 0; i < f->fact_count; i++) json_array_append_new(facts, words_value(f->facts[i]));
     return replica;
 }
@@ -197,6 +199,7 @@ static json_t *built_in_replica(const struct sim *s, const struct sim_node *n, c
     p->status(in->state, &status);
     if (face_of(p)->node) face_of(p)->node(in->state, &f);
     if (p->log && !f.apart) add_entries(in, &status, &f);
+    if (p->log && !p->values && status.saved) face_fact(&f, "checkpoint up to %" PRIu64, status.saved);
     return replica_value(p, &status, &f, in->group, due_of(s, n, in->group, &f));
 }
 

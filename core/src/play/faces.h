@@ -14,10 +14,11 @@ static inline bool play_has_clients(const struct protocol *p) { /* which read an
 }
 
 /* {"name","takes" ("propose"|"elect"|"transact"),"own" (it is a user's),"clients","keyed" (only clients can write),
- *  "table","story","row","leader","candidate","term","names": {own: paper},"bugs"} */
+ *  "unchecked" (it has no property),"table","story","row","leader","candidate","term","names": {own: paper},"bugs"} */
 json_t *play_protocol(const struct protocol *p);
 /* The replicas of a simulated node: one, or one for each of its shards. A node that is down has none.
  *   [{"shard","role","facts","next","apart","leads","timeout","due" (ns; -1: none),"term","commit" (-1: it has no log),
+ *     "checkpoint" (its index; 0: none),
  *     "forgets" (final cells may vanish),"cells": [{"order","column","text","details","term","look"}],
  *     "own" (of a custom or live node): [[name, the beginning of its value, the hash of that value]]}] */
 json_t *play_face(const struct cluster *c, uint16_t node);

@@ -277,11 +277,16 @@ static json_t *write_call(const struct exporter *w, const json_t *x, json_t *par
 
 /* ---- lines ---- */
 
+/* A Python test runs in the block that closes its cluster. Any other script leaves the cluster open. */
+static const char *indent_of(const struct exporter *w) {
+    return w->wish->regression && !w->lua ? "    " : "";
+}
+
 static void write_way(const struct exporter *w, const struct call *position) {
     struct approach a = approach_of(w->cluster, position);
     json_t *time = duration_value(a.until - cluster_now(w->cluster));
-    if (a.until >= 0) buffer_printf(w->out, w->lua ? "c:run(\"%s\")\n" : "    c.run(\"%s\")\n", text_of(time));
-    if (a.steps) buffer_printf(w->out, w->lua ? "c:step(%" PRIu64 ")\n" : "    c.step(%" PRIu64 ")\n", a.steps);
+    if (a.until >= 0) buffer_printf(w->out, "%sc%crun(\"%s\")\n", indent_of(w), w->lua ? ':' : '.', text_of(time));
+    if (a.steps) buffer_printf(w->out, "%sc%cstep(%" PRIu64 ")\n", indent_of(w), w->lua ? ':' : '.', a.steps);
     json_decref(time);
 }
 
@@ -316,12 +321,13 @@ static qrt_status write_touch(const struct exporter *w, json_t *x, struct error 
     bool refused = touch_apply(w->cluster, x, &(uint64_t){0}, &(struct error){0});
     if (!strcmp(text_at(x, "is"), "wait") || (refused && cluster_trace(w->cluster)->count == before)) return QRT_OK;
     json_t *parsed = touch_parsed(x);
-    if (refused) buffer_printf(w->out, w->lua ? "pcall(function() " : "    try:\n    ");
-    if (!w->lua) buffer_printf(w->out, "    ");
+    const char *indent = indent_of(w);
+    buffer_printf(w->out, "%s", indent);
+    if (refused) buffer_printf(w->out, w->lua ? "pcall(function() %s" : "try:\n%s    ", indent);
     end_call(w, write_call(w, x, parsed));
-    if (refused)
-        buffer_printf(w->out, "%s the cluster refuses it",
-                      w->lua ? " end) --" : "\n    except q.QuorateError:\n        pass  #");
+    if (refused && w->lua) buffer_printf(w->out, " end) --");
+    if (refused && !w->lua) buffer_printf(w->out, "\n%sexcept q.QuorateError:\n%s    pass  #", indent, indent);
+    if (refused) buffer_printf(w->out, " the cluster refuses it");
     buffer_printf(w->out, "\n");
     json_decref(parsed);
     return QRT_OK;
@@ -358,10 +364,16 @@ static void write_source(const struct exporter *w, const char *own) {
             buffer_printf(w->out, "%s Define %s here, as you gave it to the cluster.\n", comment, argument_at(w, i));
 }
 
+static void write_variable(const struct exporter *w) {
+    if (w->lua) return buffer_printf(w->out, w->wish->regression ? "\nlocal c <close> = " : "\nlocal c = ");
+    buffer_printf(w->out, w->wish->regression ? "\nwith " : "\nc = ");
+}
+
 static void write_replay(const struct exporter *w) {
     buffer_printf(w->out, w->lua ? "\nlocal run = " : "\nrun = ");
     script_json(w, w->file);
-    buffer_printf(w->out, w->lua ? "\nlocal c <close> = assert(q.replay(run, { " : "\nwith q.replay(run");
+    write_variable(w);
+    buffer_printf(w->out, w->lua ? "assert(q.replay(run, { " : "q.replay(run");
 }
 
 static void write_code(const struct exporter *w, const char *argument, const char *variable) {
@@ -382,7 +394,8 @@ static void write_head(const struct exporter *w, json_t *options) {
     if (w->file) {
         write_replay(w);
     } else {
-        buffer_printf(w->out, w->lua ? "\nlocal c <close> = q.cluster { protocol = " : "\nwith q.Cluster(");
+        write_variable(w);
+        buffer_printf(w->out, w->lua ? "q.cluster { protocol = " : "q.Cluster(");
         const char *variable = w->lua && !script_has_source(w) ? "assert(%s)" : "%s"; /* nil would mean the default */
         buffer_printf(w->out, p->user ? variable : "\"%s\"", p->user ? own : p->name);
         json_object_foreach(options, name, value) {
@@ -395,17 +408,17 @@ static void write_head(const struct exporter *w, json_t *options) {
         name = argument_at(w, i);
         if (name) write_code(w, name, name);
     }
-    buffer_printf(w->out, !w->lua ? ") as c:\n" : w->file ? " }))\n" : " }\n");
+    buffer_printf(w->out, w->lua ? (w->file ? " }))\n" : " }\n") : w->wish->regression ? ") as c:\n" : ")\n");
     json_decref(named);
 }
 
 static void write_end(const struct exporter *w, const struct trace *t) {
     buffer_printf(w->out, "%s %016" PRIx64 " %" PRIu64 "\n",
-                  w->lua ? "print(c.hash .. \" \" .. c.events) --" : "    print(c.hash, len(c.trace))  #",
-                  trace_hash(t), t->count);
-    buffer_printf(w->out,
-                  w->lua ? "assert(c.hash == \"%016" PRIx64 "\")\n" : "    assert c.hash == \"%016" PRIx64 "\"\n",
+                  w->lua ? "print(c.hash .. \" \" .. c.events) --" : "print(c.hash, len(c.trace))  #", trace_hash(t),
+                  t->count);
+    buffer_printf(w->out, w->lua ? "assert(c.hash == \"%016" PRIx64 "\")\n" : "assert c.hash == \"%016" PRIx64 "\"\n",
                   trace_hash(t));
+    buffer_printf(w->out, w->lua ? "print(c:check())\n" : "print(c.check())\n");
 }
 
 /* ---- the frame of a regression test: each text in Python, and in Lua ---- */

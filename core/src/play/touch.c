@@ -251,6 +251,9 @@ qrt_status touch_apply(struct cluster *c, const json_t *touch, uint64_t *ticket,
     json_t *parsed = touch_parsed(touch);
     cluster_judge_reset(c);
     qrt_status s = touch_dispatch(c, touch, parsed, ticket, e);
+    if (s == QRT_EBUSY && text_lists("read write ask call", text_at(touch, "is")))
+        error_set(e, s, "c%lld still waits for its last answer: let the run go on, or use another client",
+                  whole_at(touch, "node"));
     cluster_look(c);
     json_decref(parsed);
     return s;

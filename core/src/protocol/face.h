@@ -74,6 +74,8 @@ struct protocol_face {
     /* Writes a message's caption of at most FACE_TEXT_MAX bytes. If it writes nothing, or is NULL, the message has the
      * label of the pictures. */
     void (*message)(const struct message *m, char *out);
+    void (*pictured)(const struct message *m,
+                     char *out); /* the same, where the label of the pictures says too little */
     void (*row)(const void *state, struct face_row *row); /* it is zeroed; NULL: the status says everything */
     /* Puts the same columns for each node. A column whose cells are all empty is not shown. */
     void (*cells)(const struct face_node *n, const struct face_line *line);

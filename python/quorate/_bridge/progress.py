@@ -52,8 +52,8 @@ class Line:
         self._display: Any = show(self._data(), raw=True, display_id=True)
 
     def _data(self) -> dict[str, str]:
-        of = f" of {self._total:.6g}" if self._total and self.n < self._total else ""
-        done = f"{self.n:.6g}" if self.n < 1e6 else f"{self.n:,.0f}"
+        done, total = (f"{n:.6g}" if n < 1e6 else f"{n:,.0f}" for n in (self.n, self._total))
+        of = f" of {total}" if self._total and self.n < self._total else ""
         seconds = time.monotonic() - self._started + PATIENCE
         return {"text/plain": f"{self._what}: {done}{of} {self._unit.strip()}, {seconds:.1f} s of real time"}
 

@@ -1,8 +1,9 @@
 /* One view of the widget: a sandboxed frame with the page, whose requests it passes to the kernel. */
-/* global document, window */
+/* global document, window, KeyboardEvent */
 
 const IDLE = 700; /* ms without a request, after which the static picture is drawn again */
 const POLL = 1000; /* ms */
+const SAVE_KEY = {key: 's', code: 'KeyS', keyCode: 83, bubbles: true, cancelable: true}; /* a frame keeps keys from the notebook */
 
 function render({model, el}) {
   const view = Math.random().toString(36);
@@ -15,12 +16,13 @@ function render({model, el}) {
   const toPage = message => frame.contentWindow?.postMessage(message, '*');
   function fromPage({source, data}) {
     if (!source || source !== frame.contentWindow) return;
+    if (data.saves) return el.dispatchEvent(new KeyboardEvent('keydown', {...SAVE_KEY, ...data.saves}));
     model.send({view, request: data.request});
     clearTimeout(idle);
     if (model.get('still')) idle = setTimeout(() => model.send({view}), IDLE);
   }
   function fromKernel(message) {
-    if (message.view && message.view !== view) return;
+    if ((message.view && message.view !== view) || message.changer === view) return;
     if (frame.srcdoc) return toPage(message);
     if (!message.answer) return;
     const {html, error} = JSON.parse(message.answer);

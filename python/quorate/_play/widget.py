@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-import base64
+import json
 import threading
+import weakref
 from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -11,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 import anywidget
 import traitlets
 
+from quorate._results.display import image_html
 from quorate.errors import QuorateError
 
 if TYPE_CHECKING:
@@ -19,6 +21,7 @@ if TYPE_CHECKING:
 
 _PICTURE_MAX = 60_000  # characters in a saved notebook
 _DRAWN_MAX = 2000  # events; a diagram repeats the run, so a longer one shows its status
+_shown: weakref.WeakSet[JupyterPage] = weakref.WeakSet()
 
 
 class Page(anywidget.AnyWidget):
@@ -34,8 +37,13 @@ class Page(anywidget.AnyWidget):
         self.on_msg(lambda _widget, message, _buffers: self._receive(message))
 
     def _receive(self, message: dict[str, Any]) -> None:
-        if "request" in message:
-            self.send({"view": message["view"], "answer": self._answer(message["request"])})
+        if "request" not in message:
+            return
+        try:
+            answer = self._answer(message["request"])
+        except KeyboardInterrupt:  # the page would wait for ever
+            answer = json.dumps({"error": "The kernel was interrupted, so this step was not finished."})
+        self.send({"view": message["view"], "answer": answer})
 
     def close(self) -> None:
         """Lets go of the cluster, although the notebook may keep the widget."""
@@ -62,7 +70,9 @@ class JupyterPage(Page):
         ipython: Any = IPython
         shell = ipython.get_ipython()
         self._cell_runs = shell.displayhook.exec_result is not None
-        self._events = shell.events
+        self._events, self._variables = shell.events, shell.user_ns
+        self._names = [n for n, value in shell.user_ns.items() if value is self._cluster and n[0] != "_"]
+        _shown.add(self)
         self._hooks = {"pre_run_cell": self._before_cell, "post_run_cell": self._after_cell}
         for event, hook in self._hooks.items():
             self._events.register(event, hook)
@@ -78,11 +88,18 @@ class JupyterPage(Page):
             self._cell_runs = False
             while self._waiting:
                 self._receive(self._waiting.pop(0))
-            self.send({})
+            self.send({"stale": self._why_stale()})
         if self._cluster._handle.closed:
             self._unhook()
 
+    def _why_stale(self) -> str:
+        lost = [name for name in self._names if self._variables.get(name, self._cluster) is not self._cluster]
+        if not lost:
+            return ""
+        return f"“{lost[0]}” has another value now. This page shows the earlier cluster: run its cell again."
+
     def _unhook(self) -> None:
+        _shown.discard(self)
         while self._hooks:
             self._events.unregister(*self._hooks.popitem())
 
@@ -96,19 +113,27 @@ class JupyterPage(Page):
             if self._cell_runs:
                 self._waiting.append(message)
             elif "request" in message:
+                before = self._state()
                 super()._receive(message)
+                if self._state() != before:
+                    for page in [page for page in _shown if page._cluster is self._cluster]:
+                        page.send({"changer": message["view"]})
             else:  # the page has been idle for a moment
                 with suppress(QuorateError):  # a closed cluster keeps its last picture
                     if self._cluster.hash != self._pictured:
                         self._output.update(self._picture(), raw=True)
+
+    def _state(self) -> object:
+        """What other pages of the cluster show too. Those of a live cluster follow it by themselves."""
+        cluster = self._cluster
+        return None if cluster._handle.closed or cluster._live else (cluster.hash, cluster.now)
 
     def _picture(self) -> dict[str, str]:
         cluster = self._cluster
         self._pictured = cluster.hash
         forms = [cluster._repr_html_(), ""]
         if not cluster._live and cluster.events <= _DRAWN_MAX:
-            svg = base64.b64encode(cluster.trace.svg().encode()).decode()
-            forms.insert(0, f'<img alt="the run" src="data:image/svg+xml;base64,{svg}">')
+            forms.insert(0, image_html(cluster.trace.svg(), "the run"))
         picture = next(form for form in forms if len(form) <= _PICTURE_MAX)
         words = "This is a static picture. Run the cell to steer the cluster."
         return {"text/html": f'<div class="{self.still}"><p>{words}</p>{picture}</div>', "text/plain": words}

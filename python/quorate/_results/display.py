@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+from base64 import b64encode
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, TypeVar, cast
 
@@ -31,7 +32,17 @@ def report_details(kind: str, report: object) -> str:
 
 def report_html(kind: str, report: object) -> str:
     """The HTML that a notebook shows for a report of that kind."""
-    return without_math(library_text(lib.qrt_report_html(kind.encode(), _json(report))))
+    return without_math(with_images(library_text(lib.qrt_report_html(kind.encode(), _json(report)))))
+
+
+def image_html(svg: str, words: str) -> str:
+    """A picture as an image. Jupyter removes any other form of SVG from a notebook that it does not trust."""
+    return f'<img alt="{words}" src="data:image/svg+xml;base64,{b64encode(svg.encode()).decode()}">'
+
+
+def with_images(html: str) -> str:
+    """Turns the pictures in the core's HTML into images."""
+    return re.sub(r"(?s)<svg .*?</svg>\n?", lambda svg: image_html(svg[0], "a diagram"), html)
 
 
 def without_math(html: str) -> str:
@@ -39,6 +50,13 @@ def without_math(html: str) -> str:
     if not re.search(r"\$|\\(\(|\[|begin|ref|eqref)", html):
         return html
     return f'<div class="mathjax_ignore tex2jax_ignore">{html}</div>'
+
+
+def carry_result(stop: KeyboardInterrupt, result: object) -> None:
+    """Gives an interrupt the result so far, also as its text. A notebook shows that without a traceback."""
+    stop.args = (str(result),)
+    lines = ["KeyboardInterrupt: the result so far is", *str(result).splitlines()]
+    vars(stop).update(result=result, _render_traceback_=lines.copy)
 
 
 def _json(report: object) -> bytes:

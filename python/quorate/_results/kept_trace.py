@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any, cast
 
 from quorate._bridge.ffi import Handle, Seconds, ffi, lib, text_at
-from quorate._results.display import without_math
+from quorate._results.display import with_images
 from quorate._results.trace import COLUMNS, LINE_SIZE, Trace
 from quorate.errors import UnsupportedError
 
@@ -45,4 +45,4 @@ class KeptTrace(Trace):
         return usual or super().svg(around, between=between, wide=wide)
 
     def _repr_html_(self) -> str:
-        return without_math(self._diagram) or super()._repr_html_()
+        return with_images(self._diagram) or super()._repr_html_()

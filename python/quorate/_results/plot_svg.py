@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import os
-from base64 import b64encode
 from pathlib import Path
 from typing import Any, NoReturn
 
 from quorate._bridge.files import save_file
+from quorate._results.display import image_html
 from quorate._results.plot_axes import PlotAxes
 
 
@@ -37,7 +37,7 @@ def show(svg: str, path: str | os.PathLike[str] | None, missing: ModuleNotFoundE
         save_file(Path(path), svg)
     display: Any = notebook.display
     # JupyterLab fits an image in HTML to the cell's width, but cuts off a plain SVG.
-    image = f'<img alt="plot of the run" src="data:image/svg+xml;base64,{b64encode(svg.encode()).decode()}">'
+    image = image_html(svg, "plot of the run")
     display({"text/html": image, "image/svg+xml": svg, "text/plain": "<plot of the run>"}, raw=True)
     axes = NoAxes()
     axes._missing = missing

@@ -14,7 +14,7 @@ from quorate._bridge.files import save_file
 from quorate._bridge.page import with_page
 from quorate._results.ballots import Ballot, Ballots
 from quorate._results.catalogue import Table
-from quorate._results.display import Result, counted, html_table, without_math
+from quorate._results.display import Result, counted, html_table, image_html
 from quorate._results.pictures import PICTURES, converted
 from quorate._results.results import NodeEvent
 from quorate.errors import ArgumentError
@@ -40,7 +40,7 @@ COLUMNS = {
 }
 LINE_SIZE = 512
 CELL_EVENTS = 5000  # the most events in a page that a notebook shows
-CELL = "grid-area:1/1;height:900px;"  # the page covers the picture, which shows if scripts are blocked
+CELL = "grid-area:1/1;"  # the page covers the picture, which shows if Jupyter removes the frame
 
 
 class Trace(Result):
@@ -345,9 +345,10 @@ class Trace(Result):
         if not self._count:
             return html_table([], ("event",), "an empty trace")
         page = escape(self.html(events=CELL_EVENTS))
-        frame = f'<iframe sandbox="allow-scripts" srcdoc="{page}" style="{CELL}width:100%;border:0"></iframe>'
-        diagram = without_math(self.svg())
-        return f'<div style="display:grid"><div style="{CELL}overflow:auto">{diagram}</div>{frame}</div>'
+        style = f"{CELL}width:100%;height:900px;border:0"
+        frame = f'<iframe sandbox="allow-scripts" srcdoc="{page}" style="{style}"></iframe>'
+        diagram = f'<div style="{CELL}max-height:900px;overflow:auto">{image_html(self.svg(), "the trace")}</div>'
+        return f'<div style="display:grid">{diagram}{frame}</div>'
 
     def __repr__(self) -> str:
         return f"<Trace of {counted(self._count, 'event')} from number {self.first}>"

@@ -21,7 +21,7 @@ from quorate._bridge.convert import several, with_byzantine, with_specification
 from quorate._bridge.ffi import Seconds, encode, ffi, lib, library_text, note_made, shown
 from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
-from quorate._results.display import Report
+from quorate._results.display import Report, carry_result
 from quorate._results.outcome import Checked
 from quorate._results.run_report import note_outcome
 from quorate._runs.campaigns import Violation
@@ -340,8 +340,7 @@ class Watcher:
                 report = library_text(lib.qrt_explore_script(self.script, given, self.struct))
         except KeyboardInterrupt as stop:
             if report and _survives_interrupt(json.loads(report)):
-                vars(stop)["result"] = so_far = result_of(self.report(report))
-                stop.args = (str(so_far),)
+                carry_result(stop, result_of(self.report(report)))
             raise
         return result_of(self.report(report))
 

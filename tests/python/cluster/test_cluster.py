@@ -32,7 +32,7 @@ def test_the_main_job():
         assert result.ok and result["linearizability"].verdict == "ok"
         assert str(result).endswith(f"trace hash {c.hash}")
         assert len(c.trace.to_pandas()) == c.events
-        assert "<table>" in c._repr_html_() and "<svg" in c.trace._repr_html_()
+        assert "<table>" in c._repr_html_() and "<img" in c.trace._repr_html_()
 
 
 def test_key_value_client():

@@ -117,7 +117,7 @@ def test_moves_compare_and_pickle_as_a_tuple():
     plain = tuple(moves)
     assert moves == plain and hash(moves) == hash(plain) and isinstance(moves[0], q.Move)
     assert type(pickle.loads(pickle.dumps(moves))) is tuple and pickle.loads(pickle.dumps(moves)) == plain
-    assert repr(moves) == str(moves) and not hasattr(moves, "_repr_html_")
+    assert repr(moves) == str(moves)
     assert moves._repr_svg_() == moves.svg() == moves.svg()._repr_svg_()
 
 

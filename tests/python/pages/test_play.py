@@ -79,7 +79,7 @@ def test_one_hash_everywhere(browser: Browser, tmp_path: Path, protocol: str) ->
         here, script = settled(browser), browser.run("pythonNow()")
         assert len(browser.run("state.run.touches")) > 2
         output = printed(script)
-        assert output.startswith(here) and f"# {output}\n" in script, script
+        assert output.startswith(here) and f"# {output.splitlines()[0]}\n" in script, script
         reload(browser)
         assert settled(browser) == here, script
     assert browser.errors == [] and {r for r in browser.requests if r[:5] != "blob:"} == {page.as_uri()}

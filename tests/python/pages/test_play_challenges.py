@@ -35,7 +35,7 @@ def browser() -> Iterator[Browser]:
 # Keys for each challenge, and what to wait for before the next ones; L is the node that led first.
 SOLUTIONS = {
     "new-leader": [LEADS, "Lc"],
-    "two-leaders": [LEADS, "Ls", LEADS, "Lg"],
+    "two-leaders": [LEADS, "Lo", LEADS],
     "no-majority": ["1c2c3c"],
     "lost-entry": [LEADS, "LoLp", LEADS, "Lo"],
     "blocked": ["p", PREPARED, "1c"],
@@ -77,7 +77,7 @@ NEAR_MISSES = {
         "a participant crashes": "transact~1@10,cut~1@16.5,crash~2@17&at=2000",
         "the crash comes too late": "transact~1@10,crash~1@300&at=2000",
         "blocked by a cut before the crash": "transact~1@10,cut~1@16.5,crash~1@1500&at=2000",
-        "the coordinator is back": "transact~1@10,crash~1@15,restart~1@1500&at=2500",
+        "the coordinator is back": "transact~1@10,crash~1@15,restart~1@16&at=2500",
     },
     "not-blocked": {
         "a participant, afterwards": "transact~1@1,crash~3@300&at=320",
@@ -149,7 +149,7 @@ def test_reasons(browser: Browser, tmp_path: Path) -> None:
             reason = reasons.get(f"{name}: {what}") or reasons.get(what, ".")
             assert reason in browser.run("document.querySelector('.miss').textContent"), (name, what)
     show(browser, "#challenge=blocked&seed=9&touch=transact~1@10,crash~1@15&at=2000")
-    assert browser.run("[state.run.setup.options.seed, timeShown(), state.run.solved]") == ["9", 2e9, True]
+    assert browser.run("[state.run.setup.options.seed, timeShown(), !!state.run.solved]") == ["9", 2e9, True]
     show(browser, "#challenge=blocked&at=50")
     assert browser.run("[timeShown(), document.querySelector('.miss')]") == [50e6, None]
     assert browser.errors == []

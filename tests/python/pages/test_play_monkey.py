@@ -102,7 +102,7 @@ class Monkey:
         assert seen["linked"] == shown and shown["hash"].startswith(seen["hash"]) and not seen["wrong"], seen[
             "link"
         ]
-        assert printed(seen["script"]) == f"{shown['hash']} {shown['events']}", seen["script"]
+        assert printed(seen["script"]).splitlines()[0] == f"{shown['hash']} {shown['events']}", seen["script"]
 
     def step(self) -> None:
         """Presses a key, or uses a control. Settings end the run, so they are chosen less often."""

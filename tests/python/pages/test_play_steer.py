@@ -245,3 +245,66 @@ def test_a_trace_in_a_notebook_has_room_for_its_diagram(browser):
     exec(STALE, names := {})
     browser.page.set_content(names["c"].trace._repr_html_())
     assert browser.page.frame_locator("iframe").locator(".diagram").evaluate("e => e.clientHeight") >= 300
+
+
+def test_labels_checkpoints_and_the_verdict_agree_with_the_cluster(browser, tmp_path):
+    def page_of(code):
+        return running(["-c", f"{BEGIN}{code}; c.play()"], tmp_path)
+
+    duel = "c.propose_later('blue', node=1); c.propose('red', node=3); c.run('1ms')"
+    with page_of(f"c = q.Cluster('paxos', nodes=3, instances=1); {duel}") as program:
+        assert opened(browser, program).inner_text("#nodes").count("accepted 1.n3: red") == 3
+    with page_of("c = q.Cluster(nodes=3, snapshot_keep=0); c.propose_many(range(10)); c.checkpoint()") as program:
+        assert opened(browser, program).inner_text("#table").count("checkpoint up to 11") == 3
+    with page_of("c = q.Cluster(nodes=5, seed=7); c.crash(c.wait_leader())") as program:
+        assert "no-op" not in opened(browser, program).inner_text("#table")
+    with page_of("c = q.Cluster('heartbeat'); c.run(1)") as program:
+        assert (page := opened(browser, program)).inner_text("#says").startswith("unknown")
+        before = rested(page)
+        page.click("#next")
+        page.wait_for_function(f"hashNow().hash !== '{before}'")
+        page.get_by_role("button", name="hold").focus()
+        page.keyboard.press("Enter")
+        page.locator("#pending button:focus", has_text="release").wait_for()
+    assert browser.errors == []
+
+
+@pytest.mark.slow
+def test_a_stale_widget_says_so(browser, tmp_path):
+    pytest.importorskip("jupyterlab")
+    cells = [f"{BEGIN}c = q.Cluster(Vote)", "c.play()", "c.play()"]
+    with jupyterlab(browser.page, tmp_path, cells) as run:
+        run(0)
+        first, second = frame_in(run(1)), frame_in(run(2))
+        rested(first)
+        second.click("#propose")
+        first.get_by_text("this picture is stale").wait_for()
+        shown = rested(second)
+        first.hover("#stage")
+        first.wait_for_function(f"hashNow().hash === '{shown}' && !state.word")
+        run(0)
+        first.get_by_text("“c” has another value now").wait_for()
+
+        first.locator("#value").press("Control+s")
+        browser.page.wait_for_function("!jupyterapp.shell.currentWidget.context.model.dirty")
+        assert json.loads((tmp_path / "steer.ipynb").read_text())["cells"][1]["outputs"]
+
+
+@pytest.mark.slow
+def test_pictures_of_a_notebook_that_was_saved_half_way(browser, tmp_path):
+    """The last cell has an output of somebody else, so Jupyter does not trust the notebook."""
+    pytest.importorskip("jupyterlab")
+    page = browser.page
+    cells = [f"{STALE}c.trace", "c.check()", "c.history().check()", "q.HashRing(['a', 'b'])", "q.play()", "1"]
+    with jupyterlab(page, tmp_path, cells, foreign=5) as run:
+        for number in range(5):
+            run(number)
+        page.evaluate("jupyterapp.commands.execute('docmanager:save')")
+        page.reload()
+        page.get_by_text("Run this cell to play.").wait_for(state="attached")
+        assert not page.evaluate("jupyterapp.shell.currentWidget.model.cells.get(0).trusted")
+        for number in range(4):
+            page.evaluate(f"jupyterapp.shell.currentWidget.content.scrollToItem({number})")
+            output = page.locator(f".jp-Cell[data-windowed-list-index='{number}'] .jp-OutputArea")
+            assert output.locator("img").evaluate("image => image.decode().then(() => image.width)") > 200
+            assert "<" not in output.inner_text() and not output.locator("iframe").count()

@@ -10,6 +10,7 @@ import quorate as q
 from clicker import Clicker
 from lua_support import run_lua
 from quorate._play import session
+from quorate._user.calls import watchdog
 from quorate.cli import main
 from vote import Vote
 
@@ -169,7 +170,7 @@ def test_a_script_cannot_pass_without_the_invariants_of_its_cluster():
     script = Clicker(q.Cluster(Vote, invariants=given)).session.script()
     with pytest.raises(NameError, match="invariants"):
         exec(script, {})
-    exec(script + "    assert c.check()['never'].verdict == 'violated'", {"invariants": given})
+    exec(script + "assert c.check()['never'].verdict == 'violated'", {"invariants": given})
 
 
 def test_a_poll_notices_the_click_of_another_page():
@@ -190,3 +191,32 @@ def test_the_runs_of_closed_pages_make_room_for_new_ones():
     assert "pending" in session.ask(answer, "rest", version=version, run=runs[-1], t=0)
     page = Clicker(c)
     assert not page.click("crash", node=1) and page.hash == c.hash
+
+
+@pytest.mark.parametrize("protocol", ["heartbeat", "raft"])
+def test_a_pause_has_the_outcome_of_check(protocol):
+    page = Clicker(c := q.Cluster(protocol))
+    for t in 1, 10**9:
+        page.go(t)
+        assert page.pending["verdict"] == c.check().verdict
+    assert page.pending["outcome"]["ok"] == (protocol == "raft")
+
+
+class Endless(q.Node):
+    time_limit = 60.0
+
+    def on_propose(self, value, ticket):
+        while True:
+            pass
+
+
+@pytest.mark.slow
+def test_only_the_first_endless_loop_gets_its_whole_limit(monkeypatch):
+    limits = []
+    monkeypatch.setattr(watchdog, "_is_late", lambda began, now, limit: limits.append(limit) or True)
+    page = Clicker(c := q.Cluster(Endless))
+    page.click("propose", node=1, value="a")
+    assert limits[0] == 60 and max(limits[1:]) < 1 and "time_limit" in str(c.check())
+    c.propose_later("b", node=2)
+    c.run(0.01)
+    assert limits[-1] == 60

@@ -29,7 +29,7 @@ from viewing import model_of
 pytest_plugins = ["pytester"]
 
 COLOURS = {0: ("ok", "#2e8b57", 32), 3: ("unknown", "#b7791f", 33)}  # of a page, a notebook and a terminal
-RED = ("violated", "#c0392b", 31)
+RED = ("violated", "#dc4437", 31)
 
 
 @dataclass

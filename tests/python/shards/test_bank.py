@@ -212,7 +212,7 @@ def test_the_proposed_moves_even_shards_out(by):
         c.run_until("idle")
         after = c.balance(by)
         assert before.before > 2 and after.before == before.after <= 1.05 and not after.moves
-        assert "after these moves" in str(before) and "<svg" in before._repr_html_()
+        assert "after these moves" in str(before) and "<img" in before._repr_html_()
         assert ElementTree.fromstring(before.svg).tag.endswith("svg")
 
 

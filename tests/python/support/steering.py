@@ -57,12 +57,17 @@ def free_port():
 
 
 @contextlib.contextmanager
-def jupyterlab(page, folder, cells):
-    """Opens a notebook with these cells, and returns a function that runs one and returns its element."""
+def jupyterlab(page, folder, cells, foreign=None):
+    """Opens a notebook with these cells, and returns a function that runs one and returns its element.
+
+    The cell with the number `foreign` has an output already.
+    """
     made = [
         {"cell_type": "code", "source": s, "metadata": {}, "outputs": [], "execution_count": None}
         for s in cells
     ]
+    if foreign is not None:
+        made[foreign]["outputs"] = [{"output_type": "display_data", "data": {"text/html": "1"}, "metadata": {}}]
     kernel = {"kernelspec": {"name": "python3", "display_name": "Python"}}
     notebook = {"nbformat": 4, "nbformat_minor": 4, "metadata": kernel, "cells": made}
     Path(folder, "steer.ipynb").write_text(json.dumps(notebook))
@@ -107,7 +112,7 @@ def rested(page):
 
 
 def press_row(page, row, button):
-    page.locator("#pending:enabled li", has_text=row).first.get_by_role("button", name=button).click()
+    page.locator("#pending:not([aria-disabled]) li", has_text=row).first.get_by_role("button", name=button).click()
 
 
 def ten_clicks(page):

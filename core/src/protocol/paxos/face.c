@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/unicode.h"
 #include "protocol/paxos/paxos.h"
 #include "protocol/shared/faces.h"
 
@@ -44,12 +45,17 @@ static void node(const void *state, struct face *f) {
     face_waits(f, "retry timeout", PAXOS_TIMER_BALLOT, PAXOS_TIMER_BALLOT);
 }
 
-static void message(const struct message *m, char *out) {
+/* A proposer adopts the value with the highest ballot, so a promise shows that ballot too. */
+static void pictured(const struct message *m, char *out) {
     const struct wire_paxos_promise *p = &m->as.paxos_promise;
-    const struct wire_paxos_accept *a = &m->as.paxos_accept;
     if (m->kind == WIRE_PAXOS_PROMISE && p->accepted)
-        text_format(out, FACE_TEXT_MAX, "promise %s, accepted %s: %s", face_ballot(p->ballot).text,
-                    face_ballot(p->accepted).text, face_value(p->value).text);
+        text_fit(out, FACE_TEXT_MAX, "promise %s, accepted %s: \"%s\"", face_ballot(p->ballot).text,
+                 face_ballot(p->accepted).text, face_value(p->value).text);
+}
+
+static void message(const struct message *m, char *out) {
+    const struct wire_paxos_accept *a = &m->as.paxos_accept;
+    if (m->kind == WIRE_PAXOS_ASK) text_format(out, FACE_TEXT_MAX, "ask for missed decisions");
     if (m->kind == WIRE_PAXOS_ACCEPT)
         text_format(out, FACE_TEXT_MAX, "accept %s: %s", face_ballot(a->ballot).text, face_value(a->value).text);
     if (m->kind == WIRE_PAXOS_REFUSE)
@@ -89,6 +95,7 @@ static void cells(const struct face_node *n, const struct face_line *line) {
 const struct protocol_face paxos_face = {
     .node = node,
     .message = message,
+    .pictured = pictured,
     .row = row,
     .roles = "proposer acceptor learner",
     .cells = cells,
@@ -101,5 +108,6 @@ const struct protocol_face paxos_face = {
     .instances = true,
     .timers = {[PAXOS_TIMER_BALLOT] = "retry timeout", [PAXOS_TIMER_LEARN] = "request for decisions"},
     .story = "A proposer collects promises for its ballot from a majority of acceptors, and then asks them to accept a "
-             "value. Each instance chooses one value. Ballot 2.n3 is round 2 of node 3.",
+             "value. Each instance chooses one value. Ballot 2.n3 is round 2 of node 3. Nodes keep asking each other "
+             "for decisions that they may have missed.",
 };

@@ -282,6 +282,7 @@ void faults_of_log(const struct fault_log *log, struct intervals *out) {
     for (size_t i = 0; i < log->count; i++) {
         const struct fault_record *r = &log->records[i];
         if (r->verb == FAULT_SCENE) add_scene(r, out);
+        if (r->verb == FAULT_HOLD) intervals_add(out, r->since, "hold", 0)->end = r->until;
         if (!harms(r)) continue;
         size_t before = out->count;
         if (r->grace)

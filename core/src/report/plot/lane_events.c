@@ -70,6 +70,8 @@ struct lane_reader {
     uint16_t holders;  /* the members after these hold no data; 0: all hold data */
     uint16_t *row;     /* the nodes that form a row, as its overseer has ordered them; NULL: not known */
     size_t row_length; /* at most `holders` */
+    uint64_t first_transaction;
+    bool numbers_transactions; /* a second one has begun */
 };
 
 /* ---- words ---- */
@@ -300,9 +302,14 @@ static void reorder_row(struct lane_reader *r, const qrt_event *e) {
 
 /* ---- transactions, ballots and decisions ---- */
 
-static struct piece transaction_state(struct lane_reader *r, uint8_t state) {
+/* From the second transaction on, each state has its number. Otherwise two outcomes would seem to contradict each other. */
+static struct piece transaction_state(struct lane_reader *r, uint64_t transaction, uint8_t state) {
     const char *name = trace_detail_name(&(qrt_event){.kind = QRT_KIND_STATE, .detail = state, .index = 1});
-    return state_of(r, state == QRT_TRANSACTION_BEGUN ? "collects votes" : name, name, "", "");
+    char number[PIECE_TEXT_MAX] = "";
+    if (!r->first_transaction) r->first_transaction = transaction;
+    r->numbers_transactions |= transaction != r->first_transaction;
+    if (r->numbers_transactions) trace_print_index(number, sizeof number, transaction);
+    return state_of(r, state == QRT_TRANSACTION_BEGUN ? "collects votes" : name, name, number, "");
 }
 
 /* A transaction that waits for its outcome hides the others, and one that is blocked hides all. */
@@ -314,14 +321,13 @@ static void read_transaction(struct lane_reader *r, struct followed *n, uint64_t
     if (!ends && state != QRT_TRANSACTION_BEGUN && kept < UNDECIDED_MAX)
         n->undecided[kept++] = (struct undecided){transaction, state};
     n->undecided_count = kept;
-    if (ends || state == QRT_TRANSACTION_BEGUN)
-        n->decision = (struct written){transaction_state(r, state), ends ? transaction : 0};
-    uint8_t shown = kept ? n->undecided[kept - 1].state : state;
+    struct piece read = transaction_state(r, transaction, state);
+    if (ends || state == QRT_TRANSACTION_BEGUN) n->decision = (struct written){read, ends ? transaction : 0};
+    struct undecided shown = kept ? n->undecided[kept - 1] : (struct undecided){transaction, state};
     for (size_t i = 0; i < kept; i++)
-        if (n->undecided[i].state == QRT_TRANSACTION_BLOCKED) shown = QRT_TRANSACTION_BLOCKED;
-    const char *name = transaction_state(r, state).kind->name;
-    if (shown != state || n->role) add_mark(r, n, name, name, "");
-    if (!n->role) enter_state(r, n, transaction_state(r, shown));
+        if (n->undecided[i].state == QRT_TRANSACTION_BLOCKED) shown = n->undecided[i];
+    if (shown.state != state || n->role) add_mark(r, n, read.kind->name, read.says[0], "");
+    if (!n->role) enter_state(r, n, transaction_state(r, shown.transaction, shown.state));
 }
 
 /* A proposer's promise to itself is left out. Its acceptance is a mark, as is any answer in a decided instance. */

@@ -507,6 +507,7 @@ static void put_notes(struct sheet_of_lanes *s, const struct lanes *all, const s
     if (count < all->count)
         put_note(s, lane_text(s->words, "%zu of %zu nodes are shown, those with rare states first", count, all->count),
                  "dim");
+    if (s->story) put_note(s, "in the order of events, not to scale", "dim");
     if (s->story && s->story->omits) put_note(s, s->story->omits, "dim");
     if (all->omits) put_note(s, all->omits, "dim");
     if (shards) put_note(s, lane_text(s->words, "the first %d shards are shown", NODES_CHOSEN), "dim");

@@ -33,12 +33,18 @@ struct grid { /* all logs before one event */
     } rows[GRID_NODES + 1];
 };
 
+struct disk_of_log {                         /* where a node's log ends with each of its writes */
+    uint16_t durable, written[GRID_ENTRIES]; /* written: by ticket, modulo its size */
+    uint64_t unsynced;                       /* the ticket of the last write, until that is durable; then 0 */
+};
+
 struct logs {
     const struct plot_source *source;
     struct grid_entry entries[GRID_ENTRIES];
     uint16_t entry_count;
     struct grid now, grids[GRIDS_MAX]; /* the latest ones */
     size_t grid_count;
+    struct disk_of_log disks[GRID_NODES + 1];
     uint64_t proposal; /* of the previous event */
     bool overwritten, disturbed;
     json_t *bars, *texts;
@@ -92,6 +98,17 @@ static bool follow_entries(struct logs *l, struct grid_row *row, const qrt_event
     return true;
 }
 
+/* A node that is down shows what its disk has for certain. A disk in memory has no writes, and keeps each entry at once. */
+static void follow_disk(struct disk_of_log *disk, struct grid_row *row, const qrt_event *e) {
+    if (e->kind == QRT_KIND_START) disk->durable = row->last, disk->unsynced = 0;
+    if (e->kind == QRT_KIND_PERSIST) disk->written[e->link % GRID_ENTRIES] = row->last, disk->unsynced = e->link;
+    if (e->kind == QRT_KIND_STORED) disk->durable = disk->written[e->link % GRID_ENTRIES];
+    if (e->kind == QRT_KIND_STORED && e->link == disk->unsynced) disk->unsynced = 0;
+    if (e->kind != QRT_KIND_CRASH) return;
+    if (disk->unsynced && e->detail != QRT_DISK_KEPT) row->last = disk->durable;
+    if (e->detail == QRT_DISK_WIPED || e->detail == QRT_DISK_GONE) row->last = 0, row->checkpoint = 0;
+}
+
 /* False: the run gets no grid. */
 static bool follow_logs(struct logs *l, const qrt_event *e, bool shown) {
     if (e->group || e->node > GRID_NODES) return false;
@@ -108,6 +125,7 @@ static bool follow_logs(struct logs *l, const qrt_event *e, bool shown) {
     if (kind_in(e->kind, KIND(CHECKPOINT) | KIND(RESTORE))) row->checkpoint = e->index;
     bool sound = !kind_in(e->kind, KIND(START) | KIND(APPEND) | KIND(TRUNCATE) | KIND(COMMIT) | KIND(RESTORE)) ||
                  follow_entries(l, row, e);
+    follow_disk(&l->disks[e->node], row, e);
     l->proposal = e->kind == QRT_KIND_PROPOSE ? e->value : 0;
     return sound;
 }

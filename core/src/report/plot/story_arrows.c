@@ -183,6 +183,16 @@ static const char *name_of_message(const struct chooser *c, const struct story_a
     return outcome ? outcome : wire_kind_label(at->detail);
 }
 
+/* As in the lanes, transactions after the first have numbers. */
+static const char *numbered_name(const struct chooser *c, const struct story_arrow *a) {
+    const char *name = name_of_message(c, a);
+    uint64_t transaction = event_of(c, a->sent)->index;
+    char number[PIECE_TEXT_MAX];
+    if (!name || transaction == event_of(c, c->story->arrows->sent)->index) return name;
+    trace_print_index(number, sizeof number, transaction);
+    return lane_text(c->story->words, "%s %s", name, number);
+}
+
 /* The note of a versioned store in the step of that event, after it (way 1) or before it (way -1); NULL: no such note. */
 static const qrt_event *version_note(const struct chooser *c, uint64_t event, int way, uint8_t detail, uint16_t peer) {
     const qrt_event *at = event_of(c, event), *e;
@@ -224,5 +234,5 @@ void story_read_arrows(struct story *t) {
     }
     for (struct story_arrow *a = t->arrows; a < t->arrows + t->arrow_count; a++)
         if (a->from < QRT_CLIENT && a->to < QRT_CLIENT)
-            a->name = t->transacts ? name_of_message(&c, a) : name_of_copy(&c, a);
+            a->name = t->transacts ? numbered_name(&c, a) : name_of_copy(&c, a);
 }

@@ -1,5 +1,5 @@
 /* The time axis of a story keeps the order of its events, but not their distances. Each drawn event gets a small step,
- * a long wait a little more, and each label the room that it needs. If the sheet would become too wide, the steps
+ * a long wait a little more, and each label the room that it needs. A call that waits is no narrower than a quick one. If the sheet would become too wide, the steps
  * shrink, and then the labels. See story.h. */
 #include <stdlib.h>
 #include <string.h>
@@ -16,11 +16,13 @@ enum {
     NAMED_ARROW_WIDTH = 36
 };
 enum { LABELLED_STATES_MAX = 40, LABELLED_MARKS_MAX = 14, PLACED_MAX = 40 }; /* of one list; more get no room */
-#define ORDER_CAPTION "in the order of events, not to scale"
+#define WAIT_LEAST 0.1 /* seconds: a call that takes so long, and WAIT_TIMES as long as another, has waited */
+#define WAIT_TIMES 4
 
 struct need {
     double start, end, widths[2]; /* for long labels, and for short ones */
     size_t first, last;           /* its knots */
+    bool is_call;
 };
 
 struct needs {
@@ -73,8 +75,10 @@ static void need_lane(struct needs *n, const struct lane *l) {
 
 static void need_story(struct needs *n, const struct story *t, const struct intervals *faults) {
     const struct plot_violation *v = t->source->cast.violation;
-    for (const struct story_call *c = t->calls; c < t->calls + t->call_count; c++)
+    for (const struct story_call *c = t->calls; c < t->calls + t->call_count; c++) {
         add_need(n, c->start, c->end, call_width(c, 0), call_width(c, 1) * SMALL_SIZE / LABEL_SIZE + INSET);
+        n->items[n->count - 1].is_call = true;
+    }
     for (const struct story_arrow *a = t->arrows; a < t->arrows + t->arrow_count; a++)
         add_need(n, a->start, a->end, t->transacts || a->name ? NAMED_ARROW_WIDTH : ARROW_WIDTH, 0);
     for (size_t i = 0; v && i < v->count; i++) {
@@ -114,6 +118,25 @@ static void find_knots(struct warp *w, struct needs *n) {
     sort_stable(n->items, n->count, sizeof *n->items, by_knots_spanned);
 }
 
+static double width_of_need(const struct warp *w, const struct need *d) {
+    double width = 0;
+    for (size_t k = d->first + 1; k <= d->last; k++) width += w->places[k];
+    return width;
+}
+
+/* The room goes where the call has waited longest. */
+static void widen_wait(struct warp *w, const struct needs *n, const struct need *call) {
+    double took = call->end - call->start, lacks = 0, width = width_of_need(w, call);
+    size_t longest = call->first + 1;
+    if (!call->is_call || took < WAIT_LEAST) return;
+    for (const struct need *d = n->items; d < n->items + n->count; d++)
+        if (d->is_call && WAIT_TIMES * (d->end - d->start) <= took && width_of_need(w, d) - width > lacks)
+            lacks = width_of_need(w, d) - width;
+    for (size_t k = longest; k <= call->last; k++)
+        if (w->times[k] - w->times[k - 1] > w->times[longest] - w->times[longest - 1]) longest = k;
+    w->places[longest] += lacks > 0 ? lacks + ARROW_WIDTH : 0;
+}
+
 /* Sets each place to its distance from the knot before. Returns their sum. */
 static double find_gaps(struct warp *w, const struct needs *n, double step, bool narrow) {
     double sum = 0;
@@ -122,11 +145,11 @@ static double find_gaps(struct warp *w, const struct needs *n, double step, bool
         w->places[k] = step * (5 + 3 * real_log(1 + 100 * (wait < 0.3 ? wait : 0.3)));
     }
     for (const struct need *d = n->items; d < n->items + n->count; d++) {
-        double lacks = d->widths[narrow];
-        for (size_t k = d->first + 1; k <= d->last; k++) lacks -= w->places[k];
+        double lacks = d->widths[narrow] - width_of_need(w, d);
         for (size_t k = d->first + 1; k <= d->last && lacks > 0; k++)
             w->places[k] += lacks / (double)(d->last - d->first);
     }
+    for (const struct need *d = n->items; d < n->items + n->count; d++) widen_wait(w, n, d);
     for (size_t k = 1; k < w->knots; k++) sum += w->places[k];
     return sum;
 }
@@ -152,7 +175,7 @@ void order_axis(struct sheet_of_lanes *s, const struct lane *lanes, size_t count
 
 json_t *order_ticks(struct sheet_of_lanes *s) {
     const struct warp *w = &s->warp;
-    double caption = s->right - label_width(ORDER_CAPTION, MARK_SIZE), taken = 0;
+    double last = -ORDER_TICK_GAP;
     const char *shown = NULL;
     json_t *ticks = json_array();
     for (size_t k = 0; k < w->knots; k++) {
@@ -160,12 +183,15 @@ json_t *order_ticks(struct sheet_of_lanes *s) {
         const char *label = time >= 10
                                 ? lane_text(s->words, "%.3f s", time)
                                 : lane_text(s->words, time > 0 && time < 0.01 ? "%.1f ms" : "%.0f ms", time * 1e3);
-        if (w->places[k] < taken || label == shown || w->places[k] + label_width(label, LABEL_SIZE) > caption) continue;
+        bool fits = w->places[k] + label_width(label, LABEL_SIZE) / 2 < s->right + SHEET_MARGIN;
+        bool waits = k + 1 < w->knots && w->times[k + 1] - time >= WAIT_LEAST; /* its beginning needs a time most */
+        double gap = waits ? label_width(label, LABEL_SIZE) + 2 * INSET : ORDER_TICK_GAP;
+        if (w->places[k] < last + gap || label == shown || !fits) continue;
         json_array_append_new(ticks, json_pack("[f, s]", w->places[k], shown = label));
-        taken = w->places[k] + ORDER_TICK_GAP;
+        last = w->places[k];
     }
-    put_label(s, caption, s->y + LINE_STEP, ORDER_CAPTION, MARK_SIZE, "dim");
     return ticks;
 }
 
-#undef ORDER_CAPTION
+#undef WAIT_LEAST
+#undef WAIT_TIMES

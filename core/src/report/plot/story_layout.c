@@ -149,13 +149,18 @@ static void put_arrows(struct sheet_of_lanes *s, const struct intervals *faults,
 }
 
 /* Messages that leave a node together share a label. */
+/* Whether the label of an earlier arrow serves this one too. distance: between their beginnings. */
+static bool shares_name(const struct story_arrow *earlier, const struct story_arrow *a, double distance) {
+    if (earlier->from != a->from || earlier->name != a->name) return false;
+    if (!a->name) return earlier->start == a->start && earlier->lost == a->lost;
+    return (distance < 0 ? -distance : distance) < label_width(a->name, MARK_SIZE) + 4 * INSET;
+}
+
 static void name_arrows(struct sheet_of_lanes *s, const struct stroke *drawn) {
     for (size_t i = 0; i < s->story->arrow_count; i++) {
         const struct story_arrow *a = &s->story->arrows[i], *b = s->story->arrows;
         const struct stroke *k = &drawn[i];
-        while (b < a &&
-               (b->from != a->from || b->start != a->start || b->name != a->name || (!a->name && b->lost != a->lost)))
-            b++;
+        while (b < a && !shares_name(b, a, k->x - drawn[b - s->story->arrows].x)) b++;
         if (b < a || k->y <= 0 || (!a->name && !a->lost)) continue;
         bool below = k->to_y < k->y && k->to_y < lane_place_of(s, a->to)->bottom + 12; /* its receiver is in the way */
         double x = (a->name ? k->x : k->to_x) + INSET + 3,

@@ -27,7 +27,7 @@ static char *printed(const char *format, va_list args) {
 /* Colours that are legible on light and dark pages. */
 static const char *colour_of(const char *cell) {
     static const char *const colours[][2] = {
-        {"ok", "#2e8b57"}, {"violated", "#c0392b"}, {"unknown", "#b7791f"}, {"leader", "#2e8b57"}, {"down", "#c0392b"}};
+        {"ok", "#2e8b57"}, {"violated", "#dc4437"}, {"unknown", "#b7791f"}, {"leader", "#2e8b57"}, {"down", "#dc4437"}};
     for (size_t i = 0; i < sizeof colours / sizeof *colours; i++)
         if (!strcmp(cell, colours[i][0])) return colours[i][1];
     return NULL;
@@ -180,7 +180,8 @@ static void put_html(struct sheet *s, bool header) {
     close_paragraph(s);
     put(s, "<table>");
     for (size_t i = 0; cell < end; i++, cell += strlen(cell) + 1) {
-        const char *tag = header && i < s->columns ? "th" : "td", *colour = colour_of(cell);
+        bool heads = header && i < s->columns;
+        const char *tag = heads ? "th" : "td", *colour = heads ? NULL : colour_of(cell);
         if (i % s->columns == 0) put(s, "<tr>");
         buffer_printf(s->out, "<%s style='text-align:left", tag);
         if (colour) buffer_printf(s->out, ";color:%s;font-weight:bold", colour);

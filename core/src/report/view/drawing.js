@@ -13,6 +13,14 @@ function fill(element, given, kids) {
   return element;
 }
 
+/* Replaces the children of an element. If one of its buttons had the focus, the button in that place gets it. */
+function refill(element, children) {
+  const focused = [...element.querySelectorAll('button')].indexOf(document.activeElement);
+  element.replaceChildren(...children);
+  const buttons = element.querySelectorAll('button');
+  buttons[Math.min(focused, buttons.length - 1)]?.focus({preventScroll: true});
+}
+
 /* Takes on the look of all pictures (qrt_look). Each colour becomes a variable of CSS. The class `hue2` sets --hue to
  * that colour, and `term2` sets --term. */
 let theme;
@@ -69,9 +77,9 @@ const crossAt = (x, y, size) => `M${x - size} ${y - size}l${2 * size} ${2 * size
 function stepsOf(events) {
   const steps = new Map();
   for (const e of events) {
-    if (!steps.has(e.step)) steps.set(e.step, {node: e.node, y: e.y, clock: e.clock, does: [], look: ''});
+    if (!steps.has(e.step)) steps.set(e.step, {node: e.node, y: e.y, clock: e.clock, does: [], signs: [], look: ''});
     const step = steps.get(e.step);
-    step.sign ||= e.sign;
+    if (e.sign) step.signs.push((step.sign = e.sign));
     if (e.part === 'hears' || e.part === 'misses') step.message = e;
     else if (e.part === 'sends') step.sends ||= !e.faint;
     else if (e.part) {
@@ -90,7 +98,7 @@ function stepsOf(events) {
  * rows a step's label may use. */
 class Drawing {
   constructor(frame) {
-    Object.assign(this, frame, {lines: [], points: [], words: [], taken: [], dots: new Map()});
+    Object.assign(this, frame, {lines: [], points: [], words: [], signs: [], taken: [], dots: new Map()});
   }
   get shapes() {
     return [...this.lines, ...this.points, ...this.words];
@@ -121,18 +129,24 @@ class Drawing {
     });
   }
 
-  point({node, y, part, sign, message}) {
+  point({node, y, part, sign, signs, message}) {
     const x = this.x(node);
     const r = sign ? this.size * 0.7 : part ? 3.5 : 2;
     if (message?.part === 'misses' && !sign) return;
-    if (sign) {
-      this.points.push({kind: sign === '*' ? 'act' : 'wrong', x, y, r});
-      this.points.push({kind: 'sign', x: x - widthOf(sign, true, this.size) / 2, y, text: sign, bold: true});
-    } else if (part === 'crashes') this.points.push({kind: 'cross', d: crossAt(x, y, 5)});
+    if (sign) for (const one of signs) this.sign(one, x, y, r);
+    else if (part === 'crashes') this.points.push({kind: 'cross', d: crossAt(x, y, 5)});
     else if (part === 'starts') this.points.push({kind: 'start', d: `M${x - 5} ${y - 4}h10l-5 8z`});
     else this.points.push({kind: 'dot', x, y, r});
-    if (part || sign) this.taken.push({left: x - r, top: y - 1, right: x + r, bottom: y + 1});
+    if (part && !sign) this.taken.push({left: x - r, top: y - 1, right: x + r, bottom: y + 1});
     (this.dots.get(x) || this.dots.set(x, []).get(x)).push(y);
+  }
+  /* A sign that would cover another stands beside it. */
+  sign(text, x, y, r) {
+    if (this.signs.some(one => Math.hypot(one.x - x, one.y - y) < 1.5 * r)) return this.sign(text, x + 2 * r, y, r);
+    this.signs.push({x, y});
+    this.points.push({kind: text === '*' ? 'act' : 'wrong', x, y, r});
+    this.points.push({kind: 'sign', x: x - widthOf(text, true, this.size) / 2, y, text, bold: true});
+    return this.taken.push({left: x - r, top: y - 1, right: x + r, bottom: y + 1});
   }
   /* An arrow from where the message was sent, or from the sender's side if the send is not shown. */
   arrow({node, y, message: {part, side, from, faint, hue}}) {
@@ -188,7 +202,7 @@ class Drawing {
   /* Writes what the node did, if there is room on the side that no arrow comes from. */
   deeds(step) {
     const away = -step.message?.side || 1;
-    const ways = [[away, step.sign ? this.size : 9], [-away, 15]];
+    const ways = [[away, step.sign ? this.size : 9], [-away, 15], [1, 2.5 * this.size]];
     for (let row = 0; row < this.rows && !step.box; row++)
       step.box = this.beside(step.does.join(', '), `own ${step.look}`, true, this.x(step.node), step.y + row * (this.size + 2), ways);
   }

@@ -235,6 +235,12 @@ static void say_label(struct sentence *s, const struct message *m) {
     memcpy(s->type, s->name, sizeof s->type);
 }
 
+/* Kinds of messages belong to one protocol each, so at most one face writes a caption. */
+static void say_pictured(const struct message *m, struct face_text *caption) {
+    for (size_t i = 0; protocol_at(i); i++)
+        if (face_of(protocol_at(i))->pictured) face_of(protocol_at(i))->pictured(m, caption->text);
+}
+
 const struct rerun_message *rerun_message(const struct rerun *t, uint64_t id) {
     for (struct probe p = lookup_probe(&t->places, hash_fold(0, id)); lookup_next(&p);)
         if (t->messages[p.place].id == id) return &t->messages[p.place];
@@ -303,6 +309,7 @@ void rerun_frame(void *rerun, struct bytes frame) {
     char says[MESSAGE_SAYS_MAX];
     size_t used = text_format(says, sizeof says, "%s%s%s%s", s.name, *s.value ? " " : "", s.value, s.says);
     struct face_text caption = {""};
+    say_pictured(&m, &caption);
     if (t->caption) t->caption(&m, caption.text);
     if (t->caption && m.kind == WIRE_CLIENT_REPLY && !m.as.client_reply.status)
         say_siblings(m.as.client_reply.data, &caption);

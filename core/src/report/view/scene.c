@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "protocol/face.h"
 #include "protocol/message.h"
 #include "protocol/rpc.h"
 #include "report/look.h"
@@ -37,6 +38,7 @@ struct view_run view_run_of(const struct protocol *p, const void *options, uint1
                              .names = rpc_node_names(p, options),
                              .words = p->pictures ? p->pictures->words : NULL,
                              .elections = p->pictures ? p->pictures->elections : NULL,
+                             .term = face_term_name(p),
                              .elects = p->elects,
                              .own = p->user && p->user->parts,
                              .replicates = p->log && !p->values,

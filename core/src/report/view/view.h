@@ -61,6 +61,7 @@ struct view_run { /* what the events do not say */
     json_t *values;                /* proposed or decided values, as texts by their hashes; NULL: unknown */
     const struct word *words;      /* of its protocol, like the next two; NULL: it has no words of its own */
     const char *elections;         /* the names of election messages */
+    const char *term;              /* its word for a term; NULL: "term" */
     const struct history *clients; /* their requests and replies; NULL: unknown */
     bool elects, replicates;       /* what its other messages are about */
     bool own;                      /* its protocol is a user's: pictures show what steps change */

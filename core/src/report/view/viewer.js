@@ -264,10 +264,10 @@ function view(element, model, from, back) {
   function drawChips() {
     const flip = topic => () => { topics.has(topic) ? topics.delete(topic) : topics.add(topic); redraw(); };
     const text = `${number(rows.length)} of ${number(run.steps.length)} steps are drawn` + (idle > 0 ? `; ${number(idle)} nodes have no part in them` : '');
-    chips.replaceChildren(
+    refill(chips, [
       ...(run.told.size && (violated.length || elected) ? [html('button', {'aria-pressed': String(story), onclick: () => { story = !story; redraw(); }}, violated.length ? 'what led to it' : 'what led to the last election')] : []),
       ...counts.flatMap((count, topic) => count && topic ? [html('button', {'aria-pressed': String(topics.has(topic)), onclick: flip(topic)}, run.topics[topic], html('small', {}, ' ' + number(count)))] : []),
-      html('span', {class: 'note'}, text));
+      html('span', {class: 'note'}, text)]);
   }
   function redraw() {
     const was = selected;
@@ -406,17 +406,15 @@ function view(element, model, from, back) {
       return mark;
     };
     const at = Math.max(0, rows.indexOf(selected));
-    const range = html('input', {type: 'range', min: 0, max: Math.max(0, rows.length - 1), value: at, 'aria-label': 'step', 'aria-valuetext': `${name(e.node[run.starts[selected]])} at ${ms(e.time[run.starts[selected]])} ms`, oninput: event => select(rows[+event.target.value], true)});
-    const old = strip.querySelector('input'), label = `step ${number(at + 1)} of ${number(rows.length)}`;
-    if (old && old === document.activeElement) { /* it is being dragged */
-      old.setAttribute('aria-valuetext', range.getAttribute('aria-valuetext'));
-      strip.querySelector('.over').replaceChildren(bar, ...marks.map(sign));
-      strip.querySelector('.count').textContent = label;
-      return;
-    }
-    strip.replaceChildren(
-      html('div', {class: 'whole'}, html('span', {}, when(from)), html('div', {class: 'over'}, bar, marks.map(sign)), html('span', {}, when(from + span))),
-      html('div', {class: 'slide'}, html('button', {'aria-label': 'one step back', onclick: () => move(-1)}, '‹'), range, html('button', {'aria-label': 'one step on', onclick: () => move(1)}, '›'), html('span', {class: 'count'}, label)));
+    /* The controls are made once, so that they keep the focus and a drag. */
+    if (!strip.firstChild) strip.append(
+      html('div', {class: 'whole'}, html('span', {}, when(from)), html('div', {class: 'over'}), html('span', {}, when(from + span))),
+      html('div', {class: 'slide'}, html('button', {'aria-label': 'one step back', onclick: () => move(-1)}, '‹'),
+        html('input', {type: 'range', min: 0, 'aria-label': 'step', oninput: event => select(rows[+event.target.value])}),
+        html('button', {'aria-label': 'one step on', onclick: () => move(1)}, '›'), html('span', {class: 'count'})));
+    Object.assign(strip.querySelector('input'), {max: Math.max(0, rows.length - 1), value: at, ariaValueText: `${name(e.node[run.starts[selected]])} at ${ms(e.time[run.starts[selected]])} ms`});
+    strip.querySelector('.over').replaceChildren(bar, ...marks.map(sign));
+    strip.querySelector('.count').textContent = `step ${number(at + 1)} of ${number(rows.length)}`;
   }
 
   /* If the page includes the simulator: continues from the end of this instant. Its hash is known unless it is the last
@@ -446,7 +444,7 @@ function view(element, model, from, back) {
   }
   function key(event) {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
-    const by = {ArrowDown: 1, j: 1, ArrowUp: -1, k: -1}[event.key];
+    const by = {ArrowDown: 1, ArrowRight: 1, j: 1, ArrowUp: -1, ArrowLeft: -1, k: -1}[event.key];
     if (event.target.tagName === 'INPUT' && event.key.startsWith('Arrow')) return;
     if (by) move(by);
     else if (event.key === 'v' && bad.length) select(run.stepOf[bad[0]]);
@@ -455,7 +453,7 @@ function view(element, model, from, back) {
     event.preventDefault();
   }
 
-  document.onkeydown = event => event.target === document.body && key(event); /* before anything has the focus */
+  document.onkeydown = event => { if (event.target === document.body) key(event); }; /* before anything has the focus */
   if (!run.count) {
     root.replaceChildren(header(), html('p', {}, `None of its ${number(run.total)} events was recorded.`));
     return;
@@ -485,6 +483,7 @@ async function play(address = location.hash) {
 }
 if (location.hash.startsWith('#protocol=')) play();
 else {
+  addEventListener('hashchange', () => location.hash.startsWith('#protocol=') && location.reload()); /* the browser's Back */
   unpacked('model').json().then(model => {
     wear(model.look);
     view(document.getElementById('run'), model);

@@ -27,10 +27,13 @@ void words_quote(struct bytes value, char *out, size_t size) {
 
 /* ---- what a step did ---- */
 
-static void say_role(const qrt_event *e, uint8_t role, const char *term, struct event_words *w) {
+static void say_role(const struct view_run *run, const qrt_event *e, uint8_t role, const char *number,
+                     struct event_words *w) {
+    char term[VIEW_SAYS_MAX] = "";
+    if (e->term) text_format(term, sizeof term, "%s %s", run->term ? run->term : "term", number);
     switch (e->detail) {
-    case QRT_ROLE_LEADER: say(w, LOOK_GOOD, e->term ? "leads term" : "leads", e->term ? term : ""); break;
-    case QRT_ROLE_CANDIDATE: say(w, LOOK_PLAIN, e->term ? "stands for term" : "stands", e->term ? term : ""); break;
+    case QRT_ROLE_LEADER: say(w, LOOK_GOOD, "leads", term); break;
+    case QRT_ROLE_CANDIDATE: say(w, LOOK_PLAIN, e->term ? "stands for" : "stands", term); break;
     case QRT_ROLE_PRE_CANDIDATE: say(w, LOOK_PLAIN, "hears no leader", ""); break;
     case QRT_ROLE_RECOVERING: say(w, LOOK_BAD, "recovers, without a vote", ""); break;
     default:
@@ -228,7 +231,7 @@ void words_of(const struct view_run *run, const struct trace *t, uint64_t number
     else if (e->kind == QRT_KIND_CRASH || e->kind == QRT_KIND_START)
         say_life(e, w);
     else if (e->kind == QRT_KIND_ROLE)
-        say_role(e, role, term, w);
+        say_role(run, e, role, term, w);
     else if (e->kind == QRT_KIND_APPEND)
         say_append(t, number, e, w);
     else if (!say_own(run->words, e, peer, w))

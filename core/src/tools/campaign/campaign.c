@@ -71,6 +71,7 @@ struct campaign {
     struct thread_pool pool; /* its lock guards everything below */
     uint64_t entered;        /* seeds */
     bool cut_short;          /* by `seconds` or `fail_fast`: no further seed begins */
+    bool stopped;            /* by the caller, before its end */
     uint64_t turn;           /* with `fail_fast`, seeds are entered in order: the next one */
     os_condition turned;
     struct failure *failures;
@@ -437,7 +438,9 @@ static void finish(struct campaign *c) {
 }
 
 void campaign_stop(struct campaign *c) {
+    uint64_t wanted = c->seeds;
     finish(c);
+    c->stopped |= c->seeds < wanted && !c->cut_short;
 }
 
 /* ---- seeds that the caller runs ---- */
@@ -833,6 +836,7 @@ static struct outcome outcome_of_seeds(const struct campaign *c, const json_t *r
     json_t *seeds;
     for (uint64_t i = 0; i < c->seeds; i++)
         if (c->rows[i].verdict != RUN_UNKNOWN || c->asked.grade) outcome_found(&o, (qrt_verdict)c->rows[i].verdict);
+    if (c->stopped && !c->asked.grade) outcome_caveat(&o, CAVEAT_INCOMPLETE, "the campaign was stopped before its end");
     outcome_idle(&o, json_object_get(root, "idle"));
     add_properties(c, root, &o);
     outcome_missed(&o, json_object_get(root, "missed"));

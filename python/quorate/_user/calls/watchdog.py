@@ -31,6 +31,8 @@ import sys
 import threading
 import time
 import weakref
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
@@ -46,6 +48,8 @@ _WAKE = signal.Signals[system.WAKE]
 
 HANDLERS: frozenset[CodeType] = frozenset()  # of the callbacks under which handlers run
 _watched: weakref.WeakSet[Any] = weakref.WeakSet()
+_cut: weakref.WeakSet[Any] = weakref.WeakSet()  # those of which a handler was ended
+_repeating: weakref.WeakSet[Any] = weakref.WeakSet()
 _lock = threading.Lock()
 _thread: threading.Thread | None = None
 
@@ -105,6 +109,16 @@ def watch(scripts: Any) -> None:
             _thread.start()
 
 
+@contextmanager
+def repeating(scripts: Any) -> Iterator[None]:
+    """For a page, which runs each step many times: only the first endless loop gets its whole limit."""
+    _repeating.add(scripts)
+    try:
+        yield
+    finally:
+        _repeating.discard(scripts)
+
+
 def forget() -> None:
     """Starts afresh in a forked process, where the thread is gone, and may have held the lock."""
     global _lock, _thread
@@ -158,16 +172,23 @@ def _is_late(began: _Times, now: _Times, limit: float) -> bool:
     return work >= limit or waited >= _WAIT_FACTOR * limit
 
 
-def _limit(call: FrameType) -> float:
-    """That of the class whose callback this is."""
+def _owners(call: FrameType) -> list[Any]:
     context = without_gc(getattr, call, "f_locals").get("context")
     with _lock:
-        return min((s.time_limit for s in _watched if getattr(s, "_handle", None) == context), default=10.0)
+        return [s for s in _watched if getattr(s, "_handle", None) == context]
+
+
+def _limit(call: FrameType) -> float:
+    """That of the class whose callback this is."""
+    own = _owners(call)
+    limits = [s.time_limit for s in own] + [_PERIOD for s in own if s in _repeating and s in _cut]
+    return min(limits, default=10.0)
 
 
 def _stop(thread: int, call: FrameType) -> None:
     if _callback(without_gc(sys._current_frames).get(thread)) is not call:
         return  # it has returned while its times were read
+    _cut.update(_owners(call))
     ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(EndlessLoop))
     if thread == threading.main_thread().ident and signal.getsignal(_WAKE) is _wake:
         system.wake(thread)
