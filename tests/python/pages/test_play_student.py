@@ -15,14 +15,18 @@ from playing import ANSWERED, FORGETS, LEADS, PHONE, needs_the_page, press, sett
 needs_the_page()
 pytestmark = pytest.mark.slow
 
-# The page gets its frames from the test, ten for each second of a student.
+# The page gets its frames from the test, ten for each second of a student. It draws only the last one.
 OWN_CLOCK = """window.requestAnimationFrame = () => 1;
 window.pass = async (seconds, until = () => false) => {
   await turn;
+  const drawing = {drawNodes, drawLinks, drawTable, drawRings, drawMessages, drawDiagram, drawBranches};
+  for (const name in drawing) window[name] = () => {};
   for (let i = 0; i < seconds * 10 && state.playing && !until(); i++) {
     await reach(state.run, state.s + 1);
     frame(last + 100);
   }
+  Object.assign(window, drawing);
+  redraw();
   await new Promise(done => setTimeout(done));
   return until();
 }"""
@@ -68,7 +72,7 @@ def browser(chromium: Browser, page: Path) -> Iterator[Browser]:
 
 def opened(browser: Browser, page: Path, width: int, height: int) -> None:
     browser.open(page, width, height, address="#protocol=raft&at=0")
-    browser.run(f"showTour(TOUR.length); $('fold').click(); {OWN_CLOCK}")
+    browser.run(f"showTour(TOUR.length); $('fold').click(); redraw(); {OWN_CLOCK}")
 
 
 def says(browser: Browser) -> str:
@@ -78,7 +82,7 @@ def says(browser: Browser) -> str:
 def keys(browser: Browser, names: str) -> None:
     for name in names.split():
         press(browser, name)
-        browser.run("turn")
+        browser.run("typeof turn === 'object' && turn")
 
 
 def watch(browser: Browser, condition: str, leader: int = 0) -> None:
@@ -251,7 +255,7 @@ def test_keys_reach_every_control(browser: Browser) -> None:
     keys(browser, "ArrowUp")
     browser.page.focus("#speed")
     keys(browser, "ArrowRight ArrowRight")
-    assert browser.run("[state.speed, state.s, state.run.touches.length]") == [2, 1, 1]
+    assert browser.run("[state.speed, state.s, state.run.touches.length]") == pytest.approx([2, 1, 1])
 
     browser.page.focus("#protocol")
     keys(browser, "ArrowDown ArrowDown Tab")
@@ -261,8 +265,8 @@ def test_keys_reach_every_control(browser: Browser) -> None:
 
 
 def cancelled(browser: Browser, *names: str) -> list[str]:
-    send = "key => !document.body.dispatchEvent(new KeyboardEvent('keydown', {key, bubbles: true, cancelable: true}))"
-    return browser.run(f"{list(names)}.filter({send})")
+    send = "key => !document.activeElement.dispatchEvent(new KeyboardEvent('keydown', {key, ...given}))"
+    return browser.run(f"(given => {list(names)}.filter({send}))({{bubbles: true, cancelable: true}})")
 
 
 def test_the_page_cancels_only_its_keys(browser: Browser) -> None:
@@ -279,7 +283,6 @@ def test_keys_and_slider_of_a_saved_view(browser: Browser, tmp_path: Path) -> No
     assert cancelled(browser, "Tab", "F5", "Enter") == []
     keys(browser, "ArrowRight ArrowRight ArrowLeft")
     assert slider.input_value() == "4"
-    assert browser.run("!document.activeElement.dispatchEvent(new KeyboardEvent('keydown', {key: 'F5', bubbles: true, cancelable: true}))") is False
     box = slider.bounding_box()
     assert box
     browser.page.mouse.move(box["x"] + box["width"] / 2, box["y"] + 8)

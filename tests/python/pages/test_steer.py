@@ -215,7 +215,8 @@ def test_only_the_first_endless_loop_gets_its_whole_limit(monkeypatch):
     limits = []
     monkeypatch.setattr(watchdog, "_is_late", lambda began, now, limit: limits.append(limit) or True)
     page = Clicker(c := q.Cluster(Endless))
-    page.click("propose", node=1, value="a")
+    for node in 1, 3:
+        page.click("propose", node=node, value="a")
     assert limits[0] == 60 and max(limits[1:]) < 1 and "time_limit" in str(c.check())
     c.propose_later("b", node=2)
     c.run(0.01)

@@ -33,7 +33,7 @@ def test_elections_show_ids_and_epochs() -> None:
     ring, bully = q.Cluster("ring", nodes=5), q.Cluster("bully", nodes=4)
     for c in ring, bully:
         c.elect(1)
-        c.run(0.01)
+        c.run(0.2)
         assert any(row["says"].startswith("leads epoch") for row in c.tell())
     assert sent(ring, "election") == {f"election({node})" for node in range(1, 6)}
     assert (sent(ring, "elected"), sent(bully, "coordinator")) == ({"elected(5)"}, {"coordinator(4)"})

@@ -185,7 +185,7 @@ json_t *order_ticks(struct sheet_of_lanes *s) {
                                 : lane_text(s->words, time > 0 && time < 0.01 ? "%.1f ms" : "%.0f ms", time * 1e3);
         bool fits = w->places[k] + label_width(label, LABEL_SIZE) / 2 < s->right + SHEET_MARGIN;
         bool waits = k + 1 < w->knots && w->times[k + 1] - time >= WAIT_LEAST; /* its beginning needs a time most */
-        double gap = waits ? label_width(label, LABEL_SIZE) + 2 * INSET : ORDER_TICK_GAP;
+        double gap = waits ? label_width(label, LABEL_SIZE) + INSET : ORDER_TICK_GAP;
         if (w->places[k] < last + gap || label == shown || !fits) continue;
         json_array_append_new(ticks, json_pack("[f, s]", w->places[k], shown = label));
         last = w->places[k];

@@ -13,12 +13,16 @@ function fill(element, given, kids) {
   return element;
 }
 
-/* Replaces the children of an element. If one of its buttons had the focus, the button in that place gets it. */
+/* Replaces the children of an element. If one of its buttons had the focus, the same button gets it, or else
+ * the one in that place. */
 function refill(element, children) {
-  const focused = [...element.querySelectorAll('button')].indexOf(document.activeElement);
+  const focused = document.activeElement;
+  const place = [...element.querySelectorAll('button')].indexOf(focused);
   element.replaceChildren(...children);
-  const buttons = element.querySelectorAll('button');
-  buttons[Math.min(focused, buttons.length - 1)]?.focus({preventScroll: true});
+  if (place < 0) return;
+  const buttons = [...element.querySelectorAll('button')];
+  const same = [buttons[place], ...buttons].find(one => one?.textContent === focused.textContent);
+  (same ?? buttons[place] ?? buttons.at(-1))?.focus({preventScroll: true});
 }
 
 /* Takes on the look of all pictures (qrt_look). Each colour becomes a variable of CSS. The class `hue2` sets --hue to
