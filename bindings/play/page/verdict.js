@@ -30,7 +30,7 @@ function drawVerdict() {
 /* The outcome of check() for a user's cluster, which is known only at a pause; else undefined. */
 function outcomeShown() {
   if (steers && !steering.live) return state.playing ? undefined : steering.pending?.outcome;
-  return faceOf(state.run.setup).unchecked ? {ok: false, headline: 'unknown: this protocol has no property'} : {ok: true};
+  return faceOf(state.run.setup).unchecked ? {ok: false, headline: 'unknown: no property is checked'} : {ok: true};
 }
 function saysViolated(violated) {
   const words = violated.map(({name, t}) => `${name} was violated at ${clockOf(t)} ms`);

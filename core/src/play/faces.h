@@ -14,7 +14,7 @@ static inline bool play_has_clients(const struct protocol *p) { /* which read an
 }
 
 /* {"name","takes" ("propose"|"elect"|"transact"),"own" (it is a user's),"clients","keyed" (only clients can write),
- *  "unchecked" (it has no property),"table","story","row","leader","candidate","term","names": {own: paper},"bugs"} */
+ *  "unchecked" (it has no checker),"table","story","row","leader","candidate","term","names": {own: paper},"bugs"} */
 json_t *play_protocol(const struct protocol *p);
 /* The replicas of a simulated node: one, or one for each of its shards. A node that is down has none.
  *   [{"shard","role","facts","next","apart","leads","timeout","due" (ns; -1: none),"term","commit" (-1: it has no log),
