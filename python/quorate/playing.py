@@ -47,7 +47,8 @@ class Play:
     def _repr_html_(self) -> str:
         style = "width:100%;height:720px;border:0"
         words = "Run this cell to play."  # Jupyter leaves only them if it does not trust the notebook
-        return f'<iframe sandbox="allow-scripts" srcdoc="{escape(self.html)}" style="{style}">{words}</iframe>'
+        page = escape(self.html)
+        return f'<iframe sandbox="allow-scripts" srcdoc="{page}" style="{style}">{words}</iframe>'
 
     def __repr__(self) -> str:
         return "<Play: a notebook shows it; open() and save(path) do elsewhere>"

@@ -1,5 +1,5 @@
-/* The timeline at the bottom: this run, and each abandoned run where it branches off. A click returns to that run, and so do the
- * keys for up and down. */
+/* The timeline at the bottom: this run, and each abandoned run where it branches off. A click returns to that run, and so
+ * do the keys for up and down. */
 'use strict';
 
 function drawBranches() {
@@ -15,8 +15,8 @@ function drawBranches() {
     const leaves = i ? Math.min(end, one.shownAt(parting(one.touches, run.touches).t)) : 0;
     drawBranch(pen, one, {x, y: rows[i], leaves, end, above: rows[0], present: !i});
   });
-  const value = {ariaValueMax: Math.max(run.seen, s).toFixed(1), ariaValueNow: s.toFixed(1), ariaValueText: `${clockOf(timeShown())} ms`};
-  if (!state.playing) Object.assign(canvas, value);
+  if (!state.playing)
+    Object.assign(canvas, {ariaValueMax: run.seen, ariaValueNow: s, ariaValueText: `${clockOf(timeShown())} ms`});
   pen.fillStyle = colorOf('fg');
   pen.fillRect(x(s) - 1, 2, 2, 22);
   if (!others.length && width > 440) {

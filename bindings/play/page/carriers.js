@@ -31,7 +31,8 @@ function toNotebook() {
   addEventListener('message', ({source, data}) => {
     if (source !== parent) return undefined;
     if (data.answer) return answered(data.answer);
-    if (data.changer) return state.run && say('Another page has changed the cluster, so this picture is stale. Point at it to renew it.');
+    if (data.changer)
+      return state.run && say('Another page has changed the cluster, so this picture is stale. Point at it to renew it.');
     $('stale').textContent = data.stale ?? '';
     return poll();
   });
@@ -45,7 +46,7 @@ function toNotebook() {
       answered = resolve;
       parent.postMessage({request}, '*');
     });
-  return patiently(send, 'The kernel is busy, or has stopped. The page goes on when it answers. A handler ends at its time_limit.');
+  return patiently(send, 'The kernel is busy, or has stopped. The page goes on when it answers; a loop ends at time_limit.');
 }
 
 function toServer() {

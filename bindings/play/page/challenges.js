@@ -57,7 +57,8 @@ function choseOne(now) {
 function haltsPrepared({events, run}) {
   const states = events.filter(e => e.kind === 'state');
   const index = states.findLast(e => e.detail === TRANSACTION_BEGUN)?.index;
-  const prepared = states.filter(e => e.index === index && e.detail === TRANSACTION_PREPARED && e.node !== coordinatorOf(index));
+  const ofParticipants = states.filter(e => e.index === index && e.node !== coordinatorOf(index));
+  const prepared = ofParticipants.filter(e => e.detail === TRANSACTION_PREPARED);
   return prepared.length === run.nodes - 1 && !crashesIn(events).length && 'the participants are prepared';
 }
 function haltsProposed(now) {

@@ -51,7 +51,8 @@ async function step(by) {
   while (!find() && run.end < s + FAR && canGrow(run)) await more(run);
   const next = find() ?? (steers ? run.moments[at + 1] : undefined); /* such as the arrival of a heartbeat */
   if (run !== state.run) return;
-  if (!next && steers && standingShown().network.held) return say('The hold keeps each step waiting: deliver or fire one, or press “release”.');
+  if (!next && steers && standingShown().network.held)
+    return say('The hold keeps each step waiting: deliver or fire one, or press “release”.');
   if (!next && steers && !run.bad) return say('No step follows soon. Propose something, or press “play”.');
   if (!next) return go(run.end);
   if (steers) return go(next.s);

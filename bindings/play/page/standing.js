@@ -2,8 +2,9 @@
 'use strict';
 
 /* replicas: its face (play/faces.h), with the time `since` which each timeout runs. A node that is down keeps what its
- * disk has. writes: its replicas as of each write that is not durable yet; durable: as of the last write that is. */
-const newNode = () => ({fields: {}, replicas: [], up: true, paused: false, writes: [], durable: [], life: 'up'});
+ * disk has. writes: its replicas as of each write that is not durable yet; durable: as of the last write that is.
+ * saved: the checkpoint of each shard, which its face shows only after the next event. */
+const newNode = () => ({fields: {}, replicas: [], up: true, paused: false, writes: [], durable: [], saved: {}, life: 'up'});
 const [KEPT_DISK, WIPED] = [0, 2]; /* details of a crash */
 
 /* The table keeps the outcome of a transaction that the node has forgotten. */
@@ -18,7 +19,8 @@ function cellsAfter(before, {cells, forgets}) {
 const syncedOf = ({replicas, durable}) =>
   replicas.map(replica => {
     const stored = durable.find(one => one.shard === replica.shard)?.cells ?? [];
-    const isStored = ({order, term}) => order < stored[0]?.order || stored.some(one => one.order === order && one.term === term);
+    const isStored = ({order, term}) =>
+      order < stored[0]?.order || stored.some(one => one.order === order && one.term === term);
     return replica.commit < 0 ? replica : {...replica, cells: replica.cells.filter(isStored)};
   });
 
@@ -70,12 +72,13 @@ class Standing {
     const node = this.nodes[e.node];
     if (!node) return; /* a spare */
     if (e.life) node.life = e.life;
-    if (e.kind === 'start') Object.assign(node, {fields: {}, up: true, paused: false}); /* a crash loses its state */
+    if (e.kind === 'start') Object.assign(node, {fields: {}, saved: {}, up: true, paused: false}); /* a crash loses its state */
     if (e.kind === 'crash' && node.writes.length && e.detail !== KEPT_DISK) node.replicas = syncedOf(node);
-    if (e.kind === 'crash') Object.assign(node, {up: false, writes: []}, e.detail === WIPED && {replicas: []});
+    if (e.kind === 'crash') Object.assign(node, {up: false, writes: []}, e.detail === WIPED && {replicas: [], saved: {}});
     if (e.kind === 'pause' || e.kind === 'resume') node.paused = e.kind === 'pause';
     if (e.kind === 'persist') node.writes = [...node.writes, {t: e.t, replicas: node.replicas}];
     if (e.kind === 'stored') Object.assign(node, {durable: (node.writes[0] ?? node).replicas, writes: node.writes.slice(1)});
+    if (e.kind === 'checkpoint') node.saved = {...node.saved, [e.shard]: e.index};
     Object.assign(node.fields, e.fields);
     node.raised = node.up ? '' : e.raised || node.raised;
     if (!e.replicas || !node.up) return;

@@ -34,7 +34,8 @@ async function openCluster(word = '') {
   chooseClients(news);
   const run = live ? presentRun(setup, news) : runOf(setup, [], news);
   const dropped = state.others.length > 0 && 'The cluster was changed elsewhere, so the timeline has dropped the earlier runs.';
-  Object.assign(state, {run, others: [], goal: null, visited: null, word: word || note || dropped || '', rules: news.rules || {}});
+  word ||= note || dropped || '';
+  Object.assign(state, {run, others: [], goal: null, visited: null, word, rules: news.rules || {}});
   state.s = live ? 0 : Math.min(run.shownAt(at), run.end);
   Object.assign(steering, {at: placeShown(), pending: news.pending});
   showAnew();

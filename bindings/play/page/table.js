@@ -9,9 +9,10 @@ function drawTable() {
   const title = faceOf(setup).table;
   const shards = new Map();
   for (const id of members.filter(one => nodes[one] && title)) {
-    const {up, replicas, life} = nodes[id];
+    const {up, replicas, life, saved} = nodes[id];
     const wiped = !replicas.length && !isSharded(setup) ? [{shard: 0, cells: [], commit: -1}] : [];
-    for (const {shard, cells, commit, checkpoint = 0, leads, apart} of [...replicas, ...wiped]) {
+    for (const {shard, cells, commit, checkpoint: known, leads, apart} of [...replicas, ...wiped]) {
+      const checkpoint = commit < 0 ? 0 : Math.max(known, saved[shard] ?? 0);
       if (!shards.has(shard)) shards.set(shard, []);
       if (!apart) shards.get(shard).push({id, up, leads: up && leads && life === 'leads', cells, commit, checkpoint});
     }
@@ -54,7 +55,7 @@ function fillTable(table, rows) {
     lines[i].className = up ? (leads ? 'leads' : '') : 'down';
     if (!changed(lines[i], [id, cells, commit, checkpoint, head.drawn])) return;
     const byOrder = new Map(cells.map(cell => [cell.order, cell]));
-    const saved = columns.filter(([order]) => order > 0 && order <= checkpoint && !byOrder.has(order)).length;
+    const saved = columns.filter(([order]) => order > 0 && order <= checkpoint).length;
     const entries = columns.slice(saved).map(([order]) => cellOf(byOrder.get(order), commit === order));
     const words = `checkpoint up to ${checkpoint}`;
     if (saved) entries.unshift(html('td', {class: 'final term0', colspan: saved, title: words}, words));

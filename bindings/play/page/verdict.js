@@ -13,9 +13,11 @@ function drawVerdict() {
   const outcome = outcomeShown();
   if (state.word === state.refusal?.text && state.refusal.situation !== standingShown().situation) state.word = '';
   const raised = standingShown().nodes.flatMap((node, id) => (node.raised ? `n${id} is down: ${node.raised}` : []));
-  const now = [raised, steers && run.messages.length > 0, explained, stopped(), outcome, stuck, why, violated, challenge?.name, attempt, state.hint, state.word, run.setup];
+  const found = [raised, explained, stopped(), outcome, stuck, why, violated];
+  const now = [found, steers && run.messages.length > 0, challenge?.name, attempt, state.hint, state.word, run.setup];
   if (!changed($('says'), [now, run.touches.length > 0, explained && run.number])) return;
-  $('verdict').className = explained || violated.length || raised.length ? 'bad' : mistake || stuck || outcome?.ok === false ? 'hunt' : '';
+  const doubts = mistake || stuck || outcome?.ok === false;
+  $('verdict').className = explained || violated.length || raised.length ? 'bad' : doubts ? 'hunt' : '';
   const lines = challenge ? saysChallenge(challenge, attempt) : [];
   if (explained) lines.push(...saysViolation(explained, mistake));
   else if (violated.length) lines.push(saysViolated(violated));
@@ -72,7 +74,8 @@ function saysChallenge({title, lesson, hint}, {solved, later, miss, halt}) {
   const button = !state.hint && html('button', {id: 'hint', onclick: ask}, 'hint');
   const task = html('p', {class: 'verdict'}, html('b', {}, 'Challenge: '), `${title}. `, button);
   const why = miss && html('p', {class: 'miss'}, html('b', {}, 'Not solved: '), miss);
-  const waits = halt && html('p', {class: 'halt'}, html('b', {}, 'The run waits for you: '), `${halt}. Act now, and then press “play”.`);
+  const waits =
+    halt && html('p', {class: 'halt'}, html('b', {}, 'The run waits for you: '), `${halt}. Act now, and then press “play”.`);
   const done = later && html('p', {class: 'solved'}, `This run solves it at ${later} ms.`);
   return [task, done || waits || why, state.hint && html('p', {class: 'hint'}, `Hint: ${hint}`)].filter(Boolean);
 }
@@ -91,6 +94,7 @@ function saysOk({setup, touches, messages, opening}, outcome) {
   const label = LABELS[takenBy(setup)];
   const next = waits && label !== undefined && html('em', {}, ` The nodes wait for you: press “${label}”.`);
   const sign = outcome && html('b', {}, outcome.ok ? '✓ ok ' : outcome.headline);
-  const verdict = html('p', {class: 'verdict'}, sign, outcome?.ok !== false && 'no property is violated so far', next && '.', next);
+  const holds = outcome?.ok !== false && 'no property is violated so far';
+  const verdict = html('p', {class: 'verdict'}, sign, holds, next && '.', next);
   return state.word ? [verdict] : [verdict, html('p', {class: 'story'}, html('small', {}, faceOf(setup).story))];
 }

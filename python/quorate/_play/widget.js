@@ -3,7 +3,8 @@
 
 const IDLE = 700; /* ms without a request, after which the static picture is drawn again */
 const POLL = 1000; /* ms */
-const SAVE_KEY = {key: 's', code: 'KeyS', keyCode: 83, bubbles: true, cancelable: true}; /* a frame keeps keys from the notebook */
+/* The notebook sees no key that is pressed in a frame, so the page passes this one on. */
+const SAVE_KEY = {key: 's', code: 'KeyS', keyCode: 83, bubbles: true, cancelable: true};
 
 function render({model, el}) {
   const view = Math.random().toString(36);

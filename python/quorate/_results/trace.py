@@ -347,7 +347,8 @@ class Trace(Result):
         page = escape(self.html(events=CELL_EVENTS))
         style = f"{CELL}width:100%;height:900px;border:0"
         frame = f'<iframe sandbox="allow-scripts" srcdoc="{page}" style="{style}"></iframe>'
-        diagram = f'<div style="{CELL}max-height:900px;overflow:auto">{image_html(self.svg(), "the trace")}</div>'
+        image = image_html(self.svg(), "the trace")
+        diagram = f'<div style="{CELL}max-height:900px;overflow:auto">{image}</div>'
         return f'<div style="display:grid">{diagram}{frame}</div>'
 
     def __repr__(self) -> str:

@@ -254,12 +254,15 @@ def test_labels_checkpoints_and_the_verdict_agree_with_the_cluster(browser, tmp_
     duel = "c.propose_later('blue', node=1); c.propose('red', node=3); c.run('1ms')"
     with page_of(f"c = q.Cluster('paxos', nodes=3, instances=1); {duel}") as program:
         assert opened(browser, program).inner_text("#nodes").count("accepted 1.n3: red") == 3
-    with page_of("c = q.Cluster(nodes=3, snapshot_keep=0); c.propose_many(range(10)); c.checkpoint()") as program:
+    with page_of(
+        "c = q.Cluster(nodes=3, snapshot_keep=0); c.propose_many(range(10)); c.checkpoint()"
+    ) as program:
         assert opened(browser, program).inner_text("#table").count("checkpoint up to 11") == 3
     with page_of("c = q.Cluster(nodes=5, seed=7); c.crash(c.wait_leader())") as program:
         assert "no-op" not in opened(browser, program).inner_text("#table")
     with page_of("c = q.Cluster('heartbeat'); c.run(1)") as program:
-        assert (page := opened(browser, program)).inner_text("#says").startswith("unknown")
+        page = opened(browser, program)
+        assert page.inner_text("#says").startswith("unknown")
         before = rested(page)
         page.click("#next")
         page.wait_for_function(f"hashNow().hash !== '{before}'")

@@ -237,7 +237,9 @@ def test_what_the_table_and_the_verdict_show(browser: Browser) -> None:
 
 def test_keys_reach_every_control(browser: Browser) -> None:
     controls = "[...document.querySelectorAll('button, select, input, #runs')]"
-    shown = browser.run(f"{controls}.filter(one => one.checkVisibility() && !one.disabled).map(one => one.id)")
+    shown = browser.run(
+        f"{controls}.filter(one => one.checkVisibility() && !one.disabled).map(one => one.id)"
+    )
     browser.page.focus("#protocol")
     reached = []
     for _ in shown:
@@ -261,7 +263,10 @@ def test_keys_reach_every_control(browser: Browser) -> None:
     keys(browser, "ArrowDown ArrowDown Tab")
     assert browser.run("[$('protocol').value, state.run.touches.length]") == ["raft", 1]
     keys(browser, "Shift+Tab ArrowDown Enter")
-    assert browser.run("[state.run.setup.protocol !== 'raft', document.activeElement.id]") == [True, "protocol"]
+    assert browser.run("[state.run.setup.protocol !== 'raft', document.activeElement.id]") == [
+        True,
+        "protocol",
+    ]
 
 
 def cancelled(browser: Browser, *names: str) -> list[str]:
@@ -342,7 +347,8 @@ def test_copying_in_firefox(browser: Browser, page: Path) -> None:
         other.run("document.getElementById('fold').click()")
         for name in "link", "python":
             other.run(f"""const button = document.getElementById('{name}');
-              new MutationObserver(() => (button.dataset.said ||= button.textContent)).observe(button, {{childList: true}});
+              const note = () => (button.dataset.said ||= button.textContent);
+              new MutationObserver(note).observe(button, {{childList: true}});
               button.focus()""")
             other.press(enter)
             while not other.run(f"return document.getElementById('{name}').dataset.said"):

@@ -138,7 +138,8 @@ def test_a_blocked_node_stays_blocked_while_it_commits_another_transaction():
     c = blocked(nodes=4)
     c.transaction({2: "other", 4: "other"}, coordinator=4)
     c.run(0.1)
-    assert said(lanes(c), 2) == ["up", "prepared", "blocked"] and marks(lanes(c), 2)[-1] == "committed"
+    assert said(lanes(c), 2) == ["up", "prepared", "blocked", "blocked n1:1"]
+    assert marks(lanes(c), 2)[-1].startswith("committed n")
 
 
 def test_elections_are_magnified():

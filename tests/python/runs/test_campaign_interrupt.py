@@ -54,6 +54,7 @@ def test_a_stop_after_the_end_changes_nothing() -> None:
 def test_in_lua() -> None:
     done = run_lua("""local q = require "quorate"
         local function stop(done) if done > 0 then error("interrupted!") end end
-        local _, raised = pcall(q.campaign, { protocol = "paxos", seeds = 1000000, events = 200, jobs = 1 }, stop)
+        local spec = { protocol = "paxos", seeds = 1000000, events = 200, jobs = 1 }
+        local _, raised = pcall(q.campaign, spec, stop)
         print(raised.result.ok, raised.result.seeds > 0, raised)""")
     assert done.stdout.startswith("false\ttrue") and "stopped before its end" in done.stdout

@@ -67,7 +67,9 @@ def jupyterlab(page, folder, cells, foreign=None):
         for s in cells
     ]
     if foreign is not None:
-        made[foreign]["outputs"] = [{"output_type": "display_data", "data": {"text/html": "1"}, "metadata": {}}]
+        made[foreign]["outputs"] = [
+            {"output_type": "display_data", "data": {"text/html": "1"}, "metadata": {}}
+        ]
     kernel = {"kernelspec": {"name": "python3", "display_name": "Python"}}
     notebook = {"nbformat": 4, "nbformat_minor": 4, "metadata": kernel, "cells": made}
     Path(folder, "steer.ipynb").write_text(json.dumps(notebook))
@@ -112,7 +114,9 @@ def rested(page):
 
 
 def press_row(page, row, button):
-    page.locator("#pending:not([aria-disabled]) li", has_text=row).first.get_by_role("button", name=button).click()
+    page.locator("#pending:not([aria-disabled]) li", has_text=row).first.get_by_role(
+        "button", name=button
+    ).click()
 
 
 def ten_clicks(page):
