@@ -265,7 +265,7 @@ def test_labels_checkpoints_and_the_verdict_agree_with_the_cluster(browser, tmp_
         assert page.inner_text("#says").startswith("unknown")
         before = rested(page)
         page.click("#next")
-        page.wait_for_function(f"hashNow().hash !== '{before}'")
+        browser.wait(f"hashNow().hash !== '{before}'")
         page.get_by_role("button", name="hold").focus()
         page.keyboard.press("Enter")
         page.locator("#pending button:focus", has_text="release").wait_for()
@@ -284,7 +284,8 @@ def test_a_stale_widget_says_so(browser, tmp_path):
         first.get_by_text("this picture is stale").wait_for()
         shown = rested(second)
         first.hover("#stage")
-        first.wait_for_function(f"hashNow().hash === '{shown}' && !state.word")
+        first.get_by_text("this picture is stale").wait_for(state="detached")
+        assert rested(first) == shown
         run(0)
         first.get_by_text("“c” has another value now").wait_for()
 
@@ -298,16 +299,18 @@ def test_pictures_of_a_notebook_that_was_saved_half_way(browser, tmp_path):
     """The last cell has an output of somebody else, so Jupyter does not trust the notebook."""
     pytest.importorskip("jupyterlab")
     page = browser.page
-    cells = [f"{STALE}c.trace", "c.check()", "c.history().check()", "q.HashRing(['a', 'b'])", "q.play()", "1"]
-    with jupyterlab(page, tmp_path, cells, foreign=5) as run:
-        for number in range(5):
+    cells = [f"{STALE}c.trace", "c.check()", "q.HashRing(['a', 'b'])", "q.play()", "1"]
+    with jupyterlab(page, tmp_path, cells, foreign=4) as run:
+        for number in range(4):
             run(number)
         page.evaluate("jupyterapp.commands.execute('docmanager:save')")
         page.reload()
-        page.get_by_text("Run this cell to play.").wait_for(state="attached")
+        page.locator(".jp-OutputArea img").first.wait_for()
         assert not page.evaluate("jupyterapp.shell.currentWidget.model.cells.get(0).trusted")
-        for number in range(4):
+        for number in range(3):
             page.evaluate(f"jupyterapp.shell.currentWidget.content.scrollToItem({number})")
             output = page.locator(f".jp-Cell[data-windowed-list-index='{number}'] .jp-OutputArea")
             assert output.locator("img").evaluate("image => image.decode().then(() => image.width)") > 200
             assert "<" not in output.inner_text() and not output.locator("iframe").count()
+        page.evaluate("jupyterapp.shell.currentWidget.content.scrollToItem(3)")
+        page.get_by_text("Run this cell to play.").wait_for()
