@@ -221,10 +221,10 @@ def clicks_equal_their_script(script, plain):
         is_listed = any(words in str(error) for words in ("taken a lock", "repairs", "timeout"))
         return need(is_listed, "there is no script", error)
     if language == "lua":
-        return same([f"{c.hash} {c.events}"], printed_by_lua([exported]), "the hash in Lua")
+        return same([f"{c.hash} {c.events}"], printed_by_lua([exported])[:1], "the hash in Lua")
     with contextlib.redirect_stdout(io.StringIO()) as out:
         exec(exported, dict(vars(own_code)))
-    same(f"{c.hash} {c.events}\n", out.getvalue(), "the script's hash")
+    same(f"{c.hash} {c.events}", out.getvalue().splitlines()[0], "the script's hash")
 
 
 # --- What calls promise ---

@@ -50,7 +50,7 @@ def opened(browser, program):
 
 @pytest.mark.parametrize("file", ["vote.lua", "vote.py"])
 def test_the_command(browser, tmp_path, file):
-    """Ten clicks find the bug. After Ctrl-C the command prints a script, which repeats the hash."""
+    """Ten clicks find the bug. After Ctrl-C the command prints a script, which repeats hash and verdict."""
     with running(["-m", "quorate", "play", file, "--nodes", "3"], SUPPORT) as command:
         shown = ten_clicks(page := opened(browser, command))
         assert page.locator("td.changed").count() == 1
@@ -61,7 +61,8 @@ def test_the_command(browser, tmp_path, file):
     assert command.returncode == 0, command.said
     (script := tmp_path / f"found_{file}").write_text(command.printed)
     again = [sys.executable, "-m", "quorate", "run", script]
-    assert subprocess.check_output(again, cwd=SUPPORT, text=True).startswith(shown)
+    done = subprocess.run(again, cwd=SUPPORT, text=True, capture_output=True)
+    assert done.stdout.startswith(shown) and "violated: agreement" in done.stdout and done.returncode == 1
     page.click("#back")
     page.get_by_text("has ended").wait_for()
 
