@@ -500,7 +500,7 @@ def test_notebook_cell(browser: Browser, tmp_path: Path) -> None:
     with q.Cluster("raft", nodes=3, seed=3) as c:
         c.wait_leader()
         cell = c.trace._repr_html_()
-    assert "<svg" in cell and 'sandbox="allow-scripts"' in cell
+    assert "<img" in cell and 'sandbox="allow-scripts"' in cell
     page = tmp_path / "cell.html"
     page.write_text(f"<!doctype html><meta charset=utf-8><body><p id=run>cell</p>{cell}")
     browser.open(page)
