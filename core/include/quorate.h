@@ -1226,7 +1226,7 @@ QRT_API qrt_status qrt_campaign_new(qrt_campaign **out, const char *spec_json);
 QRT_API void qrt_campaign_free(qrt_campaign **c);
 /* Runs the seeds. QRT_MORE until all have run. done and total may be NULL. */
 QRT_API qrt_status qrt_campaign_run(qrt_campaign *c, uint64_t *done, uint64_t *total);
-/* Ends the campaign early, once the seeds under way are done. It is then a campaign of the seeds that have run. */
+/* Ends the campaign early, once the seeds under way are done. Its report has the seeds that have run, and is not ok. */
 QRT_API qrt_status qrt_campaign_stop(qrt_campaign *c);
 QRT_API qrt_status qrt_campaign_shares(qrt_campaign *c, const char *variable); /* as qrt_cluster_shares */
 /* Runs the seeds that are left, and returns when the verdict is known: the worst of all seeds, in the order violated,
