@@ -58,10 +58,20 @@ static bool is_meant(const struct trap *trap, const struct sent_message *m) {
     return false;
 }
 
+static bool has_ended(const struct trap *trap, int64_t now) {
+    return now > trap->directive.until || (trap->caught && trap->caught >= trap->directive.count);
+}
+
+bool traps_heed(const struct traps *t, const struct sent_message *m, int64_t now) {
+    for (const struct trap *trap = t->all; trap < t->all + t->count; trap++)
+        if (has_ended(trap, now) || (now >= trap->directive.at && is_meant(trap, m))) return true;
+    return false;
+}
+
 static void remove_ended(struct traps *t, int64_t now) {
     for (size_t i = t->count; i-- > 0;) {
         struct trap *trap = &t->all[i];
-        if (now <= trap->directive.until && (!trap->caught || trap->caught < trap->directive.count)) continue;
+        if (!has_ended(trap, now)) continue;
         memmove(trap, trap + 1, (--t->count - i) * sizeof *trap);
     }
 }
