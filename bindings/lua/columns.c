@@ -15,14 +15,6 @@ struct column {
     uint8_t size;
 };
 
-/* Returns the number of events and the number of the first event. */
-static int trace_count(lua_State *L) {
-    const qrt_columns *c = qrt_trace_columns(face_handle(L, 1, FACE_TRACE));
-    lua_pushinteger(L, (lua_Integer)c->count);
-    lua_pushinteger(L, (lua_Integer)c->first);
-    return 2;
-}
-
 /* _column(name); nil if no column has that name. */
 static int trace_column(lua_State *L) {
     const qrt_columns *c = qrt_trace_columns(face_handle(L, 1, FACE_TRACE));
@@ -51,7 +43,7 @@ static int trace_column(lua_State *L) {
 static int trace_line(lua_State *L) {
     qrt_trace *t = face_handle(L, 1, FACE_TRACE);
     lua_Integer i = luaL_checkinteger(L, 2);
-    size_t count = qrt_trace_columns(t)->count;
+    size_t count = qrt_trace_count(t);
     char line[LINE_SIZE] = "";
     if (i < 1 || (size_t)i > count)
         face_raise(L, "the trace holds %zu events; there is no number %lld", count, (long long)i);
@@ -130,8 +122,7 @@ static int sweep_column(lua_State *L) {
 }
 
 void columns_open(lua_State *L) {
-    static const luaL_Reg trace[] = {
-        {"_count", trace_count}, {"_column", trace_column}, {"_line", trace_line}, {NULL, NULL}};
+    static const luaL_Reg trace[] = {{"_column", trace_column}, {"_line", trace_line}, {NULL, NULL}};
     static const luaL_Reg sweep[] = {{"_column", sweep_column}, {NULL, NULL}};
     static const luaL_Reg column[] = {{"__index", column_index},
                                       {"__len", column_length},

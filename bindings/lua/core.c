@@ -137,6 +137,7 @@ __attribute__((visibility("default")))
         {"save_purpose", machine_save_purpose},
         {"json_decode", data_json_decode},
         {"plain_encode", data_plain_encode},
+        {"message_encode", data_message_encode},
         {"plain_decode", data_plain_decode},
         {NULL, NULL},
     };

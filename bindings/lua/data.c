@@ -34,6 +34,7 @@ enum form { PLAIN, SNAPSHOT, JSON }; /* a state machine's snapshot: its strings 
  * creates no Lua object until it ends or raises: the collector could run a finalizer then, which may encode too. */
 static _Thread_local struct buffer out, open_pairs;
 static _Thread_local enum form form;
+static _Thread_local size_t limit; /* above this size nothing more is written, and the caller refuses the result */
 
 /* ---- out ---- */
 
@@ -228,6 +229,7 @@ static void put_table(lua_State *L, int index, const struct place *p, int depth)
 static void put_value(lua_State *L, int index, const struct place *p, int depth) {
     bool json = form == JSON, truth = lua_toboolean(L, index);
     size_t size = out.size + (lua_type(L, index) == LUA_TSTRING ? lua_rawlen(L, index) : 0);
+    if (out.size > limit) return;
     if (size >> 20 >= MIB_MAX) face_raise(L, "plain data of more than %d MiB", MIB_MAX);
     switch (lua_type(L, index)) {
     case LUA_TNIL: put(json ? "null" : "\xf6"); break;
@@ -249,10 +251,11 @@ static void put_value(lua_State *L, int index, const struct place *p, int depth)
 }
 
 /* Pushes the value at that index as bytes. If a part cannot be encoded, raises an error with its path. */
-static const char *encode(lua_State *L, int index, const char *place, enum form as) {
+static const char *encode(lua_State *L, int index, const char *place, enum form as, size_t up_to) {
     struct place root = {NULL, place, 0};
     out.size = open_pairs.size = 0;
     form = as;
+    limit = up_to;
     put_value(L, lua_absindex(L, index), &root, 0);
     const char *bytes = lua_pushlstring(L, (const char *)out.data, out.size);
     if (out.size > SIZE_KEPT) buffer_free(&out);
@@ -261,7 +264,12 @@ static const char *encode(lua_State *L, int index, const char *place, enum form 
 }
 
 int data_plain_encode(lua_State *L) {
-    encode(L, 1, luaL_optstring(L, 2, "the value"), lua_toboolean(L, 3) ? SNAPSHOT : PLAIN);
+    encode(L, 1, luaL_optstring(L, 2, "the value"), lua_toboolean(L, 3) ? SNAPSHOT : PLAIN, SIZE_MAX);
+    return 1;
+}
+
+int data_message_encode(lua_State *L) {
+    encode(L, 1, luaL_checkstring(L, 2), PLAIN, QRT_MESSAGE_MAX);
     return 1;
 }
 
@@ -272,7 +280,7 @@ static const char *json_of(lua_State *L, int index, bool object) {
         if (!lua_next(L, index)) return lua_pushliteral(L, "{}");
         lua_pop(L, 2);
     }
-    return encode(L, index, "the value", JSON);
+    return encode(L, index, "the value", JSON, SIZE_MAX);
 }
 
 int data_json_encode(lua_State *L) {
@@ -407,7 +415,7 @@ static bool read_json(lua_State *L, const char *text, size_t size, size_t flags,
 
 void face_push_json(lua_State *L, const char *text) {
     json_error_t e;
-    if (!read_json(L, text, strlen(text), 0, &e))
+    if (!read_json(L, text, strlen(text), JSON_ALLOW_NUL, &e))
         face_raise(L, "the core gave text that is no JSON: line %d, column %d: %s", e.line, e.column, e.text);
 }
 

@@ -113,10 +113,11 @@ int face_option(lua_State *L); /* core.option(name, value): as the core reads it
 void face_push_json(lua_State *L, const char *text); /* null is nil */
 /* Text as it is, a table as JSON; nil: NULL. */
 const char *face_json_or_text(lua_State *L, int index, const char *name);
-int data_json_encode(lua_State *L);  /* core.json_encode(value, whether an empty table is an object) */
-int data_json_decode(lua_State *L);  /* core.json_decode(text) */
-int data_plain_encode(lua_State *L); /* core.plain_encode(value, place, whether it is a state machine's snapshot) */
-int data_plain_decode(lua_State *L); /* core.plain_decode(bytes); from C: a pointer and a size */
+int data_json_encode(lua_State *L);    /* core.json_encode(value, whether an empty table is an object) */
+int data_json_decode(lua_State *L);    /* core.json_decode(text) */
+int data_plain_encode(lua_State *L);   /* core.plain_encode(value, place, whether it is a state machine's snapshot) */
+int data_message_encode(lua_State *L); /* (value, place): it stops above the size that the core accepts */
+int data_plain_decode(lua_State *L);   /* core.plain_decode(bytes); from C: a pointer and a size */
 
 /* --- state.c: comparing a user's values. name_of: from shared.constants --- */
 

@@ -34,12 +34,13 @@ local LEFT_OUT = set [[
    qrt_script_extend qrt_machine_exact qrt_returned_violation
    qrt_cluster_run_for qrt_cluster_await_for qrt_cluster_notify
    qrt_cluster_verdict qrt_history_check qrt_history_verdict qrt_campaign_verdict qrt_replay_verdict
-   qrt_event_line
+   qrt_event_line qrt_cluster_node
    qrt_cluster_replay qrt_serve qrt_serve_upgrade qrt_maglev_fill qrt_sweep_put qrt_ring_lookup_texts qrt_explore]]
 -- Why these are left out. A Lua state belongs to one thread, so no other thread has the pointer. callback.c extends
 -- scripts and machines. A property's answer goes straight to its cluster. Lua runs in slices, so that signals are
 -- handled. Reports have the verdict as text.
--- qrt_history_judge does all checks. A trace has its own lines. The last seven are replaced by:
+-- qrt_history_judge does all checks. A trace has its own lines, and a node a quicker status.
+-- The last seven are replaced by:
 -- qrt_cluster_replay_script without a script, qrt_serve_signals (two), qrt_maglev_names, a sweep's own rows,
 -- lookups of single keys (joining them costs more), and qrt_explore_script.
 
@@ -47,12 +48,12 @@ local JSON = set [[
    qrt_protocols qrt_options qrt_machines qrt_verbs qrt_arguments qrt_refusals qrt_compare qrt_compare_machine
    qrt_keygen qrt_backup_read qrt_restore
    qrt_node_ask qrt_cluster_status qrt_cluster_inspect qrt_cluster_log qrt_cluster_tracebacks qrt_cluster_transaction
-   qrt_cluster_tell qrt_cluster_node qrt_cluster_under_way qrt_topology qrt_cluster_balance qrt_explore_script
+   qrt_cluster_tell qrt_cluster_node_status qrt_cluster_under_way qrt_topology qrt_cluster_balance qrt_explore_script
    qrt_cluster_load_report qrt_cluster_draw qrt_cluster_measures qrt_cluster_diagnose qrt_cluster_ill qrt_cluster_report
    qrt_cluster_seed_report qrt_trace_ballots qrt_trace_agreement qrt_history_report qrt_sweep_report
    qrt_campaign_generation qrt_run_recall
    qrt_trace_cause qrt_marks qrt_cluster_timers
-   qrt_history_summary qrt_cluster_outcome
+   qrt_history_summary qrt_cluster_outcome qrt_cluster_members
    qrt_replay_report qrt_bench_report qrt_ring_options qrt_detector_options]] -- their JSON result is decoded
 
 local MAY_BE_NULL = set "qrt_ring_node qrt_detector_kind" -- NULL is not an error
@@ -529,6 +530,9 @@ function Wrapper:answer(call)
    elseif g.type == "char" then
       local give = MAY_BE_NULL[f.name] and "lua_pushstring(L, returned), 1;"
          or JSON[f.name] and "face_give_json(L, returned, $handle);" or "face_give_text(L, returned, $handle);"
+      if self.given[1] then -- it also fills a struct, which follows its text
+         give = ("returned ? (%s, %s, 2) : %s"):format(give:sub(1, -2), self.given[1]:sub(1, -2), give)
+      end
       return fill("const char *returned = $call;\n    return " .. give, g)
    elseif g.stars == 1 and header.structs[g.type] and g.size then
       return fill("const $type *returned = $call;\n    " .. KEEP .. "\n    " .. listing(g) .. "\n    return 1;", g)

@@ -67,7 +67,7 @@ static const char *c_text(PyObject *value) {
 
 static bool send_plain(qrt_ctx *x, uint16_t to, PyObject *message) {
     struct plain p;
-    if (!plain_write(message, &p)) return false;
+    if (!plain_write(message, QRT_MESSAGE_MAX, &p)) return false;
     qrt_ctx_send(x, to, p.data, p.size);
     return true;
 }
@@ -83,7 +83,7 @@ static bool try_send_all(qrt_ctx *x, PyObject **args) {
 
 static bool try_persist(qrt_ctx *x, PyObject **args) {
     struct plain p;
-    if (!plain_write(args[1], &p)) return false;
+    if (!plain_write(args[1], QRT_MESSAGE_MAX, &p)) return false;
     qrt_ctx_persist(x, p.data, p.size);
     return true;
 }

@@ -11,9 +11,10 @@ struct plain {
     size_t size;
 };
 bool plain_init(void);
-/* Encodes a value, or sets an exception. The bytes are valid until the next call, which any Python code may make. */
-bool plain_write(PyObject *value, struct plain *out);
-PyObject *plain_encode(PyObject *module, PyObject *value);
+/* Encodes a value, or sets an exception. The bytes are valid until the next call, which any Python code may make.
+ * If there are more than `limit`, they are not the whole value, and only serve to be refused. */
+bool plain_write(PyObject *value, size_t limit, struct plain *out);
+PyObject *plain_encode(PyObject *module, PyObject *const *args, Py_ssize_t count);
 PyObject *plain_decode(PyObject *module, PyObject *bytes);
 PyObject *plain_read(const uint8_t *data, size_t size); /* sets ValueError if the bytes are malformed */
 

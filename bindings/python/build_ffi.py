@@ -18,6 +18,24 @@ END = "/* qrt:declarations end */"
 # Attribute macros at the start of a declaration: QRT_API, and others of its kind such as QRT_MUST_USE.
 _ATTRIBUTES = re.compile(r"^(?:QRT_(?:API|[A-Z_]*USE|NODISCARD)\b[ \t]*)+", re.MULTILINE)
 
+SOURCE = """
+#include "binding.h"
+
+/* The extension's own init function is in module.c, and calls the one that cffi writes. */
+#define PyInit__quorate quorate_cffi_module
+
+/* Python frees an open cluster so late in its exit that it can run no callback. Its objects go with it. */
+static void script_forget(uint64_t node);
+static void script_destroy(void *context, uint64_t node) {
+    (void)context;
+    if (Py_IsInitialized()) script_forget(node);
+}
+static void machine_forget(void *context, uint64_t machine);
+static void machine_destroy(void *context, uint64_t machine) {
+    if (Py_IsInitialized()) machine_forget(context, machine);
+}
+"""
+
 
 def extract(header: str) -> str:
     """The declarations of the header as cffi reads them."""
@@ -37,8 +55,7 @@ def main(header_path: str, callbacks_path: str, output_path: str) -> None:
     ffi = FFI()
     ffi.cdef(extract(Path(header_path).read_text(encoding="utf-8")))
     ffi.cdef(Path(callbacks_path).read_text(encoding="utf-8"))
-    # The extension's own init function is in module.c, and calls the one that cffi writes.
-    ffi.set_source("quorate._quorate", '#include "binding.h"\n#define PyInit__quorate quorate_cffi_module\n')
+    ffi.set_source("quorate._quorate", SOURCE)
     ffi.emit_c_code(output_path)
 
 

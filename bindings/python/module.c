@@ -19,7 +19,7 @@ static PyObject *without_gc(PyObject *module, PyObject *args) {
 
 PyMODINIT_FUNC PyInit__quorate(void) {
     static PyMethodDef functions[] = {
-        {"plain_encode", plain_encode, METH_O, NULL},
+        {"plain_encode", (PyCFunction)(void (*)(void))plain_encode, METH_FASTCALL, NULL},
         {"plain_decode", plain_decode, METH_O, NULL},
         {"state_bytes", (PyCFunction)(void (*)(void))state_bytes, METH_FASTCALL, NULL},
         {"state_copy", (PyCFunction)(void (*)(void))state_copy, METH_FASTCALL, NULL},

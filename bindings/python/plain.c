@@ -27,6 +27,7 @@ enum { BYTE_FALSE = 0xf4, BYTE_TRUE = 0xf5, BYTE_NULL = 0xf6, BYTE_DOUBLE = 0xfb
 struct writer {
     uint8_t *data;
     size_t size, capacity;
+    size_t limit; /* above this size, strings and containers are left out: shared parts could expand without end */
 };
 
 struct singleton { /* None, a bool or a small number, with its encoding */
@@ -84,6 +85,7 @@ static inline __attribute__((always_inline)) bool put_head(struct writer *w, uns
 }
 
 static inline bool put_string(struct writer *w, unsigned major, const char *data, Py_ssize_t size) {
+    if (w->size > w->limit) return true;
     if (!put_head(w, major, (uint64_t)size) || !reserve(w, (size_t)size)) return false;
     memcpy(w->data + w->size, data, (size_t)size);
     w->size += (size_t)size;
@@ -138,6 +140,7 @@ static bool put_items(struct writer *w, PyObject *items, unsigned depth) {
     Py_ssize_t count = Py_SIZE(items);
     bool is_list = PyList_CheckExact(items);
     if (depth > ENCODE_DEPTH_MAX) return too_deep();
+    if (w->size > w->limit) return true;
     if (!put_head(w, MAJOR_ARRAY, (uint64_t)count)) return false;
     for (Py_ssize_t i = 0; i < count; i++) {
         PyObject *item = is_list ? PyList_GetItem(items, i) : PyTuple_GetItem(items, i);
@@ -178,6 +181,7 @@ static bool put_key(struct writer *w, PyObject *key) {
 }
 
 static bool put_dict(struct writer *w, PyObject *dict, unsigned depth) {
+    if (w->size > w->limit) return true;
     size_t count = (size_t)PyDict_Size(dict), written = 0;
     struct pair few[PAIRS_FEW], *pairs = count <= PAIRS_FEW ? few : PyMem_Malloc(count * sizeof *pairs);
     if (!pairs) return PyErr_NoMemory(), false;
@@ -203,8 +207,8 @@ static bool put_other(struct writer *w, PyObject *value, unsigned depth) {
     return PyErr_SetString(PyExc_TypeError, "it has a part of another type"), false;
 }
 
-bool plain_write(PyObject *value, struct plain *out) {
-    struct writer w = {spare.data, 0, spare.capacity};
+bool plain_write(PyObject *value, size_t limit, struct plain *out) {
+    struct writer w = {spare.data, 0, spare.capacity, limit};
     spare = (struct writer){0}; /* an exception may start the garbage collector, and that may run any code */
     bool done = put_value(&w, value, 0);
     if (spare.data) PyMem_Free(spare.data);
@@ -213,11 +217,14 @@ bool plain_write(PyObject *value, struct plain *out) {
     return done;
 }
 
-PyObject *plain_encode(PyObject *module, PyObject *value) {
+PyObject *plain_encode(PyObject *module, PyObject *const *args, Py_ssize_t count) {
     struct plain p;
     (void)module;
+    if (count != 2) return PyErr_Format(PyExc_TypeError, "plain_encode takes 2 arguments");
+    size_t limit = PyLong_AsSize_t(args[1]);
+    if (PyErr_Occurred()) return NULL;
     PyObject *bytes =
-        plain_write(value, &p) ? PyBytes_FromStringAndSize((const char *)p.data, (Py_ssize_t)p.size) : NULL;
+        plain_write(args[0], limit, &p) ? PyBytes_FromStringAndSize((const char *)p.data, (Py_ssize_t)p.size) : NULL;
     if (spare.capacity <= SPARE_MAX) return bytes;
     PyMem_Free(spare.data);
     spare = (struct writer){0};
@@ -230,7 +237,7 @@ bool plain_init(void) {
     for (long n = UINT8_MAX; n >= -3; n--) {
         PyObject *value = n < 0 ? Py_NewRef(others[-1 - n]) : PyLong_FromLong(n);
         struct plain p;
-        if (!value || !plain_write(value, &p)) return false;
+        if (!value || !plain_write(value, SIZE_MAX, &p)) return false;
         *singleton_slot(value) = (struct singleton){value, {p.data[0], p.data[p.size - 1]}, (uint8_t)p.size};
     }
     return true;

@@ -190,6 +190,17 @@ QRT_API const char *qrt_cluster_inspect(qrt_cluster *c, uint16_t node);
 /* One node of the status. If the node can be inspected, the protocol's fields are added, with numbers as numbers and
  * truth values as true or false. */
 QRT_API const char *qrt_cluster_node(qrt_cluster *c, uint16_t node);
+typedef struct qrt_node_status {
+    uint16_t node, leader;
+    bool up, paused, ready;
+    int64_t term, first, last, commit, applied;
+    int64_t sent, received, rejected, persisted, bytes_sent, other_version;
+} qrt_node_status;
+/* A quicker form of qrt_cluster_node. It writes these fields to `out`, and returns the others. If the protocol has a
+ * field of the same name, that of `out` prevails. */
+QRT_API const char *qrt_cluster_node_status(qrt_cluster *c, uint16_t node, qrt_node_status *out);
+/* [[id, "voter" or "learner"], ...]: the members, as the leader knows them. */
+QRT_API const char *qrt_cluster_members(qrt_cluster *c);
 QRT_API qrt_status qrt_cluster_size(qrt_cluster *c, uint16_t *nodes);
 
 /* --- Running ---------------------------------------------------------------------------------- */
@@ -692,7 +703,11 @@ QRT_API qrt_status qrt_cluster_hash(qrt_cluster *c, uint64_t *hash,
                                     uint64_t *events); /* equal runs have equal hashes */
 QRT_API qrt_status qrt_cluster_trace(qrt_cluster *c, qrt_trace **out);
 QRT_API void qrt_trace_free(qrt_trace **t);
-QRT_API const qrt_columns *qrt_trace_columns(const qrt_trace *t);                    /* lives as long as t */
+/* These two give the `count` and `first` of the columns, without making the columns. */
+QRT_API size_t qrt_trace_count(const qrt_trace *t);
+QRT_API uint64_t qrt_trace_first(const qrt_trace *t);
+/* The first call copies the events into the columns, which live as long as t. */
+QRT_API const qrt_columns *qrt_trace_columns(const qrt_trace *t);
 QRT_API size_t qrt_trace_line(const qrt_trace *t, size_t i, char *out, size_t size); /* event i as a line of text */
 
 /* The same line of any event, without its trace. */
@@ -903,6 +918,7 @@ QRT_API int qrt_node_machine(const qrt_machine *machine);
  * crashes the node as qrt_ctx_raise does. Sends, answers and decisions wait until what the node persisted before them
  * is durable. */
 typedef struct qrt_ctx qrt_ctx;
+enum { QRT_MESSAGE_MAX = 524288 }; /* bytes of a message, a record or an answer */
 QRT_API void qrt_ctx_send(qrt_ctx *x, uint16_t to, const uint8_t *data, size_t size); /* to 0: all others */
 /* Sends without waiting for the disk: for messages that are right before the state is durable, or to show a mistake. */
 QRT_API void qrt_ctx_send_now(qrt_ctx *x, uint16_t to, const uint8_t *data, size_t size);
@@ -1187,7 +1203,7 @@ QRT_API const char *qrt_history_summary(qrt_history *h);
 /* Throughput and latency over time, with faults and leaders (docs/guides/plots.md): of the whole run if both times are
  * 0, else between them. QRT_ERANGE: they are no part of the run. A cluster with fewer than 20 operations also has the
  * field "lanes", the layout of a picture of what each node did. Only that field depends on the option `record`. If both
- * times are -1, the result is that of the whole run without "lanes", which is quicker.
+ * times are -1, the result has the faults and leaders of the whole run, and no series or lanes.
  *   {"title","from","to","missing" (what is not known of this run, and why; ""),
  *    "faults": [{"fault" ("crash"),"says" ("crash n3"),"nodes","start","end","duration","ongoing"}],
  *    "leaders": [{"node","term","shard" (only with shards),"start","end","duration","ongoing"}],

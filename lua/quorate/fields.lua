@@ -7,6 +7,11 @@ local fields = {}
 local LIBRARY <const> = { id = true, peers = true }
 local DEPTH_MAX <const>, ITEMS_MAX <const> = 8, 10000 -- of a field that is described
 local ITEMS_SHORT <const> = 12
+-- A page writes every field after every step. So the text of a long value has only its beginning and its end.
+local ITEMS_WHOLE <const>, ITEMS_FIRST <const>, ITEMS_LAST <const> = 64, 8, 24 -- of one table
+local BYTES_WHOLE <const>, BYTES_AT_END <const> = 1000, 200 -- of one string
+local PARTS_MAX <const> = 5000 -- of one field
+local KEYS_MAX <const> = 1000 -- a larger self.state is shown as one value, and not key by key
 
 --- The fields that the user's code has made, with `state`.
 function fields.own(node)
@@ -85,16 +90,50 @@ function fields.copied(node, constants)
    return fields.own(state.build(graph_of(node, constants)))
 end
 
---- A value for people.
-function fields.shown(value, depth)
+local function scalar_text(value, brief)
+   if type(value) ~= "string" then
+      return core.format("%s", value)
+   elseif not brief or #value <= BYTES_WHOLE then
+      return ("%q"):format(value)
+   end
+   return ("%q ... (%d in all) ... %q"):format(value:sub(1, BYTES_AT_END), #value, value:sub(-BYTES_AT_END))
+end
+
+--- The texts of the first and the last items of a long list.
+local function ends_of(list, write)
+   local count, parts = rawlen(list), {}
+   for i = ITEMS_LAST, 1, -1 do -- these change most often
+      parts[ITEMS_FIRST + 1 + i] = write(rawget(list, count - ITEMS_LAST + i))
+   end
+   parts[ITEMS_FIRST + 1] = ("... (%d in all)"):format(count)
+   for i = 1, ITEMS_FIRST do
+      parts[i] = write(rawget(list, i))
+   end
+   return parts
+end
+
+--- Whether the table has more than so many entries, also in the tables within it.
+local function exceeds(value, left)
+   local function count(one, depth)
+      for _, held in next, depth <= DEPTH_MAX and one or {} do
+         left = left - 1
+         if left < 0 or type(held) == "table" and count(held, depth + 1) then
+            return true
+         end
+      end
+   end
+   return count(value, 0)
+end
+
+local function with_keys(value, depth)
    if type(value) ~= "table" then
-      return type(value) == "string" and string.format("%q", value) or core.format("%s", value)
-   elseif depth > 8 then
+      return scalar_text(value, true)
+   elseif depth > DEPTH_MAX then
       return "{..}"
    end
    local parts = {}
    for name, held in pairs(value) do
-      parts[#parts + 1] = core.format("%s = %s", name, fields.shown(held, depth + 1))
+      parts[#parts + 1] = core.format("%s = %s", name, with_keys(held, depth + 1))
    end
    table.sort(parts)
    return "{ " .. table.concat(parts, ", ") .. " }"
@@ -111,18 +150,23 @@ local function is_list(value, items_max)
    return true
 end
 
---- As `shown`, but it gives a list as its items, shows no address, and calls no metamethod.
-local function text_of(field, node, items_max)
-   local above, left = { [node] = "self" }, items_max or ITEMS_MAX
+--- Gives a list as its items, shows no address, and calls no metamethod. brief: long values lose their middle.
+local function text_of(field, node, items_max, brief)
+   local above, left = { [node] = "self" }, items_max
    local function listed(value, depth)
       if type(value) ~= "table" then
-         return state.SCALAR[type(value)] and fields.shown(value) or "<" .. type(value) .. ">"
+         return state.SCALAR[type(value)] and scalar_text(value, brief) or "<" .. type(value) .. ">"
       elseif above[value] or depth > DEPTH_MAX then
          return above[value] or "{..}"
       end
-      local parts, in_order = {}, is_list(value, left)
+      local is_long = brief and left > 0 and rawlen(value) > ITEMS_WHOLE
+      local parts, in_order = {}, is_long or is_list(value, left)
       above[value] = "{..}"
-      for key, held in next, value do
+      if is_long then
+         left = left - ITEMS_FIRST - ITEMS_LAST
+         parts = ends_of(value, function(held) return listed(held, depth + 1) end)
+      end
+      for key, held in next, is_long and {} or value do
          left = left - 1
          if left < 0 then
             parts = { ".." }
@@ -135,9 +179,16 @@ local function text_of(field, node, items_max)
       if not in_order then
          table.sort(parts)
       end
+      parts = brief and #parts > ITEMS_WHOLE and ends_of(parts, tostring) or parts
       return parts[1] and "{ " .. table.concat(parts, ", ") .. " }" or "{}"
    end
    return listed(field, 1)
+end
+
+--- A node's `state` for people.
+function fields.shown(value)
+   local is_large = type(value) == "table" and exceeds(value, 4 * ITEMS_WHOLE)
+   return is_large and text_of(value, {}, PARTS_MAX, true) or with_keys(value, 0)
 end
 
 --- A value that a user's function has returned. It may be a whole log, in every step.
@@ -146,20 +197,34 @@ function fields.short(value)
    return prints_itself and tostring(value) or text_of(value, {}, ITEMS_SHORT)
 end
 
---- The fields as qrt_extension.attributes gives them.
-function fields.described(node)
-   local own, parts = fields.own(node), {}
-   local function name_of(key)
-      return type(key) == "string" and key or text_of(key, node)
+local function has_few_keys(value)
+   local count = 0
+   for _ in next, value do
+      count = count + 1
+      if count > KEYS_MAX then
+         return false
+      end
    end
-   if type(own.state) == "table" and not is_list(own.state, ITEMS_MAX) then
+   return true
+end
+
+--- The fields as qrt_extension.attributes gives them. compares: see qrt_reply_compares.
+function fields.described(node, compares)
+   local own, parts = fields.own(node), {}
+   local function written(value)
+      return text_of(value, node, compares and ITEMS_MAX or PARTS_MAX, not compares)
+   end
+   local function name_of(key)
+      return type(key) == "string" and key or written(key)
+   end
+   if type(own.state) == "table" and (compares or has_few_keys(own.state)) and not is_list(own.state, ITEMS_MAX) then
       for key, value in next, own.state do
          own["state." .. name_of(key)] = value
       end
       own.state = nil
    end
    for key, value in next, own do
-      parts[#parts + 1] = name_of(key):gsub("%z", " ") .. "\0" .. text_of(value, node):gsub("%z", " ") .. "\0"
+      parts[#parts + 1] = name_of(key):gsub("%z", " ") .. "\0" .. written(value):gsub("%z", " ") .. "\0"
    end
    table.sort(parts)
    return table.concat(parts)

@@ -12,7 +12,7 @@ local watch = require "quorate.watch"
 
 local Base = core.Node
 
-local encode, decode = core.plain_encode, core.plain_decode
+local encode, encode_message, decode = core.plain_encode, core.message_encode, core.plain_decode
 local send, send_now, answer, note = Base._send, Base._send_now, Base._answer, Base._note
 local OK <const>, FAILED <const> = core.status.ok, core.status.efailed
 
@@ -68,12 +68,12 @@ function Base:send(to, message, named, surplus)
    end
    arguments.need(to ~= nil, "send takes a node and a message; send_all reaches them all")
    local how = named and named_for("send", named).at_once and send_now or send
-   how(self, to, encode(message, "the message"))
+   how(self, to, encode_message(message, "the message"))
 end
 
 function Base:send_all(message, named)
    local how = named and named_for("send_all", named).at_once and send_now or send
-   how(self, nil, encode(message, "the message"))
+   how(self, nil, encode_message(message, "the message"))
 end
 
 function Base:set_timer(name, seconds)
@@ -85,7 +85,7 @@ function Base:clear_timer(name)
 end
 
 function Base:persist(value)
-   Base._persist(self, encode(value, "the persisted value"))
+   Base._persist(self, encode_message(value, "the persisted value"))
 end
 
 local PARAMETERS <const> = { on_read = 2, on_write = 3, on_cas = 4 } -- with self
@@ -582,11 +582,11 @@ function node.driver(class, copied)
    end
 
    function driver.describe(number)
-      return fields.shown(driver[number].state, 0)
+      return fields.shown(driver[number].state)
    end
 
-   function driver.attributes(number)
-      return fields.described(driver[number])
+   function driver.attributes(number, compares)
+      return fields.described(driver[number], compares)
    end
 
    function driver.judge(claim, nodes, count, compares)

@@ -6,7 +6,7 @@ local results = require "quorate.results"
 local plot = {}
 
 local function intervals(self, kind)
-   local text, message, name = self:_plot(-1, -1) -- the whole run without lanes
+   local text, message, name = self:_plot(-1, -1) -- only the faults and leaders of the whole run
    local all = text and core.json_decode(text)
    if all and #all[kind] == 0 and all.missing ~= "" then
       return setmetatable({}, results.printed("text", function() return { text = all.missing } end))

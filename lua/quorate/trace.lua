@@ -107,7 +107,7 @@ end
 
 function metatable.__index(trace, key)
    if key == "first" then
-      return select(2, trace:_count())
+      return trace:_first()
    elseif key == "kinds" or key == "messages" then
       return names_of(key == "kinds" and core.kind_name or core.message_name)
    end
@@ -122,6 +122,5 @@ function metatable.__call(trace)
 end
 
 function metatable.__tostring(trace)
-   local count, first = trace:_count()
-   return string.format("<Trace of %s from number %d>", results.counted(count, "event"), first)
+   return string.format("<Trace of %s from number %d>", results.counted(#trace, "event"), trace:_first())
 end

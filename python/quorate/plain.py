@@ -11,9 +11,9 @@ from __future__ import annotations
 import math
 from typing import Any
 
-from quorate._bridge.ffi import plain_decode, plain_encode
+from quorate._bridge.ffi import DEPTH_MAX, plain_decode, plain_encode
 
-DEPTH_MAX = 64
+_SIZE_MAX = 512 << 20  # as in Lua
 _SCALARS = (type(None), bool, int, float, str, bytes)
 
 
@@ -21,27 +21,45 @@ def encode(value: Any, place: str = "the message") -> bytes:
     """Encodes a value. If it is not plain data, raises TypeError and names the offending part; `place` names
     the whole.
     """
+    data = _encode_up_to(_SIZE_MAX, value, place)
+    if len(data) > _SIZE_MAX:
+        raise TypeError(f"{place} is plain data of more than {_SIZE_MAX >> 20} MiB")
+    return data
+
+
+def _encode_up_to(limit: int, value: Any, place: str) -> bytes:
+    """Stops above `limit` bytes, because shared parts are written again and again. The caller refuses such a
+    result.
+    """
     try:
         try:
-            return plain_encode(value)
+            return plain_encode(value, limit)
         except TypeError:
-            value = _as_base_types(value)
-        return plain_encode(value)
+            value = _as_base_types(value, {})
+        return plain_encode(value, limit)
     except (TypeError, ValueError, OverflowError, RecursionError) as error:
         explain(value, place)
         raise TypeError(f"{place} cannot be written as plain data: {error}") from error
 
 
-def _as_base_types(value: Any) -> Any:
-    """A copy in which a named tuple is a list, a Counter a dict, a member of an IntEnum its number."""
+def _as_base_types(value: Any, copies: dict[int, tuple[Any, Any]]) -> Any:
+    """A copy in which a named tuple is a list, a Counter a dict, a member of an IntEnum its number. `copies`
+    has each container with its copy, by id, so shared parts stay shared.
+    """
     if type(value) in _SCALARS:
         return value
+    if id(value) in copies:
+        return copies[id(value)][1]
     if isinstance(value, dict):
-        return {k if isinstance(k, tuple) else _as_base_types(k): _as_base_types(v) for k, v in value.items()}
-    if isinstance(value, list | tuple):
-        return [_as_base_types(item) for item in value]
-    base: Any = next((one for one in _SCALARS if isinstance(value, one)), None)
-    return base.__getnewargs__(value)[0] if base else value  # str() would give the name of an enum's member
+        keys = [k if isinstance(k, tuple) else _as_base_types(k, copies) for k in value]
+        made: Any = dict(zip(keys, [_as_base_types(v, copies) for v in value.values()], strict=True))
+    elif isinstance(value, list | tuple):
+        made = [_as_base_types(item, copies) for item in value]
+    else:
+        base: Any = next((one for one in _SCALARS if isinstance(value, one)), None)
+        return base.__getnewargs__(value)[0] if base else value  # str() would give an enum member's name
+    copies[id(value)] = value, made
+    return made
 
 
 def explain(value: Any, place: str, *, tuples: bool = True, depth: int = 0) -> None:

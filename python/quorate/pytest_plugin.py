@@ -50,7 +50,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     try:
         replayed = json.loads(Path(name).read_text(encoding="utf-8"))
         wanted, _ = replayed["test"], replayed["seed"]
-    except (OSError, ValueError, LookupError, TypeError) as error:
+    except (OSError, ValueError, LookupError, TypeError, RecursionError) as error:
         raise pytest.UsageError(f"--quorate-replay takes what a failing seed has written: {error}") from None
     chosen = [item for item in items if item.nodeid == wanted]
     if not chosen:

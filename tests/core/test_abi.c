@@ -577,6 +577,7 @@ static void test_abi_a_closed_handle_refuses(void **unused) {
     struct other_thread o = tried_elsewhere(c);
     assert_true(o.now == QRT_ECLOSED && o.close == QRT_OK);
     assert_null(qrt_trace_columns(t));
+    assert_int_equal(qrt_trace_count(t) + qrt_trace_first(t), 0);
     assert_int_equal(qrt_trace_line(t, 0, line, sizeof line), 0);
     assert_null(qrt_trace_svg(t, 0));
     assert_int_equal(qrt_history_count(h), 0);
@@ -674,6 +675,8 @@ static void test_abi_a_trace_outlives_its_cluster(void **unused) {
     run(c, SECOND, NULL);
     qrt_cluster_free(&c);
     const qrt_columns *k = qrt_trace_columns(t);
+    assert_int_equal(qrt_trace_count(t), k->count);
+    assert_int_equal(qrt_trace_first(t), k->first);
     assert_int_equal(k->count, events);
     for (size_t i = 1; i < k->count; i++) assert_true(k->time[i] >= k->time[i - 1]);
     assert_true(qrt_trace_line(t, 0, line, sizeof line) > 10);

@@ -17,7 +17,9 @@
 #include "base/percentile.h"
 #include "base/random.h"
 #include "base/real.h"
+#include "base/rolling.h"
 #include "base/status.h"
+#include "base/text.h"
 #include "option/option.h"
 
 /* ---- status ---- */
@@ -335,6 +337,64 @@ static void test_base_ranked_times_find_what_sorting_does(void **state) {
         }
         ranked_free(&all);
     }
+}
+
+/* The first percentile may be asked for late, when many times are still in no order. */
+static void test_base_ranked_times_are_sorted_when_asked(void **state) {
+    (void)state;
+    enum { COUNT = 3000 };
+    struct random r = random_stream(7, 1, RANDOM_PROTOCOL);
+    struct ranked all = {0};
+    int64_t sorted[COUNT];
+    for (size_t n = 0; n < COUNT; n++) ranked_add(&all, sorted[n] = (int64_t)random_below(&r, UINT64_MAX) >> n % 60);
+    times_sort(sorted, COUNT);
+    for (int i = 0; i <= 1000; i++)
+        assert_int_equal(ranked_percentile(&all, i / 1000.0), times_percentile(sorted, COUNT, i / 1000.0));
+    ranked_free(&all);
+}
+
+/* ---- rolling hashes ---- */
+
+/* A long text is hashed in blocks. Histories store these hashes, so they must be those of its single bytes. */
+static void test_base_rolling_hash_is_that_of_the_bytes(void **state) {
+    (void)state;
+    struct random r = random_stream(7, 1, RANDOM_PROTOCOL);
+    struct rolling bytewise = rolling_of((struct bytes){0});
+    uint8_t text[500];
+    for (size_t n = 0; n < sizeof text; n++) {
+        text[n] = n < 100 ? UINT8_MAX : (uint8_t)random_below(&r, 256);
+        bytewise = rolling_join(bytewise, rolling_of(bytes_of(text + n, 1)));
+        assert_int_equal(rolling_of(bytes_of(text, n + 1)).hash, bytewise.hash);
+    }
+}
+
+/* ---- text ---- */
+
+__attribute__((format(printf, 1, 2))) static void assert_printed_alike(const char *format, ...) {
+    for (size_t size = 0; size < 80; size++) {
+        char ours[80] = "", theirs[80] = "";
+        va_list one, other;
+        va_start(one, format);
+        va_start(other, format);
+        assert_int_equal(text_print(ours, size, format, one), vsnprintf(theirs, size, format, other));
+        va_end(one);
+        va_end(other);
+        assert_string_equal(ours, theirs);
+    }
+}
+
+/* Our quick way to print gives what the C library gives, also where the text is cut off. */
+static void test_base_prints_as_the_c_library_does(void **state) {
+    (void)state;
+    static const long long numbers[] = {0, 9, 10, -1, INT32_MAX, INT32_MIN, UINT32_MAX, INT64_MAX, INT64_MIN};
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+        long long n = numbers[i];
+        assert_printed_alike("%d|%5d|%-5d|%09d", (int)n, (int)n, (int)n, (int)n);
+        assert_printed_alike("%u %x %02x %ld", (unsigned)n, (unsigned)n, (unsigned)n, (long)n);
+        assert_printed_alike("%lld %llu %016llx", n, (unsigned long long)n, (unsigned long long)n);
+        assert_printed_alike("%s %lld%% %.2s %g %zu", "a", n, "abc", 0.5, i);
+    }
+    assert_printed_alike("[%s|%6s|%-6s|%-2s|%s]", "ab", "ab", "ab", "abc", "");
 }
 
 /* ---- heap ---- */
@@ -672,6 +732,9 @@ int main(void) {
         cmocka_unit_test(test_base_real_functions_at_their_edges),
         cmocka_unit_test(test_base_real_functions_have_the_same_bits_everywhere),
         cmocka_unit_test(test_base_ranked_times_find_what_sorting_does),
+        cmocka_unit_test(test_base_ranked_times_are_sorted_when_asked),
+        cmocka_unit_test(test_base_rolling_hash_is_that_of_the_bytes),
+        cmocka_unit_test(test_base_prints_as_the_c_library_does),
         cmocka_unit_test(test_base_heap_orders_by_time_and_insertion),
         cmocka_unit_test(test_base_heap_gives_up_any_key),
         cmocka_unit_test(test_base_heap_clone_is_equal_and_apart),

@@ -100,4 +100,13 @@ function TestPrinting.test_results_show_the_users_own_data()
    lu.assertStrMatches(tostring(c:check():explain "strong-convergence"), '.*value "apple".*value %-2.*')
 end
 
+function TestPrinting.test_results_may_hold_zero_bytes()
+   local c, bytes = q.cluster {}, string.pack("<i4", 7)
+   assert(c:client():put(bytes, bytes))
+   local log = assert(c:log(c.leader))
+   lu.assertEquals(log[#log].key, bytes)
+   lu.assertStrContains(tostring(log), "put")
+   lu.assertStrContains(tostring(assert(c:history():check())), "ok")
+end
+
 os.exit(lu.LuaUnit.run())

@@ -5,15 +5,12 @@
 
 #include "base/unicode.h"
 #include "client/client.h"
-#include "cluster/bind.h"
-#include "cluster/breach.h"
 #include "cluster/caveats.h"
-#include "cluster/hosts.h"
 #include "cluster/json/check.h"
 #include "cluster/json/faces.h"
 #include "cluster/measure.h"
 #include "cluster/transaction.h"
-#include "cluster/typed.h"
+#include "cluster/user_calls.h"
 #include "cluster/versioned.h"
 #include "node/holdings.h"
 #include "node/shard/txn_commands.h"
@@ -251,6 +248,12 @@ QRT_API const char *qrt_cluster_status(qrt_cluster *c) {
     return handle_text(&c->handle, report_status(c->cluster));
 }
 
+QRT_API const char *qrt_cluster_members(qrt_cluster *c) {
+    ENTER_OR_NULL(c);
+    cluster_look(c->cluster);
+    return handle_text(&c->handle, report_members(c->cluster));
+}
+
 QRT_API const char *qrt_cluster_inspect(qrt_cluster *c, uint16_t node) {
     ENTER_OR_NULL(c);
     return handle_text(&c->handle, report_inspect(c->cluster, node, &c->handle.error));
@@ -258,7 +261,13 @@ QRT_API const char *qrt_cluster_inspect(qrt_cluster *c, uint16_t node) {
 
 QRT_API const char *qrt_cluster_node(qrt_cluster *c, uint16_t node) {
     ENTER_OR_NULL(c);
-    return handle_text(&c->handle, report_node(c->cluster, node, &c->handle.error));
+    return handle_text(&c->handle, report_node(c->cluster, node, NULL, &c->handle.error));
+}
+
+QRT_API const char *qrt_cluster_node_status(qrt_cluster *c, uint16_t node, qrt_node_status *out) {
+    ENTER_OR_NULL(c);
+    if (!out) return missing(c, "out"), NULL;
+    return handle_text(&c->handle, report_node(c->cluster, node, out, &c->handle.error));
 }
 
 QRT_API const char *qrt_cluster_outcome(qrt_cluster *c, uint64_t ticket) {
@@ -313,23 +322,16 @@ QRT_API qrt_status qrt_cluster_propose(qrt_cluster *c, uint16_t node, const uint
                                        uint64_t *ticket) {
     ENTER(c);
     if (!ticket || (size && !data)) return missing(c, "ticket and data");
-    cluster_judge_reset(c->cluster);
     if (size > UINT32_MAX)
         LEAVE(c, error_set(&c->handle.error, QRT_ETOOLARGE, "a proposed value holds at most %u bytes, not %zu",
                            COMMAND_VALUE_MAX, size));
-    qrt_status status = cluster_propose(c->cluster, node, bytes_of(data, size), ticket, &c->handle.error);
-    if (!status) routing_adopt(c->cluster, *ticket, 1);
-    if (!status) typed_warn_of_value(c->cluster);
-    LEAVE(c, status);
+    LEAVE(c, user_proposes(c->cluster, node, bytes_of(data, size), ticket, &c->handle.error));
 }
 
 QRT_API qrt_status qrt_cluster_elect(qrt_cluster *c, uint16_t node, uint64_t *ticket) {
     ENTER(c);
     if (!ticket) return missing(c, "ticket");
-    cluster_judge_reset(c->cluster);
-    qrt_status status = cluster_elect(c->cluster, node, ticket, &c->handle.error);
-    if (!status) routing_adopt(c->cluster, *ticket, 1);
-    LEAVE(c, status);
+    LEAVE(c, user_elects(c->cluster, node, ticket, &c->handle.error));
 }
 
 QRT_API qrt_status qrt_cluster_propose_many(qrt_cluster *c, uint16_t node, const uint8_t *data, const uint32_t *sizes,
@@ -338,12 +340,7 @@ QRT_API qrt_status qrt_cluster_propose_many(qrt_cluster *c, uint16_t node, const
     uint64_t total = 0;
     for (size_t i = 0; sizes && i < count; i++) total += sizes[i];
     if (!first || (count && !sizes) || (total && !data)) return missing(c, "first, sizes and data");
-    cluster_judge_reset(c->cluster);
-    *first = c->cluster->proposals.last + 1;
-    qrt_status status = cluster_propose_many(c->cluster, node, data, sizes, count, &c->handle.error);
-    if (!status) routing_adopt(c->cluster, *first, count);
-    if (!status) typed_warn_of_value(c->cluster);
-    LEAVE(c, status);
+    LEAVE(c, user_proposes_many(c->cluster, node, data, sizes, count, first, &c->handle.error));
 }
 
 /* The answer's bytes are copied into the handle, where they live until its next call. */
@@ -580,60 +577,16 @@ QRT_API qrt_status qrt_cluster_repair(qrt_cluster *c, uint16_t node, const char 
 
 /* ---- faults ---- */
 
-/* A plan may name nodes that are added later. */
-static uint16_t nodes_ever(struct cluster *c) {
-    cluster_look(c);
-    return (uint16_t)(c->config.founders ? c->config.founders + c->config.options.spares : c->config.options.nodes);
-}
-
-static uint16_t place_named(void *cluster, uint16_t node) {
-    struct error ignored;
-    return cluster_place(cluster, node, &ignored);
-}
-
-static qrt_status apply_plan(qrt_cluster *c, struct plan *plan, bool call) {
-    struct cluster *k = c->cluster;
-    cluster_judge_reset(k);
-    specified_judge_timed(k);
-    qrt_status status = (call ? cluster_apply_call : cluster_apply)(k, plan, &c->handle.error);
-    if (!status) cluster_warn_of_plan(k, plan);
-    if (!status) cluster_note_assumptions(k, plan);
-    plan_free(plan);
-    return handle_leave(&c->handle, status);
-}
-
 QRT_API qrt_status qrt_cluster_fault(qrt_cluster *c, const char *json) {
     ENTER(c);
     if (!json) return missing(c, "directive_json");
-    struct plan plan;
-    const struct plan_names names = {NODE_LAST, place_named, c->cluster};
-    struct hosts hosts = hosts_of(&c->cluster->config);
-    qrt_status s = hosts.names ? hosts_parse_step(hosts, bytes_text(json), &plan, &c->handle.error)
-                               : plan_parse_one(&plan, bytes_text(json), nodes_ever(c->cluster),
-                                                c->cluster->remote ? &names : NULL, &c->handle.error);
-    if (!s) s = cluster_moves(c->cluster, plan.directives, &c->handle.error);
-    if (!s) return apply_plan(c, &plan, true);
-    plan_free(&plan);
-    LEAVE(c, s);
+    LEAVE(c, user_gives_fault(c->cluster, bytes_text(json), &c->handle.error));
 }
 
 QRT_API qrt_status qrt_cluster_plan(qrt_cluster *c, const char *json) {
     ENTER(c);
     if (!json) return missing(c, "plan_json");
-    struct plan plan = {0};
-    const struct plan_names names = {NODE_LAST, place_named, c->cluster};
-    struct hosts hosts = hosts_of(&c->cluster->config);
-    qrt_status s = hosts.names ? hosts_parse_plan(hosts, bytes_text(json), &plan, &c->handle.error)
-                               : plan_parse_named(&plan, bytes_text(json), nodes_ever(c->cluster),
-                                                  c->cluster->remote ? &names : NULL, &c->handle.error);
-    if (s) {
-        plan_free(&plan);
-        LEAVE(c, s);
-    }
-    if (!plan.count)
-        warning_set("the plan is empty, so no fault happens. A plan never changes: at(), after(), every() and during() "
-                    "return a longer plan, so assign their result");
-    return apply_plan(c, &plan, false);
+    LEAVE(c, user_gives_plan(c->cluster, bytes_text(json), &c->handle.error));
 }
 
 /* ---- verdicts ---- */

@@ -30,7 +30,8 @@ QRT_API const char *qrt_cluster_plot(qrt_cluster *c, int64_t from_ns, int64_t to
     cluster_title(k, title, sizeof title);
     struct fault_log log = k->class->fault_log(k->runtime);
     struct buffer room = {0};
-    struct history history = history_with_proposals(k, &room);
+    bool tables = from_ns == PLOT_TABLES && to_ns == PLOT_TABLES; /* they need no operation */
+    struct history history = tables ? (struct history){0} : history_with_proposals(k, &room);
     if (proposal_times_full(k))
         text_format(title + strlen(title), sizeof title - strlen(title), ", first %d proposals", TIMED_LIVE_MAX);
     struct plot_source source = {title, &history, cluster_trace(k), &log, cluster_now(k)};
@@ -53,7 +54,7 @@ QRT_API const char *qrt_cluster_plot(qrt_cluster *c, int64_t from_ns, int64_t to
     struct plot_violation violation;
     source.cast.values = values;
     if (lanes && !values) source.cast.commands = cluster_commands_proposed(k);
-    source.cast.proposals = history.count - cluster_history(k)->count;
+    source.cast.proposals = tables ? 0 : history.count - cluster_history(k)->count;
     source.cast.own_machine = c->own.machine;
     if (lanes && !c->own.script && !c->own.machine && cluster_watch(k, &watched)) source.cast.watched = &watched;
     if (lanes && cluster_violation(k, source.trace, &violation)) source.cast.violation = &violation;

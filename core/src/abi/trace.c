@@ -23,14 +23,16 @@
 
 struct qrt_trace {
     struct handle handle;
-    qrt_columns columns;
-    void *memory;              /* all columns, one block */
+    uint64_t first;            /* the number of the first event that is kept */
+    size_t count;              /* of those events */
+    qrt_columns *columns;      /* NULL until the first qrt_trace_columns */
     struct trace trace;        /* shares its blocks with the cluster's; for lines and diagrams */
     struct quorum_rule quorum; /* the cluster's */
     uint64_t first_bad;        /* the first violation; UINT64_MAX: none */
     struct check_config judges;
     uint16_t members[JUDGED_MAX];
     struct buffer svg, ballots, agreement, page, touches;
+    bool decides;     /* its protocol should decide each proposal */
     bool slots;       /* its ballots are those of a log */
     json_t *proposed; /* values of ballots, by hash; may be NULL */
     /* What the view shows of the run besides its events. */
@@ -50,26 +52,32 @@ struct qrt_trace {
     struct own_code own;
 };
 
-/* All columns are one block, those of 8 bytes first, so that each is aligned. */
-static void fill(qrt_trace *t, uint64_t first, size_t n) {
-    int64_t *time = t->memory = mem_alloc(n * 48 + 8);
+static const qrt_event *kept_at(const qrt_trace *t, size_t i) {
+    return trace_at(&t->trace, t->first + i);
+}
+
+/* All columns follow their description in one block, those of 8 bytes first, so that each is aligned. */
+static qrt_columns *columns_new(const qrt_trace *t) {
+    size_t n = t->count;
+    qrt_columns *all = mem_alloc(sizeof *all + n * sizeof(qrt_event));
+    int64_t *time = (int64_t *)(all + 1);
     uint64_t *term = (uint64_t *)time + n, *index = term + n, *link = index + n, *value = link + n;
     uint16_t *node = (uint16_t *)(void *)(value + n), *group = node + n, *peer = group + n;
     uint8_t *kind = (uint8_t *)(peer + n), *detail = kind + n;
-    t->columns = (qrt_columns){.first = first,
-                               .count = n,
-                               .time = time,
-                               .term = term,
-                               .index = index,
-                               .link = link,
-                               .value = value,
-                               .node = node,
-                               .group = group,
-                               .peer = peer,
-                               .kind = kind,
-                               .detail = detail};
+    *all = (qrt_columns){.first = t->first,
+                         .count = n,
+                         .time = time,
+                         .term = term,
+                         .index = index,
+                         .link = link,
+                         .value = value,
+                         .node = node,
+                         .group = group,
+                         .peer = peer,
+                         .kind = kind,
+                         .detail = detail};
     for (size_t i = 0; i < n; i++) {
-        const qrt_event *e = trace_at(&t->trace, t->columns.first + i);
+        const qrt_event *e = kept_at(t, i);
         time[i] = e->time;
         term[i] = e->term;
         index[i] = e->index;
@@ -81,6 +89,7 @@ static void fill(qrt_trace *t, uint64_t first, size_t n) {
         kind[i] = e->kind;
         detail[i] = e->detail;
     }
+    return all;
 }
 
 static uint64_t first_violation(const struct verdicts *v) {
@@ -93,7 +102,7 @@ static uint64_t first_violation(const struct verdicts *v) {
 
 static void trace_end(struct handle *h) {
     qrt_trace *t = (qrt_trace *)h;
-    free(t->memory);
+    free(t->columns);
     trace_free(&t->trace);
     buffer_free(&t->svg);
     buffer_free(&t->ballots);
@@ -132,7 +141,8 @@ static void describe(qrt_trace *t, const struct cluster *c) {
     t->run.warning = *t->warning ? t->warning : NULL;
     t->run.properties = t->verdicts.all;
     t->run.property_count = t->verdicts.count;
-    view_standstill(c->checkers, &t->trace, p->values && !p->user, t->standstill, sizeof t->standstill);
+    view_blocked(c->checkers, &t->trace, t->standstill, sizeof t->standstill);
+    t->decides = p->values && !p->user;
     t->unordered = c->judged.unordered;
     t->mistaken = *o->bug;
     t->act = c->act.property ? c->act : (struct act_found){.until = UINT64_MAX};
@@ -155,10 +165,9 @@ static void describe(qrt_trace *t, const struct cluster *c) {
 
 qrt_trace *trace_snapshot(const struct trace *from, const struct cluster *c, uint64_t bad, struct outcome outcome) {
     qrt_trace *t = handle_new(sizeof *t, HANDLE_TRACE, trace_end);
-    uint64_t first = trace_first(from);
-    size_t n = (size_t)(from->count - first);
+    t->first = trace_first(from);
+    t->count = (size_t)(from->count - t->first);
     trace_clone(&t->trace, from);
-    fill(t, first, n);
     t->quorum = c->config.quorum;
     t->judges = cluster_judges(c, t->members);
     t->judges.rule = &t->quorum;
@@ -199,35 +208,53 @@ QRT_API void qrt_trace_free(qrt_trace **t) {
     if (t && *t && handle_free(&(*t)->handle, HANDLE_TRACE)) *t = NULL;
 }
 
+QRT_API size_t qrt_trace_count(const qrt_trace *t) {
+    return t && handle_open(&t->handle, HANDLE_TRACE) ? t->count : 0;
+}
+
+QRT_API uint64_t qrt_trace_first(const qrt_trace *t) {
+    return t && handle_open(&t->handle, HANDLE_TRACE) ? t->first : 0;
+}
+
+/* Threads may ask at the same time, without holding the trace. They all get the columns of the quickest one. */
 QRT_API const qrt_columns *qrt_trace_columns(const qrt_trace *t) {
-    return t && handle_open(&t->handle, HANDLE_TRACE) ? &t->columns : NULL;
+    if (!t || !handle_open(&t->handle, HANDLE_TRACE)) return NULL;
+    qrt_columns **place = &((qrt_trace *)(uintptr_t)t)->columns, *known = __atomic_load_n(place, __ATOMIC_ACQUIRE);
+    if (known) return known;
+    qrt_columns *made = columns_new(t);
+    if (__atomic_compare_exchange_n(place, &known, made, false, __ATOMIC_ACQ_REL, __ATOMIC_ACQUIRE)) return made;
+    free(made);
+    return known;
 }
 
 QRT_API size_t qrt_trace_line(const qrt_trace *t, size_t i, char *out, size_t size) {
-    if (!t || !handle_open(&t->handle, HANDLE_TRACE) || i >= t->columns.count || !out || !size) return 0;
-    return trace_print_naming(trace_at(&t->trace, t->columns.first + i), NULL, t->run.ballots && !t->run.own, out,
-                              size);
+    if (!t || !handle_open(&t->handle, HANDLE_TRACE) || i >= t->count || !out || !size) return 0;
+    return trace_print_naming(kept_at(t, i), NULL, t->run.ballots && !t->run.own, out, size);
 }
 
 QRT_API size_t qrt_event_line(const qrt_event *event, char *out, size_t size) {
     return event && out && size ? trace_print(event, out, size) : 0;
 }
 
+/* A picture or a page calls this first. A snapshot does not, because it reads all events. */
+static void find_standstill(qrt_trace *t) {
+    if (!*t->standstill) view_standstill(&t->trace, t->decides, t->standstill, sizeof t->standstill);
+}
+
 /* The event in focus. By default: the first violation, else the last election of a leader, else the last event. */
 static uint64_t focus_of(const qrt_trace *t, uint64_t around) {
     if (around != UINT64_MAX) return around;
     if (t->first_bad != UINT64_MAX) return t->first_bad;
-    for (size_t i = t->columns.count; i-- > 0;)
-        if (t->columns.kind[i] == QRT_KIND_ROLE && t->columns.detail[i] == QRT_ROLE_LEADER) return t->columns.first + i;
-    return t->columns.first + (t->columns.count ? t->columns.count - 1 : 0);
+    for (size_t i = t->count; i-- > 0;)
+        if (kept_at(t, i)->kind == QRT_KIND_ROLE && kept_at(t, i)->detail == QRT_ROLE_LEADER) return t->first + i;
+    return t->first + (t->count ? t->count - 1 : 0);
 }
 
 /* Whether that event was recorded. Sets the error if not. */
 static bool is_recorded(qrt_trace *t, uint64_t number) {
-    if (number >= t->columns.first && number - t->columns.first < t->columns.count) return true;
+    if (number >= t->first && number - t->first < t->count) return true;
     error_set(&t->handle.error, QRT_ENOTFOUND, "event %llu was not recorded; recorded are %llu to %llu",
-              (unsigned long long)number, (unsigned long long)t->columns.first,
-              (unsigned long long)(t->columns.first + t->columns.count));
+              (unsigned long long)number, (unsigned long long)t->first, (unsigned long long)(t->first + t->count));
     return false;
 }
 
@@ -263,7 +290,7 @@ static uint64_t first_election(const qrt_trace *t, uint64_t *next) {
     const uint64_t faults = KIND(FAULT) | KIND(CRASH) | KIND(PAUSE),
                    calls = KIND(PROPOSE) | KIND(INVOKE) | KIND(RETURN);
     uint64_t elected = 0;
-    for (uint64_t i = 0; !t->columns.first && t->first_bad == UINT64_MAX && i < t->trace.count; i++) {
+    for (uint64_t i = 0; !t->first && t->first_bad == UINT64_MAX && i < t->trace.count; i++) {
         const qrt_event *e = trace_at(&t->trace, i);
         *next = i;
         if (kind_in(e->kind, elected ? faults | calls : faults)) return elected;
@@ -276,7 +303,7 @@ static uint64_t first_election(const qrt_trace *t, uint64_t *next) {
  * at most one more than fits. Skips the first starts in a large cluster, which would fill the picture. */
 static size_t first_events(const qrt_trace *t, uint64_t from, uint64_t *numbers) {
     size_t count = 0;
-    for (uint64_t i = t->columns.first; i < t->trace.count && count <= EXPLAIN_MAX; i++) {
+    for (uint64_t i = t->first; i < t->trace.count && count <= EXPLAIN_MAX; i++) {
         const qrt_event *e = trace_at(&t->trace, i);
         bool crowds = t->run.nodes > FAULT_NODES_MAX && e->kind == QRT_KIND_START && e->detail == QRT_START_FORMAT;
         if (crowds || (i < from && e->kind != QRT_KIND_INVOKE) || !diagram_draws(&t->run, e)) continue;
@@ -298,7 +325,7 @@ static const char *violated_at(const qrt_trace *t, uint64_t event) {
 static struct diagram_of chosen_around(const qrt_trace *t, uint64_t marked, bool slide, char *note, size_t size) {
     struct diagram_of of = {.highlight = marked, .note = note, .slide = slide, .chosen = ""};
     const char *violated = marked == EXPLAIN_NONE ? NULL : violated_at(t, marked);
-    for (size_t i = 0; i < t->columns.count; i++) of.sent += t->columns.kind[i] == QRT_KIND_SEND;
+    for (size_t i = 0; i < t->count; i++) of.sent += kept_at(t, i)->kind == QRT_KIND_SEND;
     if (violated) {
         text_format(note, size, "%.40s is violated in the marked step", violated);
     } else {
@@ -365,9 +392,10 @@ static bool draw(qrt_trace *t, uint64_t focus, bool whole, bool slide) {
     char note[200];
     uint64_t next = 0, elected = whole ? first_election(t, &next) : 0;
     size_t count = whole ? first_events(t, elected, numbers) : 0, room = count;
-    bool begins = whole && focus + 1 == t->columns.first + t->columns.count && focus != t->first_bad;
+    bool begins = whole && focus + 1 == t->first + t->count && focus != t->first_bad;
     begins |= elected && focus == elected;
     if (elected && begins && count > EXPLAIN_MAX) count = first_events(t, next, numbers); /* skip idle heartbeats */
+    find_standstill(t);
     struct diagram_of of = chosen_around(t, begins ? EXPLAIN_NONE : focus, slide, note, sizeof note);
     if (elected && (begins || count <= EXPLAIN_MAX)) of.chosen = ": after the first election";
     if (count && count <= EXPLAIN_MAX) {
@@ -400,7 +428,7 @@ QRT_API const char *qrt_trace_svg(qrt_trace *t, uint64_t around) {
 
 QRT_API const char *qrt_trace_svg_between(qrt_trace *t, uint64_t first, uint64_t last) {
     ENTER_OR_NULL(t);
-    uint64_t kept = t->columns.first, end = kept + t->columns.count;
+    uint64_t kept = t->first, end = kept + t->count;
     uint64_t numbers[EXPLAIN_MAX];
     if (first < kept || last < first || last >= end || last - first >= EXPLAIN_MAX) {
         error_set(&t->handle.error, QRT_ERANGE,
@@ -429,16 +457,15 @@ static const char *print_time(char out[32], int64_t ns) {
 /* The events in that period that a picture draws. Returns their count, at most one more than fits. */
 static size_t events_between(const qrt_trace *t, int64_t from, int64_t to, uint64_t *numbers) {
     size_t count = 0;
-    for (size_t i = 0; i < t->columns.count && count <= EXPLAIN_MAX; i++)
-        if (t->columns.time[i] >= from && t->columns.time[i] <= to &&
-            diagram_draws(&t->run, trace_at(&t->trace, t->columns.first + i)))
-            numbers[count++] = t->columns.first + i;
+    for (size_t i = 0; i < t->count && count <= EXPLAIN_MAX; i++)
+        if (kept_at(t, i)->time >= from && kept_at(t, i)->time <= to && diagram_draws(&t->run, kept_at(t, i)))
+            numbers[count++] = t->first + i;
     return count;
 }
 
 static bool draw_between(qrt_trace *t, int64_t from, int64_t to, bool slide) {
     uint64_t numbers[EXPLAIN_MAX + 1];
-    size_t count = events_between(t, from, to, numbers), room = 0, n = t->columns.count;
+    size_t count = events_between(t, from, to, numbers), room = 0, n = t->count;
     char begin[32], end[32], other[32], until[32];
     print_time(begin, from);
     print_time(end, to);
@@ -449,8 +476,8 @@ static bool draw_between(qrt_trace *t, int64_t from, int64_t to, bool slide) {
     }
     if (!count) {
         error_set(&t->handle.error, QRT_ERANGE, "nothing happened from %s to %s; the recorded run lasts from %s to %s",
-                  begin, end, print_time(other, n ? t->columns.time[0] : 0),
-                  print_time(until, n ? t->columns.time[n - 1] : 0));
+                  begin, end, print_time(other, n ? kept_at(t, 0)->time : 0),
+                  print_time(until, n ? kept_at(t, n - 1)->time : 0));
         return false;
     }
     int64_t last = to;
@@ -505,7 +532,8 @@ static struct rerun *tell_again(const qrt_trace *t, const struct trace *events, 
     return tell_part(t, events, from, to, acts, true);
 }
 
-static void begin_telling(const qrt_trace *t, uint64_t around, struct telling *p) {
+static void begin_telling(qrt_trace *t, uint64_t around, struct telling *p) {
+    find_standstill(t);
     p->run = t->run;
     p->run.focus = focus_of(t, around);
     p->run.story = p->story;
@@ -629,8 +657,8 @@ QRT_API const char *qrt_trace_ballots(qrt_trace *t) {
     ENTER_OR_NULL(t);
     struct ballots b;
     ballots_init(&b, t->run.nodes, t->judges.quorum, &t->quorum);
-    for (size_t i = 0; i < t->columns.count; i++) ballots_event(&b, trace_at(&t->trace, t->columns.first + i));
-    if (t->slots) ballots_of_slots(&b, &t->trace, t->columns.first, t->columns.first + t->columns.count);
+    for (size_t i = 0; i < t->count; i++) ballots_event(&b, kept_at(t, i));
+    if (t->slots) ballots_of_slots(&b, &t->trace, t->first, t->first + t->count);
     buffer_clear(&t->ballots);
     report_ballots(&b, t->proposed, &t->ballots);
     ballots_free(&b);
@@ -650,7 +678,7 @@ QRT_API const char *qrt_trace_cause(qrt_trace *t, const char *property) {
     for (size_t i = 0; property && i < t->run.property_count; i++)
         if (!strcmp(t->verdicts.all[i].name, property) && t->verdicts.all[i].verdict == VERDICT_VIOLATED)
             p = &t->verdicts.all[i];
-    if (!property || !t->columns.count || t->columns.first) {
+    if (!property || !t->count || t->first) {
         error_set(&t->handle.error, QRT_EINVAL, "a cause needs the name of a property, and a trace with all events");
         return handle_text(&t->handle, NULL);
     }

@@ -110,11 +110,13 @@ void buffer_append(struct buffer *b, const void *data, size_t size) {
 
 void buffer_printf(struct buffer *b, const char *format, ...) {
     va_list args;
+    size_t room = b->capacity - b->size;
     va_start(args, format);
-    int length = text_print(NULL, 0, format, args);
+    int length = text_print(room ? (char *)b->data + b->size : NULL, room, format, args);
     va_end(args);
     CHECK(length >= 0);
     char *place = (char *)buffer_extend(b, (size_t)length);
+    if ((size_t)length < room) return;
     va_start(args, format);
     text_print(place, (size_t)length + 1, format, args);
     va_end(args);

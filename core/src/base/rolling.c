@@ -25,19 +25,22 @@ struct rolling rolling_known(uint64_t hash, uint64_t length) {
     return (struct rolling){hash, power_of(length), length};
 }
 
-/* Hashes a text whose length is a multiple of four in four independent lanes, because a chain of dependent
+/* Hashes a text whose length is a multiple of 16, with one reduction for 16 bytes, because a chain of dependent
  * multiplications is slow. */
-static uint64_t hash_lanes(const uint8_t *text, uint32_t size) {
-    uint64_t lanes[4] = {0}, step = power_of(4), hash = 0;
-    for (uint32_t i = 0; i < size; i += 4)
-        for (int k = 0; k < 4; k++) lanes[k] = plus(multiply(lanes[k], step), text[i + (uint32_t)k] + 1u);
-    for (int k = 0; k < 4; k++) hash = plus(multiply(hash, BASE), lanes[k]);
+static uint64_t hash_blocks(const uint8_t *text, uint32_t size) {
+    uint64_t powers[17] = {1}, hash = 0;
+    for (int k = 0; k < 16; k++) powers[k + 1] = multiply(powers[k], BASE);
+    for (uint32_t i = 0; i < size; i += 16) {
+        unsigned __int128 sum = 0;
+        for (uint32_t k = 0; k < 16; k++) sum += (unsigned __int128)powers[15 - k] * (text[i + k] + 1u);
+        hash = plus(multiply(hash, powers[16]), plus((uint64_t)sum & PRIME, (uint64_t)(sum >> 61)));
+    }
     return hash;
 }
 
 struct rolling rolling_of(struct bytes text) {
-    uint32_t whole = text.size < 64 ? 0 : text.size & ~3u;
-    uint64_t hash = whole ? hash_lanes(text.data, whole) : 0;
+    uint32_t whole = text.size < 64 ? 0 : text.size & ~15u;
+    uint64_t hash = whole ? hash_blocks(text.data, whole) : 0;
     for (uint32_t i = whole; i < text.size; i++) hash = plus(multiply(hash, BASE), text.data[i] + 1u);
     return rolling_known(hash, text.size);
 }

@@ -2,6 +2,7 @@
  * and after, keep theirs. */
 #include "base/text.h"
 
+#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -38,11 +39,72 @@ void text_inflect(char *text, bool singular) {
     for (const struct plural_mark *m; (m = plural_find(text, &at));) plural_replace(text + at, m, singular);
 }
 
+/* Most formats have only texts and whole numbers. vsnprintf takes longer to set itself up than to print these. */
+struct printed {
+    char *out;
+    size_t size, length; /* the length also counts what did not fit */
+};
+
+static inline void printed_add(struct printed *p, char c) {
+    if (++p->length < p->size) p->out[p->length - 1] = c;
+}
+
+/* flag: '-' pads on the right, and any other character pads on the left with itself. */
+static void printed_pad(struct printed *p, const char *text, size_t count, char flag, size_t width) {
+    for (; flag != '-' && count < width; width--) printed_add(p, flag);
+    for (size_t i = 0; i < count; i++) printed_add(p, text[i]);
+    for (; count < width; width--) printed_add(p, ' ');
+}
+
+/* conversion: 'd', 'u' or 'x', after that many 'l'. False: the number is negative, or its size is not known here. */
+static bool printed_whole(struct printed *p, char conversion, size_t ells, char flag, size_t width, va_list *args) {
+    char digits[24], *end = digits + sizeof digits, *first = end;
+    if (ells == 1 && strcmp(PRIu64, "lu") != 0) return false;
+    uint64_t n = ells > 1 ? va_arg(*args, unsigned long long)
+                 : ells   ? va_arg(*args, uint64_t)
+                          : va_arg(*args, unsigned);
+    if (conversion == 'd' && n >> (ells ? 63 : 31)) return false;
+    do {
+        *--first = "0123456789abcdef"[conversion == 'x' ? n % 16 : n % 10];
+        n = conversion == 'x' ? n / 16 : n / 10;
+    } while (n);
+    printed_pad(p, first, (size_t)(end - first), flag, width);
+    return true;
+}
+
+/* Prints the conversion that follows a '%', and returns its last character. NULL: it needs vsnprintf. */
+static const char *printed_conversion(struct printed *p, const char *at, va_list *args) {
+    char flag = *at == '-' || *at == '0' ? *at++ : ' ';
+    size_t width = 0, ells = 0;
+    while (text_is_digit(*at)) width = width * 10 + (size_t)(*at++ - '0');
+    for (; *at == 'l'; at++) ells++;
+    if (*at == 'd' || *at == 'u' || *at == 'x') return printed_whole(p, *at, ells, flag, width, args) ? at : NULL;
+    const char *text = *at == 's' && !ells ? va_arg(*args, const char *) : NULL;
+    if (text) printed_pad(p, text, strlen(text), flag, width);
+    return text ? at : NULL;
+}
+
+/* As vsnprintf. -1: the format needs that function. */
+static int print_quickly(struct printed p, const char *at, va_list *args) {
+    for (; *at; at++) {
+        if (*at != '%')
+            printed_add(&p, *at);
+        else if (!(at = printed_conversion(&p, at + 1, args)))
+            return -1;
+    }
+    if (p.size) p.out[p.length < p.size ? p.length : p.size - 1] = 0;
+    return (int)p.length;
+}
+
 __attribute__((format(printf, 3, 0))) static int print_plain(char *out, size_t size, const char *format, va_list args) {
     va_list own;
     va_copy(own, args);
+    int length = print_quickly((struct printed){out, size, 0}, format, &own);
+    va_end(own);
+    if (length >= 0) return length;
+    va_copy(own, args);
     void *before = os_locale_enter();
-    int length = vsnprintf(out, size, format, own);
+    length = vsnprintf(out, size, format, own);
     os_locale_leave(before);
     va_end(own);
     return length;

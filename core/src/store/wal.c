@@ -19,7 +19,7 @@ const char wal_magic[8] = "QRTWAL\0";
 /* ---- names and files --------------------------------------------------------------------- */
 
 void wal_file_name(char name[WAL_NAME_SIZE], const char *prefix, uint64_t number) {
-    snprintf(name, WAL_NAME_SIZE, "%s%016llx", prefix, (unsigned long long)number);
+    text_format(name, WAL_NAME_SIZE, "%s%016llx", prefix, (unsigned long long)number);
 }
 
 bool wal_number(const char *name, const char *prefix, uint64_t *number) {

@@ -6,10 +6,12 @@ from __future__ import annotations
 
 import array
 from collections.abc import Iterable
+from contextlib import suppress
 from typing import Any
 
-from quorate._bridge.ffi import c_text, ffi
+from quorate._bridge.ffi import DEPTH_MAX, c_text, ffi
 from quorate._bridge.numbers import printable
+from quorate.errors import RangeError
 
 # By type code of array.array: the C type, the equivalent buffer formats, and the NumPy type.
 _CTYPES = {"d": "double[]", "q": "int64_t[]", "Q": "uint64_t[]", "I": "uint32_t[]", "B": "uint8_t[]"}
@@ -47,13 +49,18 @@ def _buffer(values: Any, code: str) -> Any:
         if given.dtype.kind == "f" and np.dtype(_DTYPES[code]).kind in "iu":  # as array.array does
             raise TypeError(f"an array of whole numbers is needed, not one of {given.dtype}")
         return np.ascontiguousarray(given, dtype=_DTYPES[code])
+    if isinstance(values, list | tuple) and values and not isinstance(values[0], list | tuple):
+        with suppress(TypeError):  # a later one may be a list
+            return array.array(code, values)
     return array.array(code, _flat(values))
 
 
-def _flat(values: Iterable[Any]) -> Iterable[Any]:
+def _flat(values: Iterable[Any], depth: int = 0) -> Iterable[Any]:
+    if depth > DEPTH_MAX:
+        raise RangeError(f"the list is nested deeper than {DEPTH_MAX}, or holds itself")
     for value in values:
         if isinstance(value, list | tuple):
-            yield from _flat(value)
+            yield from _flat(value, depth + 1)
         else:
             yield value
 

@@ -8,13 +8,14 @@ from collections.abc import Iterable, Mapping
 from os import PathLike, fspath
 from typing import Any, SupportsIndex, TypeVar, cast
 
-from quorate._bridge.ffi import Handle, c_text, error_of, ffi, hint, lib, with_unit
+from quorate._bridge.ffi import Handle, brief, c_text, error_of, ffi, hint, lib, with_unit
 from quorate.errors import RangeError, WrongTypeError
 
 T = TypeVar("T")
 NodeName = SupportsIndex | str  # a number, "n1", "leader" or "follower"
 # Begins a value that has no text. Only the core knows whether its option exists, so the core refuses it.
 _NO_TEXT = "<no text> "
+_ITEMS_MAX = 100_000_000  # the runs of a sweep; no other list may be longer
 
 
 def node_id(node: NodeName | None, cluster: Handle | None = None) -> int:
@@ -44,7 +45,7 @@ def whole(what: str, number: Any) -> int:
     try:
         value = operator.index(number)
     except TypeError:
-        raise WrongTypeError(f"{what}, not {number!r:.60}") from None
+        raise WrongTypeError(f"{what}, not {brief(number):.60}") from None
     if not -(2**63) <= value < 2**63:
         raise RangeError(f"{what}, and {value} does not fit 64 bits")
     return value
@@ -56,6 +57,8 @@ def several(what: str, given: Iterable[T]) -> list[T]:
     """
     if isinstance(given, str | bytes):
         raise WrongTypeError(f"{what}, not one text: write [{given!r:.60}]")
+    if isinstance(given, range) and given[_ITEMS_MAX:]:
+        raise RangeError(f"{what}, and {given} has more than {_ITEMS_MAX} items: give fewer")
     return list(given)
 
 
@@ -116,7 +119,7 @@ def option_text(name: str, value: Any) -> str:
         return str(int(value))
     if hasattr(value, "__float__") and not isinstance(value, type):
         return repr(float(value))
-    given = f"{type(value).__name__}: {value!r}"
+    given = f"{type(value).__name__}: {brief(value)}"
     if "." not in name and not _is_built_in(name):  # with a dot, it is a field in a sweep
         return _NO_TEXT + given
     raise WrongTypeError(f"option {name!r} takes text, a number or a truth value, not {given}")
@@ -125,7 +128,7 @@ def option_text(name: str, value: Any) -> str:
 def option_choices(name: str, value: Any) -> str | list[str]:
     """Converts an option for a campaign or a sweep: one value, or a list of values."""
     if isinstance(value, list | tuple | set | frozenset | range):
-        return [option_text(name, one) for one in value]
+        return [option_text(name, one) for one in several(f"option {name!r} takes a list", value)]
     return option_text(name, value)
 
 

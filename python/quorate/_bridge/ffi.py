@@ -4,8 +4,9 @@ of C memory.
 
 from __future__ import annotations
 
-import json
+import json.scanner
 import os
+import reprlib
 import sys
 import weakref
 from collections import Counter
@@ -59,6 +60,10 @@ __all__ = [
 ]
 
 NEVER = 2**63 - 1  # in ns: no deadline
+DEPTH_MAX = 64  # of plain data, and of lists in arguments
+MESSAGE_MAX: int = lib.QRT_MESSAGE_MAX
+# Unlike json.loads, this is a built-in function, which `without_gc` needs.
+_scan_json = json.scanner.make_scanner(cast("Any", json.JSONDecoder()))
 
 Seconds = float | str  # a number of seconds, or text with a unit: "150ms"
 
@@ -115,6 +120,13 @@ def with_unit(value: Any) -> Any:
     return f"{value.total_seconds()!r}s"
 
 
+def brief(value: object) -> str:
+    """A wrong argument as an error shows it, however large or deep it is."""
+    writer = reprlib.Repr()
+    writer.maxlevel, writer.maxlist, writer.maxtuple, writer.maxstring, writer.maxother = 4, 10, 10, 60, 200
+    return writer.repr(value)
+
+
 def encode(text: str | bytes | bytearray | memoryview) -> bytes:
     """The bytes of a value: text as UTF-8, bytes as they are."""
     if isinstance(text, str):
@@ -124,7 +136,7 @@ def encode(text: str | bytes | bytearray | memoryview) -> bytes:
             raise ArgumentError(f"text with a lone surrogate is not UTF-8: {text[:60]!r}") from None
     if isinstance(text, bytes | bytearray | memoryview):
         return bytes(text)
-    message = f"a value is text or bytes, not {type(text).__name__}: {text!r}"
+    message = f"a value is text or bytes, not {type(text).__name__}: {brief(text)}"
     raise WrongTypeError(message)
 
 
@@ -368,15 +380,18 @@ class Handle(Finalized):
 
     def text(self, function: Any, *args: Any) -> str:
         """Returns the text of ``function(handle, *args)``. Raises the call's error if it returns NULL."""
-        with self.held() as pointer:
-            text = function(pointer, *args)
-            if text == ffi.NULL:
+        pointer = self.pointer
+        self.call(lib.qrt_hold)
+        try:
+            if not (text := function(pointer, *args)):
                 raise error_of(lib.qrt_last_status(pointer), pointer)
             return text_at(text)
+        finally:
+            lib.qrt_release(pointer)
 
     def json(self, function: Any, *args: Any) -> Any:
         """Like `text`, and parses the text as JSON."""
-        return json.loads(self.text(function, *args))
+        return without_gc(_scan_json, self.text(function, *args), 0)[0]
 
     def note_end_of_with(self) -> None:
         """Makes later errors name the `with` block that is about to close the handle, if it is still open."""

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from quorate._bridge.arrays import InputArray, OutputArray
-from quorate._bridge.ffi import c_text, check, ffi, lib, to_ns
+from quorate._bridge.ffi import brief, c_text, check, ffi, lib, to_ns
 from quorate.errors import ArgumentError, WrongTypeError
 
 Time = Any  # a number, or a datetime or duration of Python, NumPy or pandas
@@ -22,6 +22,10 @@ _EPOCH = datetime.datetime(1970, 1, 1, tzinfo=datetime.timezone.utc)
 
 def time_ns(time: Time, unit: str = "s") -> int:
     """Converts one time."""
+    if unit == "s" and (type(time) is float or isinstance(time, int | float)) and 0.0 <= time < 9e9:
+        if (ns := time * 1e9) < 2.0**53:  # it rounds as time_in of the core does
+            return int(ns + 0.5)
+        return int(time) * 10**9 + int(time % 1 * 1e9 + 0.5)
     if isinstance(time, str) and time[-1:].isalpha():  # it has a unit of its own
         return to_ns(time)
     if not isinstance(time, int | float):
@@ -124,6 +128,6 @@ def _datetime_ns(time: Any) -> int | None:
     if isinstance(time, datetime.timedelta):
         return ((time.days * 86400 + time.seconds) * 10**6 + time.microseconds) * 1000
     if isinstance(time, str | bytes) or not hasattr(time, "__float__"):
-        message = f"a time is a number or a datetime, not {time!r:.60}; pandas.to_datetime reads texts"
+        message = f"a time is a number or a datetime, not {brief(time):.60}; pandas.to_datetime reads texts"
         raise WrongTypeError(message)
     return None

@@ -9,7 +9,9 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import quorate
+from quorate._bridge.convert import several
 from quorate._bridge.ffi import (
+    DEPTH_MAX,
     NOTHING,
     Finalized,
     Seconds,
@@ -30,7 +32,7 @@ from quorate._bridge.hinted import Hinted
 from quorate._bridge.json import written
 from quorate._cluster.faults import PlanFaults
 from quorate._results.display import counted, html_table
-from quorate.errors import QuorateError
+from quorate.errors import QuorateError, RangeError
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -63,14 +65,17 @@ def typed_directive(
     return found
 
 
-def plain(value: Any) -> Any:
+def plain(value: Any, depth: int = 0) -> Any:
     """A value as plain JSON data: a client becomes "c3", any integer type int, any iterable a list."""
+    if depth > DEPTH_MAX:
+        raise RangeError(f"an argument of a fault is nested deeper than {DEPTH_MAX}, or holds itself")
     if hasattr(value, "_directive_id"):
         return value._directive_id()
     if isinstance(value, dict):
-        return {str(name): plain(v) for name, v in value.items()}
+        return {str(name): plain(v, depth + 1) for name, v in value.items()}
     if isinstance(value, Iterable) and not isinstance(value, str | bytes):
-        return [plain(v) for v in (sorted(value) if isinstance(value, set | frozenset) else value)]
+        items = sorted(value) if isinstance(value, set | frozenset) else several("faults take lists", value)
+        return [plain(v, depth + 1) for v in items]
     if not isinstance(value, bool) and hasattr(value, "__index__"):
         return int(value)
     return value

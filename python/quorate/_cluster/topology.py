@@ -6,7 +6,8 @@ import os
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from quorate._bridge.ffi import encode, lib, library_text
+from quorate._bridge.convert import several
+from quorate._bridge.ffi import DEPTH_MAX, encode, lib, library_text
 from quorate._bridge.json import read, written
 from quorate._results.display import report_html, report_text
 from quorate.errors import ArgumentError, NotFoundError
@@ -114,14 +115,16 @@ def topology_text(given: Mapping[str, Any]) -> str:
     return library_text(lib.qrt_topology(encode(written(fields))))
 
 
-def _plain(value: Any) -> Any:
+def _plain(value: Any, depth: int = 0) -> Any:
     """Converts arrays, ranges and tuples to lists, and paths to text."""
+    if depth > DEPTH_MAX:
+        raise ArgumentError(f"network: it is nested deeper than {DEPTH_MAX}, or holds itself")
     if isinstance(value, Mapping):
-        return {name: _plain(one) for name, one in value.items()}
+        return {name: _plain(one, depth + 1) for name, one in value.items()}
     if isinstance(value, os.PathLike):
         return os.fspath(value)
     if hasattr(value, "tolist"):
         return value.tolist()
     if isinstance(value, Iterable) and not isinstance(value, str | bytes):
-        return [_plain(one) for one in value]
+        return [_plain(one, depth + 1) for one in several("a network takes lists", value)]
     return value

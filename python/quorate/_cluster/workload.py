@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from quorate._bridge.ffi import Seconds
+from quorate._bridge.ffi import Seconds, brief
 from quorate._bridge.json import read, written
 from quorate.errors import RangeError, WrongTypeError
 
@@ -83,7 +83,8 @@ class Workload:
     def _with(cls, workload: Workload | None, fields: Mapping[str, Any]) -> Workload:
         """The workload, or the default one, with these fields."""
         if workload is not None and not isinstance(workload, Workload):
-            raise WrongTypeError(f"a load takes a Workload, or its fields by name, not {workload!r:.60}")
+            given = brief(workload)
+            raise WrongTypeError(f"a load takes a Workload, or its fields by name, not {given:.60}")
         return cls(**{**(vars(workload) if workload else {}), **fields})
 
     def to_json(self) -> str:

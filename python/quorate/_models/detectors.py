@@ -37,6 +37,8 @@ __all__ = [
     "TimeoutDetector",
     "phi",
 ]
+# A loop calls these for each heartbeat, and they take less time than one more call of Python.
+_observe, _evaluate, _NULL = lib.qrt_detector_observe, lib.qrt_detector_evaluate, ffi.NULL
 
 
 @dataclass(frozen=True)
@@ -100,7 +102,9 @@ class Detector:
                 NaN, a detector that needs a sequence number infers it: it takes the number of the heartbeat
                 that was due closest to `time`.
         """
-        self._handle.call(lib.qrt_detector_observe, time_ns(time, self.unit), float(value))
+        pointer = self._handle.pointer
+        if (status := _observe(pointer, time_ns(time, self.unit), float(value))) < 0:
+            raise error_of(status, pointer)
         warn()
 
     def observe_many(self, times: Any, values: Any = None) -> Opinions:
@@ -153,9 +157,11 @@ class Detector:
         Args:
             now: The current time, in the detector's unit.
         """
-        place = ffi.new("double *")
-        self._handle.call(lib.qrt_detector_evaluate, time_ns(now, self.unit), place, ffi.NULL)
-        return float(place[0])
+        pointer, place = self._handle.pointer, ffi.new("double *")
+        if (status := _evaluate(pointer, time_ns(now, self.unit), place, _NULL)) < 0:
+            raise error_of(status, pointer)
+        level: float = place[0]
+        return level
 
     def suspected(self, now: Time) -> bool:
         """Returns whether the detector suspects the peer.
@@ -163,8 +169,9 @@ class Detector:
         Args:
             now: The current time, in the detector's unit.
         """
-        place = ffi.new("bool *")
-        self._handle.call(lib.qrt_detector_evaluate, time_ns(now, self.unit), ffi.NULL, place)
+        pointer, place = self._handle.pointer, ffi.new("bool *")
+        if (status := _evaluate(pointer, time_ns(now, self.unit), _NULL, place)) < 0:
+            raise error_of(status, pointer)
         return bool(place[0])
 
     def poll(self, now: Time) -> bool:

@@ -9,7 +9,7 @@ from typing import Any
 
 from quorate._bridge.arrays import InputArray
 from quorate._bridge.convert import several
-from quorate._bridge.ffi import NEVER, Handle, Seconds, check, ffi, lib, text_at, to_seconds, warn
+from quorate._bridge.ffi import NEVER, Handle, Seconds, brief, check, ffi, lib, text_at, to_seconds, warn
 from quorate._bridge.times import Time, same_zones, time_ns, times_ns
 from quorate._models.detectors import Detector
 from quorate._results.catalogue import Table
@@ -192,7 +192,7 @@ def _as_detector(given: Detector | str, unit: str | None) -> Detector:
         return given
     if isinstance(given, str):
         return Detector(given, unit=unit or "s")
-    raise WrongTypeError(f"detectors are detectors or names of kinds, not {given!r:.60}")
+    raise WrongTypeError(f"detectors are detectors or names of kinds, not {brief(given):.60}")
 
 
 def _numbered(detectors: list[Detector]) -> Iterator[tuple[int, Detector]]:

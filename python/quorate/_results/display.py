@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterable, Mapping, Sequence
+from functools import cache
 from typing import Any, TypeVar, cast
 
 from quorate._bridge.ffi import lib, library_text, shown
@@ -103,6 +104,15 @@ class Printed(Result):
         return report_html(self._kind, self._data())
 
 
+@cache
+def _layout(kind: Any) -> tuple[dict[str, Any], set[str], dict[str, Any]]:
+    """A dataclass's fields with their defaults, the fields without one, and the factories of defaults."""
+    fields = kind.__dataclass_fields__.values()
+    factories = {one.name: one.default_factory for one in fields if callable(one.default_factory)}
+    required = {one.name for one in fields if one.default is one.default_factory}  # both are MISSING
+    return {one.name: one.default for one in fields}, required, factories
+
+
 class Report(Printed, Hinted):
     """The base of result dataclasses. The core formats each as a report of its `kind`.
 
@@ -115,9 +125,15 @@ class Report(Printed, Hinted):
     @classmethod
     def from_report(cls: type[R], report: Mapping[str, Any]) -> R:
         """Builds the result from the core's JSON report."""
-        names = cast(Any, cls).__dataclass_fields__
-        made = cls(**{name: value for name, value in report.items() if name in names})
-        vars(made).update((name, value) for name, value in report.items() if name not in names)
+        defaults, required, factories = _layout(cast("Any", cls))
+        if not report.keys() >= required:
+            raise TypeError(f"the report lacks {', '.join(sorted(required - report.keys()))}")
+        made = object.__new__(cls)  # a frozen dataclass would set each field by a call
+        fields = vars(made)
+        fields.update(defaults)
+        for name, make in factories.items():
+            fields[name] = make()
+        fields.update(report)
         return made
 
     def __setstate__(self, state: dict[str, Any]) -> None:

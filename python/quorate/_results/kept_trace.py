@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Any, cast
 
 from quorate._bridge.ffi import Handle, Seconds, ffi, lib, text_at
@@ -26,6 +27,9 @@ class KeptTrace(Trace):
 
     def _memory(self, name: str) -> memoryview:
         return cast("memoryview", memoryview(self._bytes[name]).cast(cast("Any", COLUMNS[name][0])))
+
+    def _lines(self, places: Iterable[int]) -> list[str]:
+        return [self._line(i) for i in places]
 
     def _line(self, i: int) -> str:
         event = ffi.new("qrt_event *", {name: self._memory(name)[i] for name in COLUMNS})

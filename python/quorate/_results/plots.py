@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from quorate._results.plot_axes import PlotAxes
 
 Between = tuple[Seconds, Seconds]
-TABLES: Between = (-1e-9, -1e-9)  # the whole run without lanes, which would read every recorded event
+TABLES: Between = (-1e-9, -1e-9)  # only the faults and leaders of the whole run
 
 
 class Plotted:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, nullcontext
 from html import escape
 from pathlib import Path
@@ -38,7 +38,7 @@ COLUMNS = {
     "link": ("Q", "uint64"),
     "value": ("Q", "uint64"),
 }
-LINE_SIZE = 512
+LINE_SIZE, LINES_AT_ONCE = 512, 64
 CELL_EVENTS = 5000  # the most events in a page that a notebook shows
 CELL = "grid-area:1/1;height:900px;"  # the page covers the picture, which shows if scripts are blocked
 
@@ -67,9 +67,8 @@ class Trace(Result):
         if own is not None:
             handle.call(lib.qrt_trace_callable)
         with handle.held() as pointer:
-            self._columns = lib.qrt_trace_columns(pointer)
-        self._count = int(self._columns.count)
-        self.first = int(self._columns.first)
+            self._count = int(lib.qrt_trace_count(pointer))
+            self.first = int(lib.qrt_trace_first(pointer))
 
     def __len__(self) -> int:
         return self._count
@@ -78,8 +77,13 @@ class Trace(Result):
         """The kept events, oldest first. Each prints as its line; ``t["time"]`` and the like are faster."""
         kinds, first = self.kinds, self.first
         columns = [self.column(name) for name in ("time", "node", "kind", "peer", "term", "index")]
-        for i, (time, node, kind, peer, term, index) in enumerate(zip(*columns, strict=True)):
-            yield NodeEvent(first + i, time / 1e9, node, kinds[kind], peer, term, index, self.line(i))
+        new, put, rows = object.__new__, object.__setattr__, zip(*columns, self.lines(), strict=True)
+        for number, (time, node, kind, peer, term, index, text) in enumerate(rows, first):
+            event = new(NodeEvent)  # a frozen dataclass would set each field by a call
+            fields = {"number": number, "time": time / 1e9, "node": node, "kind": kinds[kind], "peer": peer,
+                      "term": term, "index": index, "text": text}  # fmt: skip
+            put(event, "__dict__", fields)
+            yield event
 
     def column(self, name: str) -> memoryview:
         """Returns one column as a read-only memoryview.
@@ -97,7 +101,8 @@ class Trace(Result):
     def _memory(self, name: str) -> memoryview:
         form, _ = COLUMNS[name]
         size = self._count * ffi.sizeof(f"{_CTYPES[form]}")
-        return view(self._handle, getattr(self._columns, name), size, form)
+        columns = lib.qrt_trace_columns(self._handle.pointer)
+        return view(self._handle, getattr(columns, name), size, form)
 
     def __getitem__(self, name: str) -> numpy.ndarray[Any, Any]:
         memory = self.column(name)
@@ -177,13 +182,15 @@ class Trace(Result):
         """
         if not -self._count <= i < self._count:
             raise IndexError(f"the trace holds {counted(self._count, 'event')}; there is no number {i}")
-        return self._line(i % self._count)
+        return self._lines([i % self._count])[0]
 
-    def _line(self, i: int) -> str:
-        out = ffi.new("char[]", LINE_SIZE)
+    def _lines(self, places: Iterable[int]) -> list[str]:
+        out, line, lines = ffi.new("char[]", LINE_SIZE), lib.qrt_trace_line, []
         with self._handle.held() as pointer:
-            lib.qrt_trace_line(pointer, i, out, LINE_SIZE)
-        return text_at(out)
+            for i in places:
+                line(pointer, i, out, LINE_SIZE)
+                lines.append(text_at(out))
+        return lines
 
     def lines(self, start: int = 0, stop: int | None = None) -> Iterator[str]:
         """Yields a one-line description of each event in a range, which works like a slice.
@@ -192,8 +199,9 @@ class Trace(Result):
             start: The position of the first event.
             stop: The position after the last event. None means the end of the trace.
         """
-        for i in range(*slice(start, stop).indices(self._count)):
-            yield self.line(i)
+        places = range(self._count)[start:stop]
+        for i in range(0, len(places), LINES_AT_ONCE):
+            yield from self._lines(places[i : i + LINES_AT_ONCE])
 
     def svg(
         self,

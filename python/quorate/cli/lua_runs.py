@@ -101,7 +101,7 @@ def is_lua(path: str | Path) -> bool:
         return False
     try:
         code = json.loads(file_text(path)).get("code") or {}
-    except (ValueError, AttributeError):
+    except (ValueError, AttributeError, RecursionError):
         return False
     return bool(code.get("language") == "lua")
 

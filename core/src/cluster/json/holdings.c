@@ -198,62 +198,16 @@ const char *report_log(struct cluster *c, uint16_t node, uint64_t first, uint64_
     return dump_value(log, &c->text, 15);
 }
 
-/* ---- what was proposed ---- */
-
-static void know(json_t *known, struct bytes value) {
-    char name[20];
-    snprintf(name, sizeof name, "%016" PRIx64, hash_bytes(value.data, value.size, 0));
-    json_object_set_new(known, name, text_value(value));
-}
-
-static void know_decisions(struct cluster *c, json_t *known) {
+void cluster_each_entry(struct cluster *c, uint16_t node, void (*each)(json_t *, struct bytes), json_t *into) {
     uint64_t range[2] = {1, UINT64_MAX}, ends[2];
     struct buffer answer = {0};
-    struct error e = {0};
     struct told one;
-    for (uint16_t node = 1; node <= c->config.options.nodes; node++) {
-        if (cluster_holds(c, node, HOLD_LOG, bytes_of(range, sizeof range), &answer, &e)) continue;
+    if (!cluster_holds(c, node, HOLD_LOG, bytes_of(range, sizeof range), &answer, &(struct error){0})) {
         struct reader r = reader_of(bytes_of(answer.data, answer.size));
         reader_take(&r, ends, sizeof ends);
-        while (next_entry(&r, &one)) know(known, one.data);
+        while (next_entry(&r, &one)) each(into, one.data);
     }
     buffer_free(&answer);
-}
-
-static bool know_call(void *known, const struct call *call, struct bytes data, const struct plan *plan) {
-    if (call && call->kind == CALL_PROPOSE) know(known, data);
-    for (size_t i = 0; plan && i < plan->count; i++)
-        if (plan->directives[i].verb == FAULT_PROPOSE) know(known, bytes_text(plan->directives[i].value));
-    return true;
-}
-
-/* Plans propose values too, as in a counterexample. And the cluster forgets its old proposals. */
-static void know_calls(struct cluster *c, json_t *known) {
-    struct sim_rerun *r = c->class->rerun ? c->class->rerun(c->runtime) : NULL;
-    if (!r) return;
-    know_call(known, NULL, (struct bytes){0}, c->class->setup(r)->plan);
-    c->class->calls(r, know_call, known);
-    c->class->forget_rerun(r);
-}
-
-json_t *cluster_proposed(struct cluster *c) {
-    if (!c->runtime || !c->config.protocol->values || c->config.protocol->elects) return NULL;
-    const struct history *h = cluster_history(c);
-    json_t *known = json_object();
-    for (uint64_t i = 1; i <= c->proposals.last; i = ledger_next(&c->proposals, i)) {
-        const struct proposal *p = ledger_at(&c->proposals, i);
-        if (p && p->data) know(known, blob_bytes(p->data));
-    }
-    for (size_t i = 0; i < h->count; i++) know(known, h->operations[i].value);
-    if (c->config.options.runtime != RUNTIME_LIVE) know_decisions(c, known); /* do not burden live nodes */
-    know_calls(c, known);
-    return known;
-}
-
-json_t *cluster_commands_proposed(struct cluster *c) {
-    json_t *known = json_object();
-    if (c->runtime && !cluster_history(c)->count) know_calls(c, known);
-    return known;
 }
 
 const char *report_ballots(const struct ballots *b, json_t *proposed, struct buffer *out) {

@@ -15,14 +15,13 @@
 #include "protocol/rpc.h"
 #include "protocol/untimed.h"
 
-#define SCRIPT_FORM 1                   /* of messages: the bytes of the script's own language */
-#define SCRIPT_TIMERS_MAX 64            /* names that a node may ever use */
-#define SCRIPT_TIMER_NAME_MAX 32        /* bytes of a name, with its NUL */
-#define SCRIPT_EFFECTS_MAX 10000        /* of one step */
-#define SCRIPT_BYTES_MAX (4u << 20)     /* sent, persisted and answered in one step */
-#define SCRIPT_MESSAGE_MAX (512u << 10) /* of one message, record or answer */
-#define SCRIPT_TIMER_FIELD "timer_"     /* prefix of the `inspect` field that has a timer's name; the id follows */
-#define SCRIPT_STATE_PART "state."      /* prefix of an attribute that is a part of the field "state" */
+#define SCRIPT_FORM 1               /* of messages: the bytes of the script's own language */
+#define SCRIPT_TIMERS_MAX 64        /* names that a node may ever use */
+#define SCRIPT_TIMER_NAME_MAX 32    /* bytes of a name, with its NUL */
+#define SCRIPT_EFFECTS_MAX 10000    /* of one step */
+#define SCRIPT_BYTES_MAX (4u << 20) /* sent, persisted and answered in one step */
+#define SCRIPT_TIMER_FIELD "timer_" /* prefix of the `inspect` field that has a timer's name; the id follows */
+#define SCRIPT_STATE_PART "state."  /* prefix of an attribute that is a part of the field "state" */
 
 struct script;
 struct state_query;

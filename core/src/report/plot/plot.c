@@ -242,7 +242,7 @@ json_t *plot_value(const struct plot_source *s, int64_t from, int64_t to, struct
     json_t *idle = idle_value(s->directives);
     if (idle) json_object_set_new(plot, "idle", idle);
     if (s->warning) json_object_set_new(plot, "warning", json_string(s->warning));
-    series_add(plot, s->history, &a);
+    if (from != PLOT_TABLES) series_add(plot, s->history, &a);
     if (plot_has_lanes(s, from, to)) {
         bool cuts = drop_cuts_of_clients(s, &faults);
         double begins = from || to ? 0 : subject_begins(s, &a, &faults, &leaders);

@@ -22,7 +22,7 @@
 #define PLOT_PIXELS 760  /* across the time axis; smaller details are merged */
 #define PLOT_LETTERS 112 /* of labels that fit across it */
 
-#define PLOT_TABLES (-1) /* as both times: the whole run, without lanes */
+#define PLOT_TABLES (-1) /* as both times: the whole run, without lanes and series */
 
 struct plot_violation {
     char says[320];

@@ -15,10 +15,10 @@ static void say_since(char *out, size_t size, int64_t ns) {
 }
 
 /* Names the participants that have voted and cannot learn the decision. */
-static bool say_blocked(const struct checkers *checkers, int64_t end, char *out, size_t size) {
+void view_blocked(const struct checkers *checkers, const struct trace *t, char *out, size_t size) {
     struct atomic_episode e;
     bool known[FAULT_NODES_MAX + 1] = {false};
-    int64_t since = end;
+    int64_t end = trace_first(t) < t->count ? trace_at(t, t->count - 1)->time : 0, since = end;
     unsigned count = 0, said = 0;
     for (size_t i = 0; checkers && atomic_episode_at(checkers, i, &e); i++) {
         if (e.until != INT64_MAX || e.node > FAULT_NODES_MAX) continue;
@@ -37,10 +37,10 @@ static bool say_blocked(const struct checkers *checkers, int64_t end, char *out,
         used += text_format(out + used, size - used, "%sn%u", gap, n);
     }
     say_since(out + used, size - used, end - since);
-    return count;
+    if (!count) *out = 0;
 }
 
-void view_standstill(const struct checkers *checkers, const struct trace *t, bool decides, char *out, size_t size) {
+void view_standstill(const struct trace *t, bool decides, char *out, size_t size) {
     uint64_t first = trace_first(t);
     struct scene scene;
     int64_t asked = -1, led = first < t->count ? trace_at(t, first)->time : 0, end = led;
@@ -59,7 +59,6 @@ void view_standstill(const struct checkers *checkers, const struct trace *t, boo
         if (e->kind == QRT_KIND_DECIDE) asked = -1;
     }
     scene_free(&scene);
-    if (say_blocked(checkers, end, out, size)) return;
     *out = 0;
     if (stands && end - led >= LONG_NS)
         say_since(out + text_format(out, size, "no leader"), size - strlen("no leader"), end - led);

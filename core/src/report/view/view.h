@@ -101,9 +101,11 @@ size_t view_story(const struct trace *t, const struct explanation *explained, si
 /* Extends a run's first events by those that led to its first decision, if that comes later. Returns the new count, at
  * most `max`. */
 size_t view_beginning(const struct trace *t, uint64_t *numbers, size_t count, size_t max);
-/* Says why a run makes no progress at its end: "blocked: n2 and n3 for 1.7 s"; "": no known reason. checkers: those
- * that have seen the run, or NULL. decides: the protocol should decide each proposal. */
-void view_standstill(const struct checkers *checkers, const struct trace *t, bool decides, char *out, size_t size);
+/* These two say why a run makes no progress at its end; "": no known reason. The first asks the checkers that have seen
+ * the run, which may be NULL: "blocked: n2 and n3 for 1.7 s". The second reads all events: "no leader for 2.0 s".
+ * decides: the protocol should decide each proposal. */
+void view_blocked(const struct checkers *checkers, const struct trace *t, char *out, size_t size);
+void view_standstill(const struct trace *t, bool decides, char *out, size_t size);
 /* The first event in which two runs differ; EXPLAIN_NONE: they are equal as far as both go. */
 uint64_t view_parting(const struct trace *a, const struct trace *b);
 /* Records a rerun that is expected to diverge from `was`, until VIEW_OTHER_EVENTS after it does. */

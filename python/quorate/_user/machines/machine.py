@@ -361,9 +361,8 @@ def machine_create(context: Any) -> int:
 
 
 @ffi.def_extern()  # type: ignore[untyped-decorator]
-def machine_destroy(context: Any, machine: int, from_handle: Any = ffi.from_handle) -> None:
-    """Uses no global: Python may clear this module before it frees an open cluster."""
-    from_handle(context).destroy(machine)
+def machine_forget(context: Any, machine: int) -> None:
+    ffi.from_handle(context).destroy(machine)
 
 
 @ffi.def_extern()  # type: ignore[untyped-decorator]

@@ -7,6 +7,7 @@ from functools import singledispatch
 from typing import Any
 
 from quorate import plain
+from quorate._bridge.ffi import MESSAGE_MAX, plain_encode
 from quorate._user.objects import caches
 from quorate._user.objects.canonical import Form, copied, data_of_class
 from quorate._user.objects.state import CACHE, NotStateError, Parts, attributes, fill_object
@@ -17,6 +18,7 @@ from quorate._user.protocols.randomness import NodeRandom
 from quorate._user.sharing.shared_code import Shared
 
 _LIBRARY = {"__made_as__", "_scripts", "_x"}  # the library's own, which are not part of a node's state
+_PARTS_MAX = 1000  # a larger dict in self.state is shown as one value, and not key by key
 
 
 def own_attributes(node: Node) -> dict[str, Any]:
@@ -53,10 +55,12 @@ def plain_state(node: Node) -> bytes:
 def save(node: Node) -> bytes:
     """What a fingerprint hashes. A node with only a plain ``self.state`` has the same bytes in Lua."""
     named = own_attributes(node) | new_class(node)
-    try:
-        return plain_state(node) if named.keys() == {"state"} else form_of(node)
-    except (TypeError, ValueError):
-        return form_of(node)
+    with suppress(TypeError, ValueError, OverflowError, RecursionError):
+        # Plain data repeats its shared parts, so it suits only a small state.
+        if named.keys() == {"state"} and len(data := plain_encode(node.state, MESSAGE_MAX)) <= MESSAGE_MAX:
+            plain.explain(node.state, "self.state", tuples=False)
+            return data
+    return form_of(node)
 
 
 def _copy(value: Any, original: Node, node: Node, entries: list[caches.Entry] | None = None) -> Any:
@@ -138,7 +142,7 @@ def described(node: Node, by_fields: bool = False) -> bytes:
     """The attributes as `qrt_extension.attributes` gives them."""
     named = own_attributes(node) | new_class(node)
     state = named.pop("state", None)
-    if type(state) is dict:
+    if type(state) is dict and (by_fields or len(state) <= _PARTS_MAX):
         keys = (key if type(key) is str else text_of(key, node, by_fields) for key in state)
         named.update((f"state.{key}", value) for key, value in zip(keys, state.values(), strict=True))
     elif by_fields and state is not None:

@@ -16,6 +16,7 @@ from typing import Any
 
 from quorate import plain
 from quorate._bridge.ffi import (
+    brief,
     bytes_at,
     encode,
     ffi,
@@ -70,7 +71,8 @@ class Scripts(Callbacks):
     def __init__(self, kind: type[Node]) -> None:
         super().__init__()
         if not is_script(kind):
-            raise WrongTypeError(f"a protocol is a name, or a class derived from quorate.Node, not {kind!r}")
+            given = brief(kind)
+            raise WrongTypeError(f"a protocol is a name, or a class derived from quorate.Node, not {given}")
         self.kind = kind
         self.values: dict[int, Any] = {}  # what was decided, by its hash
         self._handle = ffi.new_handle(self)
@@ -172,7 +174,7 @@ def _give_state(node: Node) -> None:
         node.state = None
     elif not hasattr(type(default), "__get__"):
         try:
-            node.state = plain_decode(plain_encode(default))
+            node.state = plain_decode(plain_encode(default, plain._SIZE_MAX))
         except (TypeError, ValueError, OverflowError, RecursionError):
             node.state = copy_class_data(type(node), {"state": default})["state"]
 
@@ -325,11 +327,11 @@ def script_create(context: Any, node: int, peers: Any, count: int) -> int:
 
 
 @ffi.def_extern()  # type: ignore[untyped-decorator]
-def script_destroy(context: Any, node: int, nodes: dict[int, Node] = _nodes, kind: Any = NodeRandom) -> None:
-    """Uses neither the context, which may be collected, nor a global, which is None as Python exits."""
-    own = nodes.pop(node, None)
+def script_forget(node: int) -> None:
+    """Gets no context, because that may be collected."""
+    own = _nodes.pop(node, None)
     random: Any = getattr(own, "random", None)
-    if type(random) is kind and random._node is own:
+    if type(random) is NodeRandom and random._node is own:
         del random._node  # without this cycle, the node's state need not wait for the garbage collector
 
 

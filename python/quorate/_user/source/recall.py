@@ -34,7 +34,7 @@ def recalled(text: str, beside: Path | None, arguments: Mapping[str, Any]) -> Re
         run = json.loads(text)
         code = run.get("code") or {}
         language = code.get("language")
-    except (ValueError, AttributeError):
+    except (ValueError, AttributeError, RecursionError):
         return Recalled(text)  # the core will report the malformed text
     if language not in (None, "python"):
         raise ArgumentError(f"the run needs code in {language}: replay it from {language}")
