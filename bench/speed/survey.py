@@ -63,7 +63,7 @@ def row(name: str, work: Work, peer: Work | None = None, peer_name: str = "", pe
     print(f"{name:62} {shown(ours)}{theirs}", flush=True)
 
 
-def loaded(operations: int, protocol: str = "raft", **options: Any) -> q.Cluster:
+def loaded(operations: int, protocol: Any = "raft", **options: Any) -> q.Cluster:
     c = q.Cluster(protocol, **options)
     c.load(clients=4, operations=operations)
     return c
@@ -80,7 +80,7 @@ def anew(work: Callable[[q.Cluster], object], protocol: Any = "raft", **options:
 
 
 @case(("raft", 3), ("raft", 25), ("raft", 100), ("paxos", 3), ("2pc", 3))
-def create(protocol: str, nodes: int) -> None:
+def create(protocol: Any, nodes: int) -> None:
     row(f"create and close {protocol}, {nodes} nodes", lambda: q.Cluster(protocol, nodes=nodes).close())
 
 
@@ -111,7 +111,7 @@ def conditions() -> None:
     row("run_until, 10 s, on node(i) of 5", until(lambda c: any(c.node(i).term > 9 for i in c.nodes)))
     row("run_until, 10 s, on status()", until(lambda c: c.status().now > 10))
     row("run_until, 10 s, on members", until(lambda c: not c.members))
-    row("1000 times run(0.01)", anew(lambda c: [c.run(0.01) for _ in range(1000)], nodes=5), plain, "run")
+    row("1000 times run(0.01)", anew(lambda c: list(map(c.run, [0.01] * 1000)), nodes=5), plain, "run")
 
 
 @case(3, 100)
@@ -175,7 +175,7 @@ def plots(operations: int) -> None:
 
 @case(5, 500)
 def rings(count: int) -> None:
-    import uhashring
+    import uhashring  # type: ignore[import-untyped]
 
     keys, names = [f"user:{i}" for i in range(5000)], [f"node{i}" for i in range(count)]
     ring, other = q.HashRing(names, vnodes=160), uhashring.HashRing(names)
@@ -241,7 +241,7 @@ def detectors(count: int) -> None:
 @case((500, 2, 2), (50000, 3, 4), (10000, 8, 16))
 def mixtures(count: int, components: int, dimensions: int) -> None:
     import numpy
-    from sklearn.mixture import GaussianMixture
+    from sklearn.mixture import GaussianMixture  # type: ignore[import-untyped]
 
     draw = numpy.random.default_rng(1)
     centres = draw.normal(0, 2, (components, dimensions))
@@ -266,7 +266,7 @@ def traps(nodes: int, seconds: float) -> None:
 
 
 @case(*((protocol, operations) for protocol in ("raft", "paxos", "2pc") for operations in (100, 10000)))
-def following(protocol: str, operations: int) -> None:
+def following(protocol: Any, operations: int) -> None:
     c = loaded(operations, protocol)
     request = partial(c.transaction, [1, 2]) if protocol == "2pc" else partial(c.propose, "x")
     c.tell(c.events)
