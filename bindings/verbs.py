@@ -45,7 +45,10 @@ WIDER = {
     "delay": ("Seconds | Sequence[Seconds]", "quorate.Seconds|quorate.Seconds[]"),
     "election_timeout": ("Seconds | Sequence[Seconds]", "quorate.Seconds|quorate.Seconds[]"),
     "network": ("str | quorate.Topology | Mapping[str, Any]", "string|table"),
-    "detector": ("str | quorate.GaussianMixture", "string|quorate.Mixture"),
+    "detector": (
+        "str | quorate.Detector | quorate.GaussianMixture",
+        "string|quorate.Detector|quorate.Mixture",
+    ),
     "merge": ("str | quorate.Merge", "string|function"),
     "machine": ("str | Callable[..., Any]", "string|table"),
     "repair": ("str", "string|function"),

@@ -35,12 +35,13 @@ local LEFT_OUT = set [[
    qrt_cluster_run_for qrt_cluster_await_for qrt_cluster_notify
    qrt_cluster_verdict qrt_history_check qrt_history_verdict qrt_campaign_verdict qrt_replay_verdict
    qrt_event_line
-   qrt_cluster_replay qrt_serve qrt_serve_upgrade qrt_maglev_fill qrt_sweep_put qrt_ring_lookup_texts qrt_explore]]
+   qrt_cluster_replay qrt_serve qrt_serve_upgrade qrt_maglev_fill qrt_sweep_put qrt_sweep_put_verdict
+   qrt_ring_lookup_texts qrt_explore]]
 -- Why these are left out. A Lua state belongs to one thread, so no other thread has the pointer. callback.c extends
 -- scripts and machines. A property's answer goes straight to its cluster. Lua runs in slices, so that signals are
 -- handled. Reports have the verdict as text.
--- qrt_history_judge does all checks. A trace has its own lines. The last seven are replaced by:
--- qrt_cluster_replay_script without a script, qrt_serve_signals (two), qrt_maglev_names, a sweep's own rows,
+-- qrt_history_judge does all checks. A trace has its own lines. The last eight are replaced by:
+-- qrt_cluster_replay_script without a script, qrt_serve_signals (two), qrt_maglev_names, a sweep's own rows (two),
 -- lookups of single keys (joining them costs more), and qrt_explore_script.
 
 local JSON = set [[

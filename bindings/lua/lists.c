@@ -73,6 +73,11 @@ static const char *push_option(lua_State *L, int index, const char *name) {
         const char *json = qrt_mixture_text(*mixture);
         return json ? lua_pushstring(L, json) : (face_raise(L, "%s", qrt_last_error(*mixture)), NULL);
     }
+    void **detector = luaL_testudata(L, index, "quorate.detector");
+    if (detector && *detector) {
+        const char *settings = qrt_detector_text(*detector);
+        return settings ? lua_pushstring(L, settings) : (face_raise(L, "%s", qrt_last_error(*detector)), NULL);
+    }
     int type = lua_type(L, index);
     if (type == LUA_TTABLE) refuse_matrix(L, index, name);
     if (type == LUA_TTABLE && !strcmp(name, "network")) return push_network(L, index);

@@ -1358,7 +1358,7 @@ typedef struct qrt_sweep qrt_sweep; /* options times seeds: each pair is a row, 
 /* spec: {"protocol": "raft", "over": {axis: [texts]}, "options": {name: text}, "seeds": 100, "first": 1,
  *        "time": 10 (seconds, of each run), "plan": {..} or "drawn" (one for each seed), "workload": {..},
  *        "measure": [names, of qrt_cluster_measures], "own": [..], "jobs": 0, "save": file, "from": 0, "to": rows,
- *        "warmup": 0}
+ *        "warmup": 0, "statistic": "median" or "mean" (of the table)}
  *   over: an axis is an option, "protocol", "workload.FIELD", a fault such as "loss", or "plan". The texts of the last
  *     two may be JSON, or "none"; a plan with a name is {"name", "plan"}.
  *   save: a file that keeps the rows as they come; the same sweep continues from it. from, to: run these rows alone.
@@ -1378,8 +1378,8 @@ QRT_API qrt_status qrt_sweep_stop(qrt_sweep *s);
 /* The same over your own protocol (NULL: the spec's), or with columns of your own. You run the rows: qrt_sweep_next
  * gives the cluster of a missing row (NULL: no row is missing), with its options, seed, plan and workload;
  * qrt_cluster_replay_run takes it to the end of its time; qrt_sweep_enter takes a value for each column that is not in
- * "measure" (NaN: none). Then free the cluster. Up to 8 rows of the file "save" count as missing: if they give other
- * results now, qrt_sweep_report has a note and leaves a warning. */
+ * "measure" (NaN: none). Then free the cluster. Up to 8 rows of the file "save" count as missing, and come first: if
+ * one gives other results now, qrt_sweep_enter fails with QRT_EFOREIGN. */
 QRT_API qrt_status qrt_sweep_new_script(qrt_sweep **out, const qrt_script *script, const char *spec_json);
 /* The same with your own state machine. In an axis "machine", it takes the place of each name that is not built in. */
 QRT_API qrt_status qrt_sweep_new_machine(qrt_sweep **out, const qrt_machine *machine, const char *spec_json);
@@ -1389,14 +1389,22 @@ QRT_API const char *qrt_sweep_parameter(qrt_sweep *s, const char *axis);
 QRT_API qrt_status qrt_sweep_enter(qrt_sweep *s, qrt_cluster *run, const double *values, size_t count);
 
 /* The values, row by row; they live as long as s. hashes: of the rows' traces; 0: the row is missing. This function and
- * the next two return NULL while the sweep runs. */
+ * the next three return NULL while the sweep runs. */
 QRT_API const double *qrt_sweep_values(qrt_sweep *s, size_t *rows, size_t *columns, const uint64_t **hashes);
+/* "ok", "unknown", or "violated " and the first violated property. "": the row is missing, or 0.11.0 or earlier saved it. */
+QRT_API const char *qrt_sweep_verdict(qrt_sweep *s, uint64_t row);
 /* {"protocol","over":[{"name","values"}],"columns":[..],"seeds","first","rows","done","hash","version","commit",
- *  "seconds","unsaved","own" (the caller's columns),"points":[{"options":{..},"medians":{column:[median, low, high]}}]}
+ *  "seconds","unsaved","own" (the caller's columns),"statistic","points":[{"options":{..},
+ *  "medians":{column:[median, low, high]},"means":{likewise},"lacking":{column:runs},"runs","violated"}]}
+ *   A point with violations has the "property" and "seed" of the first. A mean is null if a run lacks the measure.
  *   low, high: the 95 % confidence interval of the median; null for fewer than 6 seeds. A measure that a run lacks, for
  *   example because it never had a leader, counts as larger than all others. */
 QRT_API const char *qrt_sweep_report(qrt_sweep *s);
-QRT_API const char *qrt_sweep_csv(qrt_sweep *s); /* one line for each row: options, seed, columns */
+QRT_API const char *qrt_sweep_csv(qrt_sweep *s); /* one line for each row: options, seed, verdict, columns */
+/* A sweep over the other axes, which runs nothing. For each seed that both values of the axis have, its row is that of
+ * `value` minus that of `baseline`. Both NULL: the second of two values minus the first. */
+QRT_API qrt_status qrt_sweep_difference(qrt_sweep *s, const char *axis, const char *value, const char *baseline,
+                                        qrt_sweep **out);
 
 /* --- Captures --------------------------------------------------------------------------------- */
 
@@ -1598,6 +1606,12 @@ QRT_API const char *qrt_detector_kind(uint32_t i);          /* NULL after the la
 QRT_API const char *qrt_detector_options(const char *kind); /* as qrt_options; thread-local */
 QRT_API qrt_status qrt_detector_new(qrt_detector **out, const char *kind, const qrt_option *options, size_t count);
 QRT_API qrt_status qrt_detector_of_mixture(qrt_detector **out, qrt_mixture *m, double threshold); /* copies m */
+/* Needs no failed component: it suspects a sample that m finds less likely than all but that share of these healthy
+ * samples. Its suspicion is their least density over the sample's. Copies m. */
+QRT_API qrt_status qrt_detector_of_healthy(qrt_detector **out, qrt_mixture *m, const double *samples, size_t count,
+                                           double false_alarms);
+/* Its kind and settings, for a cluster's option `detector`: "phi(threshold=3 min_deviation=0.01s)". */
+QRT_API const char *qrt_detector_text(qrt_detector *d);
 QRT_API void qrt_detector_free(qrt_detector **d);
 QRT_API qrt_status qrt_detector_clone(qrt_detector *d, qrt_detector **out);
 /* An arrival. value: the number of the heartbeat (nfd-s, nfd-e, bertier; NaN: the next number), or the sample of a
@@ -1769,6 +1783,8 @@ QRT_API qrt_status qrt_campaign_add(qrt_campaign *c, const char *part);
 QRT_API const char *qrt_campaign_generation(qrt_campaign *c);
 /* A row that ran elsewhere: the hash of its trace, and one value for each column (NaN: none). */
 QRT_API qrt_status qrt_sweep_put(qrt_sweep *s, uint64_t row, uint64_t hash, const double *values);
+/* Before that call: the row's verdict, as qrt_sweep_verdict gave it. */
+QRT_API qrt_status qrt_sweep_put_verdict(qrt_sweep *s, uint64_t row, const char *verdict);
 
 /* qrt:declarations end */
 

@@ -238,7 +238,11 @@ local function unit_of(detector)
 end
 
 function parts.detector(kind, options)
-   if type(kind) == "userdata" then
+   if type(kind) == "userdata" and type(options) == "table" then
+      local given = arguments.named(options, "detector", "healthy", "false_alarms")
+      is(given.healthy, "table", "healthy is a list of samples, not a")
+      return core.detector_of_healthy(kind, given.healthy, given.false_alarms or 0.01)
+   elseif type(kind) == "userdata" then
       return core.detector_of_mixture(kind, options or 0.5)
    end
    is(options, "table nil", "a detector's options are named: { threshold = 8 }, not a")

@@ -93,8 +93,30 @@ QRT_API qrt_status qrt_detector_of_mixture(qrt_detector **out, qrt_mixture *m, d
     options.threshold = threshold;
     qrt_status status = detector_new(DETECTOR_MIXTURE, &options, m->mixture, &inner, &m->handle.error);
     if (!status) *out = detector_wrap(inner);
-    if (!status && !mixture_can_suspect(m->mixture)) warning_set(MIXTURE_BLIND ": label one first");
+    if (!status && !mixture_can_suspect(m->mixture))
+        warning_set(MIXTURE_BLIND ": label one first, or give healthy samples and a rate of false_alarms");
     return handle_leave(&m->handle, status);
+}
+
+QRT_API qrt_status qrt_detector_of_healthy(qrt_detector **out, qrt_mixture *m, const double *samples, size_t count,
+                                           double false_alarms) {
+    struct detector_options options = {.below = true};
+    struct detector *inner;
+    if (!out || (count && !samples)) return handle_null(m, "out and samples");
+    *out = NULL;
+    ENTER(m);
+    struct error *e = &m->handle.error;
+    qrt_status status = mixture_least_score(m->mixture, samples, count, false_alarms, &options.offset, e);
+    if (!status) status = detector_new(DETECTOR_MIXTURE, &options, m->mixture, &inner, e);
+    if (!status) *out = detector_wrap(inner);
+    return handle_leave(&m->handle, status);
+}
+
+QRT_API const char *qrt_detector_text(qrt_detector *d) {
+    if (handle_enter(d ? &d->handle : NULL, HANDLE_DETECTOR)) return NULL;
+    buffer_clear(&d->saved);
+    detector_print(d->detector, &d->saved);
+    return handle_text(&d->handle, buffer_text(&d->saved));
 }
 
 QRT_API void qrt_detector_free(qrt_detector **d) {

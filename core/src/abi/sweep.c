@@ -96,17 +96,27 @@ QRT_API qrt_status qrt_sweep_put(qrt_sweep *s, uint64_t row, uint64_t hash, cons
     return handle_leave(&s->handle, sweep_put(s->sweep, row, hash, values, &s->handle.error));
 }
 
+QRT_API qrt_status qrt_sweep_put_verdict(qrt_sweep *s, uint64_t row, const char *verdict) {
+    if (!verdict) return handle_null(s, "verdict");
+    ENTER(s);
+    return handle_leave(&s->handle, sweep_put_verdict(s->sweep, row, verdict, &s->handle.error));
+}
+
 QRT_API qrt_status qrt_sweep_stop(qrt_sweep *s) {
     ENTER(s);
     sweep_stop(s->sweep);
     return handle_leave(&s->handle, QRT_OK);
 }
 
+static qrt_status refuse_running(qrt_sweep *s) {
+    return error_set(&s->handle.error, QRT_EINVAL,
+                     "the sweep is still running; call qrt_sweep_run until it is done, or stop it");
+}
+
 static bool enter_still(qrt_sweep *s) {
     if (handle_enter(s ? &s->handle : NULL, HANDLE_SWEEP)) return false;
     if (!sweep_runs(s->sweep)) return true;
-    handle_leave(&s->handle, error_set(&s->handle.error, QRT_EINVAL,
-                                       "the sweep is still running; call qrt_sweep_run until it is done, or stop it"));
+    handle_leave(&s->handle, refuse_running(s));
     return false;
 }
 
@@ -120,6 +130,24 @@ QRT_API const double *qrt_sweep_values(qrt_sweep *s, size_t *rows, size_t *colum
     *hashes = sweep_hashes(s->sweep);
     handle_leave(&s->handle, QRT_OK);
     return values;
+}
+
+QRT_API const char *qrt_sweep_verdict(qrt_sweep *s, uint64_t row) {
+    if (!enter_still(s)) return NULL;
+    return handle_text(&s->handle, sweep_verdict(s->sweep, row));
+}
+
+QRT_API qrt_status qrt_sweep_difference(qrt_sweep *s, const char *axis, const char *value, const char *baseline,
+                                        qrt_sweep **out) {
+    if (!out || !axis) return handle_null(s, "axis and out");
+    *out = NULL;
+    ENTER(s);
+    if (sweep_runs(s->sweep)) return handle_leave(&s->handle, refuse_running(s));
+    struct sweep *d = sweep_difference(s->sweep, axis, value, baseline, &s->handle.error);
+    if (!d) return handle_leave(&s->handle, s->handle.error.status);
+    *out = handle_new(sizeof **out, HANDLE_SWEEP, sweep_end);
+    (*out)->sweep = d;
+    return handle_leave(&s->handle, QRT_OK);
 }
 
 static const char *say(qrt_sweep *s, const char *(*what)(struct sweep *)) {

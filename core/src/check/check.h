@@ -67,6 +67,7 @@ struct check_config {
     bool fixed_members;              /* the membership never changes, and its quorums can be counted */
     /* Whether these members (bit i % 64 of word i / 64: the i-th) hold a quorum to commit; NULL: a majority does. */
     bool (*quorum)(const void *rule, const uint64_t members[2]);
+    bool (*elects)(const void *rule, const uint64_t members[2]); /* the same for a quorum to elect; NULL: as `quorum` */
     const void *rule;
     size_t rule_size;
     const char *judged_by; /* names of the checkers that judge, separated by spaces; NULL: all */

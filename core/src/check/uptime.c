@@ -33,7 +33,9 @@ static bool is_there(const struct uptime_node *n) {
     return n->started && !n->paused;
 }
 
-static bool holds_quorum(const struct uptime *u, const uint64_t members[2]) {
+/* A leader needs only a quorum to commit. Without a leader, the nodes also need a quorum to elect. */
+static bool holds_quorum(const struct uptime *u, const uint64_t members[2], bool led) {
+    if (!led && u->config->elects && !u->config->elects(u->config->rule, members)) return false;
     if (u->config->quorum) return u->config->quorum(u->config->rule, members);
     int count = __builtin_popcountll(members[0]) + __builtin_popcountll(members[1]);
     return 2 * count > u->config->member_count;
@@ -44,7 +46,7 @@ static bool group_has_quorum(const struct uptime *u, const uint16_t *nodes) {
     if (u->config->member_count > 8 * sizeof members) return 2 * u->up > u->config->member_count;
     for (uint16_t i = 0; i < u->config->member_count; i++)
         if (is_there(&u->node[nodes[i]])) members[i / 64] |= UINT64_C(1) << i % 64;
-    return holds_quorum(u, members);
+    return holds_quorum(u, members, u->led);
 }
 
 static void count_up(struct uptime *u) {
@@ -117,7 +119,7 @@ static void change(struct uptime *u, struct uptime_node *n, uint64_t group, cons
     case QRT_KIND_RESUME: n->paused = false; break;
     default: n->leads = e->detail == QRT_ROLE_LEADER ? n->leads | group : n->leads & ~group; break;
     }
-    bool is = is_there(n);
+    bool is = is_there(n), was_led = u->led;
     u->led = all_led(u);
     if (was && !is) {
         u->failures++;
@@ -130,7 +132,7 @@ static void change(struct uptime *u, struct uptime_node *n, uint64_t group, cons
         n->fell = -1;
         n->led = 0;
     }
-    if (was != is) count_up(u);
+    if (was != is || was_led != u->led) count_up(u);
 }
 
 void uptime_event(struct uptime *u, const qrt_event *e) {
@@ -149,13 +151,13 @@ void uptime_event(struct uptime *u, const qrt_event *e) {
     change(u, &u->node[e->node], group, e);
 }
 
-/* The probability of a quorum if each member is up for that share of the time, independently. */
+/* The probability of both kinds of quorum if each member is up for that share of the time, independently. */
 static double predicted(const struct uptime *u, double share) {
     uint16_t n = u->config->member_count;
     double total = 0;
     if (n < 1 || n > SUBSETS_MOST || u->config->groups) return -1; /* groups share nodes */
     for (uint64_t set = 0; set < UINT64_C(1) << n; set++) {
-        if (!holds_quorum(u, (uint64_t[2]){set, 0})) continue;
+        if (!holds_quorum(u, (uint64_t[2]){set, 0}, false)) continue;
         double chance = 1;
         for (uint16_t i = 0; i < n; i++) chance *= set >> i & 1 ? share : 1 - share;
         total += chance;

@@ -220,7 +220,7 @@ static const struct option_spec fields[] = {
     {"value_size", OPTION_INTEGER, AT(value_size), 0, WORKLOAD_VALUE_MAX, .help = "bytes of a value"},
     {"timeout", OPTION_DURATION, AT(timeout_ns), TIME_MIN, TIME_MAX, .help = "after this time an operation ends unknown"},
     {"retry", OPTION_ANY, .read = read_retry, .help = "whether a client resends after silence, or after what time"},
-    {"retry_after", OPTION_DURATION, AT(retry_ns), TIME_MIN, TIME_MAX, .help = "silence after which a client resends"},
+    {"retry_after", OPTION_DURATION, AT(retry_ns), TIME_MIN, TIME_MAX, .help = "silence after which a client resends (default: a few round trips)"},
     {"think", OPTION_DURATION, AT(think_ns), 0, TIME_MAX, .help = "mean pause between two operations"},
     {"read", OPTION_ANY, .read = read_reads, .help = "a read mode, or the weights of several"},
     {"rate", OPTION_REAL, AT(rate), 0, 1e9, .help = "operations that all clients together begin in a second"},
@@ -336,8 +336,11 @@ void workload_print(const struct workload *w, struct buffer *out) {
     buffer_real(out, w->key_skew);
     buffer_printf(out, ", \"value_size\": %" PRIu32 ", \"timeout\": ", w->value_size);
     print_seconds(out, w->timeout_ns);
-    buffer_printf(out, ", \"retry\": %s, \"retry_after\": ", w->retry ? "true" : "false");
-    print_seconds(out, w->retry_ns);
+    buffer_printf(out, ", \"retry\": %s", w->retry ? "true" : "false");
+    if (!w->adapts) {
+        buffer_printf(out, ", \"retry_after\": ");
+        print_seconds(out, w->retry_ns);
+    }
     buffer_printf(out, ", \"think\": ");
     print_seconds(out, w->think_ns);
     if (w->duration_ns) {

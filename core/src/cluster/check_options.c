@@ -81,7 +81,7 @@ qrt_status cluster_check_options(const struct cluster *c, struct error *e) {
 /* Whether delay and jitter are set so that the profile has no effect. */
 static bool sets_links(const struct cluster_options *o) {
     uint8_t kind = (uint8_t)(o->delay_kind + 1);
-    return o->delay && (o->jitter || (kind != DIST_UNIFORM && kind != DIST_NORMAL));
+    return o->delay != OPTION_UNSET && (o->jitter != OPTION_UNSET || (kind != DIST_UNIFORM && kind != DIST_NORMAL));
 }
 
 enum option_use cluster_uses(const struct cluster *c, const char *option, struct error *why) {
@@ -120,26 +120,7 @@ enum option_use cluster_uses(const struct cluster *c, const char *option, struct
     return OPTION_IDLE;
 }
 
-bool cluster_warn_of_zero(const struct cluster *c, const char *option) {
-    const struct cluster_options *o = &c->config.options;
-    struct distribution d = cluster_link_delay(o);
-    bool jitters = d.kind == DIST_UNIFORM || d.kind == DIST_NORMAL;
-    if (o->runtime == RUNTIME_LIVE) return false;
-    if (!strcmp(option, "delay") && c->delay_given && !o->delay)
-        warning_set(
-            "delay=0 means the profile's delay, %.4g ms; for none, give delay=\"1ns\" and delay_kind=\"constant\"",
-            (double)d.a / 1e6);
-    else if (!strcmp(option, "jitter") && c->jitter_given && !o->jitter && jitters)
-        warning_set(
-            "jitter=0 means the profile's jitter, %.4g ms; for none, give jitter=\"1ns\" or delay_kind=\"constant\"",
-            (double)(d.kind == DIST_UNIFORM ? d.b - d.a : d.b) / 1e6);
-    else
-        return false;
-    return true;
-}
-
 void cluster_warning(const struct cluster *c) {
-    if (!cluster_warn_of_zero(c, "delay")) cluster_warn_of_zero(c, "jitter");
     const struct option_spec *tables[] = {cluster_option_table.specs, c->config.protocol->options.specs};
     const struct cluster_options *o = &c->config.options;
     struct error why;

@@ -10,16 +10,36 @@
 #define CHECK_SECONDS 5
 #define NONE __builtin_nan("")
 
-const char *const measure_names[MEASURES] = {"leaderless",     "first_leader", "elections",
-                                             "messages",       "bytes",        "writes",
-                                             "syncs",          "events",       "failover_time",
-                                             "detection_time", "operations",   "ok",
-                                             "failed",         "aborted",      "refused",
-                                             "timed_out",      "unknown",      "pending",
-                                             "availability",   "p50",          "p99",
-                                             "p999",           "max",          "unavailable",
-                                             "goodput",        "valid",        "messages_per_operation",
-                                             "stable_p50",     "stable_max"};
+const char *const measure_names[MEASURES] = {"leaderless",
+                                             "first_leader",
+                                             "elections",
+                                             "messages",
+                                             "bytes",
+                                             "writes",
+                                             "syncs",
+                                             "events",
+                                             "failover_time",
+                                             "detection_time",
+                                             "false_suspicions",
+                                             "operations",
+                                             "ok",
+                                             "failed",
+                                             "aborted",
+                                             "refused",
+                                             "timed_out",
+                                             "unknown",
+                                             "pending",
+                                             "availability",
+                                             "p50",
+                                             "p99",
+                                             "p999",
+                                             "max",
+                                             "unavailable",
+                                             "goodput",
+                                             "valid",
+                                             "messages_per_operation",
+                                             "stable_p50",
+                                             "stable_max"};
 
 /* ---- events ---- */
 
@@ -37,9 +57,11 @@ static void time_failover(struct census *t, const qrt_event *e, int group) {
     *lost = t->gone[e->node] ? e->time : -1;
 }
 
-/* T_D of detect/meter.h, for the slowest node that has run since the crash. */
+/* T_D of detect/meter.h, for the slowest node that has run since the crash. Suspicions of other nodes are false. */
 static void time_detection(struct census *t, const qrt_event *e) {
-    if (!e->detail || e->peer > SIM_NODES_MAX || !t->down[e->peer]) return;
+    if (!e->detail || e->peer > SIM_NODES_MAX) return;
+    t->false_suspicions += !t->down[e->peer];
+    if (!t->down[e->peer]) return;
     int64_t crash = t->changed[e->peer];
     if (t->changed[e->node] <= crash && e->time - crash > t->detection) t->detection = e->time - crash;
 }
@@ -119,10 +141,11 @@ void measure_clients(struct cluster *c, struct history_tally *t, uint8_t functio
     values[MEASURE_TIMED_OUT] = (double)ended[ENDING_TIMED_OUT];
     values[MEASURE_UNKNOWN] = (double)endings_unknown(&s->endings);
     values[MEASURE_PENDING] = (double)ended[ENDING_PENDING];
-    values[MEASURE_AVAILABILITY] = defined(served_share(s));
+    struct downtime down = tally_downtime(t, function, h, cluster_now(c));
+    values[MEASURE_AVAILABILITY] = down.observed > 0 ? 1 - (double)down.total / (double)down.observed : NONE;
     for (size_t i = 0; i < 4; i++)
         values[MEASURE_P50 + i] = s->latencies.count ? (double)ranked_percentile(&s->latencies, shares[i]) / 1e9 : NONE;
-    values[MEASURE_UNAVAILABLE] = defined(tally_unavailable(t, s, h, cluster_now(c)));
+    values[MEASURE_UNAVAILABLE] = down.observed > 0 ? (double)down.longest / 1e9 : NONE;
     values[MEASURE_GOODPUT] = defined(tally_rate(t, ended[ENDING_OK], h, cluster_now(c)));
 }
 
@@ -157,6 +180,7 @@ static void measure_nodes(struct cluster *c, const struct census *t, double valu
     values[MEASURE_FIRST_LEADER] = t->first[groups] < 0 ? NONE : (double)t->first[groups] / 1e9;
     values[MEASURE_FAILOVER_TIME] = defined((double)t->failover / 1e9);
     values[MEASURE_DETECTION_TIME] = defined((double)t->detection / 1e9);
+    values[MEASURE_FALSE_SUSPICIONS] = c->config.watch.on ? (double)t->false_suspicions : NONE;
     values[MEASURE_ELECTIONS] = (double)t->elections;
     values[MEASURE_MESSAGES] = (double)t->messages;
     values[MEASURE_WRITES] = (double)t->writes;

@@ -19,6 +19,7 @@ enum measure {
     MEASURE_EVENTS,
     MEASURE_FAILOVER_TIME,
     MEASURE_DETECTION_TIME,
+    MEASURE_FALSE_SUSPICIONS,
     MEASURE_OPERATIONS,
     MEASURE_OK,
     MEASURE_FAILED,
@@ -61,7 +62,7 @@ struct census { /* from the first event on */
     int64_t changed[SIM_NODES_MAX + 1]; /* by node: its last start, crash, pause or resumption */
     bool down[SIM_NODES_MAX + 1];
     int64_t failover, detection; /* the longest so far; -1: not measured yet */
-    uint64_t elections, messages, writes;
+    uint64_t elections, messages, writes, false_suspicions;
     uint64_t recorded; /* events that census_recorded has read */
 };
 

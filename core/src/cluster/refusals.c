@@ -180,6 +180,9 @@ static const struct refusal REFUSALS[] = {
 
     WITH(MESSAGE_FAULTS, LIVE,
          "'{this}' needs a simulated cluster: a live message has arrived before anybody can name it; use 'loss' or 'delay'"),
+    WITH(LIES, CUSTOM,
+         "'lie' does not know the fields of the messages of {protocol}: write a node that lies, and give it in byzantine=; "
+         "'corrupt' damages bytes"),
     WITH(AIMED_FAULTS, LIVE, "'on' needs a simulated cluster: a live node has gone on before a fault can reach it; use 'at'"),
     WITH(GRACEFUL_STOPS, NO_SERVER,
          "a graceful stop sends SIGTERM to the commands of a server definition, and {protocol} is no server: use a "
@@ -219,6 +222,7 @@ static bool has_feature(const struct cluster *c, enum feature feature) {
     bool live = o->runtime == RUNTIME_LIVE, own = c->config.machine == &c->machine;
     switch ((int)feature) {
     case FEATURE_BUILT_IN: return !p->user;
+    case FEATURE_CUSTOM: return p->user;
     case FEATURE_VERSIONED: return p->versioned;
     case FEATURE_WATCHING: return p->watches;
     case FEATURE_SIMULATED: return !live;

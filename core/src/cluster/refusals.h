@@ -10,6 +10,7 @@
 #define FEATURES(X)                                                           \
     X(PROTOCOL, "other protocols")                                            \
     X(BUILT_IN, "a built-in protocol")                                        \
+    X(CUSTOM, "a custom protocol or a program")                               \
     X(VERSIONED, "a versioned store")                                         \
     X(WATCHING, "a protocol that only detects failures")                      \
     X(SIMULATED, "a simulated cluster")                                       \
@@ -81,6 +82,7 @@
     X(NODE_DATA, "the log and the values of one node")                        \
     X(NODE_STATE, "the state of one node")                                    \
     X(MESSAGE_FAULTS, "faults of single messages")                            \
+    X(LIES, "the fault `lie`")                                                \
     X(AIMED_FAULTS, "triggered faults (`on`)")                                \
     X(GRACEFUL_STOPS, "graceful stops (`grace`)")                             \
     X(IO_ERRORS, "I/O errors (`eio`)")                                        \

@@ -14,3 +14,6 @@ qrt_status typed_test_call(const struct runtime_config *config, json_t *call, st
 void typed_drop_underscores(json_t *call);
 bool typed_is_now(const json_t *call);
 void typed_warn_of_value(const struct cluster *c); /* that a user proposes */
+/* In a call, `from` and `to` name one direction of a cut, as they do for the other faults of links. A stored plan says so
+ * with one_way. */
+void typed_direct(json_t *call);

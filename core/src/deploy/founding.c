@@ -168,6 +168,7 @@ static void found(const struct deploy_config *c, const struct member *old, struc
     *m = (struct member){.store = c->cluster_id, .terms = c->terms};
     text_format(m->cluster, sizeof m->cluster, "%s", c->cluster);
     fixed_options_put(&m->terms, FIXED_OPTION_SESSIONS, fixed_options_value(&old->terms, FIXED_OPTION_SESSIONS));
+    fixed_options_inherit(&m->terms, &old->terms);
     if (fixed_options_own(&old->terms)) fixed_options_set_own(&m->terms, fixed_options_own(&old->terms));
     if (old->terms.count && !fixed_options_value(&old->terms, FIXED_OPTION_MACHINE)) { /* see backup.c */
         fixed_options_remove(&m->terms, FIXED_OPTION_MACHINE);

@@ -13,6 +13,7 @@ static int64_t time_after(int64_t time, double ahead) {
     return __builtin_add_overflow(time, delta, &sum) ? DETECTOR_NEVER : sum;
 }
 
+#define RARER_MAX 700       /* the logarithm of a ratio of densities, which must stay finite */
 #define WARNING_ARRIVALS 10 /* fewer arrivals are not conclusive */
 #define WARNING_IGNORED 3   /* more intervals ignored than learnt */
 #define ADVICE_SHARE 0.75   /* of the option interval: arrivals that are closer together do not fit it */
@@ -258,11 +259,12 @@ qrt_status detector_observe_vector(struct detector *d, int64_t time, const doubl
         return error_set(e, QRT_EINVAL, "the sample has %zu dimensions and the mixture %u", size,
                          d->mixture->dimensions);
     if (!time_sound(d, time)) return refuse_time(d, time, e);
-    double probability;
-    qrt_status status = mixture_failure(d->mixture, sample, 1, &probability, e);
+    double found;
+    qrt_status status = (d->options.below ? mixture_score : mixture_failure)(d->mixture, sample, 1, &found, e);
     if (status) return status;
-    d->level = probability;
-    d->raised = probability >= d->options.threshold;
+    double rarer = d->options.offset - found;
+    d->level = d->options.below ? real_exp(rarer < RARER_MAX ? rarer : RARER_MAX) : found;
+    d->raised = d->options.below ? rarer > 0 : found >= d->options.threshold;
     d->last = time;
     d->started = true;
     return QRT_OK;

@@ -11,6 +11,7 @@
  *   bertier          arrivals, numbered  elapsed / expected      past the estimated arrival + a learnt margin
  *   threshold        samples             sample / limit          at alpha x parameter + beta; hysteresis
  *   mixture          vectors             failure probability     at a probability
+ *     of healthy samples                 least density / density below the least density
  *
  * A detector that watches arrivals has a deadline: the first nanosecond at which it suspects if nothing more comes. So
  * a protocol sets one timer, and a meter finds every change of opinion exactly, without sampling.
@@ -61,7 +62,7 @@ struct detector_options { /* one struct; each kind has its own table over it */
     int64_t interval_max_ns, local_pause_ns;
     int64_t shift_ns, origin_ns;
     double gamma, beta, phi;
-    double alpha, offset, parameter, hysteresis;
+    double alpha, offset, parameter, hysteresis; /* with `below`, a mixture suspects scores below `offset` */
     bool below, learn_late;
 };
 
@@ -134,6 +135,12 @@ void detector_evaluate_many(const struct detector *d, const int64_t *times, size
 
 /* Equal for detectors that will have the same opinions at the same distances from now. */
 uint64_t detector_fingerprint(const struct detector *d, int64_t now);
+/* Appends the kind and the options that differ from their defaults, as a cluster's option `detector` takes them:
+ * "phi(threshold=3 min_deviation=0.01)". A mixture is its JSON, with "threshold" or "least_score". */
+void detector_print(const struct detector *d, struct buffer *out);
+/* Reads the first of these forms. */
+qrt_status detector_parse(const char *text, enum detector_kind *kind, struct detector_options *options,
+                          struct error *e);
 /* Appends the detector as bytes; the kind mixture is not saved (QRT_EUNSUPPORTED). */
 qrt_status detector_save(const struct detector *d, struct buffer *out, struct error *e);
 qrt_status detector_load(struct bytes saved, struct detector **out, struct error *e);

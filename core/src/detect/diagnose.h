@@ -27,6 +27,8 @@ struct hearing {     /* what a node knows of a peer by its heartbeats */
     uint8_t lost;    /* heartbeats lost among the 64 before that one */
     uint8_t gaps;    /* the number of gaps that these losses form */
     int32_t late_us; /* the median delay of recent heartbeats, above the smallest delay ever seen */
+    float suspicion; /* its detector's level */
+    bool rated;      /* false: the level is not known */
 };
 
 struct node_report {

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/json.h"
 #include "base/text.h"
 
 const char *const metric_names[METRICS] = {"processor", "memory", "queue", "disk"};
@@ -90,6 +91,18 @@ static void warn_of_shares(const struct mixture *m) {
     }
 }
 
+/* What a detector has added to the JSON of its mixture. */
+static qrt_status read_decision(struct health_config *c, struct error *e) {
+    json_t *root = text_to_json(c->mixture, strlen(c->mixture), 0, NULL);
+    const json_t *score = json_object_get(root, "least_score"), *threshold = json_object_get(root, "threshold");
+    c->by_score = json_is_number(score);
+    c->least_score = json_number_value(score);
+    if (threshold) c->probability = json_number_value(threshold);
+    json_decref(root);
+    if (c->probability > 0 && c->probability <= 1) return QRT_OK;
+    return error_set(e, QRT_ERANGE, "a failure probability must be above 0 and at most 1, not %g", c->probability);
+}
+
 qrt_status health_mixture(struct health_config *c, const char *json, struct error *e) {
     struct mixture *m;
     snprintf(c->mixture, sizeof c->mixture, "%s", *json ? json : standard);
@@ -99,7 +112,9 @@ qrt_status health_mixture(struct health_config *c, const char *json, struct erro
         status = error_set(e, QRT_EINVAL,
                            "the mixture has %u dimension(s), and a heartbeat 4 metrics: processor, memory, queue, disk",
                            m->dimensions);
-    else if (!mixture_can_suspect(m))
+    else if (read_decision(c, e))
+        status = e->status;
+    else if (!c->by_score && !mixture_can_suspect(m))
         status = error_set(e, QRT_EINVAL, MIXTURE_BLIND);
     if (!status) warn_of_shares(m);
     c->dimensions = m->dimensions;
@@ -112,9 +127,12 @@ static struct detector *mixture_new_over(const struct health_config *c, const ui
     struct detector *d = NULL;
     struct mixture *whole, *part = NULL;
     struct error e;
+    if (c->by_score && count < c->dimensions) return NULL;
     if (!count || mixture_parse(bytes_text(c->mixture), &whole, &e)) return NULL;
     option_defaults(&detector_tables[DETECTOR_MIXTURE], &options);
     options.threshold = c->probability;
+    options.below = c->by_score;
+    options.offset = c->least_score;
     if (!mixture_marginal(whole, kept, count, &part, &e)) detector_new(DETECTOR_MIXTURE, &options, part, &d, &e);
     mixture_free(&part);
     mixture_free(&whole);

@@ -2,7 +2,7 @@
  * by a Gaussian mixture over all of them. So a node that degrades over time is suspected before it falls silent.
  *
  * A metric that a node can no longer read is not judged until it is back, and any suspicion based on it ends. A mixture
- * then judges by the other metrics. */
+ * then judges by the other metrics, unless it has a least score, which holds only for all of them. */
 #pragma once
 
 #include "detect/detector.h"
@@ -33,8 +33,10 @@ struct limit { /* alpha x load + beta, where load is the node's proposals a seco
 struct health_config { /* the same for all peers; all zero: no sampling */
     bool on;
     struct limit limits[METRICS];
-    double hysteresis;   /* as a share of the limit */
-    double probability;  /* the probability of failure at which a peer is suspected */
+    double hysteresis;  /* as a share of the limit */
+    double probability; /* the probability of failure at which a peer is suspected */
+    bool by_score;      /* instead, a peer is suspected if the mixture's score is below least_score */
+    double least_score;
     uint32_t dimensions; /* of the mixture */
     /* As JSON, over the first metrics; "": the limits apply instead. Not a pointer, because processes share this
      * struct. */
@@ -48,7 +50,8 @@ struct health {                      /* of one peer; zeroed: nothing is known */
 
 /* "processor=0.9 disk=100ms queue=100+0.5*load": what is not named has no limit. */
 qrt_status health_limits(struct health_config *c, const char *text, struct error *e);
-/* Sets a mixture from JSON. At least one component must be labelled failed. "" selects a default that detects processor
+/* Sets a mixture from JSON. At least one component must be labelled failed, unless it has a "least_score"; a
+ * "threshold" replaces the probability. "" selects a default that detects processor
  * hogs, memory leaks and worn disks. */
 qrt_status health_mixture(struct health_config *c, const char *json, struct error *e);
 /* A sample that came with a heartbeat, in time's order. load: the node's proposals a second. */

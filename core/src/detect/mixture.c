@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/order.h"
 #include "base/real.h"
 #include "detect/mixture_parts.h"
 
@@ -223,6 +224,28 @@ qrt_status mixture_score(const struct mixture *m, const double *samples, size_t 
     double logs[MIXTURE_COMPONENTS_MAX];
     qrt_status status = ready_validate(m, samples, count, e);
     for (size_t i = 0; !status && i < count; i++) scores[i] = mixture_logs(m, samples + i * m->dimensions, logs);
+    return status;
+}
+
+static int by_score(const void *a, const void *b) {
+    double x = *(const double *)a, y = *(const double *)b;
+    return (x > y) - (x < y);
+}
+
+qrt_status mixture_least_score(const struct mixture *m, const double *healthy, size_t count, double rate, double *score,
+                               struct error *e) {
+    if (!(rate > 0 && rate < 1))
+        return error_set(e, QRT_ERANGE, "a rate of false alarms must be above 0 and below 1, not %g", rate);
+    size_t rank = (size_t)(rate * (double)(count + 1));
+    if (!rank || rank > count)
+        return error_set(e, QRT_ERANGE,
+                         "%zu healthy sample(s) cannot show a rate of false alarms of %g: give at least %.0f samples",
+                         count, rate, 1 / rate);
+    double *scores = mem_alloc(count * sizeof *scores);
+    qrt_status status = mixture_score(m, healthy, count, scores, e);
+    if (!status) sort_stable(scores, count, sizeof *scores, by_score);
+    if (!status) *score = scores[rank - 1];
+    free(scores);
     return status;
 }
 

@@ -54,6 +54,10 @@ qrt_status mixture_train(struct mixture *m, const double *samples, size_t count,
 qrt_status mixture_score(const struct mixture *m, const double *samples, size_t count, double *scores, struct error *e);
 /* The Bayesian information criterion: free parameters x log(count) - 2 x log-likelihood. */
 qrt_status mixture_bic(const struct mixture *m, const double *samples, size_t count, double *bic, struct error *e);
+/* The score that a new healthy sample falls below with a probability of at most `rate`. It is the k-th smallest of the
+ * n samples' scores, for k = floor(rate (n + 1)), which holds for any distribution if they were not used for the fit. */
+qrt_status mixture_least_score(const struct mixture *m, const double *healthy, size_t count, double rate, double *score,
+                               struct error *e);
 /* Labels a component; then the probability of failure of each sample. */
 qrt_status mixture_label(struct mixture *m, uint32_t component, bool failed, struct error *e);
 /* Labels each component failed when most of the responsibility it takes is for samples flagged failed. */

@@ -67,3 +67,5 @@ uint64_t detectors_fingerprint(const struct host *h);
 void detectors_suspects(const struct host *h, uint64_t *suspects, size_t words);
 /* Writes what the node has observed of each monitored peer, by place. Entries of other peers stay unchanged. */
 void detectors_heard(const struct host *h, struct hearing *of);
+/* Writes only their levels of suspicion, at this time of the node's monotonic clock. */
+void detectors_rate(const struct host *h, int64_t mono, struct hearing *of);

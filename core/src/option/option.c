@@ -124,16 +124,25 @@ void option_warn_of_seconds(const char *name, double seconds) {
 
 static void warn_of_duration(const struct option_spec *s, const char *text, double seconds) {
     char *end;
-    double usual;
+    double usual = 0;
     text_real(text, &end);
-    if (*end || !parse_number(s->standard, duration_units, &usual)) return; /* it has a unit, so it is meant */
+    if (*end) return; /* it has a unit, so it is meant */
+    if (!option_may_be_unset(s) && !parse_number(s->standard, duration_units, &usual)) return;
     if (seconds < 1 || seconds < (usual > 0 ? usual * FAR_ABOVE : FAR_ABOVE_NONE)) return;
     warn_of_seconds(s->name, text);
+}
+
+bool option_may_be_unset(const struct option_spec *s) {
+    return s->type == OPTION_DURATION && s->standard && *s->standard >= 'a' && *s->standard <= 'z';
 }
 
 static qrt_status set_number(const struct option_spec *s, char *place, const char *text, struct error *e) {
     const struct unit *units = s->type == OPTION_DURATION ? duration_units : s->type == OPTION_SIZE ? size_units : NULL;
     double v;
+    if (option_may_be_unset(s) && !strcmp(text, s->standard)) {
+        memcpy(place, &(int64_t){OPTION_UNSET}, sizeof(int64_t));
+        return QRT_OK;
+    }
     if (!parse_number(text, units, &v)) return refuse_type(s, text, e);
     bool whole = s->type == OPTION_INTEGER || s->type == OPTION_SIZE;
     if (whole && v >= -9e15 && v <= 9e15 && v != (double)(int64_t)v) return refuse_type(s, text, e);
@@ -182,7 +191,8 @@ static qrt_status set_value(const struct option_spec *s, void *options, const ch
     }
     case OPTION_TEXT: {
         size_t room = s->high > 0 ? (size_t)s->high : OPTION_TEXT_MAX;
-        if (s->choices && *text != '{' && choice_index(s->choices, text) < 0) return refuse_type(s, text, e);
+        if (s->choices && *text != '{' && !strchr(text, '(') && choice_index(s->choices, text) < 0)
+            return refuse_type(s, text, e);
         if (s->is_path && (!strcmp(text, "true") || !strcmp(text, "false")))
             return error_set(e, QRT_ETYPE,
                              "option '%s' takes a directory, not %s: give a path, or leave the option out; a directory "
@@ -372,7 +382,9 @@ void option_print(const struct option_spec *s, const void *options, struct buffe
     case OPTION_SIZE: {
         int64_t n;
         memcpy(&n, place, sizeof n);
-        if (s->type == OPTION_INTEGER && n < 0 && s->low >= 0)
+        if (option_may_be_unset(s) && n == OPTION_UNSET)
+            buffer_printf(out, "%s", s->standard);
+        else if (s->type == OPTION_INTEGER && n < 0 && s->low >= 0)
             buffer_printf(out, "%llu", (unsigned long long)n);
         else
             buffer_printf(out, s->type == OPTION_DURATION ? "%lldns" : "%lld", (long long)n);

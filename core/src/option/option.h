@@ -16,7 +16,8 @@ enum option_type {
     OPTION_DURATION = 4, /* int64_t nanoseconds; text in seconds, or with a unit ns, us, ms, s, min, h */
     OPTION_SIZE = 5,     /* int64_t bytes; text in bytes, or with a unit B, KiB, MiB, GiB */
     OPTION_CHOICE = 6,   /* int32_t, the index into choices ("a|b|c") */
-    OPTION_TEXT = 7,     /* char[OPTION_TEXT_MAX], or as many as `high` says; with choices: one of them, or JSON */
+    OPTION_TEXT =
+        7, /* char[OPTION_TEXT_MAX], or as many as `high` says; with choices: one of them, JSON, or name(...) */
     OPTION_DOCUMENT = 8, /* const char *: text of any length, borrowed from the caller; NULL: empty */
     /* Only in tables of JSON arguments (option_json.h): */
     OPTION_LIST = 9,    /* json_t *, borrowed */
@@ -25,6 +26,7 @@ enum option_type {
 };
 
 #define OPTION_TEXT_MAX 256
+#define OPTION_UNSET (-1) /* the value of a duration that has its default, if that is a word such as "profile" */
 
 /* Whether an option of a cluster or a protocol may change once the nodes have data (runtime/fixed_options.h). */
 enum option_change {
@@ -53,7 +55,10 @@ struct option_spec {
     const char *spread;
     enum option_change change;
     bool may_weaken; /* of a fixed option: a live cluster's folder may go from its first choice to the second */
-    bool is_path;    /* of OPTION_TEXT: it names a directory, so a truth value is refused */
+    /* Of a fixed choice whose default has changed: the value of data and run files that do not name one. Unless the user
+     * sets such an option, a node takes it from its data, or else from its peers. */
+    const char *former;
+    bool is_path; /* of OPTION_TEXT: it names a directory, so a truth value is refused */
 
     /* Only in tables of JSON arguments (option_json.h): */
     size_t size; /* of the member at `offset` */
@@ -79,6 +84,7 @@ qrt_status option_set(const struct option_table *tables, void *const *options, s
 /* Sets one table's defaults, and then the given options in order. Stops at the first error. */
 qrt_status option_read(const struct option_table *table, void *options, const qrt_option *given, size_t count,
                        struct error *e);
+bool option_may_be_unset(const struct option_spec *spec); /* see OPTION_UNSET */
 bool option_at_default(const struct option_spec *spec, const void *options);
 enum option_use {
     OPTION_USUAL = 0,

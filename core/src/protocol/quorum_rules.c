@@ -87,7 +87,7 @@ static qrt_status parse_flexible(const char *text, struct quorum_rule *rule, str
         return error_set(
             e, QRT_EINVAL,
             "a read quorum of %u and a write quorum of %u of %u nodes need not overlap: %u + %u is not more than %u; "
-            "no cluster runs such a rule, but lesson 10 shows what it breaks, with bug=\"even-quorum\"",
+            "no cluster runs such a rule, but lesson 10 shows what it breaks, with raft and bug=\"even-quorum\"",
             read, write, n, read, write, n);
     rule->size[QUORUM_READ] = (uint16_t)read;
     rule->size[QUORUM_WRITE] = (uint16_t)write;
@@ -201,6 +201,10 @@ bool quorum_rule_met(const struct quorum_rule *rule, enum quorum_phase phase, co
 
 bool quorum_rule_writes(const void *rule, const uint64_t members[QUORUM_WORDS]) {
     return quorum_rule_met(rule, QUORUM_WRITE, members);
+}
+
+bool quorum_rule_elects(const void *rule, const uint64_t members[QUORUM_WORDS]) {
+    return quorum_rule_met(rule, QUORUM_READ, members);
 }
 
 struct quorum_rule quorum_rule_or_majority(const struct quorum_rule *given, uint32_t nodes) {

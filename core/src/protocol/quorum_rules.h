@@ -57,6 +57,7 @@ bool quorum_rule_met(const struct quorum_rule *rule, enum quorum_phase phase, co
 
 /* Whether the members hold a write quorum. The rule is untyped, so that checkers can use this as a callback. */
 bool quorum_rule_writes(const void *rule, const uint64_t members[QUORUM_WORDS]);
+bool quorum_rule_elects(const void *rule, const uint64_t members[QUORUM_WORDS]); /* the same for a read quorum */
 /* The largest number that a quorum has reached, given the number that each node has: a commit index for match
  * indices. */
 HOT uint64_t quorum_rule_reached(const struct quorum_rule *rule, enum quorum_phase phase, const uint64_t *values);

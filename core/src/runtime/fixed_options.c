@@ -81,6 +81,22 @@ const char *fixed_options_own(const struct fixed_options *t) {
     return says_own(t) ? fixed_options_value(t, FIXED_OPTION_MACHINE) : NULL;
 }
 
+void fixed_options_inherit(struct fixed_options *t, const struct fixed_options *other) {
+    const struct protocol *p = protocol_find(fixed_options_value(t, FIXED_OPTION_PROTOCOL));
+    for (const struct option_spec *s = p ? p->options.specs : NULL; s && s->name; s++) {
+        const struct fixed_option *ours = s->former ? term_named(t, s->name) : NULL;
+        const char *theirs = fixed_options_value(other, s->name);
+        if (ours && !ours->line && (!theirs || !strcmp(theirs, s->former))) fixed_options_put(t, s->name, s->former);
+    }
+}
+
+void fixed_options_apply(const struct fixed_options *t, const struct protocol *p, void *protocol_options) {
+    for (const struct option_spec *s = p->options.specs; s && s->name; s++) {
+        const char *value = s->former ? fixed_options_value(t, s->name) : NULL;
+        if (value) (void)!option_set(&p->options, &protocol_options, 1, s->name, value, &(struct error){0});
+    }
+}
+
 /* ---- comparing ---- */
 
 static bool rules_equal(const struct quorum_rule *a, const struct quorum_rule *b) {

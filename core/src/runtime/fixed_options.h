@@ -48,6 +48,12 @@ const char *fixed_options_value(const struct fixed_options *t, const char *name)
 void fixed_options_put(struct fixed_options *t, const char *name, const char *value);
 void fixed_options_remove(struct fixed_options *t, const char *name);
 
+/* Takes from `other`, the list of a node's data or of a peer, each option with a `former` default (option.h) that the
+ * cluster file does not set. A peer's present default changes nothing, so new nodes agree in any order. */
+void fixed_options_inherit(struct fixed_options *t, const struct fixed_options *other);
+/* Sets these options in the protocol's struct. */
+void fixed_options_apply(const struct fixed_options *t, const struct protocol *p, void *protocol_options);
+
 /* The first option that both lists have with different values, or NULL. *other: its counterpart in `theirs`. Options in
  * only one list are ignored, because releases fix different options. */
 const struct fixed_option *fixed_options_differ(const struct fixed_options *ours, const struct fixed_options *theirs,

@@ -102,6 +102,8 @@ def option_text(name: str, value: Any) -> str:
         return "true" if value else "false"
     if isinstance(value, str | PathLike):
         return str(fspath(value))
+    if name == "detector" and hasattr(value, "_settings"):
+        return str(value._settings())
     if name in ("detector", "network") and hasattr(value, "to_json"):  # a mixture, a topology
         return str(value.to_json())
     if name == "network" and isinstance(value, Mapping):

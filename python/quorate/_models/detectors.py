@@ -53,7 +53,9 @@ class Opinions(Result):
 
 
 class Detector:
-    """A failure detector that monitors one peer, for use without a cluster (docs/guides/detectors.md).
+    """A failure detector that monitors one peer (docs/guides/detectors.md).
+
+    As the `detector` of a cluster, it gives its settings to the detectors of all nodes, and does not change.
 
     A method raises ArgumentError if the times that you pass run backwards.
 
@@ -86,6 +88,10 @@ class Detector:
 
     def __repr__(self) -> str:
         return f"<{type(self).__name__}{', closed' if self._handle.closed else ''}>"
+
+    def _settings(self) -> str:
+        """The value of a cluster's option `detector`."""
+        return self._handle.text(lib.qrt_detector_text)
 
     def close(self) -> None:
         """Frees the detector. A second call does nothing."""
@@ -392,17 +398,39 @@ class MixtureDetector(Detector):
     """A :class:`~quorate.Detector` that classifies a peer's metrics with a Gaussian mixture model.
 
     Args:
-        mixture: A fitted model whose components are labelled as failed or healthy.
-        threshold: The failure probability at which the peer is suspected, from 0 to 1.
+        mixture: A fitted model. Unless you give `healthy`, its components are labelled as failed or healthy.
+        threshold: The failure probability at which the peer is suspected, from 0 to 1. None means 0.5.
+        healthy: Samples of healthy peers. The detector then needs no failed component: it suspects a sample
+            that the mixture finds less likely than nearly all of these.
+        false_alarms: With `healthy`, the share of healthy samples that may be suspected. None means 0.01.
         unit: The unit of times that are plain numbers: "ns", "us", "ms", "s", "min" or "h".
+
+    Raises:
+        RangeError: There are fewer than ``1 / false_alarms`` healthy samples.
     """
 
-    def __init__(self, mixture: GaussianMixture, threshold: float = 0.5, *, unit: str = "s") -> None:
+    def __init__(
+        self,
+        mixture: GaussianMixture,
+        threshold: float | None = None,
+        *,
+        healthy: Any = None,
+        false_alarms: float | None = None,
+        unit: str = "s",
+    ) -> None:
         time_ns(0, unit)
+        if (false_alarms if healthy is None else threshold) is not None:
+            raise ArgumentError("a mixture detector takes a threshold, or else healthy= with false_alarms=")
+        if healthy is None:
+            new, arguments = lib.qrt_detector_of_mixture, [0.5 if threshold is None else float(threshold)]
+        else:
+            samples, count = mixture._rows(healthy)
+            rate = 0.01 if false_alarms is None else float(false_alarms)
+            new, arguments = lib.qrt_detector_of_healthy, [samples.pointer, count, rate]
 
         def make(place: Any) -> None:
             with mixture._handle.held() as pointer:
-                status = lib.qrt_detector_of_mixture(place, pointer, float(threshold))
+                status = new(place, pointer, *arguments)
                 if status < 0:  # the error is on the mixture; for a bad threshold, on the thread
                     raise error_of(status, pointer if lib.qrt_last_status(pointer) < 0 else ffi.NULL)
 

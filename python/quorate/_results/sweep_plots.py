@@ -1,7 +1,7 @@
-"""Draws the medians of a sweep with matplotlib.
+"""Draws the medians or means of a sweep with matplotlib.
 
 Numbers, times and sizes stand at their true places, joined by lines. Names stand side by side, as points. A
-setting without a median keeps its place, and is marked.
+setting without a value keeps its place, and is marked. So is one with a violation.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary
 
 import numpy as np
+from matplotlib.text import Annotation
 from matplotlib.ticker import AutoLocator, ScalarFormatter
 
 from quorate._results.catalogue import options, protocols
@@ -28,9 +29,12 @@ LETTERS = 64  # of labels that fit side by side on an axis
 ROW = 0.07  # the height of a row of marks above the data, as a share of the axes
 SIDE_BY_SIDE = 0.4  # the width that the points of one name share
 MARKERS = "osDvPX"  # one for each round of colours
+VIOLATED = "a property is violated"
+CORNERS = [(x, y * far) for far in (1, 3, 5) for y in (1, -1) for x in (1, -1)]  # for the label of a point
 
 # What earlier sweeps have drawn on an Axes: the label of each place on its x axis.
 _ticks: WeakKeyDictionary[Any, dict[float, str]] = WeakKeyDictionary()
+_titles: WeakKeyDictionary[Any, list[str]] = WeakKeyDictionary()  # likewise, the lines of its title
 
 
 class Scale:
@@ -100,37 +104,54 @@ def _measure_label(result: SweepResult, name: str) -> str:
     return literal(name if name in result.report["own"] else report_text("measure", name))
 
 
+def _by_point(result: SweepResult, values: list[Any]) -> Any:
+    return np.array(values).reshape([len(values) for values in result.over.values()])
+
+
 def _marks(result: SweepResult) -> Any:
-    """For each setting, what it means if it has no median."""
-    words = ["not run" if point.get("missing") else "never" for point in result.report["points"]]
-    return np.array(words).reshape([len(values) for values in result.over.values()])
+    """For each setting, what it means if it has no value."""
+    return _by_point(result, ["not run" if point.get("missing") else "never" for point in result.report["points"]])
 
 
-def draw_medians(result: SweepResult, ax: Any, name: str, against: str | None, called: str | None) -> None:
+def _violated(result: SweepResult) -> Any:
+    """For each setting, whether one of its runs violates a property."""
+    return _by_point(result, [bool(point.get("violated")) for point in result.report["points"]])
+
+
+def _values(result: SweepResult, name: str) -> Any:
+    return result.mean(name) if result.statistic == "mean" else result.median(name)
+
+
+def draw_points(result: SweepResult, ax: Any, name: str, against: str | None, called: str | None) -> None:
     """See :meth:`quorate.SweepResult.plot`."""
     *others, scale = map(Scale, result.report["over"])
     shared, joined = bool(ax.lines), scale.join(ax)
-    middle, (low, high), marks = result.median(name), result.interval(name), _marks(result)
+    middle, (low, high), marks = _values(result, name), result.interval(name), _marks(result)
     known = [x for x in np.ravel([middle, low, high]) if np.isfinite(x)]
     bottom, top = 1.1 * min([0, *known]), 1.1 * max([0, *known]) or 1
     choices = list(product(*(range(len(other.labels)) for other in others)))
     rows = 0  # of marks
+    labelled = bool(against) and not (others and scale.name in ("workload.clients", "workload.rate"))
     for number, chosen in enumerate(choices):
         at: Any = (*chosen, scale.order)
-        places = result.median(against)[at] if against else scale.places[scale.order]
+        places = _values(result, against)[at] if against else scale.places[scale.order]
         if not against and not scale.numeric:
             places = places + SIDE_BY_SIDE * ((number + 0.5) / len(choices) - 0.5)
         settings = [f"{literal(o.name)} {o.labels[i]}" for o, i in zip(others, chosen, strict=True)]
         label = ", ".join([literal(called), *settings] if called else settings)
-        label = label or ("" if scale.name == "protocol" else literal(result.report["protocol"]))
+        label = label or ("" if scale.name == "protocol" else _subject(result))
+        label += f"{', ' * bool(label)}by {literal(scale.name)}" if labelled else ""
         marker = MARKERS[len(ax.lines) // len(hues()) % len(MARKERS)]
         [line] = ax.plot(places, middle[at], f"{marker}-" if scale.numeric else marker, label=label, zorder=3)
         absent, colour = ~np.isfinite(places + middle[at]), line.get_color()
         _interval(ax, places, np.where(absent, np.nan, low[at]), high[at], top, scale.numeric, colour)
         names = np.array(scale.labels)[scale.order]
-        if against and not (others and scale.name in ("workload.clients", "workload.rate")):  # too crowded
+        crossed = _violated(result)[at] & ~absent
+        if crossed.any():
+            _cross(ax, places[crossed], middle[at][crossed])
+        if labelled:
             for text, *point in zip(names[~absent], places[~absent], middle[at][~absent], strict=True):
-                ax.annotate(text, point, xytext=(5, 5), textcoords="offset points")
+                ax.annotate(text, point, xytext=(5, 5), textcoords="offset points", color=colour, size="small")
         if absent.any():
             rows += 1
             style = {"y": 1 - ROW * (rows - 0.3), "va": "center", "color": colour}
@@ -147,11 +168,34 @@ def draw_medians(result: SweepResult, ax: Any, name: str, against: str | None, c
         ax.set_xmargin(0.07 if scale.numeric else 0)
     _fit(ax, bottom, bottom + (top - bottom) / max(1 - ROW * rows, 0.3))
     ax.set_ylabel(_measure_label(result, name))
-    spread = f"{'band' if scale.numeric else 'bar'}: its 95 % confidence interval"
-    named = f"\nthe points differ in {literal(scale.name)}" if against else ""
-    ax.set_title(_title(result) + f"; {spread}" * bool(np.isfinite(low).any()) + named, fontsize="medium")
-    if others or called or (shared and label):
-        ax.legend()
+    if "difference" in result.report:
+        ax.axhline(0, color="grey", linewidth=0.8, zorder=1)
+    title = _title(result) + ", 95 % intervals" * bool(np.isfinite(low).any())
+    earlier = _titles.get(ax, []) if shared else []
+    _titles[ax] = list(dict.fromkeys([*earlier, *title.splitlines()]))
+    ax.set_title("\n".join(_titles[ax]), fontsize="medium")
+    if others or called or labelled or (shared and label) or _violated(result).any():
+        ax.legend(fontsize="small")
+    if against:
+        _part_labels(ax)
+
+
+def _cross(ax: Any, x: Any, y: Any) -> None:
+    named = VIOLATED in ax.get_legend_handles_labels()[1]
+    ax.scatter(x, y, s=110, marker="x", color="red", zorder=4, label="" if named else VIOLATED)
+
+
+def _part_labels(ax: Any) -> None:
+    """Moves the label of each point to a corner inside the axes, where it covers no other label."""
+    ax.figure.draw_without_rendering()
+    frame, taken = ax.get_window_extent(), []
+    for text in (one for one in ax.texts if isinstance(one, Annotation)):
+        for x, y in [*CORNERS, CORNERS[0]]:
+            text.set(position=(4 * x, 4 * y), ha="left" if x > 0 else "right", va="bottom" if y > 0 else "top")
+            box = text.get_window_extent()
+            if frame.contains(*box.min) and frame.contains(*box.max) and not box.count_overlaps(taken):
+                break
+        taken.append(box)
 
 
 def _fit(ax: Any, bottom: float, top: float) -> None:
@@ -171,17 +215,28 @@ def _interval(ax: Any, places: Any, low: Any, high: Any, top: float, joined: boo
         ax.scatter(places[endless], high[endless], marker="^", color=colour)
 
 
+def _subject(result: SweepResult) -> str:
+    pair = result.report.get("difference")
+    return literal(f"{pair['value']} minus {pair['baseline']}" if pair else result.report["protocol"])
+
+
 def _title(result: SweepResult) -> str:
-    return f"median of {len(result.seeds)} seeds" if len(result.seeds) > 1 else "one seed"
+    """Each line fits the column of a paper."""
+    seeds = f"{result.statistic} of {len(result.seeds)} seeds" if len(result.seeds) > 1 else "one seed"
+    return f"{_subject(result)}\n{seeds}" if "difference" in result.report else seeds
 
 
 def draw_heatmap(result: SweepResult, ax: Any, name: str) -> None:
     """See :meth:`quorate.SweepResult.heatmap`."""
     rows, columns = map(Scale, result.report["over"])
-    middle, marks = result.median(name), _marks(result)
+    middle, marks = _values(result, name), _marks(result)
     cells = ax.pcolormesh(columns.edges(), rows.edges(), middle[np.ix_(rows.order, columns.order)])
     for row, column in np.argwhere(np.isnan(middle)):
         ax.text(columns.places[column], rows.places[row], marks[row, column], ha="center", va="center")
+    row, column = np.nonzero(_violated(result))
+    if len(row):
+        _cross(ax, columns.places[column], rows.places[row])
+        ax.legend(fontsize="small", loc="upper center", bbox_to_anchor=(0.5, -0.2))
     columns.label(ax.xaxis)
     rows.label(ax.yaxis)
     ax.grid(False)

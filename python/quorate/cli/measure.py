@@ -45,7 +45,7 @@ def compare(arguments: argparse.Namespace) -> int:
 def sweep_arguments(sub: Parser) -> None:
     sub.add_argument("file", metavar="FILE", help="the arguments of q.sweep as TOML")
     sub.add_argument(
-        "--csv", action="store_true", help="one line for each run, instead of the table of medians"
+        "--csv", action="store_true", help="one line for each run, instead of the table"
     )
     flags.add_fields(sub, "sweep")
 

@@ -13,6 +13,7 @@ void role_load_begin(struct role_state *s) {
     s->timeout_ns = w->timeout_ns;
     s->retry_ns = w->retry_ns;
     s->think_ns = w->think_ns;
+    s->adapts = w->adapts && !w->waiters && !w->ttl_ns; /* their requests wait at the nodes on purpose */
     s->resends = w->retry;
     s->sessionless = !strcmp(w->machine, "values");
     s->period_ns = w->rate > 0 ? real_to_ns((double)w->clients / w->rate) : 0;

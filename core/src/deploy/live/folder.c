@@ -161,6 +161,7 @@ static qrt_status take_fixed_options(const struct deploy_config *c, struct membe
         const char *machine = fixed_options_value(old, FIXED_OPTION_MACHINE);
         fixed_options_put(&m->terms, FIXED_OPTION_SESSIONS, fixed_options_value(old, FIXED_OPTION_SESSIONS));
         if (folder_suits(c, machine)) fixed_options_put(&m->terms, FIXED_OPTION_MACHINE, machine);
+        fixed_options_inherit(&m->terms, old);
         now = fixed_options_differ(&m->terms, old, &was);
         m->unproven = !old->count;
     }

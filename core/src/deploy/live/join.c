@@ -246,6 +246,7 @@ static bool agrees(const struct live *l, uint16_t node, const json_t *o) {
                           fixed_options_value(theirs, FIXED_OPTION_SESSIONS)); /* what the log began with */
     if (follows && suits) fixed_options_put(&m->terms, FIXED_OPTION_MACHINE, machine);
     if (suits) fixed_options_put(theirs, FIXED_OPTION_MACHINE, fixed_options_value(&m->terms, FIXED_OPTION_MACHINE));
+    if (!m->standing.begun && theirs->count && !strcmp(cluster, c->cluster)) fixed_options_inherit(&m->terms, theirs);
     own = fixed_options_differ(&m->terms, theirs, &other);
     bool renamed = strcmp(cluster, c->cluster);
     if (renamed) {
@@ -704,6 +705,7 @@ static qrt_status take_part(struct live *l, struct error *e) {
     if (folder_begin(n, &j->folder, e)) return e->status;
     const char *sessions = fixed_options_value(&j->folder.member.terms, FIXED_OPTION_SESSIONS);
     if (sessions) n->host.config.sessions_limit = (uint32_t)strtoul(sessions, NULL, 10);
+    fixed_options_apply(&j->folder.member.terms, l->config.protocol, (void *)(uintptr_t)l->config.protocol_options);
     pthread_mutex_lock(&deploy_of(l)->mutex);
     j->phase = TAKES_PART;
     pthread_mutex_unlock(&deploy_of(l)->mutex);

@@ -107,6 +107,13 @@ static json_t *write_heard(const struct node_view *v, uint16_t nodes) {
     return list;
 }
 
+static json_t *write_levels(const struct node_view *v, uint16_t nodes) {
+    json_t *list = json_array();
+    for (uint16_t i = 1; i <= nodes && i <= FAULT_NODES_MAX; i++)
+        json_array_append_new(list, v->heard[i].rated ? json_real((double)v->heard[i].suspicion) : json_null());
+    return list;
+}
+
 json_t *view_write(const struct node_view *v, uint16_t nodes) {
     json_t *o = json_object(), *suspects = json_array(), *sample = json_array();
     for (size_t i = 0; i < FIELDS; i++) {
@@ -123,6 +130,7 @@ json_t *view_write(const struct node_view *v, uint16_t nodes) {
     for (int m = 0; m < METRICS; m++) json_array_append_new(sample, json_integer(v->sample.of[m]));
     json_object_set_new(o, "sample", sample);
     json_object_set_new(o, "heard", write_heard(v, nodes));
+    json_object_set_new(o, "suspicion", write_levels(v, nodes));
     return o;
 }
 
@@ -190,6 +198,17 @@ static bool read_heard(const json_t *list, struct node_view *v) {
     return !list || json_is_array(list);
 }
 
+/* Nodes of 0.11.0 send no levels. */
+static bool read_levels(const json_t *list, struct node_view *v) {
+    for (size_t i = 0; i < json_array_size(list) && i < FAULT_NODES_MAX; i++) {
+        double level = json_number_value(json_array_get(list, i));
+        if (level < 0 || level > 1e30) return false;
+        v->heard[i + 1].suspicion = (float)level;
+        v->heard[i + 1].rated = json_is_number(json_array_get(list, i));
+    }
+    return true;
+}
+
 bool view_read(const json_t *o, struct node_view *v) {
     *v = (struct node_view){0};
     bool sound = json_is_object(o);
@@ -198,5 +217,6 @@ bool view_read(const json_t *o, struct node_view *v) {
         sound = !value || read_field(value, &fields[i], v);
     }
     read_sample(json_object_get(o, "sample"), &v->sample);
-    return sound && read_suspects(json_object_get(o, "suspects"), v) && read_heard(json_object_get(o, "heard"), v);
+    return sound && read_suspects(json_object_get(o, "suspects"), v) && read_heard(json_object_get(o, "heard"), v) &&
+           read_levels(json_object_get(o, "suspicion"), v);
 }

@@ -10,6 +10,6 @@ void floodset_draw(struct draw *d) {
 
 void floodset_vary(struct draw *d, struct themes *t) {
     if (!has_theme(t, THEME_OPTIONS)) return;
-    if (random_chance(d->random, 0.5)) draw_choice(d, "order", "numbers");
+    if (random_chance(d->random, 0.5)) draw_choice(d, "order", "bytes");
     if (random_chance(d->random, 0.4)) draw_count(d, "instances", random_between(d->random, 1, 50));
 }

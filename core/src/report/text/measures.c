@@ -5,16 +5,17 @@
 #include "report/text/report.h"
 #include "report/text/words.h"
 
+#define VIOLATED_WIDTH 12
 #define CELL_WIDTH 100 /* characters in a notebook's cell; further measures go into another table */
 
-/* A median with its interval, if it has one that says more: [median, low, high]. Null means that the event never happened. */
-static struct words median_words(const char *name, const json_t *median) {
+/* An estimate with its interval, if it has one that says more: [value, low, high]. Null means that the event never happened. */
+static struct words estimate_words(const char *name, const json_t *estimate) {
     struct words w[3];
     for (size_t i = 0; i < 3; i++) {
-        const json_t *value = json_array_get(median, i);
+        const json_t *value = json_array_get(estimate, i);
         w[i] = json_is_number(value) ? figure_words(name, value) : (struct words){"never"};
     }
-    bool sure = json_is_number(json_array_get(median, 1)) || json_is_number(json_array_get(median, 2));
+    bool sure = json_is_number(json_array_get(estimate, 1)) || json_is_number(json_array_get(estimate, 2));
     if (!sure || (!strcmp(w[0].text, w[1].text) && !strcmp(w[0].text, w[2].text))) return w[0];
     char *unit = strchr(w[0].text, ' '), *low = strchr(w[1].text, ' '), *high = strchr(w[2].text, ' ');
     if (unit && low && high && !strcmp(unit, low) && !strcmp(unit, high)) *low = *high = 0; /* one unit for all */
@@ -23,60 +24,99 @@ static struct words median_words(const char *name, const json_t *median) {
     return all;
 }
 
-/* The width of a sweep's column, with its gap. part: "options" or "medians". */
-static size_t column_width(const json_t *r, const char *part, const char *name) {
+static bool shows_means(const json_t *r) {
+    return !strcmp(text_at(r, "statistic"), "mean");
+}
+
+static struct words measure_words(const json_t *r, const json_t *point, const char *name) {
+    long long lacking = whole_at(json_object_get(point, "lacking"), name), runs = whole_at(point, "runs");
+    struct words w = {"not run"};
+    if (has(point, "missing")) return w;
+    if (lacking && lacking < runs && (shows_means(r) || has(r, "difference"))) {
+        text_format(w.text, sizeof w.text, "never in %lld of %lld", lacking, runs);
+        return w;
+    }
+    return estimate_words(name, json_object_get(json_object_get(point, shows_means(r) ? "means" : "medians"), name));
+}
+
+/* The width of a sweep's column, with its gap. */
+static size_t column_width(const json_t *r, bool of_option, const char *name) {
     size_t i, width = strlen(name);
     json_t *point;
     json_array_foreach(json_object_get(r, "points"), i, point) {
-        const json_t *value = json_object_get(json_object_get(point, part), name);
-        size_t length = json_is_string(value) ? json_string_length(value) : strlen(median_words(name, value).text);
+        size_t length = of_option ? strlen(text_at(json_object_get(point, "options"), name))
+                                  : strlen(measure_words(r, point, name).text);
         if (length > width) width = length;
     }
     return width + 2;
 }
 
 /* The options, and the measures from `first` on that fit beside them. Returns the next measure. */
-static size_t write_medians(struct sheet *s, const json_t *r, size_t first) {
+static size_t write_estimates(struct sheet *s, const json_t *r, size_t first) {
     const json_t *over = json_object_get(r, "over"), *columns = json_object_get(r, "columns");
-    size_t i, k, width = 0, end = first;
+    bool violated = any_has(json_object_get(r, "points"), "property");
+    size_t i, k, width = violated ? VIOLATED_WIDTH : 0, end = first;
     json_t *axis, *point;
-    json_array_foreach(over, i, axis) width += column_width(r, "options", text_at(axis, "name"));
+    json_array_foreach(over, i, axis) width += column_width(r, true, text_at(axis, "name"));
     for (; end < json_array_size(columns); end++) {
-        width += column_width(r, "medians", text_of(json_array_get(columns, end)));
+        width += column_width(r, false, text_of(json_array_get(columns, end)));
         if (end > first && width > CELL_WIDTH + 2) break;
     }
-    sheet_table(s, json_array_size(over) + end - first);
+    sheet_table(s, json_array_size(over) + end - first + violated);
     json_array_foreach(over, i, axis) sheet_cell(s, "%s", text_at(axis, "name"));
     for (k = first; k < end; k++) sheet_cell(s, "%s", text_of(json_array_get(columns, k)));
+    if (violated) sheet_cell(s, "violated");
     json_array_foreach(json_object_get(r, "points"), i, point) {
-        const json_t *options = json_object_get(point, "options"), *medians = json_object_get(point, "medians");
-        json_array_foreach(over, k, axis) sheet_cell(s, "%s", text_at(options, text_at(axis, "name")));
-        for (k = first; k < end; k++) {
-            const char *name = text_of(json_array_get(columns, k));
-            sheet_cell(s, "%s",
-                       has(point, "missing") ? "not run" : median_words(name, json_object_get(medians, name)).text);
-        }
+        json_array_foreach(over, k, axis)
+            sheet_cell(s, "%s", text_at(json_object_get(point, "options"), text_at(axis, "name")));
+        for (k = first; k < end; k++)
+            sheet_cell(s, "%s", measure_words(r, point, text_of(json_array_get(columns, k))).text);
+        if (violated) sheet_cell(s, "%lld of %lld", whole_at(point, "violated"), whole_at(point, "runs"));
     }
     sheet_table_end(s, true);
     return end;
 }
 
+/* For each property, the first point whose first violation is of it. */
+static void write_violations(struct sheet *s, const json_t *r) {
+    json_t *named = json_object(), *point, *axis;
+    size_t i, k;
+    json_array_foreach(json_object_get(r, "points"), i, point) {
+        const char *property = text_at(point, "property");
+        struct buffer where = {0};
+        if (!*property || has(named, property)) continue;
+        put_bool(named, property, true);
+        json_array_foreach(json_object_get(r, "over"), k, axis)
+            buffer_printf(&where, "%s=%s, ", text_at(axis, "name"),
+                          text_at(json_object_get(point, "options"), text_at(axis, "name")));
+        sheet_line(s, "%s is violated, first with %sseed %lld", property, buffer_text(&where), whole_at(point, "seed"));
+        buffer_free(&where);
+    }
+    json_decref(named);
+}
+
 /* The label of an axis that shows a measure; the report is its name. */
 void write_measure(struct sheet *s, const json_t *name) {
     const char *unit = figure_unit(text_of(name));
-    sheet_line(s, "%s (%s)", text_of(name), !*unit ? "per run" : !strcmp(unit, "share") ? "share of operations" : unit);
+    sheet_line(s, "%s (%s)", text_of(name), !*unit ? "per run" : unit);
 }
 
 void write_sweep(struct sheet *s, const json_t *r) {
     long long missing = whole_at(r, "rows") - whole_at(r, "done");
-    const json_t *notes = json_object_get(r, "notes");
-    size_t next = 0, leading = has(r, "stale");
-    if (leading) sheet_line(s, "%s", text_of(json_array_get(notes, 0)));
-    sheet_line(s, "%s, %lld seed(s) each: medians, with 95 %% intervals", text_at(r, "protocol"), whole_at(r, "seeds"));
+    const json_t *notes = json_object_get(r, "notes"), *pair = json_object_get(r, "difference");
+    const char *statistic = shows_means(r) ? "means" : "medians";
+    size_t next = 0;
+    if (pair)
+        sheet_line(s, "%s %s minus %s, paired by %lld seed(s): %s, with 95 %% intervals", text_at(pair, "axis"),
+                   text_at(pair, "value"), text_at(pair, "baseline"), whole_at(r, "seeds"), statistic);
+    else
+        sheet_line(s, "%s, %lld seed(s) each: %s, with 95 %% intervals", text_at(r, "protocol"), whole_at(r, "seeds"),
+                   statistic);
     if (missing) sheet_line(s, "%lld of %lld run(s) (are) missing", missing, whole_at(r, "rows"));
-    do next = write_medians(s, r, next);
+    do next = write_estimates(s, r, next);
     while (next < json_array_size(json_object_get(r, "columns")));
-    for (size_t i = leading; i < json_array_size(notes); i++) sheet_line(s, "%s", text_of(json_array_get(notes, i)));
+    write_violations(s, r);
+    for (size_t i = 0; i < json_array_size(notes); i++) sheet_line(s, "%s", text_of(json_array_get(notes, i)));
     if (has(r, "unsaved")) sheet_line(s, "%s", text_at(r, "unsaved"));
     sheet_line(s, "hash %s", text_at(r, "hash"));
 }

@@ -187,6 +187,9 @@ static void write_detector(struct sheet *s, const json_t *r) {
                                                    : "";
     char timeout[128] = "detector_timeout is not used, because the timeout adapts";
     if (!json_is_number(json_object_get(r, "detector_timeout"))) return;
+    if (*kind != '{' && strchr(kind, '('))
+        return sheet_line(s, "detector=%s: detector_interval is %s", kind,
+                          seconds_words(real_at(r, "detector_interval")).text);
     if (!text_lists("phi-exponential bertier", kind))
         text_format(timeout, sizeof timeout, "detector_timeout is %s%s",
                     seconds_words(real_at(r, "detector_timeout")).text, meaning);
@@ -218,9 +221,13 @@ void write_status(struct sheet *s, const json_t *r) {
 void write_node_status(struct sheet *s, const json_t *r) {
     const char *wrong = has(r, "why_down") ? text_at(r, "why_down") : text_at(r, "warning");
     struct buffer cells = {0};
+    json_t *pair;
+    size_t k;
     for (size_t i = 1; i < CELLS_MAX; i++)
         if (*cell_at(r, i, CELL_TEXT))
             buffer_printf(&cells, ", %s %s", cell_at(r, i, CELL_COLUMN), cell_at(r, i, CELL_TEXT));
+    json_array_foreach(json_object_get(r, "_suspicion"), k, pair) buffer_printf(
+        &cells, "%s n%lld %.3g", k ? "," : "; suspicion of", whole_at(pair, "node"), real_at(pair, "level"));
     if (has(r, "_attributes")) buffer_printf(&cells, "; %s", text_at(r, "_attributes"));
     sheet_line(s, "n%lld: %s%s%s%s", whole_at(r, "node"), state_of(r), buffer_text(&cells), *wrong ? "; " : "", wrong);
     buffer_free(&cells);

@@ -152,6 +152,8 @@ static void read_record(const struct live *l, struct record *r) {
     const char *placement = fixed_options_value(&r->keys, "placement");
     if (l->config.protocol && l->config.protocol->versioned)
         add_missing(&r->keys, "dialect", placement ? placement : DIALECT_FIRST);
+    for (const struct option_spec *s = l->config.protocol ? l->config.protocol->options.specs : NULL; s && s->name; s++)
+        if (s->former) add_missing(&r->keys, s->name, s->former);
     add_missing(&r->keys, "shards", "0"); /* earlier releases left these out if they were not used */
     add_missing(&r->keys, "witnesses", "0");
 }

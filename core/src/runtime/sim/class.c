@@ -50,6 +50,7 @@ static void view(void *runtime, uint16_t node, struct node_view *v) {
     const struct host *h = &s->nodes[node].host;
     *v = (struct node_view){0};
     life_view(&s->nodes[node].life, v);
+    if (h->up) detectors_rate(h, clock_mono(&s->nodes[node].clock, s->now), v->heard);
     v->state = h->up && h->instance_count ? h->instances->state : NULL;
     v->busy = sim_busy(runtime, node);
 }

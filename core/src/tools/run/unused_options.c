@@ -20,22 +20,11 @@ static bool is_unused(const struct unused_options *d, const char *option, struct
     return idle;
 }
 
-static bool warns_of_zero(const struct unused_options *d, const char *option) {
-    bool warned = false;
-    for (uint64_t i = 0; i < d->runs && !warned && text_lists("delay jitter", option); i++) {
-        struct cluster *c = d->configure(d->context, i);
-        warned = c && cluster_warn_of_zero(c, option);
-        cluster_free(c);
-    }
-    return warned;
-}
-
 bool unused_options_find(const struct unused_options *d, json_t *given) {
     const char *name;
     json_t *value;
     struct error why;
     json_object_foreach(given, name, value) {
-        if (warns_of_zero(d, name)) return true;
         if (!is_unused(d, name, &why)) continue;
         warning_set("%s", why.text);
         return true;

@@ -179,6 +179,18 @@ static void add_ratios(json_t *root, const struct tally *t) {
     json_object_set_new(root, "ratios", r);
 }
 
+/* The first election would hide what the plan's faults do. Needs an operation that succeeded. */
+static double unavailable_once_served(struct cluster *c) {
+    const struct history *h = cluster_history(c);
+    struct history_tally t = {.from = INT64_MAX, .load = c->tally.load};
+    double values[MEASURES];
+    for (const struct history_operation *op = h->operations; op < h->operations + h->count; op++)
+        if (ending_of(op) == ENDING_OK && op->return_ns < t.from) t.from = op->return_ns;
+    measure_clients(c, &t, 0, values);
+    tally_free(&t);
+    return values[MEASURE_UNAVAILABLE];
+}
+
 static void add_measures(json_t *root, struct cluster *c, const struct tally *t) {
     double values[MEASURES];
     measure_clients(c, &c->tally, 0, values);
@@ -188,7 +200,7 @@ static void add_measures(json_t *root, struct cluster *c, const struct tally *t)
     if (face_of(c->config.protocol)->instances) put_int(root, "chosen", c->tally.all.endings.chosen);
     json_object_set_new(root, "p50", any ? json_real(values[MEASURE_P50]) : json_null());
     json_object_set_new(root, "p99", any ? json_real(values[MEASURE_P99]) : json_null());
-    put_real(root, "unavailable", any ? values[MEASURE_UNAVAILABLE] : (double)cluster_now(c) / 1e9);
+    put_real(root, "unavailable", any ? unavailable_once_served(c) : (double)cluster_now(c) / 1e9);
     if (c->config.protocol->watches) json_object_set_new(root, "unavailable", json_null()); /* nothing was asked */
     put_int(root, "messages", t->with_coordinator + t->among_others);
     put_int(root, "bytes", values[MEASURE_BYTES]);
@@ -246,6 +258,7 @@ static qrt_status load_of(const struct wanted *w, const struct cluster *c, struc
                             : p->values    ? "values"
                             : p->versioned ? "kv"
                                            : c->config.machine->name);
+    load->patience = true;
     load->clients = (uint32_t)w->clients;
     load->operations = (uint64_t)w->operations;
     load->think_ns = json_object_get(w->workload, "rate") ? 0 : 5 * UNIT;

@@ -21,6 +21,7 @@ extern const struct option_table sweep_table;
 struct sweep_run { /* a row that the caller runs */
     int64_t lasts_ns, warmup_ns;
     bool measured; /* at its end */
+    const char *verdict;
     size_t count;
     struct column columns[SWEEP_COLUMNS_MAX];
     double values[SWEEP_COLUMNS_MAX];
@@ -33,6 +34,9 @@ struct sweep *sweep_new(struct bytes spec_json, const struct protocol *own, cons
                         struct error *e);
 /* The rows of a file that any release has saved, as of qrt_sweep_load. Such a sweep runs nothing. */
 struct sweep *sweep_load(const char *path, const char *axes_json, struct error *e);
+/* As of qrt_sweep_difference. It does not depend on s. */
+struct sweep *sweep_difference(const struct sweep *s, const char *axis, const char *value, const char *baseline,
+                               struct error *e);
 /* If a sweep has columns of the caller's own, the caller runs the rows. Returns the new cluster of the next missing
  * row; the caller frees it. NULL: no row is missing, or the cluster cannot be set up (see `e`). */
 struct cluster *sweep_next(struct sweep *s, struct sweep_run *run, struct error *e);
@@ -50,6 +54,8 @@ qrt_status sweep_run(struct sweep *s, int64_t wait_ns, uint64_t *done, uint64_t 
 void sweep_stop(struct sweep *s);
 bool sweep_runs(const struct sweep *s); /* while true, its rows must not be read */
 qrt_status sweep_put(struct sweep *s, uint64_t row, uint64_t hash, const double *values, struct error *e);
+qrt_status sweep_put_verdict(struct sweep *s, uint64_t row, const char *verdict, struct error *e); /* before its row */
+const char *sweep_verdict(const struct sweep *s, uint64_t row); /* as of qrt_sweep_verdict */
 /* Row by row; a hash of 0: it has not run. */
 const double *sweep_values(const struct sweep *s, size_t *rows, size_t *columns);
 const uint64_t *sweep_hashes(const struct sweep *s);

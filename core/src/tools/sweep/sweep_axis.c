@@ -36,6 +36,7 @@ static json_t *plan_of_fault(const char *verb, json_t *value) {
     json_t *directive = json_is_object(value) ? json_copy(value) : json_pack("{s:[O]}", "given", value);
     put_text(directive, "do", verb);
     typed_drop_underscores(directive);
+    typed_direct(directive);
     if (typed_is_now(directive)) put_int(directive, "at", 0);
     return json_pack("{s:[o]}", "directives", directive);
 }

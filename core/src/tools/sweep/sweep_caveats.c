@@ -59,26 +59,18 @@ static void find_absent(const struct history *h, uint8_t function, struct caveat
                               history_function_name(f));
 }
 
-/* Without a warmup, `unavailable` begins at the first success. That hides an outage if clients gave up before. */
-static void find_late_start(const struct history *h, struct caveat *found) {
-    int64_t served = INT64_MAX, gave_up = h->unsent_count ? h->unsent[0] : INT64_MAX;
-    for (size_t i = 0; i < h->count; i++) {
-        const struct history_operation *op = &h->operations[i];
-        if (ending_of(op) == ENDING_OK && op->return_ns < served) served = op->return_ns;
-        bool timed_out = op->outcome == HISTORY_UNKNOWN || op->status == QRT_ETIMEOUT;
-        if (timed_out && history_ended(op) < gave_up) gave_up = history_ended(op);
-    }
-    if (served == INT64_MAX || gave_up >= served) return;
-    found->weight = (double)served / 1e9;
-    text_format(found->text, sizeof found->text,
-                "no operation succeeded in the first %.3g s, and `unavailable` omits that time: give a short warmup",
-                found->weight);
-}
-
 static void find_waits(const struct history *h, struct caveat *found) {
     found->weight = h->waited;
     text_format(found->text, sizeof found->text,
                 "a wait for a key counts as a slow get, or as a failed one: measure put.p99 or put.availability");
+}
+
+static void find_undecided(struct cluster *c, struct caveat *found) {
+    VERDICTS_EACH(p, &c->judged.verdicts) {
+        if (p->verdict != VERDICT_UNKNOWN || p->judge != BY_HISTORY) continue;
+        found->weight = 1;
+        text_format(found->text, sizeof found->text, "%s could not be checked: %.150s", p->name, p->text);
+    }
 }
 
 static void find_impure(const struct cluster *c, struct caveat *found) {
@@ -92,6 +84,7 @@ void caveats_find(struct cluster *c, int64_t warmup_ns, const struct column *col
     memset(found, 0, CAVEATS * sizeof *found);
     find_raised(c, &found[CAVEAT_RAISED]);
     find_impure(c, &found[CAVEAT_IMPURE]);
+    find_undecided(c, &found[CAVEAT_UNDECIDED]);
     find_cut_short(c, &found[CAVEAT_CUT_SHORT]);
     for (size_t i = 0; i < count; i++) {
         if (columns[i].function) find_absent(cluster_history(c), columns[i].function, &found[CAVEAT_ABSENT]);
@@ -99,8 +92,6 @@ void caveats_find(struct cluster *c, int64_t warmup_ns, const struct column *col
         if (has_gets && shows(&columns[i], 1, MEASURE_AVAILABILITY, MEASURE_UNAVAILABLE))
             find_waits(cluster_history(c), &found[CAVEAT_WAITS]);
     }
-    if (!warmup_ns && shows(columns, count, MEASURE_UNAVAILABLE, MEASURE_UNAVAILABLE))
-        find_late_start(cluster_history(c), &found[CAVEAT_LATE_START]);
     if (shows(columns, count, MEASURE_P50, MEASURE_MAX)) find_failures(c, warmup_ns, &found[CAVEAT_FAILURES]);
     if (c->loaded && shows(columns, count, MEASURE_OF_CLIENTS, MEASURE_GOODPUT))
         find_backlog(c, &found[CAVEAT_BACKLOG]);

@@ -48,16 +48,22 @@ static qrt_status load_columns(struct sweep *s, struct error *e) {
     return error_set(e, QRT_ECORRUPT, "the first line of the saved sweep does not list its measures");
 }
 
+qrt_status sweep_read_saved(struct sweep *s, const json_t *axes, struct error *e) {
+    s->seeds = 1;
+    text_format(s->protocol, sizeof s->protocol, "%s",
+                has(s->root, "protocol") ? text_at(s->root, "protocol") : protocol_at(0)->name);
+    return load_axes(s, axes, e) ? e->status : load_columns(s, e);
+}
+
 struct extent { /* of the rows of a file */
     uint64_t first, last, point;
 };
 
-static void extend(void *context, uint64_t point, uint64_t seed, uint64_t hash, const double *values) {
+static void extend(void *context, const struct saved_row *row) {
     struct extent *x = context;
-    (void)hash, (void)values;
-    if (seed < x->first) x->first = seed;
-    if (seed > x->last) x->last = seed;
-    if (point > x->point) x->point = point;
+    if (row->seed < x->first) x->first = row->seed;
+    if (row->seed > x->last) x->last = row->seed;
+    if (row->point > x->point) x->point = row->point;
 }
 
 /* A file does not say which seeds were asked for: the table has all from its lowest to its highest. */
@@ -80,13 +86,10 @@ static qrt_status load_all(struct sweep *s, struct sweep_saved *saved, const jso
     const json_t *axes = json_object_get(saved->head, "axes") ? json_object_get(saved->head, "axes") : given;
     s->root = json_incref(json_object_get(saved->head, "sweep"));
     text_format(s->version, sizeof s->version, "%s", json_string_value(json_object_get(saved->head, "quorate")));
-    s->seeds = 1;
-    text_format(s->protocol, sizeof s->protocol, "%s",
-                has(s->root, "protocol") ? text_at(s->root, "protocol") : protocol_at(0)->name);
-    qrt_status status = load_axes(s, axes, e);
-    if (!status) status = load_columns(s, e);
+    s->unchecked = saved->unchecked;
+    qrt_status status = sweep_read_saved(s, axes, e);
     if (!status) status = load_rows(s, saved, e);
-    memcpy(s->file.change, saved->change, sizeof s->file.change);
+    memcpy(s->mixed, saved->change, sizeof s->mixed);
     if (!status && !axes) warn_of_order(s, saved);
     return status;
 }

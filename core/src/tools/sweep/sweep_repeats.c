@@ -24,41 +24,33 @@ static bool same_measures(const double *a, const double *b, size_t columns) {
     return true;
 }
 
-uint64_t sweep_repeats_compare(struct sweep_repeats *r, uint64_t row, uint64_t hash, const double *values,
-                               const double *saved, size_t columns) {
-    for (size_t i = 0; i < r->count; i++) {
-        uint64_t saved_hash = r->rows[i].hash;
-        if (r->rows[i].row != row || !saved_hash) continue;
-        r->rows[i].hash = 0;
-        r->compared++;
-        r->differing += hash != saved_hash || !same_measures(values, saved, columns);
-        return saved_hash;
-    }
+uint64_t sweep_repeats_wanted(const struct sweep_repeats *r, uint64_t row) {
+    for (size_t i = 0; i < r->count; i++)
+        if (r->rows[i].row == row) return r->rows[i].hash;
     return 0;
 }
 
-bool sweep_repeats_note(const struct sweep_repeats *r, const char *path, const char *change, json_t *notes) {
+bool sweep_repeats_agree(struct sweep_repeats *r, uint64_t row, uint64_t hash, const double *values,
+                         const double *saved, size_t columns) {
+    if (hash != sweep_repeats_wanted(r, row) || !same_measures(values, saved, columns)) return false;
+    for (size_t i = 0; i < r->count; i++)
+        if (r->rows[i].row == row) r->rows[i].hash = 0;
+    r->compared++;
+    return true;
+}
+
+json_t *sweep_repeats_value(const struct sweep_repeats *r) {
+    json_t *rows = json_array();
+    for (size_t i = 0; i < r->count; i++)
+        if (r->rows[i].hash) json_array_append_new(rows, json_integer((json_int_t)r->rows[i].row));
+    return rows;
+}
+
+void sweep_repeats_note(const struct sweep_repeats *r, const char *path, json_t *notes) {
     char text[ERROR_TEXT_MAX];
-    if (r->differing)
-        text_fit(text, sizeof text,
-                 "this result has stale rows from %.150s: %zu of %zu repeated runs gave other results now, because %s. "
-                 "Save to a new file",
-                 path, r->differing, r->compared,
-                 *change ? change : "your code or its data has changed, or it is not deterministic");
-    else if (*change)
-        text_fit(text, sizeof text,
-                 "%.150s has rows from another version of your code: %s. Run the sweep again with a new file", path,
-                 change);
-    else if (r->compared < r->saved)
-        text_fit(text, sizeof text,
-                 "%" PRIu64 " runs come from %.150s, and %zu of them were repeated with the same results; if you "
-                 "have changed your code or its settings, save to a new file",
-                 r->saved, path, r->compared);
-    else
-        return false;
-    bool confirmed = r->saved && r->compared == r->saved; /* the present code gives every row of this result */
-    bool stale = r->differing || (*change && !confirmed);
-    if (stale && r->compared == r->count) warning_set("%s", text);
-    json_array_insert_new(notes, 0, words_value(text));
-    return stale;
+    if (r->compared == r->saved) return;
+    text_fit(text, sizeof text,
+             "%" PRIu64 " runs come from %.150s, and %zu of them were repeated with the same results", r->saved, path,
+             r->compared);
+    json_array_append_new(notes, words_value(text));
 }
