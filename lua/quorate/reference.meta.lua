@@ -46,7 +46,7 @@
 ---@field jump fun(number: integer, buckets: integer): integer the bucket of an integer key, from 0
 ---@field maglev fun(names: any, size: integer?): string[] a table of `size` entries, a prime (65,537); entry hash(key) % size + 1 is the key's node
 ---@field rendezvous_many fun(names: any, keys: integer[]): string[] the node of each integer key
----@field detector fun(kind: any, options: quorate.Options?): quorate.Detector a failure detector: `"phi", { threshold = 8, unit = "ms" }`, or of a labelled `Mixture`
+---@field detector fun(kind: any, options: quorate.Options?): quorate.Detector a failure detector: `"phi", { threshold = 8, unit = "ms" }`, or of a `Mixture` that is labelled, or with `{ healthy = samples, false_alarms = 0.01 }`. A cluster takes it as its `detector`
 ---@field detector_load fun(saved: string): quorate.Detector?, string?, string? from the text of `save`
 ---@field detector_kinds fun(): string[]
 ---@field detector_options fun(kind: any): table[]
@@ -278,6 +278,7 @@
 ---@field first integer
 ---@field time quorate.Seconds
 ---@field warmup quorate.Seconds
+---@field statistic string
 ---@field plan quorate.Plan|string|table
 ---@field workload quorate.Workload|table
 ---@field jobs integer
@@ -426,6 +427,7 @@
 ---@field rejected integer
 ---@field persisted integer
 ---@field suspects integer[]
+---@field suspicion table<integer, number>?
 ---@field warning string
 ---@field why_down string
 ---@field pid integer
@@ -499,6 +501,7 @@
 
 ---@class quorate.SweepResult
 ---@field points table[]
+---@field statistic string
 ---@field columns string[]
 ---@field rows integer
 ---@field seeds integer
@@ -509,6 +512,8 @@
 ---@field commit string
 ---@field seconds number
 ---@field column fun(self, name: string): number[]
+---@field verdicts fun(self): string[]
+---@field difference fun(self, axis: string, value: any?, baseline: any?): quorate.SweepResult
 ---@field to_csv fun(self): string
 
 ---@class quorate.Grade

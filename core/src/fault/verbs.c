@@ -160,10 +160,10 @@ static const struct verb verbs[] = {
      SCOPE_REACH, ASSUMES_NO_PARTITION, .did = "dropped"},
     {FAULT_PARTITION, FAULT_HEAL, FAULT_ONE, "isolate", "isolate", "Cuts one node off from all others.", {NEEDS(ALONE)}},
     {FAULT_CUT, FAULT_RECONNECT, 0, "cut", "cut",
-     "Cuts the link between two nodes, or all links of a node, in both directions. With `from`, `to` or `one_way`, it cuts one direction. Messages that would arrive meanwhile are lost, too.",
+     "Cuts the link between two nodes, or all links of a node, in both directions. With `one_way`, or in a call with `from` or `to`, it cuts one direction. Messages that would arrive meanwhile are lost, too.",
      {NEEDS(LINK), NAMED(ONE_WAY, "false"), END(FROM), END(TO)}, SCOPE_REACH, ASSUMES_NO_PARTITION, .did = "dropped"},
     {FAULT_RECONNECT, 0, 0, "reconnect", "reconnect",
-     "Ends cuts and partitions for the link between two nodes, or for all links of a node. With `from`, `to` or `one_way`, it ends them in one direction.",
+     "Ends cuts and partitions for the link between two nodes, or for all links of a node. It takes a direction as cut does.",
      {NEEDS(LINK), NAMED(ONE_WAY, "false"), END(FROM), END(TO)}, SCOPE_REACH},
     {FAULT_HEAL, 0, 0, "heal", "heal",
      "Ends all partitions and link faults. Crashed nodes stay down, and paused nodes stay paused. Faults that repeat "

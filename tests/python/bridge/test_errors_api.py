@@ -199,7 +199,6 @@ def _own_methods(one: Any) -> list[str]:
 
 
 @pytest.mark.slow(but=["Cluster.aio", "History", "History.aio", "HashRing"])
-@pytest.mark.filterwarnings("ignore:.*only the low 64 bits")
 @pytest.mark.parametrize("shown", OBJECTS)
 def test_every_method_says_what_is_wrong(shown: str) -> None:
     """Each with a fresh object, which it may use up."""
@@ -211,7 +210,6 @@ def test_every_method_says_what_is_wrong(shown: str) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.filterwarnings("ignore:.*only the low 64 bits")
 @pytest.mark.filterwarnings("ignore:.*a number without a unit")
 @pytest.mark.filterwarnings("ignore:.* has no effect ")  # each option is given alone
 def test_every_function_says_what_is_wrong() -> None:

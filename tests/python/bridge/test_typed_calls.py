@@ -124,11 +124,10 @@ def test_floodset_orders_numbers():
         assert c.check().ok
         return answer
 
-    assert decided([10, 9, 100, "!"], order="numbers") == b"9"
+    assert decided([10, 9, 100, "!"]) == b"9"
     assert decided([-1, -2.5, 1e-3], order="numbers") == b"-2.5"
     assert decided([30, 20, 40]) == b"20"
-    with pytest.warns(Warning, match='10 is less than 9: use order="numbers"'):
-        assert decided([9, 95, 10]) == b"10"
+    assert decided([9, 95, 10], order="bytes") == b"10"
 
 
 def test_the_shell_takes_names_and_units(capsys):

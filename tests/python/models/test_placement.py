@@ -279,8 +279,9 @@ def test_keys_may_come_from_pandas_or_a_dict():
     for keys in (column, dict.fromkeys(range(20)).keys(), list(column.to_numpy())):
         assert list(ring.lookup_many(keys)) == list(ring.lookup_many(range(20)))
     assert ring.lookup(column[7]) == ring.lookup(7)
-    with pytest.warns(UserWarning, match="low 64 bits"):
-        ring.lookup(1 << 64)
+    for call in (ring.lookup, lambda key: ring.lookup_many([key]), lambda key: q.jump(key, 3)):
+        with pytest.raises(q.RangeError, match="at most 64 bits"):
+            call(1 << 64)
 
 
 def test_hints_fit_a_hash_ring():

@@ -26,16 +26,21 @@ def test_operations_under_way_are_pending_and_cost_no_availability():
         assert c.load_report().ok == load.operations and "pending" not in str(c.load_report())
 
 
-def test_operations_that_time_out_still_cost_availability():
+def test_operations_that_time_out_cost_their_time():
     with q.Cluster("raft") as c:
+        c.wait_leader()
+        begun = c.now
         c.load(clients=1, operations=30)
+        served = c.now - begun
         c.crash("all")
         c.load(clients=1, operations=10, timeout=0.1)
-        assert (c.measures()["availability"], c.measures()["pending"]) == (0.75, 0)
+        assert c.measures()["availability"] == pytest.approx(served / (c.now - begun))
+        assert (c.check().availability["operations"], c.measures()["pending"]) == (0.75, 0)
 
 
 def test_a_sweep_without_faults_is_always_available():
-    rows = q.sweep("raft", seeds=1, time=0.5, workload={"clients": 4}, measure=["availability", "pending"])
+    load = {"workload": {"clients": 4}, "measure": ["availability", "pending"]}
+    rows = q.sweep("raft", seeds=1, time=0.5, warmup=0.4, **load)
     assert (rows["availability"][0], rows["pending"][0]) == (1, 4)
 
 
@@ -84,7 +89,7 @@ def test_an_endless_load_counts_its_failures_in_an_outage_as_a_long_one_does():
             assert report.goodput == pytest.approx(measures["goodput"])
             assert measures["unavailable"] == pytest.approx(29, abs=0.3)
             found.append(measures["failed"])
-    assert found[0] == pytest.approx(found[1], abs=4) and found[0] > 40
+    assert found[0] == pytest.approx(found[1], rel=0.07) and found[0] > 40
 
 
 def test_goodput_counts_the_time_in_which_a_backlog_built_up():
@@ -111,7 +116,7 @@ def test_a_directive_that_finds_no_leader_is_named(verb: str):
 
 
 def longest_wait(operations):
-    """Cuts time at each begin and end, and adds up the pieces in which an operation is open."""
+    """Cuts time at each begin and end, and joins adjacent pieces in which an operation is open."""
     spans, successes = [], set()
     for op in operations:
         end = op["invoke_ns"] + op["waited_ns"] if op.get("waited_ns") else op["return_ns"]
@@ -120,10 +125,11 @@ def longest_wait(operations):
             successes.add(end)
     waits = [0]
     for a, b in pairwise(sorted({time for span in spans for time in span})):
-        waits[-1] += (b - a) * any(due <= a and b <= end for due, end in spans)
-        if b in successes:
+        is_open = any(due <= a and b <= end for due, end in spans)
+        waits[-1] += (b - a) * is_open
+        if b in successes or not is_open:
             waits.append(0)
-    return max(waits[1:] or waits) / 1e9  # the first wait is the start of the cluster
+    return max(waits) / 1e9
 
 
 @pytest.mark.parametrize("seed", range(8))

@@ -110,12 +110,11 @@ def test_a_dotted_axis_needs_no_quotes_in_toml(tmp_path, capsys):
     assert capsys.readouterr().out.startswith("workload.rate,seed")
 
 
-def test_an_outage_before_the_first_success_is_named():
-    given = {"workload": {"think": "50ms"}, "measure": ["unavailable"]}
-    assert "omits that time" in str(swept(plan=outage(0, 2), **given))
-    assert swept(**given).report["notes"] == []
-    warm = swept(plan=outage(0, 2), warmup=0.01, **given)
-    assert warm.report["notes"] == [] and warm.median("unavailable") > 2
+def test_an_outage_before_the_first_success_counts():
+    given = {"workload": {"think": "50ms"}, "measure": ["unavailable", "first_leader"]}
+    result = swept(plan=outage(0, 2), **given)
+    assert 2 < result["first_leader"][0] < result["unavailable"][0] < result["first_leader"][0] + 0.1
+    assert result.report["notes"] == []
 
 
 def test_waits_among_the_gets_are_named():

@@ -1,4 +1,4 @@
-"""A sweep of the user's code that resumes from a file says whether that code still gives the saved rows."""
+"""A sweep of the user's code resumes from a file only if that code still gives the saved rows."""
 
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -36,16 +36,19 @@ def test_a_changed_class_is_noticed(sweep, monkeypatch, seeds, parts):
     sweep(seeds=2)
     monkeypatch.setattr(Greeter, "times", 3)
     for _ in range(2):
-        with ThreadPoolExecutor(1) as pool, pytest.warns(UserWarning, match="stale rows from .*rows: 2 of"):
-            assert "stale rows" in str(sweep(seeds=seeds, executor=pool if parts else None))
+        with ThreadPoolExecutor(1) as pool, pytest.raises(q.ForeignError, match="rows of another version"):
+            sweep(seeds=seeds, executor=pool if parts else None)
 
 
 @pytest.mark.slow
-def test_a_measure_that_changed_only_for_the_last_point_is_noticed(sweep):
-    fields = {"over": {"nodes": range(1, 11)}, "seeds": 3}
-    sweep("raft", measure=[lambda c: len(c.status().nodes)], **fields)
-    with pytest.warns(UserWarning, match="1 of 8 repeated runs"):
-        sweep("raft", measure=[lambda c: min(len(c.status().nodes), 9)], **fields)
+def test_data_that_changed_only_for_the_last_point_is_noticed(sweep, tmp_path):
+    most = tmp_path / "most"
+    measure = [lambda c: min(len(c.status().nodes), int(most.read_text()))]
+    most.write_text("10")
+    sweep("raft", measure=measure, over={"nodes": range(1, 11)}, seeds=3)
+    most.write_text("9")
+    with pytest.raises(q.ForeignError, match=r"nodes=10: .* other results for seed 3"):
+        sweep("raft", measure=measure, over={"nodes": range(1, 11)}, seeds=3)
 
 
 @pytest.mark.slow(but=["1", "2", "8", "9"])
@@ -70,19 +73,20 @@ def test_a_changed_program_is_noticed(sweep, tmp_path):
     fields = {"nodes": 1, "seeds": 2, "workload": "echo", "measure": ["ok"]}
     assert sweep(program, **fields).hash == sweep(program, **fields).hash
     file.write_text(source.replace("_ok", "_no"))
-    with pytest.warns(UserWarning, match="stale rows"):
+    with pytest.raises(q.ForeignError, match="other results"):
         sweep(program, **fields)
 
 
 def test_lua_notices_a_changed_measure(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     run_lua("""
-        local function notes(score)
+        local function sweep(score)
            local measure = { score = function() return score end }
-           return require("quorate").sweep { seeds = 2, time = 0.1, measure = measure, save = "rows" }.notes
+           return require("quorate").sweep { seeds = 2, time = 0.1, measure = measure, save = "rows" }
         end
-        assert(#notes(1) == 0 and #notes(1) == 0)
-        assert(notes(2)[1]:find "stale rows from rows: 2 of 2")
+        assert(#sweep(1).notes == 0 and #sweep(1).notes == 0)
+        local result, why = sweep(2)
+        assert(not result and why:find "Save to a new file")
     """)
 
 
@@ -93,12 +97,12 @@ def test_lua_notices_a_changed_measure(tmp_path, monkeypatch):
         ("on_start", lambda self: None, "the protocol has changed"),
     ],
 )
-def test_rows_of_two_versions_say_so_first(sweep, monkeypatch, tmp_path, name, value, why):
+def test_a_refusal_says_what_has_changed(sweep, monkeypatch, tmp_path, name, value, why):
     sweep(seeds=range(1, 3))
     monkeypatch.setattr(Greeter, name, value)
-    for again in (lambda: sweep(seeds=range(3, 5)), lambda: q.SweepResult.load(tmp_path / "rows")):
-        with pytest.warns(UserWarning, match=why):
-            assert why in str(again()).splitlines()[0]
+    with pytest.raises(q.ForeignError, match=why):
+        sweep(seeds=range(3, 5))
+    assert len(q.SweepResult.load(tmp_path / "rows")) == 2
 
 
 def test_a_local_class_has_settings_too(sweep):
@@ -107,19 +111,20 @@ def test_a_local_class_has_settings_too(sweep):
 
     sweep(Local, seeds=1)
     Local.times = 3
-    with pytest.warns(UserWarning, match="another version"):
+    with pytest.raises(q.ForeignError, match="another version"):
         sweep(Local, seeds=range(2, 3))
 
 
-def test_the_file_remembers_that_repeated_runs_differed(sweep, tmp_path):
+@pytest.mark.parametrize("jobs", [1, 3])
+def test_no_row_is_saved_if_a_repeated_run_differs(sweep, tmp_path, jobs):
     data, measure = tmp_path / "data", [lambda c: len(data.read_text())]
     data.write_text("a")
-    sweep(seeds=1, measure=measure, jobs=1)
+    sweep(seeds=range(4, 5), measure=measure)
+    saved = (tmp_path / "rows").read_text()
     data.write_text("bb")
-    with pytest.warns(UserWarning, match="stale rows"):
-        sweep(seeds=2, measure=measure, jobs=1)
-    with pytest.warns(UserWarning, match="repeated runs gave other results"):
-        q.SweepResult.load(tmp_path / "rows")
+    with pytest.raises(q.ForeignError, match="other results for seed 4"):
+        sweep(seeds=6, measure=measure, jobs=jobs)
+    assert (tmp_path / "rows").read_text() == saved
 
 
 def test_code_that_saved_no_row_does_not_count(sweep, tmp_path):
@@ -135,8 +140,7 @@ def test_lua_minds_the_functions_of_its_script_and_not_the_rest(tmp_path, monkey
     for seed, message in enumerate(["a", "a", "b"], 1):
         script = f"""local q = require "quorate"
             local protocol = {{ on_start = function(self) self.state = "{message}" end }}
-            q.sweep {{ protocol = protocol, first = {seed}, seeds = 1, time = 0.1, save = "rows" }}
-            print(q.load_sweep "rows")"""
+            print(q.sweep {{ protocol = protocol, first = {seed}, seeds = 1, time = 0.1, save = "rows" }})"""
         Path("script.lua").write_text("-- a comment\n" * seed + script)
         said.append("the protocol has changed" in run_lua("dofile 'script.lua'").stdout.splitlines()[0])
     assert said == [False, False, True]

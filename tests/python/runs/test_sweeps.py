@@ -34,7 +34,7 @@ def test_a_row_is_what_a_cluster_by_hand_comes_to(swept):
     leader.
     """
     frame = swept.to_pandas()
-    assert list(frame.columns) == ["delay", "election_timeout", "seed", "leaderless", "elections", "messages"]
+    assert list(frame.columns) == [*result.over, "seed", "verdict", "leaderless", "elections", "messages"]
     row = frame.iloc[8 * 5 + 2]
     assert (row.delay, row.election_timeout, row.seed) == ("5ms", "200ms", 3)
     with q.Cluster("raft", seed=3, delay="5ms", election_timeout="200ms") as c:
@@ -143,9 +143,10 @@ def test_a_sweep_of_an_earlier_release_is_loaded_but_not_continued(tmp_path):
     swept = q.sweep(save=file, **UNSORTED)
     head, rows = file.read_text().split("\n", 1)
     earlier = {"format": 1, "quorate": "0.2.0", "sweep": json.loads(head)["sweep"]}
-    file.write_text(f"{json.dumps(earlier)}\n{rows}", newline="\n")
+    file.write_text(f"{json.dumps(earlier)}\n{rows.replace(' ok', '')}", newline="\n")
     loaded = q.SweepResult.load(file, axes=["nodes", "delay"])
-    assert loaded.to_csv() == swept.to_csv() and loaded.version == "0.2.0"
+    assert loaded.to_csv() == swept.to_csv().replace(",verdict", "").replace(",ok", "")
+    assert set(loaded.verdicts) == {""} and loaded.version == "0.2.0"
     with pytest.warns(UserWarning, match="read as delay, nodes; .*axes="):
         assert len(q.SweepResult.load(file)) == len(swept)
     with pytest.raises(q.ArgumentError, match="each of the 2 axes"):
@@ -168,7 +169,7 @@ HEAD = '{"format":1,"quorate":"0.3.0","sweep":{"measure":["leaderless"],"over":{
     [
         ("", q.ParseError),
         ("[]\n", q.ParseError),
-        (HEAD.replace('"format":1', '"format":3'), q.NewerError),
+        (HEAD.replace('"format":1', '"format":4'), q.NewerError),
         (HEAD.replace('"leaderless"', "7"), q.CorruptError),
         (HEAD + "0 1 1f 0.5 0.5\n", q.CorruptError),
         (HEAD + "1 1 1f 0.5\n", q.CorruptError),
