@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shutil
+import subprocess
 
 import pytest
 import quorate as q
@@ -48,7 +49,7 @@ def test_a_run_whose_time_stands_still_ends_with_an_error():
 @pytest.mark.filterwarnings("ignore:Quorate 0.11.0 saved")
 def test_a_run_file_keeps_the_meanings_of_its_release(release, delay, order):
     run = {"quorate": release, "format": 2, "protocol": "floodset", "options": {"delay": "0ns"}, "plan": {"directives": []}}
-    options = q.replay({**run, "until": "1ms"}).cluster.status().options
+    options = q.replay({**run, "workload": {"clients": 0}, "until": "1ms"}).cluster.status().options
     assert (options["delay"], options["order"]) == (delay, order)
 
 
@@ -95,16 +96,26 @@ def test_a_directory_keeps_its_order(tmp_path):
         q.Cluster("floodset", order="numbers", **live)
 
 
+@pytest.fixture(name="nodes")
+def _nodes(tmp_path):
+    yield from by_hand(tmp_path, ('protocol = "floodset"', 'bound = "200ms"', 'order = "bytes"'))
+
+
 @pytest.mark.slow
-def test_a_standalone_node_takes_the_order_of_its_data_or_its_peers(tmp_path):
-    with by_hand(tmp_path, ('protocol = "floodset"', 'bound = "200ms"', 'order = "bytes"')) as nodes:
-        with nodes.connect() as r:
-            r.propose("1")
-        nodes.file.write_text(nodes.file.read_text().replace('order = "bytes"', ""))
-        for node in (2, 3):
-            nodes.kill(node)
-        shutil.rmtree(tmp_path / "data/n3")
-        nodes.start(2)
-        nodes.start(3, "--lost-data")
-        for member in (tmp_path / f"data/n{node}/member" for node in (2, 3)):
-            assert eventually(lambda file=member: file.exists() and 'order = "bytes"' in file.read_text())
+def test_a_standalone_node_takes_the_order_of_its_data_or_its_peers(nodes, tmp_path):
+    members = [tmp_path / f"data/n{node}/member" for node in (1, 2, 3)]
+
+    def agree():
+        return all(file.exists() and 'order = "bytes"' in file.read_text() for file in members)
+
+    with nodes.connect() as r:
+        r.propose("1")
+    assert eventually(agree)
+    nodes.file.write_text(nodes.file.read_text().replace('order = "bytes"', ""))
+    for node in (2, 3):
+        nodes.kill(node)
+    shutil.rmtree(tmp_path / "data/n3")
+    subprocess.run(nodes.command("format", 3), check=True, capture_output=True)
+    nodes.start(2)
+    nodes.start(3)
+    assert eventually(agree)

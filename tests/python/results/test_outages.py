@@ -86,7 +86,6 @@ def with_majority(c: q.Cluster) -> float:
 
 
 @pytest.mark.slow
-@pytest.mark.long
 @pytest.mark.parametrize("nodes", [1, 2, 3, 4, 5])
 def test_availability_and_fail_overs_add_up_to_the_binomial_formula(nodes):
     up = 4 / (4 + 2)

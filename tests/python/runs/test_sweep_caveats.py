@@ -43,7 +43,7 @@ def test_a_latency_comes_with_the_failures_that_it_omits():
 
 
 def test_a_backlog_and_a_late_directive_are_named():
-    given = {"workload": {"rate": 100}, "measure": ["availability"]}
+    given = {"workload": {"rate": 100}, "measure": ["ok"]}
     assert swept(**given).report["notes"] == []
     backlog, late = swept(plan=q.Plan().at(1, "crash", node="all").at(5, "heal"), **given).report["notes"]
     assert "due at 5 s" in late and "never began" in backlog

@@ -93,6 +93,8 @@ void caveats_find(struct cluster *c, int64_t warmup_ns, const struct column *col
             find_waits(cluster_history(c), &found[CAVEAT_WAITS]);
     }
     if (shows(columns, count, MEASURE_P50, MEASURE_MAX)) find_failures(c, warmup_ns, &found[CAVEAT_FAILURES]);
-    if (c->loaded && shows(columns, count, MEASURE_OF_CLIENTS, MEASURE_GOODPUT))
-        find_backlog(c, &found[CAVEAT_BACKLOG]);
+    bool counts = shows(columns, count, MEASURE_OF_CLIENTS, MEASURE_PENDING) ||
+                  shows(columns, count, MEASURE_P50, MEASURE_MAX) ||
+                  shows(columns, count, MEASURE_GOODPUT, MEASURE_GOODPUT);
+    if (c->loaded && counts) find_backlog(c, &found[CAVEAT_BACKLOG]);
 }
