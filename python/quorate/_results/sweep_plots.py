@@ -110,7 +110,9 @@ def _by_point(result: SweepResult, values: list[Any]) -> Any:
 
 def _marks(result: SweepResult) -> Any:
     """For each setting, what it means if it has no value."""
-    return _by_point(result, ["not run" if point.get("missing") else "never" for point in result.report["points"]])
+    return _by_point(
+        result, ["not run" if point.get("missing") else "never" for point in result.report["points"]]
+    )
 
 
 def _violated(result: SweepResult) -> Any:
@@ -151,7 +153,9 @@ def draw_points(result: SweepResult, ax: Any, name: str, against: str | None, ca
             _cross(ax, places[crossed], middle[at][crossed])
         if labelled:
             for text, *point in zip(names[~absent], places[~absent], middle[at][~absent], strict=True):
-                ax.annotate(text, point, xytext=(5, 5), textcoords="offset points", color=colour, size="small")
+                ax.annotate(
+                    text, point, xytext=(5, 5), textcoords="offset points", color=colour, size="small"
+                )
         if absent.any():
             rows += 1
             style = {"y": 1 - ROW * (rows - 0.3), "va": "center", "color": colour}
@@ -191,7 +195,9 @@ def _part_labels(ax: Any) -> None:
     frame, taken = ax.get_window_extent(), []
     for text in (one for one in ax.texts if isinstance(one, Annotation)):
         for x, y in [*CORNERS, CORNERS[0]]:
-            text.set(position=(4 * x, 4 * y), ha="left" if x > 0 else "right", va="bottom" if y > 0 else "top")
+            text.set(
+                position=(4 * x, 4 * y), ha="left" if x > 0 else "right", va="bottom" if y > 0 else "top"
+            )
             box = text.get_window_extent()
             if frame.contains(*box.min) and frame.contains(*box.max) and not box.count_overlaps(taken):
                 break

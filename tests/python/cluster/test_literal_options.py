@@ -45,11 +45,20 @@ def test_a_run_whose_time_stands_still_ends_with_an_error():
         q.sweep(seeds=1, workload={"clients": 1}, **INSTANT)
 
 
-@pytest.mark.parametrize(("release", "delay", "order"), [("0.11.0", "profile", "bytes"), (q.__version__, "0ns", "numbers")])
+@pytest.mark.parametrize(
+    ("release", "delay", "order"), [("0.11.0", "profile", "bytes"), (q.__version__, "0ns", "numbers")]
+)
 @pytest.mark.filterwarnings("ignore:Quorate 0.11.0 saved")
 def test_a_run_file_keeps_the_meanings_of_its_release(release, delay, order):
-    run = {"quorate": release, "format": 2, "protocol": "floodset", "options": {"delay": "0ns"}, "plan": {"directives": []}}
-    options = q.replay({**run, "workload": {"clients": 0}, "until": "1ms"}).cluster.status().options
+    run = {
+        "quorate": release,
+        "format": 2,
+        "protocol": "floodset",
+        "options": {"delay": "0ns"},
+        "until": "1ms",
+    }
+    run |= {"plan": {"directives": []}, "workload": {"clients": 0}, "events_min": 1}
+    options = q.replay(run).status().options
     assert (options["delay"], options["order"]) == (delay, order)
 
 
@@ -98,7 +107,7 @@ def test_a_directory_keeps_its_order(tmp_path):
 
 @pytest.fixture(name="nodes")
 def _nodes(tmp_path):
-    yield from by_hand(tmp_path, ('protocol = "floodset"', 'bound = "200ms"', 'order = "bytes"'))
+    yield from by_hand(tmp_path, ('protocol = "floodset"', "[options]", 'bound = "200ms"', 'order = "bytes"'))
 
 
 @pytest.mark.slow

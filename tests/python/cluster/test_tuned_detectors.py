@@ -78,7 +78,9 @@ def test_false_suspicions_follow_the_closed_form():
     fields = {"nodes": 2, "seeds": 4, "time": 20, "plan": q.Plan().loss(0.3, at=0)}
     result = q.sweep("heartbeat", over={"detector": detectors}, measure=["false_suspicions"], **fields)
     assert result.over == {"detector": ["timeout(timeout=0.03s)", "timeout(timeout=0.05s)"]}
-    assert list(result.mean("false_suspicions")) == pytest.approx([2000 * 0.7 * 0.3**k for k in (1, 2)], rel=0.08)
+    assert list(result.mean("false_suspicions")) == pytest.approx(
+        [2000 * 0.7 * 0.3**k for k in (1, 2)], rel=0.08
+    )
 
 
 def test_the_suspicion_of_a_crashed_node_is_not_false():
@@ -93,7 +95,9 @@ def test_the_suspicion_of_a_crashed_node_is_not_false():
 @pytest.mark.parametrize("rate", [0.1, 0.01])
 def test_healthy_samples_alone_give_the_rate_of_false_alarms(rate):
     draw = random.Random(1)
-    fitted, held, fresh = ([(draw.expovariate(1), draw.random()) for _ in range(n)] for n in (300, 5000, 5000))
+    fitted, held, fresh = (
+        [(draw.expovariate(1), draw.random()) for _ in range(n)] for n in (300, 5000, 5000)
+    )
     mixture = q.GaussianMixture(components=2, dimensions=2).fit(fitted)
     detector, alarms = q.MixtureDetector(mixture, healthy=held, false_alarms=rate), 0
     for time, sample in enumerate(fresh):

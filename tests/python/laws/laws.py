@@ -312,6 +312,8 @@ def reports_agree_with_each_other(script, plain):
     same([node.node for node in nodes], c.nodes, "nodes")
     same(load.operations, load.ok + load.failed + load.unknown + load.pending, "operations")
     need(all(value is None or value >= 0 for value in c.measures().values()), "a measure is negative")
+    need((c.measures()["availability"] or 0) <= 1, "the availability is above 1")
+    need((c.measures()["unavailable"] or 0) <= c.now, "an outage is longer than the run")
     down = {node.node for node in nodes if not node.up}
     crashed = {n for row in c.faults() if row["ongoing"] and row["fault"] == "crash" for n in row["nodes"]}
     need(crashed == down or (crashed < down and script.mentions("leak", "wear", "damaged")), "crashes differ")

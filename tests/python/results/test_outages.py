@@ -27,7 +27,9 @@ def measured(protocol: Any = "raft", measure: Any = MEASURES, **given: Any) -> d
 )
 def test_a_node_that_is_down_for_eight_of_ten_seconds(load):
     plan = q.Plan().crash(1, at=1, for_=8)
-    found = measured(nodes=1, time=10, plan=plan, workload=load, measure=[*MEASURES, "put.availability"], **FAST)
+    found = measured(
+        nodes=1, time=10, plan=plan, workload=load, measure=[*MEASURES, "put.availability"], **FAST
+    )
     assert found["unavailable"] == pytest.approx(8.05, abs=0.15)
     assert found["availability"] == pytest.approx(0.19, abs=0.02)
     assert found["put.availability"] == pytest.approx(0.19, abs=0.04)

@@ -61,7 +61,7 @@ def test_faults_name_the_nodes_that_were_hit_whatever_is_recorded(record):
         (lambda c: c.crash(2, "wiped"), lambda c: c.restart(2), "crash n2, disk wiped"),
         (lambda c: c.pause(2), lambda c: c.resume("all"), "pause n2"),
         (lambda c: c.partition([[1, 2], [3]]), lambda c: c.heal(), "partition n1 n2 | n3"),
-        (lambda c: c.isolate(2), lambda c: c.reconnect(from_=2), "partition n2 | n1 n3"),
+        (lambda c: c.isolate(2), lambda c: c.reconnect(2), "partition n2 | n1 n3"),
         (lambda c: c.cut((1, 2)), lambda c: c.reconnect((2, 1)), "cut between n1 and n2"),
         (lambda c: c.cut((1, 2), one_way=True), lambda c: c.reconnect(from_=1), "cut from n1 to n2"),
         (lambda c: c.loss(0.05), lambda c: c.loss(0), "loss 5 %"),

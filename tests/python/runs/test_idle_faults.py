@@ -209,7 +209,6 @@ def test_zero_warns_of_the_figure_of_the_profile(option, figure):
 
 def test_a_directive_says_in_which_directions_it_acts():
     with q.Cluster() as c:
-        with pytest.warns(match="cuts both directions"):
-            c.cut(from_=1, to=2)
-        c.cut(from_=1, to=3, one_way=True)
+        c.cut((1, 2))
+        c.cut(from_=1, to=3)
         assert [row["says"] for row in c.check().directives] == ["cut between n1 and n2", "cut from n1 to n3"]

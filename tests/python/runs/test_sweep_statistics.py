@@ -92,7 +92,9 @@ def test_each_row_has_the_verdict_of_its_check(tmp_path):
         checked = q.sweep("primary-backup", measure=[violates], executor=pool, **BUGGY)
     assert list(checked["violates"]) == [0, 0, 1, 1]
     for result in (plain, checked, q.SweepResult.load(tmp_path / "rows"), pickle.loads(pickle.dumps(plain))):
-        assert result and result.verdicts == list(result.to_pandas()["verdict"]) == ["ok"] * 2 + ["violated"] * 2
+        assert (
+            result and result.verdicts == list(result.to_pandas()["verdict"]) == ["ok"] * 2 + ["violated"] * 2
+        )
         assert "2 of 2" in str(result) and f"is violated, first with bug={BUG}, seed 1" in str(result)
     assert plain.difference("bug").verdicts == ["violated"] * 2
     figure = pytest.importorskip("matplotlib.figure").Figure()
@@ -142,11 +144,15 @@ def test_lua_prints_the_same():
     fields = {"over": {"nodes": [3, 5]}, "seeds": 3, "time": 0.5, "statistic": "mean"}
     result = q.sweep(**fields)
     said = run_lua("""
-        local result = require("quorate").sweep { over = { nodes = { 3, 5 } }, seeds = 3, time = 0.5, statistic = "mean" }
+        local q = require "quorate"
+        local result = q.sweep { over = { nodes = { 3, 5 } }, seeds = 3, time = 0.5, statistic = "mean" }
         print(result)
         print(result:difference "nodes")
         print(result:difference("nodes", 3, 5))
         print(table.concat(result:verdicts(), " "))
     """).stdout
     differences = [result.difference("nodes"), result.difference("nodes", 3, 5)]
-    assert said.splitlines() == "\n".join(map(str, [result, *differences, " ".join(result.verdicts)])).splitlines()
+    assert (
+        said.splitlines()
+        == "\n".join(map(str, [result, *differences, " ".join(result.verdicts)])).splitlines()
+    )

@@ -34,7 +34,7 @@ def test_a_row_is_what_a_cluster_by_hand_comes_to(swept):
     leader.
     """
     frame = swept.to_pandas()
-    assert list(frame.columns) == [*result.over, "seed", "verdict", "leaderless", "elections", "messages"]
+    assert list(frame.columns) == [*swept.over, "seed", "verdict", "leaderless", "elections", "messages"]
     row = frame.iloc[8 * 5 + 2]
     assert (row.delay, row.election_timeout, row.seed) == ("5ms", "200ms", 3)
     with q.Cluster("raft", seed=3, delay="5ms", election_timeout="200ms") as c:
