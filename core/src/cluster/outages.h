@@ -27,19 +27,19 @@ struct gaps {
     size_t next;    /* the first of them, as far as it was sought */
 };
 
-struct outages { /* begins as zero */
-    int64_t from;       /* earlier time does not count */
-    int64_t seen;       /* clients were observed until then */
-    int64_t unobserved; /* between `from` and `seen` */
-    int64_t pause;      /* the longest time without a request that is a part of the load */
-    int64_t load;       /* when the latest load began */
+struct outages {                      /* begins as zero */
+    int64_t from;                     /* earlier time does not count */
+    int64_t seen;                     /* clients were observed until then */
+    int64_t unobserved;               /* between `from` and `seen` */
+    int64_t pause;                    /* the longest time without a request that is a part of the load */
+    int64_t load;                     /* when the latest load began */
     struct gaps of[HISTORY_LAST + 1]; /* by enum history_function; 0: of all operations */
 };
 
 /* The clients at some moment. */
 struct demand {
     int64_t time;
-    int64_t oldest;  /* when the oldest operation that had not ended before was invoked; INT64_MAX: there is none */
+    int64_t oldest;  /* when the oldest operation that had not ended before was invoked; INT64_MAX: all had ended */
     int64_t waiting; /* history.waiting_ns */
 };
 

@@ -181,7 +181,7 @@ static const struct refusal REFUSALS[] = {
     WITH(MESSAGE_FAULTS, LIVE,
          "'{this}' needs a simulated cluster: a live message has arrived before anybody can name it; use 'loss' or 'delay'"),
     WITH(LIES, CUSTOM,
-         "'lie' does not know the fields of the messages of {protocol}: write a node that lies, and give it in byzantine=; "
+         "'lie' does not know the fields of the messages of {protocol}: write a Byzantine node, and give it in byzantine=; "
          "'corrupt' damages bytes"),
     WITH(AIMED_FAULTS, LIVE, "'on' needs a simulated cluster: a live node has gone on before a fault can reach it; use 'at'"),
     WITH(GRACEFUL_STOPS, NO_SERVER,

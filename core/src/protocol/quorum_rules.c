@@ -87,7 +87,7 @@ static qrt_status parse_flexible(const char *text, struct quorum_rule *rule, str
         return error_set(
             e, QRT_EINVAL,
             "a read quorum of %u and a write quorum of %u of %u nodes need not overlap: %u + %u is not more than %u; "
-            "no cluster runs such a rule, but lesson 10 shows what it breaks, with raft and bug=\"even-quorum\"",
+            "no cluster runs such a rule, but lesson 10 shows what it breaks",
             read, write, n, read, write, n);
     rule->size[QUORUM_READ] = (uint16_t)read;
     rule->size[QUORUM_WRITE] = (uint16_t)write;

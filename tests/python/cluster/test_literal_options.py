@@ -90,9 +90,10 @@ def test_a_custom_protocol_refuses_lie():
         q.sweep(Echo, over={"lie": [{"node": 1, "probability": 1}]}, seeds=1)
 
 
-def test_a_refused_quorum_names_the_protocol_of_its_bug():
-    with pytest.raises(q.ArgumentError, match='raft and bug="even-quorum"'):
+def test_a_refused_quorum_suggests_no_bug_of_another_protocol():
+    with pytest.raises(q.ArgumentError, match="need not overlap") as refusal:
         q.Cluster("paxos", nodes=4, quorum="flexible:2,2")
+    assert "bug=" not in str(refusal.value)
 
 
 @pytest.mark.slow
