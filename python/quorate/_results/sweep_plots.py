@@ -15,6 +15,7 @@ from weakref import WeakKeyDictionary
 import numpy as np
 from matplotlib.text import Annotation
 from matplotlib.ticker import AutoLocator, ScalarFormatter
+from matplotlib.transforms import Bbox
 
 from quorate._results.catalogue import options, protocols
 from quorate._results.display import report_text
@@ -26,6 +27,7 @@ if TYPE_CHECKING:
 
 LOGARITHMIC = 100  # an axis is, if its largest value is so many times its smallest
 LETTERS = 64  # of labels that fit side by side on an axis
+WIDE = 4.5  # the inches of such an axis; a narrower one holds fewer
 ROW = 0.07  # the height of a row of marks above the data, as a share of the axes
 SIDE_BY_SIDE = 0.4  # the width that the points of one name share
 MARKERS = "osDvPX"  # one for each round of colours
@@ -80,7 +82,8 @@ class Scale:
         elif axis.get_scale() == "linear":  # forget the ticks of an earlier sweep
             axis.set(major_locator=AutoLocator(), major_formatter=ScalarFormatter())
         drawn, across = self._drawn(), axis.axis_name == "x"
-        room = (max(map(len, self.labels)) + 1 if across else 3) / LETTERS
+        inches = axis.axes.bbox.width / axis.axes.figure.dpi
+        room = ((max(map(len, self.labels)) + 1) * max(1, WIDE / inches) if across else 3) / LETTERS
         crowded = any(np.diff(drawn) < room * (np.ptp(drawn) + (not self.numeric)))
         own_ticks = not (crowded and self.numeric)
         if own_ticks:
@@ -108,11 +111,16 @@ def _by_point(result: SweepResult, values: list[Any]) -> Any:
     return np.array(values).reshape([len(values) for values in result.over.values()])
 
 
-def _marks(result: SweepResult) -> Any:
-    """For each setting, what it means if it has no value."""
-    return _by_point(
-        result, ["not run" if point.get("missing") else "never" for point in result.report["points"]]
-    )
+def _marks(result: SweepResult, *names: str | None) -> Any:
+    """For each setting, what it means if it has no value of these measures."""
+    needs_all = result.statistic == "mean" or "difference" in result.report
+
+    def mark(point: Mapping[str, Any]) -> str:
+        lacking = max(point.get("lacking", {}).get(name, 0) for name in names)
+        partly = needs_all and 0 < lacking < point["runs"]
+        return "not run" if point.get("missing") else "not always" if partly else "never"
+
+    return _by_point(result, [mark(point) for point in result.report["points"]])
 
 
 def _violated(result: SweepResult) -> Any:
@@ -128,7 +136,7 @@ def draw_points(result: SweepResult, ax: Any, name: str, against: str | None, ca
     """See :meth:`quorate.SweepResult.plot`."""
     *others, scale = map(Scale, result.report["over"])
     shared, joined = bool(ax.lines), scale.join(ax)
-    middle, (low, high), marks = _values(result, name), result.interval(name), _marks(result)
+    middle, (low, high), marks = _values(result, name), result.interval(name), _marks(result, name, against)
     known = [x for x in np.ravel([middle, low, high]) if np.isfinite(x)]
     bottom, top = 1.1 * min([0, *known]), 1.1 * max([0, *known]) or 1
     choices = list(product(*(range(len(other.labels)) for other in others)))
@@ -161,7 +169,7 @@ def draw_points(result: SweepResult, ax: Any, name: str, against: str | None, ca
             style = {"y": 1 - ROW * (rows - 0.3), "va": "center", "color": colour}
             if against:  # such a setting has no place on either axis
                 text = f"{marks[at][absent][0]}: {literal(scale.name)} {', '.join(names[absent])}"
-                ax.text(0.02, s=text, transform=ax.transAxes, **style)
+                ax.text(0.02, s=text, size="small", transform=ax.transAxes, **style)
             for place, mark in () if against else zip(places[absent], marks[at][absent], strict=True):
                 ax.text(place, s=mark, ha="center", transform=ax.get_xaxis_transform(), **style)
     if against:
@@ -190,10 +198,11 @@ def _cross(ax: Any, x: Any, y: Any) -> None:
 
 
 def _part_labels(ax: Any) -> None:
-    """Moves the label of each point to a corner inside the axes, where it covers no other label."""
+    """Moves the label of each point to a corner inside the axes, where it covers no label or point."""
     ax.figure.draw_without_rendering()
-    frame, taken = ax.get_window_extent(), []
-    for text in (one for one in ax.texts if isinstance(one, Annotation)):
+    frame, texts = ax.get_window_extent(), [one for one in ax.texts if isinstance(one, Annotation)]
+    taken = [Bbox([ax.transData.transform(text.xy)] * 2).padded(3 * ax.figure.dpi / 72) for text in texts]
+    for text in texts:
         for x, y in [*CORNERS, CORNERS[0]]:
             text.set(
                 position=(4 * x, 4 * y), ha="left" if x > 0 else "right", va="bottom" if y > 0 else "top"
@@ -235,16 +244,15 @@ def _title(result: SweepResult) -> str:
 def draw_heatmap(result: SweepResult, ax: Any, name: str) -> None:
     """See :meth:`quorate.SweepResult.heatmap`."""
     rows, columns = map(Scale, result.report["over"])
-    middle, marks = _values(result, name), _marks(result)
+    middle, marks = _values(result, name), _marks(result, name)
     cells = ax.pcolormesh(columns.edges(), rows.edges(), middle[np.ix_(rows.order, columns.order)])
     for row, column in np.argwhere(np.isnan(middle)):
         ax.text(columns.places[column], rows.places[row], marks[row, column], ha="center", va="center")
     row, column = np.nonzero(_violated(result))
     if len(row):
         _cross(ax, columns.places[column], rows.places[row])
-        ax.legend(fontsize="small", loc="upper center", bbox_to_anchor=(0.5, -0.2))
     columns.label(ax.xaxis)
     rows.label(ax.yaxis)
     ax.grid(False)
-    ax.set_title(_title(result), fontsize="medium")
+    ax.set_title(_title(result) + f"\ncross: {VIOLATED}" * bool(len(row)), fontsize="medium")
     ax.figure.colorbar(cells, ax=ax, label=_measure_label(result, name))
