@@ -19,10 +19,10 @@ from typing import Any
 
 ROOT = Path(__file__).resolve().parents[1]
 HASHES = {  # as Linux prints them; a test compares them with the development build
-    "readme": "cc08cc3f30836cae",
+    "readme": "b94f7b9a2b13a4fc",
     "demo": "ead61a87dac13bc0",
-    "campaign": "73868f37636a636a",
-    "own": "ba470ca8270ae6bc",
+    "campaign": "ca94ac2cd057a2ab",
+    "own": "b563f0d087da42df",
 }
 STATIC = ("libzmq", "libsodium", "libjansson", "liblua")
 LINUX_ONLY = (

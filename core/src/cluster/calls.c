@@ -136,7 +136,7 @@ static const struct {
 
 #define MISTAKES "false_suspicions false_suspicion false_positives false_alarms suspicions mistakes"
 #define COUNT_MISTAKES(c) \
-    "count the rows of " c "tell() whose `says` begins with \"suspects\"; " c "plot() marks the false suspicions"
+    "with a detector, " c "measures() has `false_suspicions`; " c "tell() has each suspicion, and " c "plot() marks the false ones"
 
 /* Guesses that no single name answers. They come before synonyms. Without `lua`, Lua gets no such advice. */
 static const struct {

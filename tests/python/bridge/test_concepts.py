@@ -21,7 +21,7 @@ GUESSES = [  # in Python, in Lua, and a part of the answer
     ('q.Cluster("versions", copies={})', 'q.cluster { "versions", copies = {} }', "'copies' takes text"),
     ("q.Cluster(lease_duration=1)", "q.cluster { lease_duration = 1 }", "a similar one is 'lease'"),
     ('q.Cluster("2pc", colour=1)', 'q.cluster { "2pc", colour = 1 }', "`quorate options 2pc`"),
-    ('q.sweep(measure=["colour"])', 'q.sweep { measure = { "colour" } }', "detection_time, operations"),
+    ('q.sweep(measure=["colour"])', 'q.sweep { measure = { "colour" } }', "detection_time, false_susp"),
     ('q.Plan().at(1, "drop")', 'c:apply(q.plan():at(1, "drop"))', "lose drops"),
     ("c.drop()", "c:drop()", "lose drops"),
     ("c.plot_failover_time()", "c:plot_failover_time()", "measures()"),

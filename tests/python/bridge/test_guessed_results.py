@@ -68,7 +68,6 @@ TEXTBOOK = [
         "_ = c:diagnose().false_suspicions",
         "tell()",
     ),
-    ({}, "c.measures().false_suspicions", "_ = c:measures().false_suspicions", "tell()"),
     ({}, "c.measures()['false_positives']", None, "tell()"),
     ({}, "c.measures().messages", None, "['messages']"),
     ({}, "c.client(node=1)", None, 'c.value(1, "x")'),
@@ -90,7 +89,7 @@ TEXTBOOK = [
         {},
         "q.Cluster(nodes=4, quorum='flexible:2,2')",
         "assert(q.cluster {nodes = 4, quorum = 'flexible:2,2'})",
-        'bug="even-quorum"',
+        "lesson 10",
     ),
     ({}, "q.Cluster(q.textbook.ChandyLamport).snapshot()", None, "a timer starts the snapshot"),
     (

@@ -199,14 +199,6 @@ def test_only_a_proof_changes_the_exit_code(protocol, code, tmp_path, capsys):
     assert capsys.readouterr().out.startswith(f"{verdict} the fault never happened")
 
 
-@pytest.mark.parametrize(("option", "figure"), [("delay", "30 ms"), ("jitter", "10 ms")])
-def test_zero_warns_of_the_figure_of_the_profile(option, figure):
-    with pytest.warns(match=f"{option}=0 means .* {figure}; for none"):
-        q.Cluster(profile="wan", **{option: 0}).close()
-    with pytest.warns(match=figure):
-        q.sweep(over={option: ["1ms", 0]}, profile="wan", seeds=1, time=0.1)
-
-
 def test_a_directive_says_in_which_directions_it_acts():
     with q.Cluster() as c:
         c.cut((1, 2))

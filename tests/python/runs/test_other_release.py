@@ -147,7 +147,8 @@ def old_rows():
     head, *rows = Path("rows").read_text().splitlines()
     head = json.loads(head) | {"quorate": "0.8.0", "runs": {"revision": 5, "fixes": 0}, "revision": 4}
     head["sweep"]["options"]["revision"] = "5"
-    rows = [row.rpartition(" ")[0] + " 7" for row in rows]
+    head["format"] = 1
+    rows = [row.rsplit(" ", 2)[0] + " 7" for row in rows]
     Path("rows").write_text(text := "\n".join([json.dumps(head), *rows, "1 3 cut sho"]))
     yield
     assert Path("rows").read_text() == text
