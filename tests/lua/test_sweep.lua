@@ -14,7 +14,7 @@ local result = assert(sweep { "leaderless", "elections" })
 assert(#result.points == 2 and result.rows == 12 and #result:column "elections" == 12)
 local median, low, high = table.unpack(result.points[1].medians.leaderless)
 assert(low <= median and median <= high)
-assert(result:to_csv():match "^delay,seed,leaderless,elections\n1ms,1,")
+assert(result:to_csv():match "^delay,seed,verdict,leaderless,elections\n1ms,1,ok,")
 assert(tostring(result):match "medians, with 95 %% intervals")
 
 local own = assert(sweep { "elections", lead = function(c)

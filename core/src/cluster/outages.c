@@ -58,7 +58,8 @@ static void follow(struct outages *o, struct demand d, int64_t pause) {
 static void count_end(struct outages *o, const struct history *h, const struct history_operation *op,
                       uint8_t function) {
     struct gaps *g = &o->of[function];
-    g->since = gap_start(g, h, function, history_ended(op));
+    int64_t ended = history_ended(op); /* a request of that instant comes later, unless it is this one */
+    g->since = gap_start(g, h, function, most(ended - 1, op->invoke_ns));
     g->open = true;
     if (ending_of(op) != ENDING_OK) return;
     end_gap(g, (struct period){g->since, op->return_ns}, o->from);

@@ -12,7 +12,8 @@
 static int by_end(const void *a, const void *b, void *context) {
     const struct history_operation *operations = context;
     int64_t x = history_ended(&operations[*(const size_t *)a]), y = history_ended(&operations[*(const size_t *)b]);
-    return (x > y) - (x < y);
+    uint64_t first = operations[*(const size_t *)a].return_order, second = operations[*(const size_t *)b].return_order;
+    return x != y ? (x > y) - (x < y) : (first > second) - (first < second);
 }
 
 static int64_t later_of(int64_t a, int64_t b) {
