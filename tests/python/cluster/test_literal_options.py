@@ -116,7 +116,7 @@ def test_a_standalone_node_takes_the_order_of_its_data_or_its_peers(nodes, tmp_p
     members = [tmp_path / f"data/n{node}/member" for node in (1, 2, 3)]
 
     def agree():
-        return all(file.exists() and 'order = "bytes"' in file.read_text() for file in members)
+        return all(file.exists() and b'order = "bytes"' in file.read_bytes() for file in members)
 
     with nodes.connect() as r:
         r.propose("1")
