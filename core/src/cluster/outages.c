@@ -51,8 +51,10 @@ static void follow(struct outages *o, struct demand d, int64_t pause) {
     o->seen = most(busy, asked);
     if (asked - busy <= pause) return;
     o->unobserved += most(asked, o->from) - most(busy, o->from);
-    for (struct gaps *g = o->of; g <= o->of + HISTORY_LAST; g++)
+    for (struct gaps *g = o->of; g <= o->of + HISTORY_LAST; g++) {
         if (g->open) end_gap(g, (struct period){g->since, busy}, o->from);
+        g->served = asked; /* no gap reaches back into that time */
+    }
 }
 
 static void count_end(struct outages *o, const struct history *h, const struct history_operation *op,

@@ -124,7 +124,8 @@ def values_of(option, folder):
         return ["false" if option["default"] == "true" else "true"]
     if option["choices"]:
         return [choice for choice in option["choices"].split("|") if choice != option["default"]]
-    usual, low, high = number_of(option["default"]), option["low"], option["high"]
+    default = option["default"].replace("profile", "0")
+    usual, low, high = number_of(default), option["low"], option["high"]
     some = [usual * 2, usual / 2, max(low * 100, 0.01 if option["unit"] == "s" else 1), low, high]
     if option["type"] in ("integer", "size"):
         some = [int(value) for value in some]
@@ -488,6 +489,7 @@ LARGER = {
         "measure": ["elections"],
         "time": 2,
         "warmup": 0.5,
+        "statistic": "mean",
         "plan": q.Plan().at(0.4, "crash", node="leader"),
         "workload": {"clients": 2},
         "byzantine": {3: Waits},

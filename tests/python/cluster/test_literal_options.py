@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import shutil
-import subprocess
-
 import pytest
 import quorate as q
-from live_support import by_hand, eventually
+from live_support import ByHand, by_hand, eventually
+from quorate.remote import node_command
 
 INSTANT = {"delay": 0, "jitter": 0, "disk": "memory"}
 
@@ -106,26 +104,28 @@ def test_a_directory_keeps_its_order(tmp_path):
         q.Cluster("floodset", order="numbers", **live)
 
 
+class Unset(ByHand):
+    """The cluster file of n3 does not set the order."""
+
+    def command(self, verb, node, *options):
+        other = self.file.with_name("unset.toml")
+        other.write_text(self.file.read_text().replace('order = "bytes"', ""))
+        return node_command(verb, other if node == 3 else self.file, node, *options)
+
+
 @pytest.fixture(name="nodes")
 def _nodes(tmp_path):
-    yield from by_hand(tmp_path, ('protocol = "floodset"', "[options]", 'bound = "200ms"', 'order = "bytes"'))
+    yield from by_hand(
+        tmp_path, ('protocol = "floodset"', "[options]", 'bound = "200ms"', 'order = "bytes"'), Unset
+    )
 
 
 @pytest.mark.slow
-def test_a_standalone_node_takes_the_order_of_its_data_or_its_peers(nodes, tmp_path):
-    members = [tmp_path / f"data/n{node}/member" for node in (1, 2, 3)]
-
-    def agree():
-        return all(file.exists() and b'order = "bytes"' in file.read_bytes() for file in members)
-
+def test_a_standalone_node_takes_the_order_of_its_peers_and_keeps_it(nodes, tmp_path):
     with nodes.connect() as r:
-        r.propose("1")
-    assert eventually(agree)
-    nodes.file.write_text(nodes.file.read_text().replace('order = "bytes"', ""))
-    for node in (2, 3):
-        nodes.kill(node)
-    shutil.rmtree(tmp_path / "data/n3")
-    subprocess.run(nodes.command("format", 3), check=True, capture_output=True)
-    nodes.start(2)
-    nodes.start(3)
-    assert eventually(agree)
+        for _ in range(2):
+            assert eventually(lambda: r.status().nodes[2].ready)
+            assert b'order = "bytes"' in (tmp_path / "data/n3/member").read_bytes()
+            nodes.kill(3)
+            assert eventually(lambda: not r.status().nodes[2].up)
+            nodes.start(3)

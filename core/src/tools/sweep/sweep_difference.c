@@ -44,10 +44,12 @@ static qrt_status find_pairing(const struct sweep *s, const char *axis, const ch
         return e->status;
     }
     const struct axis *a = &s->axes[p->axis];
-    if (value && baseline) return find_place(a, value, &p->value, e) ? e->status : find_place(a, baseline, &p->baseline, e);
+    if (value && baseline)
+        return find_place(a, value, &p->value, e) ? e->status : find_place(a, baseline, &p->baseline, e);
     if (!value && !baseline && a->count == 2) return QRT_OK;
-    return error_set(e, QRT_EINVAL, "the axis '%.60s' has %zu value(s): name a value, and the baseline to subtract from it",
-                     axis, a->count);
+    return error_set(e, QRT_EINVAL,
+                     "the axis '%.60s' has %zu value(s): name a value, and the baseline to subtract from it", axis,
+                     a->count);
 }
 
 /* A violation, else an unknown verdict. */
@@ -82,8 +84,8 @@ static qrt_status shape_difference(struct sweep *d, const struct sweep *s, struc
     memcpy(d->measures, s->measures, sizeof d->measures);
     memcpy(d->version, s->version, sizeof d->version);
     memcpy(d->mixed, s->mixed, sizeof d->mixed);
-    d->difference = json_pack("{s:s, s:O, s:O}", "axis", a->name, "value", json_array_get(a->labels, p.value), "baseline",
-                              json_array_get(a->labels, p.baseline));
+    d->difference = json_pack("{s:s, s:O, s:O}", "axis", a->name, "value", json_array_get(a->labels, p.value),
+                              "baseline", json_array_get(a->labels, p.baseline));
     d->unchecked = s->unchecked;
     d->by_means = true;
     d->first = s->first;
