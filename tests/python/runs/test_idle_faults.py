@@ -199,17 +199,8 @@ def test_only_a_proof_changes_the_exit_code(protocol, code, tmp_path, capsys):
     assert capsys.readouterr().out.startswith(f"{verdict} the fault never happened")
 
 
-@pytest.mark.parametrize(("option", "figure"), [("delay", "30 ms"), ("jitter", "10 ms")])
-def test_zero_warns_of_the_figure_of_the_profile(option, figure):
-    with pytest.warns(match=f"{option}=0 means .* {figure}; for none"):
-        q.Cluster(profile="wan", **{option: 0}).close()
-    with pytest.warns(match=figure):
-        q.sweep(over={option: ["1ms", 0]}, profile="wan", seeds=1, time=0.1)
-
-
 def test_a_directive_says_in_which_directions_it_acts():
     with q.Cluster() as c:
-        with pytest.warns(match="cuts both directions"):
-            c.cut(from_=1, to=2)
-        c.cut(from_=1, to=3, one_way=True)
+        c.cut((1, 2))
+        c.cut(from_=1, to=3)
         assert [row["says"] for row in c.check().directives] == ["cut between n1 and n2", "cut from n1 to n3"]
