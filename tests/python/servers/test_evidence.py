@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from program_support import LONG, virtual
+from verdict_support import finds_nothing
 
 pytestmark = [virtual, pytest.mark.slow]
 IDLE = {"command": "sleep 1000", "ready": "true"}
@@ -102,7 +103,7 @@ def test_a_failed_test_names_a_replica_that_was_down():
 def test_a_restart_policy_covers_a_leak(policy, restarts):
     test = CALL + "quorate-fault leak web within=1; sleep 2; quorate-fault wait_ready web timeout=2"
     result = checked(q.Server(services={"web": IDLE | {"restart": policy}}, test=test), time_limit=9)
-    assert result.workload["restarts"] == restarts and result.ok == bool(restarts)
+    assert result.workload["restarts"] == restarts and finds_nothing(result) == bool(restarts)
 
 
 @pytest.mark.parametrize(("restarts", "idle"), [(1, False), (2, True)])

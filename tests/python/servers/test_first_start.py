@@ -9,6 +9,7 @@ import quorate as q
 from lua_support import run_lua
 from program_support import virtual
 from quorate._runs.campaigns import campaign_spec, run_file
+from verdict_support import finds_nothing
 
 pytestmark = [virtual, pytest.mark.slow]
 TEST = "bash -c ': </dev/tcp/{address}/1' 2>/dev/null || :; sleep 1"
@@ -53,7 +54,7 @@ def test_a_correct_server_passes_and_the_points_count():
 @pytest.mark.parametrize("nemesis", ["kill", "kill-all"])
 def test_a_pass_with_an_odd_seed_lists_the_points_that_it_has_not_tried(nemesis):
     result = checked(server(), seed=1, nemesis=nemesis)
-    assert result.verdict == "ok"
+    assert finds_nothing(result)
     assert set(result.workload["crash_points"]["all_missed"]) == {f"right after {point}" for point in POINTS}
 
 
@@ -103,7 +104,7 @@ def test_the_load_waits_and_each_start_has_the_whole_timeout():
     slow = server(f"sleep 50; {ROBUST}", ready="sleep 25; [ -e {folder}/db/count ]")
     result = checked(slow, nodes=3)
     first, *later = result.workload["faults"]
-    assert result.verdict == "ok" and "right after" in first["effect"] and first["start"] > 100
+    assert finds_nothing(result) and "right after" in first["effect"] and first["start"] > 100
     assert later and all(fault["start"] > first["start"] + 50 for fault in later)
     assert result.workload["disks"]["cuts"] == 0
 

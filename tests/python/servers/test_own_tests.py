@@ -8,6 +8,7 @@ import quorate as q
 from lua_support import run_lua
 from program_support import PROGRAMS, virtual
 from quorate.cli import main
+from verdict_support import finds_nothing
 
 pytestmark = virtual
 IDLE = {"command": "sleep 1000", "ready": "true", "start_timeout": 5}
@@ -77,7 +78,7 @@ def test_a_test_that_ends_early_says_which_faults_it_missed():
 @pytest.mark.slow
 def test_a_test_may_outlast_the_faults():
     result = checked(CALL + "sleep 8", "sleep 4", nemesis="pause")
-    assert result.verdict == "ok" and result.time > 12 and result.workload["faults"][-1]["end"] < 5
+    assert finds_nothing(result) and result.time > 12 and result.workload["faults"][-1]["end"] < 5
 
 
 @pytest.mark.slow(but=["has not ended", "no server"])
@@ -117,7 +118,7 @@ def test_a_test_that_does_not_end_is_hung_or_long(test, check, overdue, says):
 @pytest.mark.slow
 def test_a_test_that_waits_passes_with_a_longer_time_limit():
     assert "or --time-limit if it is meant to wait" in str(checked(CALL + "sleep 90"))
-    assert checked(CALL + "sleep 90", time_limit=100).verdict == "ok"
+    assert finds_nothing(checked(CALL + "sleep 90", time_limit=100))
 
 
 @pytest.mark.slow(but=["script"])

@@ -3,6 +3,7 @@
 import pytest
 import quorate as q
 from program_support import PROGRAMS, virtual
+from verdict_support import finds_nothing
 
 pytestmark = [virtual, pytest.mark.slow]
 SHORT = {"workload": "lin-kv", "nodes": 1, "concurrency": 2, "time_limit": 3, "rate": 20, "recovery": 1}
@@ -95,4 +96,4 @@ def test_a_full_disk_says_how_many_calls_it_refused(call, refused):
         c.load()
         result = c.check()
     assert f"fill n0; the disk refused {refused} call" in str(result)
-    assert result.verdict == "ok" and not result.idle
+    assert finds_nothing(result) and not result.idle

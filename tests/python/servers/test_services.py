@@ -245,7 +245,7 @@ def test_faults_after_the_time_limit_are_healed_before_the_check():
 def test_the_time_limit_ends_the_faults_of_the_test_only_beside_a_nemesis():
     test = "quorate-fault crash db; sleep 5; ! quorate-fault wait_ready db timeout=0.1"
     result = run(test, check="quorate-fault wait_ready timeout=0.1; date +%S", time_limit=1)
-    assert result.ok and not caveat(result) and not caveat(result, "partly-checked"), result
+    assert finds_nothing(result) and not caveat(result) and not caveat(result, "partly-checked"), result
     assert log("test").endswith("08\n")  # after the start of db, and the recovery
     result = run(test, time_limit=1, nemesis="pause-worker")
     assert result.verdict == "unknown" and "raise time_limit" in caveat(result, "partly-checked")
@@ -335,7 +335,7 @@ def test_lua_defines_services():
         local server = q.server {{ services = {{ web = idle, db = idle }}, test = test }}
         local plan = q.plan():crash("web", {{ at = 1 }})
         local found = q.campaign {{ protocol = server, seeds = 1, plan = plan }}
-        assert(found.ok and found.directives[2].says == "crash web-2")
+        assert(not found.violations[1] and found.directives[2].says == "crash web-2")
         assert(found.directives[3].says == "pause db-2")
     """)
 
@@ -348,7 +348,7 @@ def test_wait_ready_runs_the_command_again(init):
         "quorate-fault wait_ready; sleep 2; quorate-fault wait_ready timeout=1 || quorate-fault wait_ready;"
     )
     restart = "quorate-fault crash db grace=20; quorate-fault restart db;"
-    assert run(f"{waits} date +%S; {restart} {waits} date +%S", {"db": db}).ok
+    assert finds_nothing(run(f"{waits} date +%S; {restart} {waits} date +%S", {"db": db}))
     late = "quorate-fault: db is not ready after 1 s: its command 'ready' does not succeed"
     assert log("test").splitlines() == [late, "06", late, "12"]
     assert log("db").count("once") == len(init)
@@ -390,7 +390,8 @@ def test_a_loopback_socket_refuses_other_hosts(kind, address, shared, ok):
     web = {"command": "python3 -S web.py", "ready": "bash -c ': </dev/tcp/localhost/80'"}
     test = f"bash -ec 'exec >/dev/{kind}/web/80; echo; sleep 1; echo'"
     result = checked(q.Server(services={"web": web}, test=test, shared_localhost=shared))
-    assert result.ok == ok and ("listens only on localhost (127.0.0.1:80)" in str(result)) != ok, result
+    assert finds_nothing(result) == ok, result
+    assert ("listens only on localhost (127.0.0.1:80)" in str(result)) != ok, result
 
 
 def test_the_help_lists_the_faults():
@@ -413,12 +414,13 @@ def test_a_fault_that_reaches_no_link_is_a_caveat(options):
 
 
 @slow
-@pytest.mark.parametrize(("leader", "code"), [("false", 3), ("[ $(date +%S) -gt 8 ]; echo n0", 0)])
-def test_a_leader_command_must_work_after_the_recovery(leader, code):
+@pytest.mark.parametrize(("leader", "works"), [("false", False), ("[ $(date +%S) -gt 8 ]; echo n0", True)])
+def test_a_leader_command_must_work_after_the_recovery(leader, works, capsys):
     fields = {**IDLE, "ready": "true", "test": CALL + "sleep 4", "leader": leader}
     Path("app.toml").write_text("".join(f"{name} = {json.dumps(text)}\n" for name, text in fields.items()))
     flags = ["--nemesis=kill-leader", "--time-limit=4", "--seeds=2", "--jobs=1", "--node-count=2"]
-    assert main(["test", "--server=app.toml", *flags]) == code
+    assert main(["test", "--server=app.toml", *flags]) == 3  # no server answers
+    assert ("not even after the recovery" in capsys.readouterr().out) != works
 
 
 @pytest.mark.slow
@@ -438,7 +440,7 @@ def test_the_name_of_a_service_leads_to_each_replica(host):
 
 @slow
 def test_an_edited_hosts_file_stays():
-    assert run(f"echo 127.1.0.1 mine >>/etc/hosts; {CALL} grep mine /etc/hosts").ok
+    assert finds_nothing(run(f"echo 127.1.0.1 mine >>/etc/hosts; {CALL} grep mine /etc/hosts"))
 
 
 def test_a_service_calls_the_test_back():
@@ -462,7 +464,7 @@ def test_a_service_that_is_named_like_a_role_restarts_without_a_warning():
 def test_a_restart_policy_applies_after_an_io_error():
     db = {"command": "while sleep 0.3; do echo x >>f; sync f; done", "restart": "on-failure:2"}
     result = run("quorate-fault wear db eio=sync for=3; sleep 4", {"db": db})
-    assert result.ok and result.workload["restarts"] == {"db": 2}
+    assert finds_nothing(result) and result.workload["restarts"] == {"db": 2}
 
 
 @slow
