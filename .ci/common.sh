@@ -103,6 +103,6 @@ other_python() {
     # One call of micromamba at a time: they share a cache.
     [[ -x $prefix/bin/python ]] || flock build micromamba create -y -q -p "$prefix" -c conda-forge "python=$version" pip ||
         skip "conda-forge has no Python $version here"
-    "$prefix/bin/python" -m pip install -q --no-compile --root-user-action ignore cffi shtab cloudpickle numpy pytest || return
+    "$prefix/bin/python" -m pip install -q --no-compile --root-user-action ignore cffi cloudpickle shtab tqdm numpy pytest || return
     PYTHONPATH=$PWD/python "$prefix/bin/python" -m pytest -q -p no:cacheprovider --basetemp "$prefix/tmp" "$@"
 }

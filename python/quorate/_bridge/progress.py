@@ -1,5 +1,5 @@
-"""Shows the progress of long calls. A terminal gets the call's own line, or else tqdm's bar, if tqdm is
-installed. A notebook gets one line, which keeps its final state, so that an exported notebook reads well.
+"""Shows the progress of long calls. A terminal gets tqdm's bar, or the call's own line. A notebook gets one
+line, which keeps its final state, so that an exported notebook reads well.
 """
 
 from __future__ import annotations
@@ -7,8 +7,7 @@ from __future__ import annotations
 import os
 import sys
 import time
-import warnings
-from collections.abc import Callable, Generator
+from collections.abc import Generator
 from contextlib import closing
 from typing import Any, TypeVar, cast
 
@@ -69,28 +68,6 @@ class Line:
         self._display.update(self._data(), raw=True)
 
 
-class Redrawn:
-    """One line of a terminal, redrawn a few times a second and erased at the end."""
-
-    def __init__(self, text: Callable[[], str]) -> None:
-        self.n = 0.0
-        self._text, self._width, self._due = text, 0, time.monotonic()
-
-    def _draw(self, text: str) -> None:
-        self._width = max(self._width, len(text))
-        print(f"\r{text.ljust(self._width)}\r", end="", file=sys.stderr, flush=True)
-
-    def update(self, more: float) -> None:
-        """Shows the current text."""
-        if time.monotonic() >= self._due:
-            self._due = time.monotonic() + Line.PAUSE
-            self._draw(self._text())
-
-    def close(self) -> None:
-        """Erases the line."""
-        self._draw("")
-
-
 class Progress:
     """Reports progress: ``with Progress("run", total, "s") as p: p.update(done)``.
 
@@ -120,8 +97,8 @@ class Progress:
             return
         if self._bar is None:
             self._bar = self._open()
-        if self._bar is not None:
-            self._bar.update(done - self._bar.n)
+        self._bar.desc = self.text or self._what
+        self._bar.update(done - self._bar.n)
 
     def through(self, steps: Generator[int | None, None, T]) -> T:
         """Runs a generator to its end, and returns its result. It yields how much is done, or None after each
@@ -143,15 +120,10 @@ class Progress:
     def _open(self) -> Any:
         if _notebook():
             return Line(self._what, self._total, self._unit)
+        from tqdm import tqdm
+
         if self.text:
-            return Redrawn(lambda: self.text)
-        try:
-            with warnings.catch_warnings():
-                warnings.simplefilter("ignore")  # tqdm warns if widgets are missing; a text bar is fine
-                from tqdm.auto import tqdm
-        except ImportError:
-            self._disabled = True
-            return None
+            return tqdm(desc=self.text, leave=False, bar_format="{desc}", miniters=0)
         seconds = WITH_END if self._total else WITHOUT_END
         form = seconds if self._unit == "s" else None
         total = self._total or None

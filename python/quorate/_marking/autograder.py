@@ -37,7 +37,7 @@ cd /autograder
 apt-get update
 apt-get install -y python3-venv libjansson4 libsodium23 libzmq5
 python3 -m venv venv
-venv/bin/pip install cffi shtab
+venv/bin/pip install cffi cloudpickle shtab tqdm
 find source/library -name 'quorate-*' -exec chmod +x {{}} +
 
 # An empty submission shows now whether Quorate and the exam load on this image.

@@ -148,14 +148,13 @@ def _sent(function: PropertyFunction) -> Any:
 
 
 def _pickled(code: object, name: str) -> bytes:
-    try:
-        import cloudpickle
+    import cloudpickle
 
+    try:
         return bytes(cloudpickle.dumps(code))
     except Exception as error:
         raise UnsupportedError(
-            f"{name} cannot be sent to another process ({error}): "
-            "put it into the exam's file, or pip install cloudpickle"
+            f"{name} cannot be sent to another process ({error}): put it into the exam's file"
         ) from None
 
 

@@ -1,6 +1,6 @@
 """What a process and its descendants have used.
 
-Without /proc, a submission counts as asleep if it has used no CPU since the last list, and is not runnable.
+Without /proc, a submission counts as asleep if it has used no CPU since the last list.
 On Windows, one that is stopped inside a long C call gets no source line in its message.
 """
 
@@ -9,9 +9,10 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Collection
+from contextlib import suppress
 from typing import NamedTuple
 
-from quorate._system import PROC_FILES, system
+from quorate._system import PROC_FILES, PSUTIL
 
 COUNTED = PROC_FILES  # elsewhere there is only a list of all processes
 LIST_PERIOD = 0.2  # seconds between two such lists, which are costly
@@ -73,6 +74,19 @@ class Families:
         """The family has ended, and a new process may get its id."""
 
 
+def _listed(root: int) -> dict[int, tuple[float, int]]:
+    """The processor time and the resident bytes of a process and of its descendants, by their ids."""
+    import psutil
+
+    found = {}
+    with suppress(psutil.Error):  # a process may end at any time
+        first = psutil.Process(root)
+        for one in (first, *first.children(recursive=True)):
+            with suppress(psutil.Error):
+                found[one.pid] = sum(one.cpu_times()[:2]), one.memory_info().rss
+    return found
+
+
 class ListedFamilies(Families):
     """The same without /proc. The time in the queue for a processor is unknown there, so a family counts as
     ready if it has worked since the last list.
@@ -89,21 +103,15 @@ class ListedFamilies(Families):
         if passed < LIST_PERIOD:
             return
         self._listed += passed
-        listed = {one[0]: one[1:] for one in system.processes()}
-        parents = {pid: one[0] for pid, one in listed.items() if pid not in roots}
-        self._roots, new = {}, {pid: pid for pid in roots if pid in listed}
-        while new:
-            self._roots |= new
-            new = {pid: new[parent] for pid, parent in parents.items() if parent in new}
-        before, self._work = self._work, {pid: listed[pid][1] for pid in self._roots}
-        usage = {}
+        before, self._work, self._roots = self._work, {}, {}
         for root in roots:
-            members = self.members(root)
+            members = _listed(root) if PSUTIL else {}
+            self._roots |= dict.fromkeys(members, root)
+            self._work |= {pid: work for pid, (work, _) in members.items()}
             more = sum(max(self._work[pid] - before.get(pid, 0), 0) for pid in members)
             more = more if members else min(passed, 2 * LIST_PERIOD) / UNCOUNTED_FACTOR
-            work, ready = self.usage(root).work + more, more > 0 or any(listed[pid][2] for pid in members)
-            usage[root] = Usage(work, work, ready, max((listed[pid][3] for pid in members), default=0))
-        self._usage = usage
+            work, memory = self.usage(root).work + more, max((size for _, size in members.values()), default=0)
+            self._usage[root] = Usage(work, work, more > 0, memory)
 
     def usage(self, root: int) -> Usage:
         return self._usage.get(root, Usage(ready=True))

@@ -33,7 +33,7 @@ class _Task:
 
         parcel = None
         if not self._by_name or not home_of(sys.modules["__main__"]):
-            with suppress(Exception):  # cloudpickle is missing, or the code uses a file or a lock
+            with suppress(Exception):  # code that uses a file or a lock cannot be copied
                 parcel = parcel_of(self._call)
         parcel = parcel or parcel_of(self._call, "nothing")
         if self._by_name:

@@ -10,11 +10,21 @@ if sys.platform == "win32":
 else:
     from quorate._system import posix as system
 
-__all__ = ["BROWSER", "FORKS", "PROC_FILES", "THREAD_CLOCKS", "relative_path", "split_place", "system"]
+__all__ = [
+    "BROWSER",
+    "FORKS",
+    "PROC_FILES",
+    "PSUTIL",
+    "THREAD_CLOCKS",
+    "relative_path",
+    "split_place",
+    "system",
+]
 
 BROWSER = sys.platform == "emscripten"  # one thread, and no processes
 FORKS = sys.platform == "linux"  # on macOS, libraries of the system may crash in a forked process
 PROC_FILES = sys.platform == "linux" and os.path.exists("/proc/self/stat")
+PSUTIL = sys.platform in ("win32", "darwin")  # it lists the processes there
 THREAD_CLOCKS = sys.platform == "linux"  # a thread can read the processor time of another
 
 if BROWSER:

@@ -98,23 +98,3 @@ def kill_family(root: int, members: Iterable[int]) -> None:
     for pid in (-root, *set(members) - {root}):
         with suppress(OSError):
             os.kill(pid, KILL)
-
-
-def processes() -> list[tuple[int, int, float, bool, int]]:
-    """Of each process: its id, its parent's, its processor time, whether it is ready to work, and its
-    resident bytes. Empty if the system does not tell.
-    """
-    import subprocess
-
-    columns = [word for name in ("pid", "ppid", "time", "state", "rss") for word in ("-o", f"{name}=")]
-    try:
-        done = subprocess.run(["/bin/ps", "-A", *columns], capture_output=True, env={}, check=False)
-    except OSError:
-        return []
-    found = []
-    for line in done.stdout.decode("ascii", "replace").splitlines():
-        with suppress(ValueError):
-            pid, parent, clock, state, kib = line.split()
-            seconds = sum(float(part) * 60**i for i, part in enumerate(reversed(clock.split(":"))))
-            found.append((int(pid), int(parent), seconds, state[0] in "RDU", int(kib) * 1024))
-    return found

@@ -91,26 +91,3 @@ def stop(process: Popen[bytes]) -> None:
 
 def kill_family(root: int, members: Iterable[int]) -> None:
     """The job of `confine` does that when the root is killed."""
-
-
-def processes() -> list[tuple[int, int, float, bool, int]]:
-    import ctypes
-    import struct
-
-    query, needed = ctypes.WinDLL("ntdll").NtQuerySystemInformation, ctypes.c_ulong(1 << 19)
-    for _ in range(4):  # the list may grow between two calls
-        table = ctypes.create_string_buffer(2 * needed.value)
-        if query(5, table, len(table), ctypes.byref(needed)) >= 0:  # SystemProcessInformation
-            break
-    else:
-        return []
-    found, born, place, step = [], {}, 0, -1
-    while step:  # each SYSTEM_PROCESS_INFORMATION has 256 bytes, and then 80 for each thread
-        step, threads, began, user, kernel, pid, parent, memory = struct.unpack_from(
-            "II24x3q24xQQ48xQ", table, place
-        )
-        states = {struct.unpack_from("68xI", table, place + 256 + 80 * i)[0] for i in range(threads)}
-        found.append((pid, parent, (user + kernel) / 1e7, bool(states & {1, 2, 3, 7}), memory))
-        born[pid], place = began, place + step
-    # The id of a parent that has ended stays in the table, and a younger process may have that id now.
-    return [(one[0], 0, *one[2:]) if born.get(one[1], 0) > born[one[0]] else one for one in found]

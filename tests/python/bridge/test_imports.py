@@ -12,6 +12,7 @@ import quorate as q
 
 # An editable install has already loaded some modules, so it counts up to four fewer.
 SLOW = {"asyncio", "ssl", "subprocess", "random", "logging", "tempfile", "numpy", "pandas", "IPython", "tqdm"}
+SLOW |= {"cloudpickle", "psutil"}
 CODES = {
     "import": ("import quorate", 35),
     "cluster": ("import quorate as q; q.Cluster", 90),

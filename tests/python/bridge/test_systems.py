@@ -8,6 +8,7 @@ import os
 import subprocess
 import sys
 import threading
+import time
 
 import pytest
 import quorate as q
@@ -41,7 +42,6 @@ threads_only = pytest.mark.skipif(HAS_PROCESSES, reason="needs a build whose liv
 @pytest.fixture
 def echo(tmp_path, monkeypatch):
     """A class of a module that a worker could import. Workers are not forked."""
-    pytest.importorskip("cloudpickle")
     monkeypatch.setattr(workers, "FORKS", False)
     monkeypatch.setattr(sys, "path", list(sys.path))
     (tmp_path / "own_echo.py").write_text(ECHO)
@@ -91,9 +91,9 @@ def test_a_loop_is_cut_without_the_clocks_of_threads(monkeypatch):
 def test_a_family_is_counted_from_lists_of_processes(monkeypatch):
     """A grandchild works and ends; its time stays. Then the system gives no list."""
     monkeypatch.setattr(usage, "LIST_PERIOD", 0)
-    root, child, stranger = (5, 1, 1.0, False, 10), (6, 5, 0.0, False, 30), (9, 1, 50.0, True, 99)
-    lists = [[root, child, (7, 6, 2.0, False, 20), stranger], [root, child, stranger], []]
-    monkeypatch.setattr(system, "processes", iter(lists).__next__)
+    lists = [{5: (1.0, 10), 6: (0.0, 30), 7: (2.0, 20)}, {5: (1.0, 10), 6: (0.0, 30)}, {}]
+    monkeypatch.setattr(usage, "PSUTIL", True)
+    monkeypatch.setattr(usage, "_listed", lambda root, rest=iter(lists): next(rest))
     families, seen = usage.ListedFamilies(), []
     for _ in lists[:2]:
         families.look([5])
@@ -105,11 +105,11 @@ def test_a_family_is_counted_from_lists_of_processes(monkeypatch):
     assert families.usage(5).work > 3
 
 
-@pytest.mark.skipif(os.name == "posix" and not os.path.exists("/bin/ps"), reason="there is no ps")
 def test_a_hand_in_is_stopped_without_proc(tmp_path, monkeypatch):
     monkeypatch.setattr(processes, "COUNTED", False)
-    (_, parent, _, _, memory) = next(one for one in system.processes() if one[0] == os.getpid())
-    assert parent == os.getppid() and 2**20 < memory < 2**36
+    monkeypatch.setattr(usage, "PSUTIL", True)
+    work, memory = usage._listed(os.getppid())[os.getpid()]
+    assert 0 < work <= time.process_time() + 0.1 and 2**20 < memory < 2**36
     file = tmp_path / "Müller" / "schläft.py"
     file.parent.mkdir()
     file.write_text("import time\ntime.sleep(300)\n")

@@ -16,7 +16,6 @@ def press_at_the_first_report(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_a_terminal_shows_the_states(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]):
-    pytest.importorskip("tqdm")
     monkeypatch.setattr(progress, "PATIENCE", 0)
     monkeypatch.setattr(progress, "_watched", lambda: True)
     assert main(["explore", "paxos", "a", "b"]) == 0

@@ -139,7 +139,6 @@ def test_a_class_of_main_travels_by_value_and_dies_with_its_owner():
     """As in a notebook, the class has no file and uses a global. kill -9 of the owner leaves no
     interpreter.
     """
-    pytest.importorskip("cloudpickle")
     with subprocess.Popen(
         [sys.executable, "-c", OWNER], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
     ) as owner:
@@ -154,7 +153,6 @@ def test_a_class_of_main_travels_by_value_and_dies_with_its_owner():
 @pytest.mark.slow
 def test_a_class_of_a_file_that_cannot_be_imported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     """As `quorate grade FILE.py` loads it: by value, with the module's globals."""
-    pytest.importorskip("cloudpickle")
     file = tmp_path / "homework.py"
     file.write_text(
         textwrap.dedent(
@@ -195,9 +193,6 @@ def test_what_cannot_be_is_said(monkeypatch: pytest.MonkeyPatch, tmp_path: Path)
 
     with pytest.raises(q.UsageError, match="the class Local cannot be handed to the interpreters"):
         live(Local)
-    monkeypatch.setitem(sys.modules, "cloudpickle", None)
-    with pytest.raises(q.UnsupportedError, match=r"pip install \"quorate\[live\]\""):
-        live(Local)
     monkeypatch.setenv("LIVE_PROTOCOLS_FAIL", "1")
     with pytest.raises(q.QuorateError, match=r"node 1 cannot start: .*the module does not like it here"):
         live(Notebook)
@@ -215,13 +210,12 @@ def test_what_cannot_be_is_said(monkeypatch: pytest.MonkeyPatch, tmp_path: Path)
 
 def test_code_that_travels_by_value_keeps_its_place():
     """Packed code keeps its file and line, so that tracebacks show them."""
-    pytest.importorskip("cloudpickle")
     made = pickle.loads(livenode.pack(lambda: lambda: 1))
     assert made.__code__.co_filename == made().__code__.co_filename == __file__
 
 
 def test_packing_by_name_where_that_works():
-    """A class of an importable module is packed by name, and needs no cloudpickle."""
+    """A class of an importable module is packed by name."""
     assert len(livenode.pack(Notebook)) < 80
 
 

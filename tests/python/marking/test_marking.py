@@ -247,7 +247,6 @@ def test_time_without_a_processor_does_not_count(monkeypatch):
 def test_a_path_is_graded_apart_with_any_property(tmp_path):
     unordered = NODE + PROPOSE + "self.reply(ticket, ''.join(set('abcdefgh')))\n"
     (file,) = write(tmp_path, {"orders.py": unordered})
-    pytest.importorskip("cloudpickle")
     here = os.getpid()
     grade = q.grade(file, properties=[lambda run: os.getpid() != here], **SHORT)
     assert grade["<lambda>"].points == 1 and "differs" in grade["determinism"].text

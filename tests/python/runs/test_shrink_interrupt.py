@@ -3,10 +3,12 @@
 import json
 import signal
 import sys
+from functools import partial
 from pathlib import Path
 
 import pytest
 import quorate as q
+import tqdm
 from lua_support import run_lua
 from quorate._bridge import progress
 from quorate._user.properties.specification import Specification
@@ -84,18 +86,17 @@ def test_the_command_saves_it(monkeypatch, capsys):
 
 
 @pytest.mark.parametrize("terminal", [True, False])
-def test_only_a_terminal_sees_the_progress_and_needs_no_tqdm(terminal, monkeypatch, capsys):
+def test_only_a_terminal_sees_the_progress(terminal, monkeypatch, capsys):
     run = RUNS["steps"]()
-    monkeypatch.setitem(sys.modules, "tqdm.auto", None)
     monkeypatch.setattr(sys.stderr, "isatty", lambda: terminal)
     monkeypatch.setenv("TERM", "xterm")
     monkeypatch.setattr(progress, "PATIENCE", 0)
-    monkeypatch.setattr(progress.Line, "PAUSE", 0)
+    monkeypatch.setattr(tqdm, "tqdm", partial(tqdm.tqdm, mininterval=0, ncols=200))
     steps = q.shrink(run)["shrunk"]["steps"]
     shown = capsys.readouterr().err
     if terminal:
-        *_, last, _, erased, _ = shown.split("\r")
-        assert f", {steps} steps left, after " in last and erased.isspace() and len(erased) >= len(last)
+        *_, last, erased, _ = shown.split("\r")
+        assert f", {steps} steps left, after " in last and erased.isspace() and len(erased) >= len(last.rstrip())
     else:
         assert not shown
 

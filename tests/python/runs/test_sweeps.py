@@ -8,6 +8,7 @@ import subprocess
 import sys
 from concurrent.futures import Executor, Future, ProcessPoolExecutor
 
+import cloudpickle
 import pytest
 import quorate as q
 from checkout import ROOT
@@ -353,7 +354,6 @@ def plain(report):
 @pytest.mark.slow
 def test_invariants_reach_workers_that_use_cloudpickle():
     """As those of Dask and joblib do. It copies a class by its attributes, and asks no registered reducer."""
-    cloudpickle = pytest.importorskip("cloudpickle")
 
     class Echo(q.Node):
         judged_by = ""

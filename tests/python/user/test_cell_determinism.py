@@ -28,6 +28,6 @@ def test_the_order_of_a_set(order, ok):
     assert done.stdout.strip() == ok and "determinism" not in done.stderr
 
 
-def test_without_cloudpickle_it_warns():
-    done = graded("import sys; sys.modules['cloudpickle'] = None" + CELL % "list")
+def test_a_class_that_cannot_be_copied_gets_a_warning():
+    done = graded("import threading; LOCK = threading.Lock()" + CELL % "LOCK and list")
     assert "determinism was not tested" in done.stderr

@@ -41,15 +41,9 @@ class Launch:
 
 
 def _parcel_of(kind: Callable[..., Any]) -> Parcel:
-    home, name = getattr(kind, "__module__", "__main__"), getattr(kind, "__name__", type(kind).__name__)
+    name = getattr(kind, "__name__", type(kind).__name__)
     try:
         return parcel_of(kind, "scripts")
-    except ImportError:
-        raise UnsupportedError(
-            f"the class {name} of {home} cannot be imported by the interpreters of a "
-            "live cluster's nodes: put it into a module, or install the package that sends it: "
-            'pip install "quorate[live]"'
-        ) from None
     except Exception as error:
         raise UsageError(
             f"the class {name} cannot be handed to the interpreters of a live cluster: {error}; "

@@ -105,13 +105,13 @@ class Parcel:
         if not same or outdated(self.sources):
             raise ScriptError(
                 f"a worker has another version of {' or '.join(self.from_main)}, which could not be sent by "
-                "value: start new workers, or pip install cloudpickle"
+                "value: start new workers"
             )
         _confirmed.add(self.main_hash)
 
 
 def parcel_of(what: object, copy: Literal["nothing", "scripts", "all"] = "scripts") -> Parcel:
-    """`copy` says which of the user's modules are copied. To copy anything it needs cloudpickle."""
+    """`copy` says which of the user's modules are copied."""
     try:
         code, copied = pickled(what, ())[1], set[str]()
     except (pickle.PicklingError, AttributeError, TypeError):  # something in it has no name

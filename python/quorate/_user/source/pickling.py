@@ -19,7 +19,7 @@ from quorate._user.source.unguarded import unguarded
 
 
 def pickled(what: object, copied: Collection[str]) -> tuple[bytes, list[Any]]:
-    """Also returns the classes, functions and modules in it. `copied` modules need cloudpickle."""
+    """Also returns the classes, functions and modules in it. `copied` modules travel by value."""
     file, code = io.BytesIO(), list[Any]()
 
     def persistent_id(_: object, one: object) -> None:
