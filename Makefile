@@ -234,7 +234,7 @@ hostile: c
 
 BENCH := $(BUILD)/bench
 PEERS := bench/speed/peers
-# ALL bundles the libraries, as a wheel does. MISSING takes the system's, as `pip install .` does.
+# ALL bundles the libraries, as pip does. MISSING takes the system's.
 FETCH ?= ALL
 # $(call optimised,SOURCE,FOLDER): the optimised package, in FOLDER/site.
 optimised = CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(STAGE) "an optimised build in $(2)" $(INSTALL) --no-build-isolation \
