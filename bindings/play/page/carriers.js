@@ -14,9 +14,9 @@ function withVariables(buffer) {
 }
 
 async function toWorker() {
-  const script = await unpacked('simulator', fromBase85).text();
+  const script = await unpacked('simulator').text();
   const worker = new Worker(URL.createObjectURL(new Blob([script], {type: 'text/javascript'})));
-  worker.postMessage(withVariables(await unpacked('core', fromBase85).arrayBuffer()));
+  worker.postMessage(withVariables(await unpacked('core').arrayBuffer()));
   return request =>
     new Promise(resolve => {
       worker.onmessage = ({data}) => resolve(data);

@@ -11,4 +11,5 @@ def model_of(page: str) -> dict[str, Any]:
     """The data that a page carries."""
     packed = re.search(r'id="model">([^<]*)<', page)
     assert packed
-    return json.loads(gzip.decompress(base64.b64decode(packed[1])))
+    digits = bytes(ord(c) - ord("(") + ord("!") for c in packed[1].replace("~", "<").replace("}", ">"))
+    return json.loads(gzip.decompress(base64.a85decode(digits)))

@@ -10,13 +10,6 @@
 extern const unsigned char view_style[], view_script[], view_unpack[];
 extern const size_t view_style_size, view_script_size, view_unpack_size;
 
-static void write_base64(struct buffer *out, const void *data, size_t size) {
-    size_t room = sodium_base64_ENCODED_LEN(size, sodium_base64_VARIANT_ORIGINAL);
-    char *place = (char *)buffer_extend(out, room);
-    sodium_bin2base64(place, room, data, size, sodium_base64_VARIANT_ORIGINAL);
-    out->size--; /* drops the terminating zero */
-}
-
 /* For fromBase85 of unpack.js; 6 % shorter than base64. "~}" stand for "<>", so no digit needs an escape. */
 static void write_base85(struct buffer *out, const void *data, size_t size) {
     const uint8_t *bytes = data;
@@ -35,10 +28,10 @@ static void write_base85(struct buffer *out, const void *data, size_t size) {
 
 static void write_hash(struct buffer *out, const unsigned char *text, size_t size) {
     unsigned char hash[crypto_hash_sha256_BYTES];
+    char digits[sodium_base64_ENCODED_LEN(sizeof hash, sodium_base64_VARIANT_ORIGINAL)];
     crypto_hash_sha256(hash, text, size);
-    buffer_printf(out, " 'sha256-");
-    write_base64(out, hash, sizeof hash);
-    buffer_printf(out, "'");
+    sodium_bin2base64(digits, sizeof digits, hash, sizeof hash, sodium_base64_VARIANT_ORIGINAL);
+    buffer_printf(out, " 'sha256-%s'", digits);
 }
 
 /* Writes a directive of the content security policy. It allows only that text, and what the play page allows itself. */
@@ -51,8 +44,7 @@ static void write_sources(struct buffer *out, const char *what, const unsigned c
     buffer_append(out, theirs, strcspn(theirs, ";\""));
 }
 
-static void write_compressed(struct buffer *out, const char *attributes, struct bytes data,
-                             void (*encode)(struct buffer *out, const void *data, size_t size)) {
+static void write_compressed(struct buffer *out, const char *attributes, struct bytes data) {
     z_stream z = {0};
     CHECK(deflateInit2(&z, 6, Z_DEFLATED, 15 + 16, 9, Z_DEFAULT_STRATEGY) == Z_OK); /* 16: as gzip */
     struct buffer packed = {0};
@@ -63,7 +55,7 @@ static void write_compressed(struct buffer *out, const char *attributes, struct 
     z.avail_in = data.size;
     CHECK(deflate(&z, Z_FINISH) == Z_STREAM_END);
     buffer_printf(out, "<script type=\"application/gzip\" %s>", attributes);
-    encode(out, packed.data, z.total_out);
+    write_base85(out, packed.data, z.total_out);
     buffer_printf(out, "</script>\n");
     deflateEnd(&z);
     buffer_free(&packed);
@@ -86,9 +78,9 @@ void view_page(const struct trace *t, const struct view_run *run, uint64_t most,
     buffer_printf(out,
                   "</style>\n</head>\n<body>\n<noscript>This page shows a run of Quorate, and needs its own script "
                   "for that. It loads nothing.</noscript>\n<main id=\"run\"></main>\n");
-    write_compressed(out, "id=\"model\"", bytes_of(model.data, model.size), write_base64);
-    if (run->play) write_compressed(out, "id=\"play\"", run->play->page, write_base85);
-    write_compressed(out, "id=\"page\" data-type=\"module\"", bytes_of(view_script, view_script_size), write_base85);
+    write_compressed(out, "id=\"model\"", bytes_of(model.data, model.size));
+    if (run->play) write_compressed(out, "id=\"play\"", run->play->page);
+    write_compressed(out, "id=\"page\" data-type=\"module\"", bytes_of(view_script, view_script_size));
     buffer_printf(out, "<script>");
     buffer_append(out, view_unpack, view_unpack_size);
     buffer_printf(out, "</script>\n</body>\n</html>\n");

@@ -12,8 +12,8 @@ function fromBase85(text) {
   }
   return words.buffer.slice(0, Math.floor((text.length * 4) / 5));
 }
-function unpacked(id, decode = text => Uint8Array.from(atob(text), c => c.charCodeAt(0))) {
-  const bytes = decode(document.getElementById(id).textContent);
+function unpacked(id) {
+  const bytes = fromBase85(document.getElementById(id).textContent);
   return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip')));
 }
 function giveUp(error) {
@@ -24,6 +24,6 @@ function giveUp(error) {
 (async () => {
   const script = document.createElement('script');
   script.type = document.getElementById('page').dataset.type || '';
-  script.textContent = await unpacked('page', fromBase85).text();
+  script.textContent = await unpacked('page').text();
   document.body.append(script);
 })().catch(giveUp);

@@ -475,7 +475,7 @@ function view(element, model, from, back) {
 
 /* Replaces this page by that of `quorate play`, which continues from the given URL fragment. */
 async function play(address = location.hash) {
-  const page = await unpacked('play', fromBase85).text(), back = address === location.hash ? '#' : location.hash;
+  const page = await unpacked('play').text(), back = address === location.hash ? '#' : location.hash;
   location.hash = address;
   document.open();
   document.write(page);
