@@ -48,54 +48,16 @@ function slips.dot(owner, name, object)
    end
 end
 
---- The user's functions on the stack from that level on, the innermost first. Levels count from the caller.
-local function frames(first)
+--- The functions of the user's code on the stack, the innermost first.
+local function frames()
    local found = {}
-   for level = first + 1, LEVELS do
+   for level = 2, LEVELS do
       local frame = debug.getinfo(level, "Sln")
       if frame and frame.currentline > 0 and frame.source:sub(1, #HOME) ~= HOME then
-         found[#found + 1], frame.level = frame, level - 1
+         found[#found + 1] = frame
       end
    end
    return found
-end
-
---- Whether the function that has failed holds a cluster, in a variable or as the object of a call.
-local function holds_cluster()
-   local frame = frames(4)[1] -- beyond this function, `hint` and the message handler
-   for i = 1, frame and 255 or 0 do
-      local metatable = debug.getmetatable((select(2, debug.getlocal(frame.level, i))))
-      if metatable == core.Cluster or metatable and rawget(metatable, "__name") == "quorate.remote" then
-         return true
-      end
-   end
-end
-
---- Whether a table inherits the actions of a node. It runs no metamethod.
-local function is_node(value)
-   for _ = 1, LEVELS do
-      local metatable = type(value) == "table" and debug.getmetatable(value)
-      value = metatable and rawget(metatable, "__index")
-      if rawequal(value, core.Node) then
-         return true
-      end
-   end
-end
-
---- The action that a missing method probably means, if its object is a node. On the stack, the object follows the nil.
-local function action_for(name)
-   local frame, known = frames(4)[1], {}
-   for action in pairs(core.Node) do
-      known[#known + 1] = action:match "^%l.*"
-   end
-   table.sort(known)
-   for i = 1, frame and 255 or 0 do
-      local slot, method = debug.getlocal(frame.level, i)
-      if slot == "(temporary)" and method == nil and is_node((select(2, debug.getlocal(frame.level, i + 1)))) then
-         return core.hint_for("", name, table.concat(known, " "), true)
-      end
-   end
-   return ""
 end
 
 local FUNCTION_FOR_VALUE <const> = {
@@ -104,12 +66,11 @@ local FUNCTION_FOR_VALUE <const> = {
    "attempt to %a+ a 'function' with", "expected, got function", ", not a function",
 }
 
---- In a message handler: the end of the message, or "". It reads the interpreter's error and the stack.
+--- In a message handler: the end of the message, or "". It reads the interpreter's error.
 function slips.hint(message)
    local kind, how, name = message:match "attempt to call a (%S+) value %((%a+) '([%w_]+)'%)"
    if how == "method" or how == "field" then
-      local exists = kind ~= "nil" or name == "leader" and holds_cluster() -- a cluster may have no leader
-      return exists and "; " .. is_field(name) or how == "method" and action_for(name) or ""
+      return kind ~= "nil" and "; " .. is_field(name) or ""
    elseif message:find "attempt to index a %a+ value %(local 'self'%)" then
       return "; `self` is not an object here: call a method with a colon, not with a dot"
    end
@@ -125,7 +86,7 @@ end
 --- In the message handler of a user's code: the message with its hint, its place, and the handler's name if the stack
 --- has it. See callback.c.
 function slips.describe(message)
-   local stack, handler = frames(1), nil
+   local stack, handler = frames(), nil
    for _, frame in ipairs(stack) do
       handler = frame.name and frame.name:match "^on_.*"
    end

@@ -185,11 +185,6 @@ function TestSlips:test_lists_and_tables()
    end
 end
 
-function TestSlips:test_a_cluster_without_a_leader()
-   lu.assertStrContains(answer("x:leader()", q.cluster {}), "'leader' is a field")
-   lu.assertNotStrContains(answer("x:leader()", {}), "field")
-end
-
 function TestSlips:test_other_errors_get_no_hint()
    for _, code in ipairs { "x:missing()", "missing()", "local _ = x.missing + 1", "local _ = {} < 1", "error 'a'" } do
       lu.assertEquals(slips.hint(answer(code, {})), "", code)
