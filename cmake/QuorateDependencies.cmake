@@ -128,6 +128,8 @@ target_link_libraries(quorate_dependencies INTERFACE library_jansson library_lib
 if(CMAKE_SYSTEM_NAME STREQUAL Linux)
   find_package(Threads REQUIRED)
   target_link_libraries(quorate_dependencies INTERFACE Threads::Threads m)
+elseif(APPLE) # every macOS has libiconv, but zig has no description of it
+  target_link_libraries(quorate_dependencies INTERFACE ${CMAKE_CURRENT_LIST_DIR}/libraries/libiconv.tbd)
 endif()
 if(QUORATE_LIVE)
   target_link_libraries(quorate_dependencies INTERFACE library_libzmq)

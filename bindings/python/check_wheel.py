@@ -27,7 +27,7 @@ PROGRAMS = {
     "win": ["_quorate.pyd", "quorate-lua.exe"],
 }
 OF_THE_SYSTEM = re.compile(
-    r"(ld-linux.*|lib(c|m|gcc_s|stdc\+\+))\.so\.\d|/usr/lib/libSystem\.B\.dylib"
+    r"(ld-linux.*|lib(c|m|gcc_s|stdc\+\+))\.so\.\d|/usr/lib/lib(System\.B|iconv\.2)\.dylib"
     r"|(python3|kernel32|ntdll|advapi32|shell32|ws2_32|iphlpapi|winmm|api-ms-win-c(rt|ore)-.*)\.dll",
     re.IGNORECASE,
 )

@@ -25,6 +25,9 @@ bool os_folder_make(const char *path, enum os_access access) {
 bool os_folder_current(char *path, size_t size) {
     return unsupported();
 }
+int64_t os_to_utf8(enum os_encoding from, const void *text, size_t size, void *out) {
+    return unsupported(), -1;
+}
 bool os_is_absolute(const char *path) {
     return false;
 }

@@ -50,22 +50,14 @@ static bool has_returns_only(struct bytes text) {
     return text.size && !memchr(text.data, '\n', text.size) && memchr(text.data, '\r', text.size);
 }
 
-/* Windows-1252 is Latin-1, except for the characters from 0x80 to 0x9f. */
+/* Excel's plain CSV is in Windows-1252. */
 static struct bytes normalised(struct bytes text, bool returns, struct buffer *room) {
-    static const uint16_t windows[32] = {0x20ac, 0x81,   0x201a, 0x192,  0x201e, 0x2026, 0x2020, 0x2021,
-                                         0x2c6,  0x2030, 0x160,  0x2039, 0x152,  0x8d,   0x17d,  0x8f,
-                                         0x90,   0x2018, 0x2019, 0x201c, 0x201d, 0x2022, 0x2013, 0x2014,
-                                         0x2dc,  0x2122, 0x161,  0x203a, 0x153,  0x9d,   0x17e,  0x178};
-    bool utf8 = unicode_is_utf8(text);
-    if (utf8 && !returns) return text;
     buffer_clear(room);
-    for (uint32_t i = 0; i < text.size; i++) {
-        uint8_t byte = text.data[i];
-        if (utf8 || byte < 0x80)
-            *buffer_extend(room, 1) = returns && byte == '\r' ? '\n' : byte;
-        else
-            unicode_append(room, byte < 0xa0 ? windows[byte - 0x80] : byte);
-    }
+    unicode_decode(text, OS_WINDOWS_1252, room, &text, NULL);
+    if (!returns) return text;
+    if (!room->size) buffer_append(room, text.data, text.size);
+    for (size_t i = 0; i < room->size; i++)
+        if (room->data[i] == '\r') room->data[i] = '\n';
     return bytes_of(room->data, room->size);
 }
 

@@ -84,7 +84,8 @@ double text_real(const char *text, char **end) {
 struct json_t *text_to_json(const void *text, size_t size, size_t flags, struct json_error_t *e) {
     struct buffer room = {0};
     struct bytes utf8 = bytes_of((const uint8_t *)(text ? text : ""), size);
-    unicode_decode(utf8, &room, &utf8, NULL); /* undecodable text is not JSON either, and the parser says where */
+    unicode_decode(utf8, OS_UTF_8, &room, &utf8,
+                   NULL); /* undecodable text is not JSON either, and the parser says where */
     void *before = os_locale_enter();
     json_t *value = json_loadb((const char *)utf8.data, utf8.size, flags, e);
     os_locale_leave(before);

@@ -1,5 +1,8 @@
-/* UTF-8 and UTF-16, and text that is shown. See unicode.h. */
+/* UTF-8, the encodings of files, and text that is shown. See unicode.h. */
 #include "base/unicode.h"
+
+#include <errno.h>
+
 #include "base/text.h"
 
 size_t unicode_length(const uint8_t *p, size_t left) {
@@ -52,39 +55,36 @@ void unicode_append(struct buffer *out, uint32_t c) {
 
 /* --- Files -------------------------------------------------------------------------------------------------- */
 
-static uint32_t unit_at(const uint8_t *p, bool big) {
-    return big ? (uint32_t)(p[0] << 8 | p[1]) : (uint32_t)(p[1] << 8 | p[0]);
+static bool skip_mark(struct bytes *file, const char *mark) {
+    size_t size = strlen(mark);
+    bool there = file->size >= size && !memcmp(file->data, mark, size);
+    if (there) *file = bytes_of(file->data + size, file->size - size);
+    return there;
 }
 
-static qrt_status utf16_decode(struct bytes file, bool big, struct buffer *room, struct error *e) {
-    const uint8_t *p = file.data, *end = p + file.size;
-    while (end - p >= 2) {
-        uint32_t c = unit_at(p, big);
-        p += 2;
-        if (c >= 0xd800 && c < 0xe000) {
-            uint32_t low = c < 0xdc00 && end - p >= 2 ? unit_at(p, big) : 0;
-            if (low < 0xdc00 || low >= 0xe000) break;
-            c = 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00);
-            p += 2;
-        }
-        unicode_append(room, c);
-    }
-    if (p == end) return QRT_OK;
-    return error_set(e, QRT_EPARSE, "line 1, column 1: the text begins like UTF-16, but byte %zu is not valid UTF-16",
-                     (size_t)(p - file.data));
+/* Also skips the byte-order mark. UTF-16 without one shows in the zero byte of its first character. */
+static enum os_encoding encoding_of(struct bytes *file, enum os_encoding legacy) {
+    if (skip_mark(file, "\xff\xfe")) return OS_UTF_16_LE;
+    if (skip_mark(file, "\xfe\xff")) return OS_UTF_16_BE;
+    if (!skip_mark(file, "\xef\xbb\xbf") && file->size >= 2 && !file->data[0] != !file->data[1])
+        return file->data[0] ? OS_UTF_16_LE : OS_UTF_16_BE;
+    return legacy == OS_UTF_8 || unicode_is_utf8(*file) ? OS_UTF_8 : legacy;
 }
 
-qrt_status unicode_decode(struct bytes file, struct buffer *room, struct bytes *utf8, struct error *e) {
-    const uint8_t *p = file.data;
+qrt_status unicode_decode(struct bytes file, enum os_encoding legacy, struct buffer *room, struct bytes *utf8,
+                          struct error *e) {
+    enum os_encoding from = encoding_of(&file, legacy);
     *utf8 = file;
-    if (file.size >= 3 && p[0] == 0xef && p[1] == 0xbb && p[2] == 0xbf) *utf8 = bytes_of(p + 3, file.size - 3);
-    if (file.size < 2) return QRT_OK;
-    bool marked = (p[0] == 0xfe && p[1] == 0xff) || (p[0] == 0xff && p[1] == 0xfe);
-    bool big = p[0] == 0xfe || !p[0]; /* without a mark, an ASCII character tells by its zero byte */
-    if (!marked && !p[0] == !p[1]) return QRT_OK;
-    qrt_status status = utf16_decode(marked ? bytes_of(p + 2, file.size - 2) : file, big, room, e);
+    if (from == OS_UTF_8) return QRT_OK;
+    buffer_clear(room);
+    int64_t size = os_to_utf8(from, file.data, file.size, buffer_extend(room, 3 * (size_t)file.size + 1));
+    bool invalid = size < 0 && errno == EILSEQ;
+    room->size = size < 0 ? 0 : (size_t)size;
     *utf8 = bytes_of(buffer_text(room), room->size);
-    return status;
+    if (size >= 0) return QRT_OK;
+    return error_set(e, QRT_EPARSE, "line 1, column 1: %s: save it as UTF-8",
+                     invalid ? "the text begins like UTF-16, but is not valid UTF-16"
+                             : "this system cannot convert the text's encoding");
 }
 
 /* --- Shown ------------------------------------------------------------------------------------------------- */

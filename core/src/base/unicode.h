@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/memory.h"
+#include "base/os/os.h"
 #include "base/status.h"
 
 /* The length in bytes of the character at p, or 0 if it is malformed. Overlong forms, surrogates and code points beyond
@@ -18,9 +19,11 @@ void unicode_quote(struct buffer *out, struct bytes text);
 /* The same, and each ASCII character of `coded` is written by its number, such as \u003c. */
 void unicode_quote_coding(struct buffer *out, struct bytes text, const char *coded);
 
-/* Converts a text file to UTF-8 without a byte-order mark. The result is a slice of `file` or, for UTF-16 of either
- * byte order, of `room`. Returns QRT_EPARSE if the file begins as UTF-16 but is not valid UTF-16. */
-qrt_status unicode_decode(struct bytes file, struct buffer *room, struct bytes *utf8, struct error *e);
+/* Converts a text file in UTF-8 or UTF-16 to UTF-8 without a byte-order mark. A file in neither has the encoding
+ * `legacy`; with OS_UTF_8 it stays as it is. The result is a slice of `file` or of `room`. Returns QRT_EPARSE, and an
+ * empty text, if the file begins as UTF-16 but is not valid UTF-16. */
+qrt_status unicode_decode(struct bytes file, enum os_encoding legacy, struct buffer *room, struct bytes *utf8,
+                          struct error *e);
 
 /* Appends text for display. Escapes what a terminal would interpret (control characters, changes of writing direction)
  * and invalid UTF-8. Shows at most `most` characters, and returns how many bytes of the text they cover. quote: 0, or

@@ -71,7 +71,7 @@ static qrt_status read_file(const char *path, json_t *into, struct error *e) {
     struct bytes text;
     struct error own = {0};
     qrt_status s = file_read(path, TOML_SIZE_MAX, &content, e);
-    if (!s && (unicode_decode(bytes_of(content.data, content.size), &room, &text, &own) ||
+    if (!s && (unicode_decode(bytes_of(content.data, content.size), OS_UTF_8, &room, &text, &own) ||
                toml_read_with_arrays(text, on_item, into, &own) || server_check_fields(into, &own)))
         s = error_set(e, own.status, "%.200s: %s%s", path, own.text, advice_on_format(path));
     if (s) error_meant(e, own.fields.meant);

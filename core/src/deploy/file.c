@@ -482,7 +482,7 @@ qrt_status deploy_text_read(const char *what, const char *path, struct buffer *o
     struct buffer file = {0}, room = {0};
     struct bytes text;
     qrt_status status = file_read(path, TOML_SIZE_MAX, &file, &own);
-    if (!status) status = unicode_decode(bytes_of(file.data, file.size), &room, &text, &own);
+    if (!status) status = unicode_decode(bytes_of(file.data, file.size), OS_UTF_8, &room, &text, &own);
     if (!status) buffer_append(out, text.data, text.size);
     buffer_free(&file);
     buffer_free(&room);

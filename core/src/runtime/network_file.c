@@ -131,7 +131,7 @@ static qrt_status read_column(json_t *jitter, json_t *sample, struct error *e) {
     if (json_unpack(jitter, "{s:s, s:s !}", "csv", &c.path, "column", &c.name))
         return error_set(e, QRT_ETYPE, "network: 'jitter' from a file is {\"csv\": its path, \"column\": a name}");
     qrt_status status = file_read(c.path, CSV_BYTES_MAX, &file, e);
-    if (!status) status = unicode_decode(bytes_of(buffer_text(&file), file.size), &room, &text, e);
+    if (!status) status = unicode_decode(bytes_of(buffer_text(&file), file.size), OS_UTF_8, &room, &text, e);
     if (!status && csv_open(&c.csv, text, is_heading, &c)) {
         status = read_cells(&c, sample, e);
     } else if (!status) {

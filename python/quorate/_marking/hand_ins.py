@@ -5,7 +5,6 @@ Although an exam replaces `time_limit` and `settle`, a handler still reads the s
 
 from __future__ import annotations
 
-import codecs
 import os
 import re
 import sys
@@ -15,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate._bridge.convert import with_specification
+from quorate._bridge.ffi import file_text
 from quorate._marking.exam import CLAIMED, SERVED, Exam
 from quorate._marking.guards import FileGuard, Stopped, forbid
 from quorate._runs.seed_run import PropertyFunction
@@ -28,13 +28,14 @@ from quorate._user.source.code_hash import hash_of_sources, read_source
 from quorate._user.source.imports import files_of, imports_in
 from quorate._user.source.locate import class_in
 from quorate._user.source.project import Home, execute, home_of_file
-from quorate.errors import ArgumentError
+from quorate.errors import ArgumentError, QuorateError
 
 SOURCES = (".py", ".lua")
 _STANDARD = (os.path.dirname(os.__file__), os.path.join(sys.base_prefix, "DLLs"))
 _PROTOCOL = re.compile(
     r"^[ \t]*class \w+\(.*\bNode\b|^[ \t]+def on_\w+\(|\bfunction \w+[.:]on_|\bon_\w+ *= *function", re.M
 )
+_SOURCE_MAX = 1 << 24  # bytes; a larger file is not searched
 _READS_INPUT = re.compile(r"stdin|\binput\(\)|\biter\(input\b|\bfileinput\b|\b(?:open|fdopen|os\.read)\(0\b")
 _IMPORTS_QUORATE = re.compile(r"(?:^\ufeff?|[;:])[ \t]*(?:from +|import +(?:[\w., ]+, *)?)quorate\b", re.M)
 _REQUIRE = re.compile(r"""\brequire\s*\(?\s*["']([\w.]+)""")
@@ -110,24 +111,18 @@ def files_in(path: Path) -> Iterator[Path]:
             yield one
 
 
-def _encoding(file: Path) -> str:
-    with file.open("rb") as opened:
-        start = opened.read(4)
-    if start in (codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE):
-        return "UTF-32"
-    if start[:2] in (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE):
-        return "UTF-16"
-    zeros = [byte == 0 for byte in start]
-    return (
-        "UTF-16-LE" if zeros == [False, True] * 2 else "UTF-16-BE" if zeros == [True, False] * 2 else "UTF-8"
-    )
+def _start(file: Path) -> bytes:
+    try:
+        with file.open("rb") as opened:
+            return opened.read(4)
+    except OSError:
+        return b""  # loading it will say why
 
 
 def _text(file: Path) -> str:
     try:
-        with file.open(encoding=_encoding(file), errors="replace") as opened:
-            return opened.read(1 << 20)
-    except OSError:
+        return file_text(file).replace("\r", "\n") if file.stat().st_size <= _SOURCE_MAX else ""
+    except (OSError, QuorateError):
         return ""  # loading it will say why
 
 
@@ -146,7 +141,7 @@ def is_program(file: Path) -> bool:
 
 def starts_as_program(file: Path) -> bool:
     """Whether it is a script or a binary, whatever its mode."""
-    return ending(file) not in SOURCES and _text(file).startswith(("#!", "\x7fELF"))
+    return ending(file) not in SOURCES and _start(file).startswith((b"#!", b"\x7fELF"))
 
 
 def _imported_texts(main: Path) -> list[str]:
@@ -220,8 +215,8 @@ def refuse_forbidden(main: Path, forbidden: Collection[str]) -> None:
 def load(main: Path, chosen: str, declared: Mapping[str, Any], forbidden: Collection[str] = ()) -> type[Node]:
     """The class of a hand-in, with the attributes that an exam has `declared`."""
     for file, _, _ in sources_of(main):
-        if ending(file) in SOURCES and os.access(file, os.R_OK) and (found := _encoding(file)) != "UTF-8":
-            raise ArgumentError(f"{file} cannot be loaded: its encoding is {found}; save it as UTF-8")
+        if ending(file) in SOURCES and 0 in _start(file):
+            raise ArgumentError(f"{file} cannot be loaded: it looks like UTF-16; save it as UTF-8")
     if ending(main) == ".lua":
         from quorate._marking.lua_nodes import lua_class
 

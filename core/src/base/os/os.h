@@ -151,6 +151,11 @@ void os_interrupt_unhook(void);
 
 /* ---- locale ---- */
 
+enum os_encoding { OS_UTF_8, OS_UTF_16_LE, OS_UTF_16_BE, OS_WINDOWS_1252 };
+/* Converts text in another encoding to UTF-8, and returns the size of that. `out` needs room for three times `size`.
+ * EILSEQ: the text is not valid in its encoding. Every byte is valid in Windows-1252. */
+int64_t os_to_utf8(enum os_encoding from, const void *text, size_t size, void *out);
+
 /* Between these two, this thread prints and reads numbers as the "C" locale does. */
 void *os_locale_enter(void);
 void os_locale_leave(void *before);

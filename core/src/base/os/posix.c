@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <iconv.h>
 #include <limits.h>
 #include <locale.h>
 #include <stdatomic.h>
@@ -386,6 +387,22 @@ void os_interrupt_unhook(void) {
 }
 
 /* ---- locale ---- */
+
+int64_t os_to_utf8(enum os_encoding from, const void *text, size_t size, void *out) {
+    static const char *const names[] = {"UTF-8", "UTF-16LE", "UTF-16BE", "WINDOWS-1252"};
+    iconv_t converter = iconv_open("UTF-8", names[from]);
+    if ((intptr_t)converter == -1) return -1;
+    char *in = (char *)(uintptr_t)text, *to = out;
+    size_t room = 3 * size;
+    /* iconv refuses the five bytes that Windows reads as the control characters with their numbers. */
+    for (; iconv(converter, &in, &size, &to, &room) == SIZE_MAX && from == OS_WINDOWS_1252; size--, room -= 2) {
+        *to++ = '\xc2';
+        *to++ = *in++;
+    }
+    iconv_close(converter);
+    if (size) errno = EILSEQ;
+    return size ? -1 : to - (char *)out;
+}
 
 static locale_t plain;
 

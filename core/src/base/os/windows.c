@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <io.h>
+#include <limits.h>
 #include <locale.h>
 #include <malloc.h>
 #include <process.h>
@@ -443,6 +444,22 @@ void os_interrupt_unhook(void) {
 }
 
 /* ---- locale ---- */
+
+int64_t os_to_utf8(enum os_encoding from, const void *text, size_t size, void *out) {
+    bool narrow = from == OS_WINDOWS_1252;
+    errno = EILSEQ;
+    if (size > INT_MAX / 3 || (!narrow && size % 2)) return -1;
+    int count = (int)(narrow ? size : size / 2);
+    wchar_t *wide = mem_zero(size + 1, sizeof *wide);
+    if (narrow)
+        MultiByteToWideChar(1252, 0, text, count, wide, count);
+    else
+        memcpy(wide, text, size);
+    for (int i = 0; from == OS_UTF_16_BE && i < count; i++) wide[i] = _byteswap_ushort(wide[i]);
+    int written = WideCharToMultiByte(CP_UTF8, WC_ERR_INVALID_CHARS, wide, count, out, 3 * (int)size, NULL, NULL);
+    free(wide);
+    return written || !size ? written : -1;
+}
 
 struct locale {
     int own;    /* whether the thread had a locale of its own */

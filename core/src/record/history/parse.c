@@ -227,7 +227,7 @@ qrt_status history_parse_columns(struct history *h, struct bytes text, struct co
     size_t first = h->count;
     bool table = false;
     qrt_status status = packed_refuse(text, e);
-    if (status == QRT_OK) status = unicode_decode(text, &room, &text, e);
+    if (status == QRT_OK) status = unicode_decode(text, OS_UTF_8, &room, &text, e);
     if (status == QRT_OK) status = python_refuse(text, e);
     struct bytes source = text;
     if (status == QRT_OK) status = table_decode(&text, &json, &initials, &table, e);
