@@ -83,7 +83,7 @@ bool csv_open(struct csv *c, struct bytes text, csv_heading_fn *is_heading, void
     bool returns = has_returns_only(text), found = false;
     uint32_t size = text.size < HEADING_MAX ? text.size : HEADING_MAX, lines = 0;
     while (size && size < text.size && text.data[size - 1] != (returns ? '\r' : '\n')) size--;
-    if (!size) return false;
+    if (size < 2 || !text.data[0] || !text.data[1]) return false; /* a zero would pass for UTF-16 again */
     c->text = normalised(bytes_of(text.data, size), returns, &c->room);
     const uint8_t *row = c->text.data, *end = row + c->text.size;
     for (int i = 0; row && i < HEADING_LINES && !(found = row_is_heading(c, row, is_heading, context)); i++)

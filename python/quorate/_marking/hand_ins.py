@@ -37,7 +37,7 @@ _PROTOCOL = re.compile(
 )
 _SOURCE_MAX = 1 << 24  # bytes; a larger file is not searched
 _READS_INPUT = re.compile(r"stdin|\binput\(\)|\biter\(input\b|\bfileinput\b|\b(?:open|fdopen|os\.read)\(0\b")
-_IMPORTS_QUORATE = re.compile(r"(?:^\ufeff?|[;:])[ \t]*(?:from +|import +(?:[\w., ]+, *)?)quorate\b", re.M)
+_IMPORTS_QUORATE = re.compile(r"(?:^|[;:])[ \t]*(?:from +|import +(?:[\w., ]+, *)?)quorate\b", re.M)
 _REQUIRE = re.compile(r"""\brequire\s*\(?\s*["']([\w.]+)""")
 
 
@@ -121,7 +121,7 @@ def _start(file: Path) -> bytes:
 
 def _text(file: Path) -> str:
     try:
-        return file_text(file).replace("\r", "\n") if file.stat().st_size <= _SOURCE_MAX else ""
+        return re.sub(r"\r\n?", "\n", file_text(file)) if file.stat().st_size <= _SOURCE_MAX else ""
     except (OSError, QuorateError):
         return ""  # loading it will say why
 

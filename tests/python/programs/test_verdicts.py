@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import base64
-import gzip
+from viewing import model_of
 import json
 import re
 import sys
@@ -54,8 +53,7 @@ def test_errors_and_faults_are_told_with_the_programs_names(code: int, name: str
             assert [
                 op["error_text"] for op in q.History.parse(text).operations if "error_text" in op
             ] == refused
-        packed = re.search(r'id="model">(.*?)<', trace.html())
-        model, svg = json.loads(gzip.decompress(base64.b64decode(packed[1]))), trace.svg()
+        model, svg = model_of(trace.html()), trace.svg()
     assert set(refused) == {f'{name or "error"} ({code}): no "such" shelf'}
     assert result.workload["errors"] == [
         {"code": code, "name": name, "count": len(refused), "text": 'no "such" shelf'}

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-import base64
-import gzip
+from viewing import model_of
 import json
 import re
 import shutil
@@ -68,8 +67,7 @@ def test_a_class_runs_in_campaigns_and_its_failing_run_is_found_again(tmp_path):
     with q.replay(late.file) as c:
         judged = c.check()
         assert judged.hash == late.run["hash"] and judged["everybody-knows"].text == "somebody does not know"
-        data = re.search(r'<script type="application/gzip"[^>]*>([^<]*)', c.trace.html(events=1000))
-        assert data and b"somebody does not know" in gzip.decompress(base64.b64decode(data[1]))
+        assert "somebody does not know" in str(model_of(c.trace.html(events=1000)))
     small = q.shrink(late.run, keep="everybody-knows")
     assert small["shrunk"]["kept"] == "everybody-knows" and small["events_min"] < 1000
     assert len(small["plan"]["directives"]) == 1 and small["code"] == late.run["code"]
