@@ -1,7 +1,6 @@
-/* Reading configuration in TOML 1.0 (https://toml.io/en/v1.0.0), the part that configuration of ours needs: tables with
- * bare names ([cluster], [node.1]), and in them keys with a text, a number or a truth value, and comments. What this
- * reads, any TOML reader reads to the same values. Inline tables and dates are refused by name, and so are arrays,
- * unless the caller wants them.
+/* Configuration in TOML (https://toml.io/en/v1.1.0): tables in all their forms, and in them keys with a text, a decimal
+ * number, a truth value or a date. What this reads, any TOML reader reads to the same values. It refuses arrays unless
+ * the caller wants them, empty names, and a quoted dot in the name of a table.
  *
  * Hand-written, because Debian 12 has TOML readers for C++ and for Python, but not for C; see
  * docs/internals/design.md. */
@@ -15,15 +14,14 @@
 #define TOML_SIZE_MAX (1u << 20)
 #define TOML_NAMES_MAX 4096 /* tables and keys */
 
-enum toml_type { TOML_TABLE = 1, TOML_STRING = 2, TOML_INTEGER = 3, TOML_REAL = 4, TOML_BOOLEAN = 5, TOML_ARRAY = 6 };
+enum toml_type { TOML_TABLE = 1, TOML_STRING, TOML_INTEGER, TOML_REAL, TOML_BOOLEAN, TOML_ARRAY, TOML_DATE };
 
 struct toml_item {     /* lives for the call */
-    uint8_t type;      /* TOML_TABLE: the start of a table; there is no key */
+    uint8_t type;      /* TOML_TABLE: a header, a dotted key or an inline table defines the table; there is no key */
     const char *table; /* "" before the first; "node.1" */
     const char *key, *text;
     unsigned line;
-    size_t at, end; /* its line in the text, with the line's end */
-    size_t count;   /* TOML_ARRAY: `text` has so many strings, each with its NUL */
+    size_t count; /* TOML_ARRAY: `text` has so many strings, each with its NUL */
 };
 
 typedef qrt_status toml_fn(void *context, const struct toml_item *item, struct error *e);
@@ -33,3 +31,8 @@ typedef qrt_status toml_fn(void *context, const struct toml_item *item, struct e
 qrt_status toml_read(struct bytes text, toml_fn *each, void *context, struct error *e);
 /* The same, but a value may be an array of strings. */
 qrt_status toml_read_with_arrays(struct bytes text, toml_fn *each, void *context, struct error *e);
+
+/* Gives a key a value, which is written in TOML, and changes nothing else in the text. A new key becomes the first of
+ * its table, in the form that the table has. A new table gets a header at the end, unless its parent is inline. The
+ * names need no quotes, and the text has no arrays. */
+qrt_status toml_set(struct buffer *text, const char *table, const char *key, const char *value, struct error *e);

@@ -34,9 +34,9 @@ static json_t *table_at(json_t *at, const char *name) {
 static json_t *item_value(const struct toml_item *item) {
     const char *text = item->text, *table = item->table;
     bool is_field = !*table || (text_skip(&table, "services.") && !strchr(table, '.'));
-    if (item->type != TOML_ARRAY)
-        return is_field && item->type != TOML_STRING ? text_to_json(text, strlen(text), JSON_DECODE_ANY, NULL)
-                                                     : json_string(text);
+    if (is_field && item->type != TOML_STRING && item->type != TOML_DATE && item->type != TOML_ARRAY)
+        return text_to_json(text, strlen(text), JSON_DECODE_ANY, NULL);
+    if (item->type != TOML_ARRAY) return json_string(text);
     json_t *list = json_array();
     for (size_t i = 0; i < item->count; i++, text += strlen(text) + 1) json_array_append_new(list, json_string(text));
     return list;
@@ -44,8 +44,11 @@ static json_t *item_value(const struct toml_item *item) {
 
 static qrt_status on_item(void *root, const struct toml_item *item, struct error *e) {
     json_t *table = table_at(root, item->table);
-    if (!json_is_object(table) || json_object_get(table, item->key))
-        return error_set(e, QRT_EPARSE, "a key and a table have the same name: remove one of them");
+    const char *name = item->table;
+    if (text_skip(&name, "services.")) name += strcspn(name, ".") + (strchr(name, '.') != NULL);
+    if (item->type != TOML_TABLE && text_skip(&name, "environment."))
+        return error_set(e, QRT_EPARSE, "a dot makes a table in TOML: write the variable's name in quotes, \"%s.%s\"",
+                         name, item->key);
     if (item->type != TOML_TABLE) json_object_set_new(table, item->key, item_value(item));
     return QRT_OK;
 }

@@ -22,6 +22,7 @@ struct copy {
 static qrt_status on_compared_item(void *context, const struct toml_item *item, struct error *e) {
     struct copy *c = context;
     (void)e;
+    if (item->type == TOML_TABLE && text_lists("node client", item->table)) return QRT_OK; /* [node.1] implies it */
     c->at = mem_grow(c->at, &c->capacity, c->count + 1, sizeof *c->at);
     struct said *s = &c->at[c->count++];
     *s = (struct said){.line = item->line};

@@ -254,8 +254,13 @@ static qrt_status on_client(struct deploy_file *f, const struct toml_item *item,
 
 static qrt_status on_item(void *context, const struct toml_item *item, struct error *e) {
     struct deploy_file *f = context;
+    bool parent = !strcmp(item->table, "node") || !strcmp(item->table, "client");
     if (!*item->table)
         return error_set(e, QRT_EPARSE, "'%s' is before the first table; begin with [cluster]", item->key);
+    if (item->type == TOML_TABLE && parent) return QRT_OK;
+    if (parent)
+        return error_set(e, QRT_EOPTION, "'%s' belongs in a table such as [node.1] or [client.NAME], not in [%s]",
+                         item->key, item->table);
     if (!strncmp(item->table, "node.", 5)) return on_node(f, item, e);
     if (!strncmp(item->table, "client.", 7)) return on_client(f, item, e);
     bool cluster = !strcmp(item->table, "cluster");

@@ -1,5 +1,4 @@
-/* Creates keys, and writes the public ones into the cluster file: a new line goes after its table's header, an old line
- * is replaced, and nothing else changes.
+/* Creates keys, and writes the public ones into the cluster file, in which nothing else changes.
  *
  * Invariants
  *  1. A key file is replaced only by a rotation, and only if the cluster file names the key in it.
@@ -122,11 +121,9 @@ qrt_status deploy_text_write(const char *path, const struct buffer *text, struct
 }
 
 struct keygen {
-    const char *path, *rotate, *text;
+    const char *path, *rotate;
     const struct deploy_config *config;
     struct buffer out; /* the new text of the cluster file */
-    size_t copied;     /* bytes of the old text */
-    bool renewed;      /* this table has a new key, so the old key's line is dropped */
     struct new_key *keys;
     size_t count, capacity;
 };
@@ -138,11 +135,6 @@ static const char *present_key(const struct deploy_config *c, const char *name, 
     for (size_t i = 0; i < c->client_count; i++)
         if (!strcmp(c->clients[i].name, name)) return c->clients[i].public_key;
     return "";
-}
-
-static void keygen_copy_until(struct keygen *g, size_t at) {
-    buffer_append(&g->out, g->text + g->copied, at - g->copied);
-    g->copied = at;
 }
 
 /* A node's key file has such a name. */
@@ -168,12 +160,12 @@ static qrt_status check_replaceable(const struct keygen *g, const struct new_key
                      k->file, k->name, g->path);
 }
 
-/* Handles a table's header. A new key's line goes right after it. */
-static qrt_status on_table(struct keygen *g, const struct toml_item *item, struct error *e) {
+static qrt_status on_table(void *context, const struct toml_item *item, struct error *e) {
+    struct keygen *g = context;
     bool node = !strncmp(item->table, "node.", 5), client = !strncmp(item->table, "client.", 7);
     struct new_key k = {0};
-    g->renewed = false;
-    if (!node && !client) return QRT_OK;
+    char value[DEPLOY_KEY_TEXT + 2];
+    if (item->type != TOML_TABLE || (!node && !client)) return QRT_OK;
     text_format(k.name, sizeof k.name, "%s%s", node ? "n" : "", item->table + (node ? 5 : 7));
     const char *present = present_key(g->config, k.name, node);
     if (g->rotate ? strcmp(g->rotate, k.name) != 0 : *present != 0) return QRT_OK;
@@ -186,20 +178,8 @@ static qrt_status on_table(struct keygen *g, const struct toml_item *item, struc
     if (k.replaces && check_replaceable(g, &k, present, e)) return e->status;
     g->keys = mem_grow(g->keys, &g->capacity, g->count + 1, sizeof *g->keys);
     g->keys[g->count++] = k;
-    g->renewed = true;
-    keygen_copy_until(g, item->end);
-    if (g->out.size && g->out.data[g->out.size - 1] != '\n') buffer_append(&g->out, "\n", 1);
-    buffer_printf(&g->out, "key = \"%s\"\n", k.pair.public_key);
-    return QRT_OK;
-}
-
-static qrt_status on_line(void *context, const struct toml_item *item, struct error *e) {
-    struct keygen *g = context;
-    if (item->type == TOML_TABLE) return on_table(g, item, e);
-    if (!g->renewed || strcmp(item->key, "key")) return QRT_OK;
-    keygen_copy_until(g, item->at);
-    g->copied = item->end;
-    return QRT_OK;
+    text_format(value, sizeof value, "\"%s\"", k.pair.public_key);
+    return toml_set(&g->out, item->table, "key", value, e);
 }
 
 /* Invariant 3. If the cluster file cannot be restored, it may name the new keys, so they stay. */
@@ -226,15 +206,14 @@ static qrt_status keygen_save(struct keygen *g, const struct buffer *old, struct
 }
 
 static qrt_status keygen(struct keygen *g, const struct buffer *old, struct error *e) {
-    qrt_status status = toml_read(bytes_of(old->data, old->size), on_line, g, e);
+    g->out = buffer_copy(old);
+    qrt_status status = toml_read(bytes_of(old->data, old->size), on_table, g, e);
     if (!status && g->rotate && !g->count)
         return error_set(
             e, QRT_ENOTFOUND,
             "%s has neither a node nor a client '%s': add the table [client.NAME] with a role, or [node.N], first",
             g->path, g->rotate);
-    if (status || !g->count) return status;
-    keygen_copy_until(g, old->size);
-    return keygen_save(g, old, e);
+    return status || !g->count ? status : keygen_save(g, old, e);
 }
 
 static void keygen_tell(const struct keygen *g, struct buffer *out) {
@@ -254,7 +233,7 @@ qrt_status deploy_keygen(const char *path, const char *rotate, struct buffer *ou
     qrt_status status = deploy_lock(path, KEYGEN_NS, &lock, e);
     if (!status) status = deploy_text_read("cluster", path, &text, e);
     if (!status) status = deploy_file_parse(f, bytes_of(text.data, text.size), path, false, e);
-    struct keygen g = {.path = path, .rotate = rotate, .text = (char *)text.data, .config = &f->config};
+    struct keygen g = {.path = path, .rotate = rotate, .config = &f->config};
     if (!status) status = keygen(&g, &text, e);
     buffer_clear(out);
     if (!status) keygen_tell(&g, out);

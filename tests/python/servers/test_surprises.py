@@ -205,8 +205,8 @@ def test_a_check_below_the_environment_gets_a_line(service, tmp_path):
     ("text", "says"),
     [
         ('[environment]\ncommand = "x"', "needs a 'command'.* is a variable of"),
-        ('environment.A = "x"', "dotted keys are not supported: .* below the header"),
-        ("date = 2027-03-01", "put the value in quotes"),
+        ('[environment]\ndiscovery.type = "x"', 'line 2: .* in quotes, "discovery.type"'),
+        ("date = 2027-3-1", "put it in quotes"),
         ('start_timeout = "2m"', "ns, us, ms, s, min or h"),
     ],
 )
