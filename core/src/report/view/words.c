@@ -3,12 +3,11 @@
 #include <string.h>
 
 #include "base/unicode.h"
-#include "base/wait_notes.h"
 #include "fault/plan.h"
 #include "protocol/message.h"
 #include "protocol/rpc.h"
 #include "record/trace/named.h"
-#include "report/events.h"
+#include "record/trace/words.h"
 #include "report/view/view.h"
 
 #define VALUE_MAX 20 /* characters of a value */
@@ -53,18 +52,6 @@ static void say_append(const struct trace *t, uint64_t number, const qrt_event *
         text_format(w->says, sizeof w->says, "appends %" PRIu64 " to %" PRIu64, e->index, last->index);
 }
 
-static void say_life(const qrt_event *e, struct event_words *w) {
-    static const char *const starts[] = {"", "", "", ", its disk empty", ", its disk damaged"};
-    static const char *const fates[] = {
-        "", ", unsynced writes lost", ", disk wiped", ", disk damaged", ", host gone", ", all unsynced writes lost"};
-    if (e->kind == QRT_KIND_CRASH) {
-        w->look = LOOK_BAD;
-        text_format(w->says, sizeof w->says, "crashes%s", e->detail < 6 ? fates[e->detail] : "");
-    } else if (e->time) {
-        text_format(w->says, sizeof w->says, "starts%s", e->detail < 5 ? starts[e->detail] : "");
-    }
-}
-
 /* Uses the protocol's own words for the event. False: it has no words for it. */
 static bool say_own(const struct word *words, const qrt_event *e, const char *peer, struct event_words *w) {
     const struct word *own = word_of(words, e->kind, e->detail);
@@ -90,17 +77,14 @@ static bool is_text(const json_t *value) {
     return text;
 }
 
-/* Shows the value itself, if it is known. */
-static void say_value(const struct view_run *run, const qrt_event *e, const char *verb, const char *index,
-                      struct event_words *w) {
+/* Sets w->value, if the event is about a value that is known. */
+static void find_value(const struct view_run *run, const qrt_event *e, struct event_words *w) {
     char name[20];
+    if (!kind_in(e->kind, KIND(PROPOSE) | KIND(DECIDE) | KIND(BROADCAST) | KIND(DELIVER) | KIND(REPLICA))) return;
     text_format(name, sizeof name, "%016" PRIx64, e->value);
     const json_t *known = json_object_get(run->values, name);
-    if (!is_text(known)) known = NULL;
-    w->look = e->kind == QRT_KIND_DECIDE ? LOOK_GOOD : LOOK_PLAIN;
-    if (known) words_quote(bytes_of(json_string_value(known), json_string_length(known)), w->value, sizeof w->value);
-    const char *gap = e->kind == QRT_KIND_PROPOSE ? ": " : " ";
-    text_format(w->says, sizeof w->says, "%s%s%s", verb, known || *index ? gap : "", known ? w->value : index);
+    if (is_text(known))
+        words_quote(bytes_of(json_string_value(known), json_string_length(known)), w->value, sizeof w->value);
 }
 
 /* A client's request (put x = a), or its reply ("a"). */
@@ -151,56 +135,33 @@ static void say_fault(const qrt_event *e, const char *peer, struct event_words *
         text_format(w->says, sizeof w->says, "links are %s", cut ? "cut" : "reconnected");
 }
 
-static void say_phrase(const qrt_event *e, const char *peer, const char *index, struct event_words *w) {
-    const struct event_phrase *p = event_phrase(e);
-    const char *const objects[] = {[EVENT_ALONE] = "", [EVENT_OF_INDEX] = index, [EVENT_OF_PEER] = peer};
-    if (!p) return; /* its message or the node's state says it */
-    say(w, p->bad ? LOOK_BAD : LOOK_PLAIN, p->label ? p->label : p->does, objects[p->object]);
+/* An event without a label shows in its message, or in the node's state. */
+static void say_label(const struct view_run *run, const qrt_event *e, const char *peer, const char *index,
+                      struct event_words *w) {
+    find_value(run, e, w);
+    struct event_names names = {.peer = peer, .value = *w->value || e->kind != QRT_KIND_DECIDE ? w->value : index};
+    enum event_tone tone = event_say(e, EVENT_LABEL, &names, w->says, sizeof w->says);
+    w->look = tone == EVENT_BAD ? LOOK_BAD : tone == EVENT_GOOD ? LOOK_GOOD : LOOK_PLAIN;
 }
 
 static void say_other(const struct view_run *run, const qrt_event *e, const char *peer, const char *index,
                       struct event_words *w) {
-    switch (e->kind) {
-    case QRT_KIND_VOTE: say(w, LOOK_PLAIN, "votes for", peer); break;
-    case QRT_KIND_COMMIT: say(w, e->detail ? LOOK_GOOD : LOOK_PLAIN, e->detail ? "commits" : "commit is", index); break;
-    case QRT_KIND_DECIDE:
-        if (run->elects)
-            text_format(w->says, sizeof w->says, "elects n%u", (unsigned)(e->value & UINT16_MAX));
-        else
-            say_value(run, e, "decides", index, w);
+    if (e->kind == QRT_KIND_DECIDE && run->elects) {
+        text_format(w->says, sizeof w->says, "elects n%u", (unsigned)(e->value & UINT16_MAX));
         w->look = LOOK_GOOD;
-        break;
-    case QRT_KIND_BROADCAST: say_value(run, e, "broadcasts", "", w); break;
-    case QRT_KIND_DELIVER: say_value(run, e, "delivers", "", w); break;
-    case QRT_KIND_REPLICA: say_value(run, e, "notes its value", "", w); break;
-    case QRT_KIND_WAIT:
-        say(w, LOOK_PLAIN, e->term & WAIT_NOTE_PREFIX ? "prefix is" : "key is", trace_detail_name(e));
-        break;
-    case QRT_KIND_LOCK: say(w, LOOK_PLAIN, "lock:", trace_detail_name(e)); break;
-    case QRT_KIND_CAUGHT_UP: say(w, LOOK_GOOD, "has caught up", ""); break;
-    case QRT_KIND_REPAIR: say(w, LOOK_GOOD, "repair:", trace_repair_name(e->detail)); break;
-    case QRT_KIND_PROPOSE: say_value(run, e, event_phrase(e)->does, "", w); break;
-    case QRT_KIND_INVOKE:
-    case QRT_KIND_RETURN: say_client(run, e, w); break;
-    case QRT_KIND_FAULT: say_fault(e, peer, w); break;
-    default: say_phrase(e, peer, index, w); break;
+    } else if (e->kind == QRT_KIND_INVOKE || e->kind == QRT_KIND_RETURN) {
+        say_client(run, e, w);
+    } else if (e->kind == QRT_KIND_FAULT) {
+        say_fault(e, peer, w);
+    } else if (e->kind != QRT_KIND_START || e->time) {
+        say_label(run, e, peer, index, w);
     }
 }
 
 /* Describes a message. Its term comes from the sender's event. */
 static void say_message(const qrt_event *e, const char *term, struct event_words *w) {
-    if (e->kind == QRT_KIND_DROP) {
-        static const char *const why[] = {"lost",    "lost",    "cut off",    "it is down",
-                                          "corrupt", "foreign", "queue full", "disk full"};
-        text_format(w->says, sizeof w->says, "%s", e->detail < 8 ? why[e->detail] : "lost");
-        w->look = LOOK_BAD;
-    } else {
-        text_format(w->says, sizeof w->says,
-                    !e->term            ? "%s"
-                    : strchr(term, '.') ? "%s %s"
-                                        : "%s t%s",
-                    wire_kind_label(e->detail), term);
-    }
+    const char *gap = strchr(term, '.') ? " " : " t";
+    text_format(w->says, sizeof w->says, e->term ? "%s%s%s" : "%s", wire_kind_label(e->detail), gap, term);
 }
 
 static void say_all(const qrt_event *e, const char *term, const char *index, struct event_words *w) {
@@ -223,10 +184,8 @@ void words_of(const struct view_run *run, const struct trace *t, uint64_t number
     char name[NAME_TEXT_MAX];
     if (trace_own_name(e, name))
         say_named(e, name, index, w);
-    else if (e->kind == QRT_KIND_SEND || e->kind == QRT_KIND_RECEIVE || e->kind == QRT_KIND_DROP)
+    else if (e->kind == QRT_KIND_SEND || e->kind == QRT_KIND_RECEIVE)
         say_message(e, term, w);
-    else if (e->kind == QRT_KIND_CRASH || e->kind == QRT_KIND_START)
-        say_life(e, w);
     else if (e->kind == QRT_KIND_ROLE)
         say_role(e, role, term, w);
     else if (e->kind == QRT_KIND_APPEND)
