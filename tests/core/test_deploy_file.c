@@ -315,6 +315,33 @@ static void test_members_that_have_successors(void **state) {
     free(known);
 }
 
+/* A change of members is written in the form that the file has. */
+static void test_members_in_inline_and_dotted_tables(void **state) {
+    (void)state;
+    static const char *const forms[][2] = {
+        {"node = { 1 = { endpoint = 'ipc:///1' } }\n",
+         "node = { 2.endpoint = \"ipc:///2\", 2.added = true, 1 = { removed = true, endpoint = 'ipc:///1' } }\n"},
+        {"[node]\r\n1.endpoint = 'ipc:///1'\r\n1.removed = false # yet\r\n",
+         "[node]\r\n1.endpoint = 'ipc:///1'\r\n1.removed = true # yet\r\n"
+         "\r\n[node.2]\r\nendpoint = \"ipc:///2\"\r\nadded = true\r\n"},
+    };
+    for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
+        struct error e;
+        struct buffer out = {0};
+        char *text = mem_format("cluster.name = 'a'\n%s", forms[i][0]), *path = mem_format("%s/a", folder);
+        assert_int_equal(parse(text, &e), QRT_OK);
+        file.config.nodes[1].part = DEPLOY_REMOVED;
+        file.config.nodes[2] = (struct deploy_node){.node = 2, .part = DEPLOY_VOTER, .endpoint = "ipc:///2"};
+        file.config.last = 2;
+        write_copy("a", text);
+        assert_int_equal(deploy_list(&file.config, path, &out, &e), QRT_OK);
+        assert_string_equal(strchr(buffer_text(&out), '\n') + 1, forms[i][1]);
+        buffer_free(&out);
+        free(text);
+        free(path);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_reads_a_whole_file),
@@ -322,6 +349,7 @@ int main(void) {
         cmocka_unit_test(test_refuses_what_makes_no_sense),
         cmocka_unit_test(test_insecure_must_be_said),
         cmocka_unit_test(test_reads_what_windows_saves),
+        cmocka_unit_test_setup_teardown(test_members_in_inline_and_dotted_tables, folder_make, folder_remove),
         cmocka_unit_test_setup_teardown(test_copies_are_compared, folder_make, folder_remove),
         cmocka_unit_test_setup_teardown(test_members_that_came_and_went, folder_make, folder_remove),
         cmocka_unit_test_setup_teardown(test_members_that_have_successors, folder_make, folder_remove),

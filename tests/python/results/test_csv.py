@@ -38,6 +38,14 @@ def test_a_heading_in_windows_1252(tmp_path):
     assert sample(tmp_path, "Ort;Verzögerung €\nKöln;1,250\n".encode("cp1252"), "Verzögerung €") == [1.25]
 
 
+def test_every_byte_is_a_character_of_windows_1252(tmp_path):
+    """Python leaves five bytes undefined, which Windows reads as the characters with their numbers."""
+    for first in range(0x80, 0x100, 16):
+        raw = bytes(range(first, first + 16))
+        name = "".join(bytes([byte]).decode("cp1252", "ignore") or chr(byte) for byte in raw)
+        assert sample(tmp_path, b"host;a%bz\nb;2\n" % raw, f"a{name}z") == [2]
+
+
 @pytest.mark.parametrize(
     "content, says",
     [

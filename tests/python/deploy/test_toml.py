@@ -1,0 +1,138 @@
+"""Cluster files and server definitions in every spelling of TOML, judged by Python's reader."""
+
+import json
+import random
+import subprocess
+
+import pytest
+import quorate as q
+from live_support import HAS_PROCESSES
+from quorate.remote import node_command
+
+tomllib = pytest.importorskip("tomllib")
+pytestmark = pytest.mark.skipif(not HAS_PROCESSES, reason="needs servers and standalone nodes")
+
+CLUSTER = {
+    "cluster": {"name": "a", "sessions": 1000},
+    "options": {"pre_vote": False},
+    "node": {str(i): {"endpoint": f"tcp://127.0.0.1:{7000 + i}"} for i in (1, 2)},
+    "client": {"alice": {"role": "admin"}},
+}
+SERVER = {
+    "date": "2027-01-15",
+    "services": {
+        "db": {"command": "sleep 9", "replicas": 2, "environment": {"discovery.type": "é # }", "A B": "1"}},
+        "web": {"command": "sleep 8", "depends_on": ["db"], "environment": {}},
+    },
+}
+
+
+def dotted(path, draw):
+    """A key with several parts, each bare or in either kind of quotes."""
+    forms = [[f'"{part}"', f"'{part}'", *[part] * 4 * part.replace("_", "").isalnum()] for part in path]
+    return draw.choice([".", " . "]).join(map(draw.choice, forms))
+
+
+def pairs(table, draw, path=()):
+    """The keys of a table. Its own tables are inline or dotted."""
+    found = []
+    for name, value in table.items():
+        key = dotted([*path, name], draw)
+        if not isinstance(value, dict):
+            found.append(f"{key} = {json.dumps(value)}")
+        elif value and draw.random() < 0.5:
+            found += pairs(value, draw, (*path, name))
+        else:
+            found.append(f"{key} = {{{', '.join(pairs(value, draw))}}}")
+    return draw.sample(found, len(found))
+
+
+def sections(table, draw, path=()):
+    """The lines of a table, and then those of each table in it that gets a header."""
+    apart = {name: one for name, one in table.items() if isinstance(one, dict) and draw.random() < 0.6}
+    lines = pairs({name: one for name, one in table.items() if name not in apart}, draw)
+    if path and (lines or not apart or draw.random() < 0.5):
+        lines.insert(0, f"[{dotted(path, draw)}] # a header")
+    return [lines, *(part for name, one in apart.items() for part in sections(one, draw, (*path, name)))]
+
+
+def spelt(table, draw, again=False):
+    """With `again`, a line of another spelling follows, which often defines a name twice."""
+    first, *rest = sections(table, draw)
+    lines = [line for part in (first, *draw.sample(rest, len(rest))) for line in part]
+    if again:
+        other = [line for part in sections(table, draw) for line in part]
+        lines.append(draw.choice([line for line in other if line.startswith("[")] or other))
+    return draw.choice(["\n", "\r\n"]).join(lines) + draw.choice(["", "\n"])
+
+
+def fields_of(file, text):
+    file.write_bytes(text.encode())
+    return {name: value for name, value in json.loads(q.Server(file)).items() if name != "origin"}
+
+
+def test_every_spelling_defines_the_same_server(tmp_path):
+    file, draw = tmp_path / "app.toml", random.Random(1)
+    expected = fields_of(file, "\n".join(pairs(SERVER, draw)))
+    assert '"discovery.type": "\\u00e9 # }"' in json.dumps(expected)
+    for _ in range(60):
+        assert tomllib.loads(text := spelt(SERVER, draw)) == SERVER
+        assert fields_of(file, text) == expected, text
+
+
+def test_a_name_is_defined_twice_where_tomllib_says_so(tmp_path):
+    file, draw, seen = tmp_path / "app.toml", random.Random(2), set()
+    for _ in range(150):
+        text = spelt(SERVER, draw, again=True)
+        try:
+            valid = tomllib.loads(text) is not None
+        except tomllib.TOMLDecodeError:
+            valid = False
+        try:
+            fields_of(file, text)
+        except q.QuorateError as error:
+            assert valid != any(words in str(error) for words in ("twice", "the same name")), text
+        else:
+            assert valid, text
+        seen.add(valid)
+    assert seen == {True, False}
+
+
+DATES = """2027-01-15 2028-02-29 2027-02-29 2100-02-29 2000-02-29 2027-04-31 2027-13-01 2027-1-15 2027-01-15T
+    10:20:30 10:20:30.25 10:20:30. 24:00:00 10:60:00 10:20:30Z 2027-01-15T10:20:30 2027-01-15t10:20:30z
+    2027-01-15_10:20:30.5-07:00 2027-01-15T10:20:30+24:00 2027-01-15T10:20:30+01"""
+
+
+@pytest.mark.parametrize("date", [date.replace("_", " ") for date in DATES.split()])
+def test_a_valid_date_is_read_as_it_is_written(tmp_path, date):
+    text = f"command = 'sleep 9'\nenvironment = {{ DAY = {date} }}"
+    try:
+        tomllib.loads(text)
+    except tomllib.TOMLDecodeError:
+        with pytest.raises(q.ParseError, match="line 2"):
+            fields_of(tmp_path / "app.toml", text)
+    else:
+        assert f'"DAY": "{date}"' in json.dumps(fields_of(tmp_path / "app.toml", text))
+
+
+def test_keygen_changes_only_the_keys_in_every_spelling(tmp_path):
+    draw = random.Random(3)
+    for number in range(20):
+        (file := tmp_path / str(number) / "cluster.toml").parent.mkdir()
+        file.write_bytes(spelt(CLUSTER, draw).encode())
+        keys = {}
+        for rotated in (), ("n2",), ("alice",):
+            made = {one.name: one.public for one in q.keygen(file, *rotated)}
+            assert made.keys() == set(rotated or ("n1", "n2", "alice"))
+            keys |= made
+            read = tomllib.loads(file.read_bytes().decode())
+            tables = {"n1": read["node"]["1"], "n2": read["node"]["2"], "alice": read["client"]["alice"]}
+            assert {name: table.pop("key") for name, table in tables.items()} == keys and read == CLUSTER
+
+
+def test_copies_in_other_spellings_agree(tmp_path):
+    draw, files = random.Random(4), [tmp_path / f"{number}.toml" for number in range(8)]
+    for file in files:
+        file.write_bytes(spelt(CLUSTER | {"cluster": {"name": "a", "insecure": True}}, draw).encode())
+    done = subprocess.run([node_command("check", files[0], 1)[0], "check", *files], capture_output=True)
+    assert done.returncode == 0, done.stdout + done.stderr
