@@ -136,8 +136,8 @@ static void say_fault(const qrt_event *e, const char *peer, struct event_words *
 }
 
 /* An event without a label shows in its message, or in the node's state. */
-static void say_label(const struct view_run *run, const qrt_event *e, const char *peer, const char *index,
-                      struct event_words *w) {
+static void say_from_table(const struct view_run *run, const qrt_event *e, const char *peer, const char *index,
+                           struct event_words *w) {
     find_value(run, e, w);
     struct event_names names = {.peer = peer, .value = *w->value || e->kind != QRT_KIND_DECIDE ? w->value : index};
     enum event_tone tone = event_say(e, EVENT_LABEL, &names, w->says, sizeof w->says);
@@ -154,7 +154,7 @@ static void say_other(const struct view_run *run, const qrt_event *e, const char
     } else if (e->kind == QRT_KIND_FAULT) {
         say_fault(e, peer, w);
     } else if (e->kind != QRT_KIND_START || e->time) {
-        say_label(run, e, peer, index, w);
+        say_from_table(run, e, peer, index, w);
     }
 }
 
