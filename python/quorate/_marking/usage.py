@@ -110,7 +110,8 @@ class ListedFamilies(Families):
             self._work |= {pid: work for pid, (work, _) in members.items()}
             more = sum(max(self._work[pid] - before.get(pid, 0), 0) for pid in members)
             more = more if members else min(passed, 2 * LIST_PERIOD) / UNCOUNTED_FACTOR
-            work, memory = self.usage(root).work + more, max((size for _, size in members.values()), default=0)
+            work = self.usage(root).work + more
+            memory = max((size for _, size in members.values()), default=0)
             self._usage[root] = Usage(work, work, more > 0, memory)
 
     def usage(self, root: int) -> Usage:

@@ -19,7 +19,6 @@ from quorate._marking import processes, usage
 from quorate._runs import workers
 from quorate._soak.growth import growth
 from quorate._soak.operator import accidents
-from quorate._system import system
 from quorate._user.calls import watchdog
 from quorate._user.source import locate
 from quorate.cli import main
@@ -93,9 +92,9 @@ def test_a_family_is_counted_from_lists_of_processes(monkeypatch):
     monkeypatch.setattr(usage, "LIST_PERIOD", 0)
     lists = [{5: (1.0, 10), 6: (0.0, 30), 7: (2.0, 20)}, {5: (1.0, 10), 6: (0.0, 30)}, {}]
     monkeypatch.setattr(usage, "PSUTIL", True)
-    monkeypatch.setattr(usage, "_listed", lambda root, rest=iter(lists): next(rest))
+    monkeypatch.setattr(usage, "_listed", lambda root: lists.pop(0))
     families, seen = usage.ListedFamilies(), []
-    for _ in lists[:2]:
+    for _ in range(2):
         families.look([5])
         seen.append((families.members(5), *families.usage(5)))
     assert seen == [([5, 6, 7], 3, 3, True, 30), ([5, 6], 3, 3, False, 30)]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from viewing import model_of
 import json
 import re
 import sys
@@ -13,6 +12,7 @@ import pytest
 import quorate as q
 from program_support import PYTHON, command, program, run, virtual
 from quorate.cli import main, programs
+from viewing import model_of
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="programs run only on Linux")
 SHORT: dict[str, Any] = {"workload": "unique-ids", "nodes": 1, "time_limit": 0.5, "recovery": 0}

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from viewing import model_of
 import json
-import re
 import shutil
 from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
@@ -15,6 +13,7 @@ import quorate as q
 from checkout import ROOT
 from quorate.cli import main
 from sizes import sized
+from viewing import model_of
 
 
 class FirstWins(q.Node):

@@ -96,7 +96,8 @@ def test_only_a_terminal_sees_the_progress(terminal, monkeypatch, capsys):
     shown = capsys.readouterr().err
     if terminal:
         *_, last, erased, _ = shown.split("\r")
-        assert f", {steps} steps left, after " in last and erased.isspace() and len(erased) >= len(last.rstrip())
+        assert f", {steps} steps left, after " in last and erased.isspace()
+        assert len(erased) >= len(last.rstrip())
     else:
         assert not shown
 
