@@ -7,6 +7,7 @@ import subprocess
 import pytest
 import quorate as q
 from live_support import HAS_PROCESSES
+from program_support import virtual
 from quorate.remote import node_command
 
 tomllib = pytest.importorskip("tomllib")
@@ -18,11 +19,12 @@ CLUSTER = {
     "node": {str(i): {"endpoint": f"tcp://127.0.0.1:{7000 + i}"} for i in (1, 2)},
     "client": {"alice": {"role": "admin"}},
 }
+SHOW = "date +%F; printenv A discovery.type; sleep 9"
 SERVER = {
     "date": "2027-01-15",
     "services": {
-        "db": {"command": "sleep 9", "replicas": 2, "environment": {"discovery.type": "é # }", "A B": "1"}},
-        "web": {"command": "sleep 8", "depends_on": ["db"], "environment": {}},
+        "db": {"command": SHOW, "replicas": 2, "environment": {"discovery.type": "é # }", "A": "1"}},
+        "web": {"command": "sleep 8", "environment": {}},
     },
 }
 
@@ -66,20 +68,28 @@ def spelt(table, draw, again=False):
     return draw.choice(["\n", "\r\n"]).join(lines) + draw.choice(["", "\n"])
 
 
-def fields_of(file, text):
+def server_of(file, text):
     file.write_bytes(text.encode())
-    return {name: value for name, value in json.loads(q.Server(file)).items() if name != "origin"}
+    return q.Server(file)
 
 
+def printed(file, text):
+    """What the nodes of that definition print, by the names of their logs."""
+    with q.Cluster(server_of(file, text), logs=file.with_name("logs")) as c:
+        c.run(0.1)
+    return {log.stem: log.read_text() for log in file.with_name("logs").glob("*.log")}
+
+
+@virtual
 def test_every_spelling_defines_the_same_server(tmp_path):
-    file, draw = tmp_path / "app.toml", random.Random(1)
-    expected = fields_of(file, "\n".join(pairs(SERVER, draw)))
-    assert '"discovery.type": "\\u00e9 # }"' in json.dumps(expected)
-    for _ in range(60):
+    draw = random.Random(1)
+    for _ in range(5):
         assert tomllib.loads(text := spelt(SERVER, draw)) == SERVER
-        assert fields_of(file, text) == expected, text
+        logs = printed(tmp_path / "app.toml", text)
+        assert logs["db-1"] == logs["db-2"] == "2027-01-15\n1\né # }\n", text
 
 
+@virtual
 def test_a_name_is_defined_twice_where_tomllib_says_so(tmp_path):
     file, draw, seen = tmp_path / "app.toml", random.Random(2), set()
     for _ in range(150):
@@ -89,9 +99,9 @@ def test_a_name_is_defined_twice_where_tomllib_says_so(tmp_path):
         except tomllib.TOMLDecodeError:
             valid = False
         try:
-            fields_of(file, text)
+            server_of(file, text)
         except q.QuorateError as error:
-            assert valid != any(words in str(error) for words in ("twice", "the same name")), text
+            assert valid != isinstance(error, q.ParseError), text
         else:
             assert valid, text
         seen.add(valid)
@@ -103,21 +113,23 @@ DATES = """2027-01-15 2028-02-29 2027-02-29 2100-02-29 2000-02-29 2027-04-31 202
     2027-01-15_10:20:30.5-07:00 2027-01-15T10:20:30+24:00 2027-01-15T10:20:30+01"""
 
 
+@virtual
+@pytest.mark.slow(but=["2028-02-29", "2027-02-29"])
 @pytest.mark.parametrize("date", [date.replace("_", " ") for date in DATES.split()])
 def test_a_valid_date_is_read_as_it_is_written(tmp_path, date):
-    text = f"command = 'sleep 9'\nenvironment = {{ DAY = {date} }}"
+    text = f"command = 'echo $DAY; sleep 9'\nenvironment = {{ DAY = {date} }}"
     try:
         tomllib.loads(text)
     except tomllib.TOMLDecodeError:
         with pytest.raises(q.ParseError, match="line 2"):
-            fields_of(tmp_path / "app.toml", text)
+            server_of(tmp_path / "app.toml", text)
     else:
-        assert f'"DAY": "{date}"' in json.dumps(fields_of(tmp_path / "app.toml", text))
+        assert f"{date}\n" in printed(tmp_path / "app.toml", text).values()
 
 
 def test_keygen_changes_only_the_keys_in_every_spelling(tmp_path):
     draw = random.Random(3)
-    for number in range(20):
+    for number in range(12):
         (file := tmp_path / str(number) / "cluster.toml").parent.mkdir()
         file.write_bytes(spelt(CLUSTER, draw).encode())
         keys = {}

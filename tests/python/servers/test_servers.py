@@ -232,6 +232,15 @@ def test_texts_of_several_lines_are_those_of_toml(encoding):
 
 
 @pytest.mark.slow
+def test_a_variable_with_a_dot_reaches_every_command():
+    has = "printenv a.b >&2; "
+    commands = {"command": "python3 -S tcp_store.py {folder}", "client": "python3 tcp_store.py client"}
+    commands |= dict.fromkeys(("setup", "init", "ready"), "true")
+    server = q.Server(env={"a.b": "1"}, **{name: f"set -e; {has}{text}" for name, text in commands.items()})
+    assert checked(server, [{"at": 1}]).ok
+
+
+@pytest.mark.slow
 def test_lua_and_a_pickle_run_the_same():
     path = f"{os.path.dirname(sys.executable)}:/usr/bin:/bin"
     server = pickle.dumps(q.Server("store.toml", "no-sync", env={"PATH": path}))

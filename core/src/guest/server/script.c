@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/text.h"
 #include "protocol/rpc.h"
 
 enum { NAME, ADDRESS, NUMBER, FOLDER, FIRST, COUNT, PEERS, OTHERS, PLACEHOLDERS };
@@ -80,6 +81,19 @@ void script_quote(struct buffer *out, const char *word) {
     buffer_printf(out, "'");
 }
 
+static bool is_shell_variable(const char *variable) {
+    const char *c = variable;
+    while (text_is_letter(*c) || *c == '_' || (c > variable && text_is_digit(*c))) c++;
+    return *c == '=';
+}
+
+const char *script_shell(const struct server *s) {
+    for (size_t i = 0; i < s->service_count; i++)
+        for (char *const *variable = s->services[i].environment; *variable; variable++)
+            if (!is_shell_variable(*variable)) return "/bin/bash";
+    return "/bin/sh";
+}
+
 /* The text was checked when the server was defined. */
 static void print_filled(const struct server_node *at, const char *before, const char *text, const char *after,
                          struct buffer *out) {
@@ -95,8 +109,8 @@ static void print_filled(const struct server_node *at, const char *before, const
 static void print_try(const struct server_node *at, struct buffer *out) {
     const struct server_service *s = server_service_of(at->server, at->node);
     long long ms = s->start_timeout / 2 / (QRT_SECOND / 1000);
-    buffer_printf(out, "/usr/bin/timeout -s KILL %lld.%03lld", ms / 1000, ms % 1000);
-    print_filled(at, " /bin/sh -ec ", s->ready_command, " 3>&- </dev/null >&2", out);
+    buffer_printf(out, "/usr/bin/timeout -s KILL %lld.%03lld %s", ms / 1000, ms % 1000, script_shell(at->server));
+    print_filled(at, " -ec ", s->ready_command, " 3>&- </dev/null >&2", out);
 }
 
 /* One that repeats reads the node's input, and passes an empty line on to init. */
@@ -117,8 +131,10 @@ void script_of_node(const struct server_node *at, bool rechecks, struct buffer *
     const struct server_service *s = server_service_of(at->server, at->node);
     bool inits = s->init && at->node == s->first;
     buffer_printf(out, "exec 3>&1 >&2%s\n", inits || rechecks ? "" : " </dev/null");
-    buffer_printf(out, "run() { /usr/bin/setsid /bin/sh -ec \"trap : HUP INT QUIT TERM USR1 USR2; $1\""
-                       " 3>&- </dev/null >&2; }\n");
+    buffer_printf(out,
+                  "run() { /usr/bin/setsid %s -ec \"trap : HUP INT QUIT TERM USR1 USR2; $1\""
+                  " 3>&- </dev/null >&2; }\n",
+                  script_shell(at->server));
     if (s->restart)
         buffer_printf(
             out, "ended() { c=$?; echo \"quorate: $1 exited with code $c\" >&2; echo \"ended $c $1\" >&3; exit; }\n");
@@ -166,7 +182,8 @@ void script_of_task(const struct server_node *at, const char *command, int64_t t
                     struct buffer *out) {
     print_client_variables(at, timeout, out);
     buffer_printf(out, "export QUORATE_TIME_LIMIT_MS=%lld\n", (long long)(time_limit / (QRT_SECOND / 1000)));
-    print_filled(at, "run() { /usr/bin/setsid /bin/sh -ec ", command, " </dev/null; }\n", out);
+    buffer_printf(out, "run() { /usr/bin/setsid %s", script_shell(at->server));
+    print_filled(at, " -ec ", command, " </dev/null; }\n", out);
     if (command == at->server->leader)
         buffer_printf(out, "said=$(run); code=$?; set -f; echo answer $said\n"
                            "echo \"for $QUORATE_NODE, exit code $code:\" $said >&2\n");

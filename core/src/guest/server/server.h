@@ -99,6 +99,8 @@ struct server_node { /* what the placeholders stand for */
 qrt_status script_fill(const struct server_node *at, const char *text, struct buffer *out, struct error *e);
 /* Appends a word that the shell takes as it is. */
 void script_quote(struct buffer *out, const char *word);
+/* The shell of all commands. It is bash if a variable has a name such as discovery.type, which dash would drop. */
+const char *script_shell(const struct server *s);
 /* The script of a node prints these lines: "preparing", "prepared", "ready", and "ended CODE NAME". The first node of a
  * service runs init when it reads an empty line, and then prints "exit CODE". With `rechecks`, any other line runs the
  * command `ready` again, until the script can print "ready". */
