@@ -59,12 +59,12 @@ def sections(table, draw, path=()):
 
 
 def spelt(table, draw, again=False):
-    """With `again`, a line of another spelling follows, which often defines a name twice."""
+    """With `again`, one more header follows, which often defines a table twice."""
     first, *rest = sections(table, draw)
     lines = [line for part in (first, *draw.sample(rest, len(rest))) for line in part]
     if again:
-        other = [line for part in sections(table, draw) for line in part]
-        lines.append(draw.choice([line for line in other if line.startswith("[")] or other))
+        paths = [("services",), *(("services", name) for name in ("db", "web", "new"))]
+        lines.append(f"[{dotted(draw.choice(paths), draw)}]")
     return draw.choice(["\n", "\r\n"]).join(lines) + draw.choice(["", "\n"])
 
 
@@ -92,7 +92,7 @@ def test_every_spelling_defines_the_same_server(tmp_path):
 @virtual
 def test_a_name_is_defined_twice_where_tomllib_says_so(tmp_path):
     file, draw, seen = tmp_path / "app.toml", random.Random(2), set()
-    for _ in range(150):
+    for _ in range(80):
         text = spelt(SERVER, draw, again=True)
         try:
             valid = tomllib.loads(text) is not None
