@@ -84,7 +84,8 @@ def printed(file, text):
 def test_every_spelling_defines_the_same_server(tmp_path):
     draw = random.Random(1)
     for _ in range(5):
-        assert tomllib.loads(text := spelt(SERVER, draw)) == SERVER
+        text = spelt(SERVER, draw)
+        assert tomllib.loads(text) == SERVER
         logs = printed(tmp_path / "app.toml", text)
         assert logs["db-1"] == logs["db-2"] == "2027-01-15\n1\né # }\n", text
 
