@@ -1036,6 +1036,9 @@ QRT_API double qrt_judged_clock(uint16_t node, bool wall);
  * and `describe` is not called. Nodes with equal keys must get equal bytes from both; equal nodes may have different
  * keys. */
 QRT_API bool qrt_reply_known(qrt_reply *r, const uint8_t *key, size_t size);
+/* Within a script's `save`, in model checking: the state has a collection whose order differs between processes, such as
+ * a set of strings. The result then says that this order was not varied. */
+QRT_API void qrt_reply_unordered(qrt_reply *r);
 /* Says where your code has failed, right before this thread reports that failure. Shrinking then keeps the same type
  * and place, which may be any strings. type: of the exception; NULL: an assertion has failed. */
 QRT_API void qrt_failed_at(const char *type, const char *place);
@@ -1226,7 +1229,7 @@ QRT_API qrt_status qrt_campaign_new(qrt_campaign **out, const char *spec_json);
 QRT_API void qrt_campaign_free(qrt_campaign **c);
 /* Runs the seeds. QRT_MORE until all have run. done and total may be NULL. */
 QRT_API qrt_status qrt_campaign_run(qrt_campaign *c, uint64_t *done, uint64_t *total);
-/* Ends the campaign early, once the seeds under way are done. It is then a campaign of the seeds that have run. */
+/* Ends the campaign early, once the seeds under way are done. Its report has the seeds that have run, and is not ok. */
 QRT_API qrt_status qrt_campaign_stop(qrt_campaign *c);
 QRT_API qrt_status qrt_campaign_shares(qrt_campaign *c, const char *variable); /* as qrt_cluster_shares */
 /* Runs the seeds that are left, and returns when the verdict is known: the worst of all seeds, in the order violated,

@@ -50,7 +50,7 @@ def opened(browser, program):
 
 @pytest.mark.parametrize("file", ["vote.lua", "vote.py"])
 def test_the_command(browser, tmp_path, file):
-    """Ten clicks find the bug. After Ctrl-C the command prints a script, which repeats the hash."""
+    """Ten clicks find the bug. After Ctrl-C the command prints a script, which repeats hash and verdict."""
     with running(["-m", "quorate", "play", file, "--nodes", "3"], SUPPORT) as command:
         shown = ten_clicks(page := opened(browser, command))
         assert page.locator("td.changed").count() == 1
@@ -61,7 +61,8 @@ def test_the_command(browser, tmp_path, file):
     assert command.returncode == 0, command.said
     (script := tmp_path / f"found_{file}").write_text(command.printed)
     again = [sys.executable, "-m", "quorate", "run", script]
-    assert subprocess.check_output(again, cwd=SUPPORT, text=True).startswith(shown)
+    done = subprocess.run(again, cwd=SUPPORT, text=True, capture_output=True)
+    assert done.stdout.startswith(shown) and "violated: agreement" in done.stdout and done.returncode == 1
     page.click("#back")
     page.get_by_text("has ended").wait_for()
 
@@ -245,3 +246,72 @@ def test_a_trace_in_a_notebook_has_room_for_its_diagram(browser):
     exec(STALE, names := {})
     browser.page.set_content(names["c"].trace._repr_html_())
     assert browser.page.frame_locator("iframe").locator(".diagram").evaluate("e => e.clientHeight") >= 300
+
+
+def test_labels_checkpoints_and_the_verdict_agree_with_the_cluster(browser, tmp_path):
+    def page_of(code):
+        return running(["-c", f"{BEGIN}{code}; c.play()"], tmp_path)
+
+    duel = "c.propose_later('blue', node=1); c.propose('red', node=3); c.run('1ms')"
+    with page_of(f"c = q.Cluster('paxos', nodes=3, instances=1); {duel}") as program:
+        assert opened(browser, program).inner_text("#nodes").count("accepted 1.n3: red") == 3
+    with page_of(
+        "c = q.Cluster(nodes=3, snapshot_keep=0); c.propose_many(range(10)); c.checkpoint()"
+    ) as program:
+        assert opened(browser, program).inner_text("#table").count("checkpoint up to 11") == 3
+    with page_of("c = q.Cluster(nodes=5, seed=7); c.crash(c.wait_leader())") as program:
+        assert "no-op" not in opened(browser, program).inner_text("#table")
+    with page_of("c = q.Cluster('heartbeat'); c.run(1)") as program:
+        page = opened(browser, program)
+        assert page.inner_text("#says").startswith("unknown")
+        before = rested(page)
+        page.click("#next")
+        browser.wait(f"hashNow().hash !== '{before}'")
+        page.get_by_role("button", name="hold").focus()
+        page.keyboard.press("Enter")
+        page.locator("#pending button:focus", has_text="release").wait_for()
+    assert browser.errors == []
+
+
+@pytest.mark.slow
+def test_a_stale_widget_says_so(browser, tmp_path):
+    pytest.importorskip("jupyterlab")
+    cells = [f"{BEGIN}c = q.Cluster(Vote)", "c.play()", "c.play()"]
+    with jupyterlab(browser.page, tmp_path, cells) as run:
+        run(0)
+        first, second = frame_in(run(1)), frame_in(run(2))
+        rested(first)
+        second.click("#propose")
+        first.get_by_text("this picture is stale").wait_for()
+        shown = rested(second)
+        first.hover("#stage")
+        first.get_by_text("this picture is stale").wait_for(state="detached")
+        assert rested(first) == shown
+        run(0)
+        first.get_by_text("“c” has another value now").wait_for()
+
+        first.locator("#value").press("Control+s")
+        browser.page.wait_for_function("!jupyterapp.shell.currentWidget.context.model.dirty")
+        assert json.loads((tmp_path / "steer.ipynb").read_text())["cells"][1]["outputs"]
+
+
+@pytest.mark.slow
+def test_pictures_of_a_notebook_that_was_saved_half_way(browser, tmp_path):
+    """The last cell has an output of somebody else, so Jupyter does not trust the notebook."""
+    pytest.importorskip("jupyterlab")
+    page = browser.page
+    cells = [f"{STALE}c.trace", "c.check()", "q.HashRing(['a', 'b'])", "q.play()", "1"]
+    with jupyterlab(page, tmp_path, cells, foreign=4) as run:
+        for number in range(4):
+            run(number)
+        page.evaluate("jupyterapp.commands.execute('docmanager:save')")
+        page.reload()
+        page.locator(".jp-OutputArea img").first.wait_for()
+        assert not page.evaluate("jupyterapp.shell.currentWidget.model.cells.get(0).trusted")
+        for number in range(3):
+            page.evaluate(f"jupyterapp.shell.currentWidget.content.scrollToItem({number})")
+            output = page.locator(f".jp-Cell[data-windowed-list-index='{number}'] .jp-OutputArea")
+            assert output.locator("img").evaluate("image => image.decode().then(() => image.width)") > 200
+            assert "<" not in output.inner_text() and not output.locator("iframe").count()
+        page.evaluate("jupyterapp.shell.currentWidget.content.scrollToItem(3)")
+        page.get_by_text("Run this cell to play.").wait_for()
