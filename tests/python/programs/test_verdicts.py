@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import base64
-import gzip
 import json
 import re
 import sys
@@ -14,6 +12,7 @@ import pytest
 import quorate as q
 from program_support import PYTHON, command, program, run, virtual
 from quorate.cli import main, programs
+from viewing import model_of
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="programs run only on Linux")
 SHORT: dict[str, Any] = {"workload": "unique-ids", "nodes": 1, "time_limit": 0.5, "recovery": 0}
@@ -54,8 +53,7 @@ def test_errors_and_faults_are_told_with_the_programs_names(code: int, name: str
             assert [
                 op["error_text"] for op in q.History.parse(text).operations if "error_text" in op
             ] == refused
-        packed = re.search(r'id="model">(.*?)<', trace.html())
-        model, svg = json.loads(gzip.decompress(base64.b64decode(packed[1]))), trace.svg()
+        model, svg = model_of(trace.html()), trace.svg()
     assert set(refused) == {f'{name or "error"} ({code}): no "such" shelf'}
     assert result.workload["errors"] == [
         {"code": code, "name": name, "count": len(refused), "text": 'no "such" shelf'}
