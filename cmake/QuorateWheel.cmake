@@ -8,7 +8,7 @@
 
 set(cold ${core_sources})
 list(FILTER cold INCLUDE REGEX "/core/src/(abi|client/rpc|cluster|deploy|guest|play|report|tools/(campaign|draw|run|shrink|sweep|replay))/")
-list(FILTER cold EXCLUDE REGEX "/(abi/(handle|machine|placement|script)|run/coverage|cluster/(cluster|measure))\\.c$")
+list(FILTER cold EXCLUDE REGEX "/(abi/(handle|machine|placement|script)|run/coverage|cluster/(cluster|reports/measure))\\.c$")
 set_property(SOURCE ${cold} APPEND PROPERTY COMPILE_OPTIONS -O1 -ffunction-sections)
 if(on_linux)
   target_link_options(quorate_flags INTERFACE -Wl,--gc-sections)
@@ -17,7 +17,7 @@ endif()
 # -O3 pays only where every message or key passes.
 set(warm ${core_sources})
 list(REMOVE_ITEM warm ${cold})
-list(FILTER warm EXCLUDE REGEX "/core/src/(base/hash|record/trace|node/[^/]*$|runtime/sim|protocol/(shared|raft|[^/]*$)|\
+list(FILTER warm EXCLUDE REGEX "/core/src/(base/hash|record/trace|node/(keys|audit|[^/]*$)|runtime/sim|protocol/(shared|raft|[^/]*$)|\
 (abi/)?placement|detect)")
 set_property(SOURCE ${warm} APPEND PROPERTY COMPILE_OPTIONS -O2)
 

@@ -17,16 +17,15 @@ include(QuorateSources) # core_sources
 
 # Only the simulator, its protocols and checkers: no code for campaigns or live clusters.
 list(FILTER core_sources EXCLUDE REGEX "/core/src/((.*/)?live|deploy|tools)/")
-list(FILTER core_sources EXCLUDE REGEX "/client/rpc/|/(sim|cluster)/rpc\\.c$|/runtime/nemesis\\.c$") # named workloads
+list(FILTER core_sources EXCLUDE REGEX "/client/rpc/|/sim/rpc\\.c$|/runtime/nemesis\\.c$") # named workloads
 list(FILTER core_sources EXCLUDE REGEX "/workloads/(answers|bank|causal|counters|logs|programs|sequential|sets)\\.c$") # their checkers
-list(FILTER core_sources EXCLUDE REGEX "/(core/src/guest/.*|(abi|cluster)/program(_command|_disks)?\\.c)$") # child processes
-list(FILTER core_sources EXCLUDE REGEX "/(sim/servers.*\\.c|cluster/(hosts|server|server_[a-z]+)\\.c)$") # servers
+list(FILTER core_sources EXCLUDE REGEX "/core/src/((cluster/)?guest/|runtime/sim/servers/|abi/program\\.c$)") # programs and servers
 list(FILTER core_sources EXCLUDE REGEX "/memory_budget\\.c$") # the page limits the events of a run itself
 list(FILTER core_sources EXCLUDE REGEX "/view/page\\.c$") # it writes pages
 list(FILTER core_sources EXCLUDE REGEX "/md5\\.c$") # the page's rings have Quorate's own hash
 list(FILTER core_sources EXCLUDE REGEX "/steps/(list|log)\\.c$|/sim/scenes/|/(returned|specified|user_script)\\.c$") # only for the protocols of users
 # The linker would drop these.
-list(FILTER core_sources EXCLUDE REGEX "/core/src/report/(plot|text)/|/base/(csv|toml)\\.c$|/fault/plan_draw\\.c$")
+list(FILTER core_sources EXCLUDE REGEX "/core/src/report/(plot|text)/|/base/(csv|toml)\\.c$")
 list(FILTER core_sources EXCLUDE REGEX "/abi/(bench|campaign|deploy|detect|explore|history|placement|replay|report|sweep|tell|trace)\\.c$")
 list(FILTER core_sources EXCLUDE REGEX "/history/(cells|columns|events|initials|lines|moment|order|pairs|parse|parse_ours|print_.*|table|whole)\\.c$")
 list(FILTER core_sources EXCLUDE REGEX "/view/(anomaly|cause|diagram|history|layout.*|other|standstill|story|tell)\\.c$")
@@ -35,7 +34,7 @@ quorate_unite(core_sources)
 
 # Everything is compiled to be as small as possible, except the code that most events pass through.
 set(hot ${core_sources})
-list(FILTER hot INCLUDE REGEX "/core/src/(base|record/trace|runtime/sim|protocol/(shared|raft))/|/core/src/(node|protocol)/[^/]*$")
+list(FILTER hot INCLUDE REGEX "/core/src/(base|node/(keys|audit)|record/trace|runtime/sim|protocol/(shared|raft))/|/core/src/(node|protocol)/[^/]*$")
 list(FILTER hot EXCLUDE REGEX "/sim/(aim|by_hand|call_log|capture|class|crash_bound|fault|in_model|matcher|order|repair)\\.c$")
 set_source_files_properties(${hot} PROPERTIES COMPILE_OPTIONS -Os)
 

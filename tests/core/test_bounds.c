@@ -1,4 +1,4 @@
-/* Detects when a live run broke the assumptions of a protocol that needs bounded delays (cluster/bounds.h). The traces
+/* Detects when a live run broke the assumptions of a protocol that needs bounded delays (cluster/verdict/bounds.h). The traces
  * are made by hand. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -7,7 +7,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cluster/bounds.h"
+#include "cluster/verdict/bounds.h"
 
 #define MS 1000000
 #define NODES 3

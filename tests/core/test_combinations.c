@@ -1,5 +1,5 @@
 /* Features together. Each seed draws a protocol, two or three features and a tool, and uses them through the public
- * header. The combination works, and gives the right result; or the table of cluster/refusals.c refuses it.
+ * header. The combination works, and gives the right result; or the table of cluster/advice/refusals.c refuses it.
  *
  * QUORATE_COMBINATIONS says how many seeds run (200), and QUORATE_FIRST_COMBINATION the first of them. */
 #include <setjmp.h>
@@ -15,7 +15,7 @@
 #include <cmocka.h>
 
 #include "base/hash.h"
-#include "cluster/refusals.h"
+#include "cluster/advice/refusals.h"
 #include "protocol/protocol.h"
 #include "quorate.h"
 #include "runtime/options.h"

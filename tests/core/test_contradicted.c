@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "node/skip.h"
+#include "node/audit/skip.h"
 #include "runtime/sim/sim.h"
 #include "support/scenario.h"
 

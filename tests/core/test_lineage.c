@@ -1,4 +1,4 @@
-/* Diverged copies of a cluster are told from replicas of one cluster (node/lineage.h), on many seeds. Also tests which
+/* Diverged copies of a cluster are told from replicas of one cluster (node/audit/lineage.h), on many seeds. Also tests which
  * of several processes is the member (deploy/holder.h). */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -15,7 +15,7 @@
 #include <cmocka.h>
 
 #include "cluster/cluster.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "fault/faults.h"
 #include "machine/command.h"
 #include "support/campaigns.h"

@@ -16,7 +16,7 @@
 #include <cmocka.h>
 
 #include "cluster/cluster.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "support/patience.h"
 #include "support/slow.h"
 #include "support/symbolizer.h"

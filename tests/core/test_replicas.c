@@ -1,5 +1,5 @@
 /* Comparing replicas (deploy/replicas.h): which replica is wrong, and which must never be accused. Also the digest
- * indices that replicas share, however far apart they are (node/digest.h). */
+ * indices that replicas share, however far apart they are (node/audit/digest.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -10,8 +10,8 @@
 
 #include "check/linear/own_model.h"
 #include "client/rpc/services.h"
-#include "cluster/program.h"
-#include "cluster/rpc.h"
+#include "cluster/guest/program.h"
+#include "cluster/guest/rpc.h"
 #include "protocol/shared/models.h"
 #include "support/oracle.h"
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "fault/shrink.h"
+#include "tools/shrink/plan.h"
 
 #define MS ((int64_t)1000000)
 #define S ((int64_t)1000000000)

@@ -1,4 +1,4 @@
-/* Commands that a machine cannot execute (node/skip.h), on a single node whose log decides, with snapshots, restarts
+/* Commands that a machine cannot execute (node/audit/skip.h), on a single node whose log decides, with snapshots, restarts
  * and changed code. The machine's state is always the sum of the committed commands that the log does not skip. */
 #include <sched.h>
 #include <setjmp.h>
@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
-#include "node/skip.h"
+#include "node/audit/skip.h"
 #include "protocol/list.h"
 #include "store/disk.h"
 #include "support/folder.h"

@@ -2,11 +2,11 @@
  * and the state survives a snapshot. A snapshot with a changed byte is refused, or gives the same state. */
 #include "base/check.h"
 #include "machine/machines.h"
-#include "node/expiry.h"
-#include "node/keys.h"
+#include "node/keys/expiry.h"
+#include "node/keys/keys.h"
+#include "node/keys/waits.h"
+#include "node/keys/write_set.h"
 #include "node/shard/txn_commands.h"
-#include "node/waits.h"
-#include "node/write_set.h"
 
 static struct bytes some_bytes(struct reader *r, size_t most) {
     size_t size = read_u8(r) % (most + 1);

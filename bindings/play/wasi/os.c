@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "cluster/specified.h"
+#include "cluster/verdict/specified.h"
 #include "runtime/memory_budget.h"
 
 static bool unsupported(void) {

@@ -1,8 +1,8 @@
 /* The tables of all JSON arguments (option/option_json.h), for the front ends. */
 #include "tools/campaign/arguments.h"
 #include "abi/cluster.h"
-#include "cluster/program_command.h"
-#include "cluster/server.h"
+#include "cluster/guest/program_command.h"
+#include "cluster/guest/server.h"
 #include "runtime/network.h"
 #include "tools/explore/wanted.h"
 #include "tools/sweep/compare.h"

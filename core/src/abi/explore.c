@@ -2,7 +2,7 @@
 #include "tools/explore/explore.h"
 #include "abi/cluster.h"
 #include "base/text.h"
-#include "cluster/returned.h"
+#include "cluster/verdict/returned.h"
 
 #include <string.h>
 

@@ -6,8 +6,8 @@
 #include "abi/judgement.h"
 #include "check/histories/unread.h"
 #include "client/rpc/requests.h"
-#include "cluster/json/values.h"
-#include "cluster/rpc.h"
+#include "cluster/guest/rpc.h"
+#include "cluster/reports/values.h"
 #include "cluster/versioned.h"
 #include "report/plot/plot.h"
 

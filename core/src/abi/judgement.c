@@ -4,8 +4,8 @@
 #include "base/json.h"
 #include "check/outcome.h"
 #include "cluster/cluster.h"
-#include "cluster/json/values.h"
-#include "cluster/json/workloads.h"
+#include "cluster/reports/values.h"
+#include "cluster/reports/workloads.h"
 #include "report/view/anomaly.h"
 
 /* Sets a text, and frees its buffer. */

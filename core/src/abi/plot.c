@@ -4,12 +4,12 @@
 #include <stdlib.h>
 
 #include "abi/cluster.h"
-#include "cluster/json/directives.h"
-#include "cluster/json/faces.h"
-#include "cluster/json/values.h"
-#include "cluster/plot_violation.h"
-#include "cluster/plot_watch.h"
-#include "cluster/proposal_times.h"
+#include "cluster/reports/directives.h"
+#include "cluster/reports/faces.h"
+#include "cluster/reports/plot_violation.h"
+#include "cluster/reports/plot_watch.h"
+#include "cluster/reports/proposal_times.h"
+#include "cluster/reports/values.h"
 #include "protocol/rpc.h"
 #include "report/view/scene.h"
 #include "user/impure.h"

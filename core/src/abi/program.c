@@ -1,8 +1,8 @@
 /* Programs and servers as protocols, across the ABI. */
-#include "cluster/program.h"
+#include "cluster/guest/program.h"
 #include "abi/handle.h"
-#include "cluster/program_command.h"
-#include "cluster/server.h"
+#include "cluster/guest/program_command.h"
+#include "cluster/guest/server.h"
 #include "option/option_json.h"
 
 static const char *name_of_defined(const char *json, const struct option_table *table,

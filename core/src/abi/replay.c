@@ -2,8 +2,8 @@
 #include <stdlib.h>
 
 #include "abi/cluster.h"
-#include "cluster/json/check.h"
-#include "cluster/plot_violation.h"
+#include "cluster/reports/check.h"
+#include "cluster/reports/plot_violation.h"
 #include "report/plot/plot.h"
 #include "tools/replay/replay.h"
 #include "tools/replay/second_run.h"

@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "base/unicode.h"
 #include "client/rpc/requests.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "option/option_json.h"
 #include "protocol/script/script.h"
 #include "protocol/shared/models.h"

@@ -4,7 +4,7 @@
 
 #include "abi/cluster.h"
 #include "base/json.h"
-#include "cluster/returned.h"
+#include "cluster/verdict/returned.h"
 #include "option/option_json.h"
 
 static const char *const KINDS[CLAIM_KINDS] = {"invariants", "eventually", "sometimes",

@@ -4,7 +4,7 @@
 
 #include "abi/cluster.h"
 #include "check/ballots.h"
-#include "cluster/caveats.h"
+#include "cluster/verdict/caveats.h"
 #include "play/recorded.h"
 #include "protocol/acts.h"
 #include "protocol/face.h"

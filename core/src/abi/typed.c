@@ -1,10 +1,10 @@
 /* What front ends need for the names and arguments that users type. */
-#include "cluster/typed.h"
+#include "cluster/advice/typed.h"
 
 #include <string.h>
 
 #include "abi/cluster.h"
-#include "cluster/calls.h"
+#include "cluster/advice/calls.h"
 
 #define NAMES_MAX 512
 #define LONG_RUN 1000 /* seconds; such a number may be meant as milliseconds */

@@ -1,4 +1,4 @@
-/* A list of verdicts, one for each property. A cluster owns one (cluster/judge.h), and so does a search. Reports,
+/* A list of verdicts, one for each property. A cluster owns one (cluster/verdict/judge.h), and so does a search. Reports,
  * pictures, campaigns, marks and shrinking all read such a list, so they agree about a run. */
 #pragma once
 

@@ -1,4 +1,4 @@
-/* See blocking.h. node/waits.c and node/expiry.c have the other side. */
+/* See blocking.h. node/keys/waits.c and node/keys/expiry.c have the other side. */
 #include "client/blocking.h"
 
 #include <inttypes.h>

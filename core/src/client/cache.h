@@ -1,4 +1,4 @@
-/* Caches under leases, the client's side: the answers that it may keep (node/leases.c has the rules). A client without a cache has
+/* Caches under leases, the client's side: the answers that it may keep (node/keys/leases.c has the rules). A client without a cache has
  * NULL, which all functions take.
  *
  * Invariants

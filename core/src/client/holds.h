@@ -1,4 +1,4 @@
-/* The locks that a client holds: until when it may rely on each, and when it renews. node/expiry.c has the other side.
+/* The locks that a client holds: until when it may rely on each, and when it renews. node/keys/expiry.c has the other side.
  *
  * Invariants
  *  1. A lock is relied on for its ttl, counted from before the request that took or renewed it. The leader adds the

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "cluster/cluster.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 
 bool capture_has_option(const char *name) {
     static const char *const others[] = {"runtime", "transport",   "curve", "data", "capture", "capture_size",

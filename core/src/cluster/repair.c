@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "cluster/cluster.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "runtime/repair.h"
 
 static qrt_status check_asks(const struct cluster *c, struct error *e) {

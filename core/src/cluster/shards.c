@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "cluster/cluster.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "node/shard/owners.h"
 #include "protocol/shard_bugs.h"
 

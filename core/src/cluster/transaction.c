@@ -7,7 +7,7 @@
 #include "base/order.h"
 #include "base/stopwatch.h"
 #include "check/atomic.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "option/option_json.h"
 #include "protocol/message.h"
 #include "protocol/shared/faces.h"

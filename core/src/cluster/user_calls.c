@@ -1,11 +1,11 @@
 /* What a user's proposal or fault does to a cluster, besides the request itself. */
 #include "cluster/user_calls.h"
 
-#include "cluster/bind.h"
-#include "cluster/breach.h"
-#include "cluster/hosts.h"
-#include "cluster/specified.h"
-#include "cluster/typed.h"
+#include "cluster/advice/bind.h"
+#include "cluster/advice/typed.h"
+#include "cluster/guest/hosts.h"
+#include "cluster/verdict/breach.h"
+#include "cluster/verdict/specified.h"
 
 qrt_status user_proposes(struct cluster *c, uint16_t node, struct bytes data, uint64_t *ticket, struct error *e) {
     cluster_judge_reset(c);

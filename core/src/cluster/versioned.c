@@ -1,8 +1,8 @@
 #include "cluster/versioned.h"
 
 #include "check/versioned.h"
-#include "cluster/json/values.h"
-#include "cluster/reach.h"
+#include "cluster/advice/reach.h"
+#include "cluster/reports/values.h"
 #include "node/holdings.h"
 #include "protocol/version_request.h"
 #include "protocol/version_set.h"

@@ -10,11 +10,11 @@
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/text.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "deploy/founding.h"
 #include "machine/session.h"
 #include "node/addresses.h"
-#include "node/recall.h"
+#include "node/audit/recall.h"
 
 enum { VERSION = 1, FRONT = 24, ABOUT_MAX = 1 << 20 };
 static const char magic[8] = "QRTBACK";

@@ -3,7 +3,7 @@
 
 #include <jansson.h>
 
-#include "node/digest.h"
+#include "node/audit/digest.h"
 
 #define DIGESTS_1 "digests-1" /* "index term log state" */
 #define DIGESTS_2 "digests-2" /* the same, then "sessions wide complete", then "kind name value" for each field */

@@ -1,6 +1,6 @@
 /* Decides whether a starting node's data belongs to the cluster, or to a copy of the cluster that ran on its own.
  *
- * If both have applied entries since they were copied, their lineages conflict (node/lineage.h). But a quiet cluster has
+ * If both have applied entries since they were copied, their lineages conflict (node/audit/lineage.h). But a quiet cluster has
  * applied nothing, so the copy's log merely looks longer, and would win an election. Its starts give it away: the copy
  * knows starts of its peers that never happened here, and no peer has heard of its own last start.
  *
@@ -32,7 +32,7 @@
 #pragma once
 
 #include "deploy/join_rules.h"
-#include "node/lineage.h"
+#include "node/audit/lineage.h"
 
 #define DOUBTED_FILE "doubted" /* in the data directory, while the data is in doubt */
 

@@ -29,7 +29,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "base/unicode.h"
-#include "cluster/refusals.h"
+#include "cluster/advice/refusals.h"
 #include "deploy/deploy.h"
 
 /* The cluster options that a file may set. The others belong to the simulator, or follow from the file. */

@@ -8,7 +8,7 @@
 #include "cluster/cluster.h"
 #include "deploy/config.h"
 #include "deploy/member.h"
-#include "node/recall.h"
+#include "node/audit/recall.h"
 #include "store/store.h"
 
 struct founding;

@@ -17,7 +17,7 @@
 
 #include "base/file.h"
 #include "base/os/linux.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "deploy/keys.h"
 
 struct new_key {

@@ -1,4 +1,4 @@
-/* What a data folder has applied (node/lineage.h), as stored in two files and as sent between nodes.
+/* What a data folder has applied (node/audit/lineage.h), as stored in two files and as sent between nodes.
  *
  *             0         8       16
  *   lineage   | QRTKIN1 | check | from, to, term, count, and `count` reigns |
@@ -13,7 +13,7 @@
 
 #include <jansson.h>
 
-#include "node/lineage.h"
+#include "node/audit/lineage.h"
 
 void lineage_file_load(const char *folder, struct lineage *l); /* zeroed if there is no valid file */
 bool lineage_file_save(const char *folder, const struct lineage *l);

@@ -24,7 +24,7 @@
 #include "deploy/divergence.h"
 #include "deploy/founding.h"
 #include "deploy/lineage_file.h"
-#include "node/recall.h"
+#include "node/audit/recall.h"
 #include "store/root.h"
 
 struct source {

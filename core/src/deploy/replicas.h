@@ -1,5 +1,5 @@
 /* Decides whether replicas agree, and if not, which one is wrong. The rule is a function of their digests at the log
- * indices that they have in common (node/digest.h).
+ * indices that they have in common (node/audit/digest.h).
  *
  * Up to a given index, all replicas apply the same entries and reach the same state. A difference is caused by a bug,
  * faulty memory, a swapped folder or another version, and only a vote can tell which replica is right: the state of
@@ -9,7 +9,7 @@
 
 #include <stddef.h>
 
-#include "node/digest.h"
+#include "node/audit/digest.h"
 
 enum replicas_step { /* in order of severity */
                      REPLICAS_ALIKE = 0,

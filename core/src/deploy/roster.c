@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "deploy/member.h"
 
 static const char *const parts[] = {"", "voter", "learner", "removed"};

@@ -6,7 +6,7 @@
 #include "base/file.h"
 #include "base/os/linux.h"
 #include "base/text.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "deploy/roster.h"
 
 #define ROSTER_FILE "members"

@@ -8,7 +8,7 @@
 #include <jansson.h>
 #include <stdint.h>
 
-/* Adds a run. rows: of cluster/json/directives.h, or NULL. Of the runs in which a directive was idle, that with the
+/* Adds a run. rows: of cluster/reports/directives.h, or NULL. Of the runs in which a directive was idle, that with the
  * lowest number gives the reason. where: the name of the run. */
 void idle_add_run(json_t *sum, const json_t *rows, uint64_t number, const char *where);
 void idle_add_sum(json_t *sum, const json_t *other);

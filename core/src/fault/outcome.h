@@ -1,5 +1,5 @@
 /* What became of each directive of the user's. The code that has an effect notes it here, and so does the code that finds
- * nothing to act on. Reports read only this record (cluster/json/directives.h). No hash or fingerprint depends on it.
+ * nothing to act on. Reports read only this record (cluster/reports/directives.h). No hash or fingerprint depends on it.
  *
  * Drawn directives have no record: many are drawn in the hope that some hit.
  *
@@ -22,7 +22,7 @@ enum fault_miss {
     MISS_ARMED,     /* a crash still waits for its step */
     MISS_REFUSED,
     MISS_OVERDUE,
-    /* These are known before the run: cluster/bind.h. */
+    /* These are known before the run: cluster/advice/bind.h. */
     MISS_NO_DISK,
     MISS_NO_SUCH_MESSAGE,
     MISS_NO_SUCH_MOMENT,

@@ -72,7 +72,7 @@ enum verb_scope {
     SCOPE_PLAN,  /* other faults */
 };
 
-/* The assumptions of a fault model that a verb can break. cluster/assumption.c has the field and the words of each. */
+/* The assumptions of a fault model that a verb can break. cluster/verdict/assumption.c has the field and the words of each. */
 enum verb_assumes {
     ASSUMES_SAFE_CRASH = 1 << 0, /* it depends on the disk's fate, and on whether the node returns */
     ASSUMES_NO_RESTART = 1 << 1,

@@ -1,4 +1,4 @@
-/* The locks that expire: replicated state beside the keys of the key-value store. It has no clock; node/expiry.c says
+/* The locks that expire: replicated state beside the keys of the key-value store. It has no clock; node/keys/expiry.c says
  * when a lock's time is over.
  *
  * A token is epoch << LOCK_EPOCH_SHIFT, plus a count that may carry into the epoch. A cluster that was restored has

@@ -2,8 +2,8 @@
  * had such a scan has NULL, which scans_free, scans_clone and scans_fold take. */
 #pragma once
 
-#include "node/expiry.h"
 #include "node/host.h"
+#include "node/keys/expiry.h"
 
 #define SCANS_TIMER (EXPIRY_TIMER + 1)
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "cluster/specified.h"
+#include "cluster/verdict/specified.h"
 #include "play/events.h"
 #include "play/faces.h"
 

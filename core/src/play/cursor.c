@@ -2,7 +2,7 @@
 #include "play/cursor.h"
 
 #include "base/check.h"
-#include "cluster/breach.h"
+#include "cluster/verdict/breach.h"
 #include "play/faces.h"
 #include "play/touch.h"
 #include "runtime/sim/call_log.h"

@@ -5,7 +5,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
-#include "node/expiry.h"
+#include "node/keys/expiry.h"
 #include "node/scans.h"
 #include "play/faces.h"
 #include "report/view/scene.h"

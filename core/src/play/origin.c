@@ -1,5 +1,5 @@
 /* Where the runs of a session begin. See cursor.h. */
-#include "cluster/breach.h"
+#include "cluster/verdict/breach.h"
 #include "option/option_list.h"
 #include "play/cursor.h"
 #include "play/faces.h"

@@ -11,7 +11,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "base/unicode.h"
-#include "cluster/steps.h"
+#include "cluster/verdict/steps.h"
 #include "fault/verbs.h"
 #include "play/cursor.h"
 #include "play/named.h"

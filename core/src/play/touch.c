@@ -2,9 +2,9 @@
 #include "play/touch.h"
 
 #include "base/text.h"
-#include "cluster/bind.h"
-#include "cluster/breach.h"
+#include "cluster/advice/bind.h"
 #include "cluster/transaction.h"
+#include "cluster/verdict/breach.h"
 #include "cluster/versioned.h"
 #include "node/shard/txn_commands.h"
 #include "play/faces.h"

@@ -1,4 +1,4 @@
-/* Client caches with leases: definitions shared by the leader (node/leases.h) and the client (client/cache.h). A
+/* Client caches with leases: definitions shared by the leader (node/keys/leases.h) and the client (client/cache.h). A
  * protocol needs no code for caches. It sets protocol_reads.caches and lists CACHE_BUGS among its bugs. */
 #pragma once
 

@@ -63,7 +63,7 @@
     /* The leader of a shard to every node: the shard's members as of that commit index; bit i - 1 is node i. */ \
     M(83, shard_members, SHARD_MEMBERS, "members", F(uint64_t, term) F(uint64_t, commit) F(uint64_t, nodes)) \
     /* A leader revokes the lease that a client got with its request `number`, and the client releases it
-     * (node/leases.c). */ \
+     * (node/keys/leases.c). */ \
     M(120, lease_call_back, LEASE_CALL_BACK, "call back", F(uint64_t, number) B(key)) \
     M(121, lease_release, LEASE_RELEASE, "release", F(uint64_t, number) B(key)) \
     /* From a client of a named workload to a node, or from a node to a service (protocol/rpc.h). asker: the client that

@@ -1,5 +1,5 @@
 /* What a user says must hold in a protocol of their own. A claim is a function of the honest nodes that run. Runs judge
- * claims in cluster/specified.c, and searches in tools/explore/invariants.c. A set of claims has bit i for claim i. */
+ * claims in cluster/verdict/specified.c, and searches in tools/explore/invariants.c. A set of claims has bit i for claim i. */
 #pragma once
 
 #include "base/memory.h"
@@ -38,13 +38,13 @@ struct specification {
     void *(*copy)(const void *state, struct error *why);
 };
 
-/* An answer that is no truth value, and may not mean what it counts as (cluster/returned.c). */
+/* An answer that is no truth value, and may not mean what it counts as (cluster/verdict/returned.c). */
 struct odd_answer {
     uint8_t kind;
     char shown[47];
 };
 
-/* What the claims have answered so far, in a run or a search (cluster/returned.h). Each number is a set of claims. */
+/* What the claims have answered so far, in a run or a search (cluster/verdict/returned.h). Each number is a set of claims. */
 struct claims_heard {
     uint64_t reached;  /* were true */
     uint64_t affirmed; /* returned true */

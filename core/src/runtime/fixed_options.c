@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/unicode.h"
-#include "node/recall.h"
+#include "node/audit/recall.h"
 #include "runtime/runtime.h"
 
 /* ---- the list ---- */

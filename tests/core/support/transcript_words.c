@@ -7,7 +7,7 @@
 
 #include "base/unicode.h"
 #include "client/actor.h"
-#include "node/expiry.h"
+#include "node/keys/expiry.h"
 #include "record/trace/message_names.h"
 #include "support/transcript.h"
 

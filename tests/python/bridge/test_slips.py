@@ -44,7 +44,7 @@ def test_slips_and_only_slips_get_a_warning(code, said, recwarn):
 
 def guesses():
     """For each call with an example: whether it is a client's, and its name."""
-    table = (ROOT / "core/src/cluster/calls.c").read_text(encoding="utf-8")
+    table = (ROOT / "core/src/cluster/advice/calls.c").read_text(encoding="utf-8")
     rows = re.findall(r'^    \{(CLUSTER|CLIENT), "(\w+)\(', table, re.M)
     # The examples of these name a message, which must be under way.
     return [(owner == "CLIENT", name) for owner, name in rows if name not in ("lose", "postpone")]

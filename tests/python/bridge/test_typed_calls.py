@@ -187,7 +187,7 @@ def test_every_name_in_the_table_of_synonyms_exists():
 
 def examples(lua):
     """Each example of the core, as a statement."""
-    table = (ROOT / "core/src/cluster/calls.c").read_text(encoding="utf-8")
+    table = (ROOT / "core/src/cluster/advice/calls.c").read_text(encoding="utf-8")
     rows = re.findall(r'^    \{([A-Z]+), "(\w+)\(', table, re.M)
     assert len(rows) > 70
     for owner, name in rows:

@@ -16,11 +16,11 @@
 #include <zmq.h>
 
 #include "base/text.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "deploy/live/admission.h"
 #include "deploy/live/join.h"
 #include "machine/coordination.h"
-#include "node/skip.h"
+#include "node/audit/skip.h"
 #include "protocol/message.h"
 #include "runtime/live/net/auth.h"
 #include "runtime/live/net/guard.h"

@@ -7,7 +7,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "base/unicode.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "deploy/digest_text.h"
 #include "runtime/live/log.h"
 

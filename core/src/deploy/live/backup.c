@@ -14,7 +14,7 @@
 #include "base/file.h"
 #include "base/os/linux.h"
 #include "base/stopwatch.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "deploy/backup.h"
 #include "deploy/live/copy.h"
 #include "deploy/live/node.h"

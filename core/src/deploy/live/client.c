@@ -15,7 +15,7 @@
 #include "base/hex.h"
 #include "base/os/os.h"
 #include "base/text.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "deploy/live/backup.h"
 #include "deploy/live/node.h"
 #include "deploy/live/view.h"

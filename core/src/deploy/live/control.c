@@ -23,7 +23,7 @@
 
 #include "base/hex.h"
 #include "base/text.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "deploy/live/copy.h"
 #include "deploy/live/join.h"
 #include "deploy/live/members.h"

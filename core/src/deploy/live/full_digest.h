@@ -5,7 +5,7 @@
 #include <stdatomic.h>
 
 #include "base/os/os.h"
-#include "node/digest.h"
+#include "node/audit/digest.h"
 #include "node/host.h"
 
 struct full_digest { /* only the node's thread calls these functions */

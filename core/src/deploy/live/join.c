@@ -28,7 +28,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/text.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "deploy/holder.h"
 #include "deploy/join_rules.h"
 #include "deploy/live/folder.h"
@@ -40,7 +40,7 @@
 #include "deploy/live/upgrade.h"
 #include "deploy/live/verify.h"
 #include "deploy/live/vouchers.h"
-#include "node/recall.h"
+#include "node/audit/recall.h"
 #include "runtime/live/log.h"
 #include "runtime/live/net/reach.h"
 

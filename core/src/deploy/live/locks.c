@@ -4,9 +4,9 @@
 #include <time.h>
 
 #include "deploy/live/admission.h"
-#include "node/expiry.h"
-#include "node/keys.h"
-#include "node/waits.h"
+#include "node/keys/expiry.h"
+#include "node/keys/keys.h"
+#include "node/keys/waits.h"
 
 #define EPOCHS_FROM 1767225600 /* the start of 2026, in seconds since 1970 */
 #define EPOCHS_A_SECOND 256

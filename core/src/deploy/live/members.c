@@ -22,7 +22,7 @@
 #include <zmq.h>
 
 #include "base/text.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "deploy/live/join.h"
 #include "deploy/live/sessions.h"
 #include "deploy/live/verify.h"

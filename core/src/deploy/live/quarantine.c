@@ -11,7 +11,7 @@
 #include "base/hash.h"
 #include "base/os/linux.h"
 #include "base/text.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "deploy/divergence.h"
 #include "deploy/lineage_file.h"
 #include "deploy/live/verify.h"

@@ -13,7 +13,7 @@
 
 #include "base/file.h"
 #include "cluster/cluster.h"
-#include "node/recall.h"
+#include "node/audit/recall.h"
 #include "node/shard/reconcile.h"
 #include "runtime/live/node.h"
 #include "store/root.h"

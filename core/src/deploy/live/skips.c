@@ -9,7 +9,7 @@
 #include "deploy/live/join.h"
 #include "deploy/live/verify.h"
 #include "machine/machine.h"
-#include "node/skip.h"
+#include "node/audit/skip.h"
 #include "protocol/places.h"
 #include "runtime/live/log.h"
 

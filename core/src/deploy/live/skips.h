@@ -1,4 +1,4 @@
-/* Handles a command that the user's machine cannot execute (node/skip.h). Each node reports the command at which its
+/* Handles a command that the user's machine cannot execute (node/audit/skip.h). Each node reports the command at which its
  * machine is halted. The leader proposes to skip it once more than half of all members are halted there. 
  *
  * Invariant: a command that a client may have been told about is not skipped, unless the operator names it in

@@ -2,7 +2,7 @@
 #include "deploy/live/upgrade.h"
 
 #include "deploy/live/join.h"
-#include "node/skip.h"
+#include "node/audit/skip.h"
 #include "runtime/live/log.h"
 
 #define NAME "runs"

@@ -5,14 +5,14 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "deploy/digest_text.h"
 #include "deploy/lineage_file.h"
 #include "deploy/live/audit.h"
 #include "deploy/live/full_digest.h"
 #include "deploy/live/join.h"
 #include "deploy/replicas.h"
-#include "node/skip.h"
+#include "node/audit/skip.h"
 #include "runtime/live/log.h"
 
 #define LOOK_NS INT64_C(1000000000)

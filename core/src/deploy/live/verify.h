@@ -17,8 +17,8 @@
 #pragma once
 
 #include "deploy/live/node.h"
-#include "node/digest.h"
-#include "node/lineage.h"
+#include "node/audit/digest.h"
+#include "node/audit/lineage.h"
 
 struct verify;
 
@@ -38,7 +38,7 @@ void verify_answer(struct live *l, uint64_t wanted, json_t *answer, struct error
 qrt_status verify_may_share(const struct live *l, struct error *e);
 void verify_show(const struct live *l, struct node_view *v);
 
-/* Loads the folder's lineage (node/lineage.h) before the host starts. last: the log's last index; the disk may have
+/* Loads the folder's lineage (node/audit/lineage.h) before the host starts. last: the log's last index; the disk may have
  * lost later entries. */
 void verify_load(struct live *l, const char *folder, uint64_t last);
 /* Saves the lineage once a second, and at once when lineage_news changes, because a copy of the cluster may run on its

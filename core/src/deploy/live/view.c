@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "deploy/live/view.h"
 
 enum kind { FLAG, NUMBER, WORDS };

@@ -10,7 +10,7 @@
 #include "base/file.h"
 #include "base/os/linux.h"
 #include "base/text.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "runtime/live/net/reach.h"
 
 #define VOUCHERS_SIZE_MAX 65536

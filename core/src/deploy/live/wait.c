@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/unicode.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "deploy/deploy.h"
 #include "deploy/digest_text.h"
 #include "deploy/live/verify.h"

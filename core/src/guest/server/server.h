@@ -6,7 +6,7 @@
  *   task.c       a command that runs to its end on such a computer: init, leader, test or check
  *   call.c       the command by which a test injects faults
  *
- * cluster/server.c reads the description, and runtime/sim/servers.c joins the computers to the simulator. */
+ * cluster/guest/server.c reads the description, and runtime/sim/servers/servers.c joins the computers to the simulator. */
 #pragma once
 
 #include "base/memory.h"

@@ -50,7 +50,7 @@ struct program_class {
 
 /* The protocol that runs a class: copy it, and set name and user. */
 extern const struct protocol protocol_program;
-/* Its step for a server. The simulator runs a server's processes itself, beside its TCP (runtime/sim/servers.h). */
+/* Its step for a server. The simulator runs a server's processes itself, beside its TCP (runtime/sim/servers/servers.h). */
 void server_step(void *state, const struct event *e, struct outbox *out);
 /* Until when clients' requests have waited for the node's `init_ok`; `now` if they still do. */
 int64_t program_held_until(const void *state, int64_t now);

@@ -55,7 +55,7 @@ struct plot_source {
     const char *missing;             /* what the source cannot show, and why; NULL: it is complete */
     const char *names;               /* of the nodes: see rpc_node_names */
     bool own_disks;                  /* the nodes are programs, for which a power cut is more than a crash */
-    json_t *directives;              /* cluster/json/directives.h; NULL: not known */
+    json_t *directives;              /* cluster/reports/directives.h; NULL: not known */
     const struct protocol *protocol; /* NULL: not known */
     const char *warning;             /* about the user's code; may be NULL */
     struct plot_cast cast;

@@ -1,4 +1,4 @@
-/* What a plot learns from a rerun, because the trace has only hashes and the history has no locks. cluster/plot_watch.c
+/* What a plot learns from a rerun, because the trace has only hashes and the history has no locks. cluster/reports/plot_watch.c
  * fills it. Numbers of events are those of the trace. */
 #pragma once
 

@@ -21,8 +21,8 @@
 
 #include "base/file.h"
 #include "base/os/linux.h"
+#include "node/audit/recall.h"
 #include "node/opening.h"
-#include "node/recall.h"
 #include "runtime/fixed_options.h"
 #include "runtime/live/hosting.h"
 #include "store/survey.h"

@@ -103,7 +103,7 @@ qrt_status folder_settings_found(const char *data, const struct folder_record *f
 /* ---- life.c ---- */
 
 struct store_identity live_identity(const struct live *l, uint16_t node);
-struct protocol_config live_reads(const struct live *l, uint16_t node); /* to read its records: node/recall.h */
+struct protocol_config live_reads(const struct live *l, uint16_t node); /* to read its records: node/audit/recall.h */
 qrt_status live_disks(struct live *l, struct error *e);                 /* opens every node's store */
 struct disk *live_disk(struct live *l, uint16_t node, struct error *e);
 /* Opens the node's store, which takes ownership of the disk. how: qrt_start. Damage is logged. */

@@ -1,5 +1,5 @@
 /* Takes the place of processes, data directories, metrics and listening sockets where only threads are built.
- * cluster/refusals.c refuses the options that would need them. */
+ * cluster/advice/refusals.c refuses the options that would need them. */
 #include "runtime/live/hosting.h"
 #include "runtime/live/log.h"
 #include "runtime/live/net/auth.h"

@@ -4,7 +4,7 @@
 #include "runtime/sim/by_hand.h"
 #include "runtime/sim/call_log.h"
 #include "runtime/sim/client.h"
-#include "runtime/sim/servers.h"
+#include "runtime/sim/servers/servers.h"
 
 static void *create(const struct runtime_config *config, struct trace_sink sink, struct error *e) {
     return sim_new(config, sink, e);

@@ -11,7 +11,7 @@
 #include "base/check.h"
 #include "runtime/sim/in_model.h"
 #include "runtime/sim/rpc.h"
-#include "runtime/sim/servers.h"
+#include "runtime/sim/servers/servers.h"
 
 #define LOOPBACK_NS 10000 /* from a node to itself, in a network with regions */
 

@@ -7,7 +7,7 @@
 #include "base/interrupt.h"
 #include "base/order.h"
 #include "base/os/os.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "runtime/sim/sim.h"
 #include "tools/bench/case.h"
 #include "tools/bench/store.h"

@@ -7,9 +7,9 @@
 
 #include "base/hash.h"
 #include "check/outcome.h"
-#include "cluster/json/evidence.h"
-#include "cluster/json/values.h"
-#include "cluster/rpc.h"
+#include "cluster/guest/rpc.h"
+#include "cluster/reports/evidence.h"
+#include "cluster/reports/values.h"
 #include "option/option_json.h"
 #include "tools/campaign/marks.h"
 #include "tools/campaign/totals.h"

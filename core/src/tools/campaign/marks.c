@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "protocol/shared/models.h"
 
 void marks_add_up(json_t *grade) {

@@ -2,7 +2,7 @@
 #include "tools/draw/fit.h"
 
 #include "base/text.h"
-#include "cluster/assumption.h"
+#include "cluster/verdict/assumption.h"
 #include "fault/aim.h"
 #include "runtime/targets.h"
 #include "tools/draw/aim.h"

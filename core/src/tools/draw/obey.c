@@ -1,7 +1,7 @@
 /* See obey.h. */
 #include "tools/draw/obey.h"
 
-#include "cluster/assumption.h"
+#include "cluster/verdict/assumption.h"
 
 #define DRIFT_STREAM 71
 #define EXTREME_SHARE 0.8 /* of the clocks: a missing margin shows best between the fastest and the slowest */

@@ -5,7 +5,7 @@
  * 3. Times are drawn from a few octaves, because a race may need a thousandth of a timeout or several timeouts. */
 #include <string.h>
 
-#include "cluster/assumption.h"
+#include "cluster/verdict/assumption.h"
 #include "fault/traps.h"
 #include "tools/draw/themes.h"
 

@@ -2,7 +2,7 @@
 #include "tools/explore/findings.h"
 
 #include "base/text.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 
 #define STILL_OWED                                                                                                    \
     "something is still owed where a bound cuts a run off; raise the bound. If a timer counts for ever, no bound is " \

@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 #include "check/unjudged.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "protocol/crashes.h"
 #include "report/text/report.h"
 #include "tools/explore/advice.h"

@@ -6,7 +6,7 @@
 
 #include "base/hash.h"
 #include "base/unicode.h"
-#include "cluster/returned.h"
+#include "cluster/verdict/returned.h"
 #include "tools/explore/constraint.h"
 #include "tools/explore/findings.h"
 
@@ -143,7 +143,7 @@ static bool changes_a_value(const struct input_logs *l, const struct judged_step
     return input_logs_differ(l, step->before.of[l->states[step->after - 1].node - 1] - 1, step->after - 1);
 }
 
-/* Takes back the violations that the step is not to blame for: see 7 and 8 in cluster/specified.h. */
+/* Takes back the violations that the step is not to blame for: see 7 and 8 in cluster/verdict/specified.h. */
 static void excuse_step(struct invariants *v, const struct judged_step *step, const struct combination *after) {
     struct input_logs *l = v->logs;
     struct question q = {0};

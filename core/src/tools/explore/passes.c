@@ -5,7 +5,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
-#include "cluster/returned.h"
+#include "cluster/verdict/returned.h"
 #include "tools/explore/findings.h"
 
 static void take(json_t *first, json_t *later, const char *names) {

@@ -11,7 +11,7 @@
 
 #include "base/stopwatch.h"
 #include "base/text.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "protocol/script/script.h"
 #include "tools/run/run.h"
 #include "tools/run/save.h"

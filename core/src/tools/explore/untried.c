@@ -2,7 +2,7 @@
 #include "tools/explore/untried.h"
 
 #include "base/text.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
 #include "protocol/acts.h"
 #include "tools/explore/headline.h"
 #include "tools/explore/own.h"

@@ -7,8 +7,8 @@
 
 #include "base/pool.h"
 #include "base/text.h"
-#include "cluster/assumption.h"
-#include "cluster/json/values.h"
+#include "cluster/reports/values.h"
+#include "cluster/verdict/assumption.h"
 #include "option/option_json.h"
 #include "protocol/crashes.h"
 #include "protocol/shard_bugs.h"

@@ -7,7 +7,7 @@
 #include "client/reply.h"
 #include "machine/command.h"
 #include "machine/coordination.h"
-#include "node/keys.h"
+#include "node/keys/keys.h"
 
 #define NONE UINT64_MAX /* an answer completes no operation: it has already ended, or is ambiguous */
 

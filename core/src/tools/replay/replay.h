@@ -1,5 +1,5 @@
 /* A capture's replay, as the user sees it: the cluster that capture.json describes, its nodes' inputs replayed, that
- * cluster's verdicts on the result and on its clients' history (cluster/judge.h), and a report. */
+ * cluster's verdicts on the result and on its clients' history (cluster/verdict/judge.h), and a report. */
 #pragma once
 
 #include "check/outcome.h"

@@ -1,7 +1,7 @@
 /* See second_run.h. */
 #include "tools/replay/second_run.h"
 
-#include "cluster/steps.h"
+#include "cluster/verdict/steps.h"
 #include "user/impure.h"
 
 struct comparison {

@@ -1,7 +1,7 @@
 /* See lemmas.h. */
 #include "tools/run/lemmas.h"
 
-#include "cluster/breach.h"
+#include "cluster/verdict/breach.h"
 #include "option/option_json.h"
 #include "tools/run/run.h"
 

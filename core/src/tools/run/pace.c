@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/unicode.h"
-#include "cluster/rpc.h"
+#include "cluster/guest/rpc.h"
 #include "guest/server/run_log.h"
 
 #define USUAL_RATE 10000   /* events in a virtual second */

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/breach.h"
+#include "cluster/verdict/breach.h"
 #include "tools/run/lemmas.h"
 #include "tools/run/run.h"
 

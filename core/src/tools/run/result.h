@@ -1,9 +1,9 @@
 /* How a run ends. The run tells its cluster what only a run can know, such as whether it made progress. Its result is
- * the cluster's list of verdicts (cluster/judge.h) at that moment, and what the caller adds afterwards. */
+ * the cluster's list of verdicts (cluster/verdict/judge.h) at that moment, and what the caller adds afterwards. */
 #pragma once
 
 #include "cluster/cluster.h"
-#include "cluster/returned.h"
+#include "cluster/verdict/returned.h"
 #include "tools/run/fault_kinds.h"
 
 enum run_verdict {
@@ -29,11 +29,11 @@ struct run_result {
     bool real_time;                  /* its programs ran by the wall clock, so it cannot be repeated */
     uint8_t determinism;             /* enum determinism: what a second run that differs means */
     bool differed;                   /* its second run differed, and that is only a warning */
-    json_t *directives;              /* of a user's plan (cluster/json/directives.h); else NULL */
+    json_t *directives;              /* of a user's plan (cluster/reports/directives.h); else NULL */
     json_t *limits;                  /* the lines of guest/process/limits_met.h, or NULL */
     json_t *points;                  /* the tally of guest/process/points_met.h, or NULL */
     json_t *caveats;                 /* of cluster_seed_caveats */
-    json_t *incidents;               /* of servers (cluster/server_logs.h); else NULL */
+    json_t *incidents;               /* of servers (cluster/guest/server_logs.h); else NULL */
     bool late;                       /* the caller's code took more time than it had */
     uint64_t received[4];            /* bit per kind of the messages that arrived */
     struct run_faults fault_kinds;   /* before the liveness test */

@@ -10,7 +10,7 @@
  * A run is a function of its spec (spec.h). */
 #pragma once
 
-#include "cluster/specified.h"
+#include "cluster/verdict/specified.h"
 #include "tools/run/coverage.h"
 #include "tools/run/promises.h"
 #include "tools/run/result.h"

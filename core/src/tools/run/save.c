@@ -8,7 +8,7 @@
 
 #include "base/file.h"
 #include "base/json.h"
-#include "cluster/results_folder.h"
+#include "cluster/guest/results_folder.h"
 #include "tools/run/earlier.h"
 
 qrt_status save_begin(struct save *s, const char *folder, const char *protocol, const char *bug, struct error *e) {

@@ -2,7 +2,7 @@
 #include "tools/shrink/cut.h"
 
 #include "client/rpc/clients.h"
-#include "cluster/rpc.h"
+#include "cluster/guest/rpc.h"
 #include "tools/shrink/simplify.h"
 
 #define LIMIT_UNIT_NS (QRT_SECOND / 20) /* a new time limit is a multiple of it */

@@ -2,7 +2,7 @@
  *
  *   CUT     of programs: end the faults and the load at the violation (cut.h); first
  *   SHORT   halve the length; first, and only if the failure shows at the end, or a script's slow code runs
- *   PLAN    remove or simplify directives (fault/shrink.h)
+ *   PLAN    remove or simplify directives (tools/shrink/plan.h)
  *   MOVES   everything else (simplify.h); a move is kept unless it delays the violation
  *
  * PLAN comes last, so that the run needs every directive that is left. Then two more trials remove the faults after the
@@ -28,11 +28,11 @@
 #include "base/hash.h"
 #include "base/stopwatch.h"
 #include "base/text.h"
-#include "cluster/json/values.h"
-#include "cluster/rpc.h"
-#include "fault/shrink.h"
+#include "cluster/guest/rpc.h"
+#include "cluster/reports/values.h"
 #include "fault/stride.h"
 #include "tools/shrink/cut.h"
+#include "tools/shrink/plan.h"
 #include "tools/shrink/simplify.h"
 #include "tools/shrink/steps.h"
 

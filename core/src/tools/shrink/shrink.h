@@ -1,4 +1,4 @@
-/* Shrinks a failing run. It tries smaller plans (fault/shrink.h), and fewer clients, nodes, operations and options, and
+/* Shrinks a failing run. It tries smaller plans (tools/shrink/plan.h), and fewer clients, nodes, operations and options, and
  * earlier faults (simplify.h). It keeps a change if the run fails in the same way: one property stays violated with
  * the same origin (user/origin.h), and the user's code raises no error that it did not raise before.
  *

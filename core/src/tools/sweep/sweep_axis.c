@@ -6,7 +6,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
-#include "cluster/typed.h"
+#include "cluster/advice/typed.h"
 #include "fault/verbs.h"
 #include "option/option_json.h"
 #include "runtime/runtime.h"

@@ -1,7 +1,7 @@
 /* What the numbers of a run hide. A sweep names the worst run of each kind below its table. */
 #pragma once
 
-#include "cluster/measure.h"
+#include "cluster/reports/measure.h"
 
 enum {
     CAVEAT_RAISED,

@@ -19,7 +19,7 @@
 
 #include "check/atomic.h"
 #include "check/outcome.h"
-#include "cluster/steps.h"
+#include "cluster/verdict/steps.h"
 #include "tools/run/liveness/parts.h"
 
 #define CALM_UNITS 2 /* in which the clients end their operations */

@@ -1,6 +1,6 @@
 /* What a stuck run says. */
 #include "base/unicode.h"
-#include "cluster/steps.h"
+#include "cluster/verdict/steps.h"
 #include "protocol/shared/models.h"
 #include "tools/run/liveness/parts.h"
 
