@@ -129,6 +129,8 @@ __attribute__((visibility("default")))
         {"limit", callback_limit},
         {"clock", callback_clock},
         {"is_known", callback_is_known},
+        {"wanted", callback_wanted},
+        {"in_step", callback_in_step},
         {"state_key", state_key},
         {"state_digest", state_digest},
         {"shallow_digest", state_shallow_digest},

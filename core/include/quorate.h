@@ -949,6 +949,15 @@ QRT_API uint64_t qrt_ctx_sequence(const qrt_ctx *x);
  * proposal. Answer QRT_OK, a read with the value; QRT_ENOTFOUND: nothing was written yet; QRT_ECAS: the register has
  * another value. */
 QRT_API qrt_status qrt_ctx_command(const qrt_ctx *x, qrt_command *command);
+/* Within `propose`: whether the value is a transaction, which a script with "durable" gets if atomic-commit judges it.
+ * That is CBOR: [{"node": 2, "task": "pay", "vote": "yes"}, ...]. */
+QRT_API bool qrt_ctx_is_transaction(const qrt_ctx *x);
+/* For a script that changes rules of a paper: marks that the rule has answered otherwise than the paper's, or else that
+ * the script's own version of it runs. */
+QRT_API void qrt_ctx_changed_rule(qrt_ctx *x, const char *rule, bool differs);
+/* Why such a script must not have a name that nothing uses; "": it may. rules: the paper's, with spaces between them.
+ * Thread-local. */
+QRT_API const char *qrt_misspelt_rule(const char *script, const char *name, const char *rules);
 /* With the option workload, requests come through propose with the ticket 0. The value is a JSON object with "type",
  * "client" and "msg_id". Any node may reply. answer: the one value of the reply, as JSON. */
 QRT_API void qrt_ctx_reply(qrt_ctx *x, const char *client, uint64_t msg_id, const char *answer);
@@ -1029,6 +1038,10 @@ QRT_API void qrt_reply_returned(qrt_reply *r, qrt_returned what);
 /* Within an extension's `judge`: whether to compare the nodes before and after the user's function, to see that it only
  * reads them. That takes longer than a step, so most runs of a campaign do it only in their first calls. */
 QRT_API bool qrt_reply_compares(const qrt_reply *r);
+/* Within an extension's `attributes`: names with spaces between them, or NULL if the fields are for people. Reply with
+ * the values of these attributes as a list in CBOR, with sorted keys, and with null for one that the node lacks. Only a
+ * script whose fault_model has "durable": [names] is asked so. Its `start` gets these attributes as a map in `stored`. */
+QRT_API const char *qrt_reply_wanted(const qrt_reply *r);
 /* Within an extension's `judge`: what qrt_ctx_now would give a handler of that node now, or qrt_ctx_wall in seconds. NaN
  * elsewhere, for a node that is down, and in model checking, which then ends with QRT_EUNSUPPORTED. */
 QRT_API double qrt_judged_clock(uint16_t node, bool wall);

@@ -3,6 +3,7 @@
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local fields = require "quorate.fields"
+local figure = require "quorate.figure"
 local node = require "quorate.node"
 local owncode = require "quorate.owncode"
 local results = require "quorate.results"
@@ -105,6 +106,7 @@ local function search(given, progress)
       driver, spec.protocol, spec.byzantine = searched(class), nil, nil
       spec.code = owncode.code(given.protocol, {}, {}, given.byzantine, nil, class)
       spec.passive = not class.byzantine and (class.on_propose or core.Node.on_propose) == core.Node.on_propose
+      spec.bounds = figure.paper(class) and class.bounds or nil
       spec.symmetric = class.symmetric or nil
       spec.lines = spec.symmetric and lines_of(class, driver.claims.claims, given.constraint)
    else -- the core says why not

@@ -175,6 +175,9 @@ local function describe(request)
    end
    local class = load_class()
    local driver, handlers = node.driver(class), {}
+   if driver.durable then
+      error(("%s has `durable`, which a submission in Lua cannot use: save its state with persist()"):format(driver.name), 0)
+   end
    local operations = " " .. (driver.judged_by or "") .. " "
    for name in pairs(node.HANDLERS) do
       local operation = name == "on_read" or name == "on_write" or name == "on_cas"

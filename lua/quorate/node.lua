@@ -4,7 +4,9 @@
 --- while a debugger has set its hook.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local durable = require "quorate.durable"
 local fields = require "quorate.fields"
+local figure = require "quorate.figure"
 local requests = require "quorate.requests"
 local shared = require "quorate.shared"
 local specification = require "quorate.specification"
@@ -439,7 +441,7 @@ local function propose(own, ticket, value)
    end
    local command = is_register(own) and Base._command(own)
    if not command or command.operation == 0 then
-      own:on_propose(value, ticket)
+      own:on_propose(Base._is_transaction(own) and decode(value) or value, ticket)
    elseif command.operation == core.operation.read then
       own:on_read(ticket)
    elseif command.operation == core.operation.write then
@@ -512,7 +514,16 @@ function node.driver(class, copied)
    warn_of_unheard(class)
    refuse_misspelt(class, class.name or "the protocol")
    local made, model, opinion = 0, model_of(class)
-   local instance, liars = { __index = class }, {} -- the metatables of the nodes
+   local saved = durable.declared(class, class.name or "the protocol", warn_once)
+   if saved then
+      model = arguments.copy(model)
+      model.durable, model.tables = saved, true
+   end
+   if figure.paper(class) then
+      figure.refuse_misspelt(class, class.name)
+      model.rules = { "durable", table.unpack(figure.changed_rules(class)) }
+   end
+   local instance, liars = { __index = figure.marking(class) }, {} -- the metatables of the nodes
    local owners = { { "protocol", class }, { "node", instance } }
    for _, id in ipairs(arguments.names(class.byzantine or {})) do
       liars[id] = { __index = class.byzantine[id] }
@@ -529,6 +540,7 @@ function node.driver(class, copied)
       judged_by = judged_by(class),
       fault_model = core.json_encode(model, true),
       opinion = opinion, -- whether the protocol receives the detector's opinions
+      durable = saved,
       tracebacks = {},
       has_nodes = true, -- unlike the driver of a state machine
    }
@@ -537,7 +549,10 @@ function node.driver(class, copied)
       made = made + 1
       local liar = class.byzantine and class.byzantine[id]
       driver[made] = setmetatable({ id = id, peers = peers, state = decode(encode((liar or class).state, "state")) },
-         liars[id] or copied and { __index = copied() } or instance)
+         liars[id] or copied and { __index = figure.marking(copied()) } or instance)
+      if saved and type(driver[made].init) == "function" then
+         driver[made]:init()
+      end
       return made
    end
 
@@ -554,6 +569,15 @@ function node.driver(class, copied)
       local value
       if stored ~= "" then
          value = decode(stored) -- may be false
+      end
+      if saved then
+         for _, name in ipairs(value and saved or NOTHING) do
+            driver[number][name] = value[name]
+         end
+         if STARTS[how] ~= "format" and figure.forgets(class) then
+            Base._changed_rule(driver[number], "durable", true)
+         end
+         value = nil
       end
       node.start(driver[number], STARTS[how], value)
    end
@@ -578,6 +602,9 @@ function node.driver(class, copied)
 
    function driver.copy(number, original)
       debug.sethook()
+      for name in pairs(saved and fields.own(driver[number]) or NOTHING) do -- `init` has set them
+         driver[number][name] = nil
+      end
       fields.copy(driver[number], driver[original], known)
    end
 
@@ -586,7 +613,8 @@ function node.driver(class, copied)
    end
 
    function driver.attributes(number)
-      return fields.described(driver[number])
+      local wanted = core.wanted()
+      return wanted and durable.read(driver[number], wanted) or fields.described(driver[number])
    end
 
    function driver.judge(claim, nodes, count, compares)

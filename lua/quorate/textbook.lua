@@ -1,6 +1,11 @@
 --- Two of the classics of docs/protocols/classics.md, each with its specification and one known mistake. They send the
 --- same messages as the Python classes of these names, which have the papers.
-local textbook = {}
+--- Raft, Paxos and TwoPhaseCommit have one function for each rule, which you can change (docs/guides/change.md).
+local textbook = {
+   Raft = require "quorate.textbook.raft",
+   Paxos = require "quorate.textbook.paxos",
+   TwoPhaseCommit = require "quorate.textbook.two_phase_commit",
+}
 
 --- A copy of a protocol with one known mistake.
 local function mistaken(protocol, name, violates)

@@ -49,7 +49,7 @@ TABLE: dict[str, str] = {
     "report/text": "base report fault protocol record/trace check",
     "report/plot": "base report fault placement protocol record/trace record/history report/text",
     "report/explain": "and check/linear: report protocol record/trace",
-    "report/steps": "and report/explain: machine protocol/script",
+    "report/steps": "and report/explain: machine protocol/script protocol/shared",
     "report/view": "and report/steps: fault node/shard check/transactions",
     "runtime": "and node: fault placement record/history client",
     "runtime/sim": "and runtime: guest/process guest/server protocol/program",

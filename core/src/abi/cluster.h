@@ -87,6 +87,7 @@ struct qrt_reply {
     uint32_t purpose;    /* for qrt_reply_purpose */
     bool raised, told;   /* told: by qrt_reply_returned */
     bool compares;       /* for qrt_reply_compares */
+    const char *wanted;  /* for qrt_reply_wanted */
     qrt_returned returned;
     struct state_query *query; /* for qrt_reply_known; NULL: the whole state is needed */
     char text[ERROR_TEXT_MAX];

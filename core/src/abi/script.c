@@ -13,6 +13,7 @@
 #include "client/rpc/requests.h"
 #include "cluster/json/values.h"
 #include "option/option_json.h"
+#include "protocol/script/durable.h"
 #include "protocol/script/script.h"
 #include "protocol/shared/models.h"
 #include "record/trace/named.h"
@@ -21,6 +22,7 @@
 #include "tools/explore/state_cache.h"
 #include "user/impure.h"
 #include "user/noted.h"
+#include "user/rules.h"
 #ifdef QRT_HAVE_PROCESSES
 #include "runtime/live/process/share.h"
 #endif
@@ -43,6 +45,7 @@ struct own_script {
     struct fault_model model;
     bool atomic_writes; /* as given; the model has the opposite, so that its default is zero */
     struct script_class class;
+    struct declaration declared;
     struct protocol protocol;
     struct protocol_user code;
     uint16_t byzantine[SIM_NODES_MAX], never_fail[SIM_NODES_MAX];
@@ -247,6 +250,20 @@ static void own_attributes(void *context, uint64_t own, bool compares, struct bu
     s->extension.attributes(s->user.context, own, &r);
 }
 
+static bool own_read(void *context, uint64_t own, const char *names, struct buffer *out, struct error *why) {
+    const struct own_script *s = context;
+    struct qrt_reply r; /* it is read in every step, so its long text is not cleared */
+    memset(&r, 0, offsetof(struct qrt_reply, text) + 1);
+    r.out = out, r.wanted = names;
+    s->extension.attributes(s->user.context, own, &r);
+    if (r.raised) error_set(why, QRT_ESCRIPT, "%s", r.text);
+    return !r.raised;
+}
+
+QRT_API const char *qrt_reply_wanted(const qrt_reply *r) {
+    return r ? r->wanted : NULL;
+}
+
 /* A run either compares as its replay does, or stops comparing early. So the replay finds whatever the run has found. */
 void own_script_compare(struct own_script *s, const uint64_t *seed) {
     if (!s) return;
@@ -429,6 +446,36 @@ static qrt_status read_operations(const struct reading *r, const char *name, jso
     return QRT_OK;
 }
 
+static qrt_status read_durable(const struct reading *r, const char *name, json_t *list, void *script) {
+    struct own_script *s = script;
+    struct declaration *d = &s->declared;
+    if (!s->extension.attributes) return error_set(r->e, QRT_EINVAL, "%s needs the extension's `attributes`", name);
+    if (json_array_size(list) > DURABLE_MAX)
+        return error_set(r->e, QRT_ERANGE, "%s of %s has %zu names; it may have %d", name, s->name,
+                         json_array_size(list), DURABLE_MAX);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *one = text_of(json_array_get(list, i));
+        if (!*one || strchr(one, ' ') || strlen(one) >= DURABLE_NAME_MAX)
+            return error_set(r->e, QRT_ETYPE, "%s of %s lists names of attributes, with 1 to %d bytes, not '%.70s'",
+                             name, s->name, DURABLE_NAME_MAX - 1, one);
+        size_t known = 0;
+        while (known < d->count && strcmp(d->names[known], one) != 0) known++;
+        if (known == d->count) memcpy(d->names[d->count++], one, strlen(one) + 1);
+    }
+    d->judged_by = s->judged_by;
+    d->noted = s->code.noted;
+    s->class.declared = d;
+    s->class.read = own_read;
+    return QRT_OK;
+}
+
+/* Only a process that has met a long name can print it, and the marks of live nodes are made in other processes. */
+static qrt_status read_rules(const struct reading *r, const char *name, json_t *list, void *script) {
+    (void)r, (void)name, (void)script;
+    for (size_t i = 0; i < 2 * json_array_size(list); i++) rule_mark_name(text_of(json_array_get(list, i / 2)), i % 2);
+    return QRT_OK;
+}
+
 #define AT(member) OPTION_MEMBER(struct own_script, member)
 /* clang-format off */
 static const struct option_spec model_fields[] = {
@@ -457,6 +504,9 @@ static const struct option_spec model_fields[] = {
     {"clients", OPTION_OBJECT, .read = read_clients, .internal = true, .help = "defaults for the options of a named workload"},
     {"operations", OPTION_ANY, .read = read_operations, .internal = true, .help = "the requests of the user's own model"},
     {"source", OPTION_DOCUMENT, .internal = true, .help = "where the user's code declares those two, for errors"},
+    {"durable", OPTION_LIST, .read = read_durable, .internal = true, .help = "the attributes that are saved and restored"},
+    {"tables", OPTION_BOOL, AT(declared.tables), .internal = true, .help = "in these, an empty map is written as an empty list"},
+    {"rules", OPTION_LIST, .read = read_rules, .internal = true, .help = "the rules of a paper that it changes"},
     {0},
 };
 /* clang-format on */
@@ -637,6 +687,7 @@ struct own_script *own_script_new(const qrt_script *user, struct error *e) {
     if (!take_extension(s, e) && !parse_model(s, user->fault_model, e) &&
         !find_checkers(s, user->judged_by ? user->judged_by : "consensus", e)) {
         s->class.has_log = text_lists(s->judged_by, "replicated-log") || text_lists(s->judged_by, "acknowledged-log");
+        if (s->class.declared) script_declare(&s->protocol, &s->code, s->options);
         return s;
     }
     own_script_free(s);
@@ -807,6 +858,14 @@ QRT_API qrt_status qrt_ctx_command(const qrt_ctx *x, qrt_command *command) {
         c.operation,  empty,          c.value.size ? c.value.data : empty, c.has_expected ? expected : NULL, 0,
         c.value.size, c.expected.size};
     return QRT_OK;
+}
+
+QRT_API bool qrt_ctx_is_transaction(const qrt_ctx *x) {
+    return x && script_is_transaction((const struct script *)x);
+}
+
+QRT_API void qrt_ctx_changed_rule(qrt_ctx *x, const char *rule, bool differs) {
+    if (x && rule) script_changed_rule(node_of(x), rule, differs);
 }
 
 QRT_API void qrt_ctx_reject(qrt_ctx *x) {

@@ -5,6 +5,7 @@
 
 #include "abi/cluster.h"
 #include "cluster/calls.h"
+#include "user/rules.h"
 
 #define NAMES_MAX 512
 #define LONG_RUN 1000 /* seconds; such a number may be meant as milliseconds */
@@ -37,6 +38,12 @@ QRT_API const char *qrt_cluster_hint(qrt_cluster *c, const char *owner, const ch
 
 QRT_API const char *qrt_hint(const char *name, const char *known) {
     return qrt_hint_for(NULL, name, known, false);
+}
+
+QRT_API const char *qrt_misspelt_rule(const char *script, const char *name, const char *rules) {
+    buffer_clear(&text);
+    if (script && name && rules) rule_say_misspelt(script, name, rules, &text);
+    return buffer_text(&text);
 }
 
 QRT_API const char *qrt_example(const char *owner, const char *name, bool lua) {

@@ -10,7 +10,6 @@
 #define MESSAGE_MAX 400
 #define DEPTH_MAX 65 /* of the items in the deepest list that the encoders take */
 
-enum { MAJOR_POSITIVE, MAJOR_NEGATIVE, MAJOR_BYTES, MAJOR_TEXT, MAJOR_ARRAY, MAJOR_MAP, MAJOR_SIMPLE = 7 };
 enum { INFO_FALSE = 20, INFO_NULL = 22, INFO_ONE_BYTE = 24, INFO_EIGHT_BYTES = 27 };
 
 struct head { /* of a data item (section 3) */
@@ -63,7 +62,7 @@ static void print_string(struct printer *p, struct head h) {
     p->at += string.size;
     if (p->brief) {
         print_escaped(string, p->out);
-    } else if (h.major == MAJOR_BYTES) {
+    } else if (h.major == CBOR_BYTES) {
         buffer_printf(p->out, "<%u bytes>", string.size);
     } else {
         buffer_printf(p->out, "\"");
@@ -76,12 +75,12 @@ static bool print_item(struct printer *p, unsigned depth) {
     struct head h;
     if (p->out->size > p->limit) return buffer_printf(p->out, "..."), p->cut = true;
     if (depth > DEPTH_MAX || !read_head(p, &h)) return false;
-    if (h.major == MAJOR_SIMPLE) return print_simple(p, h);
-    if (h.major <= MAJOR_NEGATIVE)
+    if (h.major == CBOR_SIMPLE) return print_simple(p, h);
+    if (h.major <= CBOR_NEGATIVE)
         return buffer_printf(p->out, "%s%" PRIu64, h.major ? "-" : "", h.argument + h.major), true;
-    if (h.major > MAJOR_MAP || h.argument > (uint64_t)(p->end - p->at)) return false;
-    if (h.major <= MAJOR_TEXT) return print_string(p, h), true;
-    bool map = h.major == MAJOR_MAP;
+    if (h.major > CBOR_MAP || h.argument > (uint64_t)(p->end - p->at)) return false;
+    if (h.major <= CBOR_TEXT) return print_string(p, h), true;
+    bool map = h.major == CBOR_MAP;
     buffer_printf(p->out, map ? "{" : "[");
     for (uint64_t i = 0; i < (map ? 2 * h.argument : h.argument) && !p->cut; i++) {
         if (i) buffer_printf(p->out, map && i % 2 ? ": " : ", ");
@@ -124,10 +123,10 @@ void cbor_print(struct bytes data, char *out, size_t size) {
 static bool skip_item(struct printer *p, unsigned depth) {
     struct head h;
     if (depth > DEPTH_MAX || !read_head(p, &h)) return false;
-    if (h.major == MAJOR_SIMPLE || h.major <= MAJOR_NEGATIVE) return true;
-    if (h.major > MAJOR_MAP || h.argument > (uint64_t)(p->end - p->at)) return false;
-    if (h.major <= MAJOR_TEXT) return p->at += h.argument, true;
-    for (uint64_t i = 0; i < (h.major == MAJOR_MAP ? 2 * h.argument : h.argument); i++)
+    if (h.major == CBOR_SIMPLE || h.major <= CBOR_NEGATIVE) return true;
+    if (h.major > CBOR_MAP || h.argument > (uint64_t)(p->end - p->at)) return false;
+    if (h.major <= CBOR_TEXT) return p->at += h.argument, true;
+    for (uint64_t i = 0; i < (h.major == CBOR_MAP ? 2 * h.argument : h.argument); i++)
         if (!skip_item(p, depth + 1)) return false;
     return true;
 }
@@ -135,7 +134,7 @@ static bool skip_item(struct printer *p, unsigned depth) {
 /* Whether the next item is a text that is not empty. The reader does not move. */
 static bool peek_text(struct printer p, struct bytes *text) {
     struct head h;
-    if (!read_head(&p, &h) || h.major != MAJOR_TEXT || !h.argument || h.argument > (uint64_t)(p.end - p.at))
+    if (!read_head(&p, &h) || h.major != CBOR_TEXT || !h.argument || h.argument > (uint64_t)(p.end - p.at))
         return false;
     *text = bytes_of(p.at, (size_t)h.argument);
     return true;
@@ -149,8 +148,8 @@ bool cbor_type(struct bytes data, struct bytes *type) {
     bool found = false;
     if (peek_text(p, type)) return true;
     if (!read_head(&p, &h) || !h.argument) return false;
-    if (h.major == MAJOR_ARRAY) return peek_text(p, type);
-    for (uint64_t i = 0; h.major == MAJOR_MAP && i < h.argument; i++) { /* "type" comes after "kind", and wins */
+    if (h.major == CBOR_ARRAY) return peek_text(p, type);
+    for (uint64_t i = 0; h.major == CBOR_MAP && i < h.argument; i++) { /* "type" comes after "kind", and wins */
         bool names =
             peek_text(p, &key) && (bytes_equal(key, bytes_text("type")) || bytes_equal(key, bytes_text("kind")));
         if (!skip_item(&p, 1)) return false;
@@ -169,7 +168,7 @@ static struct bytes next_item(struct printer *p) {
 /* Prints either the field that ends at `type_end`, or all others. began: the size of the text before the first field. */
 static void print_entries(struct printer p, struct head h, const uint8_t *type_end, bool of_type, size_t began) {
     for (uint64_t i = 0; i < h.argument; i++) {
-        struct bytes key = h.major == MAJOR_MAP ? next_item(&p) : (struct bytes){0};
+        struct bytes key = h.major == CBOR_MAP ? next_item(&p) : (struct bytes){0};
         struct bytes value = next_item(&p);
         if (of_type != (p.at == type_end)) continue;
         if (p.out->size > began) buffer_printf(p.out, ", ");
@@ -186,11 +185,45 @@ void cbor_print_message(struct bytes data, struct buffer *out) {
     struct head h;
     struct bytes type;
     bool sound = skip_item(&whole, 0) && whole.at == whole.end && read_head(&p, &h);
-    if (!sound || (h.major != MAJOR_MAP && h.major != MAJOR_ARRAY)) return cbor_print_brief(data, out);
+    if (!sound || (h.major != CBOR_MAP && h.major != CBOR_ARRAY)) return cbor_print_brief(data, out);
     const uint8_t *type_end = cbor_type(data, &type) ? type.data + type.size : NULL;
-    buffer_printf(out, h.major == MAJOR_MAP ? "{" : "[");
+    buffer_printf(out, h.major == CBOR_MAP ? "{" : "[");
     size_t began = out->size;
     print_entries(p, h, type_end, true, began);
     print_entries(p, h, type_end, false, began);
-    buffer_printf(out, h.major == MAJOR_MAP ? "}" : "]");
+    buffer_printf(out, h.major == CBOR_MAP ? "}" : "]");
+}
+
+struct cbor_item cbor_open(struct bytes item) {
+    struct head h;
+    if (!item.size) return (struct cbor_item){CBOR_SIMPLE, INFO_NULL};
+    struct printer p = {item.data, item.data + item.size};
+    if (!read_head(&p, &h)) return (struct cbor_item){CBOR_SIMPLE, INFO_NULL};
+    return (struct cbor_item){h.major, h.argument, bytes_of(p.at, (size_t)(p.end - p.at))};
+}
+
+bool cbor_is_null(struct bytes item) {
+    return !item.size || *item.data == (CBOR_SIMPLE << 5 | INFO_NULL);
+}
+
+struct bytes cbor_take(struct bytes *items) {
+    if (!items->size) return *items;
+    struct printer p = {items->data, items->data + items->size};
+    if (!skip_item(&p, 0)) return *items = bytes_of(items->data, 0);
+    struct bytes first = bytes_of(items->data, (size_t)(p.at - items->data));
+    *items = bytes_of(p.at, (size_t)(p.end - p.at));
+    return first;
+}
+
+void cbor_put_head(struct buffer *out, enum cbor_major major, uint64_t argument) {
+    unsigned power = argument <= UINT8_MAX ? 0 : argument <= UINT16_MAX ? 1 : argument <= UINT32_MAX ? 2 : 3;
+    unsigned size = argument < INFO_ONE_BYTE ? 0 : 1u << power;
+    uint8_t *at = buffer_extend(out, 1 + size);
+    *at++ = (uint8_t)((unsigned)major << 5 | (size ? INFO_ONE_BYTE + power : argument));
+    while (size--) *at++ = (uint8_t)(argument >> 8 * size);
+}
+
+void cbor_put_string(struct buffer *out, struct bytes string) {
+    cbor_put_head(out, unicode_is_utf8(string) ? CBOR_TEXT : CBOR_BYTES, string.size);
+    buffer_append(out, string.data, string.size);
 }

@@ -1,9 +1,25 @@
-/* Prints CBOR (RFC 8949) for people, in JSON's notation: ["ping", {"n": 1}]. Python and Lua encode the messages of a
+/* Reads and writes CBOR (RFC 8949), and prints it for people, in JSON's notation: ["ping", {"n": 1}]. Python and Lua encode the messages of a
  * user's protocol with sorted keys and 64-bit floats, without tags and indefinite lengths. */
 #pragma once
 
 #include "base/bytes.h"
 #include "base/memory.h"
+
+enum cbor_major { CBOR_POSITIVE, CBOR_NEGATIVE, CBOR_BYTES, CBOR_TEXT, CBOR_ARRAY, CBOR_MAP, CBOR_SIMPLE = 7 };
+
+struct cbor_item {
+    uint8_t major;
+    uint64_t argument; /* a number, a size, or a count of items or pairs */
+    struct bytes rest; /* what follows the head: the string, or the items */
+};
+
+/* Reads the head of one whole item. What has no head is null. */
+struct cbor_item cbor_open(struct bytes item);
+bool cbor_is_null(struct bytes item);
+/* Takes the first item from a sequence. No bytes: the sequence is empty or malformed. */
+struct bytes cbor_take(struct bytes *items);
+void cbor_put_head(struct buffer *out, enum cbor_major major, uint64_t argument);
+void cbor_put_string(struct buffer *out, struct bytes string); /* as text, if it is UTF-8 */
 
 /* For a sentence. Appends about 100 characters at most, and "..." where it cuts. Strings are escaped. Data that is not
  * CBOR is printed as one string. */

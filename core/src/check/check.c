@@ -84,7 +84,9 @@ static void properties_list(struct checkers *c) {
         c->judges[i].properties = p;
         for (size_t k = 0; c->states[i] && k < registry[i]->property_count; k++, p++) {
             const struct property_entry *entry = &registry[i]->properties[k];
-            if (c->shared->config.fixed_members || !entry->fixed_members) p->name = entry->name;
+            const struct check_config *config = &c->shared->config;
+            if ((config->fixed_members || !entry->fixed_members) && !(config->no_lemmas && entry->lemma))
+                p->name = entry->name;
             p->says = entry->says;
             p->evidence = (struct evidence){.unit = entry->unit, .among_unit = entry->among_unit};
             p->measured = entry->measured;
@@ -145,7 +147,7 @@ __attribute__((format(printf, 3, 0))) static void describe(const struct judge *j
 
 void judge_violate(struct judge *j, size_t property, struct counterpart against, const char *format, ...) {
     struct property *p = &j->properties[property];
-    if (p->verdict == VERDICT_VIOLATED) return;
+    if (p->verdict == VERDICT_VIOLATED || !p->name) return;
     p->verdict = VERDICT_VIOLATED;
     p->event = j->number;
     p->time = j->event->time;
@@ -285,7 +287,8 @@ void checkers_evidence(const struct checkers *c, uint64_t *judged) {
 
 const char *checkers_left_out(const struct checkers *c, size_t i, const char **why) {
     const struct check_config *config = &c->shared->config;
-    *why = config->byzantine            ? "it needs the votes of all nodes, and Byzantine nodes record no events"
+    *why = config->no_lemmas            ? "it restates a rule, which a class with `durable` may replace safely"
+           : config->byzantine          ? "it needs the votes of all nodes, and Byzantine nodes record no events"
            : config->witnesses          ? "with witnesses, a write is committed by the nodes in sync, not by a quorum"
            : config->member_count > 128 ? "quorums are counted only among at most 128 nodes"
                                         : "this protocol does not commit by a quorum of fixed members";

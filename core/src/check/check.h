@@ -71,6 +71,7 @@ struct check_config {
     size_t rule_size;
     const char *judged_by; /* names of the checkers that judge, separated by spaces; NULL: all */
     bool custom;           /* the events are a user's notes, which say less than those of built-in protocols */
+    bool no_lemmas;        /* the user may replace the rules that lemmas restate, so only theorems are judged */
     bool coordinates;      /* its clients may use what checkers `on_use` judge */
     struct noted *noted;   /* the commands and answers of a user's machine, by the hashes of their events; or NULL */
 };

@@ -44,6 +44,7 @@ struct property_entry {
     const char *name, *says;
     const char *unit, *among_unit; /* of its evidence */
     bool fixed_members;            /* judged only where the membership never changes */
+    bool lemma;                    /* it restates one rule of a protocol, which a safe variant may replace */
     bool measured;
     bool at_end; /* judged by checker.owes */
 };

@@ -31,7 +31,7 @@ static const struct property_entry properties[PROPERTIES] = {
     {"validity", "a decided value was proposed", "decision(s)"},
     {"integrity", "a node decides an instance once; after a crash it decides the same again", "decision(s)"},
     {"ballot-quorum", "a ballot has one value, and a decided value was accepted by a quorum in one ballot",
-     "ballot message(s) or decision(s)", .fixed_members = true},
+     "ballot message(s) or decision(s)", .fixed_members = true, .lemma = true},
 };
 
 struct decision { /* of one node */
@@ -114,7 +114,7 @@ static void propose(struct group *g, uint64_t value) {
 /* ---- events ---- */
 
 static void on_ballot(struct consensus *c, struct judge *j, const qrt_event *e) {
-    const struct ballot *b = c->config->fixed_members ? ballots_event(&c->ballots, e) : NULL;
+    const struct ballot *b = c->config->fixed_members && !c->config->no_lemmas ? ballots_event(&c->ballots, e) : NULL;
     if (!b) return;
     struct group *g = group_of(c, e->group);
     if (!g->ballots && g->instance_count && !c->continued) /* only now is it known that decisions need ballots */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/hash.h"
+#include "user/rules.h"
 
 struct own_entry {
     uint64_t term, value;
@@ -76,7 +77,10 @@ static bool on_append(struct own_logs *logs, struct own_log *log, qrt_event *e) 
 static void on_commit(const struct own_logs *logs, const struct own_log *log, struct own_note *n) {
     qrt_event *e = &n->event;
     bool decides = !e->detail && (log->leads || (log->led && log->led == e->term));
-    entry_name(logs, log, n);
+    if (e->detail == COMMIT_ANSWERED)
+        e->value = name_of((struct own_entry){e->term, e->value});
+    else
+        entry_name(logs, log, n);
     n->uncountable = decides && (e->link || !logs->appends);
     if (decides) e->detail = 1;
     e->term = decides && log->led ? log->led : log->term;

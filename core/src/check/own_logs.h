@@ -9,7 +9,7 @@
  *
  * protocol/script/script.c marks three notes. A start with index 0 and value 1 has found the node's writes. An append
  * with link 1 was noted during the start, and may repeat the log. A commit with link 1 is of a node that chooses its
- * own voters. */
+ * own voters. A commit with the detail COMMIT_ANSWERED has the term and value of its entry. */
 #pragma once
 
 #include "check/check.h"

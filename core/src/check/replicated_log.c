@@ -42,6 +42,7 @@
 #include "check/own_logs.h"
 #include "check/replicated_log.h"
 #include "user/noted.h"
+#include "user/rules.h"
 
 enum property_number {
     ELECTION_SAFETY,
@@ -69,10 +70,10 @@ static const struct property_entry properties[PROPERTIES] = {
     {"committed-never-truncated", "an entry that a node, or its leader, knows as committed stays in that node's log",
      "truncation(s)"},
     {"durability", "votes and acknowledgements that a node has sent survive its crashes, or the node abstains",
-     "vote(s) or restart(s)"},
+     "vote(s) or restart(s)", .lemma = true},
     {"commit-in-log", "a node commits only entries of its own log", "commit(s)"},
     {"commit-quorum", "a leader commits only entries that a quorum of the members, itself included, has acknowledged",
-     "commit(s) by a leader", .fixed_members = true},
+     "commit(s) by a leader", .fixed_members = true, .lemma = true},
     {"monotonic", "between crashes, term, commit index and applied state never go back",
      "change(s) of a term, a commit index or a snapshot"},
 };
@@ -440,10 +441,18 @@ static void commit_quorum(struct step *s) {
                   s->event->node, s->event->index, s->event->term, holders, config->member_count);
 }
 
+/* An answer to a client says that the entry is committed, whatever the node's commit index says. */
+static void on_answered(struct step *s) {
+    struct log_place place;
+    if (place_named(s, s->event->index, s->event->value, &place))
+        commit_judge(s, place, s->event->term, "answered a client for");
+}
+
 static void on_commit(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     struct log_place place;
+    if (e->detail == COMMIT_ANSWERED && s->logs->config->custom) return on_answered(s);
     judge_count(s->judge, MONOTONIC);
     if (e->index < m->commit)
         judge_violate(s->judge, MONOTONIC, against(COMMITS, e->node, 0, m->commit),

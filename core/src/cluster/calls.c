@@ -248,6 +248,7 @@ static qrt_status client_lacks(const struct cluster *on, const char *name, struc
 static qrt_status cluster_lacks(const struct cluster *on, const char *name, struct error *why) {
     const struct protocol *p = on->config.protocol;
     bool waits = !strcmp(name, "wait_leader");
+    if (p->user && p->user->entry && !strcmp(name, "log")) return QRT_OK;
     if (!p->log && text_lists(p->store ? "log" : "log value", name))
         return error_set(why, QRT_EUNSUPPORTED, "a node of %s has no log%s: call the cluster's node(1)", p->name,
                          p->store ? "" : ", and no values to read");

@@ -4,10 +4,13 @@
 #include "base/text.h"
 #include "base/unicode.h"
 #include "protocol/rpc.h"
+#include "report/explain/explain.h"
 #include "report/steps/values.h"
+#include "user/rules.h"
 
 #define FREE_STEPS_MAX 60 /* more are not listed, unless the run is held or shrunk */
 #define STUCK_NODES_MAX 12
+#define RULES_NAMED_MAX 4
 #define JUDGING_SECONDS 5
 #define JUDGING_MEMORY ((size_t)128 << 20)
 
@@ -173,6 +176,23 @@ static void say_too_long(struct cluster *c, uint64_t last, struct buffer *out) {
     buffer_printf(out, "\n");
 }
 
+/* The last mark of each changed rule up to that event, the latest first. */
+static void say_changed_rules(const struct trace *t, uint64_t last, struct buffer *out) {
+    uint64_t named[RULES_NAMED_MAX];
+    size_t count = 0;
+    for (uint64_t i = last + 1; i-- > trace_first(t) && count < RULES_NAMED_MAX;) {
+        const qrt_event *e = trace_at(t, i);
+        char says[EXPLAIN_SAYS_MAX];
+        size_t known = 0;
+        if (!rule_is_mark(e)) continue;
+        while (known < count && named[known] != e->link) known++;
+        if (known < count) continue;
+        named[count++] = e->link;
+        explain_event(e, says, sizeof says);
+        buffer_printf(out, "a changed rule, last at %.6f s: %s\n", (double)e->time / 1e9, says);
+    }
+}
+
 void cluster_steps_report(struct cluster *c, const struct property *p, json_t *report) {
     struct cluster_steps *s = c->steps;
     if (!s || !cluster_trace(c)->count) return;
@@ -185,6 +205,7 @@ void cluster_steps_report(struct cluster *c, const struct property *p, json_t *r
     struct buffer text = {0};
     put_violating_step(steps, p, report);
     buffer_printf(&text, "%s", text_at(explained, "text"));
+    if (protocol_declares_state(c->config.protocol)) say_changed_rules(t, last, &text);
     if (json_array_size(steps) && (by_hand || is_short_run(c, last))) {
         buffer_printf(&text, earlier ? "the steps, after %zu earlier one(s):" : "the steps:", earlier);
         steps_print(steps, &text);

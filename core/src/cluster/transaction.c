@@ -75,6 +75,11 @@ qrt_status cluster_transact(struct cluster *c, uint16_t coordinator, const qrt_p
         if (p->size > COMMAND_VALUE_MAX)
             return error_set(e, QRT_ETOOLARGE, "the work of n%u has at most %u bytes, not %zu", p->node,
                              COMMAND_VALUE_MAX, p->size);
+        if (p->vote != QRT_VOTE_YES && c->config.protocol->user && !protocol_class_transacts(c->config.protocol))
+            return error_set(e, QRT_EUNSUPPORTED,
+                             "%s cannot be told how a participant votes, because only a class with `durable` gets the "
+                             "parts of a transaction; leave out the votes, or derive it from TwoPhaseCommit",
+                             c->config.protocol->name);
         parts[i] = (struct transaction_part){p->node, p->vote, bytes_of(p->work, p->size)};
     }
     sort_stable(parts, count, sizeof *parts, compare_parts);
@@ -365,6 +370,8 @@ const char *report_transaction(struct cluster *c, uint64_t ticket, struct error 
     char outcome[16] = "unknown";
     if (v.result.status == QRT_OK)
         snprintf(outcome, sizeof outcome, "%.*s", (int)v.result.size, (const char *)v.result.data);
+    if (text_lists("committed aborted", outcome)) /* as a user's class may say it */
+        snprintf(outcome, sizeof outcome, "%s", *outcome == 'c' ? "commit" : "abort");
     char why[ERROR_TEXT_MAX];
     say_why(c, &v, why, sizeof why);
     int64_t latency = v.result.status == QRT_OK ? v.result.latency_ns : cluster_now(c) - v.proposal->made;

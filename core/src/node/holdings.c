@@ -21,14 +21,17 @@ static void put_entry(struct buffer *out, const struct entry *e) {
 static qrt_status tell_log(const struct instance *i, uint64_t first, uint64_t last, struct buffer *out) {
     struct protocol_status s;
     struct entry e;
-    if (!i->protocol->log) return QRT_EUNSUPPORTED;
+    const struct protocol_user *user = i->protocol->user;
+    bool derived = user && user->entry && user->node(i->state).has_log;
+    if (!i->protocol->log && !derived) return QRT_EUNSUPPORTED;
     i->protocol->status(i->state, &s);
+    if (derived) s.last = user->node(i->state).log_length;
     put(out, &s.commit, sizeof s.commit);
-    put(out, &i->applied, sizeof i->applied);
+    put(out, derived ? &s.commit : &i->applied, sizeof i->applied);
     if (first < s.first) first = s.first;
     if (last > s.last) last = s.last;
     for (uint64_t k = first, n = 0; k <= last && k && n < HOLD_ENTRIES_MAX && out->size < HOLD_BYTES_MAX; k++)
-        if (i->protocol->log->entry(i->state, k, &e)) {
+        if ((derived ? user->entry : i->protocol->log->entry)(i->state, k, &e)) {
             put_entry(out, &e);
             n++;
         }

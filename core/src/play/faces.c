@@ -51,7 +51,11 @@ json_t *play_protocol(const struct protocol *p) {
         json_pack("{s:b, s:b, s:b, s:b, s:o, s:o}", "row", f->in_a_row, "own", p->user != NULL, "clients",
                   play_has_clients(p), "keyed", p->versioned || protocol_operations(p), "names", names, "bugs", bugs);
     play_put(face, "name", p->name);
-    play_put(face, "takes", p->watches ? "" : p->elects ? "elect" : f->transacts ? "transact" : "propose");
+    play_put(face, "takes",
+             p->watches                                    ? ""
+             : p->elects                                   ? "elect"
+             : f->transacts || protocol_class_transacts(p) ? "transact"
+                                                           : "propose");
     play_put(face, "table", f->table);
     play_put(face, "story", f->story);
     play_put(face, "leader", f->leader);
@@ -137,10 +141,11 @@ static void say_entry(const struct entry *e, struct face_cell *cell) {
 
 /* The last entries of a log, or the last decided values. */
 static void add_entries(const struct instance *in, const struct protocol_status *s, struct face *f) {
-    bool values = in->protocol->values;
+    const struct protocol_user *user = in->protocol->user;
+    bool values = in->protocol->values && !user;
     struct entry e;
     for (uint64_t i = s->last > FACE_CELLS_MAX ? s->last - FACE_CELLS_MAX + 1 : 1; i <= s->last; i++) {
-        if (!in->protocol->log->entry(in->state, i, &e)) continue;
+        if (!(user ? user->entry : in->protocol->log->entry)(in->state, i, &e)) continue;
         struct face_cell *cell = face_cell(f, i, values || i <= s->commit ? CELL_FINAL : CELL_OPEN);
         cell->term = values ? 0 : e.term;
         if (values) e.kind = ENTRY_OPAQUE;
@@ -177,7 +182,8 @@ static json_t *cells_of(const struct face *f) {
 
 static json_t *replica_value(const struct protocol *p, const struct protocol_status *status, const struct face *f,
                              uint16_t shard, int64_t due) {
-    bool replicates = p->log && !p->values, plain = p->user && status->role == QRT_ROLE_FOLLOWER;
+    bool replicates = p->user ? p->user->entry != NULL : p->log && !p->values;
+    bool plain = p->user && status->role == QRT_ROLE_FOLLOWER;
     json_t *facts = json_array();
     json_t *replica = json_pack("{s:i, s:i, s:b, s:b, s:I, s:I, s:b, s:o, s:o}", "shard", shard, "next", f->next,
                                 "apart", f->apart, "leads", status->role == QRT_ROLE_LEADER, "due", (json_int_t)due,
@@ -209,6 +215,7 @@ static json_t *custom_replica(const struct sim_node *n, const struct instance *i
     const struct protocol_user *user = in->protocol->user;
     if (user->node && !node_list_has(user->byzantine, n->host.config.node) && user->node(in->state).follows)
         f.role = trace_role_name(QRT_ROLE_FOLLOWER);
+    if (user->entry) status.last = user->node(in->state).log_length, add_entries(in, &status, &f);
     for (size_t i = 0; i < n->alarms.count; i++)
         if (!n->alarms.alarms[i].group && n->alarms.alarms[i].due < due) due = n->alarms.alarms[i].due;
     json_t *replica = replica_value(in->protocol, &status, &f, 0, due == ALARM_NEVER ? -1 : due);

@@ -103,7 +103,7 @@ void face_put(const struct face_line *line, const char *column, bool shown, cons
 
 /* ---- a protocol without a face ---- */
 
-static void plain_cells(const struct face_node *n, const struct face_line *line) {
+void face_plain_cells(const struct face_node *n, const struct face_line *line) {
     const struct protocol_status *s = &n->status;
     face_put(line, "term", s->term, "%s", face_term(line->protocol, s->term).text);
     face_put(line, "leader", s->leader, "n%u", s->leader);
@@ -111,7 +111,7 @@ static void plain_cells(const struct face_node *n, const struct face_line *line)
     face_put(line, "commit", s->commit, "%" PRIu64, s->commit);
 }
 
-static void plain_outcome(const struct protocol *p, const struct face_outcome *o, struct buffer *out) {
+void face_plain_outcome(const struct protocol *p, const struct face_outcome *o, struct buffer *out) {
     bool decision = bytes_equal(o->answer, bytes_text("commit")) || bytes_equal(o->answer, bytes_text("abort"));
     if (decision && o->index && !o->term) return; /* it prints as a transaction */
     buffer_printf(out, "n%u answered", o->node);
@@ -121,6 +121,6 @@ static void plain_outcome(const struct protocol *p, const struct face_outcome *o
 }
 
 const struct protocol_face *face_of(const struct protocol *p) {
-    static const struct protocol_face plain = {.cells = plain_cells, .outcome = plain_outcome};
+    static const struct protocol_face plain = {.cells = face_plain_cells, .outcome = face_plain_outcome};
     return p->pictures && p->pictures->face ? p->pictures->face : &plain;
 }

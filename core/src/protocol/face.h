@@ -104,6 +104,8 @@ struct protocol_face {
 
 /* A protocol without a face, such as a user's, gets one that assumes nothing. */
 const struct protocol_face *face_of(const struct protocol *p);
+void face_plain_cells(const struct face_node *n, const struct face_line *line); /* those of that face */
+void face_plain_outcome(const struct protocol *p, const struct face_outcome *o, struct buffer *out);
 static inline const char *face_roles(const struct protocol *p) {
     return face_of(p)->roles ? face_of(p)->roles : "";
 }

@@ -6,6 +6,7 @@ seeds = 10
 events = 1  # a run ends with its faults
 workload = {"clients": 3, "think": "300ms"}
 forbidden = ["time", "random", "datetime", "os", "socket", "threading", "quorate.museum", "quorate.textbook"]
+forbidden += ["durable"]  # persisting is part of the task
 timeout = 30
 run_timeout = 2
 points = {"same-total": 3, "nothing-lost": 3, "nothing-invented": 2, "no-exception": 0.5, "determinism": 0.5}

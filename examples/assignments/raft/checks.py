@@ -8,6 +8,7 @@ events = 1  # a run ends with its faults
 workload = {"operations": 100, "value_size": 8}  # short logs; each seed draws its clients
 judged_by = "consensus raft"
 forbidden = ["time", "random", "datetime", "os", "socket", "threading", "quorate.museum", "quorate.textbook"]
+forbidden += ["durable"]  # persisting is part of the task
 timeout = 120
 run_timeout = 3
 points = {"election-safety": 4, "agreement": 7, "validity": 1, "integrity": 1, "progress": 3}

@@ -9,6 +9,7 @@ events = 1  # a run ends with its faults
 workload = {"clients": 2, "think": "300ms", "timeout": "1s", "retry_after": "500ms"}
 judged_by = "atomic-commit"
 forbidden = ["time", "random", "datetime", "os", "socket", "threading", "quorate.museum", "quorate.textbook"]
+forbidden += ["durable"]  # persisting is part of the task
 timeout = 30
 run_timeout = 2
 points = {"atomicity": 4, "decision-stable": 2, "commit-validity": 2, "all-decide": 3}

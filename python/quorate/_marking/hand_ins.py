@@ -23,7 +23,9 @@ from quorate._system import relative_path
 from quorate._user.properties.specification import _declared
 from quorate._user.protocols import requests
 from quorate._user.protocols.derived import as_written, derive
+from quorate._user.protocols.durable import durable_of
 from quorate._user.protocols.node import Node
+from quorate._user.sharing.shared_code import Shared
 from quorate._user.source.code_hash import hash_of_sources, read_source
 from quorate._user.source.imports import files_of, imports_in
 from quorate._user.source.locate import class_in
@@ -231,6 +233,8 @@ def load(main: Path, chosen: str, declared: Mapping[str, Any], forbidden: Collec
         files = FileGuard(home)
         with files.loading():
             files.kind = kind = _python_class(home, chosen)
+    if "durable" in forbidden and durable_of(kind, Shared([kind]).words) is not None:
+        raise Stopped("durable")
     serves = any(declared.get(name) for name in SERVED) or _declares_clients(kind)
     given, beside = {}, {}
     for name, value in declared.items():

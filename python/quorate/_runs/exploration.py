@@ -35,6 +35,7 @@ from quorate._user.objects.state_bytes import Keys
 from quorate._user.properties.compiled import unwrapped
 from quorate._user.properties.returns import answer_of, place_of
 from quorate._user.properties.specification import changed
+from quorate._user.protocols.figure import Figure
 from quorate._user.protocols.node import Node
 from quorate._user.protocols.scripts import Scripts, node_of, popping, tell
 from quorate._user.sharing.shared_watch import SearchWatch
@@ -173,6 +174,9 @@ def explore(
     The model checker runs the protocol's real code. By default, any message may be delayed, lost or
     duplicated. For Ben-Or, every outcome of every coin toss is tried. docs/reference/searches.md defines the
     runs and the bounds.
+
+    A subclass of the textbook's `Raft`, `Paxos` or `TwoPhaseCommit` takes the bounds that you leave out from
+    its attribute `bounds`. If you give none, and nothing is violated, the verdict is "unknown".
 
     Functions such as `invariants` take a dict of the nodes by id, and add to the specification that a custom
     protocol declares (docs/guides/specification.md).
@@ -454,6 +458,8 @@ class OwnWatcher(Watcher):
         kinds = [self._nodes.kind, *self._nodes.kind.byzantine.values()]
         passive = all(kind.on_propose is Node.on_propose for kind in kinds)
         spec = {**spec, "protocol": None, "passive": passive}
+        if issubclass(self._nodes.kind, Figure):
+            spec["bounds"] = self._nodes.kind.bounds
         if (symmetric := self._nodes.kind.symmetric) is not False:
             functions = {claim.name: claim.function for claim in self._nodes.specification.claims}
             lines = lines_of(self._nodes.kind, {**functions, "constraint": self._constraint})

@@ -8,8 +8,9 @@ A class says once what it assumes and what must hold. So it needs no further arg
     q.explore(textbook.Safra, **textbook.Safra.bounds)
     q.campaign(textbook.SafraWithoutColours)
 
-Each has a subclass with one known mistake, whose attribute `violates` names the property that it breaks.
-See docs/protocols/classics.md.
+`Raft`, `Paxos` and `TwoPhaseCommit` have one method for each rule, which you can change: see
+docs/guides/change.md. Each of the others has a subclass with one known mistake, whose attribute `violates`
+names the property that it breaks. See docs/protocols/classics.md.
 """
 
 from __future__ import annotations
@@ -19,10 +20,13 @@ from quorate.textbook.alternating_bit import AlternatingBit, AlternatingBitWitho
 from quorate.textbook.causal_broadcast import CausalBroadcast, CausalBroadcastWithoutDependencies
 from quorate.textbook.chandy_lamport import ChandyLamport, ChandyLamportWithoutChannels
 from quorate.textbook.or_set import ORSet, ORSetWithoutTombstones
+from quorate.textbook.paxos import Paxos
 from quorate.textbook.pbft import Pbft, PbftWithoutCommit
+from quorate.textbook.raft import Raft
 from quorate.textbook.ricart_agrawala import RicartAgrawala, RicartAgrawalaWithoutTieBreak
 from quorate.textbook.safra import Safra, SafraWithoutColours
 from quorate.textbook.swim import Swim, SwimWithoutIncarnations
+from quorate.textbook.two_phase_commit import TwoPhaseCommit
 
 # Each classic, and its subclass with the mistake.
 MISTAKES: dict[type[Node], type[Node]] = {
@@ -46,12 +50,15 @@ __all__ = [
     "ChandyLamportWithoutChannels",
     "ORSet",
     "ORSetWithoutTombstones",
+    "Paxos",
     "Pbft",
     "PbftWithoutCommit",
+    "Raft",
     "RicartAgrawala",
     "RicartAgrawalaWithoutTieBreak",
     "Safra",
     "SafraWithoutColours",
     "Swim",
     "SwimWithoutIncarnations",
+    "TwoPhaseCommit",
 ]

@@ -188,7 +188,7 @@ const char *report_log(struct cluster *c, uint16_t node, uint64_t first, uint64_
     reader_take(&r, ends, sizeof ends);
     while (next_entry(&r, &one)) {
         json_t *v = entry_value(c, one.index, one.term, one.kind, one.data);
-        put_bool(v, "committed", c->config.protocol->values || one.index <= ends[0]);
+        put_bool(v, "committed", (c->config.protocol->values && !c->config.protocol->user) || one.index <= ends[0]);
         json_array_append_new(entries, v);
     }
     buffer_free(&answer);

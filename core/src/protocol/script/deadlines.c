@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/memory.h"
+
 #define ROUNDING_MAX 1e-6 /* seconds. A timer that is earlier was fired by a plan's `expire` */
 
 static double in_seconds(int64_t ns) {
@@ -23,15 +25,19 @@ double deadlines_now(const struct deadlines *d, int64_t mono) {
 }
 
 int64_t deadlines_set(struct deadlines *d, uint32_t timer, int64_t mono, double seconds, int64_t delay_ns) {
-    d->of[timer] = 0;
+    d->of = mem_reach(d->of, &d->count, &d->capacity, timer + 1u, sizeof *d->of);
+    d->of[timer] = (struct deadline){0, delay_ns != INT64_MAX};
     if (seconds <= 0 || delay_ns >= INT64_MAX - mono) return delay_ns;
     double now = deadlines_now(d, mono), deadline = now + seconds;
     /* The script may test `now - start >= seconds`, or may have computed `seconds` from the next higher deadline. */
     if (deadline - now < seconds || next_above(deadline) - now <= seconds) deadline = next_above(deadline);
-    d->of[timer] = deadline;
+    d->of[timer].seconds = deadline;
     return delay_ns + (deadline - in_seconds(mono + delay_ns) >= 0.5e-9);
 }
 
 void deadlines_reach(struct deadlines *d, uint32_t timer, int64_t mono) {
-    if (d->of[timer] > d->reached && d->of[timer] - in_seconds(mono) < ROUNDING_MAX) d->reached = d->of[timer];
+    if (timer >= d->count) return;
+    double deadline = d->of[timer].seconds;
+    if (deadline > d->reached && deadline - in_seconds(mono) < ROUNDING_MAX) d->reached = deadline;
+    d->of[timer].runs = false;
 }

@@ -5,16 +5,20 @@
  * beyond the second. So the clock in seconds is rounded up to the deadline instead, by at most half a nanosecond. */
 #pragma once
 
+#include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
-#include "protocol/script/script.h"
-
 struct deadlines { /* zeroed at first */
-    double of[SCRIPT_TIMERS_MAX];
+    struct deadline {
+        double seconds;
+        bool runs;
+    } * of; /* by timer; the owner copies and frees it */
+    size_t count, capacity;
     double reached; /* the latest deadline of a timer that has fired */
 };
 
 double deadlines_now(const struct deadlines *d, int64_t mono);
 /* Notes a timer whose `seconds` were rounded to delay_ns. Returns the delay to set, which may be a nanosecond more. */
 int64_t deadlines_set(struct deadlines *d, uint32_t timer, int64_t mono, double seconds, int64_t delay_ns);
-void deadlines_reach(struct deadlines *d, uint32_t timer, int64_t mono);
+void deadlines_reach(struct deadlines *d, uint32_t timer, int64_t mono); /* it fires */

@@ -9,14 +9,17 @@
  * Invariants
  *  1. All randomness is the stream in this state, so that a clone draws what its original draws.
  *  2. A step has bounded effects and bytes (SCRIPT_*_MAX); what goes beyond raises.
- *  3. `stored` is what the last persist gave, in this incarnation or before; every persist replaces the one before. */
+ *  3. `stored` is what the last persist gave, in this incarnation or before; every persist replaces the one before.
+ *  4. A class with `durable` does not persist. Its attributes are read before each effect that waits for the disk, and
+ *     after each step. Their changes are written (durable.h), and noted for the checkers (derived.h). */
 #pragma once
 
 #include "protocol/rpc.h"
 #include "protocol/untimed.h"
 
 #define SCRIPT_FORM 1                   /* of messages: the bytes of the script's own language */
-#define SCRIPT_TIMERS_MAX 64            /* names that a node may ever use */
+#define SCRIPT_TIMERS_MAX 4096          /* that run at once */
+#define SCRIPT_TIMERS_KEPT 64           /* a further name takes the id of a timer that does not run */
 #define SCRIPT_TIMER_NAME_MAX 32        /* bytes of a name, with its NUL */
 #define SCRIPT_EFFECTS_MAX 10000        /* of one step */
 #define SCRIPT_BYTES_MAX (4u << 20)     /* sent, persisted and answered in one step */
@@ -26,6 +29,7 @@
 
 struct script;
 struct state_query;
+struct declaration;
 
 struct script_class {
     const char *name, *summary;
@@ -49,16 +53,26 @@ struct script_class {
     void (*attributes)(void *context, uint64_t own, bool compares, struct buffer *out);
     /* As `save`, for the model checker. It appends nothing if the query finds the state. */
     bool (*save_unless_known)(void *context, uint64_t own, struct state_query *query, struct buffer *out);
-    struct node_list byzantine; /* their notes do not reach the trace, so that checkers see honest nodes only */
-    bool has_log;               /* a checker of logs reads its notes; see check/own_logs.h */
-    bool recovers_from_peers;   /* see struct fault_model */
-    int32_t topology;           /* for a node that is created without options */
-    struct json_t *timers;      /* records the timers that nodes set (timer_log.h); may be NULL */
-    bool *clock_read;           /* set when a node reads its clock; may be NULL */
+    struct node_list byzantine;         /* their notes do not reach the trace, so that checkers see honest nodes only */
+    bool has_log;                       /* a checker of logs reads its notes; see check/own_logs.h */
+    bool recovers_from_peers;           /* see struct fault_model */
+    int32_t topology;                   /* for a node that is created without options */
+    struct json_t *timers;              /* records the timers that nodes set (timer_log.h); may be NULL */
+    bool *clock_read;                   /* set when a node reads its clock; may be NULL */
+    const struct declaration *declared; /* durable.h; NULL: it has no `durable` */
+    /* With `declared`: appends these attributes as qrt_reply_wanted says. False: `why` is set. */
+    bool (*read)(void *context, uint64_t own, const char *names, struct buffer *out, struct error *why);
+};
+
+struct script_options {
+    struct rpc_options rpc;
+    double refuse; /* only of a class that transacts */
 };
 
 /* The protocol that runs a class: copy it, set name, summary, judged_by, and user with a struct script_class. */
 extern const struct protocol protocol_script;
+/* Completes such a copy for a class with `declared`. options: its table, which has room for one more. */
+void script_declare(struct protocol *p, struct protocol_user *user, struct option_spec *options);
 
 struct timer_names {
     char (*names)[SCRIPT_TIMER_NAME_MAX]; /* indexed by timer id */
@@ -105,6 +119,8 @@ struct asker script_asker(const struct script *x);
 /* The encoded command, if the proposal under way is an operation of a client (protocol_user.operations); else no
  * bytes. */
 struct bytes script_command(const struct script *x);
+bool script_is_transaction(const struct script *x);                         /* see qrt_ctx_is_transaction */
+void script_changed_rule(struct script *x, const char *rule, bool differs); /* see user/rules.h */
 /* Notes the value of that operation as a proposal, so that nodes may decide it. */
 void script_note_written(struct script *x, uint64_t ticket, struct bytes value);
 /* Named workloads (protocol/rpc.h). A request comes through `propose` with the ticket 0, and its value is its body. So

@@ -85,6 +85,10 @@ static bool read_parts(struct bytes data, const struct members *members, uint16_
     return parts && !r.failed && !reader_left(&r);
 }
 
+bool transaction_is_refused(uint64_t digest, uint16_t node, double share) {
+    return random_unit_of(random_mix(digest ^ node)) < share;
+}
+
 bool transaction_read(struct bytes data, const struct members *members, uint16_t slot, double refuse,
                       struct transaction *out) {
     *out = (struct transaction){.digest = hash_bytes(data.data, data.size, 0)};
@@ -92,7 +96,6 @@ bool transaction_read(struct bytes data, const struct members *members, uint16_t
     if (transaction_is_listed(data)) return read_parts(data, members, slot, out);
     for (uint16_t i = 0; i < members->count; i++) set_add(&out->participants, i);
     out->writers = out->participants;
-    bool no = random_unit_of(random_mix(out->digest ^ members->ids[slot])) < refuse;
-    out->vote = no ? QRT_VOTE_NO : QRT_VOTE_YES;
+    out->vote = transaction_is_refused(out->digest, members->ids[slot], refuse) ? QRT_VOTE_NO : QRT_VOTE_YES;
     return true;
 }

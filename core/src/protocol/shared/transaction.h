@@ -44,6 +44,9 @@ bool transaction_is_listed(struct bytes data);
  * list is too large. */
 bool transaction_encode(const struct transaction_part *parts, size_t count, struct buffer *out);
 
+/* Whether that node votes no on opaque bytes with that hash, if each member refuses this share of them. */
+bool transaction_is_refused(uint64_t digest, uint16_t node, double share);
+
 /* See protocol_untimed.refused_by: a list with the same work for every member. */
 void transaction_refused_by(const struct protocol_config *config, struct bytes work, uint32_t refusers,
                             struct buffer *out);

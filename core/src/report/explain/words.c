@@ -10,6 +10,7 @@
 #include "record/trace/named.h"
 #include "report/events.h"
 #include "report/explain/explain.h"
+#include "user/rules.h"
 
 #define HASH_DIGITS 8
 #define QUOTED_MAX 32 /* characters of a value */
@@ -167,7 +168,12 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
         text_format(out, size, "appends an entry of " TERM_WORD " %" PRIu64 " at index %" PRIu64, e->term, e->index);
         break;
     case QRT_KIND_ACK: say_ack(e, out, size); break;
-    case QRT_KIND_COMMIT: say_index("commits up to", e, out, size); break;
+    case QRT_KIND_COMMIT:
+        if (e->detail == COMMIT_ANSWERED)
+            text_format(out, size, "tells a client that index %" PRIu64 " is committed", e->index);
+        else
+            say_index("commits up to", e, out, size);
+        break;
     case QRT_KIND_APPLY: text_format(out, size, "applies index %" PRIu64, e->index); break;
     case QRT_KIND_REPAIR:
         text_format(out, size, "is repaired (%s), as index %" PRIu64 " decided", trace_repair_name(e->detail),
@@ -202,7 +208,9 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
 struct terms explain_event(const qrt_event *e, char *out, size_t size) {
     char name[16], does[EXPLAIN_SAYS_MAX];
     char own[NAME_TEXT_MAX];
-    if (trace_own_name(e, own))
+    if (rule_is_mark(e))
+        rule_say_mark(e, does, sizeof does);
+    else if (trace_own_name(e, own))
         text_format(does, sizeof does, e->detail == QRT_NAMED_ROLE ? "becomes %s" : "notes \"%s\"", own);
     else
         say_kind(e, does, sizeof does);

@@ -1,17 +1,20 @@
 /* Draws the logs as a grid below the lanes, as in the figures 6, 8 and 12 of Ongaro and Ousterhout 2014. See lanes.h.
  *
  * A run without clients gets the grid if its logs differ at the end, or have a checkpoint. If an entry was overwritten,
- * it also gets one for the end of each leader's term. An entry is identified by its prefix hash, so all entries of a
+ * it also gets one for the end of each leader's term, and one for the logs with which a user's nodes began. An entry is identified by its prefix hash, so all entries of a
  * run form a tree, and a log is the path to its last entry. */
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/hash.h"
 #include "base/json.h"
 #include "base/unicode.h"
 #include "protocol/face.h"
 #include "report/look.h"
 #include "report/plot/lanes.h"
 #include "report/text/words.h"
+#include "user/noted.h"
+#include "user/rules.h"
 
 enum { GRID_NODES = 9, GRID_ENTRIES = 256, GRIDS_MAX = 8, GRID_COLUMNS = 16 };
 enum { CELL_WIDTH = 44, CELL_HEIGHT = 36, GRID_MARGIN = 30, GRID_NAMES = 34, GRID_REMARKS = 52, GRID_LEAST = 222 };
@@ -26,6 +29,7 @@ struct grid_entry {
 struct grid { /* all logs before one event */
     uint64_t number, term;
     uint16_t leader; /* 0: no node leads */
+    bool given;      /* the nodes began with these logs */
     struct grid_row {
         uint16_t last;
         uint64_t checkpoint;
@@ -41,6 +45,8 @@ struct logs {
     size_t grid_count;
     uint64_t proposal; /* of the previous event */
     bool overwritten, disturbed;
+    bool given; /* a user's node has begun with entries */
+    bool shown; /* these first logs have their grid, or need none */
     json_t *bars, *texts;
     struct lane_words *words;
 };
@@ -92,10 +98,41 @@ static bool follow_entries(struct logs *l, struct grid_row *row, const qrt_event
     return true;
 }
 
+/* A class names an entry by its value alone, and appends its whole log again when it starts. Returns the event that a
+ * built-in protocol would have. */
+static qrt_event as_built_in(struct logs *l, const struct grid_row *row, qrt_event e) {
+    if (e.kind == QRT_KIND_START) e.index = 0;
+    if (e.kind == QRT_KIND_COMMIT) {
+        const struct grid_entry *own = &l->entries[entry_upto(l, row->last, e.index)];
+        e.index = e.detail == COMMIT_ANSWERED && own->term != e.term ? 0 : own->index;
+        e.value = own->hash;
+    }
+    if (e.kind != QRT_KIND_APPEND) return e;
+    l->proposal = e.value;
+    e.value = hash_fold(hash_fold(l->entries[entry_upto(l, row->last, e.index - 1)].hash, e.term), e.value);
+    l->given |= e.link && !l->shown;
+    return e;
+}
+
+/* The first timer or message ends the first starts of the nodes. */
+static void keep_given(struct logs *l, const qrt_event *e) {
+    if (l->shown || !kind_in(e->kind, KIND(TIMER) | KIND(RECEIVE) | KIND(CRASH))) return;
+    l->shown = true;
+    if (!l->given) return;
+    keep_grid(l);
+    l->grids[l->grid_count - 1].given = true;
+}
+
 /* False: the run gets no grid. */
 static bool follow_logs(struct logs *l, const qrt_event *e, bool shown) {
     if (e->group || e->node > GRID_NODES) return false;
     struct grid_row *row = &l->now.rows[e->node];
+    qrt_event translated;
+    if (l->source->cast.protocol->user) {
+        keep_given(l, e);
+        translated = as_built_in(l, row, *e);
+        e = &translated;
+    }
     bool leads = e->kind == QRT_KIND_ROLE && e->detail == QRT_ROLE_LEADER;
     if (leads || (e->node == l->now.leader && kind_in(e->kind, KIND(CRASH) | KIND(ROLE)))) {
         if (shown && l->now.leader && logs_differ(&l->now)) keep_grid(l);
@@ -124,10 +161,10 @@ static bool read_logs(struct logs *l, const struct axis *a) {
         if ((!holders || e->node <= holders || e->node >= QRT_CLIENT) && !follow_logs(l, e, time >= a->from))
             return false;
     }
-    if (!l->overwritten) l->grid_count = 0;
+    if (!l->overwritten) l->grid_count = l->grids->given;
     keep_grid(l);
     for (int node = 1; node <= GRID_NODES; node++) checkpoints |= l->now.rows[node].checkpoint > 0;
-    return l->overwritten || checkpoints || (l->disturbed && logs_differ(&l->now));
+    return l->overwritten || l->given || checkpoints || (l->disturbed && logs_differ(&l->now));
 }
 
 /* ---- the entry that the grids are about ---- */
@@ -177,16 +214,24 @@ static void grid_box(struct logs *l, double x, double y, double width, double he
 
 /* As much of the proposed value as a cell holds. "": it is not known. */
 static const char *entry_value(struct logs *l, const struct grid_entry *entry) {
+    const struct plot_cast *cast = &l->source->cast;
+    const struct protocol_user *user = cast->protocol->user;
     const json_t *known =
-        json_object_get(l->source->cast.commands, lane_text(l->words, "%016" PRIx64, entry->proposal));
-    struct buffer text = {0};
+        json_object_get(user ? cast->values : cast->commands, lane_text(l->words, "%016" PRIx64, entry->proposal));
+    struct bytes whole = bytes_of(text_of(known), json_string_length(known));
+    struct buffer text = {0}, noted = {0};
     size_t letters = 6;
+    if (!known && user && noted_say(user->noted, entry->proposal, &noted)) {
+        size_t quoted = *noted.data == '"';
+        whole = bytes_of(noted.data + quoted, noted.size - 2 * quoted);
+    }
     do {
         buffer_clear(&text);
-        unicode_brief(&text, bytes_of(text_of(known), json_string_length(known)), letters, 0);
+        unicode_brief(&text, whole, letters, 0);
     } while (letters-- && look_width(buffer_text(&text)) > CELL_WIDTH - 10);
     const char *value = lane_text(l->words, "%s", buffer_text(&text));
     buffer_free(&text);
+    buffer_free(&noted);
     return value;
 }
 
@@ -243,7 +288,8 @@ static double draw_grid(struct logs *l, const struct grid *g, uint64_t first, ui
     const struct protocol *p = l->source->cast.protocol;
     uint16_t lost = entry_lost(l);
     grid_text(l, x, y,
-              g->leader
+              g->given ? "at the start"
+              : g->leader
                   ? lane_text(l->words, "n%u leads %s %s", g->leader, face_term_name(p), face_term(p, g->term).text)
                   : "no node leads",
               13, "fg");
@@ -280,7 +326,8 @@ static double draw_grids(struct logs *l, double right, double y) {
 }
 
 void lanes_add_logs(json_t *picture, const struct plot_source *s, const struct axis *a, struct lane_words *words) {
-    if (s->cast.protocol->user || !s->cast.protocol->log || s->cast.protocol->values || trace_first(s->trace)) return;
+    const struct protocol *p = s->cast.protocol;
+    if (!(p->user ? p->user->entry != NULL : p->log && !p->values) || trace_first(s->trace)) return;
     struct logs *l = mem_zero(1, sizeof *l);
     l->source = s, l->words = words, l->entry_count = 1;
     l->bars = json_object_get(picture, "bars"), l->texts = json_object_get(picture, "texts");
@@ -288,8 +335,9 @@ void lanes_add_logs(json_t *picture, const struct plot_source *s, const struct a
         const char *term = face_term_name(s->cast.protocol);
         double y = real_at(picture, "height") + 14;
         grid_text(l, GRID_MARGIN, y,
-                  l->grid_count > 1 ? lane_text(words, "the logs at the end of each leader's %s", term)
-                                    : "the logs at the end",
+                  l->grids->given     ? "the logs that the nodes were given, and what became of them"
+                  : l->grid_count > 1 ? lane_text(words, "the logs at the end of each leader's %s", term)
+                                      : "the logs at the end",
                   14, "fg");
         y = draw_grids(l, real_at(picture, "width") - GRID_MARGIN, y) + 20;
         for (int firm = 0; firm < 2; firm++) {

@@ -206,6 +206,7 @@ void step_list_event(struct step_list *l, const qrt_event *e) {
     if (commits && e->kind == QRT_KIND_STATE && e->detail == QRT_TRANSACTION_PRECOMMITTED)
         return step_list_line(l, "then", "is precommitted");
     if (!kind_in(e->kind, TOLD) && !trace_own_name(e, (char[NAME_TEXT_MAX]){0})) return;
+    if (e->kind == QRT_KIND_APPEND && e->link && protocol_declares_state(l->protocol)) return; /* it has restarted */
     json_t *then = json_object_get(l->last, "then");
     if (e->kind == QRT_KIND_NOTE && e->detail == QRT_NAMED_ROLE) drop_following(then, e);
     say_noted(l, e, &line);

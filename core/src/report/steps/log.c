@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/unicode.h"
 #include "machine/command.h"
+#include "protocol/shared/transaction.h"
 #include "report/steps/values.h"
 
 #define ERROR_SHOWN_MAX 300 /* characters */
@@ -32,6 +33,14 @@ static void say_command(const struct command *c, struct buffer *out) {
     if (c->has_expected) value_quote(c->expected, out);
 }
 
+static void say_transaction(struct bytes listed, struct buffer *out) {
+    struct transaction_part parts[MEMBERS_MAX];
+    size_t count = transaction_parts(listed, parts);
+    buffer_printf(out, "a transaction of");
+    for (size_t i = 0; i < count; i++)
+        buffer_printf(out, "%s n%u%s", i ? "," : "", parts[i].node, parts[i].vote == QRT_VOTE_NO ? " (refuses)" : "");
+}
+
 static void say_request(struct step_log *log, const struct hooked_step *s, struct buffer *out) {
     uint16_t client = s->input->as.propose.asker.client;
     struct bytes value = s->input->as.propose.data;
@@ -41,6 +50,8 @@ static void say_request(struct step_log *log, const struct hooked_step *s, struc
         step_say_peer(client, out);
         say_command(&command, out);
         value = command.value;
+    } else if (transaction_is_listed(value)) {
+        say_transaction(value, out);
     } else {
         step_say_proposal(value, out);
         if (client) buffer_printf(out, " of c%u", client - QRT_CLIENT);

@@ -82,6 +82,7 @@ static void list_checked(struct grade *g, const struct protocol *own, bool serve
     uint16_t member = 1;
     struct check_config config = {
         .members = &member, .member_count = 1, .fixed_members = true, .judged_by = own->judged_by};
+    config.no_lemmas = protocol_declares_state(own);
     struct checkers *c = checkers_new(&config);
     size_t count;
     const struct property *p = checkers_properties(c, &count);

@@ -115,6 +115,8 @@ void marks_why_stopped(const json_t *stopped, char *out, size_t size) {
         used = text_format(out, size, "time limit: a handler did not return; %.120s", what);
     else if (!strcmp(why, "memory"))
         used = text_format(out, size, "memory limit: its code needed more than %.0f MiB", limit / (1 << 20));
+    else if (!strcmp(why, "durable"))
+        used = text_format(out, size, "the exam does not allow `durable`: save the state with persist()");
     else if (!strcmp(why, "import"))
         used = text_format(out, size, "the exam does not allow the import of %.60s", what);
     else

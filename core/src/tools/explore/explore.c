@@ -121,6 +121,7 @@ static qrt_status run(const struct wanted *w, struct pass *found) {
                                   .byzantine_nodes = protocol_byzantine(w->protocol).ids,
                                   .fixed_members = !protocol_byzantine(w->protocol).count,
                                   .custom = w->protocol->user,
+                                  .no_lemmas = protocol_declares_state(w->protocol),
                                   .judged_by = protocol_judged_by(w->protocol, w->options)};
     int64_t left = w->since + w->bounds.time_ns - stopwatch_ns();
     if (w->bounds.time_ns) s.system.bounds.time_ns = left > 0 ? left : 1;

@@ -119,6 +119,7 @@ static struct extent extent_of(const struct wanted *w, const struct search *s) {
                            .cut = cuts_of(w, s) | (pop ? CUT_POPS : 0u),
                            .pop = pop,
                            .grown = w->bounds.grows,
+                           .class_bounds = w->class_bounds,
                            .floats = w->own && own_sampled_draws(w->own),
                            .no_loss = w->own && left_out_loss(w, &s->system),
                            .late_timers = w->own && fired_timers_late(&s->system),

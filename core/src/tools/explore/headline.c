@@ -8,6 +8,7 @@
 #include "check/outcome.h"
 
 #define CUTS 12
+#define SMALL_BOUNDS "they are too small for many bugs; run a campaign, or give larger bounds"
 
 struct left_out {
     char what[64];
@@ -111,6 +112,8 @@ static struct outcome outcome_of_search(const struct extent *e, const struct ver
         if (verdicts_first(v)) outcome_found(&o, QRT_VERDICT_VIOLATED);
     } else {
         outcome_properties(&o, v);
+        if (e->class_bounds && !verdicts_first(v))
+            outcome_caveat(&o, CAVEAT_INCOMPLETE, "only the class's own bounds were searched\n  " SMALL_BOUNDS);
         for (size_t i = 0; i < count; i++)
             outcome_caveat(&o, CAVEAT_PARTLY_CHECKED, "runs beyond %s were left out\n  to try them, %s", list[i].what,
                            list[i].remedy);
@@ -136,6 +139,8 @@ void headline_report(const struct extent *e, const struct verdicts *v, json_t *r
         say_violated(v, text);
     else if (e->end != SEARCH_COMPLETE)
         say_spent(e, text);
+    else if (e->class_bounds)
+        buffer_printf(text, "unknown: no run within the class's own bounds violates a property, but " SMALL_BOUNDS);
     else if (verdict == VERDICT_UNKNOWN && verdicts_worst(v) == VERDICT_OK)
         say_caveats(outcome, text);
     else if (count)

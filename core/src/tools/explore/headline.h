@@ -14,6 +14,7 @@ struct extent {
     const char *shown, *open;                    /* of a search of progress: eventually_goal; else NULL */
     const char *pop;                             /* the remedy for CUT_POPS */
     bool grown;                                  /* the bounds have grown, so `tried` holds only for some of them */
+    bool class_bounds;                           /* the user has not chosen the bounds, which may be too small */
     bool floats;                                 /* a step has drawn a float, which no search can try whole */
     bool no_loss;                                /* liveness was checked without the loss that the links allow */
     bool late_timers;                            /* timers have fired, but only after all messages had arrived */

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "user/rules.h"
 
 #define UNREAD UINT32_MAX /* in `numbers`: the checkers do not read this event */
 #define KINDS (KIND(STATE) | KIND(PROPOSE) | KIND(BALLOT) | KIND(START) | KIND(DECIDE))
@@ -203,7 +204,8 @@ static __attribute__((noinline)) uint32_t enter_uncached(struct judges *j, uint3
         return account;
     }
     j->numbers = mem_reach(j->numbers, &j->number_count, &j->number_capacity, at + 1, sizeof *j->numbers);
-    j->numbers[at] = j->saves || narrow(&told) ? event_of(j, &told) + 1 : UNREAD;
+    bool idle = rule_is_mark(&told) || (j->config.no_lemmas && told.kind == QRT_KIND_BALLOT);
+    j->numbers[at] = !idle && (j->saves || narrow(&told)) ? event_of(j, &told) + 1 : UNREAD;
     if (j->numbers[at] == UNREAD) return account;
     uint32_t event = j->numbers[at] - 1, to = made_of(j, account, event);
     if (to != UINT32_MAX) return to;

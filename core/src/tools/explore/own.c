@@ -111,6 +111,8 @@ qrt_status own_read(struct wanted *w) {
     o->user = (struct protocol_user){.class = &o->proxies,
                                      .noted = user->user->noted,
                                      .impure = user->user->impure,
+                                     .durable = user->user->durable,
+                                     .refused_by = user->user->refused_by,
                                      .operations = protocol_operations(user),
                                      .byzantine = protocol_byzantine(user),
                                      .specification = protocol_specification(user)};

@@ -169,6 +169,7 @@ void proxy_replace(struct protocol *p, struct protocol_untimed *untimed) {
                                          .survives = proxy_survives,
                                          .say_message = proxy_say_message,
                                          .waits = proxy_waits};
+    untimed->refused_by = p->user->refused_by;
     p->create = proxy_create;
     p->destroy = free;
     p->clone = proxy_clone;

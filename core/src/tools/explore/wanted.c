@@ -142,6 +142,7 @@ static const struct option_spec fields[] = {
     {"constraint", OPTION_BOOL, AT(constrained), .help = "of your class: the watcher judges a constraint"},
     {"symmetric", OPTION_ANY, .internal = true, .help = "true, or the nodes of your class that are alike"},
     {"lines", OPTION_OBJECT, .internal = true, .help = "where the functions of your class are, for errors"},
+    {"bounds", OPTION_OBJECT, .internal = true, .help = "those of your class, for the fields that are not given"},
     {"passive", OPTION_BOOL, AT(passive), .internal = true, .help = "your class has no on_propose"},
     {"plans", OPTION_BOOL, AT(plans), .internal = true, .help = "report runs that pass all states of the nodes"},
     {"shortest", OPTION_BOOL, AT(shortest), .standard = "true", .internal = true, .help = "false keeps the first counterexample of a reduced search"},
@@ -318,9 +319,24 @@ static qrt_status read_options(struct wanted *w, json_t *given) {
     return s || !w->protocol->fits ? s : w->protocol->fits(w->options, (uint16_t)w->nodes, w->e);
 }
 
+/* Growing bounds and a check of liveness have their own defaults. */
+static void take_class_bounds(struct wanted *w) {
+    const char *name;
+    json_t *value;
+    if (has(w->root, "grow") || has(w->root, "eventually")) return;
+    w->class_bounds = has(w->root, "bounds");
+    json_object_foreach(json_object_get(w->root, "bounds"), name, value) {
+        const json_t *given = json_object_get(w->root, name);
+        bool is_given = json_is_integer(given) || has(w->root, name);
+        if (!is_given) json_object_set(w->root, name, value);
+        if (is_given && strcmp(name, "nodes") != 0) w->class_bounds = false;
+    }
+}
+
 qrt_status wanted_read(struct wanted *w, struct bytes text) {
     if (!(w->root = option_parse_json(&exploration_table, text, w->e))) return QRT_EPARSE;
     json_t *options = json_object();
+    take_class_bounds(w);
     split_options(w, options);
     bool wrong = option_read_json(&exploration_table, w, w->root, w->e) || read_protocol(w) || read_options(w, options);
     json_decref(options);

@@ -17,6 +17,7 @@ struct wanted {
     struct own *own;                  /* own.h; NULL: the protocol is a built-in one */
     struct register_clients *clients; /* register.h; NULL: the protocol is not a register */
     bool constrained;                 /* the caller judges a constraint (constraint.h) */
+    bool class_bounds;                /* the caller has given no bound, so those of the user's class apply */
     bool passive;                     /* the user's class has no on_propose */
     bool ordered;                     /* the order of its dicts is part of a node's state */
     bool replays;                     /* its nodes are not copied (input_logs.h) */

@@ -35,10 +35,11 @@ from quorate._user.objects.class_data import copy_class_data
 from quorate._user.objects.state import attributes
 from quorate._user.objects.value_text import text_of
 from quorate._user.properties.specification import Specification, refuse_misspelt
-from quorate._user.protocols import requests
+from quorate._user.protocols import durable, figure, requests
 from quorate._user.protocols.byzantine import classes_of
 from quorate._user.protocols.node import OPERATIONS, Node, how_text
 from quorate._user.protocols.randomness import NodeRandom
+from quorate._user.sharing.shared_code import Shared
 from quorate._user.sharing.shared_watch import JUDGES, SharedWatch
 from quorate.errors import WrongTypeError
 
@@ -86,6 +87,12 @@ class Scripts(Callbacks):
         model = (
             {**kind.fault_model, "byzantine": list(self.byzantine)} if self.byzantine else kind.fault_model
         )
+        self.durable = durable.durable_of(kind, self.shared.words)
+        if self.durable is not None:
+            model = {**model, "durable": self.durable}
+        if issubclass(kind, figure.Figure):
+            figure.refuse_misspelt_rules(kind, lambda: Shared([kind]).functions())
+            model = {**model, "rules": [*figure.changed_rules(kind), "durable"]}
         texts = (kind.__name__, _judged_by(kind, self.operations), json.dumps({**model, **clients}))
         self._texts = [ffi.new("char[]", encode(text)) for text in texts]
         self.struct = ffi.new("qrt_script *")
@@ -361,7 +368,10 @@ def extension_copy(context: Any, node: int, original: int, reply: Any) -> None:
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def extension_attributes(context: Any, node: int, reply: Any) -> None:
-    _reply_with(_nodes[node], reply, described, lib.qrt_reply_compares(reply))
+    if wanted := lib.qrt_reply_wanted(reply):
+        _reply_with(_nodes[node], reply, durable.read, ffi.string(wanted))
+    else:
+        _reply_with(_nodes[node], reply, described, lib.qrt_reply_compares(reply))
 
 
 # bindings/python/steps.c calls the functions below. The watchdog reads `context` in their frames.
@@ -380,6 +390,11 @@ def _on_judge_error(claim: int, context: Any, error: BaseException) -> None:
 def script_start(context: Any, node: int, x: Any, how: int, stored: bytes | None) -> None:
     own = _nodes[node]
     scripts, value = own._scripts, None if stored is None else plain.decode(stored)
+    if scripts.durable is not None:
+        durable.restore(own, value or {})
+        value = None
+        if how != lib.QRT_START_FORMAT and figure.forgets(type(own)):
+            lib.qrt_ctx_changed_rule(x, b"durable", True)
     if value is not None and ("stored" in attributes(own) or type(own).stored is not Node.stored):
         own.stored = value  # its own would hide ours
     own.how, scripts.stored = own.how or how_text(how), value
@@ -419,7 +434,8 @@ def script_propose(context: Any, node: int, x: Any, ticket: int, value: bytes) -
     if name:
         _run(own, x, name, *values, ticket)
     else:
-        _run(own, x, "on_propose", _text(value), ticket)
+        proposed = plain_decode(value) if lib.qrt_ctx_is_transaction(x) else _text(value)
+        _run(own, x, "on_propose", proposed, ticket)
 
 
 def script_opinion(context: Any, node: int, x: Any, opinion: tuple[int, bool, float]) -> None:

@@ -1,0 +1,62 @@
+"""A class's `durable` attributes. The core saves and compares them; this file reads and restores them."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from functools import lru_cache
+from typing import Any
+
+from quorate import plain
+from quorate._bridge.ffi import hint, plain_encode, warn
+from quorate._user.protocols.figure import Figure
+from quorate._user.protocols.node import Node
+from quorate.errors import WrongTypeError
+
+
+def durable_of(kind: type[Node], words: Collection[str]) -> list[str] | None:
+    """The names that the class declares, or None if it uses `durable` for something else, or not at all.
+
+    `words` are the names in its code.
+    """
+    names = getattr(kind, "durable", None)
+    if not isinstance(names, tuple | list) or not all(type(n) is str and n.isidentifier() for n in names):
+        if issubclass(kind, Figure):
+            raise WrongTypeError(
+                f'durable of {kind.__name__} is a list of names, such as ["term"], not {names!r:.80}'
+            )
+        return None
+    unknown = [name for name in names if name not in words and not hasattr(kind, name)]
+    if issubclass(kind, Figure):
+        if unknown:
+            meant = hint(unknown[0], sorted(words)) or "; assign it in __init__, or leave it out"
+            raise WrongTypeError(f"durable of {kind.__name__} has {unknown[0]!r}, which no method uses{meant}")
+        return list(names)
+    if names and "persist" in words and "durable" not in words:
+        warn(f"{kind.__name__} calls persist(), so Quorate does not save its `durable`; use one of the two")
+    return list(names) if names and "persist" not in words else None
+
+
+@lru_cache(maxsize=256)
+def _split(wanted: bytes) -> list[str]:
+    return wanted.decode().split()
+
+
+def read(node: Node, wanted: bytes) -> bytes:
+    """These attributes, as `qrt_reply_wanted` asks for them."""
+    values = [getattr(node, name, None) for name in _split(wanted)]
+    try:
+        return plain_encode(values)
+    except (TypeError, ValueError, OverflowError, RecursionError):
+        named = zip(_split(wanted), values, strict=True)
+        return plain_encode([plain.decode(plain.encode(value, f"self.{name}")) for name, value in named])
+
+
+def restore(node: Node, stored: dict[str, Any]) -> None:
+    """Sets the attributes that have changed since the constructor. A Counter or the like keeps its class."""
+    for name, value in stored.items():
+        first = getattr(node, name, None)
+        if type(value) is dict and isinstance(first, dict) and name in vars(node):
+            first.clear()
+            first.update(value)
+        elif value is not None or first is not None:
+            setattr(node, name, value)
