@@ -25,7 +25,7 @@ PyObject *state_copy(PyObject *module, PyObject *const *args, Py_ssize_t count);
 
 /* steps.c */
 PyObject *steps_connect(PyObject *module, PyObject *args);
-void steps_fill(qrt_script *script, qrt_extension *extension); /* sets the five steps, and `judge` */
+void steps_fill(qrt_script *script, qrt_extension *extension); /* sets the steps and `judge`, and wraps `attributes` */
 /* The pointer in a node's `_x`, if that is the context of the latest step; else NULL. */
 qrt_ctx *steps_context(const PyObject *cdata);
 

@@ -17,6 +17,7 @@ static struct {
         *opinion;
 } python;
 static struct pointer kept[POINTERS_KEPT], latest;
+static void (*attributes_in_python)(void *context, uint64_t node, qrt_reply *reply);
 
 static void pointer_set(struct pointer *p, void *address, PyObject *cdata) {
     Py_XDECREF(p->cdata);
@@ -140,11 +141,58 @@ static void on_judge(void *context, uint32_t claim, const uint64_t *numbers, siz
     PyGILState_Release(gil);
 }
 
+/* The names as a list, which stays valid until other names are asked for. NULL with an exception. */
+static PyObject *names_in(const char *wanted) {
+    static PyObject *text, *names;
+    if (names && !PyUnicode_CompareWithASCIIString(text, wanted)) return names;
+    Py_CLEAR(names);
+    Py_XDECREF(text);
+    text = PyUnicode_FromString(wanted);
+    names = text ? PyUnicode_Split(text, NULL, -1) : NULL;
+    for (Py_ssize_t i = 0; names && i < Py_SIZE(names); i++) {
+        PyObject *name = Py_NewRef(PyList_GetItem(names, i));
+        PyUnicode_InternInPlace(&name);
+        PyList_SetItem(names, i, name);
+    }
+    return names;
+}
+
+/* False: the node lacks an attribute, or one is not plain data. An exception is set then. */
+static bool try_read(uint64_t node, const char *wanted, qrt_reply *reply) {
+    PyObject *number = PyLong_FromUnsignedLongLong(node);
+    PyObject *own = number ? PyObject_GetItem(python.nodes, number) : NULL;
+    PyObject *names = own ? Py_XNewRef(names_in(wanted)) : NULL;
+    PyObject *values = names ? PyList_New(Py_SIZE(names)) : NULL;
+    for (Py_ssize_t i = 0; values && i < Py_SIZE(names); i++) {
+        PyObject *value = PyObject_GetAttr(own, PyList_GetItem(names, i));
+        if (!value || PyList_SetItem(values, i, value)) Py_CLEAR(values);
+    }
+    struct plain p;
+    bool done = values && plain_write(values, &p);
+    if (done) qrt_reply_put(reply, p.data, p.size);
+    Py_XDECREF(values);
+    Py_XDECREF(names);
+    Py_XDECREF(own);
+    Py_XDECREF(number);
+    return done;
+}
+
+/* A class with `durable` is read in every step. This does the usual read, and leaves all others to Python. */
+static void on_attributes(void *context, uint64_t node, qrt_reply *reply) {
+    PyGILState_STATE gil = PyGILState_Ensure();
+    bool done = qrt_reply_wanted(reply) && try_read(node, qrt_reply_wanted(reply), reply);
+    PyErr_Clear();
+    if (!done) attributes_in_python(context, node, reply);
+    PyGILState_Release(gil);
+}
+
 qrt_ctx *steps_context(const PyObject *cdata) {
     return cdata == latest.cdata ? latest.address : NULL;
 }
 
 void steps_fill(qrt_script *script, qrt_extension *extension) {
+    attributes_in_python = extension->attributes;
+    extension->attributes = on_attributes;
     extension->judge = on_judge;
     script->start = on_start;
     script->message = on_message;

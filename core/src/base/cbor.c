@@ -120,6 +120,16 @@ void cbor_print(struct bytes data, char *out, size_t size) {
     buffer_free(&text);
 }
 
+/* Skips a small number or a short text, which most items are. False: the next item is none of these. */
+static inline bool skip_short(struct printer *p) {
+    if (p->at == p->end) return false;
+    unsigned first = *p->at, length = first - (CBOR_TEXT << 5);
+    size_t size = first < INFO_ONE_BYTE ? 1 : length < INFO_ONE_BYTE ? 1 + length : SIZE_MAX;
+    if (size > (size_t)(p->end - p->at)) return false;
+    p->at += size;
+    return true;
+}
+
 static bool skip_item(struct printer *p, unsigned depth) {
     struct head h;
     if (depth > DEPTH_MAX || !read_head(p, &h)) return false;
@@ -127,7 +137,7 @@ static bool skip_item(struct printer *p, unsigned depth) {
     if (h.major > CBOR_MAP || h.argument > (uint64_t)(p->end - p->at)) return false;
     if (h.major <= CBOR_TEXT) return p->at += h.argument, true;
     for (uint64_t i = 0; i < (h.major == CBOR_MAP ? 2 * h.argument : h.argument); i++)
-        if (!skip_item(p, depth + 1)) return false;
+        if (!skip_short(p) && !skip_item(p, depth + 1)) return false;
     return true;
 }
 
@@ -209,10 +219,18 @@ bool cbor_is_null(struct bytes item) {
 struct bytes cbor_take(struct bytes *items) {
     if (!items->size) return *items;
     struct printer p = {items->data, items->data + items->size};
-    if (!skip_item(&p, 0)) return *items = bytes_of(items->data, 0);
+    if (!skip_short(&p) && !skip_item(&p, 0)) return *items = bytes_of(items->data, 0);
     struct bytes first = bytes_of(items->data, (size_t)(p.at - items->data));
     *items = bytes_of(p.at, (size_t)(p.end - p.at));
     return first;
+}
+
+size_t cbor_pairs_within(struct bytes pairs, size_t size) {
+    if (!size) return 0;
+    struct printer p = {pairs.data, pairs.data + size};
+    const uint8_t *whole = p.at;
+    while ((skip_short(&p) || skip_item(&p, 0)) && (skip_short(&p) || skip_item(&p, 0))) whole = p.at;
+    return (size_t)(whole - pairs.data);
 }
 
 void cbor_put_head(struct buffer *out, enum cbor_major major, uint64_t argument) {

@@ -18,6 +18,7 @@ struct cbor_item cbor_open(struct bytes item);
 bool cbor_is_null(struct bytes item);
 /* Takes the first item from a sequence. No bytes: the sequence is empty or malformed. */
 struct bytes cbor_take(struct bytes *items);
+size_t cbor_pairs_within(struct bytes pairs, size_t size); /* the bytes of the whole pairs within their first bytes */
 void cbor_put_head(struct buffer *out, enum cbor_major major, uint64_t argument);
 void cbor_put_string(struct buffer *out, struct bytes string); /* as text, if it is UTF-8 */
 

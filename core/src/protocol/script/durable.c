@@ -8,6 +8,7 @@
 #include "base/text.h"
 
 #define KEY_MAX (DURABLE_NAME_MAX + 32)
+#define COMPARED 64 /* bytes at once */
 
 struct pairs { /* of a map that is being written */
     struct buffer bytes;
@@ -62,10 +63,11 @@ struct map_walk map_walk_of(struct bytes before, struct bytes now) {
     return (struct map_walk){pairs_of(before), pairs_of(now)};
 }
 
-static struct bytes take_pair(struct bytes *pairs) {
-    const uint8_t *from = pairs->data;
-    size_t size = cbor_take(pairs).size;
-    return bytes_of(from, size + cbor_take(pairs).size);
+static size_t bytes_shared(struct bytes a, struct bytes b) {
+    size_t most = a.size < b.size ? a.size : b.size, shared = 0;
+    while (shared + COMPARED <= most && !memcmp(a.data + shared, b.data + shared, COMPARED)) shared += COMPARED;
+    while (shared < most && a.data[shared] == b.data[shared]) shared++;
+    return shared;
 }
 
 /* Takes the pair with the lower key from its map, or a pair from both if their keys are equal. */
@@ -81,7 +83,9 @@ static struct map_change take_lowest(struct map_walk *w) {
 
 bool map_next_change(struct map_walk *w, struct map_change *change) {
     if (bytes_equal(w->before, w->now)) return false;
-    for (struct bytes rest = w->before; drop_prefix(&w->now, take_pair(&rest));) w->before = rest;
+    struct bytes same = bytes_of(w->before.data, cbor_pairs_within(w->before, bytes_shared(w->before, w->now)));
+    drop_prefix(&w->before, same);
+    drop_prefix(&w->now, same);
     *change = take_lowest(w);
     return change->key.size;
 }
@@ -181,11 +185,17 @@ static bool replay_list(struct bytes before, uint64_t kept, struct bytes tail, s
 }
 
 static bool replay_map(struct bytes before, struct bytes changed, bool removes, struct buffer *out) {
-    struct pairs all = {0};
+    struct pairs all = {.count = cbor_open(before).argument};
+    struct bytes old = pairs_of(before), changes = pairs_of(changed);
     if (cbor_open(before).major != CBOR_MAP || cbor_open(changed).major != CBOR_MAP) return false;
-    struct map_walk w = map_walk_of(before, changed);
-    for (struct map_change c = take_lowest(&w); c.key.size; c = take_lowest(&w))
-        if (!c.now.size || !removes) pairs_add(&all, c.key, c.now.size ? c.now : c.before);
+    while (changes.size) {
+        struct bytes key = cbor_take(&changes), value = cbor_take(&changes), rest = old, from = old;
+        while (rest.size && bytes_compare(cbor_take(&rest), key) < 0) cbor_take(&rest), old = rest;
+        buffer_append(&all.bytes, from.data, from.size - old.size);
+        if (drop_prefix(&old, key)) cbor_take(&old), all.count--;
+        if (!removes) pairs_add(&all, key, value);
+    }
+    buffer_append(&all.bytes, old.data, old.size);
     pairs_end(&all, out);
     return true;
 }

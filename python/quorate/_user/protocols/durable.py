@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from functools import lru_cache
 from typing import Any
 
 from quorate import plain
@@ -36,19 +35,10 @@ def durable_of(kind: type[Node], words: Collection[str]) -> list[str] | None:
     return list(names) if names and "persist" not in words else None
 
 
-@lru_cache(maxsize=256)
-def _split(wanted: bytes) -> list[str]:
-    return wanted.decode().split()
-
-
 def read(node: Node, wanted: bytes) -> bytes:
-    """These attributes, as `qrt_reply_wanted` asks for them."""
-    values = [getattr(node, name, None) for name in _split(wanted)]
-    try:
-        return plain_encode(values)
-    except (TypeError, ValueError, OverflowError, RecursionError):
-        named = zip(_split(wanted), values, strict=True)
-        return plain_encode([plain.decode(plain.encode(value, f"self.{name}")) for name, value in named])
+    """These attributes, as `qrt_reply_wanted` asks for them. bindings/python/steps.c does the usual read."""
+    values = [plain.encode(getattr(node, name, None), f"self.{name}") for name in wanted.decode().split()]
+    return plain_encode([plain.decode(value) for value in values])
 
 
 def restore(node: Node, stored: dict[str, Any]) -> None:
