@@ -330,6 +330,8 @@ static void say_aborted(struct cluster *c, const struct view *v, char *out, size
         if (part_of(c, v, node).vote == QRT_VOTE_NO)
             at += text_format(out + at, size - at, "%sn%u voted no", at ? "; " : "", node);
     if (at || !manager) return;
+    for (uint16_t node = 1; c->config.protocol->user && node <= c->config.options.nodes; node++)
+        if (part_of(c, v, node).vote) set_remove(&missed, node - 1); /* the trace does not show if its vote arrived */
     for (uint16_t node = 1; node <= c->config.options.nodes; node++)
         if (set_has(&missed, node - 1))
             at += text_format(out + at, size - at, "%s n%u", at ? " or" : "no vote of", node);

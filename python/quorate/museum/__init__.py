@@ -1,6 +1,6 @@
 """A museum of mistakes: small protocols as textbooks print them, each with its mistake and a proof.
 
-Every exhibit is a script of a page (see :class:`quorate.Node`) or a ring of nodes, a story, and the property
+Every exhibit is a short class (see :class:`quorate.Node`) or a ring of nodes, a story, and the property
 that it violates within 1,000 drawn seeds. If a few lines fix it, the class ``right`` has them and holds on
 the same seeds. `quorate bugs` lists the exhibits beside the mistakes that can be switched on in the built-in
 protocols; `quorate bugs --prove` runs them all.
@@ -89,7 +89,7 @@ EXHIBITS = (
         "raft-no-log-check",
         ElectedBlind,
         "a vote is granted without comparing logs",
-        "agreement",
+        "leader-completeness",
         "a textbook's Raft",
         (),
         ElectedByLog,
@@ -98,7 +98,7 @@ EXHIBITS = (
         "raft-figure-8",
         CountsOldEntries,
         "an entry of an earlier term is committed by counting its copies",
-        "agreement",
+        "leader-completeness",
         "Raft paper, figure 8",
         (),
         ElectedByLog,

@@ -111,14 +111,13 @@ def test_a_class_that_tolerates_no_duplicates_gets_none():
 
 def test_an_exception_comes_with_its_steps_and_its_traceback():
     class Late(Synod):
-        def on_promise(self, sender, ballot, accepted, value):
-            assert self.state["decided"] is None, "a promise after the decision"
-            if self.state["choice"] is None:
-                super().on_promise(sender, ballot, accepted, value)
+        def on_promise(self, acceptor, ballot, accepted):
+            assert self.decided is None, "a promise after the decision"
+            super().on_promise(acceptor, ballot, accepted)
 
     result = q.explore(Late, proposals=["a"])
     assert result.properties["no-exception"] == "violated" and result.confirmed
-    assert result.steps[-1]["says"] == 'n1 receives ["promise", 3, 0, null] from n2'
+    assert result.steps[-1]["says"] == 'n1 receives ["promise", [1, 1], []] from n2'
     assert "in on_promise" in result.traceback and "scripts.py" not in result.traceback
     assert str(result).rstrip().count("a promise after the decision") >= 2
 

@@ -139,11 +139,11 @@ def test_a_plan_reads_back_and_a_live_cluster_refuses_it():
 @pytest.mark.slow
 def test_figure_eight_is_found_and_repeated_alone(tmp_path):
     first = q.campaign(CountsOldEntries, range(31, 43), **SHORT, save=tmp_path).violations[0]
-    assert "agreement" in first.properties
+    assert "leader-completeness" in first.properties
     [alone] = q.campaign(CountsOldEntries, range(first.seed, first.seed + 1), **SHORT).violations
     assert alone.run == first.run
     with q.replay(first.file) as c:
-        assert c.hash == first.run["hash"] and c.check()["agreement"].verdict == "violated"
+        assert c.hash == first.run["hash"] and c.check()["leader-completeness"].verdict == "violated"
     assert q.campaign(ElectedByLog, range(first.seed, first.seed + 1), **SHORT).ok
 
 

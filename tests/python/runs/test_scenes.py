@@ -181,8 +181,7 @@ def test_no_fault_waits_for_a_leader_that_never_comes():
 
 
 class ForgetsItsValue(Synod):
-    def keep(self):
-        self.persist([self.state["promised"], 0, None])
+    durable = ("round", "promised")
 
 
 @pytest.mark.slow

@@ -201,7 +201,8 @@ static bool has_lost(const struct protocol *p, const struct history_operation *o
 static void put_operations(struct sheet_of_lanes *s) {
     const struct history *h = s->source->history;
     const struct protocol *protocol = s->source->cast.protocol;
-    const char *proposal = face_of(protocol)->transacts ? "transaction" : protocol->elects ? "elect" : "propose";
+    bool transacts = face_of(protocol)->transacts || protocol_class_transacts(protocol);
+    const char *proposal = transacts ? "transaction" : protocol->elects ? "elect" : "propose";
     struct pieces list = {0};
     for (const struct history_operation *op = h->operations; op < h->operations + h->count; op++) {
         struct span span = series_span(op, false);

@@ -177,12 +177,12 @@ static int copies_of(const struct logs *l, const struct grid *g, uint16_t entry)
 }
 
 /* Of the entries that are gone in the end, the first with the most copies. 0: all are left. A new ballot replaces an
- * entry also to keep its value, which is no loss. */
+ * entry also to keep its value, which is no loss. Nor is the repair of given logs. */
 static uint16_t entry_lost(const struct logs *l) {
     const struct protocol *p = l->source->cast.protocol;
     uint16_t lost = 0;
     int most = 0;
-    for (uint16_t i = 1; i < l->entry_count && !(p->pictures && p->pictures->ballots); i++)
+    for (uint16_t i = 1; i < l->entry_count && !l->given && !(p->pictures && p->pictures->ballots); i++)
         for (const struct grid *g = l->grids; g < l->grids + l->grid_count && !copies_of(l, &l->now, i); g++)
             if (copies_of(l, g, i) > most) most = copies_of(l, g, lost = i);
     return lost;
