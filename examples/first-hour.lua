@@ -1,4 +1,4 @@
--- A tour of Quorate: eight experiments from a textbook's chapter on fault tolerance. Run `quorate run first-hour.lua`.
+-- A tour of Quorate: nine experiments from a textbook's chapter on fault tolerance. Run `quorate run first-hour.lua`.
 -- Each writes a picture into the current directory: open it in a browser. Then change one thing, and run it again.
 -- The clusters are simulated, so a run repeats exactly. Nodes are numbered from 1, and times are in seconds.
 local q = require "quorate"
@@ -84,3 +84,16 @@ local moves = before:moves(after)
 print(moves)
 local picture <close> = assert(io.open(file, "w"))
 assert(picture:write(moves:svg { "alice", "bob", "carol", "dave", "frank", "sam" }))
+
+-- A participant of two-phase commit aborts when it has waited in vain. The network loses one message with the outcome.
+-- Change one thing: write "committed" instead, and add refuse = { 3 }. Lesson: course/08-two-phase-commit.ipynb
+file = experiment("9. A broken rule", "9-rule.svg")
+local Impatient = setmetatable({ name = "Impatient" }, { __index = require("quorate.textbook").TwoPhaseCommit })
+function Impatient:in_doubt(t)
+   self.status[t] = "aborted"
+end
+c = assert(q.cluster { protocol = Impatient, nodes = 3 })
+c:lose { on = "send:outcome" }
+print(c:transaction({ 2, 3 }, { coordinator = 1 }))
+c:run(0.2)
+assert(c:plot(file))

@@ -3,7 +3,8 @@
 python bench/experiments/textbook.py [SEEDS [CLASSIC ...]]: SEEDS seeds (default: 1,000) violate nothing. The
 mistake is found within 1,000 seeds, shrunk, saved, and replayed as a violation. If the class has `bounds`, a
 search within them is complete and reaches every `sometimes`, and the same bounds find the mistake. Prints a
-line for each, with its processor time. Exits with 1 if one of them fails.
+line for each, with its processor time. Exits with 1 if one of them fails. Of Raft, Paxos and TwoPhaseCommit,
+it runs only the seeds, in one process; the aim is 20 s for 1,000.
 """
 
 from __future__ import annotations
@@ -20,6 +21,7 @@ import quorate as q
 from quorate import textbook
 
 SEEDS = 1000
+FIGURES = (textbook.Raft, textbook.Paxos, textbook.TwoPhaseCommit)
 
 
 def seeds_hold(classic: Any, seeds: int) -> str:
@@ -28,6 +30,12 @@ def seeds_hold(classic: Any, seeds: int) -> str:
     assert not result.violations and not result.stuck and result.unknown <= seeds // 100, result
     reached = ", ".join(f"{name} in {result.sometimes[name]}" for name in names_of_sometimes(classic))
     return f"{seeds} seeds without a violation, {result.unknown} unknown; {reached}"
+
+
+def figure_holds(figure: Any, seeds: int) -> str:
+    result = q.campaign(figure, seeds=seeds, jobs=1)
+    assert result.ok, result
+    return f"{seeds} seeds without a violation, {result.events} events"
 
 
 def names_of_sometimes(classic: Any) -> list[str]:
@@ -82,11 +90,14 @@ def show(claim: Callable[..., str], kind: Any, *arguments: int) -> bool:
 
 
 def main(seeds: str = str(SEEDS), *names: str) -> int:
-    known = {classic.__name__: classic for classic in textbook.MISTAKES}
+    known = {classic.__name__: classic for classic in (*FIGURES, *textbook.MISTAKES)}
     if unknown := set(names) - set(known):
         sys.exit(f"there is no classic {', '.join(sorted(unknown))}; there are {', '.join(known)}")
     held = []
     for classic in [known[name] for name in names or known]:
+        if classic in FIGURES:
+            held.append(show(figure_holds, classic, int(seeds)))
+            continue
         mistake = textbook.MISTAKES[classic]
         held += [show(seeds_hold, classic, int(seeds)), show(mistake_is_found, mistake)]
         if hasattr(classic, "bounds"):

@@ -5,8 +5,8 @@ simulated, and live over ipc and tcp, with one token and with 64. (Threads run n
 Medians of five runs; each message is decoded, handled, and sent on with one number less. The simulator's rate
 is of processor time; a live one is of real time and of all three processes together, over two seconds.
 
-The case "raft" counts trace events instead: of the museum's Raft, which persists its whole log with each
-change, in ten seeds of a campaign on one core. Names after the command select cases.
+The case "raft" counts trace events instead: of the textbook's Raft, whose log is a durable
+attribute, in ten seeds of a campaign on one core. Names after the command select cases.
 """
 
 from __future__ import annotations

@@ -16,17 +16,26 @@ local function is_list_of_names(names)
    return count == #names
 end
 
+local function has_any_field(class, names)
+   for _, name in ipairs(names) do
+      if class[name] ~= nil or figure.uses(class, name) then
+         return true
+      end
+   end
+   return false
+end
+
 --- The names that the protocol declares, or nil if it uses `durable` for something else, or not at all.
 function durable.declared(class, title, warn)
    local names = class.durable
    if figure.paper(class) then
       arguments.need(is_list_of_names(names), 'durable of %s is a list of names, such as { "term" }', title)
       for _, name in ipairs(names) do
-         arguments.need(class[name] ~= nil or figure.uses(class, name),
+         arguments.need(has_any_field(class, { name }),
             "durable of %s has '%s', which no method uses; assign it in init, or leave it out", title, name)
       end
       return names
-   elseif not is_list_of_names(names) or #names == 0 then
+   elseif not is_list_of_names(names) or not has_any_field(class, names) then
       return nil
    elseif not figure.uses(class, "persist") then
       return names

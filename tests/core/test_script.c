@@ -87,7 +87,7 @@ static void ask_too_much(qrt_ctx *x, uint64_t ticket, char what) {
         for (int i = 0; i < 20; i++) qrt_ctx_persist(x, large, 300 << 10);
         break;
     case 't':
-        for (int i = 0; i < 65; i++) {
+        for (int i = 0; i < 4097; i++) {
             snprintf(name, sizeof name, "timer %d", i);
             qrt_ctx_timer(x, name, 1000);
         }
@@ -203,7 +203,7 @@ static void test_script_limits(void **unused) {
     (void)unused;
     const char *const cases[][2] = {
         {"!e", "endless loop"},      {"!l", "614400 bytes"}, {"!m", "more than 4194304 bytes"},
-        {"!t", "at most 64 timers"}, {"!p", "in the past"},  {"!n", "1 to 31 bytes"},
+        {"!t", "4096 timers running"}, {"!p", "in the past"},  {"!n", "1 to 31 bytes"},
         {"!s", "not a member"},      {"!k", "kind 9"},       {"!i", "its index"},
         {"!a", "not with status"},
     };

@@ -57,14 +57,15 @@ def experiments(tour):
 
 
 @pytest.mark.slow
-def test_the_tour_stores_the_outputs_of_eight_short_experiments(tour):
-    assert [len(source.splitlines()) <= 6 for source in experiments(tour).values()] == [True] * 8
+def test_the_tour_stores_the_outputs_of_nine_short_experiments(tour):
+    assert [len(source.splitlines()) <= 6 for source in experiments(tour).values()] == [True] * 9
     assert tour.run(draw=False) == [], "store the outputs with `make lessons`"
 
 
 def seen(tour, name, old="", new=""):
     """The names that an experiment defines after a change, and the words of its picture."""
-    source, names = experiments(tour)[name], {"q": q}
+    setup = "".join("".join(cell["source"]) + "\n" for cell in tour.cells if cell["id"] == f"{name}-class")
+    source, names = setup + experiments(tour)[name], {"q": q}
     assert old in source
     exec(source.replace(old, new).replace("c.plot();", ""), names)
     return names, names["c"].plot_svg() if "c" in names else ""
@@ -85,6 +86,8 @@ def test_each_change_shows_what_its_question_asks(tour):
     c = seen(tour, "failover", "nodes=3", "nodes=3, election_timeout=1")[0]["c"]
     assert c.now - c.faults()[0]["start"] > 1
     assert "installs a checkpoint" in seen(tour, "checkpoint", "for_=1", 'for_=1, disk="wiped"')[1]
+    assert "own in_doubt" in seen(tour, "rule")[1] and not seen(tour, "rule")[0]["c"].check().ok
+    assert seen(tour, "rule", '"aborted"', '"committed"')[0]["c"].check().ok
     moves = seen(tour, "ring", "vnodes=1", "vnodes=100")[0]["moves"]
     assert sum(move.share for move in moves) == pytest.approx(0.25, abs=0.05)
 

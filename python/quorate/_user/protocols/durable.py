@@ -30,9 +30,11 @@ def durable_of(kind: type[Node], words: Collection[str]) -> list[str] | None:
             meant = hint(unknown[0], sorted(words)) or "; assign it in __init__, or leave it out"
             raise WrongTypeError(f"durable of {kind.__name__} has {unknown[0]!r}, which no method uses{meant}")
         return list(names)
-    if names and "persist" in words and "durable" not in words:
+    if len(unknown) == len(names):  # they are no attributes
+        return None
+    if "persist" in words and "durable" not in words:
         warn(f"{kind.__name__} calls persist(), so Quorate does not save its `durable`; use one of the two")
-    return list(names) if names and "persist" not in words else None
+    return None if "persist" in words else list(names)
 
 
 def read(node: Node, wanted: bytes) -> bytes:

@@ -1,0 +1,318 @@
+"""The textbook's Raft, Paxos and TwoPhaseCommit, and what the tools do for their subclasses."""
+
+import json
+import subprocess
+
+import pytest
+import quorate as q
+from lua_support import lua_environment
+from quorate.textbook import Paxos, Raft, TwoPhaseCommit
+from sizes import sized
+
+PAPERS = (Raft, Paxos, TwoPhaseCommit)
+LEMMAS = {"commit-quorum", "durability", "ballot-quorum"}
+
+
+def variant(paper, **rules):
+    return type("Variant", (paper,), rules)
+
+
+def lua(source):
+    prelude = 'local q, textbook = require "quorate", require "quorate.textbook"\n'
+    prelude += "local function variant(paper, own) return setmetatable(own, { __index = textbook[paper] }) end\n"
+    done = subprocess.run(
+        ["lua5.4", "-e", prelude + source], env=lua_environment(), capture_output=True, text=True, check=False
+    )
+    assert (done.returncode, done.stderr) == (0, "")
+    return done.stdout.strip()
+
+
+def sent(protocol, request, **options):
+    with q.Cluster(protocol, nodes=5, seed=1, **options) as c:
+        if protocol in ("raft", Raft):
+            c.wait_leader()
+        c.run(0.01)
+        before = sum(event.kind == "send" for event in c.trace)
+        request(c)
+        c.run(0.01)
+        return sum(event.kind == "send" for event in c.trace) - before
+
+
+@pytest.mark.parametrize("paper", PAPERS)
+def test_the_paper_holds_and_lua_has_the_same_traces(paper):
+    seeds = sized(3, 200)
+    result = q.campaign(paper, seeds=seeds, jobs=1)
+    result.assert_ok()
+    assert not LEMMAS & result.properties.keys()
+    spec = f"protocol = textbook.{paper.__name__}, seeds = {seeds}, jobs = 1"
+    assert lua(f"print(q.campaign {{ {spec} }}.hash)") == result.hash
+
+
+@pytest.mark.slow
+def test_lua_marks_the_same_steps():
+    rules = {"may_commit": lambda self, index: True, "follow": lambda self, leader: Raft.follow(self, leader)}
+    result = q.campaign(variant(Raft, durable=("term", "log"), **rules), seeds=12, jobs=1)
+    own = "may_commit = function() return true end, follow = function(...) textbook.Raft.follow(...) end"
+    protocol = f'variant("Raft", {{ durable = {{ "term", "log" }}, {own} }})'
+    assert lua(f"print(q.campaign {{ protocol = {protocol}, seeds = 12, jobs = 1 }}.hash)") == result.hash
+
+
+def test_they_send_as_many_messages_as_the_built_in_protocols():
+    def propose(c):
+        c.propose("a")
+
+    def refused(c):
+        assert c.transaction([2, 3, 4, 5], coordinator=1, refuse=[3]).outcome == "abort"
+
+    def committed(c):
+        assert c.transaction([2, 3, 4, 5], coordinator=1).outcome == "commit"
+
+    presumed = variant(TwoPhaseCommit, needs_ack=lambda self, outcome: outcome == "committed")
+    assert sent(Raft, propose) == sent("raft", propose) == 8
+    assert sent(Paxos, propose) == sent("paxos", propose) == 20
+    assert sent(TwoPhaseCommit, committed) == sent("2pc", committed, form="presumed-nothing") == 16
+    assert sent(TwoPhaseCommit, refused) == sent("2pc", refused, form="presumed-nothing") == 14
+    assert sent(presumed, refused) == sent("2pc", refused, form="presumed-abort") == 11
+
+
+def test_a_transaction_says_why_it_aborted():
+    with q.Cluster(TwoPhaseCommit, nodes=4) as c:
+        assert c.transaction([1, 2, 3], refuse=[3]).why == "n3 voted no"
+        assert c.transaction([1, 2], refuse=[1]).why == "n1 voted no"
+        assert c.transaction([1]).outcome == "commit"
+        c.isolate(4)
+        assert c.transaction([2, 3, 4]).why == "no vote of n4 reached the coordinator n2 in time"
+        c.check().assert_ok()
+
+
+def test_a_class_without_durable_cannot_be_told_a_vote():
+    class Commits(q.Node):
+        judged_by = "atomic-commit"
+
+        def on_propose(self, value, ticket):
+            self.decide(1, "committed", outcome="commit")
+            self.reply(ticket, "committed")
+
+    with q.Cluster(Commits, nodes=3) as c:
+        assert c.transaction([2, 3]).outcome == "commit"
+        with pytest.raises(q.UnsupportedError, match="cannot be told how a participant votes"):
+            c.transaction([2, 3], refuse=[3])
+
+
+def test_safe_quorums_pass():
+    flexible = variant(Raft, commits=lambda self, holders: len(holders) >= 2)
+    q.campaign(flexible, seeds=sized(2, 100), nodes=4, jobs=1).assert_ok()
+    unanimous = variant(Paxos, is_prepared=lambda self, nodes: len(nodes) == 3, is_chosen=lambda *_: True)
+    assert q.explore(unanimous, proposals=["a", "b"], crashes=0, jobs=1).ok
+
+
+# An answer counts as a commit.
+
+
+def test_a_leader_that_answers_at_once_loses_an_answered_entry():
+    class Hasty(Raft):
+        def on_propose(self, value, ticket):
+            super().on_propose(value, ticket)
+            self.reply(self.tickets.pop(len(self.log)))
+
+    with q.Cluster(Hasty, nodes=3) as c:
+        leader = c.wait_leader()
+        c.propose("a", node=leader)
+        c.run(0.1)
+        c.check().assert_ok()
+        c.isolate(leader)
+        c.propose("b", node=leader)
+        c.wait_leader(other_than=leader)
+        assert "tells a client that index 2 is committed" in str(c.check().explain("leader-completeness"))
+
+
+def test_a_proposer_that_tells_each_client_its_own_value_disagrees():
+    class Flatters(Paxos):
+        def on_propose(self, value, ticket):
+            super().on_propose(value, ticket) if self.decided is None else self.reply(ticket, value)
+
+    with q.Cluster(Flatters, nodes=3) as c:
+        c.propose("a", node=1)
+        c.propose("b", node=1)
+        assert c.check()["agreement"].verdict == "violated"
+
+
+def test_a_coordinator_that_answers_before_the_votes_has_committed():
+    class Hasty(TwoPhaseCommit):
+        def on_propose(self, parts, ticket):
+            super().on_propose(parts, ticket)
+            self.reply(self.tickets.popitem()[1], "committed")
+
+    with q.Cluster(Hasty, nodes=3) as c:
+        c.transaction([2, 3], coordinator=1)
+        assert c.check()["commit-validity"].verdict == "violated"
+
+
+# Logs and pictures.
+
+
+class Given(Raft):
+    def on_start(self):
+        super().on_start()
+        if self.how == "format":
+            self.term, self.log = 3, [[int(term), f"v{term}"] for term in ("113", "1", "1122")[self.id - 1]]
+        if self.id == 1:
+            self.set_timer("election", 0.01)
+
+
+def test_given_logs_are_drawn_before_and_after_their_repair():
+    with q.Cluster(Given, nodes=3) as c:
+        assert [(row["value"], row["committed"]) for row in c.log(2)] == [("v1", False)]
+        c.wait_leader()
+        c.propose("new")
+        c.run(0.2)
+        c.check().assert_ok()
+        rows = [(row["term"], row["value"], row["committed"]) for row in c.log(3)]
+        assert rows == [(1, "v1", True), (1, "v1", True), (3, "v3", True), (4, "new", True)]
+        picture = c.plot_svg()
+        assert "at the start" in picture
+        assert [picture.count(f">{value}<") for value in ("v2", "v3", "new")] == [2, 1 + 3, 3]
+
+
+def test_the_page_of_play_has_the_log():
+    with q.Cluster(Given, nodes=3) as c, q.PlaySession(c) as session:
+        assert '"v3"' in json.dumps(session.state())
+
+
+def test_the_lanes_of_paxos_have_its_ballots():
+    with q.Cluster(Paxos, nodes=3) as c:
+        c.propose("x", node=1)
+        c.run(0.001)
+        assert all(word in c.plot_svg() for word in ("promised", "accepted", "1.n1", "decided"))
+
+
+# The failure names the rule.
+
+
+class Yes:
+    def is_up_to_date(self, last_term, last_index):
+        return True
+
+
+def marks(kind):
+    """n3 lacks a committed entry, and stands for election."""
+    with q.Cluster(kind, nodes=3) as c:
+        c.hold()
+        c.expire(1, "election")
+        c.deliver(link=(1, 2))
+        c.deliver(link=(2, 1))
+        c.propose_later("a", node=1)
+        c.run(0.01)
+        for link in [(1, 2), (1, 2), (2, 1), (2, 1)]:
+            c.deliver(link=link)
+        c.crash(1)
+        c.restart(1)
+        for _ in range(2):
+            c.expire(3, "election")
+            c.deliver(link=(3, 2))
+            c.deliver(link=(2, 3))
+        picture = c.plot_svg()
+        found = {name for name in ("is_up_to_date differs", "own lead", "durable differs") if name in picture}
+        return found, str(c.check().explain())
+
+
+def test_only_a_different_answer_is_marked():
+    found, why = marks(type("Blind", (Yes, Raft), {}))
+    assert found == {"is_up_to_date differs"}
+    assert why.count("n2 departs from the paper: is_up_to_date differs") == 2  # above the steps, and in one
+    assert marks(variant(Raft, is_up_to_date=lambda *given: Raft.is_up_to_date(*given)))[0] == set()
+
+
+def test_a_subclass_that_restores_the_rule_is_not_marked():
+    class Mended(variant(Raft, is_up_to_date=Yes.is_up_to_date)):
+        def is_up_to_date(self, *last):
+            return super().is_up_to_date(*last) and Raft.is_up_to_date(self, *last)
+
+    assert marks(Mended)[0] == set()
+
+
+def test_an_own_handler_and_a_lost_attribute_are_marked():
+    assert marks(variant(Raft, lead=lambda self: Raft.lead(self)))[0] == {"own lead"}
+    assert marks(variant(Raft, durable=()))[0] == {"durable differs"}
+
+
+@pytest.mark.parametrize(
+    ("name", "meant"),
+    [("may_comit", "may_commit"), ("on_votes", "on_vote"), ("durabel", "durable"), ("heartbeats", "heartbeat")],
+)
+def test_a_misspelt_rule_is_refused(name, meant):
+    is_rule = callable(getattr(Raft, meant))
+    with pytest.raises(q.WrongTypeError, match=f"has {name}, which overrides nothing.*'{meant}'") as refusal:
+        q.Cluster(variant(Raft, **{name: (lambda *_: True) if is_rule else 1}))
+    own = f'name = "Variant", {name} = {"function() end" if is_rule else 1}'
+    assert str(refusal.value) in lua(f'print(pcall(q.cluster, {{ protocol = variant("Raft", {{ {own} }}) }}))')
+
+
+def test_a_helper_with_a_similar_name_is_allowed():
+    class Helped(Raft):
+        def leads(self):
+            return self.role == "leader"
+
+        def on_votes(self, sender, term):
+            assert not self.leads()
+
+        def lead(self):
+            super().lead()
+            self.send_all(["votes", self.term])
+
+    with q.Cluster(Helped, nodes=3) as c:
+        c.wait_leader()
+        c.run(0.01)
+        c.check().assert_ok()
+
+
+@pytest.mark.parametrize("durable", ["term", ("term", "votedfor")])
+def test_a_wrong_durable_is_refused(durable):
+    with pytest.raises(q.WrongTypeError, match="durable of Variant"):
+        q.Cluster(variant(Raft, durable=durable))
+
+
+# Model checking, sweeps and live nodes.
+
+
+def test_the_bounds_of_the_class_prove_nothing():
+    result = q.explore(TwoPhaseCommit, jobs=1)
+    assert result.verdict == "unknown" and "run a campaign" in str(result).splitlines()[0]
+    assert q.explore(TwoPhaseCommit, timeouts=1, crashes=0, jobs=1).ok
+    assert lua("print(q.explore { protocol = textbook.TwoPhaseCommit, jobs = 1 }.distinct)") == str(result.distinct)
+
+
+def test_model_checking_tries_refusals():
+    ignores = variant(TwoPhaseCommit, on_vote=lambda self, node, t, _: TwoPhaseCommit.on_vote(self, node, t, True))
+    result = q.explore(ignores, jobs=1)
+    assert result.properties["commit-validity"] == "violated" and result.confirmed
+
+
+def test_model_checking_restores_what_is_durable():
+    assert q.explore(Raft, proposals=[], timeouts=2, crashes=1, jobs=1).properties["election-safety"] == "ok"
+    forgets = q.explore(variant(Raft, durable=("term", "log")), timeouts=2, crashes=1, jobs=1)
+    assert forgets.properties["election-safety"] == "violated" and forgets.confirmed
+
+
+def test_an_axis_sets_the_attribute_of_its_name():
+    over = {"protocol": ["raft", Raft], "election_timeout": ["50ms", 0.4]}
+    result = q.sweep(over=over, nodes=3, seeds=1, time=1, jobs=1)
+    first = list(result["leaderless"])
+    assert 0.05 <= first[2] < 0.11 and 0.4 <= first[3] < 0.81 and "does not apply" not in str(result)
+    assert list(q.sweep(Raft, over={"nodes": [3]}, election_timeout=0.4, seeds=1, time=1)["leaderless"]) == first[3:]
+    spec = 'protocol = textbook.Raft, over = { election_timeout = { "50ms", 0.4 } }, nodes = 3, seeds = 1, time = 1'
+    rows = lua(f"print(q.sweep {{ {spec} }}:to_csv())").splitlines()
+    column = rows[0].split(",").index("leaderless")
+    assert [float(row.split(",")[column]) for row in rows[1:]] == pytest.approx(first[2:])
+
+
+@pytest.mark.slow
+def test_a_subclass_runs_live_and_reopens_its_data(tmp_path):
+    kind = variant(Raft, election_timeout=0.3, lead=lambda self: Raft.lead(self))
+    for value in "ab":
+        with q.Cluster(kind, nodes=3, runtime="live", transport="ipc", data=tmp_path) as c:
+            leader = c.wait_leader(timeout=30)
+            c.propose(value, timeout=30)
+            values = [row["value"] for row in c.log(c.leader or leader)]
+            c.check().assert_ok()
+    assert values == ["a", "b"]
