@@ -43,9 +43,12 @@ local function has_word(f, word, seen)
    return code:find(string.char(0x81 + #word % 127) .. word, 1, true) ~= nil
 end
 
---- Whether one of the protocol's functions has that word as a name or a string. The function `except` does not count.
+--- Whether one of the protocol's functions has that word as a name or a string. Those in the table `except` do not count.
 function figure.uses(class, word, except)
-   local seen = { [except or false] = true }
+   local seen = {}
+   for _, f in pairs(except or {}) do
+      seen[f] = true
+   end
    for _, member in pairs(members_of(class)) do
       if type(member) == "function" and has_word(member, word, seen) then
          return true
@@ -129,8 +132,10 @@ function figure.refuse_misspelt(class, title)
       local own = members[name]
       local why = paper[name] == nil and not name:find "^_"
          and core.misspelt_rule(title, name, table.concat(known[type(own) == "function"], " ")) or ""
-      arguments.need(why == "" or figure.uses(class, name, own) or figure.uses(class, name:match "^on_(.*)" or name, own),
-         "%s", why)
+      local ignored = arguments.copy(paper)
+      ignored[name] = own
+      arguments.need(why == "" or figure.uses(class, name, ignored)
+         or figure.uses(class, name:match "^on_(.*)" or name, ignored), "%s", why)
    end
 end
 

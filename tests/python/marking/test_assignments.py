@@ -179,3 +179,10 @@ def test_a_whole_solution_in_lua(tmp_path, monkeypatch):
     marks = q.mark(tmp_path, ASSIGNMENTS / "counter/checks.py", seeds=2)
     assert marks["right"].points == 10, str(marks["right"])
     assert marks["forgets"]["nothing-lost"].verdict == "violated"
+
+
+def test_a_submission_must_persist_by_itself(tmp_path):
+    source = "import quorate as q\nclass Raft(q.Node):\n    durable = ['term']\n    term = 0\n"
+    (tmp_path / "raft.py").write_text(source + "    def on_start(self):\n        self.term += 1\n")
+    [grade] = q.mark([tmp_path / "raft.py"], ASSIGNMENTS / "raft/checks.py", seeds=1)
+    assert grade.points == 0 and "does not allow `durable`" in str(grade)

@@ -38,7 +38,8 @@ def test_a_campaign_shows_the_harm(paper, rule, harm):
 
 
 def newest(c, kind, sender, receiver):
-    return [m for m in c.under_way() if (m["says"], m["from"], m["to"]) == (kind, sender, receiver)][-1]
+    alike = [m for m in c.under_way() if (m["says"], m["from"], m["to"]) == (kind, sender, receiver)]
+    return max(alike, key=lambda m: m["message"])
 
 
 def ask(c, kind, answer, sender, *receivers):
@@ -49,9 +50,11 @@ def ask(c, kind, answer, sender, *receivers):
 
 
 def elect(c, node, *voters):
-    while c.node(node).role != "leader":
-        c.expire(node, "election")
-        ask(c, "request_vote", "vote", node, *voters)
+    """The first try may be in a term in which they have voted."""
+    for _ in range(2):
+        if c.node(node).role != "leader":
+            c.expire(node, "election")
+            ask(c, "request_vote", "vote", node, *voters)
 
 
 def an_answer_of_an_old_term(kind):

@@ -57,7 +57,9 @@ def test_any_sequence_of_changes_is_restored():
             c.propose(json.dumps([name, model[name]]), node=1)
             if draw.random() < 0.2:
                 node = restarted(c)
-                assert json.dumps([node.a, node.b], sort_keys=True) == json.dumps([*model.values()], sort_keys=True)
+                assert json.dumps([node.a, node.b], sort_keys=True) == json.dumps(
+                    [*model.values()], sort_keys=True
+                )
 
 
 def test_other_attributes_and_a_wiped_disk_begin_anew():
@@ -106,7 +108,7 @@ def test_a_growing_list_or_dict_costs_only_its_changes():
             assert value != "z"
 
     with q.Cluster(Grows, nodes=1) as c:
-        c.propose_many("x" * 60)
+        c.propose_many(["x"] * 60)
         assert len(restarted(c).a) == len(c.node(1).b) == 60
         c.hold()
         c.propose_later("z", node=1)

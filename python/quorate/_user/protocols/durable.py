@@ -28,7 +28,9 @@ def durable_of(kind: type[Node], words: Collection[str]) -> list[str] | None:
     if issubclass(kind, Figure):
         if unknown:
             meant = hint(unknown[0], sorted(words)) or "; assign it in __init__, or leave it out"
-            raise WrongTypeError(f"durable of {kind.__name__} has {unknown[0]!r}, which no method uses{meant}")
+            raise WrongTypeError(
+                f"durable of {kind.__name__} has {unknown[0]!r}, which no method uses{meant}"
+            )
         return list(names)
     if len(unknown) == len(names):  # they are no attributes
         return None

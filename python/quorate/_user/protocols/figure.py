@@ -106,7 +106,9 @@ def refuse_misspelt_rules(kind: type[Node], functions: Callable[[], list[Functio
         own = inspect.getattr_static(kind, name)
         if name.startswith("_") or hasattr(paper, name):
             continue
-        rules = " ".join(one for one in known if callable(getattr(paper, one)) == callable(getattr(kind, name)))
+        rules = " ".join(
+            one for one in known if callable(getattr(paper, one)) == callable(getattr(kind, name))
+        )
         why = text_at(lib.qrt_misspelt_rule(encode(kind.__name__), encode(name), encode(rules)))
         others = [one for one in functions() if one is not getattr(own, "__wrapped__", own)] if why else []
         if why and not any(name in _used_by(one.__code__) for one in others):
