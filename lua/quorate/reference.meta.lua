@@ -597,7 +597,6 @@
 ---@class quorate.ScriptNode
 ---@field name string
 ---@field judged_by string
----@field durable string[]?
 ---@field fault_model table
 ---@field byzantine table<integer, table>?
 ---@field state any

@@ -5,9 +5,10 @@
 
 #include "abi/cluster.h"
 #include "cluster/calls.h"
-#include "user/rules.h"
+#include "user/names.h"
 
 #define NAMES_MAX 512
+#define RULE_EDITS_MAX 2
 #define LONG_RUN 1000 /* seconds; such a number may be meant as milliseconds */
 
 static _Thread_local struct buffer text;
@@ -40,9 +41,27 @@ QRT_API const char *qrt_hint(const char *name, const char *known) {
     return qrt_hint_for(NULL, name, known, false);
 }
 
+static void say_misspelt_rule(const char *class, const char *name, const char *rules, struct buffer *out) {
+    char rule[NAME_TEXT_MAX], meant[NAME_TEXT_MAX] = "";
+    size_t least = RULE_EDITS_MAX + 1;
+    for (size_t length; *rules; rules += length + (rules[length] == ' ')) {
+        length = strcspn(rules, " ");
+        text_format(rule, sizeof rule, "%.*s", (int)length, rules);
+        size_t edits = option_edits(name, rule);
+        if (edits >= least) continue;
+        least = edits;
+        memcpy(meant, rule, sizeof meant);
+    }
+    if (*meant)
+        buffer_printf(out,
+                      "%s has %s, which overrides nothing and is never used, so it changes no rule; did you mean "
+                      "'%s'? If not, rename it",
+                      class, name, meant);
+}
+
 QRT_API const char *qrt_misspelt_rule(const char *script, const char *name, const char *rules) {
     buffer_clear(&text);
-    if (script && name && rules) rule_say_misspelt(script, name, rules, &text);
+    if (script && name && rules) say_misspelt_rule(script, name, rules, &text);
     return buffer_text(&text);
 }
 

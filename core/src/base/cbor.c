@@ -120,7 +120,7 @@ void cbor_print(struct bytes data, char *out, size_t size) {
     buffer_free(&text);
 }
 
-/* Skips a small number or a short text, which most items are. False: the next item is none of these. */
+/* Skips a small number or a short text, which most items are. False: the next item is of another kind. */
 static inline bool skip_short(struct printer *p) {
     if (p->at == p->end) return false;
     unsigned first = *p->at, length = first - (CBOR_TEXT << 5);

@@ -15,5 +15,3 @@ static inline bool rule_is_mark(const qrt_event *e) {
     return e->kind == QRT_KIND_NOTE && e->detail == QRT_NAMED_NOTE && e->value == RULE_MARK;
 }
 void rule_say_mark(const qrt_event *mark, char *out, size_t size); /* what the node does: "runs its own follow" */
-/* Appends why a class must not have this unused name, if it is within two edits of one of the rules. */
-void rule_say_misspelt(const char *class, const char *name, const char *rules, struct buffer *out);

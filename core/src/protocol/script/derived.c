@@ -34,7 +34,9 @@ const char *derived_name(enum watched attribute) {
 }
 
 enum derived_row derived_row_of(enum watched attribute) {
-    return attribute < WATCHED_PROMISED ? DERIVED_LOG : attribute < WATCHED_STATUS ? DERIVED_DECREE : DERIVED_TRANSACTIONS;
+    return attribute < WATCHED_PROMISED ? DERIVED_LOG
+           : attribute < WATCHED_STATUS ? DERIVED_DECREE
+                                        : DERIVED_TRANSACTIONS;
 }
 
 bool derived_is_judged(const struct declaration *of, enum derived_row row) {
@@ -242,16 +244,14 @@ static void answer_entry(const struct derived *d, struct derived_request r, uint
         r = (struct derived_request){0, index, entry_at(d, index).term, entry_at(d, index).hash};
     struct derived_entry own = entry_at(d, r.subject);
     if (r.subject <= number_of(seen(d, WATCHED_COMMIT)) && own.term == r.term && own.hash == r.hash) return;
-    emit(step, (qrt_event){.kind = QRT_KIND_COMMIT,
-                           .detail = COMMIT_ANSWERED,
-                           .term = r.term,
-                           .index = r.subject,
-                           .value = r.hash});
+    emit(step,
+         (qrt_event){
+             .kind = QRT_KIND_COMMIT, .detail = COMMIT_ANSWERED, .term = r.term, .index = r.subject, .value = r.hash});
 }
 
 /* ---- a single decree ---- */
 
-/* As the built-in Paxos numbers it. False: it is not [round, node]. */
+/* As face_ballot reads it. False: it is not [round, node]. */
 static bool ballot_read(struct bytes ballot, uint64_t *number) {
     struct bytes items = cbor_open(ballot).rest, round = cbor_take(&items), node = cbor_take(&items);
     *number = number_of(round) << 16 | (uint16_t)number_of(node);
