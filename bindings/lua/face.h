@@ -164,8 +164,8 @@ qrt_launch callback_launch(lua_State *L, int driver); /* its `launch`, {program,
 qrt_ctx *callback_context(lua_State *L);              /* of the node whose handler runs; raises between handlers */
 int callback_clock(lua_State *L);                     /* core.clock(a node's id, wall), in seconds */
 int callback_is_known(lua_State *L); /* core.is_known(key or nil), within `save`: see qrt_reply_known */
-int callback_wanted(lua_State *L);  /* core.wanted(): qrt_reply_wanted, or nil */
-int callback_in_step(lua_State *L); /* core.in_step(): whether a handler runs */
+int callback_wanted(lua_State *L);   /* core.wanted(): qrt_reply_wanted, or nil */
+int callback_in_step(lua_State *L);  /* core.in_step(): whether a handler runs */
 int callback_random(lua_State *L);
 int callback_limit(lua_State *L); /* core.limit(coroutine): before it is resumed */
 

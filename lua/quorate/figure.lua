@@ -43,7 +43,7 @@ local function has_word(f, word, seen)
    return code:find(string.char(0x81 + #word % 127) .. word, 1, true) ~= nil
 end
 
---- Whether one of the protocol's functions has that word as a name or a string. Those in the table `except` do not count.
+--- Whether one of the protocol's functions has that word as a name or a string. Those in `except` do not count.
 function figure.uses(class, word, except)
    local seen = {}
    for _, f in pairs(except or {}) do

@@ -176,7 +176,7 @@ local function describe(request)
    local class = load_class()
    local driver, handlers = node.driver(class), {}
    if driver.durable then
-      error(("%s has `durable`, which a submission in Lua cannot use: save its state with persist()"):format(driver.name), 0)
+      error(driver.name .. " has `durable`, which a submission in Lua cannot use: save its state with persist()", 0)
    end
    local operations = " " .. (driver.judged_by or "") .. " "
    for name in pairs(node.HANDLERS) do

@@ -606,6 +606,7 @@
 ---@field clients table?
 ---@field model table?
 ---@field operations table?
+---@field durable string[]?
 ---@field how string
 ---@field stored any
 ---@field on_start fun(self)

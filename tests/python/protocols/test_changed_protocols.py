@@ -316,7 +316,8 @@ def test_an_axis_sets_the_attribute_of_its_name():
         list(q.sweep(Raft, over={"nodes": [3]}, election_timeout=0.4, seeds=1, time=1)["leaderless"])
         == first[3:]
     )
-    spec = 'protocol = textbook.Raft, over = { election_timeout = { "50ms", 0.4 } }, nodes = 3, seeds = 1, time = 1'
+    over = '{ election_timeout = { "50ms", 0.4 } }'
+    spec = f"protocol = textbook.Raft, over = {over}, nodes = 3, seeds = 1, time = 1"
     rows = lua(f"print(q.sweep {{ {spec} }}:to_csv())").splitlines()
     column = rows[0].split(",").index("leaderless")
     assert [float(row.split(",")[column]) for row in rows[1:]] == pytest.approx(first[2:])

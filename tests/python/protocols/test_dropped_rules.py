@@ -1,4 +1,4 @@
-"""Each rule in the tables of docs/guides/change.md is needed, and its loss does the harm that the table names."""
+"""Each rule in the tables of docs/guides/change.md is needed: its loss does the harm named there."""
 
 import re
 

@@ -9,7 +9,7 @@ struct declared;
 
 /* byzantine: checkers do not hear of that node. */
 struct declared *declared_new(const struct script_class *class, uint16_t node, bool byzantine);
-void declared_free(struct declared *d);                     /* NULL is allowed, */
+void declared_free(struct declared *d);                      /* NULL is allowed, */
 struct declared *declared_copy(const struct declared *from); /* and here too */
 const struct derived *declared_derived(const struct declared *d);
 

@@ -10,8 +10,8 @@
  * node answers to a client counts as its commit or decision too. */
 #pragma once
 
-#include "protocol/script/durable.h"
 #include "protocol/protocol.h"
+#include "protocol/script/durable.h"
 
 enum watched {
     WATCHED_TERM,

@@ -25,7 +25,7 @@ struct declaration { /* of a class */
     struct noted *noted;
 };
 
-struct durable { /* of a node; zero-initialise */
+struct durable {           /* of a node; zero-initialise */
     struct buffer *values; /* by attribute; NULL until one is set */
     uint64_t written;      /* bit i: the disk has values[i]. Any other attribute is as the constructor has left it */
 };

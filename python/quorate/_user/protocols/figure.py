@@ -1,4 +1,4 @@
-"""The base of the protocols whose rules a user changes. It marks in the trace where a subclass's rule acts."""
+"""The base of the protocols whose rules a user changes. It marks the steps where a changed rule acts."""
 
 from __future__ import annotations
 
