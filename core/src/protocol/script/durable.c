@@ -40,7 +40,8 @@ struct durable durable_copy(const struct durable *from, const struct declaration
 
 /* No item is the beginning of another one. So items that begin with the bytes of `item` begin with that item. */
 static bool drop_prefix(struct bytes *items, struct bytes item) {
-    if (!item.size || items->size < item.size || memcmp(items->data, item.data, item.size) != 0) return false;
+    if (!item.data || !items->data || !item.size || items->size < item.size) return false;
+    if (memcmp(items->data, item.data, item.size) != 0) return false;
     *items = bytes_of(items->data + item.size, items->size - item.size);
     return true;
 }
