@@ -129,6 +129,7 @@ __attribute__((visibility("default")))
         {"limit", callback_limit},
         {"clock", callback_clock},
         {"is_known", callback_is_known},
+        {"unordered", callback_unordered},
         {"wanted", callback_wanted},
         {"in_step", callback_in_step},
         {"state_key", state_key},
