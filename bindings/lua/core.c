@@ -130,6 +130,8 @@ __attribute__((visibility("default")))
         {"clock", callback_clock},
         {"is_known", callback_is_known},
         {"unordered", callback_unordered},
+        {"wanted", callback_wanted},
+        {"in_step", callback_in_step},
         {"state_key", state_key},
         {"state_digest", state_digest},
         {"shallow_digest", state_shallow_digest},

@@ -12,6 +12,7 @@
 #include "protocol/message.h"
 #include "record/trace/named.h"
 #include "record/trace/trace.h"
+#include "user/rules.h"
 
 enum { ANY_DETAIL = -1, TO_ITSELF = -2, SAID_MAX = 512 };
 
@@ -84,6 +85,7 @@ static const struct event_row {
     {ANY(TRUNCATE), {"cuts its log from" AT_INDEX, "cuts its log from {index}", "removes entries from index {index} on"}, EVENT_BAD},
     {OF(ACK, TO_ITSELF), {"has made its own log durable up to" AT_INDEX}}, /* a leader counts itself */
     {ANY(ACK), {"tells {peer} in {TERM} {term} that it has the log up to index {index}"}},
+    {QRT_KIND_COMMIT, COMMIT_ANSWERED, {"tells a client that index {index} is committed"}},
     {OF(COMMIT, 0), {NULL, "commit is {index}"}},
     {ANY(COMMIT), {"commits up to" AT_INDEX, "commits {index}"}, EVENT_GOOD},
     {ANY(APPLY), {"applies index {index}"}},

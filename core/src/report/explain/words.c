@@ -7,6 +7,7 @@
 #include "record/trace/named.h"
 #include "record/trace/words.h"
 #include "report/explain/explain.h"
+#include "user/rules.h"
 
 #define HASH_DIGITS 8
 #define QUOTED_MAX 32 /* characters of a value */
@@ -54,7 +55,9 @@ struct terms explain_event(const qrt_event *e, char *out, size_t size) {
     char name[16], does[EXPLAIN_SAYS_MAX];
     char own[NAME_TEXT_MAX], value[EXPLAIN_VALUE_MAX];
     name_value(NULL, e->value, value);
-    if (trace_own_name(e, own))
+    if (rule_is_mark(e))
+        rule_say_mark(e, does, sizeof does);
+    else if (trace_own_name(e, own))
         text_format(does, sizeof does, e->detail == QRT_NAMED_ROLE ? "becomes %s" : "notes \"%s\"", own);
     else
         say_sentence(e, value, does, sizeof does);

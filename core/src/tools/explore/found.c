@@ -124,6 +124,7 @@ static struct extent extent_of(const struct wanted *w, const struct search *s, c
                            .cut = cuts_of(w, s) | (pop ? CUT_POPS : 0u),
                            .pop = pop,
                            .grown = w->bounds.grows,
+                           .class_bounds = w->class_bounds,
                            .floats = w->own && own_sampled_draws(w->own),
                            .unordered = w->own && own_has_unordered(w->own),
                            .no_loss = spared_links(w, &s->system) && !w->bounds.lossless,

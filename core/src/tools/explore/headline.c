@@ -8,6 +8,7 @@
 #include "check/outcome.h"
 
 #define CUTS 13
+#define SMALL_BOUNDS "they are too small for many bugs; run a campaign, or give larger bounds"
 #define IMPURE_REMEDY "use timers and the node's own generator"
 
 static const char *const spent[][2] = {[SEARCH_MEMORY] = {"the memory was used up", "; raise `memory`"},
@@ -128,6 +129,8 @@ static struct outcome outcome_of_search(const struct extent *e, const struct ver
         if (verdicts_first(v)) outcome_found(&o, QRT_VERDICT_VIOLATED);
     } else {
         outcome_properties(&o, v);
+        if (e->class_bounds && !verdicts_first(v))
+            outcome_caveat(&o, CAVEAT_INCOMPLETE, "only the class's own bounds were searched\n  " SMALL_BOUNDS);
         for (size_t i = 0; i < count; i++)
             outcome_caveat(&o, CAVEAT_PARTLY_CHECKED, "runs beyond %s were left out\n  to try them, %s", list[i].what,
                            list[i].remedy);
@@ -155,6 +158,8 @@ void headline_report(const struct extent *e, const struct verdicts *v, json_t *r
         say_unlikely(e, list, count, text);
     else if (e->end != SEARCH_COMPLETE)
         say_spent(e, text);
+    else if (e->class_bounds)
+        buffer_printf(text, "unknown: no run within the class's own bounds violates a property, but " SMALL_BOUNDS);
     else if (verdict == VERDICT_UNKNOWN && verdicts_worst(v) == VERDICT_OK)
         say_caveats(outcome, text);
     else if (e->cut & CUT_IMPURE)
