@@ -162,8 +162,8 @@ static bool follow_logs(struct logs *l, const qrt_event *e, bool shown) {
     if (kind_in(e->kind, KIND(CHECKPOINT) | KIND(RESTORE))) row->checkpoint = e->index;
     bool sound = !kind_in(e->kind, KIND(START) | KIND(APPEND) | KIND(TRUNCATE) | KIND(COMMIT) | KIND(RESTORE)) ||
                  follow_entries(l, row, e);
+    if (e == &translated) l->disks[e->node].durable = row->last; /* the events of a class wait for its disk */
     follow_disk(&l->disks[e->node], row, e);
-    if (e == &translated && e->kind == QRT_KIND_APPEND && e->link) l->disks[e->node].durable = row->last;
     l->proposal = e->kind == QRT_KIND_PROPOSE ? e->value : 0;
     return sound;
 }
