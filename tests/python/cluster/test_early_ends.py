@@ -1,5 +1,7 @@
 """The duration of a crash or pause no longer counts once that fault was ended early."""
 
+import json
+
 import pytest
 import quorate as q
 
@@ -7,8 +9,8 @@ import quorate as q
 WAYS = [("crash", ["restart"]), ("pause", ["resume"]), ("pause", ["crash", "restart"])]
 
 
-def runs(c):
-    node = c.status().nodes[0]
+def runs(c, number=1):
+    node = c.node(number)
     return node.up and not node.paused
 
 
@@ -73,3 +75,15 @@ def test_a_fault_without_an_end_outlasts_one_with_an_end(fault, ender, first, se
         getattr(c, fault)(1, for_=1)
         c.run(1.1)
         assert runs(c)
+
+
+@pytest.mark.parametrize("fault", ["crash", "pause"])
+def test_a_fault_before_its_node_was_added_does_not_prolong_the_next(fault):
+    early = [{"do": fault, "node": 4, "at": 1, "for": 1}, {"do": "add", "at": 1.5}]
+    with q.Cluster("raft", nodes=3, spares=1, seed=1, plan=json.dumps({"directives": early})) as c:
+        c.run(3)
+        getattr(c, fault)(4, for_=1)
+        c.run(0.9)
+        assert not runs(c, 4)
+        c.run(0.2)
+        assert runs(c, 4)
