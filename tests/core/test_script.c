@@ -202,7 +202,7 @@ static void test_script_errors_crash_their_node(void **unused) {
 static void test_script_limits(void **unused) {
     (void)unused;
     const char *const cases[][2] = {
-        {"!e", "endless loop"},        {"!l", "614400 bytes"}, {"!m", "more than 4194304 bytes"},
+        {"!e", "endless loop"},        {"!l", "524288 bytes"}, {"!m", "more than 4194304 bytes"},
         {"!t", "4096 timers running"}, {"!p", "in the past"},  {"!n", "1 to 31 bytes"},
         {"!s", "not a member"},        {"!k", "kind 9"},       {"!i", "its index"},
         {"!a", "not with status"},

@@ -129,10 +129,21 @@ static void test_snapshot_of_a_new_leader_waits_too(void **state) {
     cluster_free(c);
 }
 
+/* Two snapshots must arrive together, because a full node drops the chunks of a second one. Few seeds have that. */
+static struct cluster *begin_with_two_waiting(void) {
+    for (int seed = 1;; seed++) {
+        char options[160];
+        assert_true(seed <= 200);
+        snprintf(options, sizeof options, "nodes=3 shards=3 seed=%d jitter=0 disk_jitter=0 " OFTEN, seed);
+        struct cluster *c = begin("raft", options);
+        if (host_of(c, 3)->lacking_room > 1) return c;
+        cluster_free(c);
+    }
+}
+
 static void test_snapshots_of_shards_wait_together(void **state) {
     (void)state;
-    struct cluster *c = begin("raft", "nodes=3 shards=3 seed=1 " OFTEN);
-    assert_true(host_of(c, 3)->lacking_room > 1);
+    struct cluster *c = begin_with_two_waiting();
     act_on(c, "pause", 3);
     act_on(c, "free", 3);
     act_on(c, "resume", 3);

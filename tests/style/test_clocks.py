@@ -43,6 +43,8 @@ ALLOWED = {
     "tests/python/runs/test_shrink_interrupt.py": "it replaces the clock of Lua by a counter",
     "tests/python/user/test_impure.py": "its handlers must be reported for that",
     "tests/lua/test_impure.lua": "its handlers must be reported for that",
+    "tests/python/explore/test_explore_claims.py": "its handlers must make a search unknown for that",
+    "tests/lua/test_explore_assumptions.lua": "its handlers must make a search unknown for that",
     "tests/released/opens.py": "the limit that ends a hang",
     "tests/released/store.py": "it prints how long it took",
     "tests/run.py": "it prints how long the tests took",

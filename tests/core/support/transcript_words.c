@@ -110,7 +110,8 @@ static void caption_request(const struct wire_client_request *r, char *out) {
 /* The caption of the protocol's face; else the label of diagrams, if a field decides it; else the flags. */
 static void caption(const struct protocol *p, const struct message *m, char *out) {
     const char *label = p->pictures && p->pictures->label ? p->pictures->label(m) : NULL;
-    if (face_of(p)->message) face_of(p)->message(m, out);
+    if (face_of(p)->pictured) face_of(p)->pictured(m, out);
+    if (face_of(p)->message && !*out) face_of(p)->message(m, out);
     if (*out) return;
     if (m->kind == WIRE_CLIENT_REQUEST)
         caption_request(&m->as.client_request, out);

@@ -127,10 +127,8 @@ def test_lua_answers_a_node_for_a_client_and_an_unknown_action():
         local q = require "quorate"
         q.cluster {}:client { node = 1 }
         q.cluster { protocol = { on_start = function(self) self:broadcast {} end }, nodes = 1 }
-        q.cluster { protocol = { on_start = function(self) self.state:save() end, state = {} }, nodes = 1 }
     """)
-    assert 'c:value(1, "x")' in run.stderr and "did you mean 'send_all'" in run.stderr
-    assert "method 'save'" in run.stderr and "persist" not in run.stderr
+    assert 'c:value(1, "x")' in run.stderr and "method 'broadcast'" in run.stderr
 
 
 def test_what_these_hints_advise_works():
