@@ -61,7 +61,7 @@ def python_of(system: str, build: Path) -> Path:
 
 def build_wheel(system: str, build: Path, page: Path, tools: Path, out: Path) -> Path:
     """Builds it as pip does, with every library inside. Its tag is still that of this machine."""
-    defined = {"QUORATE_PLAY": page}
+    defined: dict[str, Path | str] = {"QUORATE_PLAY": page}
     if system in OTHERS:
         defined |= {
             "CMAKE_TOOLCHAIN_FILE": Path("cmake/zig.cmake").resolve(),

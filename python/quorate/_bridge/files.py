@@ -1,12 +1,17 @@
 """Writes files through the core."""
 
+from __future__ import annotations
+
 import os
 import re
 import sys
 from itertools import count
-from pathlib import Path
+from typing import TYPE_CHECKING
 
 from quorate._bridge.ffi import c_text, encode, ffi, lib
+
+if TYPE_CHECKING:
+    from pathlib import Path
 
 
 def save_file(path: str | os.PathLike[str], content: str | bytes) -> None:

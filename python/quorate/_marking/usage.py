@@ -87,6 +87,15 @@ def _listed(root: int) -> dict[int, tuple[float, int]]:
     return found
 
 
+def family_of(root: int) -> list[int]:
+    """A process and its descendants, now."""
+    if not PROC_FILES:
+        return list(_listed(root)) if PSUTIL else [root]
+    families = Families()
+    families.look([root])
+    return families.members(root)
+
+
 class ListedFamilies(Families):
     """The same without /proc. The time in the queue for a processor is unknown there, so a family counts as
     ready if it has worked since the last list.

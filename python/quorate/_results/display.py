@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-from base64 import b64encode
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cache
 from typing import Any, TypeVar, cast
@@ -38,6 +37,8 @@ def report_html(kind: str, report: object) -> str:
 
 def image_html(svg: str, words: str) -> str:
     """A picture as an image. Jupyter removes any other form of SVG from a notebook that it does not trust."""
+    from base64 import b64encode
+
     return f'<img alt="{words}" src="data:image/svg+xml;base64,{b64encode(svg.encode()).decode()}">'
 
 

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from contextlib import ExitStack, suppress
 from typing import TextIO
 
+from quorate._marking.usage import family_of
 from quorate._system import system
 
 _GRACE = 2  # seconds in which the child may end by itself after Ctrl-C, which a terminal sends to it too
@@ -18,9 +19,7 @@ _ENDINGS = [getattr(signal, name) for name in ("SIGTERM", "SIGHUP") if hasattr(s
 
 def _signal_family(root: int, number: int) -> None:
     """Signals a process and its descendants, such as the workers of a campaign."""
-    parents, family = {pid: parent for pid, parent, *_ in system.processes()}, [root]
-    for member in family:
-        family += [pid for pid, parent in parents.items() if parent == member and pid not in family]
+    for member in family_of(root):
         with suppress(OSError):
             os.kill(member, number)
 
