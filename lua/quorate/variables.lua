@@ -2,6 +2,7 @@
 --- module. No snapshot has such data. A handle such as a database connection shows no change, so it always counts.
 ---
 --- In the simulator, the script runs between two commands. So small variables are also compared before each command.
+local core = require "quorate.core"
 local inventory = require "quorate.inventory"
 local shared = require "quorate.shared"
 local watch = require "quorate.watch"
@@ -29,9 +30,10 @@ function Variables:is_inside_machine(entry)
    return entry ~= nil
 end
 
+--- A machine may look at its own cluster, as for the time.
 local function is_handle(object)
    local has_methods, close = pcall(function() return object.close end)
-   return type(object) == "userdata" and has_methods and close ~= nil
+   return type(object) == "userdata" and has_methods and close ~= nil and debug.getmetatable(object) ~= core.Cluster
 end
 
 --- Takes the variables of this graph as the first ones. whole: it has tables of any size.
