@@ -22,7 +22,7 @@ struct request {
 struct new_sessions {
     struct request *list; /* by client, ascending */
     size_t count, capacity;
-    size_t batch; /* the requests since the list was last empty */
+    size_t batch, batch_most; /* the requests since the list was last empty, and their limit by rule 2 */
     uint64_t term;
     uint8_t role;
     int64_t swept, opened;                 /* when the table was last searched, and a session last opened */
@@ -91,6 +91,12 @@ static struct new_sessions *table_in_term(const struct host *h, struct instance 
     return t;
 }
 
+static void begin_batch(struct new_sessions *t, const struct sessions *open) {
+    size_t limit = sessions_limit(open), half = (limit + 1) / 2, taken = sessions_count(open);
+    t->batch = 0;
+    t->batch_most = taken + half < limit ? limit - taken : half;
+}
+
 enum new_session_verdict new_sessions_ask(const struct host *h, struct instance *in, struct asker who,
                                           uint64_t *session) {
     if (in->shard) return NEW_SESSION_PROPOSE;
@@ -102,9 +108,9 @@ enum new_session_verdict new_sessions_ask(const struct host *h, struct instance 
         return r->session ? NEW_SESSION_OPEN : NEW_SESSION_WAITS;
     }
     if (r) drop_request(t, r);
-    if (2 * t->batch >= sessions_limit(in->sessions)) drop_old_requests(t, h->mono);
-    if (!t->count) t->batch = 0;
-    if (2 * t->batch >= sessions_limit(in->sessions)) return NEW_SESSION_POSTPONE;
+    if (t->batch >= t->batch_most) drop_old_requests(t, h->mono);
+    if (!t->count) begin_batch(t, in->sessions);
+    if (t->batch >= t->batch_most) return NEW_SESSION_POSTPONE;
     t->batch++;
     add_request(t, (struct request){.client = who.client, .number = who.number, .since = h->mono});
     return NEW_SESSION_PROPOSE;
@@ -133,6 +139,11 @@ void new_sessions_used(struct new_sessions *t, uint16_t client, uint64_t session
     drop_request(t, r);
 }
 
+void new_sessions_read(struct new_sessions *t, struct asker who) {
+    struct request *r = request_of_client(t, who.client);
+    if (r && r->session && r->number < who.number) drop_request(t, r);
+}
+
 struct new_sessions *new_sessions_clone(const struct new_sessions *t) {
     if (!t) return NULL;
     struct new_sessions *copy = mem_copy(t, sizeof *t);
@@ -145,7 +156,7 @@ uint64_t new_sessions_fold(uint64_t hash, const struct new_sessions *t) {
         const struct request *r = &t->list[i];
         hash = hash_fold(hash_fold(hash_fold(hash_fold(hash, r->client), r->number), r->session), r->used);
     }
-    return t && t->count ? hash_fold(hash, t->batch) : hash;
+    return t && t->count ? hash_fold(hash, t->batch_most - t->batch) : hash;
 }
 
 void new_sessions_free(struct new_sessions **t) {

@@ -55,7 +55,7 @@ def test_the_error_names_what_grew_and_what_helps(protocol, options, script, say
     with q.Cluster(protocol, **{"record": "none", **SMALL, **options}) as c:
         with pytest.raises(q.OutOfMemory, match=f"budget of memory, 1.0 MiB .*{says}"):
             script(c)
-        assert c.status().nodes[0].up and c.check().ok
+        assert c.status().nodes[0].up and not c.check().violations
 
 
 def test_short_calls_work_after_the_error_until_an_eighth_more_is_spent():

@@ -116,3 +116,16 @@ def test_a_session_that_is_used_before_the_head_has_answered_is_not_new():
     with q.Cluster("chain-replication", nodes=6, sessions=1) as c:
         for _ in range(20):
             c.client().put("a", "1", timeout=0.5)
+
+
+def test_clients_that_pause_before_they_write_use_the_free_sessions():
+    with q.Cluster(seed=7, record="none") as c:
+        report = c.load(clients=1000, operations=1000, think=3)
+        assert report.ok == 1000 and not report.session_wait
+
+
+def test_clients_that_read_first_keep_no_others_waiting():
+    with q.Cluster(seed=7, sessions=8) as c:
+        c.load(clients=8, operations=8, mix={"put": 1})
+        report = c.load(clients=8, operations=8, mix={"get": 9, "put": 1})
+        assert report.ok == 16 and not report.session_wait
