@@ -3,7 +3,7 @@
     python docs/diagrams.py [FOLDER]
 
 Runs repeat bit for bit, and so do the SVG diagrams: a test draws them again and compares. The two PNG files
-depend on fonts. They come last, and need matplotlib, Chromium and `make browser-tools`.
+depend on fonts. They come last, and need Chromium and `make browser-tools`.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ import shutil
 import sys
 import tempfile
 from collections.abc import Callable
+from contextlib import redirect_stdout
 from pathlib import Path
 
 import quorate as q
@@ -126,7 +127,14 @@ def lanes() -> str:
         return c.plot_svg()
 
 
+def readme() -> str:
+    """The plot of the README's first script."""
+    with redirect_stdout(None), runpy.run_path(str(FOLDER.parents[1] / "examples/readme.py"))["c"] as c:
+        return str(c.plot_svg())
+
+
 DIAGRAMS = {
+    "readme": readme,
     "raft": raft,
     "raft-election": raft_election,
     "paxos": paxos,
@@ -149,12 +157,6 @@ def gallery(folder: Path) -> None:
     folder.mkdir(exist_ok=True)
     for name, picture in runpy.run_path(str(FOLDER.parents[1] / "examples/gallery.py"))["pictures"]():
         (folder / name).write_text(picture, encoding="utf-8")
-
-
-def readme_plot(path: Path) -> None:
-    """What `c.plot()` draws for the README's script. A test compares the trace hash in the file."""
-    with runpy.run_path(str(FOLDER.parents[1] / "examples/readme.py"))["c"] as c:
-        c.plot().figure.savefig(path, dpi=150, metadata={"Comment": c.hash})
 
 
 def play_page(path: Path) -> None:
@@ -192,7 +194,6 @@ def main(folder: Path = FOLDER) -> None:
     for name, draw in DIAGRAMS.items():
         (folder / f"{name}.svg").write_text(draw(), encoding="utf-8")
     gallery(folder / "gallery")
-    readme_plot(folder / "readme.png")
     play_page(folder / "play.png")
     notebook_page(folder / "notebook.png")
 

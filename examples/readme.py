@@ -1,10 +1,9 @@
-"""The README's example: clients work while one leader crashes and the next is cut off."""
+"""The README's example: Raft loses its leader, and commits again under the next one."""
 
 import quorate as q
 
 c = q.Cluster("raft", nodes=5, seed=7)
-c.crash("leader", at=1, for_=1)
-c.isolate("leader", at=3, for_=1)
 print(c.propose("x = 1"))
-c.load(duration=5, think="10ms")
+c.crash("leader")
+print(c.propose("x = 2"))
 print(c.check().verdict)

@@ -19,7 +19,7 @@ from typing import Any
 
 ROOT = Path(__file__).resolve().parents[1]
 HASHES = {  # as Linux prints them; a test compares them with the development build
-    "readme": "b94f7b9a2b13a4fc",
+    "readme": "88c699a5fd0efca0",
     "demo": "ead61a87dac13bc0",
     "campaign": "ca94ac2cd057a2ab",
     "own": "b563f0d087da42df",

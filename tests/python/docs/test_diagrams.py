@@ -23,5 +23,5 @@ def test_a_diagram_is_up_to_date(name, draw):
 
 
 def test_the_pages_show_every_diagram_and_no_other():
-    pages = "".join(page.read_text(encoding="utf-8") for page in DOCS.glob("*/*.md"))
-    assert set(re.findall(r"\(\.\./diagrams/([\w-]+)\.svg\)", pages)) == set(_diagrams())
+    pages = "".join(page.read_text(encoding="utf-8") for page in [ROOT / "README.md", *DOCS.glob("*/*.md")])
+    assert set(re.findall(r"/diagrams/([\w-]+)\.svg", pages)) == {*_diagrams(), "architecture"}

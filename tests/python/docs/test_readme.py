@@ -7,7 +7,6 @@ import io
 import json
 import os
 import re
-import shlex
 import shutil
 import subprocess
 import sys
@@ -18,7 +17,6 @@ import quorate as q
 from checkout import ROOT
 from lua_support import lua_environment
 from manual import API, DOCS, FIRST_CLUSTER, MANUAL, README, blocks, examples, name_of
-from program_support import virtual
 from sizes import LONG_FORM
 
 SHOWN = {"readme": README, "failover": FIRST_CLUSTER}  # examples that a page shows with their output
@@ -50,13 +48,20 @@ def test_lua(example: str, page: Path):
     assert re.sub(r"^nil\t(.*)\t[a-z-]+$", r"\1", lua, flags=re.M) == printed
 
 
-def test_both_scripts_of_the_readme_make_the_run_of_its_plot():
-    """If the picture has another trace hash, run python docs/diagrams.py."""
+def test_both_scripts_of_the_readme_make_one_run():
     [lua] = blocks(README, "lua")
-    assert lua in (ROOT / "examples/readme.lua").read_text(encoding="utf-8").replace("\n\n", "\n")
+    assert lua in (ROOT / "examples/readme.lua").read_text(encoding="utf-8")
     printed = run([sys.executable, "-c", blocks(README, "python")[0] + "print(c.hash)"])
     assert run(["lua5.4", "-e", lua + "print(c.hash)"], **lua_environment()) == printed
-    assert printed.split()[-1].encode() in (ROOT / "docs/diagrams/readme.png").read_bytes()
+
+
+def test_the_installation_of_the_readme_has_what_a_bare_debian_needs():
+    """packaging/prove-source installs Quorate with these packages alone. Debian's pip needs an environment."""
+    [needed] = re.findall(r"bookworm (\S+)", (ROOT / "packaging/prove-source").read_text("utf-8"))
+    apt, environment, pip = blocks(README, "sh")[0].splitlines()
+    assert set(needed.split(",")) <= set(apt.split())
+    assert re.fullmatch(r"python3 -m venv (\S+) && \. \1/bin/activate", environment)
+    assert pip.startswith("pip install")
 
 
 @pytest.mark.slow
@@ -65,26 +70,7 @@ def test_the_script_of_the_readme_runs_on_processes():
     [live] = re.findall(r"`(runtime=.*?)`", README.read_text("utf-8"))
     program = blocks(README, "python")[0].replace("seed=7", f"seed=7, {live}")
     assert live in program
-    assert re.fullmatch(r"committed .*\nok\n", run([sys.executable, "-c", program]))
-
-
-@virtual
-@pytest.mark.slow
-@pytest.mark.skipif(not shutil.which("redis-server"), reason="this machine has no Redis")
-def test_the_server_of_the_readme(tmp_path: Path):
-    """Redis loses a write, as the README shows. Only the recipe's version must give the same numbers."""
-    pytest.importorskip("redis")
-    shutil.copytree(ROOT / "examples/servers", tmp_path / "examples/servers")
-    typed = blocks(README, "sh")[-1].replace("\\\n", "").partition(".venv/bin/quorate")[2]
-    command = [sys.executable, "-m", "quorate", *shlex.split(typed)]
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
-    assert done.returncode == 1, done.stdout + done.stderr
-    [version] = re.findall(r"\[Redis ([\d.]+)\]", (ROOT / "examples/servers/README.md").read_text("utf-8"))
-    exact = f"version={version}," in (tmp_path / "store/g-set/n0.log").read_text()
-    for line in blocks(README, "text")[-1].splitlines():
-        pattern = ".*".join(map(re.escape, line.split("...")))
-        pattern = pattern if exact else re.sub(r"\d+", r"\\d+", pattern)
-        assert re.search(f"^{pattern}$", done.stdout, re.M), done.stdout
+    assert re.fullmatch(r"(committed .*\n){2}ok\n", run([sys.executable, "-c", program]))
 
 
 def test_the_calls_of_the_protocols():
@@ -148,7 +134,8 @@ def test_c_of_ones_own_machine(tmp_path: Path):
 @pytest.mark.parametrize("page", DOCS, ids=name_of)
 def test_pages_run(page: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     """The Python blocks of all pages run without an error, and print the `text` block that follows them
-    directly. The short form starts an interpreter only for those that define code or start processes.
+    directly, or begin with it if its last line is "...". The short form starts an interpreter only for those
+    that define code or start processes.
     """
     monkeypatch.chdir(tmp_path)
     assert [program for program, _ in examples(page)] == blocks(page, "python")
@@ -165,6 +152,8 @@ def test_pages_run(page: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
             done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True)
             assert done.returncode == 0, done.stderr
             printed = done.stdout
+        if shown and shown.endswith("\n...\n"):
+            printed = printed[: len(shown) - len("...\n")] + "...\n"
         assert shown is None or printed == shown
 
 

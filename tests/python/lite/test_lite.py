@@ -52,7 +52,7 @@ class Vote(q.Node):  # forgets its vote in a crash
             self.decide(1, value)
 """
 AS_ON_LINUX = {
-    "shrinking": README[1] + "print(found.hash, c.check().hash)",
+    "shrinking": README[-1] + "print(found.hash)",
     "protocols": """
         for name in "raft multi-paxos primary-backup chain-replication versions paxos benor ring 3pc".split():
             print(q.campaign(name, seeds=3, jobs=2).hash)""",
