@@ -54,6 +54,8 @@ def prepare(app: Sphinx, page: str, source: list[str]) -> None:
         text += menu(["tests/data/README"])
     elif page == "docs/protocols/classics":
         text += menu(["/examples/protocols/README"])
+    elif page == "docs/guides/programs":
+        text += menu(["/examples/programs/README"])
     elif page == "docs/guides/servers":
         text += menu(["/examples/servers/README"])
     elif page == "docs/guides/marking":

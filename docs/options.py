@@ -32,13 +32,13 @@ A cluster takes [the options of every cluster](#every-cluster) and those of its 
 
 A duration is a number of seconds, or a string with a unit. A size is a number of bytes, or a string such as
 `64KiB`. An unknown option, and a value outside its range, is refused. An option that *needs* others has no
-effect without them, and gives a warning. The fields of [workloads](workloads.md), [plans](faults.md) and
-[networks](networks.md) are on their own pages. The last section has
-[what does not work together](#what-does-not-work-together).
+effect without them, and gives a warning. The fields of [workloads](python/workloads.md#workload),
+[plans](faults.md) and [networks](../guides/networks.md) are on their own pages.
+The last section has [what does not work together](#what-does-not-work-together).
 
 A *fixed* option keeps its value once the nodes have data; the pages on
 [live clusters](live.md#what-a-data-directory-records) and
-[standalone nodes](deployment.md#configuration-changes) have the exceptions. All other options may change."""
+[standalone nodes](../guides/operate.md#configuration-changes) have the exceptions. All other options may change."""
 CHANGES = {"no": ". *Fixed*", "together": ". *Fixed* for standalone nodes"}
 REFUSALS = """Quorate refuses these combinations; `q.refusals()` returns them. Options have
 [limits](limits.md) too, and [model checking](../guides/explore.md) supports only some protocols."""

@@ -1,4 +1,4 @@
-"""Runs docs/reference/gossip-glomers.md with many seeds: right programs pass, wrong ones fail.
+"""Runs examples/programs/README.md with many seeds: right programs pass, wrong ones fail.
 
     python bench/experiments/challenges.py [--seeds 100] [--share 1] [WORD]
 
@@ -25,7 +25,7 @@ TOOLS = {"bin": "go", "js": "node", "python": "python3"}  # what the programs of
 
 def commands() -> list[tuple[list[str], bool]]:
     """The flags of each command on that page, and whether it must fail."""
-    text = (ROOT / "docs/reference/gossip-glomers.md").read_text(encoding="utf-8").replace("\\\n", "")
+    text = (ROOT / "examples/programs/README.md").read_text(encoding="utf-8").replace("\\\n", "")
     lines = re.findall(r"^quorate test (.*)$", text, re.MULTILINE)
     return [(shlex.split(line, comments=True), line.endswith("# fails")) for line in lines]
 

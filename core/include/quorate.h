@@ -754,7 +754,7 @@ QRT_API const char *qrt_cluster_play(qrt_cluster *c, const char *request);
  *   messages: "#10000000005", as qrt_trace_line names them),"says","all" (in short, and with every field of a message),
  *   "look" ("good"|"bad"|""),"life" (from then on: "up"|"stands"|"leads"|"down"|"guest"|"asks"; "": as before),
  *   "topic","fields" (the node's fields that change: {"term": "3"}),"step","part","side" (its place in a diagram:
- *   docs/reference/plots.md),"type","hue" (of a message that is sent: its kind, and its colour in qrt_look)}]
+ *   docs/guides/plots.md),"type","hue" (of a message that is sent: its kind, and its colour in qrt_look)}]
  * Message contents are recorded from the first call on. For earlier messages the run is repeated to get them. */
 QRT_API const char *qrt_cluster_tell(qrt_cluster *c, uint64_t first);
 /* The messages of a simulated cluster that are under way, in the order in which they arrive:

@@ -2,7 +2,7 @@
  * the copy's. The rule (deploy/divergence.h) sees only lineages and starts; the test knows the whole logs.
  *
  * The rule must refuse no honest directory, and may admit a foreign one only in the cases that
- * docs/reference/deployment.md names. Left out: changes of members, a majority of copies, and cloned memory. */
+ * docs/guides/operate.md names. Left out: changes of members, a majority of copies, and cloned memory. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

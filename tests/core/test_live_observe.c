@@ -24,7 +24,7 @@ static char folder[] = "/tmp/quorate-observe-XXXXXX";
 
 /* ---- what the option says ---- */
 
-/* docs/guides/observing.md: a level, a level and a place, or a place alone. */
+/* docs/guides/monitoring.md: a level, a level and a place, or a place alone. */
 static void test_log_parse(void **state) {
     (void)state;
     static const struct {

@@ -1,5 +1,5 @@
 /* A simulated network as its user describes it, in the option `network`: regions and the round trips between them,
- * jitter, and bursts of loss. docs/reference/networks.md explains the fields.
+ * jitter, and bursts of loss. docs/guides/networks.md explains the fields.
  *
  *   {"regions": {"virginia": [1, 2], "tokyo": [3]}, "round_trips": {"virginia": {"tokyo": 160}}, "unit": "ms",
  *    "jitter": {"sample": [0.1, 0.4, 7]}, "bursts": [{"link": ["virginia", "tokyo"], "every": "10s", "lasts": 200}]}

@@ -14,7 +14,7 @@ from quorate.errors import ArgumentError, NotFoundError
 
 
 class Topology:
-    """A simulated wide-area network (docs/reference/networks.md).
+    """A simulated wide-area network (docs/guides/networks.md).
 
     Pass it as the option `network` of a cluster, a sweep, a campaign or a comparison.
 

@@ -347,7 +347,7 @@ def test_fields_of_workloads(machine):
 
 
 def test_the_page_lists_the_fields_of_workloads():
-    page = (ROOT / "docs/reference/workloads.md").read_text("utf-8").partition("| machine | operations |")[0]
+    page = (ROOT / "docs/guides/workloads.md").read_text("utf-8").partition("| machine | operations |")[0]
     fields = {field.name for field in dataclasses.fields(q.Workload)}
     assert set(re.findall(r"^\| `(\w+)` \|", page, re.M)) == fields
 

@@ -24,7 +24,6 @@ from quorate.cli import main, parser
 from quorate.remote import node_command
 
 DEPLOY = ROOT / "docs/guides/deploy.md"
-DEPLOYMENT = ROOT / "docs/reference/deployment.md"
 LUA = ROOT / "docs/reference/lua.md"
 SHELL = r"^```(?:sh)?\n(.*?)^```$"
 
@@ -176,7 +175,7 @@ def test_nodes_by_hand_as_the_page_uses_them(
     hand.start(3)
     with hand.connect() as r:
         assert eventually(lambda: all(n.up for n in r.status().nodes) and r.leader)
-    programs = [p for page in (DEPLOY, DEPLOYMENT) for p in blocks(page, "python") if "q.connect(" in p]
+    programs = [p for p in blocks(DEPLOY, "python") if "q.connect(" in p]
     assert len(programs) == 2
     for program in programs:
         done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True)

@@ -143,7 +143,7 @@ def test_c_of_ones_own_machine(tmp_path: Path):
     assert run([built(ROOT / "examples/rate_limiter.c", tmp_path)]).count(": 5 of 8 requests allowed") == 3
 
 
-@pytest.mark.slow(but=["README.md", "protocols/museum.md", "reference/faults.md"])
+@pytest.mark.slow(but=["README.md", "reference/faults.md"])
 @pytest.mark.filterwarnings("ignore")
 @pytest.mark.parametrize("page", DOCS, ids=name_of)
 def test_pages_run(page: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):

@@ -1,4 +1,4 @@
-"""The recipes of docs/guides/recipes.md, as printed, in processes beside three standalone nodes."""
+"""The recipes of docs/guides/locks.md, as printed, in processes beside three standalone nodes."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from checkout import ROOT
 from live_support import ByHand, by_hand, eventually
 from manual import blocks
 
-SHARED, *RECIPES = blocks(ROOT / "docs/guides/recipes.md", "python")
+SHARED, *RECIPES = blocks(ROOT / "docs/guides/locks.md", "python")[-4:]
 PROGRAM = "\n".join([SHARED, "TTL = 2", *RECIPES])
 
 WATCHER = "for state in watch({!r}): print(json.dumps(state))"

@@ -145,7 +145,7 @@ def test_metrics(transport: str):
         assert seen["quorate_sent_bytes_total", name] > 50 * seen["quorate_flushes_total", name] > 0
         assert 0 < seen["quorate_leaderless_seconds_total", name] <= c.now
         names = {key[0] for key in seen}
-        described = (ROOT / "docs/reference/monitoring.md").read_text()
+        described = (ROOT / "docs/guides/monitoring.md").read_text()
         assert not [name for name in names if f"`{name}`" not in described]
         assert names == set(re.findall(r"`(quorate_[a-z_]+)`", described))
         before = samples(ports[other])

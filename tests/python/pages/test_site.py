@@ -21,8 +21,8 @@ if not (SITE / "index.html").exists():
 
 # Standard terms of the field, each with the pages that explain it.
 TERMS = {
-    "model checking": "guides/explore guides/explore-own reference/searches",
-    "counterexample": "guides/explore guides/explore-own reference/searches",
+    "model checking": "guides/explore reference/searches",
+    "counterexample": "guides/explore reference/searches",
     "liveness": "guides/progress",
     "deterministic simulation": "guides/campaigns start/first-cluster",
     "fault injection": "guides/plans reference/faults",
@@ -32,15 +32,16 @@ TERMS = {
     "invariant": "guides/specification reference/specification",
     "Byzantine fault": "guides/byzantine",
     "leader election": "protocols/elections",
+    "split brain": "protocols/elections guides/plans",
     "two-phase commit": "protocols/two-phase-commit",
     "state machine replication": "guides/machines reference/state-machines",
-    "failure detector": "guides/detectors reference/detectors",
+    "failure detector": "guides/detectors",
     "consistent hashing": "guides/placement",
-    "sharding": "guides/shards reference/shards",
+    "sharding": "guides/shards",
     "stale read": "guides/reads reference/keys",
     "fencing token": "guides/locks reference/keys",
-    "membership change": "guides/operate protocols/raft reference/deployment",
-    "rolling upgrade": "guides/operate reference/stored-formats",
+    "membership change": "guides/operate protocols/raft",
+    "rolling upgrade": "guides/operate",
 }
 
 

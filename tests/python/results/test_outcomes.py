@@ -587,7 +587,7 @@ def test_a_soak(want, given):
 
 
 def test_each_caveat_has_the_effect_that_the_manual_says():
-    page = (ROOT / "docs/reference/verdicts.md").read_text()
+    page = (ROOT / "docs/guides/verdicts.md").read_text()
     failing = page.partition("\n## Caveats of an `ok`")[0]
     kinds = re.findall(r'X\(\w+, +"(.+?)"', (ROOT / "core/src/check/outcome.h").read_text())
     assert len(kinds) > 15
