@@ -210,9 +210,14 @@ def test_the_page_of_raft_lists_every_property():
             assert f"| `{p.name}` |" in page, p.name
 
 
-def test_each_release_begins_with_its_corrections():
-    """Except the first, which had nothing to correct."""
-    for release in (ROOT / "CHANGELOG.md").read_text("utf-8").split("\n## ")[1:-1]:
-        opening = release.partition("**You can now**")[0].partition("\n\n")[2]
-        assert opening.startswith("**Corrected safety bugs."), release[:20]
-        assert "**You must change**" in opening, release[:20]
+def test_the_changelog_serves_an_upgrade():
+    """The newest release begins with its corrections, each break has its step, and no release is missing."""
+    _, newest, *others = (ROOT / "CHANGELOG.md").read_text("utf-8").split("\n## ")
+    assert newest.startswith(f"{q.__version__} - ")
+    parts = dict(part.split("\n", 1) for part in newest.split("\n### ")[1:])
+    assert list(parts) == ["Corrected safety bugs", "What you must change", "New"]
+    for table in re.findall(r"(?:^\|.*\n)+", parts["What you must change"], re.M):
+        heading, _, *rows = (line.strip("| ").split(" | ") for line in table.splitlines())
+        assert heading[-1] == "step" and all(len(row) == len(heading) for row in rows), heading
+    for release in re.findall(r"^[\d.]+", (ROOT / "tests/released/releases.txt").read_text("utf-8"), re.M):
+        assert release == q.__version__ or re.search(rf"^(\| )?{release} ", "\n".join(others), re.M), release
