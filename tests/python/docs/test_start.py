@@ -16,7 +16,7 @@ from lua_support import lua_environment, run_lua
 from manual import blocks, name_of
 
 START, GUIDES = (sorted((ROOT / "docs" / folder).glob("*.md")) for folder in ("start", "guides"))
-LUA, NOTEBOOKS = ROOT / "docs/start/lua.md", ROOT / "docs/start/notebooks.md"
+LUA = ROOT / "docs/start/lua.md"
 
 
 def cells(page: Path) -> list[str]:
@@ -46,9 +46,9 @@ def test_blocks_run_as_cells(page: Path, tmp_path: Path) -> None:
 
 @pytest.mark.slow
 def test_the_edit_in_a_notebook(tmp_path: Path) -> None:
-    """The campaign fails before the edit that the page describes, and passes after it."""
-    *_, protocol, campaign = cells(NOTEBOOKS)
-    edited = protocol.replace("self.decide", "self.persist(value); self.decide")
+    """After the class's cell has run again, the campaign uses the edited class."""
+    edited = cells(ROOT / "docs/guides/scripts.md")[0].partition("c = q.Cluster")[0]
+    protocol, campaign = edited.replace("self.persist(value)", ""), "q.campaign(Chief, nodes=3, seeds=20)"
     outputs = in_a_kernel([protocol, campaign, edited, campaign], tmp_path)
     before, after = (outputs[i][-1]["data"]["text/html"] for i in (1, 3))
     assert "n1 changes its decision" in before and "no violation" in after
