@@ -302,7 +302,12 @@ def page(text: str) -> str:
     rows = ""
     for verb in q.verbs():
         example = examples.get(verb["verb"], "`" + json.dumps({"do": verb["verb"]}) + "`")
-        rows += f"| {example} | {', '.join(f['name'] for f in verb['fields'])} | {verb['help']} |\n"
+        if verb["method"]:  # its entry has the fields, and the rest of the help
+            summary = verb["help"].partition(". ")[0].rstrip(".")
+            effect = f"[{summary}](python/faults.md#cluster{verb['method']})."
+        else:
+            effect = verb["help"]
+        rows += f"| {example} | {effect} |\n"
     first = ROW.search(text)
     assert first, "the page has no table of verbs"
     return text[: first.start()] + rows + ROW.sub("", text[first.start() :])

@@ -21,8 +21,8 @@ class Workload:
 
     Args:
         clients: The number of concurrent clients.
-        operations: The total number of operations. 0 means that the clients run until ``stop_load()``. The
-            default of 2,000 does not apply in a sweep, or if you give a `duration`.
+        operations: The total number of operations, divided evenly among the clients. 0 means that they run
+            until ``stop_load()``. The default of 2,000 does not apply in a sweep, or with a `duration`.
         mix: The weight of each operation, such as ``{"get": 5, "put": 3, "cas": 2}``. None uses the state
             machine's default weights.
         keys: The number of different keys. None means 5.
@@ -32,10 +32,11 @@ class Workload:
         timeout: The time after which a client gives up an unanswered operation, in seconds. None means 1.
             A write that times out has an unknown outcome.
         retry: Whether a client resends an unanswered request to the next node. None means True. A duration
-            turns retries on, and is used as `retry_after`.
-        think: The mean pause between two operations of a client, in seconds. None means no pause.
+            turns retries on, and is used as `retry_after`. With False, it resends only after a refusal.
+        think: The mean pause between two operations of a client, in seconds. Pauses are exponentially
+            distributed. None means no pause.
         machine: The name of the state machine whose operations the clients send. None means the cluster's
-            machine.
+            machine. With "values", they send proposals.
         rate: The number of operations that all clients together start per second. If a client is busy, its
             operation starts late, but the latency counts from the planned start. The latencies therefore
             include outages in full. None sets no fixed rate.
@@ -43,7 +44,9 @@ class Workload:
             with a weight for each mode. None means "linearizable".
         retry_after: The time without an answer after which a client asks the next node, in seconds. None uses
             the cluster's option `client_retry` if you set it, and otherwise 0.2 or a quarter of `timeout`,
-            whichever is less.
+            whichever is less. Before that limit, a simulated client resends after four of its round trips,
+            but at least 12.5 ms, and then at random times. Its first wait is the whole limit if a second
+            copy may take effect too, as that of a proposal may.
         transactions: The transactions to run instead of `mix`, with or without shards. "bank" transfers
             amounts between accounts and reads all accounts. "list-append" reads lists and appends to them.
             `keys` is the number of accounts or lists. "prefixes" adds transactions, scans and prefix deletes

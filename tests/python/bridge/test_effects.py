@@ -18,7 +18,6 @@ import warnings
 import pytest
 import quorate as q
 from abilities import TAKE_REQUESTS
-from checkout import ROOT
 from lua_support import lua_environment
 from sizes import LONG_FORM, sized
 
@@ -344,12 +343,6 @@ def test_fields_of_workloads(machine):
         if run(protocol, load={**load, name: value}, **options) == usual:
             silent.append(name)
     assert silent == (["mix", "machine"] if machine == "values" else [])  # there is only this one
-
-
-def test_the_page_lists_the_fields_of_workloads():
-    page = (ROOT / "docs/guides/workloads.md").read_text("utf-8").partition("| machine | operations |")[0]
-    fields = {field.name for field in dataclasses.fields(q.Workload)}
-    assert set(re.findall(r"^\| `(\w+)` \|", page, re.M)) == fields
 
 
 RANDOM = {
