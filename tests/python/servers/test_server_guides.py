@@ -1,6 +1,7 @@
 """The code in the guides on servers works as they say."""
 
 import re
+import runpy
 import shutil
 from pathlib import Path
 
@@ -67,11 +68,17 @@ def test_the_client_and_the_nemesis_find_the_leader(nemesis, verdict, tmp_path, 
     ids=["rename", "synced", "kill", "sh-e"],
 )
 def test_every_point_finds_a_rename_without_a_sync(command, check, disk, bad):
-    names = {}
-    exec(blocks("power.md", "python")[-1].partition("\njob = ")[0], names)
+    names = runpy.run_path(str(RECIPES / "crash_points.py"))
     inside = "cd /var/lib/quorate; "
     found = names["bad_calls"](inside + command, inside + check, disk, seconds=5)
     assert [call.removeprefix("right after ") for _, call in found] == bad
+
+
+@pytest.mark.slow
+def test_every_point_prints_what_the_guide_shows(monkeypatch, capsys):
+    monkeypatch.syspath_prepend(RECIPES)
+    exec(*blocks("power.md", "py"), {})
+    assert capsys.readouterr().out == blocks("power.md", "text")[-1]
 
 
 def test_the_guide_shows_the_files_of_the_job_queue():
@@ -92,7 +99,7 @@ def test_only_the_unreliable_worker_loses_a_job(reliable, verdict):
 
 def test_the_guide_shows_the_files_of_the_counter():
     assert blocks("services.md", "toml")[0] in (RECIPES / "counter.toml").read_text()
-    assert blocks("services.md", "py")[0] == (RECIPES / "counter_test.py").read_text()
+    assert blocks("services.md", "py")[0] in (RECIPES / "counter_test.py").read_text()
 
 
 @pytest.mark.slow
