@@ -56,7 +56,7 @@ def test_both_scripts_of_the_readme_make_one_run():
 
 
 def test_the_installation_of_the_readme_has_what_a_bare_debian_needs():
-    """packaging/prove-source installs Quorate with these packages alone. Debian's pip needs an environment."""
+    """packaging/prove-source installs Quorate with these packages alone. Debian's pip needs a venv."""
     [needed] = re.findall(r"bookworm (\S+)", (ROOT / "packaging/prove-source").read_text("utf-8"))
     apt, environment, pip = blocks(README, "sh")[0].splitlines()
     assert set(needed.split(",")) <= set(apt.split())

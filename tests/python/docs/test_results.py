@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import re
+import runpy
 import shlex
 import subprocess
 import sys
@@ -17,10 +18,11 @@ from typing import Any
 import pytest
 import quorate as q
 from checkout import ROOT
+from program_support import virtual
 from quorate.cli import main
 
 PAGE = (ROOT / "docs/reference/results.md").read_text("utf-8")
-QUICK_STATES = 100_000  # a model check of more states takes minutes
+QUICK_STATES = 100_000  # the larger model checks take up to minutes
 
 
 def table(heading: str) -> list[list[str]]:
@@ -47,6 +49,19 @@ def quorate(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch,
         return json.loads(capsys.readouterr().out)
 
     return run
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    "flags",
+    [
+        *(f"--protocol {one['name']} --seeds 300" for one in q.protocols() if one["name"] != "null"),
+        *(f"--protocol {name} --option cache_lease=200ms --seeds 300" for name in ("raft", "multi-paxos")),
+    ],
+)
+def test_campaigns_within_the_fault_model(flags: str, quorate: Any) -> None:
+    found = quorate(f"campaign {flags}")
+    assert (found["violations"], found["stuck"], found["unknown"]) == ([], [], 0)
 
 
 @pytest.mark.slow
@@ -87,6 +102,19 @@ def test_conflicts() -> None:
 
     assert_says(f"{conflicts('bank')} have a conflict")
     assert conflicts("list-append") == 0
+
+
+@virtual
+@pytest.mark.long
+@pytest.mark.parametrize("index", range(len(table("program |"))))
+def test_power_cuts(index: int, tmp_path: Path) -> None:
+    """Which programs lose writes. The exact counts depend on the host's Python and SQLite."""
+    bench = runpy.run_path(str(ROOT / "bench/experiments/disks.py"))
+    (command, options, _), (_, violated, first) = bench["CASES"][index], table("program |")[index]
+    seeds = number(violated.split()[-1])
+    found = q.campaign(bench["program"](command, str(tmp_path)), seeds=seeds, **bench["USUAL"] | options)
+    lost = any("linearizability" in one.properties for one in found.violations)
+    assert (bool(found.violations), lost, found.unknown) == (not violated.startswith("0 "), bool(first), 0)
 
 
 def detectors(printed: str) -> Iterator[str]:

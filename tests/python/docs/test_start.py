@@ -47,8 +47,8 @@ def test_blocks_run_as_cells(page: Path, tmp_path: Path) -> None:
 @pytest.mark.slow
 def test_the_edit_in_a_notebook(tmp_path: Path) -> None:
     """After the class's cell has run again, the campaign uses the edited class."""
-    edited = cells(ROOT / "docs/guides/scripts.md")[0].partition("c = q.Cluster")[0]
-    protocol, campaign = edited.replace("self.persist(value)", ""), "q.campaign(Chief, nodes=3, seeds=20)"
+    protocol, campaign = cells(ROOT / "docs/guides/debug.md")[0], "q.campaign(Chief, nodes=3, seeds=5)"
+    edited = protocol.replace("self.decide", "self.persist(value); self.decide")
     outputs = in_a_kernel([protocol, campaign, edited, campaign], tmp_path)
     before, after = (outputs[i][-1]["data"]["text/html"] for i in (1, 3))
     assert "n1 changes its decision" in before and "no violation" in after
