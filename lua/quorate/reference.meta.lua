@@ -92,7 +92,7 @@
 ---@field transaction_later fun(self, work: table, named: { refuse: integer[]?, read_only: integer[]?, coordinator: quorate.Node? }?): quorate.Pending?, string?, string?
 ---@field transaction fun(self, work: table, named: { refuse: integer[]?, read_only: integer[]?, coordinator: quorate.Node?, timeout: quorate.Seconds? }?): quorate.Transaction?, string?, string? atomic commit: `{ [1] = "debit 5", [3] = "credit 5" }`, or only the nodes: `{ 1, 3 }`
 ---@field transfer fun(self, to: quorate.Node?, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the new leader; default: the node that is ready first
----@field checkpoint fun(self, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the last log entry that all running nodes have saved. The log keeps its last `snapshot_keep` entries, and a follower gets the snapshot only if it lacks older ones
+---@field checkpoint fun(self, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the last log entry that all running nodes have saved
 ---@field add fun(self, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the id of a new member, one of the `spares`, without a vote
 ---@field promote fun(self, nodes: any, named: { timeout: quorate.Seconds? }?): true?, string?, string? gives members a vote
 ---@field remove fun(self, nodes: any, named: { timeout: quorate.Seconds? }?): true?, string?, string?
@@ -104,7 +104,7 @@
 ---@field check fun(self, named: { seconds: number?, memory: integer? }?): quorate.CheckResult?, string?, string? beyond these limits (60 s, 256 MiB) a property is "unknown"
 ---@field history fun(self): quorate.History of all clients
 ---@field status fun(self): quorate.Status
----@field plot fun(self, path: string?, named: { between: quorate.Seconds[]? }?): true|string?, string?, string? saves the plot as SVG; without a path, returns its text. Only a run of fewer than 20 operations has a lane for each node
+---@field plot fun(self, path: string?, named: { between: quorate.Seconds[]? }?): true|string?, string?, string? saves the plot as SVG; without a path, returns its text
 ---@field faults fun(self): table[] fault, says, nodes, start, end, duration, ongoing
 ---@field leaders fun(self): table[] node, term, shard, start, end, duration, ongoing
 ---@field measures fun(self): table<string, number> the measurements of sweeps
@@ -133,8 +133,8 @@
 ---@field delete fun(self, key: string|table?, named: { timeout: quorate.Seconds?, token: integer?, prefix: string? }?): boolean|integer?, string?, string? whether the key existed. `delete { prefix = "a/" }` returns the number of deleted keys
 ---@field append fun(self, key: string|table, value: string, named: { timeout: quorate.Seconds?, token: integer? }?): integer?, string?, string? the new length
 ---@field cas fun(self, key: string|table, expected: string?, value: string, named: { timeout: quorate.Seconds?, token: integer? }?): boolean?, string?, string? after false, the second result is the value found. Expected `nil`: the key is absent. A register has the key ""
----@field scan fun(self, start: string|table?, finish: string?, limit: integer?, named: { read: any?, timeout: quorate.Seconds?, prefix: string?, start: string|table?, limit: integer? }?): string[][]?, string?, string? keys and values from `start` to before `finish`. `scan { prefix = "a/" }` finds only keys with that prefix
----@field wait fun(self, key: string|table?, since: integer?, named: { timeout: quorate.Seconds?, prefix: string?, since: integer? }?): string|false?, string?, string? and the next `since`: waits until the key changes after the index `since`; false: the key is absent. `timeout` has no limit by default. `wait { prefix = "a/", since = index }` watches all keys with that prefix, and returns false and the next `since`
+---@field scan fun(self, start: string|table?, finish: string?, limit: integer?, named: { read: any?, timeout: quorate.Seconds?, prefix: string?, start: string|table?, limit: integer? }?): string[][]?, string?, string? keys and values from `start` to before `finish`, or of `scan { prefix = "a/" }`
+---@field wait fun(self, key: string|table?, since: integer?, named: { timeout: quorate.Seconds?, prefix: string?, since: integer? }?): string|false?, string?, string? and the next `since`: waits for a change; false: the key is absent. `wait { prefix = "a/", since = index }` always returns false
 ---@field start_wait fun(self, key: string|table?, since: integer?, named: { timeout: quorate.Seconds?, prefix: string?, since: integer? }?): quorate.Pending?, string?, string?
 ---@field lock fun(self, name: string, named: { ttl: quorate.Seconds?, timeout: quorate.Seconds? }?): quorate.Lock?, string?, string? waits for a lock that expires. Writes with its `token` fail with "fenced" once it has ended
 ---@field start_lock fun(self, name: string, named: { ttl: quorate.Seconds?, timeout: quorate.Seconds? }?): quorate.Pending?, string?, string?
@@ -145,7 +145,7 @@
 ---@field acquire fun(self, lock: string|quorate.Lock, owner: string?, named: { timeout: quorate.Seconds? }?): integer|false?, string?, string? the fencing token; after false, the second result is the current owner. The default owner is `client.owner`
 ---@field release fun(self, lock: string|quorate.Lock, owner: string?, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? false: the lock is free or has another owner
 ---@field get_many fun(self, keys: table, named: { timeout: quorate.Seconds? }?): table?, string?, string? the values of several keys at one moment; false for an absent key
----@field transact fun(self, work: function, named: { timeout: quorate.Seconds? }?): any what `work(t)` returns, or true. `t.a` reads and `t.a = "1"` writes a key, all in one transaction; after a conflict `work` runs again. After an error, `return nil, "why"` or `return false, "why"`, nothing is written. If `work` returns `nil` and a boolean, the transaction commits, and the call returns true and that boolean. `t` cannot list keys, and is valid only until `work` returns
+---@field transact fun(self, work: function, named: { timeout: quorate.Seconds? }?): any what `work(t)` returns, or true, from one transaction. If `work` returns `nil` and a boolean, the transaction commits, and the call returns true and that boolean. `t` cannot list keys, and is valid only until `work` returns
 ---@field call fun(self, command: string, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? the answer of a custom state machine
 ---@field start fun(self, operation: string, key: string|table?, value: string?, expected: string?, named: { read: any?, token: integer? }?): quorate.Pending?, string?, string? any of these operations by name, without waiting
 ---@field start_call fun(self, command: string, named: { read: any? }?): quorate.Pending?, string?, string?
@@ -216,7 +216,7 @@
 ---@field points fun(self): table[] node and position, on a circle of length 1
 ---@field distances fun(self, key: any): table[] node, position and distance, the owner first; then the key's position
 ---@field balance fun(self): table sigma_over_mu, least, most, shares
----@field moves fun(self, after: quorate.Ring): table[] first, last (positions of 64 bits), source, target, share. It prints a summary; its `svg(keys?)` draws both rings, the arcs that move, and up to 20 keys
+---@field moves fun(self, after: quorate.Ring): table[] first, last (positions of 64 bits), source, target, share; also `svg(keys?)`
 ---@field copy fun(self): quorate.Ring
 ---@field fingerprint fun(self): integer
 ---@field svg fun(self): string
