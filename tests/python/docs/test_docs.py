@@ -163,6 +163,7 @@ def test_nodes_by_hand_as_the_page_uses_them(
     leader fails.
     """
     monkeypatch.chdir(hand.folder)
+    monkeypatch.setenv("QUORATE_KEY", "keys/alice.key")  # this cluster has more clients than the page's
     with hand.connect() as r:
         r.wait_leader()
     use = text(DEPLOY).split("## Using it")[1].split("\n## ")[0]
