@@ -1,4 +1,4 @@
-"""Kills a shell command after each of its changes of a file, and lists the points at which a check then fails.
+"""Kills a shell command after each change of a file, and lists the points at which a check then fails.
 
 docs/guides/power.md explains it.
 """
@@ -9,10 +9,12 @@ from pathlib import Path
 
 import quorate as q
 
-# The first start waits for the armed crash, and runs the command. A later start syncs all names, and runs the check.
+# The first start waits for the armed crash, and runs the command.
+# A later start syncs all names, and runs the check.
 NODE = """
 if [ -e {folder}/begun ]; then sync {folder}; : > {folder}/synced; sh -e "$SCRIPTS/check" && echo check:passed
-else touch {folder}/begun; sync; sleep 1; sh -e "$SCRIPTS/command" && echo command:passed && : > {folder}/end; fi
+else touch {folder}/begun; sync; sleep 1
+sh -e "$SCRIPTS/command" && echo command:passed && : > {folder}/end; fi
 sleep 1d
 """
 
