@@ -26,7 +26,8 @@ CHAPTERS = [
         VIOLATED,
         "n1 restarts with its disk",
         'n1 receives ["answer", "n1.1"',
-        "complete: no order of events violates a property\nRegister",
+        "\ncomplete: no order of events violates a property",  # Lua adds that it tried one order of `pairs`
+        "\nRegister with 3 nodes",
         "WriteBack violated",
         "Register ok",
     ],
