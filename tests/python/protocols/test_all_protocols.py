@@ -32,6 +32,7 @@ def test_a_protocol_without_clients_is_compared_by_its_messages():
     found = q.compare(["heartbeat"], nodes=3, plan=q.Plan().crash(1, at=0.5))
     assert found["heartbeat"]["operations"] == 0 and found["heartbeat"]["messages"] > 0
     assert "it ran for 1.5 s without clients" in str(found) and "never" not in str(found)
+    assert found["heartbeat"]["verdict"] == "unknown"  # nothing was checked
     assert "ran for 0.2 s" in str(q.compare(["heartbeat"], workload={"duration": 0.2}))
 
 

@@ -164,3 +164,20 @@ def test_no_majority_of_all_nodes_is_asked_of_a_protocol_that_chooses_its_voters
 
 def test_a_commit_of_an_entry_without_any_name_is_unknown():
     assert play("raft", "1 commit 1 1, 2 commit 2 1")["state-machine-safety"].verdict == "unknown"
+
+
+def test_a_fork_still_counts_the_copies_of_an_entry():
+    class Alone(q.Node):
+        judged_by = "replicated-log"
+
+        def on_propose(self, value, ticket):
+            self.become("leader", term=1)
+            for kind in ("append", "commit"):
+                self.note(kind, term=1, index=1, value=self.hash(value))
+
+    with q.Cluster(Alone, nodes=3, seed=7) as c, c.fork() as fork:
+        for one in c, fork:
+            one.propose_later("a", node=3)
+            one.run(0.1)
+            assert [broken.name for broken in one.check().violations] == ["commit-quorum"]
+        assert c.hash == fork.hash

@@ -7,6 +7,7 @@
 #include "base/unicode.h"
 #include "check/histories/judge.h"
 #include "check/lemmas/lemmas.h"
+#include "check/outcome.h"
 #include "check/versioned.h"
 #include "cluster/guest/rpc.h"
 #include "cluster/verdict/anomalies.h"
@@ -177,6 +178,13 @@ qrt_status cluster_judge(struct cluster *c, struct check_budget budget, int64_t 
 
 enum verdict cluster_verdict(const struct cluster *c) {
     return verdicts_worst(&c->judged.verdicts);
+}
+
+enum verdict cluster_end_verdict(const struct cluster *c) {
+    struct outcome o = {0};
+    if (cluster_verdict(c) == VERDICT_VIOLATED) return VERDICT_VIOLATED;
+    outcome_properties(&o, &c->judged.verdicts);
+    return outcome_end_verdict(&o) == QRT_VERDICT_OK ? VERDICT_OK : VERDICT_UNKNOWN;
 }
 
 static void keep_latest(void *latest, uint16_t node, uint32_t timer, const char *name, int64_t due) {

@@ -49,6 +49,8 @@ qrt_status cluster_judge_history(struct cluster *c, const struct trace *t, const
                                  struct check_budget budget, int64_t slice_ns, struct error *e);
 /* The verdict of a whole check. It is unknown if nothing was judged. */
 enum verdict cluster_verdict(const struct cluster *c);
+/* The same of a run that has ended: it is unknown if nothing was checked. */
+enum verdict cluster_end_verdict(const struct cluster *c);
 
 #define DEBTS_NS INT64_C(10000000000) /* the least time for what the nodes owe, such as a delivery */
 /* How long a test waits for that. by_timers: whether to wait also for some

@@ -302,7 +302,7 @@ static qrt_status measure_run(struct wanted *w, json_t *root, struct error *e) {
         add_ratios(root, &w->tally);
         if (w->ratios) put_bool(root, "shows_ratios", true);
         json_object_set_new(root, "availability", availability_value(c, text, sizeof text));
-        json_object_set_new(root, "verdict", json_string(verdict_name(cluster_verdict(c))));
+        json_object_set_new(root, "verdict", json_string(verdict_name(cluster_end_verdict(c))));
         json_object_set_new(root, "hash", hash_value(trace_hash(cluster_trace(c))));
         if (cluster_machine_raised(c, text, sizeof text)) s = error_set(e, QRT_ESCRIPT, "%s", text);
     }
