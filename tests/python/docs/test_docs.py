@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import argparse
-import contextlib
-import io
 import re
 import runpy
 import shlex
@@ -19,28 +17,17 @@ import quorate as q
 from checkout import ROOT
 from live_support import ByHand, by_hand, eventually
 from lua_support import lua_environment
-from manual import DOCS, MANUAL, blocks, name_of
+from manual import DOCS, MANUAL, assert_parses, blocks, command_lines, name_of
 from quorate.cli import main, parser
 from quorate.remote import node_command
 
 DEPLOY = ROOT / "docs/guides/deploy.md"
 DEPLOYMENT = ROOT / "docs/reference/deployment.md"
 LUA = ROOT / "docs/reference/lua.md"
-SHELL = r"^```(?:sh)?\n(.*?)^```$"
 
 
 def text(page: Path) -> str:
     return page.read_text(encoding="utf-8")
-
-
-def command_lines(page: Path) -> Iterator[str]:
-    """Every `quorate ...` of the page, in blocks and within sentences, without comments after a #."""
-    blocks = re.findall(SHELL, text(page), re.M | re.S)
-    shown = [line for block in blocks for line in block.replace("\\\n", " ").splitlines()]
-    shown += re.findall(r"`(quorate [^`]+)`", text(page).replace("\n", " "))
-    for line in (line.removeprefix(".venv/bin/") for line in shown):
-        if re.match(r"quorate [a-z]", line) and not re.search(r"\.\.\.|\w\|\w", line):
-            yield line
 
 
 @pytest.fixture(scope="module")
@@ -52,13 +39,7 @@ def arguments() -> argparse.ArgumentParser:
 def test_command_lines_are_ones(page: Path, arguments: argparse.ArgumentParser) -> None:
     """The command line's own parser takes each of them."""
     for line in command_lines(page):
-        words = shlex.split(line, comments=True)[1:]
-        try:
-            with contextlib.redirect_stderr(io.StringIO()) as said:
-                arguments.parse_args(words)
-        except SystemExit:
-            # A command that is only mentioned lacks its arguments: `quorate grade`.
-            assert len(words) == 1 and "required" in said.getvalue(), f"{line}: {said.getvalue()}"
+        assert_parses(line, arguments)
 
 
 def lua(program: str, folder: Path) -> list[str]:

@@ -17,7 +17,7 @@ import pytest
 import quorate as q
 from checkout import ROOT
 from lua_support import lua_environment
-from manual import API, DOCS, FIRST_CLUSTER, MANUAL, README, blocks, examples, name_of
+from manual import API, DOCS, FIRST_CLUSTER, MANUAL, README, blocks, examples, name_of, run_python
 from program_support import virtual
 from sizes import LONG_FORM
 
@@ -162,8 +162,7 @@ def test_pages_run(page: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
                 pyplot.close("all")
             printed = output.getvalue()
         else:
-            done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True)
-            assert done.returncode == 0, done.stderr
+            done = run_python(program)
             printed = done.stdout
         assert shown is None or printed == shown
 

@@ -13,15 +13,10 @@ from typing import Any
 import pytest
 from checkout import ROOT
 from lua_support import lua_environment, run_lua
-from manual import blocks, name_of
+from manual import blocks, cells, name_of
 
 START, GUIDES = (sorted((ROOT / "docs" / folder).glob("*.md")) for folder in ("start", "guides"))
 LUA, NOTEBOOKS = ROOT / "docs/start/lua.md", ROOT / "docs/start/notebooks.md"
-
-
-def cells(page: Path) -> list[str]:
-    """A `python` block stands alone. A `py` block needs earlier blocks, or files."""
-    return blocks(page, "(?:python|py)")
 
 
 def in_a_kernel(sources: list[str], folder: Path) -> list[list[Any]]:

@@ -35,7 +35,7 @@ from quorate._user.source.imports import files_of, module_name
 from quorate._user.source.unguarded import aside, error_in, stopped_too_early
 from quorate.errors import ArgumentError
 
-_LOADED_HERE = "__quorate_loaded__"  # an attribute of such modules
+_LOADED_HERE = "__quorate_loaded__"  # an attribute of such modules: the home from which it was loaded
 _STAY = ("quorate", "__main__", "__mp_main__")  # never forgotten
 _TEACHING = ("quorate.textbook.", "quorate.museum.")  # users change the settings of these too
 _STANDARD = os.path.dirname(os.__file__) + os.sep
@@ -69,6 +69,13 @@ def home_of(module: object) -> Home | None:
     if source is not None:
         return _recorded_home(os.path.abspath(file), name, source)
     return home_of_file(file, name) if os.path.isfile(file) else None
+
+
+def home_in_runs(module: object) -> Home | None:
+    """The home that run files name. A module keeps its name there, even if it had to be loaded under another
+    one, because a second version of its package was imported.
+    """
+    return getattr(module, "__dict__", {}).get(_LOADED_HERE) or home_of(module)
 
 
 @functools.cache
@@ -197,7 +204,7 @@ def execute(home: Home, *, as_is: bool) -> ModuleType:
         if is_from(sys.modules.get(home.module), home.file):
             del sys.modules[home.module]
         raise ArgumentError(f"{path} cannot be loaded: {error_in(path, error)}") from error
-    setattr(module, _LOADED_HERE, True)
+    setattr(module, _LOADED_HERE, home)
     home.hash(module)
     return module
 

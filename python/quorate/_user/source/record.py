@@ -10,7 +10,7 @@ from quorate._user.properties.specification import KINDS, claims_of
 from quorate._user.protocols.derived import as_written, given_to
 from quorate._user.sharing.shared_code import Shared
 from quorate._user.source.code_hash import hash_of_bytes
-from quorate._user.source.project import home_of
+from quorate._user.source.project import home_in_runs
 from quorate._user.source.saved_settings import to_save
 from quorate._user.source.syntax import hash_of_functions, is_unrecorded
 
@@ -26,7 +26,7 @@ def place_of(what: Callable[..., Any]) -> dict[str, str]:
     name, module = getattr(what, "__qualname__", ""), sys.modules.get(getattr(what, "__module__", ""))
     if not name or "<" in name:
         return {"name": name or object.__repr__(what)}  # its own repr may show a password
-    if not (home := home_of(module)):
+    if not (home := home_in_runs(module)):
         return _by_functions(what)
     sources = home.hash(module)
     if unrecorded := [*filter(is_unrecorded, Shared([what]).functions())]:

@@ -20,7 +20,7 @@ from quorate._bridge.ffi import lib
 from quorate._user.objects.state import attributes
 from quorate._user.sharing.shared_code import Shared
 from quorate._user.source.code_hash import hash_of_bytes
-from quorate._user.source.project import home_of, member
+from quorate._user.source.project import home_in_runs, home_of, member, was_loaded
 from quorate._user.source.settings import (
     ATOMS,
     Variable,
@@ -42,8 +42,9 @@ _VALUE_MAX = 8000  # characters of one value
 
 
 def _path(module: str, *names: str) -> str:
-    """A script has the name under which a replay loads it."""
-    home = home_of(sys.modules.get(module)) if module == "__main__" else None
+    """A script has the name under which a replay loads it, and a loaded module keeps the name in its run."""
+    held = sys.modules.get(module)
+    home = home_in_runs(held) if module == "__main__" or was_loaded(held) else None
     return f"{home.module if home else module}:{'.'.join(filter(None, names))}"
 
 
@@ -106,7 +107,8 @@ def _read(hide: Hide, node: Any, *place: Any) -> Any:
         return ast.literal_eval(node)
     path, argument = (_read(hide, one) for one in node.args)
     module, _, name = path.partition(":")
-    kind: Any = member(sys.modules["__main__" if path == _path("__main__", name) else module], name)
+    held_as = next(one for one in ("__main__", module.rpartition(".")[2], module) if path == _path(one, name))
+    kind: Any = member(sys.modules[held_as], name)
     if not issubclass(kind, (*ATOMS, set, frozenset)):
         raise TypeError(path)
     return kind[argument] if issubclass(kind, enum.Enum) and isinstance(argument, str) else kind(argument)
