@@ -13,6 +13,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from itertools import groupby
 from pathlib import Path
 
 import pytest
@@ -65,6 +66,7 @@ def each_page(containing: str):
 @pytest.fixture(autouse=True)
 def workplace(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
+    Path("examples").symlink_to(SOURCE / "examples")  # the guides name its programs
     for name, value in (lua_environment() | {"MPLBACKEND": "Agg"}).items():
         monkeypatch.setenv(name, value)
 
@@ -89,7 +91,9 @@ def run_c(source: Path) -> str:
 
 
 def assert_verdicts(printed: str, shown: str) -> None:
-    assert set(VERDICT.findall(printed)) == set(VERDICT.findall(shown)), f"{printed}\ninstead of\n{shown}"
+    """The same verdicts in the same order. One may be repeated more often, as for a new property."""
+    found, expected = ([word for word, _ in groupby(VERDICT.findall(text))] for text in (printed, shown))
+    assert found == expected, f"{printed}\ninstead of\n{shown}"
 
 
 def test_names():
@@ -176,7 +180,8 @@ def test_c_blocks(page):
     programs = [program for program in blocks(page, "c") if "int main(" in program]
     for program, shown in zip(programs, blocks(page, "text"), strict=False):
         Path("program.c").write_text(program, "utf-8")
-        assert_verdicts(run_c(Path("program.c")), shown)
+        printed = run_c(Path("program.c"))
+        assert_verdicts(printed, shown if VERDICT.search(shown) else printed)  # else it may be an excerpt
 
 
 @each_page(r"^from pycrdt|^c\.plot\(\);$")

@@ -1,7 +1,7 @@
 """Records the last commit as a release: .venv/bin/python tests/released/record.py
 
 Run it at the released commit, and commit what it writes. It needs Chromium. It stores data of this build,
-writes the build's names to names.json, and adds its version to releases.txt.
+writes the build's names to names.json, empties steps.toml, and adds its version to releases.txt.
 """
 
 import subprocess
@@ -30,6 +30,8 @@ def main() -> None:
     output(sys.executable, HERE / "store.py", archive)
     output(sys.executable, HERE / "opens.py", archive)
     output(sys.executable, HERE / "api.py", "--record")
+    steps = HERE / "steps.toml"
+    steps.write_text(steps.read_text("utf-8").partition("\n")[0] + "\n", "utf-8")
     with (HERE / "releases.txt").open("a", encoding="utf-8") as releases:
         print(version, output("git", "rev-parse", "--short=8", "HEAD"), file=releases)
     print(f"{version} is recorded. Commit tests/released.")

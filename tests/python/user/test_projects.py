@@ -361,6 +361,21 @@ def run_of_a_variant(tmp_path, more="0"):
         return failing_run(kind), module
 
 
+def test_a_run_keeps_its_settings_beside_another_version_of_its_package(tmp_path):
+    """As after an upgrade into a new environment: the run names the old one's file."""
+    files = {"mine/__init__.py": "", "mine/node.py": VARIANTS + '    fault_model = {"crashes": "0"}\n'}
+    write(tmp_path, {f"{folder}/{name}": text for folder in ("old", "new") for name, text in files.items()})
+    start = "import quorate as q, mine.node as m, json\n"
+    saves = "m.CONFIG['modes'] = [m.Mode.EAGER]\n"
+    saves += "q.campaign(m.Chooser, seeds=1, nodes=3, events=100).violations[0].save('../run.json')"
+    python("-c", start + saves, cwd="old")
+    replays = "json.dump(small := q.shrink('../run.json'), open('../small.json', 'w'))\n"
+    replays += "json.dump([q.replay(run).hash for run in ('../run.json', small)], open('../hashes.json', 'w'))"
+    python("-c", start + replays, cwd="new")
+    run, small, hashes = (json.loads(Path(f"{name}.json").read_text()) for name in ("run", "small", "hashes"))
+    assert hashes == [run["hash"], small["hash"]] and small["code"] == run["code"]
+
+
 def test_a_replay_borrows_the_settings_of_its_run(tmp_path):
     more = "{2: (-0.1,), (): b'a', 'é': [None, 1e999, -2**70, fractions.Fraction(1, 3), {1}, frozenset()]}"
     run, module = run_of_a_variant(tmp_path, more)
