@@ -29,7 +29,8 @@ HERE = Path(__file__).resolve().parent
 RELEASES = dict(line.split() for line in (HERE / "releases.txt").read_text("utf-8").splitlines()[1:])
 LAST = list(RELEASES.values())[-1]
 STEPS = tomllib.loads((HERE / "steps.toml").read_text("utf-8")).get("step", [])
-VERDICT = re.compile(r"(?<![\w=-])(?<!\d )(ok|violated|unknown|complete|stuck)(?![\w=-])")  # "3 ok" is a count
+# After a number, such a word is part of a count: "3 ok".
+VERDICT = re.compile(r"(?<![\w=-])(?<!\d )(ok|violated|unknown|complete|stuck)(?![\w=-])")
 
 
 def unpacked() -> Path:
@@ -86,7 +87,8 @@ def typed(line: str, code: int = 0) -> str:
 
 def run_c(source: Path) -> str:
     """With the release's header, and this build's library."""
-    run("cc", source, f"-I{SOURCE}/core/include", f"-L{BUILD}", f"-Wl,-rpath,{BUILD}", "-lquorate", "-o", "program")
+    flags = [f"-I{SOURCE}/core/include", f"-L{BUILD}", f"-Wl,-rpath,{BUILD}"]
+    run("cc", source, *flags, "-lquorate", "-o", "program")
     return run("./program")
 
 
@@ -204,9 +206,12 @@ def test_commands_find_the_bug_of_their_page(page):
         for program in blocks(page, language):
             if re.search(r"^(class|return) Chief\b", program, re.M):
                 Path(f"chief.{suffix}").write_text(program, "utf-8")
-    for line in command_lines(page):
-        if re.match(r"quorate (campaign|explore) chief\.", line):
-            assert "changes its decision" in typed(line, code=1)
+    for commands in blocks(page, "sh"):
+        for line in commands.splitlines() if " chief." in commands else ():
+            if line.startswith("quorate shrink"):
+                assert "still violated" in typed(line)
+            else:
+                assert "changes its decision" in typed(line, code=1)
 
 
 @pytest.fixture

@@ -88,6 +88,14 @@ def test_a_custom_protocol_refuses_lie():
         q.sweep(Echo, over={"lie": [{"node": 1, "probability": 1}]}, seeds=1)
 
 
+def test_a_stored_run_of_a_custom_protocol_keeps_its_lie():
+    run = {"quorate": "0.11.0", "format": 1, "protocol": "Echo", "seed": "1", "options": {"nodes": "3"}}
+    run["events_min"] = 100
+    run["workload"] = {"operations": 5, "machine": "values", "mix": {"propose": 1}}
+    run["plan"] = {"directives": [{"id": 1, "at": 0, "do": "lie", "node": 1, "probability": 1}]}
+    assert q.replay(run, protocol=Echo).status().counts["lied"] > 0
+
+
 def test_a_refused_quorum_suggests_no_bug_of_another_protocol():
     with pytest.raises(q.ArgumentError, match="need not overlap") as refusal:
         q.Cluster("paxos", nodes=4, quorum="flexible:2,2")

@@ -9,6 +9,7 @@ import importlib
 import threading
 import types
 import typing
+import unittest
 import warnings
 import weakref
 
@@ -162,6 +163,22 @@ def forgets_with_a_module(nodes):
 def test_a_bare_condition_is_a_forgotten_return(invariant):
     with pytest.raises(q.ArgumentError, match="returns nothing and asserts nothing"):
         q.Cluster(type("Judged", (Keeps,), {"invariants": [invariant]}), nodes=1)
+
+
+def test_a_property_may_fail_as_a_test_does():
+    def by_pytest(run):
+        if run.seed == 2:
+            pytest.fail("not this seed")
+
+    def by_unittest(run):
+        if run.seed == 2:
+            unittest.TestCase().fail("not this seed")
+
+    found = q.campaign("raft", 2, events=200, jobs=1, properties=[by_unittest])
+    assert [one.seed for one in found.violations] == [2]
+    assert q.campaign("raft", 1, events=200, jobs=1, properties=[by_pytest]).ok
+    with pytest.raises(pytest.fail.Exception, match="not this seed"):
+        q.campaign("raft", 2, events=200, jobs=1, properties=[by_pytest])
 
 
 REGISTRY = """import quorate as q

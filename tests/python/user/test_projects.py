@@ -370,7 +370,8 @@ def test_a_run_keeps_its_settings_beside_another_version_of_its_package(tmp_path
     saves += "q.campaign(m.Chooser, seeds=1, nodes=3, events=100).violations[0].save('../run.json')"
     python("-c", start + saves, cwd="old")
     replays = "json.dump(small := q.shrink('../run.json'), open('../small.json', 'w'))\n"
-    replays += "json.dump([q.replay(run).hash for run in ('../run.json', small)], open('../hashes.json', 'w'))"
+    replays += "hashes = [q.replay(run).hash for run in ('../run.json', small)]\n"
+    replays += "json.dump(hashes, open('../hashes.json', 'w'))"
     python("-c", start + replays, cwd="new")
     run, small, hashes = (json.loads(Path(f"{name}.json").read_text()) for name in ("run", "small", "hashes"))
     assert hashes == [run["hash"], small["hash"]] and small["code"] == run["code"]

@@ -68,11 +68,14 @@ def may_raise(function: FunctionType, kind: type, seen: set[FunctionType]) -> bo
     seen.add(function)
     steps = [step for code in codes(function.__code__) for step in dis.get_instructions(code)]
     attributes = {step.argval for step in steps if step.opname in ("LOAD_ATTR", "LOAD_METHOD")}
+    names = {step.argval for step in steps if step.opname == "LOAD_GLOBAL"}
     if any(step.opname in ("RAISE_VARARGS", "IMPORT_NAME") for step in steps):  # that may be of a helper
         return True
     if any(name.startswith("assert") for name in attributes):  # as of unittest
         return True
-    variables = _variables(function, {step.argval for step in steps if step.opname == "LOAD_GLOBAL"})
+    if "fail" in attributes | names:  # of pytest or unittest
+        return True
+    variables = _variables(function, names)
     for one in (*variables, *_members(function, kind, variables, attributes)):
         helper = one.fget if isinstance(one, property) else one
         helper = unwrapped(helper) if isinstance(helper, _WRAPPERS) else helper
