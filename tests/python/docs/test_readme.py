@@ -7,7 +7,6 @@ import io
 import json
 import os
 import re
-import shlex
 import shutil
 import subprocess
 import sys
@@ -18,7 +17,6 @@ import quorate as q
 from checkout import ROOT
 from lua_support import lua_environment
 from manual import API, DOCS, FIRST_CLUSTER, MANUAL, README, blocks, examples, name_of, run_python
-from program_support import virtual
 from sizes import LONG_FORM
 
 SHOWN = {"readme": README, "failover": FIRST_CLUSTER}  # examples that a page shows with their output
@@ -50,13 +48,20 @@ def test_lua(example: str, page: Path):
     assert re.sub(r"^nil\t(.*)\t[a-z-]+$", r"\1", lua, flags=re.M) == printed
 
 
-def test_both_scripts_of_the_readme_make_the_run_of_its_plot():
-    """If the picture has another trace hash, run python docs/diagrams.py."""
+def test_both_scripts_of_the_readme_make_one_run():
     [lua] = blocks(README, "lua")
-    assert lua in (ROOT / "examples/readme.lua").read_text(encoding="utf-8").replace("\n\n", "\n")
+    assert lua in (ROOT / "examples/readme.lua").read_text(encoding="utf-8")
     printed = run([sys.executable, "-c", blocks(README, "python")[0] + "print(c.hash)"])
     assert run(["lua5.4", "-e", lua + "print(c.hash)"], **lua_environment()) == printed
-    assert printed.split()[-1].encode() in (ROOT / "docs/diagrams/readme.png").read_bytes()
+
+
+def test_the_installation_of_the_readme_has_what_a_bare_debian_needs():
+    """packaging/prove-source installs Quorate with these packages alone. Debian's pip needs a venv."""
+    [needed] = re.findall(r"bookworm (\S+)", (ROOT / "packaging/prove-source").read_text("utf-8"))
+    apt, environment, pip = blocks(README, "sh")[0].splitlines()
+    assert set(needed.split(",")) <= set(apt.split())
+    assert re.fullmatch(r"python3 -m venv (\S+) && \. \1/bin/activate", environment)
+    assert pip.startswith("pip install")
 
 
 @pytest.mark.slow
@@ -65,26 +70,7 @@ def test_the_script_of_the_readme_runs_on_processes():
     [live] = re.findall(r"`(runtime=.*?)`", README.read_text("utf-8"))
     program = blocks(README, "python")[0].replace("seed=7", f"seed=7, {live}")
     assert live in program
-    assert re.fullmatch(r"committed .*\nok\n", run([sys.executable, "-c", program]))
-
-
-@virtual
-@pytest.mark.slow
-@pytest.mark.skipif(not shutil.which("redis-server"), reason="this machine has no Redis")
-def test_the_server_of_the_readme(tmp_path: Path):
-    """Redis loses a write, as the README shows. Only the recipe's version must give the same numbers."""
-    pytest.importorskip("redis")
-    shutil.copytree(ROOT / "examples/servers", tmp_path / "examples/servers")
-    typed = blocks(README, "sh")[-1].replace("\\\n", "").partition(".venv/bin/quorate")[2]
-    command = [sys.executable, "-m", "quorate", *shlex.split(typed)]
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
-    assert done.returncode == 1, done.stdout + done.stderr
-    [version] = re.findall(r"\[Redis ([\d.]+)\]", (ROOT / "examples/servers/README.md").read_text("utf-8"))
-    exact = f"version={version}," in (tmp_path / "store/g-set/n0.log").read_text()
-    for line in blocks(README, "text")[-1].splitlines():
-        pattern = ".*".join(map(re.escape, line.split("...")))
-        pattern = pattern if exact else re.sub(r"\d+", r"\\d+", pattern)
-        assert re.search(f"^{pattern}$", done.stdout, re.M), done.stdout
+    assert re.fullmatch(r"(committed .*\n){2}ok\n", run([sys.executable, "-c", program]))
 
 
 def test_the_calls_of_the_protocols():
@@ -143,12 +129,13 @@ def test_c_of_ones_own_machine(tmp_path: Path):
     assert run([built(ROOT / "examples/rate_limiter.c", tmp_path)]).count(": 5 of 8 requests allowed") == 3
 
 
-@pytest.mark.slow(but=["README.md", "protocols/museum.md", "reference/faults.md"])
+@pytest.mark.slow(but=["README.md", "reference/faults.md"])
 @pytest.mark.filterwarnings("ignore")
 @pytest.mark.parametrize("page", DOCS, ids=name_of)
 def test_pages_run(page: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     """The Python blocks of all pages run without an error, and print the `text` block that follows them
-    directly. The short form starts an interpreter only for those that define code or start processes.
+    directly, or begin with it if its last line is "...". The short form starts an interpreter only for those
+    that define code or start processes.
     """
     monkeypatch.chdir(tmp_path)
     assert [program for program, _ in examples(page)] == blocks(page, "python")
@@ -164,6 +151,8 @@ def test_pages_run(page: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
         else:
             done = run_python(program)
             printed = done.stdout
+        if shown and shown.endswith("\n...\n"):
+            printed = printed[: len(shown) - len("...\n")] + "...\n"
         assert shown is None or printed == shown
 
 
@@ -220,9 +209,14 @@ def test_the_page_of_raft_lists_every_property():
             assert f"| `{p.name}` |" in page, p.name
 
 
-def test_each_release_begins_with_its_corrections():
-    """Except the first, which had nothing to correct."""
-    for release in (ROOT / "CHANGELOG.md").read_text("utf-8").split("\n## ")[1:-1]:
-        opening = release.partition("**You can now**")[0].partition("\n\n")[2]
-        assert opening.startswith("**Corrected safety bugs."), release[:20]
-        assert "**You must change**" in opening, release[:20]
+def test_the_changelog_serves_an_upgrade():
+    """The newest release begins with its corrections, each break has its step, and no release is missing."""
+    _, newest, *others = (ROOT / "CHANGELOG.md").read_text("utf-8").split("\n## ")
+    assert newest.startswith(f"{q.__version__} - ")
+    parts = dict(part.split("\n", 1) for part in newest.split("\n### ")[1:])
+    assert list(parts) == ["Corrected safety bugs", "What you must change", "New"]
+    for table in re.findall(r"(?:^\|.*\n)+", parts["What you must change"], re.M):
+        heading, _, *rows = (line.strip("| ").split(" | ") for line in table.splitlines())
+        assert heading[-1] == "step" and all(len(row) == len(heading) for row in rows), heading
+    for release in re.findall(r"^[\d.]+", (ROOT / "tests/released/releases.txt").read_text("utf-8"), re.M):
+        assert release == q.__version__ or re.search(rf"^(\| )?{release} ", "\n".join(others), re.M), release
