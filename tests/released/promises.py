@@ -95,6 +95,8 @@ def run_c(source: Path) -> str:
 def assert_verdicts(printed: str, shown: str) -> None:
     """The same verdicts in the same order. One may be repeated more often, as for a new property."""
     found, expected = ([word for word, _ in groupby(VERDICT.findall(text))] for text in (printed, shown))
+    if shown.endswith("\n...\n"):  # the page shows only the beginning
+        del found[len(expected) :]
     assert found == expected, f"{printed}\ninstead of\n{shown}"
 
 
