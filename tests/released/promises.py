@@ -217,7 +217,8 @@ def test_commands_find_the_bug_of_their_page(page):
 
 
 @pytest.fixture
-def nodes(tmp_path):
+def nodes(tmp_path, monkeypatch):
+    monkeypatch.setenv("QUORATE_KEY", "keys/alice.key")  # this cluster has more clients than the page's
     yield from by_hand(tmp_path)
 
 
