@@ -239,7 +239,7 @@ def test_faults_and_stop(hand: ByHand) -> None:
         r.cut((leader, "any"))
         undo = f'{{"do": "reconnect", "from": {leader}}}'
         assert eventually(lambda: undo in r.status().nodes[leader - 1].injected)
-        r.fault("reconnect", from_=leader)
+        r.fault("reconnect", from_=leader, one_way=False)
         assert eventually(lambda: not r.status().nodes[leader - 1].injected)
         assert {e.kind for e in r.last_events(leader, 2000)} >= {"crash", "start", "fault"}
         r.stop(2)

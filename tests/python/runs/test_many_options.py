@@ -37,7 +37,8 @@ def test_a_campaign_fixes_every_option_and_its_run_replays():
 def test_a_sweep_and_a_comparison_take_every_option():
     given = every_option()
     assert q.sweep("raft", seeds=1, time=1, **given).hash == q.sweep("raft", seeds=1, time=1).hash
-    full, plain = (q.compare(["raft"], operations=8, **options)["raft"] for options in (given, {}))
+    fixed = {"client_retry": given["client_retry"]}  # without it, a load follows the round trips
+    full, plain = (q.compare(["raft"], operations=8, **options)["raft"] for options in (given, fixed))
     assert full["hash"] == plain["hash"]
 
 
