@@ -16,32 +16,40 @@ local function is_list_of_names(names)
    return count == #names
 end
 
-local function has_any_field(class, names)
+local UNKNOWN <const> = "durable of %s has '%s', which no method uses; assign it in init, or leave it out"
+
+local function unknown_fields(class, names)
+   local unknown = {}
    for _, name in ipairs(names) do
-      if class[name] ~= nil or figure.uses(class, name) then
-         return true
-      end
+      unknown[#unknown + 1] = class[name] == nil and not figure.uses(class, name) and name or nil
    end
-   return false
+   return unknown
 end
 
 --- The names that the protocol declares, or nil if it uses `durable` for something else, or not at all.
 function durable.declared(class, title, warn)
    local names = class.durable
+   local unknown = is_list_of_names(names) and unknown_fields(class, names)
    if figure.paper(class) then
-      arguments.need(is_list_of_names(names), 'durable of %s is a list of names, such as { "term" }', title)
-      for _, name in ipairs(names) do
-         arguments.need(has_any_field(class, { name }),
-            "durable of %s has '%s', which no method uses; assign it in init, or leave it out", title, name)
-      end
+      arguments.need(unknown, 'durable of %s is a list of names, such as { "term" }', title)
+      arguments.need(#unknown == 0, UNKNOWN, title, unknown[1])
       return names
-   elseif not is_list_of_names(names) or not has_any_field(class, names) then
+   elseif not unknown then
       return nil
-   elseif not figure.uses(class, "persist") then
-      return names
-   elseif not figure.uses(class, "durable") then
-      warn("%s calls persist(), so Quorate does not save its `durable`; use one of the two", title)
    end
+   local reads, persists = figure.uses(class, "durable"), figure.uses(class, "persist")
+   if #unknown == #names and (reads or persists or figure.uses(class, "decide")) then
+      return nil -- they are no fields, and the protocol does not rely on them
+   elseif persists then
+      if not reads then
+         warn("%s calls persist(), so Quorate does not save its `durable`; use one of the two", title)
+      end
+      return nil
+   end
+   for _, name in ipairs(unknown) do
+      warn(UNKNOWN, title, name)
+   end
+   return names
 end
 
 local SPLIT = {} -- the names in each text that the core has asked for

@@ -122,6 +122,25 @@ function figure.has_setting(class, name)
    return figure.paper(class) ~= nil and math.type(class[name]) ~= nil
 end
 
+--- Whether it adds that field to its paper, and none of its other functions uses it.
+local function is_unused(class, name)
+   local paper = figure.paper(class)
+   local ignored = arguments.copy(paper)
+   ignored[name] = class[name]
+   return paper[name] == nil and not name:find "^_" and not figure.uses(class, name, ignored)
+      and not figure.uses(class, name:match "^on_(.*)" or name, ignored)
+end
+
+--- The names of the functions that override nothing, and that none of the others uses.
+function figure.unused_functions(class)
+   local members, unused = figure.paper(class) and members_of(class) or {}, {}
+   for _, name in ipairs(arguments.names(members)) do
+      local is_own = type(members[name]) == "function" and core.Node[name] == nil
+      unused[#unused + 1] = is_own and is_unused(class, name) and name or nil
+   end
+   return unused
+end
+
 --- Refuses a near miss of a rule or a setting that none of the other functions uses.
 function figure.refuse_misspelt(class, title)
    local paper, members, known = figure.paper(class), members_of(class), { [true] = {}, [false] = {} }
@@ -129,13 +148,9 @@ function figure.refuse_misspelt(class, title)
       table.insert(known[type(paper[name]) == "function"], name)
    end
    for _, name in ipairs(arguments.names(members)) do
-      local own = members[name]
-      local why = paper[name] == nil and not name:find "^_"
-         and core.misspelt_rule(title, name, table.concat(known[type(own) == "function"], " ")) or ""
-      local ignored = arguments.copy(paper)
-      ignored[name] = own
-      arguments.need(why == "" or figure.uses(class, name, ignored)
-         or figure.uses(class, name:match "^on_(.*)" or name, ignored), "%s", why)
+      local why = paper[name] == nil
+         and core.misspelt_rule(title, name, table.concat(known[type(members[name]) == "function"], " ")) or ""
+      arguments.need(why == "" or not is_unused(class, name), "%s", why)
    end
 end
 

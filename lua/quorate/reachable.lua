@@ -1,5 +1,6 @@
 --- Finds in a protocol's table what a campaign should reach: its handlers, and the kinds of messages that it sends.
 local arguments = require "quorate.arguments"
+local figure = require "quorate.figure"
 local node = require "quorate.node"
 
 local KIND <const> = "[\"']([%w_%-]+)[\"']"
@@ -46,5 +47,7 @@ return function(class)
       handlers[name] = (called or sent[event] and not node.HANDLERS[name]) or nil
    end
    handlers, sent = arguments.names(handlers), arguments.names(sent)
-   return (handlers[1] or sent[1]) and { handlers = handlers[1] and handlers, messages = sent[1] and sent }
+   local unused = figure.unused_functions(class)
+   return (handlers[1] or sent[1])
+      and { handlers = handlers[1] and handlers, messages = sent[1] and sent, methods = unused[1] and unused }
 end

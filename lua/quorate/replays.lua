@@ -181,6 +181,10 @@ end
 --- progress(tries, directives): how many runs were tried, and how many faults are left. Without it, a terminal shows
 --- that. After Ctrl-C, the error's `result` is the smallest run so far.
 function replays.shrink(given, progress, named)
+   if type(progress) == "table" and named == nil then
+      named, progress = progress, nil
+   end
+   arguments.is(progress or print, "function", "progress of shrink is a function, not a")
    named = arguments.named(named, "shrink", "env", "keep", "machine", "properties", "protocol", "seconds",
       specification.arguments "settle")
    arguments.need(not is_capture(given),

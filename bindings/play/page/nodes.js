@@ -1,7 +1,7 @@
 /* Nodes and clients on the stage: role, state and running timeout. Each term has its own colour. */
 'use strict';
 
-const shadeOf = term => (term ? `term${parseInt(term, 10) % 6}` : '');
+const shadeOf = term => (term ? `term${(parseInt(term, 10) - 1) % 8 + 1}` : '');
 const shortened = (text, most) => ([...text].length > most ? `${[...text].slice(0, most - 1).join('')}…` : text);
 
 function drawNodes() {

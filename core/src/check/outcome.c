@@ -83,7 +83,18 @@ static bool is_of_every_run(const struct property *p) {
     return text_lists(NO_EXCEPTION " " DETERMINISM " " NO_SHARING " " PROGRESS, p->name);
 }
 
+/* What a class with `durable` needs for these checkers (protocol/script/derived.h). NULL: they read no attributes. */
+static const char *attributes_needed(const char *judged_by) {
+    if (!judged_by) return NULL;
+    if (text_lists(judged_by, "replicated-log"))
+        return "`term` and `commit` to numbers, `role` to a name, and `log` to a list";
+    if (text_lists(judged_by, "consensus"))
+        return "`promised` to a ballot such as [0, 0], and `accepted` and `decided` to nothing";
+    return text_lists(judged_by, "atomic-commit") ? "`status` to a map" : NULL;
+}
+
 void outcome_properties(struct outcome *o, const struct verdicts *v) {
+    const char *needed = attributes_needed(o->derived_for);
     bool has_others = false, checked = false, progressed = false, decisions = false;
     VERDICTS_EACH(p, v) {
         bool of_history = p->judge == BY_HISTORY || p->judge == BY_WORKLOAD;
@@ -107,15 +118,18 @@ void outcome_properties(struct outcome *o, const struct verdicts *v) {
                        "no property was checked\n  name a checker in `judged_by`, or declare `invariants`; a cluster "
                        "also needs `check` on");
     else if (has_others)
-        outcome_caveat(o, CAVEAT_NOTHING_CHECKED, "%s\n  %s",
-                       progressed  ? "only progress was checked"
-                       : decisions ? "there were no decisions to check"
-                                   : "nothing was checked",
-                       decisions ? "no node decided: propose a value, and run longer. A custom protocol must call "
-                                   "`decide`, name another checker in `judged_by`, or declare `invariants`"
-                                 : "nothing happened that could violate a safety property: send requests, and run "
-                                   "longer. A custom protocol must make the calls that `judged_by` needs, or "
-                                   "declare `invariants`");
+        outcome_caveat(
+            o, CAVEAT_NOTHING_CHECKED, "%s\n  %s%s%s",
+            progressed  ? "only progress was checked"
+            : decisions ? "there were no decisions to check"
+                        : "nothing was checked",
+            decisions ? "no node decided: propose a value, and run longer. A custom protocol must call "
+                        "`decide`, name another checker in `judged_by`, or declare `invariants`"
+                      : "nothing happened that could violate a safety property: send requests, and run "
+                        "longer. A custom protocol must make the calls that `judged_by` needs, or "
+                        "declare `invariants`",
+            needed ? ". The checkers read the attributes of a class with `durable` only if its constructor sets " : "",
+            needed ? needed : "");
 }
 
 void outcome_shared(struct outcome *o, const char *variable) {

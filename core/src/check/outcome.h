@@ -51,6 +51,7 @@ enum caveat_kind { CAVEAT_KINDS(X) CAVEAT_KIND_COUNT };
 struct outcome {
     qrt_verdict found; /* the worst that outcome_found was told */
     json_t *caveats;
+    const char *derived_for; /* the checkers of a class with `durable`, for advice; else NULL */
 };
 
 void outcome_found(struct outcome *o, qrt_verdict verdict);

@@ -25,7 +25,8 @@ static const struct {
     {"chosen", "#fff0b8", "#45401c"}, /* under a selection */
     {"term0", "#cfd4da", "#424a54"},  /* under nodes and entries, by their term */
     {"term1", "#a6d8f5", "#174f78"},  {"term2", "#f5cf7a", "#74500a"}, {"term3", "#8fdcc2", "#125c46"},
-    {"term4", "#f3b5d5", "#772b57"},  {"term5", "#f0e878", "#565610"},
+    {"term4", "#f3b5d5", "#772b57"},  {"term5", "#f0e878", "#565610"}, {"term6", "#c9b8f5", "#483585"},
+    {"term7", "#f7a58c", "#853018"},  {"term8", "#b4dc78", "#33600f"},
 };
 enum { COLOURS = sizeof colours / sizeof *colours };
 

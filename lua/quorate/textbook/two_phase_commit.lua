@@ -168,8 +168,10 @@ function TwoPhaseCommit:in_doubt(t)
    self:wait(t)
 end
 
+--- Without a record of the transaction, a participant has nothing that it could commit.
 function TwoPhaseCommit:on_outcome(_, t, outcome)
-   if (self.status[t] or "prepared") == "prepared" then
+   self.status[t] = self.status[t] or "aborted"
+   if self.status[t] == "prepared" then
       self.status[t] = outcome
       self:clear_timer(t)
    end

@@ -128,7 +128,8 @@ class TwoPhaseCommit(Figure):
         self.wait(t)
 
     def on_outcome(self, sender: int, t: str, outcome: str) -> None:
-        if self.status.get(t) in (None, "prepared"):
+        """Without a record of the transaction, a participant has nothing that it could commit."""
+        if self.status.setdefault(t, "aborted") == "prepared":
             self.status[t] = outcome
             self.clear_timer(t)
         if self.needs_ack(outcome):

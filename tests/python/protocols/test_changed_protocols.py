@@ -1,6 +1,7 @@
 """The textbook's Raft, Paxos and TwoPhaseCommit, and what the tools do for their subclasses."""
 
 import json
+import re
 import subprocess
 
 import pytest
@@ -18,7 +19,7 @@ def variant(paper, **rules):
     return type("Variant", (paper,), rules)
 
 
-def lua(source):
+def lua(source, warnings=""):
     prelude = 'local q, textbook = require "quorate", require "quorate.textbook"\n'
     prelude += (
         "local function variant(paper, own) return setmetatable(own, { __index = textbook[paper] }) end\n"
@@ -26,7 +27,7 @@ def lua(source):
     done = subprocess.run(
         ["lua5.4", "-e", prelude + source], env=lua_environment(), capture_output=True, text=True, check=False
     )
-    assert (done.returncode, done.stderr) == (0, "")
+    assert (done.returncode, done.stderr) == (0, warnings)
     return done.stdout.strip()
 
 
@@ -86,6 +87,46 @@ def test_a_transaction_says_why_it_aborted():
         c.isolate(4)
         assert c.transaction([2, 3, 4]).why == "no vote of n4 reached the coordinator n2 in time"
         c.check().assert_ok()
+
+
+@pytest.mark.parametrize("slow", ["pause", "disk"])
+def test_a_timeout_during_the_first_write_may_abort(slow):
+    with q.Cluster(TwoPhaseCommit, nodes=3, sync="150ms" if slow == "disk" else "1ms") as c:
+        waiting = c.transaction_later([1, 2, 3], coordinator=1)
+        if slow == "pause":
+            c.pause(1, at=0.00001, for_=0.5)
+        c.run(2)
+        assert waiting.result().outcome == "abort"
+        assert sum(event.kind == "vote" for event in c.trace) == 3
+        c.check().assert_ok()
+
+
+def test_an_abort_without_a_failure_is_still_violated():
+    class Sulks(TwoPhaseCommit):
+        def conclude(self, t, outcome, refuser=None):
+            super().conclude(t, "aborted", refuser)
+
+    with q.Cluster(Sulks, nodes=3) as c:
+        c.transaction([2, 3], coordinator=1)
+        assert c.check()["non-triviality"].verdict == "violated"
+
+
+def test_a_participant_that_forgets_its_yes_breaks_atomicity():
+    class Forgets(TwoPhaseCommit):
+        def on_start(self):
+            self.status = {t: status for t, status in self.status.items() if status != "prepared"}
+            super().on_start()
+
+    result = q.explore(Forgets, jobs=1)
+    assert result.properties["atomicity"] == "violated" and result.confirmed
+    source = """
+        local Forgets = variant("TwoPhaseCommit", {})
+        function Forgets:on_start()
+           for t, status in pairs(self.status) do self.status[t] = status ~= "prepared" and status or nil end
+           textbook.TwoPhaseCommit.on_start(self)
+        end
+        print(q.explore { protocol = Forgets, jobs = 1 }.properties.atomicity)"""
+    assert lua(source) == "violated"
 
 
 def test_a_class_without_durable_cannot_be_told_a_vote():
@@ -191,6 +232,35 @@ def test_the_lanes_of_paxos_have_its_ballots():
         assert all(word in c.plot_svg() for word in ("promised", "accepted", "1.n1", "decided"))
 
 
+def test_the_lanes_show_a_proposers_own_promise():
+    with q.Cluster(Paxos, nodes=3) as c:
+        c.isolate(1)
+        c.propose_later("x", node=1)
+        c.run(0.01)
+        assert ">promised 1.n1<" in c.plot_svg()
+
+
+@pytest.mark.parametrize("protocol", [TwoPhaseCommit, "2pc"])
+@pytest.mark.parametrize(("refuse", "label"), [([], "ok"), ([3], "aborted")])
+def test_the_call_of_a_transaction_has_its_outcome(protocol, refuse, label):
+    with q.Cluster(protocol, nodes=3) as c:
+        c.transaction([2, 3], coordinator=1, refuse=refuse)
+        assert re.findall(r">transaction: (\w+)<", c.plot_svg()) == [label]
+
+
+def test_eight_terms_have_eight_colours():
+    def fills(terms):
+        class Long(Raft):
+            def on_start(self):
+                self.term, self.log = 8, [[term, "x"] for term in terms]
+
+        with q.Cluster(Long, nodes=1) as c:
+            c.run(0.01)
+            return set(re.findall(r'<rect [^>]*fill="(#\w+)"', c.plot_svg()))
+
+    assert len(fills(range(1, 9))) == len(fills([1] * 8)) + 7
+
+
 # The failure names the rule.
 
 
@@ -259,6 +329,33 @@ def test_a_misspelt_rule_is_refused(name, meant):
     assert str(refusal.value).partition("; a correct call")[0] in said
 
 
+def test_a_campaign_names_the_methods_that_change_nothing():
+    class Variant(Paxos):
+        def may_grant(self, ballot):
+            return True
+
+        def on_nack(self, sender):
+            pass
+
+        def is_higher(self, ballot):
+            return ballot > self.promised
+
+        def may_promise(self, ballot):
+            return self.is_higher(ballot)
+
+    result = q.campaign(Variant, seeds=1, jobs=1)
+    assert result.unreached["methods"] == ["may_grant", "on_nack"]
+    (line,) = [line for line in str(result).splitlines() if line.startswith("methods that change no rule")]
+    assert line.endswith(": may_grant, on_nack")
+    source = """
+        local Variant = variant("Paxos", { may_grant = function() end, on_nack = function() end })
+        function Variant:is_higher(ballot) return textbook.Paxos.may_promise(self, ballot) end
+        function Variant:may_promise(ballot) return self:is_higher(ballot) end
+        print(q.campaign { protocol = Variant, seeds = 1, jobs = 1 })"""
+    assert line in lua(source).splitlines()
+    assert "methods" not in q.campaign(Paxos, seeds=1, jobs=1).unreached
+
+
 def test_a_helper_with_a_similar_name_is_allowed():
     class Helped(Raft):
         def leads(self):
@@ -283,6 +380,21 @@ def test_a_wrong_durable_is_refused(durable):
         q.Cluster(variant(Raft, durable=durable))
 
 
+def test_lua_takes_an_empty_or_misspelt_durable_as_declared():
+    source = """
+        local Own = { name = "Own", durable = { %s } }
+        function Own:init() self.promised = { 0, 0 } end
+        function Own:on_propose(value, ticket) self:reply(ticket, value) end
+        local c = q.cluster { protocol = Own, nodes = 2 }
+        c:propose("a", { node = 1 })
+        c:propose("b", { node = 2 })
+        print(c:check().verdict)"""
+    assert lua(source % "") == "violated"
+    warned = "quorate: warning: durable of Own has 'promisd', which no method uses; "
+    warned += "assign it in init, or leave it out\n"
+    assert lua(source % '"promisd"', warned) == "violated"
+
+
 # Model checking, sweeps and live nodes.
 
 
@@ -291,6 +403,33 @@ def test_the_bounds_of_the_class_prove_nothing():
     assert result.verdict == "unknown" and "run a campaign" in str(result).splitlines()[0]
     assert q.explore(TwoPhaseCommit, timeouts=1, crashes=0, jobs=1).ok
     assert lua("print(q.explore { protocol = textbook.TwoPhaseCommit, jobs = 1 }.verdict)") == "unknown"
+
+
+def test_a_check_of_liveness_takes_the_proposals_of_the_class():
+    silent = variant(Paxos, may_promise=lambda *_: False, next_round=lambda self: 1)
+    result = q.explore(silent, eventually="decided", nodes=2, crashes=0, jobs=1)
+    assert result.properties["eventually-decided"] == "violated" and "2 proposals" in str(result)
+
+
+def test_lua_shrinks_and_replays_with_named_arguments_alone():
+    source = """
+        local protocol = variant("TwoPhaseCommit", { may_commit = function() return true end })
+        local run = q.campaign { protocol = protocol, seeds = 20, fail_fast = true, jobs = 1 }.violations[1].run
+        print(q.replay(q.shrink(run, { protocol = protocol }), { protocol = protocol }):check().verdict)
+        print(pcall(q.shrink, run, "atomicity"))"""
+    verdict, refusal = lua(source).splitlines()[:2]
+    assert verdict == "violated" and "progress of shrink is a function, not a string" in refusal
+
+
+def test_a_sweep_gives_a_class_the_options_that_it_has():
+    def aborts(c):
+        return sum(event.kind == "decide" and "abort" in str(event) for event in c.trace)
+
+    over = {"protocol": ["2pc", TwoPhaseCommit, Paxos], "refuse": [0, 1]}
+    load = q.Workload(clients=1, operations=1)
+    result = q.sweep(over=over, nodes=3, seeds=1, time=0.1, jobs=1, workload=load, measure=[aborts])
+    assert [count > 0 for count in result["aborts"]] == [False, True, False, True, False, False]
+    assert re.findall(r"'refuse' does not apply to (\w+)", str(result)) == ["Paxos"]
 
 
 def test_model_checking_tries_refusals():

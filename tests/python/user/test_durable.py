@@ -169,6 +169,57 @@ def test_another_use_of_the_name_changes_nothing(durable):
     assert hashes[0] == hashes[1]
 
 
+class Arbiter(q.Node):
+    """It answers with the first value that it was given."""
+
+    durable = ("first",)
+
+    def __init__(self):
+        self.first, self.promised = None, [0, 0]
+
+    def on_propose(self, value, ticket):
+        self.first = self.first or value
+        self.reply(ticket, self.first)
+
+
+def asked_twice(**fields):
+    with q.Cluster(type("Own", (Arbiter,), fields), nodes=1) as c:
+        c.propose("a")
+        restarted(c)
+        c.propose("b")
+        return c.check()
+
+
+def test_an_empty_or_misspelt_durable_keeps_the_checks():
+    assert asked_twice().verdict == "ok"
+    assert asked_twice(durable=()).verdict == "violated"
+    for names in (("frist",), ("promised", "frist")):
+        with pytest.warns(UserWarning, match="durable of Own has 'frist', which no method uses.*'first'"):
+            assert asked_twice(durable=names).verdict == "violated"
+
+
+def test_the_verdict_names_the_attributes_that_the_checkers_lack():
+    kind = type("Own", (Arbiter,), {"__init__": lambda self: None, "first": None})
+    with q.Cluster(kind, nodes=1) as c:
+        c.propose("a")
+        check = c.check()
+    for result in (check, q.campaign(kind, seeds=1, jobs=1), q.explore(kind, proposals=["a"], jobs=1)):
+        assert "only if its constructor sets `promised` to a ballot" in str(result)
+
+
+@pytest.mark.parametrize("durable", [("orders", "mail"), ()])
+def test_a_class_that_decides_itself_may_use_the_name_otherwise(durable):
+    class Commits(q.Node):
+        judged_by = "atomic-commit"
+
+        def on_propose(self, value, ticket):
+            self.decide(1, "committed", outcome="commit")
+            self.reply(ticket, value)
+
+    with q.Cluster(type("Own", (Commits,), {"durable": durable}), nodes=1) as c:
+        assert c.propose("a").answer == b"a"
+
+
 def test_a_class_that_saves_these_attributes_itself_keeps_doing_so():
     class Own(Keeps):
         def on_start(self):

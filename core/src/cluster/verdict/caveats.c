@@ -209,6 +209,7 @@ struct outcome cluster_outcome(struct cluster *c) {
     add_blocked(c, &o);
     add_unsent(c, &o);
     add_liveness(c, &o);
+    if (protocol_declares_state(c->config.protocol)) o.derived_for = c->config.protocol->judged_by;
     outcome_properties(&o, &c->judged.verdicts);
     caveat_of_breach(c, cluster_breach(c), &o);
     program_disks_caveats(c, &o);

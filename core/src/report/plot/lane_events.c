@@ -330,7 +330,8 @@ static void read_transaction(struct lane_reader *r, struct followed *n, uint64_t
     if (!n->role) enter_state(r, n, transaction_state(r, shown.transaction, shown.state));
 }
 
-/* A proposer's promise to itself is left out. Its acceptance is a mark, as is any answer in a decided instance. */
+/* A proposer's promise to itself is left out, unless nothing else shows its ballot. Its acceptance is a mark, as is any
+ * answer in a decided instance. */
 static void read_ballot(struct lane_reader *r, struct followed *n, const qrt_event *e) {
     static const char *const names[] = {"", "prepares", "promised", "proposes", "accepted", "refused"};
     if (!e->detail || e->detail > QRT_BALLOT_REFUSE) return;
@@ -342,7 +343,7 @@ static void read_ballot(struct lane_reader *r, struct followed *n, const qrt_eve
     if (e->detail == QRT_BALLOT_ACCEPTED ||
         (e->detail == QRT_BALLOT_PROMISE && !e->link)) /* a later promise must not hide the accepted value */
         n->answer = (struct written){state, e->index};
-    if (e->detail == QRT_BALLOT_PROMISE && e->peer == e->node) return;
+    if (e->detail == QRT_BALLOT_PROMISE && e->peer == e->node && (n->ballot || !r->protocol->user)) return;
     if (e->detail == QRT_BALLOT_REFUSE || (!asks && (e->term == n->ballot || (e->index && e->index == n->decided))))
         return add_mark(r, n, names[e->detail], names[e->detail], ballot);
     n->ballot = asks ? e->term : 0;

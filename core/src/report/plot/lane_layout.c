@@ -198,6 +198,10 @@ static bool has_lost(const struct protocol *p, const struct history_operation *o
            !bytes_equal(op->result, op->value);
 }
 
+static bool has_aborted(const struct history_operation *op) {
+    return op->function == HISTORY_PROPOSE && op->outcome == HISTORY_OK && bytes_equal(op->result, bytes_text("abort"));
+}
+
 static void put_operations(struct sheet_of_lanes *s) {
     const struct history *h = s->source->history;
     const struct protocol *protocol = s->source->cast.protocol;
@@ -210,9 +214,9 @@ static void put_operations(struct sheet_of_lanes *s) {
                                   lane_kind(s->words, "operation", "operation", false));
         const char *name = op->function == HISTORY_PROPOSE ? proposal : history_function_name(op->function);
         if (p.start > s->axis->to || p.end < s->axis->from || (s->story && story_has(op))) continue;
-        p.says[0] = lane_text(s->words, "%s%s%s: %s", name, op->key.size ? " " : "", face_value(op->key).text,
-                              ending_names[ending_of(op)]);
-        p.says[1] = p.says[2] = lane_text(s->words, "%s: %s", name, ending_names[ending_of(op)]);
+        const char *ending = transacts && has_aborted(op) ? "aborted" : ending_names[ending_of(op)];
+        p.says[0] = lane_text(s->words, "%s%s%s: %s", name, op->key.size ? " " : "", face_value(op->key).text, ending);
+        p.says[1] = p.says[2] = lane_text(s->words, "%s: %s", name, ending);
         if (has_lost(protocol, op)) {
             p.says[0] = lane_text(s->words, "%s: another value was chosen", name);
             p.says[1] = p.says[2] = lane_text(s->words, "%s: not chosen", name);

@@ -17,6 +17,7 @@
 #include "user/rules.h"
 
 enum { GRID_NODES = 9, GRID_ENTRIES = 256, GRIDS_MAX = 8, GRID_COLUMNS = 16 };
+enum { TERM_COLOURS = 8 }; /* of look.c */
 enum { CELL_WIDTH = 44, CELL_HEIGHT = 36, GRID_MARGIN = 30, GRID_NAMES = 34, GRID_REMARKS = 52, GRID_LEAST = 222 };
 
 struct grid_entry {
@@ -257,7 +258,7 @@ static const char *entry_value(struct logs *l, const struct grid_entry *entry) {
 static void draw_entry(struct logs *l, const struct grid *g, const struct grid_entry *entry, double x, double y) {
     const struct protocol *p = l->source->cast.protocol;
     const char *value = entry_value(l, entry), *term = lane_text(l->words, "%s", face_term(p, entry->term).text);
-    uint64_t hue = (entry->term + (entry->term >> 16) + 4) % 5 + 1;
+    uint64_t hue = (entry->term + (entry->term >> 16) + TERM_COLOURS - 1) % TERM_COLOURS + 1;
     double middle = x + (CELL_WIDTH - 4) / 2.0;
     grid_box(l, x, y, CELL_WIDTH - 4, CELL_HEIGHT - 4, lane_text(l->words, "term%" PRIu64, hue),
              entry->commit && entry->commit < g->number);

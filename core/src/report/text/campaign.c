@@ -86,7 +86,7 @@ static void write_unreached(struct sheet *s, const json_t *unreached, const char
     json_t *name;
     json_array_foreach(json_object_get(unreached, list), i, name)
         buffer_printf(&names, "%s%s", i ? ", " : "", text_of(name));
-    if (names.size) sheet_line(s, "%s that no seed reached: %s", what, buffer_text(&names));
+    if (names.size) sheet_line(s, "%s: %s", what, buffer_text(&names));
     buffer_free(&names);
 }
 
@@ -151,6 +151,8 @@ void write_campaign(struct sheet *s, const json_t *r) {
     write_caveats(s, outcome, "property-unknown history-unknown never-reached timer-not-outlasted");
     json_decref(outcome);
     write_remarks(s, r, "warnings");
+    write_unreached(s, json_object_get(r, "unreached"), "methods",
+                    "methods that change no rule, as they override nothing and no code of the protocol uses them");
     if (has(r, "remark")) sheet_line(s, "%s", text_at(r, "remark"));
     if (!has(r, "violations") && !has(r, "stuck")) write_crash_points(s, json_object_get(r, "crash_points"));
     write_remarks(s, r, "saved");
@@ -160,8 +162,8 @@ void write_campaign(struct sheet *s, const json_t *r) {
                    has(r, "next") ? text_at(r, "next") : "q.replay(q.shrink(run)), with the `run` of such a seed");
     sheet_gap(s);
     write_totals(s, r);
-    write_unreached(s, json_object_get(r, "unreached"), "handlers", "handlers");
-    write_unreached(s, r, "unreached_names", "kinds of messages");
+    write_unreached(s, json_object_get(r, "unreached"), "handlers", "handlers that no seed reached");
+    write_unreached(s, r, "unreached_names", "kinds of messages that no seed reached");
     write_time_scales(s, json_object_get(r, "time_scales"));
     if (!has(r, "violations") && !has(r, "stuck")) write_fault_kinds(s, json_object_get(r, "faults"));
     sheet_line(s, "%lld seed(s), %lld event(s)", whole_at(r, "seeds"), whole_at(r, "events"));

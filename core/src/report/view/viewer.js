@@ -390,7 +390,7 @@ function view(element, model, from, back) {
   function entries(n, nodes, logs) {
     const state = nodes.get(n) || [], of = field => Number(run.texts[state[run.fields.indexOf(field)] || 0] || 0);
     const last = of('last'), commit = of('commit'), log = (logs.get(n) || []).slice(-6);
-    return log.map((term, i) => html('span', {class: `term${Number(term) % 6}${last - log.length + 1 + i <= commit ? ' done' : ''}`, title: `entry ${last - log.length + 1 + i}`}, term));
+    return log.map((term, i) => html('span', {class: `term${(Number(term) - 1) % 8 + 1}${last - log.length + 1 + i <= commit ? ' done' : ''}`, title: `entry ${last - log.length + 1 + i}`}, term));
   }
 
   /* The overview strip: the whole run, the part that is shown, and the current step. */

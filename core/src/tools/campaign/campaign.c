@@ -825,6 +825,7 @@ static void add_properties(const struct campaign *c, const json_t *root, struct 
         always_lacks = always_lacks || t->lacking == c->seeds;
     }
     if (c->seeds && none_known && (only_lacks || always_lacks)) outcome_found(o, QRT_VERDICT_UNKNOWN);
+    if (protocol_declares_state(c->asked.request.protocol)) o->derived_for = c->asked.request.protocol->judged_by;
     if (!c->asked.grade) outcome_properties(o, &all); /* a grade counts its properties itself */
     verdicts_free(&all);
 }
@@ -895,6 +896,8 @@ const char *campaign_report(struct campaign *c) {
     if (json_is_true(json_object_get(root, "ok")) && can_be_searched(c)) put_bool(root, "searchable", true);
     json_object_set_new(root, "not_judged", left_out);
     json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
+    json_t *unused = json_object_get(json_object_get(c->asked.root, "reach"), "methods");
+    if (json_array_size(unused)) json_object_set(json_object_get(root, "unreached"), "methods", unused);
     json_object_set_new(root, "unreached_names", reached_names(&c->asked.reach));
     add_build(root);
     if (c->asked.grade) grade_reached(c->asked.grade, root);

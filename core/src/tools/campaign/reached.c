@@ -36,6 +36,7 @@ static qrt_status read_names(const struct reading *r, const char *field, json_t 
 static const struct option_spec fields[] = {
     {"messages", OPTION_LIST, .read = read_names, .help = "the kinds of messages that the code names"},
     {"handlers", OPTION_LIST, .read = read_names, .help = "the handlers that it defines"},
+    {"methods", OPTION_LIST, .help = "those that override no rule of its paper, and that its code never names"},
     {0},
 };
 /* clang-format on */

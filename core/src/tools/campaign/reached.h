@@ -1,7 +1,8 @@
 /* Which handlers and kinds of messages the seeds of a campaign have reached. A built-in protocol has a table of its
  * messages. Of a user's protocol the binding names what it finds in the code, in the campaign's field "reach":
  * {"handlers": ["on_timer", "on_vote"], "messages": ["vote"]}. A handler that Quorate does not call itself is reached
- * with the message or timer of its name. */
+ * with the message or timer of its name. "methods" are those of a changed paper that override nothing, and that none of
+ * its code names. No seed reaches them. */
 #pragma once
 
 #include <jansson.h>

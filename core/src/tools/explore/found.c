@@ -123,6 +123,7 @@ static struct extent extent_of(const struct wanted *w, const struct search *s, c
     return (struct extent){.end = s->end,
                            .cut = cuts_of(w, s) | (pop ? CUT_POPS : 0u),
                            .pop = pop,
+                           .derived_for = protocol_declares_state(w->protocol) ? w->protocol->judged_by : NULL,
                            .grown = w->bounds.grows,
                            .class_bounds = w->class_bounds,
                            .floats = w->own && own_sampled_draws(w->own),

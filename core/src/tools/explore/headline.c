@@ -121,7 +121,7 @@ static void say_complete(const struct extent *e, const char *shown, struct buffe
 
 static struct outcome outcome_of_search(const struct extent *e, const struct verdicts *v, const struct left_out *list,
                                         size_t count) {
-    struct outcome o = {0};
+    struct outcome o = {.derived_for = e->derived_for};
     if (e->end == SEARCH_VIOLATED) {
         outcome_found(&o, QRT_VERDICT_VIOLATED);
     } else if (e->end != SEARCH_COMPLETE) { /* every property that is not violated is unknown for this reason */

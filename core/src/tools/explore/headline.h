@@ -17,6 +17,7 @@ struct extent {
     uint32_t tried;                              /* no run of up to that many steps violates a property */
     const char *shown, *open;                    /* of a search of progress: eventually_goal; else NULL */
     const char *pop;                             /* the remedy for CUT_POPS */
+    const char *derived_for;                     /* see struct outcome */
     bool grown;                                  /* the bounds have grown, so `tried` holds only for some of them */
     bool class_bounds;                           /* the user has not chosen the bounds, which may be too small */
     bool floats;                                 /* a step has drawn a float, which no search can try whole */

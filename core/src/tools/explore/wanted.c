@@ -322,11 +322,16 @@ static qrt_status read_options(struct wanted *w, json_t *given) {
     return s || !w->protocol->fits ? s : w->protocol->fits(w->options, (uint16_t)w->nodes, w->e);
 }
 
-/* Growing bounds and a check of liveness have their own defaults. */
+/* Growing bounds have their own defaults. So has a check of liveness, but it needs proposals. */
 static void take_class_bounds(struct wanted *w) {
     const char *name;
     json_t *value;
-    if (has(w->root, "grow") || has(w->root, "eventually")) return;
+    if (has(w->root, "grow")) return;
+    if (has(w->root, "eventually")) {
+        value = json_object_get(json_object_get(w->root, "bounds"), "proposals");
+        if (value && !has(w->root, "proposals")) json_object_set(w->root, "proposals", value);
+        return;
+    }
     w->class_bounds = has(w->root, "bounds");
     json_object_foreach(json_object_get(w->root, "bounds"), name, value) {
         const json_t *given = json_object_get(w->root, name);

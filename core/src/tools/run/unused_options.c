@@ -32,22 +32,21 @@ bool unused_options_find(const struct unused_options *d, json_t *given) {
     return false;
 }
 
-/* A protocol that is not built in has the options of every cluster. */
-static bool lacks(const char *protocol, const char *name, const char *value) {
-    const struct protocol *p = protocol_find(protocol);
+/* A user's protocol has the options of every cluster. NULL stands for one that has no others. */
+static bool lacks(const struct protocol *p, const char *name, const char *value) {
     struct error e = {0};
     if (!option_find(&cluster_option_table, name)) return !p || !option_find(&p->options, name);
-    if (!p) return false;
+    if (!p || p->user) return false;
     const qrt_option alone[] = {{"check", "false"}, {name, value}};
-    cluster_free(cluster_configured(protocol, alone, 2, NULL, &(struct cluster_extras){0}, &e));
+    cluster_free(cluster_configured(p->name, alone, 2, NULL, &(struct cluster_extras){0}, &e));
     return e.status == QRT_EUNSUPPORTED || e.status == QRT_ENOTFOUND;
 }
 
-bool option_is_for_others(const char *protocol, const json_t *others, const char *name, const char *value) {
-    if (json_array_size(others) < 2 || !lacks(protocol, name, value)) return false;
+bool option_is_for_others(const struct protocol *p, const json_t *others, const char *name, const char *value) {
+    if (json_array_size(others) < 2 || !lacks(p, name, value)) return false;
     for (size_t i = 0; i < json_array_size(others); i++) {
-        const char *other = text_of(json_array_get(others, i));
-        if (protocol_find(other) && !lacks(other, name, value)) return true;
+        const struct protocol *other = protocol_find(text_of(json_array_get(others, i)));
+        if (other && !lacks(other, name, value)) return true;
     }
     return false;
 }

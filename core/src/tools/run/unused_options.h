@@ -19,7 +19,7 @@ struct unused_options {
 bool unused_options_find(const struct unused_options *d, json_t *given);
 
 /* Where several protocols run side by side, an option goes to those that have it. True: this protocol lacks it, and one
- * of the others, a list of names, has it. */
-bool option_is_for_others(const char *protocol, const json_t *others, const char *name, const char *value);
+ * of the others, a list of names, has it. p may be NULL if it is not known. */
+bool option_is_for_others(const struct protocol *p, const json_t *others, const char *name, const char *value);
 /* Adds a note that says so, unless the list has it already. */
 void option_note_left_out(json_t *notes, const char *protocol, const char *name);

@@ -93,7 +93,7 @@ static void leave_out_foreign(struct wanted *w, json_t *options) {
     json_t *value;
     void *next;
     json_object_foreach_safe(options, next, name, value) {
-        if (!option_is_for_others(w->protocol, w->among, name, text_of(value))) continue;
+        if (!option_is_for_others(protocol_find(w->protocol), w->among, name, text_of(value))) continue;
         option_note_left_out(w->notes, "this protocol", name);
         json_object_del(options, name);
     }

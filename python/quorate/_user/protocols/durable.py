@@ -25,18 +25,21 @@ def durable_of(kind: type[Node], words: Collection[str]) -> list[str] | None:
             )
         return None
     unknown = [name for name in names if name not in words and not hasattr(kind, name)]
-    if issubclass(kind, Figure):
-        if unknown:
-            meant = hint(unknown[0], sorted(words)) or "; assign it in __init__, or leave it out"
-            raise WrongTypeError(
-                f"durable of {kind.__name__} has {unknown[0]!r}, which no method uses{meant}"
-            )
-        return list(names)
-    if len(unknown) == len(names):  # they are no attributes
-        return None
-    if "persist" in words and "durable" not in words:
-        warn(f"{kind.__name__} calls persist(), so Quorate does not save its `durable`; use one of the two")
-    return None if "persist" in words else list(names)
+    if not issubclass(kind, Figure):
+        if len(unknown) == len(names) and any(word in words for word in ("durable", "persist", "decide")):
+            return None  # they are no attributes, and the class does not rely on them
+        if "persist" in words:
+            if "durable" not in words:
+                title = kind.__name__
+                warn(f"{title} calls persist(), so Quorate does not save its `durable`; use one of the two")
+            return None
+    for name in unknown:
+        meant = hint(name, sorted(words)) or "; assign it in __init__, or leave it out"
+        why = f"durable of {kind.__name__} has {name!r}, which no method uses{meant}"
+        if issubclass(kind, Figure):
+            raise WrongTypeError(why)
+        warn(why)
+    return list(names)
 
 
 def read(node: Node, wanted: bytes) -> bytes:

@@ -98,18 +98,31 @@ def _used_by(code: CodeType) -> Iterator[str]:
                 yield from (one, "on_" + one)
 
 
+def _additions(kind: type[Node]) -> list[str]:
+    return [name for name in dir(kind) if not name.startswith("_") and not hasattr(paper_of(kind), name)]
+
+
+def _is_used(kind: type[Node], name: str, functions: list[FunctionType]) -> bool:
+    own = inspect.getattr_static(kind, name)
+    return any(
+        name in _used_by(one.__code__) for one in functions if one is not getattr(own, "__wrapped__", own)
+    )
+
+
+def unused_methods(kind: type[Node], functions: list[FunctionType]) -> list[str]:
+    """The methods that override nothing, and that none of the other functions uses."""
+    methods = [name for name in _additions(kind) if inspect.isfunction(getattr(kind, name))]
+    return [name for name in methods if not _is_used(kind, name, functions)]
+
+
 def refuse_misspelt_rules(kind: type[Node], functions: Callable[[], list[FunctionType]]) -> None:
     """Refuses a near miss of a rule or a setting that none of the other functions uses."""
     paper = paper_of(kind)
     known = [name for name in vars(paper) if not name.startswith("_")]
-    for name in dir(kind):
-        own = inspect.getattr_static(kind, name)
-        if name.startswith("_") or hasattr(paper, name):
-            continue
+    for name in _additions(kind):
         rules = " ".join(
             one for one in known if callable(getattr(paper, one)) == callable(getattr(kind, name))
         )
         why = text_at(lib.qrt_misspelt_rule(encode(kind.__name__), encode(name), encode(rules)))
-        others = [one for one in functions() if one is not getattr(own, "__wrapped__", own)] if why else []
-        if why and not any(name in _used_by(one.__code__) for one in others):
+        if why and not _is_used(kind, name, functions()):
             raise WrongTypeError(why)

@@ -10,7 +10,11 @@ from functools import lru_cache
 from types import CodeType
 from typing import Any
 
+from quorate._user.properties.compiled import unwrapped
+from quorate._user.properties.specification import claims_of
+from quorate._user.protocols.figure import Figure, unused_methods
 from quorate._user.protocols.node import Node
+from quorate._user.sharing.shared_code import Shared
 
 _HANDLERS = ("on_message", "on_timer", "on_propose", "on_opinion")
 _SENDS = {"send": 1, "send_all": 0}  # the place of the message among the arguments
@@ -29,7 +33,10 @@ def reachable(kind: type[Node], operations: list[str]) -> dict[str, list[str]]:
     handlers = [name for name in _HANDLERS if name in methods] + [f"on_{name}" for name in operations]
     if any(name[3:] in sent for name in own):
         handlers += sorted(name for name in own if name[3:] in sent or name not in mentioned)
-    return {"handlers": handlers, "messages": sorted(sent)}
+    unused = unused_methods(kind, Shared([kind]).functions()) if issubclass(kind, Figure) else []
+    claims = [unwrapped(claim.function) for claim in claims_of(kind)]
+    idle = [name for name in unused if name not in handlers and getattr(kind, name) not in claims]
+    return {"handlers": handlers, "messages": sorted(sent)} | ({"methods": idle} if idle else {})
 
 
 def _methods(kind: type[Node]) -> dict[str, CodeType]:
