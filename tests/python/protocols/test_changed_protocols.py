@@ -240,6 +240,23 @@ def test_the_lanes_show_a_proposers_own_promise():
         assert ">promised 1.n1<" in c.plot_svg()
 
 
+def test_an_acceptance_that_is_soon_replaced_has_a_label():
+    with q.Cluster(Paxos, nodes=3) as c:
+        c.hold()
+        c.propose_later("a", node=1)
+        c.run(0.001)
+        for link in [(1, 2), (2, 1)]:
+            c.deliver(link=link)
+        c.propose_later("b", node=3)
+        c.run(0.004)
+        c.deliver(link=(3, 1))
+        c.deliver(link=(1, 2))
+        c.deliver(link=(3, 2))
+        c.run(0.001)
+        assert c.node(2).accepted == [[1, 1], "a"] and c.node(2).promised == [1, 3]
+        assert c.plot_svg().count(">accepted 1.n1") == 2  # of n1 and n2
+
+
 @pytest.mark.parametrize("protocol", [TwoPhaseCommit, "2pc"])
 @pytest.mark.parametrize(("refuse", "label"), [([], "ok"), ([3], "aborted")])
 def test_the_call_of_a_transaction_has_its_outcome(protocol, refuse, label):
@@ -414,7 +431,8 @@ def test_a_check_of_liveness_takes_the_proposals_of_the_class():
 def test_lua_shrinks_and_replays_with_named_arguments_alone():
     source = """
         local protocol = variant("TwoPhaseCommit", { may_commit = function() return true end })
-        local run = q.campaign { protocol = protocol, seeds = 20, fail_fast = true, jobs = 1 }.violations[1].run
+        local found = q.campaign { protocol = protocol, seeds = 20, fail_fast = true, jobs = 1 }
+        local run = found.violations[1].run
         print(q.replay(q.shrink(run, { protocol = protocol }), { protocol = protocol }):check().verdict)
         print(pcall(q.shrink, run, "atomicity"))"""
     verdict, refusal = lua(source).splitlines()[:2]

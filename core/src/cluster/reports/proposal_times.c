@@ -9,7 +9,8 @@ struct timed {
 
 static struct timed timed_of(const struct cluster *c, const struct proposal *p, const struct ticket *t,
                              struct bytes answer) {
-    bool aborted = face_of(c->config.protocol)->transacts && bytes_equal(answer, bytes_text("abort"));
+    bool transacts = face_of(c->config.protocol)->transacts || protocol_class_transacts(c->config.protocol);
+    bool aborted = transacts && bytes_equal(answer, bytes_text("abort"));
     bool lost = face_of(c->config.protocol)->instances && t->done && !t->status && p->data &&
                 !bytes_equal(answer, blob_bytes(p->data));
     return (struct timed){p->made, t->answered > p->made ? t->answered : p->made,

@@ -198,10 +198,6 @@ static bool has_lost(const struct protocol *p, const struct history_operation *o
            !bytes_equal(op->result, op->value);
 }
 
-static bool has_aborted(const struct history_operation *op) {
-    return op->function == HISTORY_PROPOSE && op->outcome == HISTORY_OK && bytes_equal(op->result, bytes_text("abort"));
-}
-
 static void put_operations(struct sheet_of_lanes *s) {
     const struct history *h = s->source->history;
     const struct protocol *protocol = s->source->cast.protocol;
@@ -214,9 +210,9 @@ static void put_operations(struct sheet_of_lanes *s) {
                                   lane_kind(s->words, "operation", "operation", false));
         const char *name = op->function == HISTORY_PROPOSE ? proposal : history_function_name(op->function);
         if (p.start > s->axis->to || p.end < s->axis->from || (s->story && story_has(op))) continue;
-        const char *ending = transacts && has_aborted(op) ? "aborted" : ending_names[ending_of(op)];
-        p.says[0] = lane_text(s->words, "%s%s%s: %s", name, op->key.size ? " " : "", face_value(op->key).text, ending);
-        p.says[1] = p.says[2] = lane_text(s->words, "%s: %s", name, ending);
+        p.says[0] = lane_text(s->words, "%s%s%s: %s", name, op->key.size ? " " : "", face_value(op->key).text,
+                              ending_names[ending_of(op)]);
+        p.says[1] = p.says[2] = lane_text(s->words, "%s: %s", name, ending_names[ending_of(op)]);
         if (has_lost(protocol, op)) {
             p.says[0] = lane_text(s->words, "%s: another value was chosen", name);
             p.says[1] = p.says[2] = lane_text(s->words, "%s: not chosen", name);
@@ -362,6 +358,20 @@ static void put_sides(struct sheet_of_lanes *s, uint16_t node, const struct inte
     }
 }
 
+/* An acceptance may choose a value. So if a lane has few states, one that is too short for a label is also a mark. */
+static void mark_short_acceptances(struct sheet_of_lanes *s, struct lane *l) {
+    for (size_t i = 0; i < l->states.count && l->states.count <= 2 * FEW && !l->crowded; i++) {
+        const struct piece *p = &l->states.items[i];
+        if (strcmp(p->kind->name, "accepted") || !p->says[2]) continue;
+        double left = warp_place(&s->warp, p->start), right = state_right(s, &l->states, i) - 1;
+        if (label_place((struct room){left, right, left, right}, label_width(p->says[2], SMALL_SIZE), p->kind) >= 0)
+            continue;
+        const struct piece_kind *kind = lane_kind(s->words, "accepted", "accepted", true);
+        pieces_add(&l->marks, (struct piece){p->start, p->start, kind, {p->says[1], p->says[2]}});
+        sort_stable(l->marks.items, l->marks.count, sizeof *l->marks.items, by_piece_start);
+    }
+}
+
 static void put_node(struct sheet_of_lanes *s, struct lane *l, const struct intervals *faults, size_t rows) {
     put_row(s, s->y + s->lane_height / 2, rpc_node_name(s->source->names, l->node).text, true);
     note_lane(s, l->node, s->lane_height);
@@ -371,6 +381,7 @@ static void put_node(struct sheet_of_lanes *s, struct lane *l, const struct inte
         describe_shape(s, put_mark(s, warp_place(&s->warp, p->start), s->y, p->kind), l->node, p);
         add_to_legend(s, p->kind);
     }
+    mark_short_acceptances(s, l);
     put_marks(s, l);
     s->y += s->lane_height + 3;
     put_suspicions(s, l, rows);
