@@ -428,6 +428,11 @@ def test_a_check_of_liveness_takes_the_proposals_of_the_class():
     assert result.properties["eventually-decided"] == "violated" and "2 proposals" in str(result)
 
 
+def test_endless_terms_are_not_blamed_on_duplicates():
+    with pytest.raises(q.UnsupportedError, match=r"times out.*Bound what its timeouts count"):
+        q.explore(variant(Raft, elects=lambda *_: False), nodes=1, eventually="decided", inputs=5, jobs=1)
+
+
 def test_lua_shrinks_and_replays_with_named_arguments_alone():
     source = """
         local protocol = variant("TwoPhaseCommit", { may_commit = function() return true end })

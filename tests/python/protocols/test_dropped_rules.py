@@ -13,7 +13,7 @@ SECTIONS = dict(zip((Raft, Paxos, TwoPhaseCommit), GUIDE.split("\n### ")[1:], st
 ROWS = [
     (paper, rule, harm, bool(by_hand))
     for paper, text in SECTIONS.items()
-    for rule, harm, by_hand in re.findall(r"^\| (`.*?) \|.*\| `([\w-]+)`(, with a schedule)? \|$", text, re.M)
+    for rule, harm, by_hand in re.findall(r"^\| (`.*?) \|.*\| `([\w-]+)`(, with .*)? \|$", text, re.M)
 ]
 
 
@@ -100,6 +100,13 @@ def an_old_ballot_after_a_newer_one(kind):
     ask(c, "prepare", "promise", 1, 3)
     ask(c, "accept", "accepted", 1, 3)
     return c.check()
+
+
+@pytest.mark.slow
+def test_the_search_in_the_table_shows_the_harm():
+    (call,) = re.findall(r", with `(q\.explore.*)` \|$", GUIDE, re.M)
+    result = eval(call, {"q": q, "Variant": without(Paxos, "`on_accept`")})
+    assert result.properties["agreement"] == "violated" and result.confirmed
 
 
 SCHEDULES = {

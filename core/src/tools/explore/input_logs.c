@@ -306,9 +306,11 @@ static void refuse_length(struct input_logs *l, uint32_t trial) {
     text_format(
         why, sizeof why,
         "reaches yet another new state, after %u of them in a row, so it seems that the search would never end. "
-        "Let a repeated message change nothing, or set duplicates to 0 or 1; and bound what is counted. If it "
-        "does end, raise `inputs`",
-        l->length_max);
+        "%s. If it does end, raise `inputs`",
+        l->length_max,
+        l->trials[trial].input.kind == EVENT_TIMER
+            ? "Bound what its timeouts count, such as a term, or run a campaign"
+            : "Let a repeated message change nothing, or set duplicates to 0 or 1; and bound what is counted");
     refuse(l, &l->trials[trial], why);
 }
 
