@@ -229,11 +229,13 @@ class Second(NewSum):
 
 
 @pytest.mark.long  # it starts two interpreters
-def test_a_folder_opens_with_a_higher_version_and_not_with_a_lower_one(tmp_path):
-    for machine, total in ((Sum, b"5"), (Second, b"10")):
-        with opened(tmp_path, machine=machine, **ALONE) as c:
-            assert c.client().call("5") == total
-    assert "machine=Sum 2" in refusal(tmp_path, q.ArgumentError, machine=Sum, **ALONE)
+@pytest.mark.parametrize(("first", "other"), [(Sum, Second), (Second, Sum)])
+def test_a_folder_opens_with_no_other_version_because_nothing_would_migrate_it(tmp_path, first, other):
+    with opened(tmp_path, machine=first, **ALONE) as c:
+        assert c.client().call("5") == b"5"
+    assert "use the old `version`" in refusal(tmp_path, q.ArgumentError, machine=other, **ALONE)
+    with opened(tmp_path, machine=first, **ALONE) as c:
+        assert c.client().call("5") == b"10"
 
 
 @pytest.mark.slow
