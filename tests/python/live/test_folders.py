@@ -1,7 +1,9 @@
 """A data folder knows what it was made with. A start that contradicts it is refused, and changes no byte."""
 
+import contextlib
 import hashlib
 import random
+import re
 import shutil
 import subprocess
 import warnings
@@ -463,11 +465,49 @@ def test_a_node_of_a_copy_that_has_run_apart_is_refused(tmp_path):
         assert "copies" in refusal(ours, q.ForeignError)
         shutil.rmtree(ours / "n1")
     (tmp_path / "n1").rename(ours / "n1")
-    shutil.copy(ours / "made-with", tmp_path / "earlier")
+    earlier = (ours / "made-with").read_text()
     opened(ours).close()
-    shutil.copy(tmp_path / "earlier", ours / "n2" / "made-with")  # a kill came before this copy
+    (ours / "n2" / "made-with").write_text(earlier)  # a kill came before this copy, and so before the next stamp
+    stamp = re.compile(r"^stamp = .*$", re.MULTILINE)
+    (ours / "made-with").write_text(stamp.sub(stamp.findall(earlier)[0], (ours / "made-with").read_text()))
     with opened(ours) as c:
         assert c.client().get("a") == "2"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("while_open", [False, True])
+@pytest.mark.parametrize("transport", ["inproc", "ipc"])
+def test_an_old_copy_of_a_node_is_refused(tmp_path, transport, while_open):
+    folder, old = tmp_path / "data", tmp_path / "old"
+    fill(folder, "1")
+    shutil.copytree(folder, tmp_path / "backup")
+    with opened(folder, transport=transport) as c:
+        c.crash(3)
+        shutil.copytree((folder if while_open else tmp_path / "backup") / "n3", old)
+        c.restart(3)
+        c.client().put("a", "2")
+    shutil.rmtree(folder / "n3")
+    old.rename(folder / "n3")
+    assert "n3 is an old copy" in refusal(folder, q.ForeignError, transport=transport)
+    shutil.rmtree(folder / "n3")
+    for data, value in ((folder, "2"), (tmp_path / "backup", "1")):
+        with opened(data, transport=transport) as c:
+            assert c.client().get("a") == value
+
+
+@pytest.mark.slow
+def test_an_old_copy_is_refused_at_a_restart_and_stays_old(tmp_path):
+    folder, old = tmp_path / "data", tmp_path / "old"
+    fill(folder, "1")
+    shutil.copytree(folder / "n3", old)
+    with opened(folder, transport="ipc") as c:
+        c.crash(3)
+        shutil.rmtree(folder / "n3")
+        old.rename(folder / "n3")
+        with contextlib.suppress(q.QuorateError):
+            c.restart(3)
+        assert eventually(lambda: "old copy" in (c.node(3).why_down or ""))
+    assert "n3 is an old copy" in refusal(folder, q.ForeignError)
 
 
 @pytest.mark.slow

@@ -3,7 +3,8 @@
  *   made-with     the fixed options (runtime/fixed_options.h), the numbers of nodes and founders, an identity that
  *                 was drawn when the folder was made, and a mark that was drawn at each of its last starts. Two copies
  *                 of a folder have the same identity; their marks show that each has gone its own way
- *   n1/made-with  a copy in each node's folder. It shows whose data that is, and replaces a lost original
+ *   n1/made-with  a copy in each node's folder. It shows whose data that is, and replaces a lost original. Its stamp
+ *                 grows at each start and close, so a lower stamp than the original's shows an old copy of the folder
  *   founders      the number of initial members, if members may change. The logs hold only the changes, and a node that
  *                 assumed other initial members could be elected without the latest entries
  *   added         a line for each node that was added. Such a node starts with the cluster even if its folder is gone:
@@ -11,7 +12,8 @@
  *
  * Invariants
  *  1. Nothing is written before all checks have passed.
- *  2. A node's folder gets its copy before it gets data, unless made-with says `adopted`. */
+ *  2. A node's folder gets its copy before it gets data, unless made-with says `adopted`.
+ *  3. The original gets a stamp only after every node with data has got it. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -34,6 +36,7 @@
 #define FORMER "former" /* the identity before a start that found no data, which may only have been away */
 #define STARTS "starts" /* how many there were */
 #define MARKS "marks"   /* the newest first */
+#define STAMP "stamp"
 #define MARK_DIGITS 6
 #define MARKS_KEPT 32
 #define ADOPTED "adopted"   /* an earlier release made the folder, so a node's own data may lack the copy */
@@ -227,6 +230,20 @@ static qrt_status check_identity(const struct live *l, const struct fixed_option
                      its ? "" : "; if an earlier release wrote it for this cluster, copy that file into it");
 }
 
+/* A node on an old copy of its folder would have forgotten its votes and acknowledgements. */
+static qrt_status check_stamp(const struct live *l, const struct fixed_options *cluster, unsigned node,
+                              struct error *e) {
+    struct fixed_options copy = {0};
+    if (!has_data(l, node)) return QRT_OK;
+    read_keys(l, node, &copy);
+    if (!fixed_options_value(&copy, IDENTITY) || number_at(&copy, STAMP, 0) >= number_at(cluster, STAMP, 0))
+        return QRT_OK;
+    return error_set(e, QRT_EFOREIGN,
+                     "%.120s is an old copy, and may lack acknowledged writes: put the latest one there, or move it "
+                     "away. To return to a backup, restore all of %.120s",
+                     path_of(l, node, "").text, l->config.options.data);
+}
+
 struct log_end {
     bool votes; /* at once: the node's data is sound, and it does not have to catch up */
     uint64_t term, index;
@@ -373,6 +390,7 @@ static qrt_status folder_settings_check(struct live *l, struct error *e) {
     read_record(l, &r);
     if (!r.last) return check_unused(l, e);
     for (unsigned i = 1; i <= r.last && !status; i++) status = check_identity(l, &r.keys, r.source, i, e);
+    for (unsigned i = 1; i <= r.last && !status && !r.source; i++) status = check_stamp(l, &r.keys, i, e);
     if (!status) status = check_options(l, &r.keys, e);
     if (!status) status = check_members(l, &r, e);
     for (uint16_t i = 1; i <= live_there(l) && !status; i++) status = check_data(l, &r.keys, i, e);
@@ -430,6 +448,7 @@ static void print_record(const struct live *l, const struct record *r, struct bu
     if (fixed_options_value(was, ADOPTED) || (r->last && !fixed_options_value(was, IDENTITY)))
         fixed_options_add(&t, ADOPTED, "true", 0);
     add_start(&t, was);
+    add_number(&t, STAMP, number_at(was, STAMP, 0));
     add_former(l, r, &t);
     add_identity(&t, fixed_options_value(was, IDENTITY));
     fixed_options_print(&t, out);
@@ -442,6 +461,35 @@ static qrt_status save_founders(const struct live *l, struct error *e) {
     if (!saved) error_set(e, QRT_EIO, "%s cannot be written: %s", path_of(l, 0, FOUNDERS).text, strerror(errno));
     buffer_free(&text);
     return saved ? QRT_OK : QRT_EIO;
+}
+
+/* Prints keys that were read from a record. */
+static void print_again(struct fixed_options *t, struct buffer *out) {
+    char shards[32];
+    text_format(shards, sizeof shards, "%s" SHARDS_FORMAT, fixed_options_value(t, "shards"));
+    if (number_at(t, "shards", 0)) fixed_options_put(t, "shards", shards);
+    fixed_options_print(t, out);
+}
+
+void folder_settings_stamp(const struct live *l) {
+    struct fixed_options t = {0};
+    struct buffer text = {0};
+    struct error ignored = {0};
+    char stamp[16];
+    if (l->net.spread) return; /* a node by hand asks its peers */
+    read_keys(l, 0, &t);
+    if (!fixed_options_value(&t, STAMP) || !fixed_options_value(&t, IDENTITY)) return;
+    for (unsigned i = 1; i <= FAULT_NODES_MAX; i++) /* a folder may have been replaced while its node was down */
+        if (check_identity(l, &t, 0, i, &ignored) || check_stamp(l, &t, i, &ignored)) return;
+    text_format(stamp, sizeof stamp, "%u", number_at(&t, STAMP, 0) + 1);
+    fixed_options_put(&t, STAMP, stamp);
+    print_again(&t, &text);
+    bool all = true;
+    for (unsigned i = 1; i <= FAULT_NODES_MAX && all; i++)
+        if (has_data(l, i) || has_identity(l, i, fixed_options_value(&t, IDENTITY)))
+            all = replace(l, i, SETTINGS_FILE, &text);
+    if (all) (void)replace(l, 0, SETTINGS_FILE, &text);
+    buffer_free(&text);
 }
 
 qrt_status folder_settings_save(const struct live *l, struct error *e) {
@@ -462,6 +510,7 @@ qrt_status folder_settings_save(const struct live *l, struct error *e) {
     }
     for (unsigned i = 1; i <= live_there(l) && named; i++) saved = replace(l, i, SETTINGS_FILE, &text) && saved;
     buffer_free(&text);
+    if (saved) folder_settings_stamp(l);
     if (saved || r.last) return QRT_OK;
     return error_set(e, errno == ENOSPC || errno == EDQUOT ? QRT_EFULL : QRT_EIO, "%s cannot be written: %s",
                      path_of(l, 0, SETTINGS_FILE).text, strerror(errno));
@@ -519,18 +568,15 @@ qrt_status folder_settings_read(const char *data, struct folder_record *f, struc
 }
 
 qrt_status folder_settings_found(const char *data, const struct folder_record *f, struct error *e) {
-    static const char *const past[] = {FIXED_OPTION_NODES, ADOPTED, STARTS, MARKS, FORMER, IDENTITY};
+    static const char *const past[] = {FIXED_OPTION_NODES, ADOPTED, STARTS, MARKS, STAMP, FORMER, IDENTITY};
     struct fixed_options t = f->keys;
     struct buffer text = {0};
-    char shards[32];
     struct live *l = unstarted_in(data, e);
     if (!l) return e->status;
     for (size_t i = 0; i < sizeof past / sizeof *past; i++) fixed_options_remove(&t, past[i]);
-    text_format(shards, sizeof shards, "%s" SHARDS_FORMAT, fixed_options_value(&t, "shards"));
-    if (number_at(&t, "shards", 0)) fixed_options_put(&t, "shards", shards);
     add_number(&t, FIXED_OPTION_NODES, f->nodes);
     add_identity(&t, NULL);
-    fixed_options_print(&t, &text);
+    print_again(&t, &text);
     qrt_status status = QRT_OK;
     for (unsigned i = 0; i <= f->nodes && !status; i++)
         if (!replace(l, i, SETTINGS_FILE, &text))
@@ -557,7 +603,8 @@ qrt_status folder_settings_enter(const struct live *l, uint16_t node, struct err
     struct fixed_options cluster = {0};
     if (l->net.spread) return QRT_OK; /* a node by hand has its member file */
     read_keys(l, 0, &cluster);
-    if (has_data(l, node) || !fixed_options_value(&cluster, IDENTITY)) return check_identity(l, &cluster, 0, node, e);
+    if (has_data(l, node) || !fixed_options_value(&cluster, IDENTITY))
+        return check_identity(l, &cluster, 0, node, e) ? e->status : check_stamp(l, &cluster, node, e);
     if (node > number_at(&cluster, FIXED_OPTION_NODES, 0) && node > highest_in(l, ADDED_FILE)) note_added(l, node);
     struct buffer text = load(l, 0, SETTINGS_FILE);
     (void)replace(l, node, SETTINGS_FILE, &text); /* on a full disk the store fails too, and says so */

@@ -88,6 +88,8 @@ qrt_status folder_settings_prepare(struct live *l, struct error *e); /* then cre
 bool folder_settings_option(const struct runtime_config *config, const char *name, char value[OPTION_TEXT_MAX]);
 /* Records this cluster's settings, once the nodes' folders are locked. A full disk puts that off to the next start. */
 qrt_status folder_settings_save(const struct live *l, struct error *e);
+/* Makes the copies of the nodes' folders that exist so far count as old. No node may be running. */
+void folder_settings_stamp(const struct live *l);
 /* Before a node of a running cluster opens its store: refuses the folder of another cluster, and marks an empty one. */
 qrt_status folder_settings_enter(const struct live *l, uint16_t node, struct error *e);
 struct folder_record { /* what a data folder says of its cluster */
