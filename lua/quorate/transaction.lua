@@ -36,18 +36,6 @@ function transaction.get_many(client, keys, named)
    return pending.wait(timeout, pending.new(cluster, values_of, cluster:_client_transact(id, steps)))
 end
 
-local warned = {}
-
---- Warns once for each place in the user's code: a function, or a level of the stack.
-local function warn_at(place, text)
-   local info = debug.getinfo(place, "Sl")
-   text = ("%s:%d: %s"):format(info.short_src, math.max(info.currentline, info.linedefined), text)
-   if not warned[text] then
-      warned[text] = true
-      core.warn(text)
-   end
-end
-
 --- The table that `work` gets. `noted` receives `wrote`, and the `message` and the `name` of a step that fails.
 local function keys_of(client, attempt, timeout, noted)
    local numbers = {} -- a number that was written reads as a number
@@ -80,11 +68,9 @@ local function keys_of(client, attempt, timeout, noted)
       end,
       __newindex = function(_, key, to)
          key = open_key(key)
+         arguments.need(to ~= false, 'false is no value of a key: assign nil to delete the key, or store "false"')
          add(to and "put" or "delete", key, to)
          numbers[key] = type(to) == "number" and to or nil
-         if to == false then
-            warn_at(3, 'assigning false in a transaction deletes the key: assign nil to delete it, or store "false"')
-         end
       end,
       __pairs = function()
          arguments.misuse "a transaction cannot list the keys of the store: read each key by its name, as in t.a"

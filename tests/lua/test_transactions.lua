@@ -154,22 +154,12 @@ function TestTransactions:test_results_of_work()
    lu.assertEquals(tries, 2)
 end
 
-function TestTransactions:test_a_surprising_false_warns_once()
+function TestTransactions:test_assigning_false_is_refused_and_deletes_nothing()
    local c <close> = q.cluster { protocol = "raft", nodes = 3, seed = 3 }
-   local client, warn, texts = c:client(), core.warn, {}
-   local _ <close> = setmetatable({}, { __close = function() core.warn = warn end })
-   function core.warn(text)
-      texts[#texts + 1] = text
-   end
+   local client = c:client()
    client:transact(function(t) t.a, t.b = "1", nil return false end)
-   client:transact(function(t) return false, t.a end)
-   lu.assertEquals(texts, {})
-   for _ = 1, 2 do
-      client:transact(function(t) t.a = false end)
-   end
-   lu.assertEquals(client:get_many { "a", "b" }, { false, false })
-   lu.assertEquals(#texts, 1)
-   lu.assertStrMatches(texts[1], ".*transactions.lua:%d+: .*deletes the key.*")
+   lu.assertErrorMsgContains("assign nil to delete", client.transact, client, function(t) t.b = "2" t.a = false end)
+   lu.assertEquals(client:get_many { "a", "b" }, { "1", false })
 end
 
 function TestTransactions:test_false_and_a_reason_writes_nothing()
