@@ -54,11 +54,11 @@ local NAMED <const> = {
 }
 local NOTHING <const> = {}
 
---- The named arguments of an action. Warns of a name that the action ignores.
+--- The named arguments of an action. Refuses a name that the action would ignore.
 local function named_for(action, named)
    for name in next, named or NOTHING do
       if not NAMED[action][name] then
-         warn_once("%s has no argument '%s'%s", action, name, arguments.hint("", name, NAMED[action]))
+         arguments.misuse("%s has no argument '%s'%s", action, name, arguments.hint("", name, NAMED[action]))
       end
    end
    return named or NOTHING

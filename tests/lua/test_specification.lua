@@ -209,6 +209,15 @@ function TestSpecification.test_unjudged_notes_and_history_warn()
    lu.assertStrContains(result.warnings[2], "keep history in the nodes")
 end
 
+function TestSpecification.test_a_misspelt_argument_of_an_action_is_an_error()
+   local Typo = { on_timer = function(own) own:become("leader", { trem = 1 }) end }
+   function Typo:on_start() self:set_timer("go", 0.1) end
+   local c <close> = assert(q.cluster { protocol = Typo, nodes = 1 })
+   c:run(1)
+   lu.assertEquals(c:check().verdict, "violated")
+   lu.assertStrContains(tostring(c:check()), "did you mean 'term'")
+end
+
 function TestSpecification.test_each_model_has_its_own_fields()
    local Queue = { items = {} }
    function Queue:put(value) table.insert(self.items, value) end

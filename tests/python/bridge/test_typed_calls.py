@@ -340,9 +340,8 @@ def test_lua_takes_the_same_and_warns_of_the_same():
         q.sweep { delay = { "1ms", "9ms" }, seeds = 1, time = 0.1 }
         io.stderr:write(select(2, pcall(q.sweep, { nodes = { 3, 5 } })), "\\n")
         io.stderr:write(select(2, pcall(q.sweep, { duration = 1 })), "\\n")
-        q.cluster { protocol = { on_start = function(own) own:become("leader", { trem = 1 }) end } }:run(1)
     """).stderr.splitlines()
-    expected = ["quiet", "was lost", "is empty", "over=", "over=", "'time'", "did you mean 'term'"]
+    expected = ["quiet", "was lost", "is empty", "over=", "over=", "'time'"]
     for line, words in zip(said, expected, strict=True):
         assert words in line
 
