@@ -201,6 +201,7 @@ def test_a_mode_does_not_weaken_while_the_majority_lacks_a_write(tmp_path):
     for node in ("n2", "n3"):
         shutil.rmtree(data / node)
         shutil.copytree(old / node, data / node)
+        shutil.copy(data / "made-with", data / node)  # as if the node had only lagged
     with pytest.raises(q.ArgumentError, match="some nodes lack writes"):
         opened(data, "primary-backup", mode="semi-sync")
 
