@@ -508,7 +508,8 @@ QRT_API const char *qrt_report_details(const char *kind, const char *report_json
 /* Figures of the run so far: {name: number or null}. Times are seconds. Needs the whole trace recorded.
  *   leaderless: time without a leader (in any shard); first_leader: time until there was one (in every shard)
  *   elections: how often a node became leader
- *   failover_time, detection_time: the longest from a crash to the next leader, and to a detector's suspicion
+ *   failover_time, detection_time: the longest from a crash to the next leader, and to a detector's suspicion; null
+ *     without such a crash, or while the longest wait still lasts. A sweep has NaN for the first, and infinity for the second
  *   messages and bytes between nodes, writes (records), syncs, events
  *   operations of clients, ok, failed, unknown (by reason: aborted, refused, timed_out), pending (under way)
  *   availability: the share of the ended operations that is ok; p50, p99, p999, max: their latency
@@ -1393,6 +1394,7 @@ typedef struct qrt_sweep qrt_sweep; /* options times seeds: each pair is a row, 
  *        "warmup": 0, "statistic": "median" or "mean" (of the table)}
  *   over: an axis is an option, "protocol", "workload.FIELD", a fault such as "loss", or "plan". The texts of the last
  *     two may be JSON, or "none"; a plan with a name is {"name", "plan"}.
+ *   labels: {axis: [texts]}, the names of its values in tables.
  *   save: a file that keeps the rows as they come; the same sweep continues from it. from, to: run these rows alone.
  *   own: names of all columns, if the rows come from elsewhere; "measure" then says which of them are measures.
  * Rows are in the order of the options, the last option changes first, then of the seeds. A workload without
@@ -1727,12 +1729,12 @@ typedef struct qrt_heartbeats { /* seconds */
     double shift;  /* of NFD-S, after the heartbeat was sent */
     double margin; /* of NFD-E, after the expected arrival */
 } qrt_heartbeats;
-/* From arrivals, and the numbers of their heartbeats or NULL. The mean delay is 0: clocks that do not agree cannot
- * tell it. */
+/* From arrivals, and the numbers of their heartbeats or NULL. The mean delay is NaN: clocks that do not agree cannot
+ * tell it, so set it before qrt_nfd_configure. QRT_ERANGE: the arrivals do not show one regular schedule. */
 QRT_API qrt_status qrt_network_measure(const int64_t *times_ns, const double *numbers, size_t count, qrt_network *out);
 /* The rarest heartbeats that detect a crash within `detection`, with at least `recurrence` between two mistakes and
  * at most `duration` for one, on average, for every distribution of delays (the same paper, section 5). QRT_ERANGE:
- * no heartbeats can do that. */
+ * no heartbeats can do that. QRT_EINVAL: the mean delay is NaN. */
 QRT_API qrt_status qrt_nfd_configure(const qrt_network *n, double detection, double recurrence, double duration,
                                      qrt_heartbeats *out);
 

@@ -349,9 +349,12 @@ function parts.measure_network(times, given)
 end
 
 function parts.nfd_configure(network, wanted)
-   wanted = arguments.named(wanted, "nfd_configure", "detection", "duration", "recurrence")
+   wanted = arguments.named(wanted, "nfd_configure", "delay_mean", "detection", "duration", "recurrence")
    is(network, "table", "a network is a table, { loss = 0.01, delay_variance = 0.02 }, not a")
-   network = { interval = 0, loss = network.loss or 0, delay_mean = network.delay_mean or 0,
+   local delay_mean = wanted.delay_mean or network.delay_mean
+   arguments.need(delay_mean, "the mean delay is unknown, and it adds to the detection time; arrival times cannot "
+      .. "show it: give delay_mean, for example half of a ping's round trip, or all of it to be safe")
+   network = { interval = 0, loss = network.loss or 0, delay_mean = delay_mean,
       delay_variance = network.delay_variance or 0 }
    return core.nfd_configure(network, wanted.detection or 0, wanted.recurrence or 0, wanted.duration or math.huge)
 end

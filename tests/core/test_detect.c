@@ -329,6 +329,7 @@ static void test_chosen_heartbeats_keep_their_promise(void **state) {
     free(seen.times);
     free(seen.numbers);
 
+    assert_int_equal(nfd_configure(&n, &w, &h, NULL), QRT_EINVAL);
     n.delay_mean = .05;
     assert_int_equal(nfd_configure(&n, &w, &h, NULL), QRT_OK);
     struct meter_quality q;

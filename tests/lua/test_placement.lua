@@ -188,7 +188,11 @@ function TestDetect:test_mixture_and_quality()
    lu.assertAlmostEquals(chosen.interval, 9.71, .005)
    local times = {}
    for i = 1, 100 do times[i] = i end
-   lu.assertEquals(q.measure_network(times).loss, 0)
+   local network = q.measure_network(times)
+   lu.assertEquals({ network.loss, network.delay_mean }, { 0 })
+   lu.assertErrorMsgContains("give delay_mean", q.nfd_configure, network, { detection = 1, recurrence = 60 })
+   chosen = q.nfd_configure(network, { detection = 1, recurrence = 60, delay_mean = "200ms" })
+   lu.assertAlmostEquals(chosen.interval + chosen.margin, .8, 1e-9)
    local seen = q.detector("timeout", { timeout = 2 }):measure(times, { crash = 100, stop = 200 })
    lu.assertEquals({ seen.detected, seen.mistakes, seen.detection }, { true, 0, 2.0 })
    lu.assertNil(seen.recurrence)

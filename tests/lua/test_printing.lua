@@ -34,7 +34,7 @@ local RESULTS <const> = [[
    q.explore { protocol = "paxos", proposals = { "a" }, jobs = 1 }; swept; wan; wan:apart "a"
    q.compare_detectors(times, { phi = q.detector "phi" }); q.measure_network(times); q.nfd_quality(1, 1, 0.1, 0.1)
    q.measure_opinions({ 1, 2 }, { false, true }, { stop = 3 })
-   q.nfd_configure(q.measure_network(times), { detection = 9, recurrence = 99, duration = 9 })
+   q.nfd_configure(q.measure_network(times), { detection = 9, recurrence = 99, duration = 9, delay_mean = 0.1 })
    c; c.nodes; c:status().counts; c.tracebacks; c:propose "x"; c:propose_later "x"; c:propose_many { "x" }; c:members()
    c:load { operations = 5 }; c:check(); c:history(); c:history().operations; c:history():check(); c:history():faults()
    c:status(); c:faults(); c:leaders(); c:measures(); c:diagnose(); c:node(1); c:tell(c.events - 5)

@@ -4,15 +4,7 @@
  * their distribution is; where that is known to be exponential, nfd_quality (meter.h) says what is really attained. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
-#include "base/status.h"
-
-struct nfd_network { /* seconds */
-    double interval; /* between heartbeats, where it was measured */
-    double loss, delay_mean, delay_variance;
-};
+#include "detect/network.h"
 
 struct nfd_wanted {
     double detection;  /* at most, after a crash */
@@ -26,12 +18,8 @@ struct nfd_heartbeats {
     double margin; /* NFD-E: waited beyond its expected arrival */
 };
 
-/* From arrivals and the numbers of their heartbeats; without numbers, a gap counts as many heartbeats as fit it best.
- * Clocks that do not agree cannot tell a mean delay: it is 0, and detection then counts from when the last heartbeat
- * arrived. */
-qrt_status nfd_network_measure(const int64_t *times, const double *numbers, size_t count, struct nfd_network *out,
-                               struct error *e);
 /* Finds the longest interval that achieves the wanted quality. Returns QRT_ERANGE if no interval does, or if the
- * requirements are invalid. */
+ * requirements are invalid. The mean delay must be known: without it, the bound on the detection time would hold only
+ * from the arrival of the last heartbeat on (their section 6). */
 qrt_status nfd_configure(const struct nfd_network *n, const struct nfd_wanted *w, struct nfd_heartbeats *out,
                          struct error *e);

@@ -138,7 +138,9 @@ uint64_t detector_fingerprint(const struct detector *d, int64_t now);
 /* Appends the kind and the options that differ from their defaults, as a cluster's option `detector` takes them:
  * "phi(threshold=3 min_deviation=0.01)". A mixture is its JSON, with "threshold" or "least_score". */
 void detector_print(const struct detector *d, struct buffer *out);
-/* Reads the first of these forms. */
+/* Appends a short form of such a text: its kind, and the options in which it or others of that kind in `all` differ. */
+void detector_print_among(const char *text, const char *const *all, size_t count, struct buffer *out);
+/* Reads the first of the forms of detector_print. */
 qrt_status detector_parse(const char *text, enum detector_kind *kind, struct detector_options *options,
                           struct error *e);
 /* Appends the detector as bytes; the kind mixture is not saved (QRT_EUNSUPPORTED). */

@@ -63,3 +63,34 @@ qrt_status detector_parse(const char *text, enum detector_kind *kind, struct det
     }
     return strcmp(at, ")") != 0 ? refuse_form(text, e) : QRT_OK;
 }
+
+static bool differ_in(const struct option_spec *s, const struct detector_options *a, const struct detector_options *b) {
+    struct buffer one = {0}, other = {0};
+    print_setting(s, a, &one);
+    print_setting(s, b, &other);
+    bool differ = strcmp(buffer_text(&one), buffer_text(&other)) != 0;
+    buffer_free(&one);
+    buffer_free(&other);
+    return differ;
+}
+
+void detector_print_among(const char *text, const char *const *all, size_t count, struct buffer *out) {
+    enum detector_kind kind, other_kind;
+    struct detector_options options, other;
+    struct error e;
+    bool tuned = !detector_parse(text, &kind, &options, &e), named = false, any = false;
+    if (!tuned) return (void)buffer_printf(out, "%s", text);
+    buffer_printf(out, "%s", detector_names[kind]);
+    for (size_t i = 0; i < count; i++) named = named || !strcmp(all[i], detector_names[kind]);
+    for (const struct option_spec *s = detector_tables[kind].specs; s->name; s++) {
+        bool varies = false;
+        for (size_t i = 0; i < count && !varies; i++)
+            varies = !detector_parse(all[i], &other_kind, &other, &e) && other_kind == kind &&
+                     differ_in(s, &options, &other);
+        if (!varies) continue;
+        buffer_printf(out, "%s%s=", any ? " " : "(", s->name);
+        print_setting(s, &options, out);
+        any = true;
+    }
+    buffer_printf(out, "%s", any ? ")" : named ? "(tuned)" : "");
+}

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from math import inf
+from math import inf, nan
 from typing import Any
 
 from quorate._bridge.arrays import InputArray
@@ -20,14 +20,14 @@ class Network(Result):
     Attributes:
         loss: The probability that a message is lost, from 0 to 1.
         delay_variance: The variance of the message delay, in seconds squared.
-        delay_mean: The mean message delay, in seconds. `measure_network` leaves it at 0, because arrival
-            times alone do not show it.
+        delay_mean: The mean message delay, in seconds. None means that it is unknown, as after
+            `measure_network`: arrival times alone do not show it.
         interval: The time between the measured heartbeats, in seconds.
     """
 
     loss: float
     delay_variance: float
-    delay_mean: float = 0.0
+    delay_mean: float | None = None
     interval: float = 0.0
 
 
@@ -55,11 +55,13 @@ def measure_network(times: Any, numbers: Any = None, *, unit: str = "s") -> Netw
 
     Args:
         times: The times at which the heartbeats arrived.
-        numbers: The sequence numbers of the heartbeats, if they have any.
+        numbers: The sequence numbers of the heartbeats. Without them, the delays must vary by much less than
+            the interval, and most heartbeats must arrive.
         unit: The unit of times that are plain numbers: "ns", "us", "ms", "s", "min" or "h".
 
     Raises:
-        RangeError: There are fewer than three heartbeats.
+        RangeError: There are fewer than three heartbeats, their times do not show their numbers, or they
+            drift from a regular schedule.
     """
     given = times_ns(times, unit)
     counted = None if numbers is None else InputArray(numbers, "d")
@@ -68,11 +70,16 @@ def measure_network(times: Any, numbers: Any = None, *, unit: str = "s") -> Netw
     place = ffi.new("qrt_network *")
     chosen = ffi.NULL if counted is None else counted.pointer
     check(lib.qrt_network_measure(given.pointer, chosen, given.count, place))
-    return Network(place.loss, place.delay_variance, place.delay_mean, place.interval)
+    return Network(place.loss, place.delay_variance, None, place.interval)
 
 
 def nfd_configure(
-    network: Network, *, detection: Seconds, recurrence: Seconds, duration: Seconds = inf
+    network: Network,
+    *,
+    detection: Seconds,
+    recurrence: Seconds,
+    duration: Seconds = inf,
+    delay_mean: Seconds | None = None,
 ) -> Heartbeats:
     """Finds the longest heartbeat interval with which the detectors NFD-S and NFD-E meet your requirements.
 
@@ -83,14 +90,17 @@ def nfd_configure(
         detection: The maximum time to detect a crash, in seconds.
         recurrence: The minimum mean time between two false suspicions, in seconds.
         duration: The maximum mean duration of a false suspicion, in seconds.
+        delay_mean: The mean message delay, in seconds, which adds to the detection time. Half of a ping's
+            round trip estimates it, and the whole round trip is safe. None uses that of `network`.
 
     Raises:
+        UsageError: The mean delay is unknown.
         RangeError: No interval meets the requirements.
     """
     place = ffi.new("qrt_heartbeats *")
-    given = ffi.new(
-        "qrt_network *", (network.interval, network.loss, network.delay_mean, network.delay_variance)
-    )
+    mean = network.delay_mean if delay_mean is None else to_seconds(delay_mean)
+    fields = (network.interval, network.loss, nan if mean is None else mean, network.delay_variance)
+    given = ffi.new("qrt_network *", fields)
     wanted = (to_seconds(time) for time in (detection, recurrence, duration))
     check(lib.qrt_nfd_configure(given, *wanted, place))
     return Heartbeats(place.interval, place.shift, place.margin)

@@ -167,7 +167,7 @@ def compare_detectors(
         named = {name: _as_detector(d, unit) for name, d in detectors.items()}
     else:
         made = [_as_detector(d, unit) for d in several("detectors are a list or a mapping", detectors)]
-        named = {d.kind if i == 0 else f"{d.kind} {i + 1}": d for i, d in _numbered(made)}
+        named = {d.kind if i == 0 else f"{d.kind} #{i + 1}": d for i, d in _numbered(made)}
     rows, notes, moments = [], [], list(crashes)
     same_zones(arrivals, end, moments)
     for name, detector in named.items():

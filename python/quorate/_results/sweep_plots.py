@@ -111,14 +111,22 @@ def _by_point(result: SweepResult, values: list[Any]) -> Any:
     return np.array(values).reshape([len(values) for values in result.over.values()])
 
 
+def _runs(point: Mapping[str, Any], *names: str | None) -> int | None:
+    """How many runs of a setting had something to measure, for the rarest of these measures."""
+    omitted = max(point.get("omitted", {}).get(name, 0) for name in names)
+    return int(point["runs"] - omitted) if "runs" in point else None
+
+
 def _marks(result: SweepResult, *names: str | None) -> Any:
     """For each setting, what it means if it has no value of these measures."""
     needs_all = result.statistic == "mean" or "difference" in result.report
 
     def mark(point: Mapping[str, Any]) -> str:
         lacking = max(point.get("lacking", {}).get(name, 0) for name in names)
-        partly = needs_all and 0 < lacking < point["runs"]
-        return "not run" if point.get("missing") else "not always" if partly else "never"
+        runs = _runs(point, *names)
+        if point.get("missing") or runs == 0:
+            return "not run" if point.get("missing") else "n/a"
+        return "not always" if needs_all and 0 < lacking < (runs or 0) else "never"
 
     return _by_point(result, [mark(point) for point in result.report["points"]])
 
@@ -139,6 +147,8 @@ def draw_points(result: SweepResult, ax: Any, name: str, against: str | None, ca
     middle, (low, high), marks = _values(result, name), result.interval(name), _marks(result, name, against)
     known = [x for x in np.ravel([middle, low, high]) if np.isfinite(x)]
     bottom, top = 1.1 * min([0, *known]), 1.1 * max([0, *known]) or 1
+    if name.rpartition(".")[2] == "availability" and known and "difference" not in result.report:
+        bottom, top = min(known), max([1, *known])  # from 0, all nines would look the same
     choices = list(product(*(range(len(other.labels)) for other in others)))
     rows = 0  # of marks
     labelled = bool(against) and not (others and scale.name in ("workload.clients", "workload.rate"))
@@ -182,7 +192,7 @@ def draw_points(result: SweepResult, ax: Any, name: str, against: str | None, ca
     ax.set_ylabel(_measure_label(result, name))
     if "difference" in result.report:
         ax.axhline(0, color="grey", linewidth=0.8, zorder=1)
-    title = _title(result) + ", 95 % intervals" * bool(np.isfinite(low).any())
+    title = _title(result, name, against) + ", 95 % intervals" * bool(np.isfinite(low).any())
     earlier = _titles.get(ax, []) if shared else []
     _titles[ax] = list(dict.fromkeys([*earlier, *title.splitlines()]))
     ax.set_title("\n".join(_titles[ax]), fontsize="medium")
@@ -235,9 +245,14 @@ def _subject(result: SweepResult) -> str:
     return literal(f"{pair['value']} minus {pair['baseline']}" if pair else result.report["protocol"])
 
 
-def _title(result: SweepResult) -> str:
+def _title(result: SweepResult, *names: str | None) -> str:
     """Each line fits the column of a paper."""
     seeds = f"{result.statistic} of {len(result.seeds)} seeds" if len(result.seeds) > 1 else "one seed"
+    points = [point for point in result.report["points"] if not point.get("missing")]
+    if any(name in point.get("omitted", {}) for point in points for name in names):
+        counts = sorted({_runs(point, *names) or 0 for point in points} - {0}) or [0]
+        used = f"{counts[0]} to {counts[-1]}" if counts[1:] else counts[0]
+        seeds = f"{result.statistic} of {used} of {len(result.seeds)} seeds"
     return f"{_subject(result)}\n{seeds}" if "difference" in result.report else seeds
 
 
@@ -254,5 +269,5 @@ def draw_heatmap(result: SweepResult, ax: Any, name: str) -> None:
     columns.label(ax.xaxis)
     rows.label(ax.yaxis)
     ax.grid(False)
-    ax.set_title(_title(result) + f"\ncross: {VIOLATED}" * bool(len(row)), fontsize="medium")
+    ax.set_title(_title(result, name) + f"\ncross: {VIOLATED}" * bool(len(row)), fontsize="medium")
     ax.figure.colorbar(cells, ax=ax, label=_measure_label(result, name))

@@ -82,8 +82,8 @@ CALLS = {  # the function, what it usually gets, and another value of each param
     ),
     "nfd_configure": (
         lambda **options: q.nfd_configure(q.measure_network(ARRIVALS, range(1, 1001)), **options),
-        {"detection": 1, "recurrence": 3600},
-        {"detection": 2, "recurrence": 1e7, "duration": 0.0001},
+        {"detection": 1, "recurrence": 3600, "delay_mean": 0.01},
+        {"detection": 2, "recurrence": 1e7, "duration": 0.0001, "delay_mean": 0.5},
     ),
     "mixture": (
         fitted,

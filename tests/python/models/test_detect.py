@@ -82,9 +82,9 @@ def test_heartbeats_for_a_wanted_quality():
     times = np.sort(numbers * 100 + rng.exponential(5, len(numbers)))
     network = q.measure_network(times, unit="ms")
     assert network.interval == pytest.approx(0.1, rel=1e-3) and network.loss == pytest.approx(0.01, abs=0.005)
-    chosen = q.nfd_configure(network, detection=0.5, recurrence=3600)
-    assert chosen == q.nfd_configure(network, detection="500ms", recurrence="1h")
-    assert 0 < chosen.interval < 0.5 and chosen.interval + chosen.margin == pytest.approx(0.5)
+    chosen = q.nfd_configure(network, detection=0.5, recurrence=3600, delay_mean=0.005)
+    assert chosen == q.nfd_configure(network, detection="500ms", recurrence="1h", delay_mean="5ms")
+    assert 0 < chosen.interval < 0.5 and chosen.interval + chosen.margin == pytest.approx(0.495)
     with q.Cluster(
         "raft", seed=1, detector="nfd-e", detector_interval=chosen.interval, detector_timeout=chosen.margin
     ) as c:

@@ -366,3 +366,17 @@ def test_ten_clients_that_append_to_one_key_need_few_states():
             steps[client] = "effect", f, text
     result = q.History.parse("\n".join(lines)).check("append-kv", "")
     assert result.verdict == "ok" and result.states < 100_000
+
+
+def test_a_frame_has_the_latencies_of_the_report_at_a_fixed_rate():
+    pytest.importorskip("pandas")
+    with q.Cluster(seed=1) as c:
+        c.run(1)
+        c.crash("leader", at=1.5)
+        report = c.load(duration=2, rate=500, clients=2)
+        frame = c.history().to_pandas()
+    latencies = sorted(frame.latency[frame.outcome == "ok"])
+    ranks = {"p50": (len(latencies) + 1) // 2, "p99": (99 * len(latencies) + 99) // 100, "max": len(latencies)}
+    for name, rank in ranks.items():
+        assert latencies[rank - 1] == pytest.approx(report.latency[name])
+    assert (frame.late_ns > 0.05e9).sum() > 25  # an outage of over 0.1 s, at 500 requests a second

@@ -156,3 +156,53 @@ def test_lua_prints_the_same():
         said.splitlines()
         == "\n".join(map(str, [result, *differences, " ".join(result.verdicts)])).splitlines()
     )
+
+
+@pytest.mark.parametrize(
+    ("values", "cell"),
+    [
+        ([36.64, 36.65, 36.69, 36.69, 36.7, 36.73], "36.69 (36.64 to 36.73)"),
+        ([37781, 37800, 37935, 37935, 38000, 38089], "37935 (37781 to 38089)"),
+        ([99, 99, 100, 100, 101, 102], "100 (99 to 102)"),
+        ([1.2345, 2, 3.4567, 3.4567, 4, 5.6789], "3.46 (1.23 to 5.68)"),
+        ([1.5, 1.5, 1.5, 1.5, 1.5, 1.5000001], "1.5"),
+    ],
+)
+def test_a_narrow_interval_gets_more_digits(tmp_path, values, cell):
+    result = table(tmp_path, {}, {(0, seed): x for seed, x in enumerate(values)})
+    assert str(result).splitlines()[2].strip() == cell
+
+
+def test_a_saved_sweep_keeps_its_statistic_and_the_names_of_its_values(tmp_path):
+    over = {"nodes": {"big": 5, "small": 3}}
+    result = q.sweep(over=over, seeds=2, time=0.5, statistic="mean", save=tmp_path / "rows")
+    loaded = q.SweepResult.load(tmp_path / "rows")
+    assert loaded.over == {"nodes": ["big", "small"]} and loaded.statistic == "mean"
+    assert loaded.hash == q.sweep(over={"nodes": [5, 3]}, seeds=2, time=0.5).hash
+    assert str(loaded.difference("nodes", "small", 5)) == str(result.difference("nodes"))
+    said = run_lua("""
+        local q = require "quorate"
+        print(q.sweep { over = { nodes = { big = 5, small = 3 } }, seeds = 2, time = 0.5, statistic = "mean" })
+    """).stdout
+    assert said.splitlines() == str(result).splitlines()
+
+
+def test_tuned_detectors_are_labelled_by_what_differs():
+    phis = [q.PhiDetector(threshold=x, min_deviation="10ms", first_interval="20ms") for x in (4, 8)]
+    detectors = [*phis, q.TimeoutDetector(timeout=0.1), "timeout", q.PollingDetector()]
+    result = q.sweep("heartbeat", over={"detector": detectors}, seeds=1, time=0.1, measure=["messages"])
+    assert result.over["detector"] == [
+        "phi(threshold=4)",
+        "phi(threshold=8)",
+        "timeout(tuned)",
+        "timeout",
+        "polling",
+    ]
+
+
+def test_a_plot_of_availability_tells_nines_apart():
+    figure = pytest.importorskip("matplotlib.figure").Figure()
+    over = {"crash": {"none": None, "leader": {"node": "leader", "at": 2}}}
+    result = q.sweep(over=over, seeds=1, time=10, warmup=1, workload={"think": "50ms"}, measure=["availability"])
+    bottom, top = result.plot(ax=figure.subplots()).get_ylim()
+    assert 0.9 < bottom < min(result["availability"]) < 1 <= top < 1.01

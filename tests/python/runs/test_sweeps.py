@@ -483,7 +483,7 @@ def test_detectors_are_compared_on_the_same_arrivals():
     assert short["mistakes"] == 10 and long["mistakes"] == 0
     assert short["detection"] == pytest.approx(0.13) and short["slowest"] == pytest.approx(0.15)
     assert long["detection"] == pytest.approx(0.48)
-    assert q.compare_detectors(arrivals, ["phi", "phi"])["phi 2"]["detection"] is None
+    assert q.compare_detectors(arrivals, ["phi", "phi"])["phi #2"]["detection"] is None
 
 
 # --- what a notebook shows ---

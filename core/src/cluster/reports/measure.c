@@ -9,6 +9,7 @@
 
 #define CHECK_SECONDS 5
 #define NONE __builtin_nan("")
+#define ENDLESS __builtin_inf()
 
 const char *const measure_names[MEASURES] = {"leaderless",
                                              "first_leader",
@@ -59,11 +60,21 @@ static void time_failover(struct census *t, const qrt_event *e, int group) {
 
 /* T_D of detect/meter.h, for the slowest node that has run since the crash. Suspicions of other nodes are false. */
 static void time_detection(struct census *t, const qrt_event *e) {
-    if (!e->detail || e->peer > SIM_NODES_MAX) return;
+    if (e->peer > SIM_NODES_MAX) return;
+    t->suspected[e->peer] = e->detail;
+    if (!e->detail) return;
     t->false_suspicions += !t->down[e->peer];
     if (!t->down[e->peer]) return;
     int64_t crash = t->changed[e->peer];
     if (t->changed[e->node] <= crash && e->time - crash > t->detection) t->detection = e->time - crash;
+}
+
+/* Whether the node is down and not suspected, although another has run since its crash. */
+static bool is_unnoticed(const struct census *t, uint16_t node) {
+    if (!t->down[node] || t->suspected[node]) return false;
+    for (uint16_t i = 1; i <= t->nodes; i++)
+        if (!t->gone[i] && t->changed[i] <= t->changed[node]) return true;
+    return false;
 }
 
 static void on_change(struct census *t, const qrt_event *e) {
@@ -72,6 +83,8 @@ static void on_change(struct census *t, const qrt_event *e) {
         t->leads[e->node] = e->detail == QRT_ROLE_LEADER ? t->leads[e->node] | group : t->leads[e->node] & ~group;
         t->elections += e->detail == QRT_ROLE_LEADER;
     } else {
+        if (e->node > t->nodes) t->nodes = e->node;
+        if (e->kind == QRT_KIND_START && is_unnoticed(t, e->node)) t->missed = true;
         t->gone[e->node] = e->kind == QRT_KIND_CRASH || e->kind == QRT_KIND_PAUSE;
         if (e->kind == QRT_KIND_CRASH) t->leads[e->node] = 0;
         t->down[e->node] = e->kind == QRT_KIND_CRASH;
@@ -171,6 +184,19 @@ void measure_hosts(struct cluster *c, double values[MEASURES]) {
     }
 }
 
+/* A wait that still lasts, and has outlasted all that ended, is the longest: it never ended. */
+static double longest_failover(const struct census *t, int64_t now) {
+    for (size_t i = 0; i < SHARDS_MAX; i++)
+        if (t->lost[i] >= 0 && now - t->lost[i] > t->failover) return ENDLESS;
+    return defined((double)t->failover / 1e9);
+}
+
+static double longest_detection(const struct census *t, int64_t now, bool watched) {
+    for (uint16_t i = 1; watched && i <= t->nodes; i++)
+        if (now - t->changed[i] > t->detection && is_unnoticed(t, i)) return ENDLESS;
+    return watched && t->missed && t->detection < 0 ? ENDLESS : defined((double)t->detection / 1e9);
+}
+
 static void measure_nodes(struct cluster *c, const struct census *t, double values[MEASURES]) {
     uint16_t groups = c->config.shards.count ? c->config.shards.count : 1;
     int64_t without = t->led < groups ? cluster_now(c) - t->since : 0; /* while some group has no leader */
@@ -178,8 +204,8 @@ static void measure_nodes(struct cluster *c, const struct census *t, double valu
     measure_hosts(c, values);
     values[MEASURE_LEADERLESS] = cluster_has_leaders(c) || t->elections ? (double)without / 1e9 : NONE;
     values[MEASURE_FIRST_LEADER] = t->first[groups] < 0 ? NONE : (double)t->first[groups] / 1e9;
-    values[MEASURE_FAILOVER_TIME] = defined((double)t->failover / 1e9);
-    values[MEASURE_DETECTION_TIME] = defined((double)t->detection / 1e9);
+    values[MEASURE_FAILOVER_TIME] = longest_failover(t, cluster_now(c));
+    values[MEASURE_DETECTION_TIME] = longest_detection(t, cluster_now(c), c->config.watch.on);
     values[MEASURE_FALSE_SUSPICIONS] = c->config.watch.on ? (double)t->false_suspicions : NONE;
     values[MEASURE_ELECTIONS] = (double)t->elections;
     values[MEASURE_MESSAGES] = (double)t->messages;
@@ -263,7 +289,7 @@ const struct census *census_recorded(struct cluster *c, struct error *e) {
 }
 
 static json_t *measure_value(double x) {
-    return x == x ? json_real(x) : json_null();
+    return __builtin_isfinite(x) ? json_real(x) : json_null();
 }
 
 const char *report_measures(struct cluster *c, struct error *e) {

@@ -49,11 +49,20 @@ static inline bool measure_ignores_warmup(uint8_t measure) {
     return measure < MEASURE_OF_CLIENTS || (measure >= MEASURE_VALID && measure < MEASURES);
 }
 
+/* Whether NaN means that the run had nothing to measure, such as no crash. Then infinity stands for "never". For the
+ * other measures, and for the caller's own, NaN is an event that never happened. */
+static inline bool measure_may_not_apply(uint8_t measure) {
+    return measure == MEASURE_LEADERLESS || measure == MEASURE_FAILOVER_TIME || measure == MEASURE_DETECTION_TIME ||
+           measure == MEASURE_FALSE_SUSPICIONS || measure == MEASURE_AVAILABILITY || measure == MEASURE_UNAVAILABLE ||
+           measure == MEASURE_VALID;
+}
+
 struct census { /* from the first event on */
     struct trace_sink next;
     uint64_t leads[SIM_NODES_MAX + 1];  /* by node; bit i % 64: it leads group i */
     bool gone[SIM_NODES_MAX + 1];       /* down, or paused */
     uint16_t leaders[SHARDS_MAX];       /* by group % 64: leaders that are up and not paused */
+    uint16_t nodes;                     /* the highest that has started */
     uint16_t led;                       /* how many groups have a leader */
     int64_t since;                      /* when that last changed */
     int64_t lasted[SHARDS_MAX + 1];     /* by number of groups with a leader: the time until `since` with that many */
@@ -61,7 +70,9 @@ struct census { /* from the first event on */
     int64_t lost[SHARDS_MAX];           /* by group % 64: when its only leader crashed or was paused; -1: it has not */
     int64_t changed[SIM_NODES_MAX + 1]; /* by node: its last start, crash, pause or resumption */
     bool down[SIM_NODES_MAX + 1];
-    int64_t failover, detection; /* the longest so far; -1: not measured yet */
+    bool suspected[SIM_NODES_MAX + 1]; /* by node: the latest opinion of it is a suspicion */
+    bool missed;                       /* a node restarted before its crash was noticed */
+    int64_t failover, detection;       /* the longest so far; -1: not measured yet */
     uint64_t elections, messages, writes, false_suspicions;
     uint64_t recorded; /* events that census_recorded has read */
 };
@@ -81,10 +92,10 @@ struct column {
 };
 qrt_status column_named(const char *name, struct column *column, struct error *e);
 /* Fills in each column that has a measure. An undefined value, such as the latency if no operation succeeded, is
- * NaN. Operations that ended before `from` do not count. */
+ * NaN; see measure_may_not_apply. Operations that ended before `from` do not count. */
 void measure_columns(struct cluster *c, const struct census *t, int64_t from, const struct column *columns,
                      size_t count, double *values);
-/* As JSON; an undefined value is null. */
+/* As JSON; an undefined or infinite value is null. */
 const char *report_measures(struct cluster *c, struct error *e);
 
 /* The share of the latest load's operations that were due but never began; 0 if they are few. */

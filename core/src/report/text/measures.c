@@ -6,21 +6,51 @@
 #include "report/text/words.h"
 
 #define VIOLATED_WIDTH 12
-#define CELL_WIDTH 100 /* characters in a notebook's cell; further measures go into another table */
+#define INTERVAL_STEPS 5 /* of the last digit, that an interval spans at least */
+#define CELL_WIDTH 100   /* characters in a notebook's cell; further measures go into another table */
+
+/* An estimate whose interval three digits would blur, with the decimals that show it. False: three digits will do, or
+ * even the most that a cell holds would not. */
+static bool narrow_words(const char *name, const json_t *estimate, struct long_words *w) {
+    const char *unit = figure_unit(name);
+    bool share = !strcmp(unit, "share"), whole = true;
+    double x[3], scale = share ? 100 : 1;
+    for (size_t i = 0; i < 3; i++) {
+        if (!json_is_number(json_array_get(estimate, i))) return false;
+        x[i] = json_number_value(json_array_get(estimate, i));
+    }
+    double size = __builtin_fabs(x[0]);
+    bool time = !strcmp(unit, "s");
+    if (time) scale = size >= 1 ? 1 : size >= 1e-3 ? 1e3 : 1e6;
+    unit = share ? " %" : !time ? "" : scale == 1 ? " s" : scale == 1e3 ? " ms" : " us";
+    for (size_t i = 0; i < 3; i++) {
+        x[i] *= scale;
+        whole = whole && __builtin_fabs(x[i]) < 1e12 && x[i] == (double)(int64_t)x[i];
+    }
+    double steps = x[2] - x[1], shown = size * scale; /* in units of the last digit */
+    int decimals = 0;
+    if (!(steps > 0) || shown < 20 * steps || shown >= 1e12) return false;
+    for (; steps < INTERVAL_STEPS && !whole; decimals++) steps *= 10, shown *= 10;
+    if (shown < 1000 || (decimals && shown >= (share ? 1e8 : 1e5))) return false;
+    text_format(w->text, sizeof w->text, "%.*f%s (%.*f to %.*f)", decimals, x[0], unit, decimals, x[1], decimals, x[2]);
+    return true;
+}
 
 /* An estimate with its interval, if it has one that says more: [value, low, high]. Null means that the event never happened. */
-static struct words estimate_words(const char *name, const json_t *estimate) {
+static struct long_words estimate_words(const char *name, const json_t *estimate) {
     struct words w[3];
+    struct long_words all;
+    if (narrow_words(name, estimate, &all)) return all;
     for (size_t i = 0; i < 3; i++) {
         const json_t *value = json_array_get(estimate, i);
         w[i] = json_is_number(value) ? figure_words(name, value) : (struct words){"never"};
     }
     bool sure = json_is_number(json_array_get(estimate, 1)) || json_is_number(json_array_get(estimate, 2));
-    if (!sure || (!strcmp(w[0].text, w[1].text) && !strcmp(w[0].text, w[2].text))) return w[0];
+    bool alone = !sure || (!strcmp(w[0].text, w[1].text) && !strcmp(w[0].text, w[2].text));
     char *unit = strchr(w[0].text, ' '), *low = strchr(w[1].text, ' '), *high = strchr(w[2].text, ' ');
     if (unit && low && high && !strcmp(unit, low) && !strcmp(unit, high)) *low = *high = 0; /* one unit for all */
-    struct words all;
-    text_format(all.text, sizeof all.text, "%s (%s to %s)", w[0].text, w[1].text, w[2].text);
+    size_t at = text_format(all.text, sizeof all.text, "%s", w[0].text);
+    if (!alone) text_format(all.text + at, sizeof all.text - at, " (%s to %s)", w[1].text, w[2].text);
     return all;
 }
 
@@ -28,15 +58,43 @@ static bool shows_means(const json_t *r) {
     return !strcmp(text_at(r, "statistic"), "mean");
 }
 
-static struct words measure_words(const json_t *r, const json_t *point, const char *name) {
-    long long lacking = whole_at(json_object_get(point, "lacking"), name), runs = whole_at(point, "runs");
-    struct words w = {"not run"};
-    if (has(point, "missing")) return w;
-    if (lacking && lacking < runs && (shows_means(r) || has(r, "difference"))) {
+static long long omitted_runs(const json_t *point, const char *name) {
+    return whole_at(json_object_get(point, "omitted"), name);
+}
+
+static struct long_words measure_words(const json_t *r, const json_t *point, const char *name) {
+    long long lacking = whole_at(json_object_get(point, "lacking"), name), omitted = omitted_runs(point, name);
+    long long runs = whole_at(point, "runs") - omitted;
+    struct long_words w;
+    if (has(point, "missing")) return (struct long_words){"not run"};
+    if (omitted && !runs) return (struct long_words){"n/a"};
+    if (lacking && lacking < runs && (shows_means(r) || has(r, "difference")))
         text_format(w.text, sizeof w.text, "never in %lld of %lld", lacking, runs);
-        return w;
+    else
+        w = estimate_words(name, json_object_get(json_object_get(point, shows_means(r) ? "means" : "medians"), name));
+    if (omitted) text_format(w.text + strlen(w.text), sizeof w.text - strlen(w.text), ", n=%lld", runs);
+    return w;
+}
+
+static const char *why_omitted(const char *name) {
+    if (!strcmp(name, "failover_time")) return "without a fail-over";
+    if (!strcmp(name, "detection_time")) return "without a crash to detect, or without a detector";
+    return !strcmp(name, "valid") ? "whose verdict is unknown" : "with nothing to measure";
+}
+
+static void write_omissions(struct sheet *s, const json_t *r) {
+    json_t *column, *point;
+    size_t i, k;
+    json_array_foreach(json_object_get(r, "columns"), i, column) {
+        long long omitted = 0;
+        json_array_foreach(json_object_get(r, "points"), k, point) omitted += omitted_runs(point, text_of(column));
+        if (!omitted) continue;
+        if (has(r, "difference"))
+            sheet_line(s, "%s omits %lld pair(s) with a run %s", text_of(column), omitted,
+                       why_omitted(text_of(column)));
+        else
+            sheet_line(s, "%s omits %lld run(s) %s", text_of(column), omitted, why_omitted(text_of(column)));
     }
-    return estimate_words(name, json_object_get(json_object_get(point, shows_means(r) ? "means" : "medians"), name));
 }
 
 /* The width of a sweep's column, with its gap. */
@@ -116,6 +174,7 @@ void write_sweep(struct sheet *s, const json_t *r) {
     do next = write_estimates(s, r, next);
     while (next < json_array_size(json_object_get(r, "columns")));
     write_violations(s, r);
+    write_omissions(s, r);
     for (size_t i = 0; i < json_array_size(notes); i++) sheet_line(s, "%s", text_of(json_array_get(notes, i)));
     if (has(r, "unsaved")) sheet_line(s, "%s", text_at(r, "unsaved"));
     sheet_line(s, "hash %s", text_at(r, "hash"));

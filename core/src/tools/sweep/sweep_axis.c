@@ -2,11 +2,13 @@
 #include "tools/sweep/sweep_axis.h"
 
 #include <float.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/json.h"
 #include "base/text.h"
 #include "cluster/advice/typed.h"
+#include "detect/detector.h"
 #include "fault/verbs.h"
 #include "option/option_json.h"
 #include "runtime/runtime.h"
@@ -72,6 +74,22 @@ static json_t *network_label(const json_t *network, size_t number) {
     return json_string(*text_at(network, "name") ? text_at(network, "name") : place);
 }
 
+/* A detector is shown by what sets it apart from the others on its axis; a mixture by its place. */
+static json_t *detector_label(const json_t *values, size_t place) {
+    const char *text = text_of(json_array_get(values, place));
+    const char **all = mem_alloc(json_array_size(values) * sizeof *all);
+    struct buffer label = {0};
+    for (size_t i = 0; i < json_array_size(values); i++) all[i] = text_of(json_array_get(values, i));
+    if (*text == '{')
+        buffer_printf(&label, "mixture #%zu", place + 1);
+    else
+        detector_print_among(text, all, json_array_size(values), &label);
+    json_t *made = words_value(buffer_text(&label));
+    buffer_free(&label);
+    free(all);
+    return made;
+}
+
 /* 0.10000000000000001 is shown as 0.1. */
 static json_t *value_label(json_t *text, const json_t *value) {
     char rounded[32];
@@ -93,12 +111,26 @@ qrt_status axis_read(struct axis *a, const char *name, json_t *values, struct er
             add_plan(a, value, i + 1);
         } else if (!strcmp(name, "network")) {
             json_array_append_new(a->labels, network_label(value, i + 1));
+        } else if (!strcmp(name, "detector")) {
+            json_array_append_new(a->labels, detector_label(values, i));
         } else {
             json_array_append_new(a->labels, value_label(text, value));
             if (a->plans) json_array_append_new(a->plans, plan_of_fault(verb, value));
         }
         json_decref(value);
     }
+    return QRT_OK;
+}
+
+qrt_status axis_name_values(struct axis *a, json_t *names, struct error *e) {
+    size_t texts = 0;
+    if (!names) return QRT_OK;
+    while (json_is_string(json_array_get(names, texts))) texts++;
+    if (texts != a->count || json_array_size(names) != a->count)
+        return error_set(e, QRT_ETYPE, "the labels of '%.60s' must be %zu text(s), one for each value", a->name,
+                         a->count);
+    json_decref(a->labels);
+    a->labels = json_incref(names);
     return QRT_OK;
 }
 

@@ -15,6 +15,8 @@ struct axis {
 
 /* The axis is to be freed in any case. */
 qrt_status axis_read(struct axis *a, const char *name, json_t *values, struct error *e);
+/* Replaces the labels. NULL: they stay. */
+qrt_status axis_name_values(struct axis *a, json_t *names, struct error *e);
 void axis_free(struct axis *a);
 /* {"name", "values": the labels}. If all are numbers, times or sizes, also "numbers", and the "unit" of these if a
  * value names one. */

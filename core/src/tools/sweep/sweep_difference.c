@@ -58,6 +58,11 @@ static const char *worse_verdict(const char *a, const char *b) {
     return *a == *SWEEP_VIOLATED || !strcmp(b, "ok") ? a : b;
 }
 
+/* Two waits that never ended have no difference, but NaN would say that there was nothing to measure. */
+static double subtract(double value, double baseline) {
+    return __builtin_isinf(value) && value == baseline ? value : value - baseline;
+}
+
 static void subtract_rows(struct sweep *d, const struct sweep *s, struct pairing p) {
     uint64_t stride = s->seeds;
     for (size_t i = p.axis + 1; i < s->axis_count; i++) stride *= s->axes[i].count;
@@ -66,7 +71,7 @@ static void subtract_rows(struct sweep *d, const struct sweep *s, struct pairing
         uint64_t a = first + p.value * stride, b = first + p.baseline * stride;
         if (!s->hashes[a] || !s->hashes[b]) continue;
         for (size_t i = 0; i < d->columns; i++)
-            d->values[row * d->columns + i] = s->values[a * s->columns + i] - s->values[b * s->columns + i];
+            d->values[row * d->columns + i] = subtract(s->values[a * s->columns + i], s->values[b * s->columns + i]);
         d->hashes[row] = hash_fold(s->hashes[a], s->hashes[b]) | 1;
         d->verdicts[row] = worse_verdict(s->verdicts[a], s->verdicts[b]);
         d->present++;

@@ -87,6 +87,7 @@ static qrt_status load_all(struct sweep *s, struct sweep_saved *saved, const jso
     s->root = json_incref(json_object_get(saved->head, "sweep"));
     text_format(s->version, sizeof s->version, "%s", json_string_value(json_object_get(saved->head, "quorate")));
     s->unchecked = saved->unchecked;
+    s->by_means = !strcmp(text_at(saved->head, "statistic"), "mean");
     qrt_status status = sweep_read_saved(s, axes, e);
     if (!status) status = load_rows(s, saved, e);
     memcpy(s->mixed, saved->change, sizeof s->mixed);
