@@ -53,7 +53,7 @@
 ---@field compare_detectors fun(times: number[], detectors: table, crashes: number[]?): table<string, quorate.Quality> named detectors on the same arrivals
 ---@field measure_opinions fun(times: number[], suspected: boolean[], named: { begin: number?, stop: number?, crash: number?, unit: string? }?): quorate.Quality of a custom detector
 ---@field measure_network fun(times: number[], named: { numbers: number[]?, unit: string? }?): quorate.Network from arrivals of heartbeats sent at even intervals
----@field nfd_configure fun(network: table, named: { detection: number?, recurrence: number?, duration: number? }?): table interval, shift and margin
+---@field nfd_configure fun(network: table, named: { detection: number?, recurrence: number?, duration: number?, delay_mean: number? }?): table interval, shift and margin
 ---@field nfd_quality fun(interval: number, shift: number, loss: number, delay: number): quorate.Quality of NFD-S
 ---@field phi fun(elapsed: number, mean: number, deviation: number?): number for normal intervals by Akka's logistic approximation, or exponential ones without a deviation
 ---@field mixture fun(components: any, dimensions: integer?, covariance: string?): quorate.Mixture covariance: "full" or "diag". Also from the text of `to_json`
@@ -571,7 +571,7 @@
 ---@class quorate.Network
 ---@field loss number
 ---@field delay_variance number
----@field delay_mean number
+---@field delay_mean number?
 ---@field interval number
 
 ---@class quorate.Machine

@@ -18,7 +18,7 @@ from matplotlib.ticker import AutoLocator, ScalarFormatter
 from matplotlib.transforms import Bbox
 
 from quorate._results.catalogue import options, protocols
-from quorate._results.display import report_text
+from quorate._results.display import counted, report_text
 from quorate._results.look import hues
 from quorate._results.plot_axes import literal
 
@@ -251,8 +251,8 @@ def _title(result: SweepResult, *names: str | None) -> str:
     points = [point for point in result.report["points"] if not point.get("missing")]
     if any(name in point.get("omitted", {}) for point in points for name in names):
         counts = sorted({_runs(point, *names) or 0 for point in points} - {0}) or [0]
-        used = f"{counts[0]} to {counts[-1]}" if counts[1:] else counts[0]
-        seeds = f"{result.statistic} of {used} of {len(result.seeds)} seeds"
+        fewest = f"{counts[0]} to " if counts[1:] else ""
+        seeds = f"{result.statistic} of {fewest}{counted(counts[-1], 'seed')}"
     return f"{_subject(result)}\n{seeds}" if "difference" in result.report else seeds
 
 

@@ -52,7 +52,8 @@ def test_duplicates_hide_no_loss():
     times, numbers, variance = arrivals(loss=0.02)
     both = np.r_[times, times[::20] + 0.01]
     network = q.measure_network(both, np.r_[numbers, numbers[::20]])
-    assert (network.loss, network.delay_variance) == pytest.approx((1 - len(times) / SENT, variance), rel=0.01)
+    assert network.loss == pytest.approx(1 - len(times) / (numbers[-1] - numbers[0] + 1))
+    assert network.delay_variance == pytest.approx(variance, rel=0.01)
     with pytest.raises(q.RangeError, match="sequence numbers"):
         q.measure_network(both)
 

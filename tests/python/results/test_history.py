@@ -376,7 +376,6 @@ def test_a_frame_has_the_latencies_of_the_report_at_a_fixed_rate():
         report = c.load(duration=2, rate=500, clients=2)
         frame = c.history().to_pandas()
     latencies = sorted(frame.latency[frame.outcome == "ok"])
-    ranks = {"p50": (len(latencies) + 1) // 2, "p99": (99 * len(latencies) + 99) // 100, "max": len(latencies)}
-    for name, rank in ranks.items():
-        assert latencies[rank - 1] == pytest.approx(report.latency[name])
+    for name, share in {"p50": 0.5, "p99": 0.99, "max": 1}.items():
+        assert latencies[int((len(latencies) - 1) * share + 0.5)] == pytest.approx(report.latency[name])
     assert (frame.late_ns > 0.05e9).sum() > 25  # an outage of over 0.1 s, at 500 requests a second

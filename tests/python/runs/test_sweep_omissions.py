@@ -39,12 +39,12 @@ def test_runs_without_a_failover_are_in_no_statistic(tmp_path):
         assert f"omits {12 - len(waits)} runs without a fail-over" in str(result)
     said = run_lua("""
         local q = require "quorate"
-        print(q.sweep { over = { nodes = { 3 } }, seeds = 12, time = 2, plan = q.plan():at(1, "crash", 2),
-           measure = { "failover_time" } })
+        print(q.sweep { over = { nodes = { 3 } }, seeds = 12, time = 2, measure = { "failover_time" },
+           plan = q.plan():at(1, "crash", { node = 2 }) })
     """).stdout
     assert said.splitlines() == str(plain).splitlines()
     figure = pytest.importorskip("matplotlib.figure").Figure()
-    assert plain.plot(ax=figure.subplots()).get_title() == f"median of {len(waits)} of 12 seeds"
+    assert plain.plot(ax=figure.subplots()).get_title() == f"median of {len(waits)} seeds"
 
 
 def test_a_failover_that_never_ends_is_the_longest(tmp_path):
@@ -76,7 +76,9 @@ def test_a_failover_that_never_ends_is_the_longest(tmp_path):
     ],
 )
 def test_a_detection_needs_a_crash_to_detect(plan, expected):
-    result = q.sweep("heartbeat", detector_timeout=0.5, plan=plan, seeds=1, time=2, measure=["detection_time"])
+    result = q.sweep(
+        "heartbeat", detector_timeout=0.5, plan=plan, seeds=1, time=2, measure=["detection_time"]
+    )
     assert list(result["detection_time"]) == pytest.approx([expected], abs=0.021, nan_ok=True)
 
 

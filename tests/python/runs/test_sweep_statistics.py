@@ -133,7 +133,8 @@ def test_two_sweeps_are_legible_in_one_column():
         result = q.sweep("heartbeat", detector=detector, over=over, measure=measure, **common)
         result.plot("false_suspicions", ax=ax, against="detection_time", label=detector)
     figure.draw_without_rendering()
-    assert ax.get_title() == "mean of 2 seeds, 95 % intervals"
+    # In one run of the lowest threshold, the node is already suspected when it crashes.
+    assert ax.get_title() == "mean of 2 seeds, 95 % intervals\nmean of 1 to 2 seeds, 95 % intervals"
     assert ax.get_legend_handles_labels()[1] == ["timeout, by detector_timeout", "phi, by detector_threshold"]
     boxes = [text.get_window_extent() for text in (ax.title, *ax.texts)]
     assert all(figure.bbox.x0 <= box.x0 and box.x1 <= figure.bbox.x1 for box in boxes)
@@ -182,7 +183,8 @@ def test_a_saved_sweep_keeps_its_statistic_and_the_names_of_its_values(tmp_path)
     assert str(loaded.difference("nodes", "small", 5)) == str(result.difference("nodes"))
     said = run_lua("""
         local q = require "quorate"
-        print(q.sweep { over = { nodes = { big = 5, small = 3 } }, seeds = 2, time = 0.5, statistic = "mean" })
+        local nodes = { big = 5, small = 3 }
+        print(q.sweep { over = { nodes = nodes }, seeds = 2, time = 0.5, statistic = "mean" })
     """).stdout
     assert said.splitlines() == str(result).splitlines()
 
@@ -203,6 +205,8 @@ def test_tuned_detectors_are_labelled_by_what_differs():
 def test_a_plot_of_availability_tells_nines_apart():
     figure = pytest.importorskip("matplotlib.figure").Figure()
     over = {"crash": {"none": None, "leader": {"node": "leader", "at": 2}}}
-    result = q.sweep(over=over, seeds=1, time=10, warmup=1, workload={"think": "50ms"}, measure=["availability"])
+    result = q.sweep(
+        over=over, seeds=1, time=10, warmup=1, workload={"think": "50ms"}, measure=["availability"]
+    )
     bottom, top = result.plot(ax=figure.subplots()).get_ylim()
     assert 0.9 < bottom < min(result["availability"]) < 1 <= top < 1.01
