@@ -75,8 +75,8 @@ static bool differ_in(const struct option_spec *s, const struct detector_options
 }
 
 void detector_print_among(const char *text, const char *const *all, size_t count, struct buffer *out) {
-    enum detector_kind kind, other_kind;
-    struct detector_options options, other;
+    enum detector_kind kind = DETECTOR_TIMEOUT, other_kind = DETECTOR_TIMEOUT;
+    struct detector_options options = {0}, other = {0};
     struct error e;
     bool tuned = !detector_parse(text, &kind, &options, &e), named = false, any = false;
     if (!tuned) return (void)buffer_printf(out, "%s", text);
