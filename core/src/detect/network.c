@@ -14,7 +14,7 @@
 #define SECOND 1e9
 #define PHASES 64     /* that are tried for the schedule */
 #define FOCUS_MIN 0.6 /* of a schedule for many arrivals; a few fit a wrong one by chance, and need more */
-#define FOCUS_SURE 0.97
+#define FOCUS_SURE 0.95
 #define EARLY_MAX 0.375 /* intervals before its usual time at which a heartbeat may arrive; delays have no such limit */
 #define OVERTAKEN_MAX 8 /* heartbeats that may overtake one without a number; beyond, it may as well be a duplicate */
 #define DRIFT_MAX 3     /* the spread around the schedule, in multiples of the spread between neighbours */
