@@ -164,8 +164,8 @@ static double fit(const struct arrival *a, size_t count, double *delays) {
     return slope;
 }
 
-/* Independent delays spread as far between neighbours as around the schedule. A drift moves most arrivals, and a burst only a few. Overwrites
- * the delays. */
+/* Independent delays spread as far between neighbours as around the schedule. A drift moves most arrivals, and a burst
+ * only a few. Overwrites the delays. */
 static qrt_status refuse_drift(double *delays, size_t count, const struct nfd_network *n, struct error *e) {
     double squares = 0;
     for (size_t i = 1; i < count; i++) squares += (delays[i] - delays[i - 1]) * (delays[i] - delays[i - 1]);
