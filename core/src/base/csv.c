@@ -5,6 +5,7 @@
 #include "base/unicode.h"
 
 enum { HEADING_MAX = 1 << 18, HEADING_LINES = 20 }; /* the heading ends within these bytes, and begins in these lines */
+enum { CTRL_Z = 0x1a };                             /* `copy` on Windows ends a joined file with it */
 
 /* ---- cells ---- */
 
@@ -80,6 +81,7 @@ static bool row_is_heading(struct csv *c, const uint8_t *row, csv_heading_fn *is
 /* Only the beginning of the text is converted until it has a heading, because most histories are no tables. */
 bool csv_open(struct csv *c, struct bytes text, csv_heading_fn *is_heading, void *context) {
     *c = (struct csv){0};
+    if (text.size && text.data[text.size - 1] == CTRL_Z) text.size--;
     bool returns = has_returns_only(text), found = false;
     uint32_t size = text.size < HEADING_MAX ? text.size : HEADING_MAX, lines = 0;
     while (size && size < text.size && text.data[size - 1] != (returns ? '\r' : '\n')) size--;

@@ -228,12 +228,34 @@ def reading(heading, rows, model="kv"):
         ("result,status", "acquire,,1,ok acquire,,None,ok", "line 3.*has no result"),
         ("old,result", "put,1 cas,2,1,True cas,3,1,None", "line 4.*has no result"),
         ("found", "get,0,false delete,,false put,0 get,0,true", "ok"),
+        ("found", "put,1 delete,,FALSCH", "line 3.*was the key found. Say true or false"),
+        ("found", "get,0,FAUX put,1", "line 2.*was the key found"),
+        ("found", "put,0 get,0,FALSCH", "line 3.*was the key found"),
+        ("found", "put,1,FALSCH get,1", "ok"),
+        ("found,blind", "put,1 delete,,false,false", "violated"),
+        ("found,blind", "put,1 delete,,false,true", "ok"),
+        ("found,blind", "put,1 delete,,false,FALSCH", "line 3.*is this delete blind"),
     ],
 )
 def test_a_cell_that_matters_is_read_or_refused(columns, rows, expected):
     lines = [f"c{i},x,{i}.1,{i}.2,{row}" for i, row in enumerate(rows.split())]
     model = "lock" if "acquire" in rows else "kv"
     assert re.match(expected, reading(f"client,key,start,end,op,value,{columns}", lines, model))
+
+
+@pytest.mark.parametrize(
+    "word, expected",
+    [("TRUE", "violated"), ("200", "violated"), ("FALSE", "ok"), ("FALSCH", "line 5.*did this cas")],
+)
+def test_the_outcome_of_a_cas_of_the_type_ok_is_read_or_refused(word, expected):
+    lines = ["a,invoke,put,x,1", "a,ok,put,x,1", "a,invoke,cas,x,3,2", f"a,ok,cas,x,3,2,{word}"]
+    assert re.match(expected, reading("client,type,op,key,value,old,success", lines, "kv"))
+
+
+@pytest.mark.parametrize("form", ["#TYPE System.Management.Automation.PSCustomObject\r\n{}", "{}\x1a"])
+def test_what_windows_adds_to_a_table_is_skipped(form):
+    table = '"client","op","key","value","start","end"\r\n"a","put","x","1","1","2"\r\n'
+    assert q.History.parse(form.format(table)).operations[0]["value"] == "1"
 
 
 @pytest.mark.parametrize("model", ["kv", "sequential", "causal"])

@@ -34,7 +34,7 @@ const struct edn_form *answers_note(struct events *s, const struct event *v, str
     bool puts = op->function == HISTORY_PUT || op->function == HISTORY_WRITE;
     if (puts && truth == TRUTH_FALSE && !bytes_equal(cell_name(answer), op->value))
         s->answers.doubtful = true; /* a code for success, or the default of a field */
-    if (op->function != HISTORY_DELETE || v->blind.kind || !has_text(answer)) return NULL;
+    if (op->function != HISTORY_DELETE || cell_truth(&v->blind) == TRUTH_TRUE || !has_text(answer)) return NULL;
     if (found && truth == TRUTH_TRUE) op->flags &= (uint16_t)~HISTORY_BLIND;
     if (truth == TRUTH_FALSE) op->flags |= HISTORY_BLIND;
     if (!(op->flags & HISTORY_BLIND) || (!truth && cell_is_success(answer))) return NULL;

@@ -149,6 +149,8 @@ static bool is_receipt(struct events *s, const struct event *v, uint8_t function
 
 qrt_status event_result_check(struct events *s, const struct edn_reader *r, const struct event *v, uint8_t function,
                               struct error *e) {
+    bool unclear = has_text(&v->outcome) && !cell_is_success(&v->outcome) && !is_number(&v->outcome);
+    if (function_is_conditional(function) && unclear) return cell_consent_check(r, &v->outcome, function, e);
     if (function_is_conditional(function))
         return function != HISTORY_CAS && has_token(v) ? QRT_OK : cell_consent_check(r, &v->result, function, e);
     bool returns = returns_value(&(struct history_operation){.function = function}), told = is_there(&v->outcome);

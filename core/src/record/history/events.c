@@ -266,12 +266,18 @@ static bool wants_value(uint8_t function) {
 
 /* ---- Both ends of an operation ---- */
 
+/* Refuses a cell that should answer the question with a truth value, but says something else. */
+static qrt_status truth_check(const struct edn_reader *r, const struct edn_form *cell, const char *question,
+                              struct error *e) {
+    if (!has_text(cell) || cell_truth(cell)) return QRT_OK;
+    return edn_error(e, r, cell->text.data, "%s? Say true or false", question);
+}
+
 static qrt_status stale_take(const struct edn_reader *r, const struct event *v, struct history_operation *op,
                              struct error *e) {
     if (!has_text(&v->stale)) return QRT_OK;
-    if (!cell_truth(&v->stale)) return edn_error(e, r, v->stale.text.data, "may this read be stale? Say true or false");
     if (cell_truth(&v->stale) == TRUTH_TRUE) op->flags |= HISTORY_STALE;
-    return QRT_OK;
+    return truth_check(r, &v->stale, "may this read be stale", e);
 }
 
 static qrt_status invocation_take(struct events *s, const struct edn_reader *r, const struct event *v,
@@ -346,7 +352,8 @@ static void outcome_take(const struct event *v, enum event_type type, struct his
         status = QRT_ECAS;
     op->status = status;
     op->outcome = (uint8_t)(type == TYPE_FAIL && status == QRT_ECAS ? HISTORY_OK : outcomes[type]);
-    if (op->function == HISTORY_DELETE && status == QRT_OK && (!ours || v->blind.kind)) op->flags |= HISTORY_BLIND;
+    if (op->function == HISTORY_DELETE && status == QRT_OK && (!ours || cell_truth(&v->blind) == TRUTH_TRUE))
+        op->flags |= HISTORY_BLIND;
 }
 
 /* The value at the end of a write or a conditional operation repeats its arguments, or is its answer. */
@@ -414,7 +421,11 @@ static qrt_status answer_take(struct events *s, const struct edn_reader *r, cons
                               struct history_operation *op, struct error *e) {
     const struct edn_form *result;
     qrt_status status = QRT_OK;
+    bool deletes = op->function == HISTORY_DELETE;
     if (op->status == QRT_OK) status = end_value_check(s, r, v, op, e);
+    if (status == QRT_OK && op->status == QRT_OK && (deletes || is_read(op)))
+        status = truth_check(r, &v->found, "was the key found", e);
+    if (status == QRT_OK && deletes) status = truth_check(r, &v->blind, "is this delete blind", e);
     bool unchecked = v->source == EVENT_FOREIGN && !s->whole && op->status == QRT_OK;
     if (status == QRT_OK && unchecked) status = event_result_check(s, r, v, op->function, e);
     if (status == QRT_OK && unchecked) status = answers_compare(s, r, v, &v->result, op->function, is_assumed(s, v), e);

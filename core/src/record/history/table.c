@@ -398,6 +398,7 @@ static void lines_print(struct row *r, const uint8_t *from, const uint8_t *to, s
 static bool is_bracketed(struct bytes text) {
     uint32_t i = 0;
     while (i < text.size && text.data[i] && strchr(" \t\r\n", text.data[i])) i++;
+    if (text.size - i > 6 && !memcmp(text.data + i, "#TYPE ", 6)) return false; /* PowerShell's line above a heading */
     if (i + 1 < text.size && text.data[i] == '#')
         return text.data[i + 1] != ' '; /* a tag, or a remark above a heading */
     return i < text.size && text.data[i] && strchr("{[(", text.data[i]);
