@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/unicode.h"
 #include "record/history/text.h"
 
 #define RETRIAL_SECONDS 2 /* for each search, beyond the time that the first one took */
@@ -95,12 +96,15 @@ static bool column_explains(const struct history *h, const struct columns *all, 
 }
 
 static void two_keys_note(const struct two_keys *two, struct judgement *j) {
-    char *text = mem_format("%s\nline %u: an operation ends with the key %.*s, but began with the key %.*s, which "
-                            "counts. If that explains the violation, give both events the same key",
-                            j->result.text, two->line, (int)two->completed.size, (const char *)two->completed.data,
-                            (int)two->invoked.size, (const char *)two->invoked.data);
+    struct buffer text = {0};
+    buffer_printf(&text, "%s\nline %u: an operation ends with the key ", j->result.text, two->line);
+    unicode_show(&text, two->completed, SIZE_MAX, 0);
+    buffer_printf(&text, ", but began with the key ");
+    unicode_show(&text, two->invoked, SIZE_MAX, 0);
+    buffer_printf(&text, ", which counts. If that explains the violation, give both events the same key");
     free(j->result.text);
-    j->result.text = text;
+    j->result.text = mem_string(buffer_text(&text));
+    buffer_free(&text);
 }
 
 qrt_status unread_judge(const struct history *h, const struct columns *unread, const struct model_choice *choice,

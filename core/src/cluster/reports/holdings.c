@@ -57,18 +57,18 @@ qrt_status cluster_holds(struct cluster *c, uint16_t node, uint8_t kind, struct 
 
 /* ---- logs ---- */
 
+/* Keys and values may have any bytes. The table that shows them escapes these. */
+static void say_after(const char *words, struct bytes data, struct buffer *out) {
+    buffer_printf(out, "%s", words);
+    buffer_append(out, data.data, data.size);
+}
+
 /* "put x = 1" */
 static void say_command(const struct command *c, struct buffer *out) {
     buffer_printf(out, "%s", command_name(c->operation));
-    if (c->key.size) buffer_printf(out, " %.*s", (int)c->key.size, (const char *)c->key.data);
-    if (c->operation == COMMAND_CAS && c->has_expected)
-        buffer_printf(out, " from %.*s", (int)c->expected.size, (const char *)c->expected.data);
-    if (c->value.size)
-        buffer_printf(out, "%s%.*s",
-                      c->operation == COMMAND_CAS ? " to "
-                      : c->key.size               ? " = "
-                                                  : " ",
-                      (int)c->value.size, (const char *)c->value.data);
+    if (c->key.size) say_after(" ", c->key, out);
+    if (c->operation == COMMAND_CAS && c->has_expected) say_after(" from ", c->expected, out);
+    if (c->value.size) say_after(c->operation == COMMAND_CAS ? " to " : c->key.size ? " = " : " ", c->value, out);
 }
 
 /* "transaction: if a = 1, delete a, put b = 1" */
@@ -79,7 +79,7 @@ static void say_transaction(struct bytes steps, struct buffer *out) {
     for (struct reader r = reader_of(steps); transaction_step_next(&r, &s);) {
         buffer_printf(out, "%s %s ", out->size ? "," : "transaction:", verbs[s.kind]);
         buffer_append(out, s.key.data, s.key.size);
-        if (s.value.size) buffer_printf(out, " = %.*s", (int)s.value.size, (const char *)s.value.data);
+        if (s.value.size) say_after(" = ", s.value, out);
     }
 }
 
@@ -89,8 +89,8 @@ static const char *say_lock_command(const struct coordination *c, struct command
     switch (c->kind) {
     case COORDINATION_LOCK:
         command->key = c->rest;
-        buffer_printf(out, "lock %.*s for %.6g s", (int)c->rest.size, (const char *)c->rest.data,
-                      (double)c->ttl_ns / 1e9);
+        say_after("lock ", c->rest, out);
+        buffer_printf(out, " for %.6g s", (double)c->ttl_ns / 1e9);
         return "lock";
     case COORDINATION_RENEW: buffer_printf(out, "renew the lock with token %llu", token); return "renew";
     case COORDINATION_UNLOCK: buffer_printf(out, "release the lock with token %llu", token); return "unlock";
@@ -109,7 +109,7 @@ static const char *say_operation(struct bytes data, struct command *command, str
     }
     if (c.kind == COORDINATION_DELETE_PREFIX) {
         command->key = c.rest;
-        buffer_printf(out, "delete the prefix %.*s", (int)c.rest.size, (const char *)c.rest.data);
+        say_after("delete the prefix ", c.rest, out);
         return "delete-prefix";
     }
     if (c.kind && !coordination_wraps(c.kind)) return say_lock_command(&c, command, out);

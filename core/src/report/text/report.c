@@ -95,6 +95,20 @@ static const struct {
     {"violation", write_violation},
 };
 
+/* Writers take C strings. So a zero byte gets its escape here, and other control characters get theirs in the sheet. */
+static void zeros_escape(json_t *value) {
+    size_t i, size = json_string_length(value);
+    const char *name, *text = json_string_value(value);
+    json_t *part;
+    json_array_foreach(value, i, part) zeros_escape(part);
+    json_object_foreach(value, name, part) zeros_escape(part);
+    if (!text || strlen(text) == size) return;
+    struct buffer shown = {0};
+    for (i = 0; i <= size; i += strlen(text + i) + 1) buffer_printf(&shown, "%s%s", i ? "\\u0000" : "", text + i);
+    json_string_set(value, buffer_text(&shown));
+    buffer_free(&shown);
+}
+
 qrt_status report_write(const char *kind, const char *json, struct sheet *s, struct error *e) {
     json_error_t wrong;
     size_t i = 0, count = sizeof writers / sizeof *writers;
@@ -104,6 +118,7 @@ qrt_status report_write(const char *kind, const char *json, struct sheet *s, str
     if (!report)
         return error_set(e, QRT_EPARSE, "the report is not JSON: line %d, column %d: %s", wrong.line, wrong.column,
                          wrong.text);
+    if (strstr(json, "\\u0000")) zeros_escape(report);
     writers[i].write(s, report);
     sheet_end(s);
     json_decref(report);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "protocol/specification.h"
+#include "report/steps/list.h"
 #include "tools/explore/headline.h"
 #include "tools/explore/own.h"
 
@@ -106,8 +107,8 @@ static void say_nodes(uint32_t nodes, const char *one, const char *several, stru
 static void say_stall(const struct search *s, const struct stall *stall, struct buffer *violated) {
     if (stall->refused) {
         struct bytes value = s->system.nodes.proposals[__builtin_ctz(stall->refused)];
-        buffer_printf(violated, "the proposal \"%.*s\" is refused or fails whenever it is made", (int)value.size,
-                      (const char *)value.data);
+        step_say_proposal(value, violated);
+        buffer_printf(violated, " is refused or fails whenever it is made");
     } else {
         say_nodes(stall->waiting, "waits for ever", "wait for ever", violated);
     }
