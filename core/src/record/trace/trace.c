@@ -6,6 +6,15 @@
 #include "base/hash.h"
 #include "base/memory.h"
 
+#define SHELF_LEAST 16
+
+/* The trace that has made a shelf adds blocks to it, also while clones read the earlier ones. So it never moves. */
+struct trace_shelf {
+    uint32_t references;
+    size_t count, capacity;
+    struct trace_block *blocks[];
+};
+
 static struct trace_block *block_new(uint64_t first) {
     struct trace_block *b = mem_alloc(sizeof *b);
     b->first = first;
@@ -18,14 +27,34 @@ static void block_release(struct trace_block *b) {
     if (__atomic_sub_fetch(&b->references, 1, __ATOMIC_ACQ_REL) == 0) free(b);
 }
 
+static void shelf_release(struct trace_shelf *s) {
+    if (!s || __atomic_sub_fetch(&s->references, 1, __ATOMIC_ACQ_REL)) return;
+    for (size_t i = 0; i < s->count; i++) block_release(s->blocks[i]);
+    free(s);
+}
+
+/* Moves the latest `count` blocks to a new shelf. */
+static void shelf_renew(struct trace *t, size_t count) {
+    size_t capacity = 2 * count + SHELF_LEAST;
+    struct trace_shelf *s = mem_alloc(sizeof *s + capacity * sizeof(struct trace_block *));
+    *s = (struct trace_shelf){1, count, capacity};
+    for (size_t i = 0; i < count; i++) {
+        s->blocks[i] = t->kept->blocks[t->kept_count - count + i];
+        __atomic_add_fetch(&s->blocks[i]->references, 1, __ATOMIC_RELAXED);
+    }
+    shelf_release(t->kept);
+    t->kept = s;
+    t->kept_count = count;
+    t->borrowed = false;
+}
+
 void trace_init(struct trace *t, uint64_t keep) {
     *t = (struct trace){.keep = keep};
     t->block = block_new(0);
 }
 
 void trace_free(struct trace *t) {
-    for (size_t i = 0; i < t->kept_count; i++) block_release(t->kept[i]);
-    free(t->kept);
+    shelf_release(t->kept);
     free(t->landmarks);
     if (t->block) block_release(t->block);
     *t = (struct trace){0};
@@ -37,17 +66,14 @@ void trace_clone(struct trace *to, const struct trace *from) {
     to->block = block_new(from->block->first);
     memcpy(to->block->events, from->block->events, from->count % TRACE_BLOCK * sizeof(qrt_event));
     to->landmarks = mem_copy_array(from->landmarks, from->landmark_count, &to->landmark_capacity, sizeof(qrt_event));
-    to->kept = mem_copy_array(from->kept, from->kept_count, &to->kept_capacity, sizeof *from->kept);
-    for (size_t i = 0; i < from->kept_count; i++) __atomic_add_fetch(&from->kept[i]->references, 1, __ATOMIC_RELAXED);
+    to->borrowed = true;
+    if (to->kept) __atomic_add_fetch(&to->kept->references, 1, __ATOMIC_RELAXED);
 }
 
 static void forget_oldest(struct trace *t) {
     size_t blocks = (size_t)(t->keep / TRACE_BLOCK + 1);
-    if (t->kept_count <= blocks + blocks / 8) return; /* in batches, so that the cost per block is small */
-    size_t drop = t->kept_count - blocks;
-    for (size_t i = 0; i < drop; i++) block_release(t->kept[i]);
-    memmove(t->kept, t->kept + drop, blocks * sizeof *t->kept);
-    t->kept_count = blocks;
+    if (t->kept_count > blocks + blocks / 8)
+        shelf_renew(t, blocks); /* in batches, so that the cost per block is small */
 }
 
 static void keep_landmarks(struct trace *t, size_t count) {
@@ -75,8 +101,9 @@ void trace_block_full(struct trace *t) {
         t->block->first = t->count;
         return;
     }
-    t->kept = mem_grow(t->kept, &t->kept_capacity, t->kept_count + 1, sizeof(struct trace_block *));
-    t->kept[t->kept_count++] = t->block;
+    if (!t->kept || t->borrowed || t->kept_count == t->kept->capacity) shelf_renew(t, t->kept_count);
+    t->kept->blocks[t->kept_count++] = t->block;
+    t->kept->count = t->kept_count;
     if (t->keep != UINT64_MAX) forget_oldest(t);
     t->block = block_new(t->count);
 }
@@ -94,7 +121,7 @@ uint64_t trace_hash_at(const struct trace *t, uint64_t count, struct trace_so_fa
 
 uint64_t trace_first(const struct trace *t) {
     if (t->keep == 0) return t->count;
-    uint64_t first = t->kept_count ? t->kept[0]->first : t->block->first;
+    uint64_t first = t->kept_count ? t->kept->blocks[0]->first : t->block->first;
     if (t->keep != UINT64_MAX && t->count - first > t->keep) first = t->count - t->keep;
     return first;
 }
@@ -102,6 +129,6 @@ uint64_t trace_first(const struct trace *t) {
 const qrt_event *trace_at(const struct trace *t, uint64_t number) {
     if (number < trace_first(t) || number >= t->count) return NULL;
     if (number >= t->block->first) return &t->block->events[number - t->block->first];
-    size_t i = (size_t)((number - t->kept[0]->first) / TRACE_BLOCK);
-    return &t->kept[i]->events[number - t->kept[i]->first];
+    const struct trace_block *b = t->kept->blocks[(number - t->kept->blocks[0]->first) / TRACE_BLOCK];
+    return &b->events[number - b->first];
 }

@@ -7,7 +7,8 @@
  *
  * The hash covers the fixed record bytes of all events since the run began, block by block, chained; it is the
  * same whatever is recorded and however a run is cut into steps. Blocks are immutable once full and shared by
- * reference between a trace and its clones, so that fork() copies one block at most.
+ * reference between a trace and its clones, and so is their list: a clone copies one block at most, and the list only
+ * when it fills a block of its own.
  *
  * Landmarks are the few events that say which nodes were up and which led. They are kept whatever is recorded. */
 #pragma once
@@ -48,9 +49,10 @@ struct trace {
     uint64_t count;            /* events emitted since the run began */
     uint64_t hash;             /* over all full blocks */
     uint64_t keep;             /* how many events to keep; 0 none, UINT64_MAX all */
-    struct trace_block **kept; /* full blocks, oldest first */
-    size_t kept_count, kept_capacity;
-    qrt_event *landmarks; /* of all full blocks */
+    struct trace_shelf *kept;  /* full blocks, oldest first */
+    size_t kept_count;         /* the first of them, which belong to this trace */
+    bool borrowed;             /* another trace may add to `kept`, so this one must not */
+    qrt_event *landmarks;      /* of all full blocks */
     size_t landmark_count, landmark_capacity;
     bool passing; /* events only go to the sink: nothing is hashed or kept */
     struct trace_sink sink;
