@@ -62,24 +62,58 @@ static bool has_ended(const struct trap *trap, int64_t now) {
     return now > trap->directive.until || (trap->caught && trap->caught >= trap->directive.count);
 }
 
-bool traps_heed(const struct traps *t, const struct sent_message *m, int64_t now) {
-    for (const struct trap *trap = t->all; trap < t->all + t->count; trap++)
+static uint64_t link_key(uint16_t from, uint16_t to) {
+    return (uint64_t)from << 16 | to;
+}
+
+static void index_extend(struct traps *t, int64_t now) {
+    while (t->count > WAITLIST_FEW && t->index.seen < t->count) {
+        const struct trap *trap = &t->all[t->index.seen];
+        const struct directive *d = &trap->directive;
+        if (!waitlist_admits(&t->index, d->at, has_ended(trap, now) ? INT64_MIN : d->until, now)) continue;
+        for (size_t i = 0; i < d->moment_count; i++) {
+            waitlist_add(&t->index, trap->kinds[i].label, link_key(d->from, d->to));
+            if (d->both) waitlist_add(&t->index, trap->kinds[i].label, link_key(d->to, d->from));
+        }
+    }
+}
+
+/* In a key, 0 stands for any kind and any node. */
+static void find_concerned(struct traps *t, const struct sent_message *m, int64_t now, struct concerned *c) {
+    const uint64_t labels[] = {0, m->label, m->name, m->alias};
+    index_extend(t, now);
+    concerned_begin(c, &t->index, now);
+    for (size_t i = 0; !c->all && i < sizeof labels / sizeof *labels; i++)
+        for (int ends = 0; ends < 4 && (!i || labels[i]); ends++)
+            concerned_add(c, &t->index, labels[i], link_key(ends & 1 ? m->from : 0, ends & 2 ? m->to : 0));
+}
+
+bool traps_heed(struct traps *t, const struct sent_message *m, int64_t now) {
+    struct concerned c;
+    find_concerned(t, m, now, &c);
+    for (size_t i = 0; (i = concerned_next(&c, i)) < t->count; i++) {
+        const struct trap *trap = &t->all[i];
         if (has_ended(trap, now) || (now >= trap->directive.at && is_meant(trap, m))) return true;
+    }
+    if (c.all) waitlist_clear(&t->index);
     return false;
 }
 
 static void remove_ended(struct traps *t, int64_t now) {
-    for (size_t i = t->count; i-- > 0;) {
-        struct trap *trap = &t->all[i];
-        if (!has_ended(trap, now)) continue;
-        memmove(trap, trap + 1, (--t->count - i) * sizeof *trap);
-    }
+    size_t kept = 0;
+    for (size_t i = 0; i < t->count; i++)
+        if (!has_ended(&t->all[i], now) && kept++ < i) t->all[kept - 1] = t->all[i];
+    t->count = kept;
+    waitlist_clear(&t->index);
 }
 
 bool traps_catch(struct traps *t, const struct sent_message *m, int64_t now, size_t *at, struct trap_catch *out) {
-    if (!*at) remove_ended(t, now);
-    while (*at < t->count) {
-        struct trap *trap = &t->all[(*at)++];
+    struct concerned c;
+    find_concerned(t, m, now, &c);
+    if (!*at && c.all) remove_ended(t, now);
+    for (size_t i; (i = concerned_next(&c, *at)) < t->count;) {
+        struct trap *trap = &t->all[i];
+        *at = i + 1;
         const struct directive *d = &trap->directive;
         if (now < d->at || !is_meant(trap, m)) continue;
         if (trap->passed < d->passes) {
@@ -89,6 +123,7 @@ bool traps_catch(struct traps *t, const struct sent_message *m, int64_t now, siz
         if (d->probability > 0 && random_unit_of(random_keyed(trap->key, m->id, 0)) >= d->probability) continue;
         int64_t delay = d->delay.kind ? distribution_draw(&d->delay, random_keyed(trap->key, m->id, 1)) : 0;
         *out = (struct trap_catch){d, trap->caught++, delay};
+        if (has_ended(trap, now)) t->index.until = INT64_MIN;
         return true;
     }
     return false;

@@ -9,6 +9,7 @@
 #pragma once
 
 #include "fault/aim.h"
+#include "fault/waitlist.h"
 
 #define RELEASE_AGAIN "again" /* the receiver again sends the kind of request that the message answers */
 
@@ -31,6 +32,7 @@ struct trap {
 struct traps {
     struct trap *all;
     size_t count, capacity;
+    struct waitlist index;
 };
 
 struct trap_catch {
@@ -45,4 +47,4 @@ void traps_add(struct traps *t, const struct directive *d, uint64_t seed);
 /* Finds the next trap that catches the message. *at starts at 0. False: there is no further one. */
 bool traps_catch(struct traps *t, const struct sent_message *m, int64_t now, size_t *at, struct trap_catch *out);
 /* False: traps_catch would do nothing. It does not read m->kind. */
-bool traps_heed(const struct traps *t, const struct sent_message *m, int64_t now);
+bool traps_heed(struct traps *t, const struct sent_message *m, int64_t now);
