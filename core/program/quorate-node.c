@@ -23,7 +23,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/text.h"
+#include "base/toml.h"
 #include "deploy/backup.h"
 #include "deploy/live/rebuild_live.h"
 #include "deploy/rebuild.h"
@@ -80,6 +82,13 @@ static uint16_t number_of(const char *text) {
     return *text && !*end && n <= NODE_LAST ? (uint16_t)n : 0;
 }
 
+/* A cluster file that is missing or too large is a mistake of its user, and no failure of the disk. */
+static bool refuses_file(const char *path) {
+    struct error e = {0};
+    if (file_check(path, TOML_SIZE_MAX, &e)) fprintf(stderr, "quorate-node: the cluster file %s\n", e.text);
+    return e.status;
+}
+
 static int keygen(const char *path, const char *name) {
     struct error e = {0};
     struct buffer made = {0};
@@ -96,6 +105,7 @@ static qrt_status check_log(const struct deploy_file *f, struct error *e) {
 }
 
 static int check_one(const char *path) {
+    if (refuses_file(path)) return DEPLOY_USAGE;
     struct error e = {0}, found = {0};
     struct deploy_file *f = mem_zero(1, sizeof *f);
     if (!deploy_file_read(f, path, true, &e) && (deploy_check(f, &found) || check_log(f, &found)))
@@ -392,6 +402,8 @@ int main(int argc, char **argv) {
     if (argc >= 4 && !strcmp(verb, "script")) return process_launch(argv + 3);
     if (argc == 4 && !strcmp(verb, "janitor")) return janitor_main(argv[2], atoi(argv[3]));
     if (argc == 3 && !strcmp(verb, "echo")) return bare_main(argv[2]);
+    bool reads = argc >= 3 && *argv[2] != '-' && text_lists("keygen member wait backup restore format", verb);
+    if (reads && refuses_file(argv[2])) return DEPLOY_USAGE;
     if ((argc == 3 || argc == 4) && !strcmp(verb, "keygen")) return keygen(argv[2], argc == 4 ? argv[3] : NULL);
     if (argc >= 3 && !strcmp(verb, "check")) return check((const char *const *)argv + 2, (size_t)argc - 2);
     if (argc >= 3 && !strcmp(verb, "rebuild")) return rebuild_asked(argc, argv);

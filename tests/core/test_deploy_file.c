@@ -69,7 +69,8 @@ static void test_refuses_malformed_text(void **state) {
     refused("node = {}\n[node.1]\n", "line 2: a key and a table have the same name, or an inline table is extended");
     refused("[node]\nendpoint = 'a'", "line 2: 'endpoint' belongs in a table such as [node.1]");
     refused("[cluster]\nname = 01", "is invalid");
-    refused("[cluster]\nname = 0x1f", "neither a decimal number");
+    refused("[cluster]\nname = 1f", "neither a decimal number");
+    refused("[cluster]\nname = 0x1g", "not a valid number");
     refused("[cluster]\nname = 2026-11-21", "name is a text");
     refused("[cluster]\nname = 2026-02-29", "nor a valid date");
     refused("[cluster]\nname = \"\\q\"", "escape");

@@ -190,13 +190,38 @@ static size_t read_digits(struct toml *t) {
     return count;
 }
 
+/* The value of the digit at that place; 16 if there is none. */
+static unsigned digit_at(const struct toml *t, const char *at) {
+    static const char digits[] = "0123456789abcdef";
+    const char *found = at < t->end ? strchr(digits, text_lower(*at)) : NULL;
+    return found ? (unsigned)(found - digits) : 16;
+}
+
+/* What follows 0x, 0o or 0b. The item has the number in decimal digits. */
+static qrt_status read_in_base(struct toml *t, unsigned base) {
+    const char *first = t->at += 2;
+    uint64_t number = 0;
+    for (unsigned digit; (digit = digit_at(t, t->at)) < base;) {
+        number = number * base + digit;
+        if (number >= UINT64_C(1000000000000000000)) return fail(t, "the number is too large");
+        t->at++;
+        if (is_at(t, '_') && digit_at(t, t->at + 1) < base) t->at++;
+    }
+    buffer_printf(&t->text, "%llu", (unsigned long long)number);
+    bool sound = t->at > first && !(t->at < t->end && is_bare(*t->at));
+    return sound ? QRT_OK : fail(t, "the value is not a valid number: if it is a text, put it in quotes");
+}
+
 static qrt_status read_number(struct toml *t, uint8_t *type) {
     static const char sense[] = "the value is invalid: write a text in quotes, a decimal number, true or false";
+    int letter = t->end - t->at > 1 && *t->at == '0' ? t->at[1] : 0;
+    *type = TOML_INTEGER;
+    if (letter == 'x' || letter == 'o' || letter == 'b')
+        return read_in_base(t, letter == 'x' ? 16 : letter == 'o' ? 8 : 2);
     if (*t->at == '-') buffer_append(&t->text, "-", 1);
     if (*t->at == '-' || *t->at == '+') t->at++;
     bool zero = t->at < t->end && *t->at == '0';
     size_t whole = read_digits(t);
-    *type = TOML_INTEGER;
     if (!whole || (zero && whole > 1)) return fail(t, sense);
     if (t->at < t->end && *t->at == '.') {
         *type = TOML_REAL;

@@ -1,4 +1,4 @@
-/* Configuration in TOML (https://toml.io/en/v1.1.0): tables in all their forms, and in them keys with a text, a decimal
+/* Configuration in TOML (https://toml.io/en/v1.1.0): tables in all their forms, and in them keys with a text, a
  * number, a truth value or a date. What this reads, any TOML reader reads to the same values. It refuses arrays unless
  * the caller wants them, empty names, and a quoted dot in the name of a table.
  *

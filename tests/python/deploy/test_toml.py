@@ -149,3 +149,31 @@ def test_copies_in_other_spellings_agree(tmp_path):
         file.write_bytes(spelt(CLUSTER | {"cluster": {"name": "a", "insecure": True}}, draw).encode())
     done = subprocess.run([node_command("check", files[0], 1)[0], "check", *files], capture_output=True)
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+def checked(file, *others):
+    command = [node_command("check", file, 1)[0], "check", file, *others]
+    return subprocess.run(command, capture_output=True, text=True, cwd=file.parent)
+
+
+@pytest.mark.parametrize(
+    "number", ["0x3", "0o3", "0b11", "0x0_A", "0b1_0", "0x", "0x_1", "0x1_", "0b12", "0o8", "-0x1", "0X1"]
+)
+def test_integers_in_other_bases_are_read_as_tomllib_reads_them(tmp_path, number):
+    text = (
+        '[cluster]\nname = "a"\ninsecure = true\nsessions = {}\n[node.1]\nendpoint = "tcp://127.0.0.1:7001"\n'
+    )
+    (file := tmp_path / "a.toml").write_text(text.format(number))
+    try:
+        value = tomllib.loads(file.read_text())["cluster"]["sessions"]
+    except tomllib.TOMLDecodeError:
+        assert checked(file).returncode == 2 and "line 4" in checked(file).stderr
+    else:
+        for other, code in (value, 0), (value + 1, 2):
+            (decimal := tmp_path / "b.toml").write_text(text.format(other))
+            assert checked(file, decimal).returncode == code
+
+
+def test_an_oversized_cluster_file_is_a_wrong_one(tmp_path):
+    (file := tmp_path / "a.toml").write_text("#" * 2**21)
+    assert checked(file).returncode == 2 and "at most" in checked(file).stderr
