@@ -17,6 +17,7 @@ from collections.abc import Collection
 from contextlib import suppress
 from pathlib import Path, PureWindowsPath
 
+from quorate._bridge.ffi import file_text
 from quorate._marking.cells import Notebook, Skip, described, reason
 from quorate._marking.hand_ins import ending, files_in, sources_of
 from quorate.errors import ParseError
@@ -81,7 +82,7 @@ def copy_modules(main: Path, origin: Path, without: Collection[Path] = ()) -> No
 
 def _cells(notebook: Path) -> list[tuple[int, str]]:
     try:
-        cells = enumerate(json.loads(notebook.read_bytes())["cells"], 1)
+        cells = enumerate(json.loads(file_text(notebook))["cells"], 1)
         return [(number, "".join(cell["source"])) for number, cell in cells if cell["cell_type"] == "code"]
     except (ValueError, KeyError, TypeError, RecursionError):
         raise ParseError(f"{notebook.name} is not a notebook: save it again with Jupyter") from None

@@ -169,6 +169,9 @@ def run(arguments: argparse.Namespace) -> int:
     runners = {".py": _run_python, ".lua": run_lua}
     if script.suffix not in runners:
         raise ArgumentError(f"{script} is neither a Python (.py) nor a Lua (.lua) script")
+    with script.open("rb") as file:
+        if 0 in file.read(4):
+            raise ArgumentError(f"{script} cannot be run: it looks like UTF-16; save it as UTF-8")
     code, report = runners[script.suffix](script, arguments.arguments, arguments.json)
     results = list(report.get("results", {}).values())
     last = [one for one in (report, *results[-1:]) if "outcome" in one]

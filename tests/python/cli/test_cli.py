@@ -73,6 +73,13 @@ def test_run_python(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("name", ["script.py", "script.lua"])
+def test_run_says_how_to_save_a_script_in_utf_16(tmp_path, name):
+    (tmp_path / name).write_text("print(1)\n", encoding="utf-16")
+    done = here("run", tmp_path / name)
+    assert done.returncode == 2 and "save it as UTF-8" in done.stderr
+
+
 def test_run_without_check_or_with_a_failure(tmp_path):
     """A closed cluster's hash without verdicts; a violation, an exception, an exit code of its own."""
     script = tmp_path / "script.py"

@@ -289,6 +289,12 @@ def test_trials_are_skipped_and_named(run_notebook):
     ]
 
 
+def test_a_notebook_in_windows_1252(find):
+    saved = notebook("# Müller\n" + ANSWERS).replace("\\u00fc", "ü").encode("cp1252")
+    found = find({"b.ipynb": saved, "c.ipynb": notebook(ANSWERS)})
+    assert marked(found["b"]) == "b.py" and found["b"].notes == found["c"].notes
+
+
 def test_a_notebook_without_a_class(find):
     written = notebook("%%writefile raft.py\n" + ANSWERS, "from raft import P")
     found = find({"b.ipynb": written, "c.ipynb": notebook("class P("), "d.ipynb": "[]"})
