@@ -11,6 +11,7 @@ local ITEMS_SHORT <const> = 12
 local ITEMS_WHOLE <const>, ITEMS_FIRST <const>, ITEMS_LAST <const> = 64, 8, 24 -- of one table
 local BYTES_WHOLE <const>, BYTES_AT_END <const> = 1000, 200 -- of one string
 local PARTS_MAX <const> = 5000 -- of one field
+local SORTED_MAX <const> = 500 -- a table with keys has no ends until all are sorted, so a larger one shows its size
 local KEYS_MAX <const> = 1000 -- a larger self.state is shown as one value, and not key by key
 
 --- The fields that the user's code has made, with `state`.
@@ -152,6 +153,18 @@ local function with_keys(value, depth)
    return "{ " .. table.concat(parts, ", ") .. " }"
 end
 
+--- The number of a table's keys. It stops counting above `most`.
+local function size_of(value, most)
+   local count = 0
+   for _ in next, value do
+      count = count + 1
+      if count > most then
+         break
+      end
+   end
+   return count
+end
+
 local function is_list(value, items_max)
    local count = 0
    for _ in next, value do
@@ -173,6 +186,10 @@ local function text_of(field, node, items_max, brief)
          return above[value] or "{..}"
       end
       local is_long = brief and left > 0 and rawlen(value) > ITEMS_WHOLE
+      local size = brief and not is_long and size_of(value, PARTS_MAX) or 0
+      if size > SORTED_MAX then
+         return ("{ ... (%s in all) }"):format(size > PARTS_MAX and "over " .. PARTS_MAX or size)
+      end
       local parts, in_order = {}, is_long or is_list(value, left)
       above[value] = "{..}"
       if is_long then
@@ -210,17 +227,6 @@ function fields.short(value)
    return prints_itself and tostring(value) or text_of(value, {}, ITEMS_SHORT)
 end
 
-local function has_few_keys(value)
-   local count = 0
-   for _ in next, value do
-      count = count + 1
-      if count > KEYS_MAX then
-         return false
-      end
-   end
-   return true
-end
-
 --- The fields as qrt_extension.attributes gives them. compares: see qrt_reply_compares.
 function fields.described(node, compares)
    local own, parts = fields.own(node), {}
@@ -230,7 +236,8 @@ function fields.described(node, compares)
    local function name_of(key)
       return type(key) == "string" and key or written(key)
    end
-   if type(own.state) == "table" and (compares or has_few_keys(own.state)) and not is_list(own.state, ITEMS_MAX) then
+   local by_keys = type(own.state) == "table" and (compares or size_of(own.state, KEYS_MAX) <= KEYS_MAX)
+   if by_keys and not is_list(own.state, ITEMS_MAX) then
       for key, value in next, own.state do
          own["state." .. name_of(key)] = value
       end

@@ -23,6 +23,7 @@ _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+(?=>)")
 _DEPTH_MAX = 20
 _ITEMS_WHOLE, _ITEMS_FIRST, _ITEMS_LAST = 64, 8, 24  # of one container
 _CHARACTERS_WHOLE, _CHARACTERS_AT_END = 1000, 200  # of one string
+_SET_MAX = 500  # a set has no ends until all its items are written and sorted, so a larger one shows its size
 _PARTS_MAX = 5000  # of one value: blocks that share their ancestors would have no end
 
 
@@ -81,7 +82,7 @@ class _Writer:
     def _set(self, value: Any, base: Any) -> str:
         """Its text is the same in every process, although its order is not."""
         count = base.__len__(value)
-        if self._by_fields or count <= self._left:
+        if self._by_fields or count <= min(self._left, _SET_MAX):
             texts = sorted(map(self.text, base.__iter__(value)), key=lambda text: (len(text), text))
             if self._by_fields or self._left >= 0:
                 return "{" + self._listed(texts, str) + "}" if texts else "set()"
