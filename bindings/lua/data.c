@@ -9,6 +9,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/catalog.h"
 #include "base/order.h"
 #include "base/text.h"
 #include "base/unicode.h"
@@ -16,6 +17,7 @@
 
 #define DEPTH_MAX 64
 #define MIB_MAX 512
+#define REPEATS_MAX 1000000         /* entries of tables that are written as JSON once more */
 #define SIZE_KEPT ((size_t)1 << 20) /* the largest buffer kept between uses */
 
 struct place { /* the path of a value, for error messages: a chain towards the root */
@@ -35,6 +37,8 @@ enum form { PLAIN, SNAPSHOT, JSON }; /* a state machine's snapshot: its strings 
 static _Thread_local struct buffer out, open_pairs;
 static _Thread_local enum form form;
 static _Thread_local size_t limit; /* above this size nothing more is written, and the caller refuses the result */
+static _Thread_local struct catalog met; /* the tables of a JSON text, once it is longer than SIZE_KEPT */
+static _Thread_local size_t repeats;
 
 /* ---- out ---- */
 
@@ -217,6 +221,10 @@ static void put_table(lua_State *L, int index, const struct place *p, int depth)
         }
         list = list && lua_isinteger(L, -2) && (lua_Unsigned)lua_tointeger(L, -2) - 1 < length;
     }
+    const void *table = lua_topointer(L, index);
+    if (form == JSON && out.size > SIZE_KEPT && !catalog_add(&met, &table, sizeof table)) repeats += count;
+    if (repeats > REPEATS_MAX)
+        face_raise(L, "the table repeats its shared parts, with more than %d items in all: give fewer", REPEATS_MAX);
     list = list && count == length;
     if (form == JSON && length && !list) face_raise(L, "a table for JSON is a list or has names, not both");
     if (list)
@@ -253,12 +261,14 @@ static void put_value(lua_State *L, int index, const struct place *p, int depth)
 /* Pushes the value at that index as bytes. If a part cannot be encoded, raises an error with its path. */
 static const char *encode(lua_State *L, int index, const char *place, enum form as, size_t up_to) {
     struct place root = {NULL, place, 0};
-    out.size = open_pairs.size = 0;
+    out.size = open_pairs.size = repeats = 0;
+    if (met.count) catalog_free(&met); /* after an error */
     form = as;
     limit = up_to;
     put_value(L, lua_absindex(L, index), &root, 0);
     const char *bytes = lua_pushlstring(L, (const char *)out.data, out.size);
     if (out.size > SIZE_KEPT) buffer_free(&out);
+    if (met.count) catalog_free(&met);
     if (open_pairs.capacity > SIZE_KEPT) buffer_free(&open_pairs);
     return bytes;
 }

@@ -16,6 +16,7 @@ from typing import Any
 
 import quorate
 import quorate.types
+from quorate._bridge.extent import check_extent
 from quorate._bridge.ffi import example as example_of, hint
 from quorate._bridge.hinted import Hinted
 from quorate.errors import ArgumentError, QuorateError, RangeError, WrongTypeError
@@ -243,6 +244,7 @@ def _describe(wanted: Any) -> str:
 
 def _show(value: Any) -> str:
     try:
+        check_extent("it", value)
         text = repr(value)
     except Exception:
         text = "something"

@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 from typing import Any
 
+from quorate._bridge.extent import ITEMS_MAX, check_extent
 from quorate._bridge.ffi import DEPTH_MAX, c_text, ffi
 from quorate._bridge.numbers import printable
 from quorate.errors import RangeError
@@ -52,6 +53,7 @@ def _buffer(values: Any, code: str) -> Any:
     if isinstance(values, list | tuple) and values and not isinstance(values[0], list | tuple):
         with suppress(TypeError):  # a later one may be a list
             return array.array(code, values)
+    check_extent("the list", values, ITEMS_MAX)
     return array.array(code, _flat(values))
 
 

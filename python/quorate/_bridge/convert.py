@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping
 from os import PathLike, fspath
 from typing import Any, SupportsIndex, TypeVar, cast
 
+from quorate._bridge.extent import ITEMS_MAX
 from quorate._bridge.ffi import Handle, brief, c_text, error_of, ffi, hint, lib, with_unit
 from quorate.errors import RangeError, WrongTypeError
 
@@ -15,7 +16,6 @@ T = TypeVar("T")
 NodeName = SupportsIndex | str  # a number, "n1", "leader" or "follower"
 # Begins a value that has no text. Only the core knows whether its option exists, so the core refuses it.
 _NO_TEXT = "<no text> "
-_ITEMS_MAX = 100_000_000  # the runs of a sweep; no other list may be longer
 
 
 def node_id(node: NodeName | None, cluster: Handle | None = None) -> int:
@@ -57,8 +57,8 @@ def several(what: str, given: Iterable[T]) -> list[T]:
     """
     if isinstance(given, str | bytes):
         raise WrongTypeError(f"{what}, not one text: write [{given!r:.60}]")
-    if isinstance(given, range) and given[_ITEMS_MAX:]:
-        raise RangeError(f"{what}, and {given} has more than {_ITEMS_MAX} items: give fewer")
+    if isinstance(given, range) and given[ITEMS_MAX:]:
+        raise RangeError(f"{what}, and {given} has more than {ITEMS_MAX} items: give fewer")
     return list(given)
 
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from quorate._bridge.ffi import with_unit
+from quorate._bridge.extent import ITEMS_MAX, check_extent
+from quorate._bridge.ffi import encode, with_unit
 from quorate.errors import ParseError, RangeError, WrongTypeError
 
 
@@ -17,6 +18,12 @@ def written(data: Any) -> str:
         raise WrongTypeError(f"that cannot be written as JSON: {error}") from None
     except ValueError:  # nan, inf, or a list that contains itself
         raise RangeError(f"JSON cannot hold nan, inf, or a value that holds itself: {data!r:.200}") from None
+
+
+def spec_bytes(spec: dict[str, Any]) -> bytes:
+    """The arguments of a run, a campaign, a sweep or a search, as JSON for the core."""
+    check_extent("an argument", spec, ITEMS_MAX)
+    return encode(written(spec))
 
 
 def _number(value: Any) -> int | float | str:

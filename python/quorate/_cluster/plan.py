@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import quorate
 from quorate._bridge.convert import several
+from quorate._bridge.extent import check_extent
 from quorate._bridge.ffi import (
     DEPTH_MAX,
     NOTHING,
@@ -67,6 +68,8 @@ def typed_directive(
 
 def plain(value: Any, depth: int = 0) -> Any:
     """A value as plain JSON data: a client becomes "c3", any integer type int, any iterable a list."""
+    if not depth:
+        check_extent("an argument", value)
     if depth > DEPTH_MAX:
         raise RangeError(f"an argument of a fault is nested deeper than {DEPTH_MAX}, or holds itself")
     if hasattr(value, "_directive_id"):

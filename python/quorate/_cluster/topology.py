@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from quorate._bridge.convert import several
+from quorate._bridge.extent import check_extent
 from quorate._bridge.ffi import DEPTH_MAX, encode, lib, library_text
 from quorate._bridge.json import read, written
 from quorate._results.display import report_html, report_text
@@ -102,6 +103,7 @@ class Topology:
 
 def topology_text(given: Mapping[str, Any]) -> str:
     """Checks the fields of a Topology, and returns them as JSON for the core."""
+    check_extent("network: it", dict(given))
     fields = _plain(given)
     regions, matrix = fields.get("regions"), fields.get("round_trips")
     if isinstance(regions, dict) and isinstance(matrix, list):

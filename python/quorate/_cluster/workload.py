@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass
 from typing import Any
 
+from quorate._bridge.extent import check_extent
 from quorate._bridge.ffi import Seconds, brief
 from quorate._bridge.json import read, written
 from quorate.errors import RangeError, WrongTypeError
@@ -92,6 +93,7 @@ class Workload:
 
     def to_json(self) -> str:
         """Returns the workload as JSON, without the fields that have their default."""
+        check_extent("a workload", vars(self))
         values = asdict(self)
         if isinstance(self.mix, Iterable) and not isinstance(self.mix, str):
             values["mix"] = dict(self.mix)

@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.convert import option_text, several, take_own_machine
 from quorate._bridge.extras import need
-from quorate._bridge.ffi import encode, ffi, lib, library_text, warn
-from quorate._bridge.json import written
+from quorate._bridge.ffi import ffi, lib, library_text, warn
+from quorate._bridge.json import spec_bytes
 from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
 from quorate._cluster.workload import Workload
@@ -145,7 +145,7 @@ def compare(
     result = Comparison()
     with Progress("compare", unit="protocols") as progress:
         for name in names:
-            wanted = encode(written({**spec, "protocol": name, "among": names, "ratios": ratios}))
+            wanted = spec_bytes({**spec, "protocol": name, "among": names, "ratios": ratios})
             with own.called() if own else nullcontext():
                 report = library_text(lib.qrt_compare_machine(own.struct if own else ffi.NULL, wanted))
             result[name] = json.loads(report)

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from quorate._bridge.convert import several, with_byzantine, with_specification
 from quorate._bridge.ffi import Seconds, encode, ffi, lib, library_text, note_made, shown
-from quorate._bridge.json import written
+from quorate._bridge.json import spec_bytes
 from quorate._bridge.progress import Progress
 from quorate._results.display import Report, carry_result
 from quorate._results.outcome import Checked
@@ -340,7 +340,7 @@ class Watcher:
 
     def search(self, spec: Mapping[str, Any], result_of: Callable[[dict[str, Any]], R]) -> R:
         """Runs the search. After Ctrl-C, the KeyboardInterrupt has the findings so far as its `result`."""
-        given, report = encode(written(spec)), ""
+        given, report = spec_bytes(spec), ""
         try:
             with self.progress, self.callbacks.called():
                 report = library_text(lib.qrt_explore_script(self.script, given, self.struct))

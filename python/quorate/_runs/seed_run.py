@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import Any
 
 from quorate._bridge.ffi import Handle, encode, lib, text_at
-from quorate._bridge.json import written
+from quorate._bridge.json import spec_bytes
 from quorate._cluster.cluster import Cluster
 from quorate._results.display import Result
 from quorate._results.trace import Trace
@@ -79,7 +79,7 @@ class SeedRun:
         self.seed = seed
         self._scripts: Scripts | None = Scripts(kind)
         self._scripts.watch = None  # it repeats a run that has warned already
-        text = encode(written({"protocol": "script", **spec}))
+        text = spec_bytes({"protocol": "script", **spec})
         handle = Handle.make(
             "cluster",
             lib.qrt_cluster_free,

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import quorate as q
+from quorate._bridge.extent import check_extent
 from quorate._bridge.ffi import file_text
 from quorate._results.outcome import joined
 from quorate.cli import flags
@@ -44,9 +45,7 @@ def compare(arguments: argparse.Namespace) -> int:
 
 def sweep_arguments(sub: Parser) -> None:
     sub.add_argument("file", metavar="FILE", help="the arguments of q.sweep as TOML")
-    sub.add_argument(
-        "--csv", action="store_true", help="one line for each run, instead of the table"
-    )
+    sub.add_argument("--csv", action="store_true", help="one line for each run, instead of the table")
     flags.add_fields(sub, "sweep")
 
 
@@ -98,9 +97,13 @@ def _read_toml(path: str) -> dict[str, Any]:
     except ModuleNotFoundError:
         raise UnsupportedError("Python 3.10 reads no TOML by itself: pip install tomli") from None
     try:
-        return dict(toml.loads(text))
+        fields = dict(toml.loads(text))
     except ValueError as error:
         raise ParseError(f"{path}: {error}") from None
+    except RecursionError:
+        raise ParseError(f"{path}: its lists or tables are nested too deeply for a sweep") from None
+    check_extent(f"{path}: a value", fields)
+    return fields
 
 
 def bench_arguments(sub: Parser) -> None:

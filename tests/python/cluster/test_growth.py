@@ -68,6 +68,26 @@ def test_the_text_of_a_field_has_a_limit():
     assert max(len(text_of(value, None)) for value in values) < 50_000
 
 
+def test_a_large_set_shows_its_size_without_a_look_at_its_items():
+    class Item:
+        written = 0
+
+        def __repr__(self):
+            Item.written += 1
+            return "item"
+
+    assert text_of({Item() for _ in range(501)}, None) == "{... (501 in all)}"
+    assert Item.written == 0
+    printed = run_lua("""
+        for _, size in ipairs { 501, 6000 } do
+           local set = {}
+           for i = 1, size do set["k" .. i] = true end
+           print(require "quorate.fields".shown { seen = set })
+        end
+    """).stdout.splitlines()
+    assert printed == ["{ seen = { ... (501 in all) } }", "{ seen = { ... (over 5000 in all) } }"]
+
+
 def test_a_comparison_sees_every_item():
     log = [(term, "x" * 2000 if term == 9 else "x") for term in range(6000)]
     assert text_of(log, None, by_fields=True) == repr(log)
@@ -116,6 +136,20 @@ def test_lua_shows_the_ends_of_long_values():
     assert "k108 = true, ... (500 in all), k577 = true" in printed[1]
     assert '" ... (5000 in all) ... "' in printed[1]
     assert printed[2] == "499"
+
+
+def test_a_log_shows_zero_bytes():
+    c = q.Cluster("raft")
+    c.client().put("a\0b", "x\0y")
+    c.propose("p\0q")
+    printed = run_lua(r"""
+        local c = require "quorate".cluster {}
+        c:client():put("a\0b", "x\0y")
+        c:propose "p\0q"
+        print(c:log(c.leader))
+    """).stdout
+    for text in str(c.log(c.leader)), printed:
+        assert r"put a\u0000b = x\u0000y" in text and r"p\u0000q" in text
 
 
 # --- refusing ---
@@ -174,7 +208,14 @@ def deep() -> list[Any]:
     return value
 
 
-@pytest.mark.parametrize("make", [deep, lambda: range(1, 10**12)], ids=["deep", "long"])
+def doubled() -> list[Any]:
+    value: list[Any] = [1]
+    for _ in range(50):
+        value = [value, value]
+    return value
+
+
+@pytest.mark.parametrize("make", [deep, lambda: range(1, 10**12), doubled], ids=["deep", "long", "doubled"])
 @pytest.mark.parametrize(
     "call",
     [
@@ -194,11 +235,30 @@ def test_an_oversized_argument_is_refused(call, make):
         call(make())
 
 
-def test_other_calls_refuse_a_deep_list():
+@pytest.mark.parametrize(
+    "call",
+    ["q.cluster {}:partition(x)", 'q.plan():at(1, "crash", { node = x })', "q.topology { jitter = x }"],
+)
+def test_lua_refuses_a_doubled_argument(call):
+    run = run_lua(f"""
+        local q, x = require "quorate", {{ 1 }}
+        for _ = 1, 50 do x = {{ x, x }} end
+        print(pcall(function() return {call} end))
+    """)
+    assert "repeats its shared parts" in run.stdout
+
+
+@pytest.mark.parametrize("make", [deep, doubled])
+def test_other_calls_refuse_an_oversized_list(make):
     detector = q.PhiDetector()
     for call in q.Cluster, q.campaign, q.Cluster().load, detector.observe, detector.observe_many:
         with pytest.raises(q.UsageError):
-            call(deep())
+            call(make())
+    for call in q.Plan, q.Cluster().run, lambda value: q.explore("paxos", proposals=value):
+        with pytest.raises(q.UsageError):
+            call(make())
+    with pytest.raises(q.UsageError):
+        q.Cluster().load(rate=make())
 
 
 def test_an_oversized_maglev_table_is_refused():
@@ -215,6 +275,19 @@ def test_a_deeply_nested_run_file_is_refused(tmp_path, command, depth):
     done = subprocess.run(arguments, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert "Traceback" not in done.stderr
     assert done.returncode in (2, 4)
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["a = " + "[" * 600 + "]" * 600, "a = " + "{a=" * 5000 + "1" + "}" * 5000, "[" + "a." * 1500 + "a]"],
+    ids=["lists", "tables", "heading"],
+)
+def test_a_deeply_nested_sweep_is_refused(tmp_path, text):
+    (tmp_path / "deep.toml").write_text(text)
+    arguments = [sys.executable, "-m", "quorate", "sweep", "deep.toml"]
+    done = subprocess.run(arguments, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert (done.returncode, len(done.stderr.splitlines())) == (2, 1)
+    assert "deep.toml" in done.stderr and "nested" in done.stderr
 
 
 # --- looking ---
@@ -350,3 +423,82 @@ def test_a_fault_that_waits_for_a_message_costs_little_in_a_large_cluster():
     free.wait_leader()
     waiting.lose(on="send:vote_request")
     assert least_cost(lambda: waiting.run(0.04)) < 5 * least_cost(lambda: free.run(0.04))
+
+
+@pytest.mark.slow
+def test_the_length_of_a_trace_costs_no_more_when_it_is_long():
+    def cost(seconds: str) -> float:
+        c = q.Cluster("raft")
+        c.run(seconds)
+        return least_cost(lambda: [len(c.trace) for _ in range(200)])
+
+    assert cost("3000s") < 3 * cost("10s")
+
+
+@pytest.mark.parametrize("options", [{}, {"record": "last", "record_last": 1000}])
+def test_snapshots_and_forks_keep_their_own_events(options):
+    """They share the list of blocks, to which the cluster goes on adding."""
+
+    def times(trace: q.Trace) -> list[float]:
+        return list(trace.column("time"))
+
+    c, twin = q.Cluster("raft", **options), q.Cluster("raft", **options)
+    snapshots = []
+    for _ in range(30):
+        c.run(1)
+        snapshots.append(c.trace)
+        fork = c.fork()
+        fork.crash(1)
+        fork.run(1)
+    c.close()
+    for snapshot in snapshots:
+        twin.run(1)
+        assert times(snapshot) == times(twin.trace)
+
+
+IDLE: dict[str, Callable[[q.Cluster], object]] = {
+    "trigger": lambda c: c.crash(on="restore", for_=0.1),
+    "named": lambda c: c.pause(on="receive:snapshot_chunk", for_=0.1),
+    "trap": lambda c: c.lose(on="send:snapshot_chunk"),
+    "later": lambda c: c.lose(on="send", at=1000),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", IDLE)
+def test_faults_that_wait_in_vain_do_not_slow_other_events(kind):
+    def cost(count: int) -> float:
+        c = q.Cluster("raft")
+        c.wait_leader()
+        c.duplicate(on="send:append_reply", count=60_000, probability=0.01)
+        for _ in range(count):
+            IDLE[kind](c)
+        return least_cost(lambda: c.run(20))
+
+    assert cost(2000) < 3 * cost(10)
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_faults_that_wait_in_vain_change_no_other_fault(seed):
+    """Many waiting faults are found through an index, and few are not."""
+
+    def story(idle: int) -> str:
+        draw, c = random.Random(seed), q.Cluster("raft", seed=seed)
+        messages = ["send", "send:append_request", "send:append_reply", "send:vote_request", "send:~3"]
+        moments = [*messages, "leader", "commit", "receive:append_reply", "rare", "first-decision", "timer"]
+        for _ in range(6):
+            at = draw.random()
+            when = {"at": at, "until": at + draw.random(), "count": draw.randint(1, 4)}
+            link = draw.choice([{}, {"from_": 1}, {"to": 2}, {"from_": 3, "to": 1}])
+            draw.choice([c.lose, c.duplicate])(on=draw.choice(messages), **link, **when)
+            by = draw.choice([{}, {"by": draw.randint(1, 3)}])
+            c.pause(on=draw.sample(moments, draw.randint(1, 2)), for_=0.05, **by, **when)
+        for _ in range(idle):
+            IDLE["trigger"](c)
+            IDLE["trap"](c)
+        c.load(operations=10, think="50ms")
+        c = c.fork()
+        c.run(2)
+        return c.hash
+
+    assert story(1) == story(30)
