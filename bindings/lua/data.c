@@ -9,7 +9,8 @@
 #include <math.h>
 #include <string.h>
 
-#include "base/catalog.h"
+#include "base/hash.h"
+#include "base/lookup.h"
 #include "base/order.h"
 #include "base/text.h"
 #include "base/unicode.h"
@@ -37,7 +38,7 @@ enum form { PLAIN, SNAPSHOT, JSON }; /* a state machine's snapshot: its strings 
 static _Thread_local struct buffer out, open_pairs;
 static _Thread_local enum form form;
 static _Thread_local size_t limit; /* above this size nothing more is written, and the caller refuses the result */
-static _Thread_local struct catalog met; /* the tables of a JSON text, once it is longer than SIZE_KEPT */
+static _Thread_local struct lookup met; /* the tables of a JSON text, once it is longer than SIZE_KEPT */
 static _Thread_local size_t repeats;
 
 /* ---- out ---- */
@@ -203,6 +204,16 @@ static bool is_client_name(lua_State *L) {
            !strcmp(lua_tostring(L, -2), "_directive_id");
 }
 
+/* Refuses a table that has no end when it is written out, such as x = { x, x } fifty times. */
+static void count_repeats(lua_State *L, int index, size_t entries) {
+    uint64_t hash = hash_fold(0, (uintptr_t)lua_topointer(L, index));
+    struct probe known = lookup_probe(&met, hash);
+    if (!lookup_next(&known))
+        lookup_add(&met, hash, 0);
+    else if ((repeats += entries) > REPEATS_MAX)
+        face_raise(L, "the table repeats its shared parts, with more than %d items in all: give fewer", REPEATS_MAX);
+}
+
 static void put_table(lua_State *L, int index, const struct place *p, int depth) {
     size_t count = 0, length = lua_rawlen(L, index);
     if (depth > DEPTH_MAX && form == JSON) face_raise(L, "the table is nested deeper than 64, or holds itself");
@@ -221,10 +232,7 @@ static void put_table(lua_State *L, int index, const struct place *p, int depth)
         }
         list = list && lua_isinteger(L, -2) && (lua_Unsigned)lua_tointeger(L, -2) - 1 < length;
     }
-    const void *table = lua_topointer(L, index);
-    if (form == JSON && out.size > SIZE_KEPT && !catalog_add(&met, &table, sizeof table)) repeats += count;
-    if (repeats > REPEATS_MAX)
-        face_raise(L, "the table repeats its shared parts, with more than %d items in all: give fewer", REPEATS_MAX);
+    if (form == JSON && out.size > SIZE_KEPT) count_repeats(L, index, count);
     list = list && count == length;
     if (form == JSON && length && !list) face_raise(L, "a table for JSON is a list or has names, not both");
     if (list)
@@ -262,13 +270,13 @@ static void put_value(lua_State *L, int index, const struct place *p, int depth)
 static const char *encode(lua_State *L, int index, const char *place, enum form as, size_t up_to) {
     struct place root = {NULL, place, 0};
     out.size = open_pairs.size = repeats = 0;
-    if (met.count) catalog_free(&met); /* after an error */
+    if (met.count) lookup_free(&met); /* after an error */
     form = as;
     limit = up_to;
     put_value(L, lua_absindex(L, index), &root, 0);
     const char *bytes = lua_pushlstring(L, (const char *)out.data, out.size);
     if (out.size > SIZE_KEPT) buffer_free(&out);
-    if (met.count) catalog_free(&met);
+    if (met.count) lookup_free(&met);
     if (open_pairs.capacity > SIZE_KEPT) buffer_free(&open_pairs);
     return bytes;
 }

@@ -116,7 +116,7 @@ static void test_trace_clones_share_blocks_and_go_apart(void **unused) {
             emit(&a, n);
             trace_clone(&b, &a);
             assert_true(trace_hash(&a) == trace_hash(&b) && trace_first(&a) == trace_first(&b));
-            if (a.kept_count) assert_ptr_equal(a.kept[0], b.kept[0]);
+            if (a.kept_count) assert_ptr_equal(a.kept, b.kept);
             assert_ptr_not_equal(a.block, b.block);
             emit(&a, 150);
             qrt_event other = {.time = 1, .kind = QRT_KIND_NOTE};

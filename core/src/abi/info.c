@@ -153,7 +153,7 @@ QRT_API const char *qrt_file_text(const char *path) {
     struct buffer file = {0}, room = {0};
     struct bytes utf8 = {0};
     qrt_status status = path ? file_read(path, FILE_SIZE_MAX, &file, &e) : error_set(&e, QRT_EINVAL, "path is missing");
-    if (!status) status = unicode_decode(bytes_of(file.data, file.size), OS_WINDOWS_1252, &room, &utf8, &e);
+    if (!status) status = unicode_decode(bytes_of(file.data, file.size), OS_UTF_8, &room, &utf8, &e);
     if (!status && utf8.size && memchr(utf8.data, 0, utf8.size))
         status = error_set(&e, QRT_EPARSE, "%.300s is not a text file: it contains a zero byte", path);
     buffer_clear(&text);

@@ -190,7 +190,7 @@ static size_t read_digits(struct toml *t) {
     return count;
 }
 
-/* The value of the digit at that place; 16 if there is none. */
+/* The value of the digit at that place; 16 if there is no digit. */
 static unsigned digit_at(const struct toml *t, const char *at) {
     static const char digits[] = "0123456789abcdef";
     const char *found = at < t->end ? strchr(digits, text_lower(*at)) : NULL;

@@ -37,7 +37,7 @@ static inline void concerned_begin(struct concerned *c, const struct waitlist *l
 }
 void concerned_add(struct concerned *c, const struct waitlist *l, uint64_t what, uint64_t where);
 size_t concerned_search(const struct concerned *c, size_t from);
-/* The first of the places that is not below `from`. It is beyond the array if there is none. */
+/* The first of the places that is not below `from`. After the last one, it is beyond the array. */
 static inline size_t concerned_next(const struct concerned *c, size_t from) {
     return c->all ? from : concerned_search(c, from);
 }

@@ -231,7 +231,7 @@ def checked_path(path: str | os.PathLike[str]) -> Path:
 
 
 def file_text(path: str | os.PathLike[str]) -> str:
-    """Reads a text file in UTF-8, UTF-16 or Windows-1252, with or without a byte-order mark."""
+    """Reads a text file in UTF-8 or UTF-16, with or without a byte-order mark."""
     return library_text(lib.qrt_file_text(c_text(os.fspath(path))))
 
 

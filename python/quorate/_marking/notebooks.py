@@ -16,8 +16,8 @@ import warnings
 from collections.abc import Collection
 from contextlib import suppress
 from pathlib import Path, PureWindowsPath
+from typing import Any
 
-from quorate._bridge.ffi import file_text
 from quorate._marking.cells import Notebook, Skip, described, reason
 from quorate._marking.hand_ins import ending, files_in, sources_of
 from quorate.errors import ParseError
@@ -80,9 +80,16 @@ def copy_modules(main: Path, origin: Path, without: Collection[Path] = ()) -> No
                 convert(origin / f"{top}.ipynb", main.parent)
 
 
+def _document(data: bytes) -> Any:
+    try:
+        return json.loads(data)
+    except UnicodeDecodeError:  # an editor on Windows has saved it
+        return json.loads(data.decode("cp1252", "replace"))
+
+
 def _cells(notebook: Path) -> list[tuple[int, str]]:
     try:
-        cells = enumerate(json.loads(file_text(notebook))["cells"], 1)
+        cells = enumerate(_document(notebook.read_bytes())["cells"], 1)
         return [(number, "".join(cell["source"])) for number, cell in cells if cell["cell_type"] == "code"]
     except (ValueError, KeyError, TypeError, RecursionError):
         raise ParseError(f"{notebook.name} is not a notebook: save it again with Jupyter") from None

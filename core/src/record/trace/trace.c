@@ -72,8 +72,8 @@ void trace_clone(struct trace *to, const struct trace *from) {
 
 static void forget_oldest(struct trace *t) {
     size_t blocks = (size_t)(t->keep / TRACE_BLOCK + 1);
-    if (t->kept_count > blocks + blocks / 8)
-        shelf_renew(t, blocks); /* in batches, so that the cost per block is small */
+    /* In batches, so that the cost per block is small. */
+    if (t->kept_count > blocks + blocks / 8) shelf_renew(t, blocks);
 }
 
 static void keep_landmarks(struct trace *t, size_t count) {
