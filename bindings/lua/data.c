@@ -37,7 +37,7 @@ enum form { PLAIN, SNAPSHOT, JSON }; /* a state machine's snapshot: its strings 
  * creates no Lua object until it ends or raises: the collector could run a finalizer then, which may encode too. */
 static _Thread_local struct buffer out, open_pairs;
 static _Thread_local enum form form;
-static _Thread_local size_t limit; /* above this size nothing more is written, and the caller refuses the result */
+static _Thread_local size_t limit;      /* above this size nothing more is written, and the caller refuses the result */
 static _Thread_local struct lookup met; /* the tables of a JSON text, once it is longer than SIZE_KEPT */
 static _Thread_local size_t repeats;
 

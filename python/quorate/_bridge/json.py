@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Mapping
 from typing import Any
 
 from quorate._bridge.extent import ITEMS_MAX, check_extent
@@ -20,9 +21,9 @@ def written(data: Any) -> str:
         raise RangeError(f"JSON cannot hold nan, inf, or a value that holds itself: {data!r:.200}") from None
 
 
-def spec_bytes(spec: dict[str, Any]) -> bytes:
+def spec_bytes(spec: Mapping[str, Any]) -> bytes:
     """The arguments of a run, a campaign, a sweep or a search, as JSON for the core."""
-    check_extent("an argument", spec, ITEMS_MAX)
+    check_extent("an argument", dict(spec), ITEMS_MAX)
     return encode(written(spec))
 
 
