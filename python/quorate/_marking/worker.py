@@ -241,6 +241,8 @@ def _mark(request: Mapping[str, Any], exam: Exam, tell: Reporter) -> None:
                 raise ExamMistake(str(error)) from None
             report = campaign.run().report
     except ScriptError as error:
+        if runs.scripts and isinstance(runs.scripts.last_error, MemoryError):
+            raise runs.scripts.last_error from None
         tell(unloaded=f"a node cannot start: {error}")
         return
     grade = report["grade"]

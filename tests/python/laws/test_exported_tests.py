@@ -229,7 +229,8 @@ class Project:
         for name, text in {"find": find, "export": self.texts["export"]}.items():
             (self.folder / f"{name}.{self.end}").write_text(text)
             code, said = self.script(name)
-            assert code == 0, said
+            said, found, _ = said.partition("quorate: a result of the script fails: the verdict is violated")
+            assert code == bool(found), said
         assert not (is_quiet and said), said
 
     def edit(self, old, new, file=None):

@@ -162,10 +162,10 @@ class Lazy(q.StateMachine):
 
 
 @pytest.mark.slow
-def test_a_variable_that_cannot_be_saved_is_only_logged(monkeypatch, capfd):
+def test_a_live_node_with_a_changed_variable_serves_and_keeps_its_log(monkeypatch, capfd):
     monkeypatch.setenv("PYTHONWARNINGS", "error")
     options = {"transport": "ipc", "snapshot_threshold": 5, "snapshot_keep": 0}
     with PatientCluster("raft", machine=Lazy, runtime="live", **options) as c:
         client = c.client()
         assert [client.call("") for _ in range(12)][-1] == b"12"
-        assert eventually(lambda: "quorate: warning: LAZY has changed" in capfd.readouterr().err)
+        assert eventually(lambda: "keeps its log: the variable LAZY has changed" in capfd.readouterr().err)

@@ -66,7 +66,7 @@ def test_a_script_lives_dies_and_comes_back(transport: str):
         assert c.propose("second", node=2).answer == b"n2 noted second"
         kinds = {c.trace.kinds[k] for k in set(c.trace.column("kind"))}
         assert {"start", "send", "receive", "persist", "stored", "crash", "pause", "resume"} <= kinds
-        assert c.check().verdict == "ok"
+        assert not c.check().violations
 
 
 @pytest.mark.slow

@@ -72,7 +72,8 @@ def test_a_student_replays_a_fix_in_a_helper(tmp_path):
     command = [sys.executable, "-Bm", "quorate", "replay", *(tmp_path / "home").glob("*.run.json")]
     for fixed in (False, True):
         done = subprocess.run(command, capture_output=True, text=True)
-        assert (done.returncode, "has changed" in done.stderr) == (0 if fixed else 1, fixed), done.stderr
+        code = 3 if fixed else 1  # the class has no property, so its pass is unknown
+        assert (done.returncode, "has changed" in done.stderr) == (code, fixed), done.stderr
         write(tmp_path / "home", {"src/util.py": UTIL})
 
 

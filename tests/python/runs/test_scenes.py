@@ -81,7 +81,7 @@ def observed(model, seeds=range(6, 31), plans=()):
             seen.update(run_saw, {"crash" for event in c.tell(0) if event["kind"] == "crash"})
     if not plans:
         result = q.campaign(Observer, seeds, nodes=3, events=1, jobs=1, properties=[collect])
-        assert result.ok, str(result)
+        assert not result.violations and not result.stuck, str(result)
     return seen
 
 

@@ -168,7 +168,8 @@ def test_a_saved_sweep_hides_such_a_string_but_notices_another(file: str) -> Non
     for _ in range(2):
         assert "hidden" not in script(file, "sweep", PIN="sesame").stdout
     assert b"sesame" not in Path("rows").read_bytes()
-    assert "was hidden(" in script(file, "sweep", PIN="barley").stdout
+    other = script(file, "sweep", PIN="barley")
+    assert "was hidden(" in other.stdout + other.stderr  # the sweep is refused
 
 
 # --- scripts ---
