@@ -93,3 +93,45 @@ for _, make in ipairs { function() return { "a", "b" } end, function() return { 
 end
 result = holding(function() return os.time() < 0 end)
 assert(result.verdict == "unknown" and not result.complete, tostring(result))
+
+-- A search has the runs of a cluster: of pauses, timers, draws, and a node's messages to itself.
+local function waiting(model, start, holds)
+   local Waiter = { name = "Waiter", judged_by = "", fault_model = model, on_start = start }
+   function Waiter:on_message(_, message)
+      self.heard = (self.heard or "") .. message
+   end
+   function Waiter:on_timer(timer)
+      self.first = self.first or timer
+   end
+   return q.explore { protocol = Waiter, nodes = 2, timeouts = 1, invariants = { holds = holds } }
+end
+local function pings(self)
+   if self.id == 1 then
+      self:send(2, "ping")
+      self:set_timer("t", 1)
+   end
+end
+local function in_time(nodes) return not nodes[1].first or nodes[2].heard ~= nil end
+has(waiting({ synchrony = true, links = "reliable" }, pings, in_time), "in this run n2 pauses")
+assert(waiting({ synchrony = true, links = "reliable", pause = false }, pings, in_time).ok)
+
+local function two_timers(self)
+   self:set_timer("long", 10)
+   self:set_timer("short", 1)
+end
+local function short_first(nodes) return nodes[1].first ~= "long" end
+assert(waiting({ pause = false }, two_timers, short_first).ok)
+assert(waiting({ pause = true }, two_timers, short_first).confirmed)
+
+local function rarely_aborts(self)
+   self.aborted = math.abs(self:random() - 0.5) < 1e-4
+   self:set_timer("t", 1)
+end
+assert(not waiting(nil, rarely_aborts, function(nodes) return not nodes[1].aborted end).complete)
+
+local function memos(self)
+   self:send(self.id, "a")
+   self:send(self.id, "b")
+end
+result = waiting(nil, memos, function(nodes) return ("ab"):find("^" .. (nodes[1].heard or "")) ~= nil end)
+assert(result.ok and result.complete, tostring(result))

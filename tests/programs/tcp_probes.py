@@ -137,6 +137,32 @@ def refused_later():
 
 
 @probe
+def refused_later_and_again():
+    found = []
+    for asks in True, False:
+        server, s, own = bound(), socket.socket(), bound().getsockname()
+        s.bind(own)
+        s.setblocking(False)
+        s.setsockopt(IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        found += outcome(s.connect, server.getsockname()), events(s, POLLOUT), asks and error_of(s)
+        server.listen()
+        found += [outcome(s.connect, server.getsockname()) for _ in range(2)]
+        found += events(s, POLLOUT), s.send(b"x"), s.getsockname() == own, server.accept()[0].recv(1)
+        found += os.get_blocking(s.fileno()), s.get_inheritable()
+        found += [s.getsockopt(IPPROTO_TCP, socket.TCP_NODELAY)]
+    return found
+
+
+@probe
+def connect_times_out_twice():
+    server = socket.create_server((HERE, 0), backlog=0)
+    with socket.create_connection(server.getsockname()), socket.socket() as s:
+        events(server, POLLIN)
+        s.setsockopt(SOL_SOCKET, socket.SO_SNDTIMEO, struct.pack("ll", 0, 10_000))
+        return [outcome(s.connect, server.getsockname()) for _ in range(2)]
+
+
+@probe
 def connected_later():
     server, s = listener(), socket.socket()
     s.setblocking(False)

@@ -51,6 +51,8 @@ static bool ever_happened(const json_t *entry) {
 json_t *idle_rows(const json_t *sum) {
     json_t *rows = json_array();
     const char **keys = names_of(sum);
+    bool several = false;
+    for (const char **key = keys; *key; key++) several |= whole_at(json_object_get(sum, *key), "runs") > 1;
     for (const char **key = keys; *key; key++) {
         json_t *row = json_deep_copy(json_object_get(sum, *key));
         char text[64];
@@ -58,6 +60,7 @@ json_t *idle_rows(const json_t *sum) {
                     whole_at(row, "runs") - whole_at(row, "idle_runs"), whole_at(row, "runs"));
         put_bool(row, "happened", ever_happened(row));
         if (ever_happened(row)) put_text(row, "effect", text);
+        if (several && !ever_happened(row) && whole_at(row, "runs") == 1) put_int(row, "seed", whole_at(row, "run"));
         json_object_del(row, "run");
         json_object_del(row, "where");
         json_array_append_new(rows, row);
@@ -79,6 +82,8 @@ static void add_line(json_t *lines, const json_t *row, size_t count) {
                           whole_at(row, "runs"), text_at(row, "where"));
         else if (whole_at(row, "runs") > 1)
             buffer_printf(&line, " in any seed");
+        else if (json_object_get(row, "seed"))
+            buffer_printf(&line, " in seed %lld, the only one that has it", whole_at(row, "seed"));
         buffer_printf(&line, ": %s", text_at(row, "effect"));
     }
     json_array_append_new(lines, words_value(buffer_text(&line)));

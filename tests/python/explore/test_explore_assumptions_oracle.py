@@ -56,6 +56,7 @@ class Case(NamedTuple):
     symmetric: bool
     odd: float  # the chance that a rule of the last node differs from that of the others
     forbidden: tuple[int, int]  # states of any two nodes
+    own: bool  # nodes also send to themselves
 
 
 def draw_case(seed: int) -> Case:
@@ -79,6 +80,7 @@ def draw_case(seed: int) -> Case:
         symmetric=symmetric,
         odd=r.choice([0, 0, 0.15]) if symmetric else 1,
         forbidden=(r.randrange(1, 5), r.randrange(1, 5)),
+        own=r.random() < 0.4,
     )
 
 
@@ -89,7 +91,7 @@ def rule(case: Case, node: int, state: tuple[int, int], event: str, sender: int 
     r = random.Random(f"{case.seed} {odd} {value} {event}")
     receivers = [sender] if sender and r.random() < 0.6 else {*range(1, case.nodes + 1)} - {node}
     texts = r.choices("xy", k=r.choice([0, 0, 1] if sender else [2, 2, 3])) if budget else []
-    sent = [(to, text) for text in texts for to in sorted(receivers)]
+    sent = [(to, text) for text in texts for to in sorted({*receivers, node} if case.own else receivers)]
     return (r.randrange(5) if r.random() < 0.7 else value, budget - bool(sent)), sent
 
 
@@ -135,7 +137,7 @@ class Network:
             return w
         state, sent = self.rule(node, w.nodes[node - 1], event, sender)
         messages = [*w.messages, *((node, to, text) for to, text in sent)]
-        messages.sort(key=lambda m: m[:2] if self.case.fifo else m)
+        messages.sort(key=lambda m: m[:2] if self.case.fifo or m[0] == m[1] else m)
         return w._replace(nodes=put(w.nodes, node - 1, state), messages=tuple(messages))
 
     def deliveries(self, w: World):
@@ -143,6 +145,9 @@ class Network:
         for at, (sender, to, text) in enumerate(w.messages):
             gone = w._replace(messages=w.messages[:at] + w.messages[at + 1 :])
             on_link = [i for i, other in enumerate(w.messages) if other[:2] == (sender, to)]
+            if sender == to:
+                yield from [self.step(gone, to, text, sender)] if at == on_link[0] else []
+                continue
             if case.fifo and (case.loss or (at == on_link[-1] and not w.nodes[sender - 1])):
                 yield gone
             if case.fifo and at != on_link[0]:
@@ -160,7 +165,8 @@ class Network:
             if state and not w.proposed:
                 yield self.step(w._replace(proposed=True), node, "proposal")
             if state and w.crashes < case.crashes:
-                yield w._replace(nodes=put(w.nodes, node - 1, None), crashes=w.crashes + 1)
+                left = tuple(m for m in w.messages if m[:2] != (node, node))
+                yield w._replace(nodes=put(w.nodes, node - 1, None), messages=left, crashes=w.crashes + 1)
             if not state and case.recovers:
                 yield w._replace(nodes=put(w.nodes, node - 1, (0, 2)))
 
@@ -186,7 +192,8 @@ class Network:
                     seen.add(w)
                     level.update(self.successors(w))
                     sent = w.messages
-                    left += [w._replace(messages=sent[:i] + sent[i + 1 :]) for i in range(len(sent))]
+                    lossy = [i for i, m in enumerate(sent) if m[0] != m[1]]
+                    left += [w._replace(messages=sent[:i] + sent[i + 1 :]) for i in lossy]
 
 
 def search(case: Case) -> tuple[q.Exploration, set]:
@@ -225,7 +232,11 @@ def compare(case: Case, network: Network, distance: dict, shortest: int | None) 
         else:
             assert result.confirmed and (len(result.steps) == shortest or merges), told
         return "violated"
-    assert seen == {w.nodes for w in distance if any(w.nodes)}, told
+    reached = {w.nodes for w in distance if any(w.nodes)}
+    if case.own and case.duplicates is None:  # the search may have more runs, if none of them is violated
+        assert seen >= reached, told
+        return "complete" if result.complete else "cut"
+    assert seen == reached, told
     assert result.complete != bool(result.cut) and not (network.cut and result.complete), told
     assert network.cut or case.depth in distance.values() or result.complete, told
     return "complete" if result.complete else "cut"

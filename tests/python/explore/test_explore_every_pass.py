@@ -249,4 +249,4 @@ def test_only_a_crash_loses_what_a_node_has_sent_itself(crashes, duplicates, par
     bounds = {"crashes": crashes, "duplicates": duplicates, "partial_order": partial_order}
     collect = {"seen": lambda nodes: seen.update(tuple(node.got) for node in nodes.values()) or True}
     assert q.explore(Memo, nodes=1, links="fifo", invariants=collect, **bounds).complete
-    assert seen == {(1, 2, 3)[first:end] for first in range(3 if crashes else 1) for end in range(4)}
+    assert seen == {(1, 2, 3)[:end] for end in range(4)}

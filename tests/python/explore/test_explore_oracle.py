@@ -32,6 +32,7 @@ class Case(NamedTuple):
     repairs: bool
     answers: float  # the chance that a rule answers a proposal
     forbidden: tuple[int, int]  # states of n1 and n2
+    pause: bool
 
 
 def draw_case(seed: int, eventually: bool) -> Case:
@@ -51,6 +52,7 @@ def draw_case(seed: int, eventually: bool) -> Case:
         repairs=r.random() < 0.7,
         answers=r.choice([0.7, 1, 1]),
         forbidden=(r.randrange(1, 4), r.randrange(1, 4)),
+        pause=r.random() < 0.5,
     )
 
 
@@ -244,10 +246,11 @@ class Oracle:
             for network in [gone] if case.eventually else [gone, w] if case.synchrony else [w]:
                 if i in w.running():
                     yield network, i, f"message {text} {sender}", message
-        waits = case.synchrony and (w.messages or any(node.stalled for node in w.nodes))
+        waits = case.synchrony and any(node.stalled for node in w.nodes)
         if case.eventually or (w.timeouts < case.timeouts and not waits):
             for i in w.running():
-                if w.node(i).timer:
+                paused = w.running() - {i} if case.pause else set()
+                if w.node(i).timer and not (case.synchrony and {to for _, to, _ in w.messages} - paused):
                     yield (
                         w.where(i, timer=False)._replace(timeouts=w.timeouts + (not case.eventually)),
                         i,
@@ -335,7 +338,7 @@ def search(case: Case) -> tuple[q.Exploration, set]:
         return states[:2] != case.forbidden
 
     model = {"synchrony": case.synchrony, **dict.fromkeys(("loss", "partition", "corruption"), case.loss)}
-    model |= {"crash_recovers": case.recovers, "crash_wipes": case.repairs}
+    model |= {"crash_recovers": case.recovers, "crash_wipes": case.repairs, "pause": case.pause}
     kind = type("Ruled", (Ruled,), {"case": case, "fault_model": model})
     bounds = {name: getattr(case, name) for name in ("nodes", "crashes", "timeouts", "disk_loss")}
     goal = {"eventually": "decided"} if case.eventually else {"invariants": [allowed]}

@@ -78,6 +78,8 @@ struct timer_names {
     uint32_t count;
 };
 
+#define SAMPLE_PLAIN 2u /* the first sample without extreme outcomes */
+
 /* What a search (tools/explore/input_logs.h) sets before a step, and learns from it. */
 struct script_search {
     struct timer_names timers; /* of all nodes */
@@ -85,6 +87,7 @@ struct script_search {
     /* Decides draws with too many outcomes to try. Sample 0 begins with the least outcome, sample 1 with the
      * greatest. */
     uint32_t sample;
+    uint32_t only; /* not 0: `sample` decides only the draw of this number, and SAMPLE_PLAIN the others */
     uint32_t wide; /* how many of these the step made */
     bool clock;    /* it read a clock */
 };

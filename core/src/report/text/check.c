@@ -356,6 +356,8 @@ void write_check(struct sheet *s, const json_t *r) {
     write_texts(s, r, UNSAFE);
     write_texts(s, r, STUCK_OR_UNKNOWN);
     write_raised(s, r);
+    if (has(r, "headline") && has(json_object_get(r, "idle"), "says")) /* the headline counts those of all seeds */
+        sheet_line(s, "in this run, %s", text_at(json_object_get(r, "idle"), "says"));
     write_caveats(s, outcome, "property-unknown history-unknown assumption-broken");
     json_decref(outcome);
     write_remarks(s, r, "warnings");

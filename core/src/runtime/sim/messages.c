@@ -119,6 +119,34 @@ static bool take_off(struct sim *s, uint64_t id, struct heap_key *taken) {
     return true;
 }
 
+struct own_frames {
+    uint16_t node;
+    struct buffer ids;
+};
+
+static void note_own(void *context, struct bytes frame, uint16_t from, uint16_t to, int64_t arrives) {
+    struct own_frames *own = context;
+    uint64_t id = wire_id(frame.data);
+    (void)arrives;
+    if (from == own->node && to == own->node) buffer_append(&own->ids, &id, sizeof id);
+}
+
+void sim_lose_own(struct sim *s, uint16_t node) {
+    struct own_frames own = {node};
+    struct heap_key taken;
+    if (!s->config.protocol->user || !sim_link(s, node, node)->sequence) return;
+    sim_under_way(s, note_own, &own);
+    for (struct reader r = reader_of(bytes_of(own.ids.data, own.ids.size)); reader_left(&r);) {
+        uint64_t id = read_u64(&r);
+        if (!take_off(s, id, &taken)) continue;
+        struct queued_event *at = queued_event_at(s, heap_slot(taken));
+        sim_interrupts(s, at, heap_slot(taken));
+        sim_drop(s, node, node, QRT_DROP_DOWN, id);
+        queued_event_release(s, at, heap_slot(taken));
+    }
+    buffer_free(&own.ids);
+}
+
 static void note_found(struct sim *s, const struct directive *d, bool found) {
     faults_note(s->faults, d, found ? MISS_NONE : MISS_NO_MESSAGE);
     if (!found && !d->outcome && !s->counts.missed++) s->counts.missed_message = d->message;

@@ -325,6 +325,7 @@ void sim_take_over(struct sim *s);                                     /* before
 uint64_t sim_propose(struct sim *s, uint16_t node, struct bytes data); /* at a node that runs; returns the ticket */
 void sim_drop(struct sim *s, uint16_t from, uint16_t to, uint8_t why, uint64_t id);
 void sim_under_way(void *sim, passing_fn *each, void *context);
+void sim_lose_own(struct sim *s, uint16_t node);         /* in its crash: what it has sent to itself */
 void sim_node_attach(struct sim *s, struct sim_node *n); /* binds the node's life to it; also for a clone */
 qrt_status sim_node_boot(struct sim *s, uint16_t node, struct error *e);
 void sim_node_restart(struct sim *s, uint16_t node);   /* an error is kept in the node's view */

@@ -130,6 +130,7 @@ static qrt_status run(const struct wanted *w, struct pass *found) {
     s.system.nodes.eventually = w->eventually;
     s.system.nodes.debts = w->goals.debts;
     s.system.nodes.fifo = w->bounds.fifo;
+    s.system.nodes.queues = w->queues;
     s.system.nodes.clients = w->clients;
     s.system.nodes.retries = w->eventually && w->goals.decided;
     s.system.nodes.fixed_coins = w->fixed_coins;
@@ -158,6 +159,8 @@ static qrt_status run(const struct wanted *w, struct pass *found) {
     if (found->report && w->plans && extent_is_complete(&found->extent))
         json_object_set_new(found->report, "plans", witnesses_value(&watch.witnesses, w, &s));
     found->doubtful = s.reductions && !w->bounds.grows && !own_is_erratic(w->own);
+    bool fails = w->own && own_refused(w->own)->status == QRT_EUNSUPPORTED;
+    if (fails && !w->queues && s.system.nodes.met.own_message) found->impossible = true;
     witnesses_free(&watch.witnesses);
     free(growth.stages);
     search_free(&s);
@@ -169,9 +172,9 @@ qrt_status explore(struct bytes spec_json, struct buffer *report, struct error *
     return explore_for(&(struct explore_caller){0}, spec_json, report, e);
 }
 
-/* A user's protocol is searched again if its copies are in doubt, if the order of its dicts turns out to matter, or if
- * a timeout beyond the bound may be what is refused. Afterwards `pass` has what the next one needs: ordered, heard and
- * goals. */
+/* A user's protocol is searched again if its copies are in doubt, if the order of its dicts or of its messages to
+ * itself turns out to matter, or if a timeout beyond the bound may be what is refused. Afterwards `pass` has what the
+ * next one needs: ordered, queues, heard and goals. */
 static qrt_status run_pass(struct wanted *pass, struct bytes spec_json, struct pass *found) {
     for (pass->strict = false;;) {
         struct wanted w = *pass;
@@ -183,6 +186,8 @@ static qrt_status run_pass(struct wanted *pass, struct bytes spec_json, struct p
             again = pass->replays = true;
         else if (!status && w.own && own_needs_order(w.own))
             again = pass->ordered = true;
+        else if (!status && found->impossible)
+            again = pass->queues = true;
         else if (!status && w.goals.limited && !w.strict && own_refused(w.own)->status == QRT_EUNSUPPORTED)
             again = pass->strict = true;
         if (!status && !again && w.own && own_refused(w.own)->status) status = (*w.e = *own_refused(w.own)).status;

@@ -46,7 +46,9 @@ static struct fingerprint print_of(struct fair *f, const struct words *state, ui
         uint32_t word = has_form(f, i) ? form_at(f, state, i, base).number : state->at[i];
         size_t at = i;
         words_put(&f->normal, word);
-        for (; !f->system->bounds.fifo && at > system_header(f->system) && f->normal.at[at - 1] > word; at--)
+        bool sorts =
+            !f->system->bounds.fifo && i >= system_header(f->system) && !system_queues(f->system, state->at[i]);
+        for (; sorts && at > system_header(f->system) && f->normal.at[at - 1] > word; at--)
             f->normal.at[at] = f->normal.at[at - 1];
         f->normal.at[at] = word;
     }
@@ -158,13 +160,18 @@ static uint32_t arrival_of(struct fair *f, uint32_t message, uint64_t base) {
     return DUTY_MESSAGES + 2 * forms_of(&f->forms, &f->system->nodes, FORM_OF_MESSAGE, message, base).number;
 }
 
+/* Whether a timer needs a pause to fire. Like other faults, pauses stop at some point. */
+static bool needs_pause(const struct fair *f) {
+    return system_pauses(f->system) && f->now.count > system_header(f->system);
+}
+
 /* 0: no run owes that step. */
 static uint32_t duty_of(struct fair *f, const struct action *a, uint64_t base) {
     const struct place *p = fair_place(f, a->node);
     uint32_t own = (uint32_t)a->node * DUTY_NODE;
     if (p->down) return 0;
     switch ((enum input_kind)a->input.kind) {
-    case INPUT_TIMER: return own + a->input.what;
+    case INPUT_TIMER: return needs_pause(f) ? DUTY_ONCE : own + a->input.what;
     case INPUT_PROPOSE: return own + DUTY_PROPOSALS + a->input.what;
     case INPUT_FLUSH: return own + DUTY_DISK;
     case INPUT_CRASH: return p->stalled ? own + DUTY_DISK : 0;
@@ -299,7 +306,7 @@ void fair_rewind(struct fair *f) {
 struct step fair_follow(struct fair *f, const struct edge *e) {
     uint64_t base = lowest_round(f, &f->now);
     bool fires = e->duty >= DUTY_NODE && e->duty < DUTY_MESSAGES && e->duty % DUTY_NODE < DUTY_PROPOSALS;
-    fair_list(f, !fires);
+    fair_list(f, !fires && !(e->duty == DUTY_ONCE && needs_pause(f)));
     for (size_t i = 0;; i++) {
         CHECK(i < f->actions.count);
         const struct action *a = &f->actions.at[i];

@@ -41,7 +41,7 @@ static void say_title(const struct wanted *w, const struct search *s, struct buf
     if (w->bounds.down && w->bounds.down < s->system.bounds.crashes)
         buffer_printf(text, "; at most %u node(s) down at a time", w->bounds.down);
     if (s->system.bounds.disk_loss) buffer_printf(text, "; one disk may be wiped or damaged");
-    bool reliable = w->bounds.lossless && w->bounds.copies == 1;
+    bool reliable = w->reliable;
     if (w->bounds.fifo || reliable)
         buffer_printf(text, "; %s%slinks%s", reliable ? "reliable " : "", w->bounds.fifo ? "FIFO " : "",
                       w->bounds.lossless && !reliable ? " without loss" : "");
@@ -50,6 +50,7 @@ static void say_title(const struct wanted *w, const struct search *s, struct buf
     if (nodes_synchronous(&s->system.nodes))
         buffer_printf(text, "; timers fire %s",
                       s->system.bounds.early_timeouts ? "at any time" : "only when no message is under way");
+    if (system_pauses(&s->system)) buffer_printf(text, ", except to a paused node");
     if (*w->bug) buffer_printf(text, "; bug=%s", w->bug);
     buffer_printf(text, "\n");
 }
@@ -102,7 +103,7 @@ static unsigned cuts_of(const struct wanted *w, const struct search *s) {
         w->bounds.grows && s->end == SEARCH_COMPLETE && (eventually_has_goals(w) || rest_leaves_debts(s));
     bool impure = s->end != SEARCH_VIOLATED && impure_may_differ(protocol_impure(w->protocol));
     return s->cut | (skips_liveness ? CUT_LIVENESS : 0u) | (impure ? CUT_IMPURE : 0u) |
-           (own_sampled_orders(w->own) ? CUT_ORDERS : 0u) | (own_sampled_range(w->own) ? CUT_DRAWS : 0u) |
+           (own_sampled_orders(w->own) ? CUT_ORDERS : 0u) | (own_missed_outcomes(w->own) ? CUT_DRAWS : 0u) |
            (rest_holds_timers(&s->system) ? CUT_HELD : 0u);
 }
 
@@ -112,7 +113,7 @@ static bool spared_links(const struct wanted *w, const struct system *s) {
 }
 
 static bool fired_timers_late(const struct system *s) {
-    if (!nodes_synchronous(&s->nodes) || s->bounds.early_timeouts || !s->nodes.parcel_count) return false;
+    if (!system_timers_wait(s) || !s->nodes.parcel_count) return false;
     for (size_t i = 0; i < s->nodes.reaction_count; i++)
         if (s->nodes.reactions[i].input.kind == INPUT_TIMER) return true;
     return false;
@@ -129,8 +130,10 @@ static struct extent extent_of(const struct wanted *w, const struct search *s, c
                            .unordered = w->own && own_has_unordered(w->own),
                            .no_loss = spared_links(w, &s->system) && !w->bounds.lossless,
                            .no_duplicates = spared_links(w, &s->system) && w->may_repeat,
+                           .only_liveness = w->eventually && w->pass == PASS_FIRST,
                            .unlikely = stall->kind == STALL_UNLIKELY,
                            .late_timers = w->own && fired_timers_late(&s->system),
+                           .pauses = system_pauses(&s->system),
                            .depth = w->bounds.depth,
                            .capacity = w->bounds.capacity,
                            .timeouts = w->goals.limited ? w->goals.timeouts : w->bounds.timeouts,
@@ -208,8 +211,24 @@ static bool loses_message(struct search *s, const struct stall *run) {
     return lost;
 }
 
-/* Adds the run to the violation, and has the simulator repeat it. */
-static void put_run(const struct wanted *w, struct search *s, const struct stall *stall, const struct verdicts *v,
+/* The node that a timer of the run has first overtaken; 0: the run needs no pause. */
+static uint16_t paused_in(struct system *s, const struct stall *run) {
+    struct words state = {0}, after = {0};
+    uint16_t paused = 0;
+    if (system_pauses(s)) system_begin(s, &state);
+    for (const struct step *step = run->path; state.count && !paused && step < run->path + run->count; step++) {
+        struct action a = {s->nodes.places[step->place].node, step->input};
+        if (a.input.kind == INPUT_TIMER && state.count > system_header(s))
+            paused = system_waits_at(s, state.at[system_header(s)]);
+        if (system_take(s, state.at, state.count, &a, &after)) words_set(&state, after.at, after.count);
+    }
+    free(state.at);
+    free(after.at);
+    return paused;
+}
+
+/* Adds the run to the violation, and has the simulator repeat it. False: see pass.impossible. */
+static bool put_run(const struct wanted *w, struct search *s, const struct stall *stall, const struct verdicts *v,
                     json_t *root, struct buffer *text) {
     struct stall run = *stall;
     if (!run.path) {
@@ -218,6 +237,10 @@ static void put_run(const struct wanted *w, struct search *s, const struct stall
             s->longer.path ? mem_copy(s->longer.path, run.count * sizeof *run.path) : path_to_violation(s, &run.count);
         run.stem = run.unrolled = run.count;
         run.kind = STALL_UNSAFE;
+    }
+    if (!path_keeps_queues(&s->system.nodes, run.path, run.unrolled)) {
+        free(run.path);
+        return false;
     }
     buffer_printf(text, "\n%s:", run_title(w, s, &run));
     size_t from = text->size;
@@ -229,12 +252,19 @@ static void put_run(const struct wanted *w, struct search *s, const struct stall
     if (run.kind != STALL_UNSAFE) put_int(root, "repeats_after", run.stem - hidden);
     if (w->own) own_say(w->own, text);
     if (w->own) say_excess_crashes(w, s, &run, text);
+    uint16_t paused = paused_in(&s->system, &run);
+    if (paused)
+        buffer_printf(text,
+                      "\nin this run n%u pauses, so a timer overtakes its messages; if nodes never pause, set `pause` "
+                      "to false in the fault model",
+                      paused);
     if (w->loses_otherwise && loses_message(s, &run))
         buffer_printf(text,
                       "\nthis run loses a message: the fault model rules out `loss`, but partitions and corruption "
                       "lose messages too; to rule these out, declare \"links\": \"reliable\"");
     if (run.kind != STALL_UNLIKELY) simulated_report(w, &s->system.nodes, &run, v, root, text);
     free(run.path);
+    return true;
 }
 
 struct pass found_in_pass(const struct wanted *w, struct search *s, const struct stall *stall,
@@ -270,7 +300,7 @@ struct pass found_in_pass(const struct wanted *w, struct search *s, const struct
     if (w->own) warn_of_unjudged(s, root);
     if (s->end == SEARCH_VIOLATED || stall->path) {
         found_measure(root, "figures", &text, p.details);
-        put_run(w, s, stall, &p.verdicts, root, &text);
+        p.impossible = !put_run(w, s, stall, &p.verdicts, root, &text);
     }
     put_text(root, "text", buffer_text(&text));
     buffer_free(&text);

@@ -14,6 +14,7 @@ struct pass {
     size_t headline, details; /* where these begin in its text */
     bool owes;                /* see rest_leaves_debts */
     bool doubtful;            /* if it was refused, its reductions may be the cause */
+    bool impossible;          /* its run or its refusal may need a step that nodes.queues rules out */
     bool finished;            /* it has tried all that its bounds allow, and has found nothing against a property */
 };
 

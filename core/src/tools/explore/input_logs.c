@@ -22,6 +22,11 @@
 #define COMPARE_FIRST 200   /* trials on copies that are compared with a replay, */
 #define COMPARE_EVERY 61    /* and the interval after them */
 
+struct sample { /* see struct script_search */
+    uint32_t number, only;
+};
+#define FIRST_SAMPLE ((struct sample){0})
+
 struct outcome { /* of one run of a step; the effects are in input_logs.out */
     uint32_t state;
     uint64_t effects, order;
@@ -134,7 +139,8 @@ static uint64_t hash_effects(const struct input_logs *l) {
         const uint64_t fields[] = {e->peer, e->term, e->index, e->a, e->b, e->c, e->d};
         if (e->kind == FX_NOTE || e->kind == FX_REPLY) hash = hash_fold_all(hash, fields, 7);
         if (e->kind == FX_TIMER) hash = hash_fold(hash_fold(hash, e->a), (int64_t)e->b == INT64_MAX);
-        if (e->kind == FX_SEND && l->fifo && e->peer <= EXPLORE_NODES_MAX) hash = hash_fold(hash, sent[e->peer]++);
+        bool in_order = l->fifo || (l->queues && e->peer == out->node);
+        if (e->kind == FX_SEND && in_order && e->peer <= EXPLORE_NODES_MAX) hash = hash_fold(hash, sent[e->peer]++);
         marks += e->kind == FX_PERSIST || e->kind == FX_NOTE;
         if (e->kind == FX_SEND || e->kind == FX_REPLY)
             others += hash_fold(hash, marks);
@@ -145,7 +151,7 @@ static uint64_t hash_effects(const struct input_logs *l) {
 }
 
 /* Returns the hash of the effects. */
-static uint64_t give(struct input_logs *l, void *node, const struct trial *t, uint32_t sample) {
+static uint64_t give(struct input_logs *l, void *node, const struct trial *t, struct sample sample) {
     struct bytes data = input_logs_bytes(l, t->input.data);
     struct message m = {.kind = WIRE_SCRIPT, .from = (uint16_t)t->input.what, .as.script = {SCRIPT_FORM, data}};
     struct event e = {.kind = (uint8_t)t->input.kind};
@@ -158,7 +164,8 @@ static uint64_t give(struct input_logs *l, void *node, const struct trial *t, ui
         e.as.propose.kind = t->input.client ? ENTRY_COMMAND : ENTRY_OPAQUE;
         e.as.propose.data = data;
     }
-    l->search = (struct script_search){.timers = l->search.timers, .draws.wanted = t->draw, .sample = sample};
+    l->search = (struct script_search){
+        .timers = l->search.timers, .draws.wanted = t->draw, .sample = sample.number, .only = sample.only};
     outbox_clear(&l->out);
     l->out.node = l->states[t->from].node;
     l->protocol->step(node, &e, &l->out);
@@ -198,7 +205,7 @@ static void rebuild(struct input_logs *l, struct kept_node *k, uint32_t log) {
     l->replayed += count;
     while (count && !l->refused.status) {
         struct trial *t = &l->trials[trials[--count]];
-        if (give(l, k->node, t, 0) == t->effects)
+        if (give(l, k->node, t, FIRST_SAMPLE) == t->effects)
             t->only_on_copies = false;
         else if (t->only_on_copies)
             refuse_copies(l, t);
@@ -262,7 +269,7 @@ static void try_copy(struct input_logs *l, struct kept_node *k, uint32_t number)
 }
 
 static struct outcome run_on(struct input_logs *l, struct kept_node *k, uint32_t log, const struct trial *t,
-                             uint32_t sample) {
+                             struct sample sample) {
     struct outcome o = {0};
     if (!l->refused.status) rebuild(l, k, log);
     if (!l->refused.status) o.effects = give(l, k->node, t, sample);
@@ -277,8 +284,8 @@ static struct outcome run_on(struct input_logs *l, struct kept_node *k, uint32_t
 }
 
 /* Runs a trial after that log of its state. Most inputs change nothing, and then the node serves for the next one. */
-static struct outcome run(struct input_logs *l, uint32_t log, const struct trial *t, uint32_t sample) {
-    struct kept_node *k = &l->kept[l->states[t->from].node - 1][sample != 0];
+static struct outcome run(struct input_logs *l, uint32_t log, const struct trial *t, struct sample sample) {
+    struct kept_node *k = &l->kept[l->states[t->from].node - 1][sample.number || sample.only];
     if (!k->node || k->log != log) try_copy(l, k, log);
     struct outcome o = run_on(l, k, log, t, sample);
     if (o.state != t->from || o.order != l->logs[log].order) k->log = UINT32_MAX;
@@ -291,7 +298,7 @@ static void compare_copy(struct input_logs *l, uint32_t log, const struct trial 
     struct kept_node copy = {0}, replayed = {0};
     try_copy(l, &copy, log);
     if (!copy.node) return;
-    struct outcome a = run_on(l, &copy, log, t, 0), b = run_on(l, &replayed, log, t, 0);
+    struct outcome a = run_on(l, &copy, log, t, FIRST_SAMPLE), b = run_on(l, &replayed, log, t, FIRST_SAMPLE);
     if (a.state != b.state || a.effects != b.effects) refuse_copies(l, t);
     discard(l, &copy);
     discard(l, &replayed);
@@ -331,6 +338,29 @@ static bool sets_timer(const struct outbox *out) {
     return false;
 }
 
+static uint64_t hash_delays(const struct outbox *out) {
+    uint64_t hash = 0;
+    for (size_t i = 0; i < out->count; i++)
+        if (out->effects[i].kind == FX_TIMER) hash = hash_fold(hash, out->effects[i].b);
+    return hash;
+}
+
+/* Varies each draw alone, until a delay changes. A draw that sets no delay is there to decide something else, in
+ * outcomes that the samples have missed. Returns whether all these runs agree with the trial. */
+static bool test_draws(struct input_logs *l, uint32_t log, const struct trial *t) {
+    bool alike = agrees(t, run(l, log, t, (struct sample){SAMPLE_PLAIN}));
+    uint64_t delays = hash_delays(&l->out);
+    for (uint32_t draw = 1, count = l->search.wide; alike && !l->undrawn && draw <= count; draw++) {
+        bool varies = false;
+        for (uint32_t number = 0; alike && !varies && number < DRAW_SAMPLES; number++) {
+            alike = agrees(t, run(l, log, t, (struct sample){number, draw}));
+            varies = hash_delays(&l->out) != delays;
+        }
+        l->undrawn = !varies;
+    }
+    return alike;
+}
+
 /* Stores the effects of the latest run in the trial. */
 static void keep_effects(struct input_logs *l, struct trial *t) {
     t->effect = (uint32_t)l->done.count;
@@ -346,25 +376,27 @@ static void keep_effects(struct input_logs *l, struct trial *t) {
 /* Returns the next outcome of the draws; 0: this was the last. */
 static uint32_t add_trial(struct input_logs *l, struct trial t) {
     uint32_t log = l->states[t.from].log, number = (uint32_t)l->trial_count;
-    struct outcome o = run(l, log, &t, 0);
+    struct outcome o = run(l, log, &t, FIRST_SAMPLE);
     if (l->refused.status) return 0;
     const struct script_search did = l->search;
     t.to = o.state;
     t.effects = o.effects;
+    t.draws = did.wide || did.draws.count;
     keep_effects(l, &t);
     bool raised = l->states[o.state].phase == OWN_RAISED;
     if (did.wide && !raised && !sets_timer(&l->out)) refuse(l, &t, TOO_MANY);
     struct kept_node *kept = l->kept[l->states[t.from].node - 1];
     bool alike = true;
     for (uint32_t sample = 1; alike && !raised && sample < (did.wide ? DRAW_SAMPLES : 2); sample++)
-        alike = agrees(&t, run(l, log, &t, sample));
+        alike = agrees(&t, run(l, log, &t, (struct sample){sample}));
+    if (did.wide && alike && !raised && !l->undrawn) alike = test_draws(l, log, &t);
     t.only_on_copies = kept[0].is_copy;
     l->copied += t.only_on_copies;
     bool sampled = t.only_on_copies && (l->copied <= COMPARE_FIRST || l->copied % COMPARE_EVERY == 0);
     if (sampled || raised || !alike) compare_copy(l, log, &t);
     if (!alike) refuse(l, &t, did.wide ? TOO_MANY : DIFFERS);
     l->wide = l->wide || did.wide;
-    l->wide_range = l->wide_range || did.draws.missed;
+    l->undrawn = l->undrawn || did.draws.missed;
     struct own_state *s = &l->states[t.from];
     t.earlier = s->last_trial;
     s->last_trial = number + 1;
@@ -392,7 +424,7 @@ static void add_trials(struct input_logs *l, struct trial t) {
     if (alike) all->outcomes = 1;
     while (l->check_count && !l->refused.status) {
         struct check c = l->checks[--l->check_count];
-        struct outcome o = run(l, c.log, &l->trials[c.trial], 0);
+        struct outcome o = run(l, c.log, &l->trials[c.trial], FIRST_SAMPLE);
         l->unseen = !l->refused.status && !agrees(&l->trials[c.trial], o);
         if (l->unseen) compare_copy(l, c.log, &l->trials[c.trial]);
         if (l->unseen) refuse(l, &l->trials[c.trial], DIFFERS);

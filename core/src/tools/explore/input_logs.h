@@ -67,6 +67,7 @@ struct trial {
     /* Of the first trial of an input: how many trials the input has, and a number above the `draw` of each. outcomes 1:
      * all have the same result. */
     uint32_t count, outcomes;
+    bool draws;          /* so the delays of its timers may vary */
     bool only_on_copies; /* it ran on a copy, and no replay of a log has repeated it yet */
 };
 
@@ -97,6 +98,7 @@ struct input_logs {
     bool replays;        /* no node is copied */
     bool unfaithful;     /* a copy does not act as its original, so the search must begin again with `replays` */
     bool fifo;           /* links keep the order of messages */
+    bool queues;         /* a node's link to itself does */
     bool ordered;        /* a node's description is part of its state */
     bool unseen;         /* invariant 2 is what has failed */
     bool erratic;        /* a step had different results */
@@ -104,7 +106,7 @@ struct input_logs {
     bool sampled;        /* a state has more than ORDERS_MAX orders */
     bool unordered;      /* see struct state_query */
     bool wide;           /* a step has drawn one of very many outcomes */
-    bool wide_range;     /* one of these draws was from a range of whole numbers */
+    bool undrawn;        /* one of these draws was from a range of whole numbers, or has set no delay */
     struct error refused;
 };
 

@@ -60,6 +60,7 @@ struct place { /* a local state of one node */
     void *disk;        /* a node that has read the durable records, and has not started */
     uint32_t at, size; /* both as the protocol saves them, in `bytes` */
     uint32_t timers;   /* bit i: the timer i is set */
+    uint32_t later;    /* those of them that cannot fire next (timer_order.h) */
     int64_t clock;     /* not compared */
     uint16_t node;
     uint32_t round; /* where protocol_untimed.rounds is set */
@@ -128,6 +129,7 @@ struct nodes {
     bool eventually;     /* progress is searched (progress.h) */
     bool debts;          /* that search judges what the checkers say is owed, and links have their faults in it */
     bool fifo;           /* links keep the order of messages */
+    bool queues;         /* a node's messages to itself arrive once each, and in order: see system.h */
     bool uses_up;        /* a message that has arrived is gone, also if it has changed nothing */
     uint64_t noted;      /* bit k: checkers read a user's notes of the kind k */
     struct {
@@ -185,6 +187,9 @@ static inline uint16_t nodes_starts(const struct nodes *n) {
 }
 static inline bool place_is_unborn(const struct place *p) {
     return p->how == QRT_START_FORMAT;
+}
+static inline uint32_t place_next_timers(const struct place *p) {
+    return p->timers & ~p->later;
 }
 static inline bool place_is_writing(const struct place *p) {
     return p->flushes || p->stalled;

@@ -137,6 +137,7 @@ qrt_status own_fits(struct wanted *w) {
     o->proxies.clients = w->clients;
     o->invariants.constraint = w->constrained ? w : NULL;
     l->fifo = w->bounds.fifo;
+    l->queues = w->queues;
     l->length_max = w->inputs ? w->inputs : INPUTS_DEFAULT + (timeouts == BOUND_NONE ? 0 : timeouts);
     if (w->bounds.grows && !w->inputs) l->length_max = UINT32_MAX; /* an endless stage only stays open */
     l->member_count = (uint16_t)w->nodes;
@@ -187,11 +188,11 @@ bool own_has_unordered(const struct own *o) {
 }
 
 bool own_sampled_draws(const struct own *o) {
-    return o->proxies.logs.wide;
+    return o->proxies.logs.wide && !o->proxies.logs.undrawn;
 }
 
-bool own_sampled_range(const struct own *o) {
-    return o->proxies.logs.wide_range;
+bool own_missed_outcomes(const struct own *o) {
+    return o->proxies.logs.undrawn;
 }
 
 void own_check_nodes(struct own *o) {

@@ -26,9 +26,9 @@ void own_show_orders(struct own *o, bool (*goes_on)(void *context), void *contex
 bool own_sampled_orders(const struct own *o);
 /* Whether a state has a collection whose order differs between processes (qrt_reply_unordered). */
 bool own_has_unordered(const struct own *o);
-/* Whether a draw had too many outcomes to try them all. */
+/* Whether a draw had too many outcomes to try them all, and each such draw has set a delay. */
 bool own_sampled_draws(const struct own *o);
-bool own_sampled_range(const struct own *o); /* and it was of a whole number */
+bool own_missed_outcomes(const struct own *o); /* see input_logs.undrawn */
 /* After a search: it is refused if the user's functions have changed a node. A binding may look for that only at times. */
 void own_check_nodes(struct own *o);
 uint64_t own_memory(const struct own *o); /* bytes, roughly */

@@ -83,8 +83,10 @@ static bool is_deadlock(const struct fair *f) {
 /* A search for deadlocks alone counts the timeouts in its states. Whether they are used up while a timer is set. */
 static bool lacks_timeouts(const struct fair *f) {
     const struct system *s = f->system;
-    bool held = nodes_synchronous(&s->nodes) && !s->bounds.early_timeouts && f->now.count > system_header(s);
-    return s->bounds.timeouts != BOUND_NONE && !held && has_timers(f) && !lists(&f->actions, INPUT_TIMER);
+    if (s->bounds.timeouts == BOUND_NONE || lists(&f->actions, INPUT_TIMER)) return false;
+    for (uint16_t node = 1; node <= s->node_count; node++)
+        if (fair_place(f, node)->timers && !system_holds_timers(s, f->now.at, f->now.count, node)) return true;
+    return false;
 }
 
 static bool is_within_bounds(struct progress *p) {

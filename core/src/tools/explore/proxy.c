@@ -6,12 +6,14 @@
 #include "base/cbor.h"
 #include "tools/explore/register.h"
 #include "tools/explore/tickets.h"
+#include "tools/explore/timer_order.h"
 
 struct proxy {
     struct proxies *all;
     struct draws *draws;
     uint32_t state;
     struct ticket_table tickets;
+    struct timer_order timers;
 };
 
 static void *proxy_create(const struct protocol_config *c) {
@@ -29,6 +31,7 @@ static void proxy_save(const void *state, struct buffer *out) {
     const struct proxy *s = state;
     buffer_append(out, &s->state, sizeof s->state);
     buffer_append(out, &s->tickets, sizeof s->tickets);
+    timer_order_save(&s->timers, out);
 }
 
 static void proxy_survives(void *next, const void *crashed) {
@@ -129,6 +132,25 @@ static uint32_t propose(struct proxy *s, struct event e) {
     return first;
 }
 
+/* A pause or `late_timers` makes timers overdue, and those may fire in any order. */
+static void order_timers(struct proxy *s, const struct trial *t) {
+    const struct input_logs *l = &s->all->logs;
+    const struct fault_model *m = l->protocol->model;
+    uint32_t set = 0;
+    if (m->late_timers || (m->tolerates_pause && !model_spares(m, l->states[t->from].node))) return;
+    if (t->input.kind == EVENT_TIMER) timer_order_forget(&s->timers, t->input.what);
+    for (uint32_t i = 0; i < t->effect_count; i++) {
+        const struct effect *e = &l->done.effects[t->effect + i];
+        if (e->kind != FX_TIMER) continue;
+        set |= UINT32_C(1) << e->a;
+        if (t->draws || (int64_t)e->b == INT64_MAX)
+            timer_order_forget(&s->timers, (uint32_t)e->a);
+        else
+            timer_order_set(&s->timers, (uint32_t)e->a, (int64_t)e->b);
+    }
+    timer_order_settle(&s->timers, set);
+}
+
 static void proxy_step(void *state, const struct event *e, struct outbox *out) {
     struct proxy *s = state;
     struct input_logs *l = &s->all->logs;
@@ -139,6 +161,7 @@ static void proxy_step(void *state, const struct event *e, struct outbox *out) {
     if (l->refused.status) return;
     const struct trial *t = draw(s, &l->trials[first]);
     copy_effects(s, t, out);
+    order_timers(s, t);
     if (s->all->unjudged) refuse_exception(l, t);
     s->state = t->to;
 }
@@ -178,6 +201,10 @@ void proxy_replace(struct protocol *p, struct protocol_untimed *untimed) {
     p->fingerprint = NULL;
     p->inspect = NULL;
     p->untimed = untimed;
+}
+
+uint32_t proxy_later_timers(const struct place *p) {
+    return timer_order_later(&((const struct proxy *)p->live)->timers);
 }
 
 uint32_t proxy_state(const struct place *p) {

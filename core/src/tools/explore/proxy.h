@@ -1,5 +1,5 @@
 /* The protocol that replaces a user's protocol in a search, with an untimed mode. The state of a proxy is the
- * number of a state of input_logs.h, and the tickets of its node. */
+ * number of a state of input_logs.h, the tickets of its node, and the order of its timers. */
 #pragma once
 
 #include "tools/explore/input_logs.h"
@@ -15,3 +15,4 @@ struct proxies { /* what all of them share; it is the class of their protocol */
 /* Replaces the functions of a copy of the user's protocol. */
 void proxy_replace(struct protocol *p, struct protocol_untimed *untimed);
 uint32_t proxy_state(const struct place *p);
+uint32_t proxy_later_timers(const struct place *p); /* see timer_order_later */

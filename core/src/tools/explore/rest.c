@@ -73,6 +73,6 @@ bool rest_leaves_debts(const struct search *s) {
 
 bool rest_holds_timers(const struct system *s) {
     const struct nodes *n = &s->nodes;
-    bool waits = n->protocol->user && nodes_synchronous(n) && !s->bounds.early_timeouts;
+    bool waits = n->protocol->user && system_timers_wait(s);
     return waits && s->bounds.timeouts && sets_timers(n) && messages_may_go_on(n);
 }

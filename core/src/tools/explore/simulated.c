@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "cluster/reports/values.h"
 #include "protocol/script/script.h"
+#include "tools/explore/path.h"
 #include "tools/run/run.h"
 #include "tools/run/save.h"
 
@@ -28,6 +29,7 @@ struct follower {
     size_t count, taken;
     size_t lap;                                /* the last steps of the path, which repeat for ever */
     bool counts;                               /* the search knows which copies of a message are in flight */
+    bool queues;                               /* see path_keeps_queues */
     bool paused[EXPLORE_NODES_MAX + 1];        /* by node */
     int32_t draw;                              /* of the current step, as in a directive */
     bool damages;                              /* the path has a crash with a bad sector */
@@ -135,7 +137,8 @@ static void pass_message(struct follower *f, struct input input) {
     const struct parcel *p = &f->nodes->parcels[input.what];
     struct sought s = {bytes_of(f->nodes->bytes.data + p->at, p->size)};
     f->cluster->class->under_way(f->cluster->runtime, compare, &s);
-    if (f->nodes->fifo) s.id = input.newest ? s.newest : s.oldest;
+    bool queued = f->queues && parcel_is_own(p);
+    if (f->nodes->fifo || queued) s.id = input.newest ? s.newest : s.oldest;
     if (!s.copies && f->retried) s.id = f->ids[input.what];
     if (f->nodes->fifo && s.copies && !input.newest) lose_before(f, p, s.id);
     bool copy = f->nodes->fifo || f->counts ? input.stays : s.copies == 1 && is_needed_again(f, input.what);
@@ -144,7 +147,7 @@ static void pass_message(struct follower *f, struct input input) {
     else if (input.kind == INPUT_LOSS)
         direct(f, (struct directive){.verb = FAULT_LOSE, .message = s.id});
     else
-        direct(f, (struct directive){.verb = FAULT_DELIVER, .message = s.id, .copy = copy});
+        direct(f, (struct directive){.verb = FAULT_DELIVER, .message = s.id, .copy = copy && !queued});
 }
 
 /* Before its first write, a client opens a session. */
@@ -472,6 +475,7 @@ static struct follower follower_of(const struct wanted *w, struct nodes *n, cons
                              .count = run->unrolled,
                              .lap = run->count - run->stem,
                              .counts = w->own && (nodes_tracked(n) || w->bounds.copies),
+                             .queues = path_keeps_queues(n, run->path, run->unrolled),
                              .draw = -1,
                              .stall = run->kind};
 }

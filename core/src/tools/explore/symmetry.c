@@ -70,7 +70,8 @@ static bool look_alike(const struct nodes *n, const struct reaction *a, const st
     const struct place *p = &n->places[a->to], *q = &n->places[b->to];
     return a->sent_count == b->sent_count && a->event_count == b->event_count && a->written == b->written &&
            a->cut_count == b->cut_count && a->early == b->early && a->refused == b->refused &&
-           a->ignored == b->ignored && p->timers == q->timers && !memcmp(a->answers, b->answers, sizeof a->answers) &&
+           a->ignored == b->ignored && p->timers == q->timers && p->later == q->later &&
+           !memcmp(a->answers, b->answers, sizeof a->answers) &&
            (!n->protocol->user || a->draws.next == b->draws.next) && p->decided == q->decided && p->down == q->down &&
            p->recovering == q->recovering && (!n->protocol->untimed->rounds || p->round == q->round);
 }

@@ -12,6 +12,13 @@ static void add(json_t *list, const char *text) {
     json_array_append_new(list, words_value(text));
 }
 
+/* fired: whether any timer has. */
+static const char *timer_remedy(const struct system *s, bool fired) {
+    bool unbounded = s->bounds.timeouts == BOUND_NONE;
+    if (system_timers_wait(s) && s->nodes.parcel_count && (unbounded || !fired)) return "; set `early_timeouts`";
+    return unbounded || !fired ? "" : "; raise `timeouts`";
+}
+
 static void list_timers(const struct system *s, json_t *list) {
     const struct nodes *n = &s->nodes;
     uint32_t fired = 0;
@@ -23,9 +30,12 @@ static void list_timers(const struct system *s, json_t *list) {
         if (!silent || n->eventually) continue;
         if (!s->bounds.timeouts) return add(list, "no timer fired; set `timeouts`");
         if (rest_holds_timers(s)) return add(list, "a timer never fired; set `early_timeouts`");
-        if (!n->protocol->untimed->timer_name) return add(list, "one kind of timer never fired; raise `timeouts`");
-        text_format(text, sizeof text, "the timer \"%s\" never fired; raise `timeouts`",
-                    n->protocol->untimed->timer_name(n->places[i].live, (uint32_t)__builtin_ctz(silent)));
+        if (n->protocol->untimed->timer_name)
+            text_format(text, sizeof text, "the timer \"%s\" never fired%s",
+                        n->protocol->untimed->timer_name(n->places[i].live, (uint32_t)__builtin_ctz(silent)),
+                        timer_remedy(s, fired));
+        else
+            text_format(text, sizeof text, "one kind of timer never fired%s", timer_remedy(s, fired));
         return add(list, text);
     }
 }

@@ -235,6 +235,9 @@ static qrt_status read_links(struct wanted *w) {
     bool duplicates = !w->eventually || w->pass == PASS_DEBTS; /* may happen, if the links have them */
     if (assumed && !model.tolerates_duplicates && !w->bounds.copies && duplicates) w->bounds.copies = 1;
     if (w->pass == PASS_PROGRESS && !w->bounds.copies) w->bounds.copies = w->bounds.lossless;
+    bool once = w->bounds.copies ? w->bounds.copies == 1 : assumed && !model.tolerates_duplicates;
+    w->reliable = w->bounds.lossless && once;
+    w->queues = w->queues || (w->own && w->bounds.copies && !w->eventually);
     if (w->bounds.fifo || !w->bounds.capacity) return QRT_OK;
     return error_set(
         w->e, QRT_EOPTION,

@@ -21,6 +21,7 @@ struct wanted {
     bool passive;                     /* the user's class has no on_propose */
     bool ordered;                     /* the order of its dicts is part of a node's state */
     bool replays;                     /* its nodes are not copied (input_logs.h) */
+    bool queues;                      /* see struct nodes */
     bool strict;                      /* see struct goals */
     bool plain;    /* no reductions: they also run steps that no run within the bounds has, and one was refused */
     bool shortest; /* see shortest.h */
@@ -34,6 +35,7 @@ struct wanted {
     struct bounds bounds;
     bool eventually, fixed_coins; /* see struct nodes */
     bool loses_otherwise;         /* the fault model rules out `loss`, but has other faults that lose messages */
+    bool reliable;                /* links neither lose nor repeat a message */
     bool may_repeat;              /* it has duplicates, and the spec sets no bound on them */
     struct goals goals;
     enum pass_kind pass;

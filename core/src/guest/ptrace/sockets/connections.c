@@ -3,10 +3,13 @@
 #include "guest/ptrace/sockets/sockets.h"
 
 #ifdef PROGRAM_TRACING
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/netlink.h>
 #include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <sys/syscall.h>
 #include <sys/utsname.h>
 
@@ -172,9 +175,54 @@ void on_socket_accept(struct tracer *p, struct thread *t) {
 
 static void renew(struct tcp *tcp, struct bridge *b) {
     struct tcp_socket *fresh = tcp_open(tcp);
+    struct endpoint asked = b->socket->asked;
     fresh->options = b->socket->options;
     tcp_release(tcp, b->socket);
     b->socket = fresh;
+    if (asked.address || asked.port) tcp_bind(tcp, fresh, asked);
+}
+
+/* Whether that descriptor is the file with this inode, or an epoll that watches it. */
+static bool refers_to(const struct thread *t, int number, uint64_t inode) {
+    char line[256], same[48], watched[48];
+    bool refers = false;
+    text_format(same, sizeof same, "ino:\t%llu\n", (unsigned long long)inode);
+    text_format(watched, sizeof watched, " ino:%llx ", (unsigned long long)inode);
+    text_format(line, sizeof line, "/proc/%d/fdinfo/%d", t->id, number);
+    FILE *info = fopen(line, "re");
+    while (info && !refers && fgets(line, sizeof line, info)) refers = !strcmp(line, same) || strstr(line, watched);
+    if (info) fclose(info);
+    return refers;
+}
+
+static bool is_still_used(const struct thread *t, uint64_t inode) {
+    char path[64];
+    bool used = false;
+    text_format(path, sizeof path, "/proc/%d/fdinfo", t->id);
+    DIR *folder = opendir(path);
+    for (struct dirent *entry; folder && !used && (entry = readdir(folder));)
+        used = *entry->d_name != '.' && refers_to(t, (int)strtol(entry->d_name, NULL, 10), inode);
+    if (folder) closedir(folder);
+    return used;
+}
+
+/* A failure that poll has shown has closed the far end for good, so the descriptor gets a new pair. False: the program
+ * still has the old one somewhere. */
+static bool replace_pair(struct tracer *p, struct thread *t, struct bridge *b, int near) {
+    int number = (int)argument(t, 0), made;
+    uint64_t flags = fcntl(near, F_GETFL) & O_NONBLOCK ? SOCK_NONBLOCK : 0;
+    struct bridge *fresh = bridge_open(p, t, SOCK_STREAM | flags, NULL, &made);
+    if (!fresh) return false;
+    fresh->socket->options = b->socket->options;
+    fresh->socket->asked = b->socket->asked;
+    renew(p->sockets->tcp, fresh);
+    inherit_timeout(near, file_of(t->process, t, made), SO_RCVTIMEO);
+    inherit_timeout(near, file_of(t->process, t, made), SO_SNDTIMEO);
+    bool closes = aside_call(t, SYS_fcntl, (uint64_t)number, F_GETFD, 0) & FD_CLOEXEC;
+    files_forget(t->process, (unsigned)number, (unsigned)number);
+    aside_call(t, SYS_dup3, (uint64_t)made, (uint64_t)number, closes ? O_CLOEXEC : 0);
+    file_close_in(t, made);
+    return !is_still_used(t, b->inode);
 }
 
 static int64_t end_connect(struct tracer *p, struct thread *t, int64_t unused) {
@@ -187,7 +235,10 @@ static int64_t end_connect(struct tracer *p, struct thread *t, int64_t unused) {
     b->untold = false;
     if (b->socket->state == SOCKET_OPEN) return 0;
     int error = bridge_take_error(b, near);
-    if (b->far >= 0) renew(p->sockets->tcp, b);
+    if (b->far >= 0)
+        renew(p->sockets->tcp, b);
+    else if (!replace_pair(p, t, b, near))
+        tracer_meet(p, LIMIT_REFUSED, "a second connect of a TCP socket that has a duplicate or is in an epoll");
     return error ? -error : -ECONNABORTED;
 }
 
@@ -210,6 +261,7 @@ void on_connect(struct tracer *p, struct thread *t) {
     if (fcntl(near, F_GETFL) & O_NONBLOCK) return thread_answer(t, error ? -error : -EINPROGRESS);
     int64_t timeout = file_timeout(file_of(t->process, t, (int)argument(t, 0)), SO_SNDTIMEO);
     b->blocks = timeout == NEVER;
+    t->connects_again = error;
     ahead_call(t, SYS_getuid);
     ahead_then(t, end_connect);
     wait_for_file(t, (int)argument(t, 0), POLLOUT);

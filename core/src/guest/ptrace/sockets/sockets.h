@@ -22,7 +22,8 @@
  *  - Data that arrives after SHUT_RD is dropped. After a send, edge-triggered epoll may report an extra EPOLLOUT.
  *  - A process has about 170 unread segments at a time. MSG_PEEK sees no later ones, and a reset loses those.
  *  - With SO_LINGER of 0 s and one direction closed, a shutdown of the other direction resets the connection.
- *  - A bound socket is no longer bound after a blocking connect has failed. SO_PEERCRED gives the caller's own user.
+ *  - After a failed connect that did not block, only the process that calls connect again can use the socket.
+ *  - SO_PEERCRED gives the caller's own user.
  * With UDP:
  *  - connect takes any address. SO_RCVBUF and MSG_MORE change nothing. recvmmsg waits only for its first datagram.
  *  - There is no error queue, so poll reports a refused datagram as POLLIN, not POLLERR.

@@ -13,6 +13,7 @@ struct haste {
 bool eager_sends_news(struct forgetting *f, struct system *s, const struct words *state, const struct reaction *r) {
     for (uint32_t i = r->sent, end = i + r->sent_count; i < end; i++) {
         uint32_t message = s->nodes.sent[i];
+        if (system_queues(s, message) || message >> WAITS_SHIFT) return true;
         if (!forget_drops(f, s, state->at, message) && !system_has_message(s, state->at, state->count, message))
             return true;
     }
@@ -23,6 +24,8 @@ static void try_eager(const struct haste *h, struct action a) {
     struct system *s = h->system;
     const struct reaction *r = system_reaction(s, h->state->at, &a);
     if (r->to != r->from || !r->sent_count || h->taken->count == EAGER_MAX) return;
+    for (uint32_t i = r->sent, end = i + r->sent_count; i < end; i++)
+        if (system_queues(s, s->nodes.sent[i])) return; /* it would hold up later messages */
     uint32_t account = system_tally(s, h->state->at)->account;
     if (system_judge(s, account, r) != account) return;
     size_t before = h->state->count;
@@ -32,6 +35,7 @@ static void try_eager(const struct haste *h, struct action a) {
 }
 
 static void try_delivery(const struct haste *h, uint32_t message) {
+    if (system_queues(h->system, message)) return;
     try_eager(h, (struct action){h->system->nodes.parcels[message].to, {.kind = INPUT_MESSAGE, .what = message}});
 }
 
@@ -42,7 +46,7 @@ static void try_sent(const struct haste *h, const struct reaction *r) {
 /* New messages move the others to the right, so the loop meets some twice, but misses none. */
 static void try_node(const struct haste *h, uint16_t node) {
     const struct system *s = h->system;
-    uint32_t timers = system_has_free_timers(s) ? s->nodes.places[h->state->at[node - 1]].timers : 0;
+    uint32_t timers = system_has_free_timers(s) ? place_next_timers(&s->nodes.places[h->state->at[node - 1]]) : 0;
     for (; timers; timers &= timers - 1)
         try_eager(h, (struct action){node, {.kind = INPUT_TIMER, .what = (uint32_t)__builtin_ctz(timers)}});
     for (size_t i = system_header(s); i < h->state->count; i++)
