@@ -211,4 +211,5 @@ def test_ben_or_runs_for_ever_only_with_probability_0():
     assert result.verdict == "unknown" and result.steps[result.repeats_after :]
     assert headline(result).endswith(
         "its probability is 0. Not all other runs were tried: the memory was used up; raise `memory`"
+        "; safety was not checked: search without `eventually` for that"
     )

@@ -219,6 +219,13 @@ def test_they_arrive_once_and_in_order_until_a_crash(bounds):
         assert result.confirmed and "copy" not in str(result.violations[0].run)
 
 
+def test_only_a_real_order_meets_must_reach():
+    def search(got):
+        return q.explore(Memo, nodes=1, invariants=[bool], must_reach={"got": lambda nodes: nodes[1].got == got})
+
+    assert search([1, 1, 2]).ok and not search([2]).ok
+
+
 def test_their_order_holds_for_liveness():
     goal = {"in-order": lambda nodes: nodes[1].got == [1, 1, 2]}
     assert q.explore(Memo, nodes=1, links="reliable", eventually=goal).ok

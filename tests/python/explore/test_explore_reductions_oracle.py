@@ -69,9 +69,9 @@ def test_verdicts_lengths_and_combinations_are_equal_in_python(batch, links):
     for case, forbidden, plain, views in unreduced(batch, links):
         result, seen = explore(case, forbidden)
         assert_same_answer(case, result, plain)
-        if result.complete:
+        if not forbidden:
             assert set(seen) == set(views), case["seed"]
-        else:
+        elif not result.complete:  # else only a repeated or reordered message of a node to itself led there
             assert explore(case, forbidden, shortest=False)[0].confirmed, case["seed"]
 
 

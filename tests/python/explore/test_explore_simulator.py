@@ -239,7 +239,7 @@ def test_the_headline_speaks_for_all_passes():
 class Bounces(q.Node):
     """A ball goes back and forth while a timer is set."""
 
-    judged_by, fault_model = "", {"links": "reliable", "synchrony": True}
+    judged_by, fault_model = "", {"links": "reliable", "synchrony": True, "pause": False}
     rang = False
 
     def on_start(self):

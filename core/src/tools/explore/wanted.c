@@ -237,7 +237,9 @@ static qrt_status read_links(struct wanted *w) {
     if (w->pass == PASS_PROGRESS && !w->bounds.copies) w->bounds.copies = w->bounds.lossless;
     bool once = w->bounds.copies ? w->bounds.copies == 1 : assumed && !model.tolerates_duplicates;
     w->reliable = w->bounds.lossless && once;
-    w->queues = w->queues || (w->own && w->bounds.copies && !w->eventually);
+    const struct specification *claims = protocol_specification(w->protocol);
+    bool must_reach = claims && claims->required; /* a run that cannot happen would satisfy it */
+    w->queues = w->queues || must_reach || (w->own && w->bounds.copies && !w->eventually);
     if (w->bounds.fifo || !w->bounds.capacity) return QRT_OK;
     return error_set(
         w->e, QRT_EOPTION,
