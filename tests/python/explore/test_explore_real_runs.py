@@ -159,7 +159,8 @@ def drawing(aborts, delay):
 
 @pytest.mark.parametrize("delay", [lambda r: 1, lambda r: r.uniform(1, 2)])
 @pytest.mark.parametrize(
-    "aborts", [lambda r: r.choices([False, True, False], [4999, 2, 4999])[0], lambda r: r.getrandbits(16) == 77]
+    "aborts",
+    [lambda r: r.choices([False, True, False], [4999, 2, 4999])[0], lambda r: r.getrandbits(16) == 77],
 )
 def test_a_sampled_draw_that_sets_no_delay_leaves_the_search_incomplete(aborts, delay):
     result = drawing(aborts, delay)
@@ -215,13 +216,17 @@ def test_they_arrive_once_and_in_order_until_a_crash(bounds):
     result = q.explore(Memo, invariants=[lambda nodes: all(n.got in real for n in nodes.values())], **bounds)
     assert result.ok and result.complete
     for got in real[1:]:
-        result = q.explore(Memo, invariants=[lambda ns, got=got: all(n.got != got for n in ns.values())], **bounds)
+        result = q.explore(
+            Memo, invariants=[lambda ns, got=got: all(n.got != got for n in ns.values())], **bounds
+        )
         assert result.confirmed and "copy" not in str(result.violations[0].run)
 
 
 def test_only_a_real_order_meets_must_reach():
     def search(got):
-        return q.explore(Memo, nodes=1, invariants=[bool], must_reach={"got": lambda nodes: nodes[1].got == got})
+        return q.explore(
+            Memo, nodes=1, invariants=[bool], must_reach={"got": lambda nodes: nodes[1].got == got}
+        )
 
     assert search([1, 1, 2]).ok and not search([2]).ok
 
@@ -241,7 +246,9 @@ def test_one_that_is_sent_at_once_overtakes_one_that_waits_for_a_write():
                 self.persist(1)
             self.send(self.id, self.sequence, at_once=self.sequence == 2)
 
-    result = q.explore(Hasty, nodes=1, proposals=["a", "b"], invariants=[lambda nodes: nodes[1].got != [2, 1]])
+    result = q.explore(
+        Hasty, nodes=1, proposals=["a", "b"], invariants=[lambda nodes: nodes[1].got != [2, 1]]
+    )
     assert result.confirmed
 
 

@@ -1,5 +1,6 @@
 """The commands `test` and `check` as the workload of a server."""
 
+import re
 import shutil
 from pathlib import Path
 
@@ -73,6 +74,20 @@ def test_a_test_that_ends_early_says_which_faults_it_missed():
     result = checked(CALL + "true", nemesis="kill", time_limit=60)
     assert result.time < 2 and "never happened" in str(result).splitlines()[0]
     assert "the test ended before the faults did" in str(result)
+
+
+def test_faults_that_were_missed_are_counted_for_the_shown_seed_and_for_all(tmp_path, capsys):
+    file = tmp_path / "idle.toml"
+    file.write_text(f'command = "sleep 1000"\nready = "true"\ntest = "{CALL}sleep 8"\n')
+    flags = "--node-count 1 --time-limit 8 --nemesis kill,stop --nemesis-interval 1 --seeds 3 --jobs 1"
+    main(["test", "--server", str(file), "--save", str(tmp_path / "out"), *flags.split()])
+    text = capsys.readouterr().out
+    count, lines = re.search(
+        r"^in this run, (\d+) of \d+ faults never happened\n((?:  .*\n)+)", text, re.M
+    ).groups()
+    assert int(count) == lines.count("did nothing")
+    of_all = [line for line in text.splitlines() if "did nothing" in line and not line.startswith(" ")]
+    assert of_all and all(re.search(r"did nothing in (any seed|seed \d)", line) for line in of_all)
 
 
 @pytest.mark.slow
