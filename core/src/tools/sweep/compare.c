@@ -93,7 +93,7 @@ static void leave_out_foreign(struct wanted *w, json_t *options) {
     json_t *value;
     void *next;
     json_object_foreach_safe(options, next, name, value) {
-        if (!option_is_for_others(w->protocol, w->among, name, text_of(value))) continue;
+        if (!option_is_for_others(protocol_find(w->protocol), w->among, name, text_of(value))) continue;
         option_note_left_out(w->notes, "this protocol", name);
         json_object_del(options, name);
     }
@@ -302,7 +302,7 @@ static qrt_status measure_run(struct wanted *w, json_t *root, struct error *e) {
         add_ratios(root, &w->tally);
         if (w->ratios) put_bool(root, "shows_ratios", true);
         json_object_set_new(root, "availability", availability_value(c, text, sizeof text));
-        json_object_set_new(root, "verdict", json_string(verdict_name(cluster_verdict(c))));
+        json_object_set_new(root, "verdict", json_string(verdict_name(cluster_end_verdict(c))));
         json_object_set_new(root, "hash", hash_value(trace_hash(cluster_trace(c))));
         if (cluster_machine_raised(c, text, sizeof text)) s = error_set(e, QRT_ESCRIPT, "%s", text);
     }
