@@ -69,10 +69,10 @@ def test_verdicts_lengths_and_combinations_are_equal_in_python(batch, links):
     for case, forbidden, plain, views in unreduced(batch, links):
         result, seen = explore(case, forbidden)
         assert_same_answer(case, result, plain)
-        if not forbidden:
-            assert set(seen) == set(views), case["seed"]
-        elif not result.complete:  # else only a repeated or reordered message of a node to itself led there
+        if not result.complete:
             assert explore(case, forbidden, shortest=False)[0].confirmed, case["seed"]
+        elif not forbidden:  # else only a repeated or reordered message of a node to itself led there
+            assert set(seen) == set(views), case["seed"]
 
 
 def observed(case, feature, reduced):
