@@ -136,12 +136,15 @@ def test_what_was_pickled_still_works():
     assert pickle.loads(pickle.dumps(detector)).suspicion(900) == detector.suspicion(900)
 
 
-def test_tables_have_three_significant_digits():
+def test_tables_have_three_significant_digits_unless_an_interval_is_narrow():
     measures = ["leaderless", "messages", "bytes", "p99", "goodput"]
     sweep = q.sweep(over={"nodes": [3, 5]}, seeds=6, time=0.5, workload={}, measure=measures, jobs=1)
     rows = str(sweep).splitlines()[1:-1]
     numbers = re.findall(r"\d[\d.e+]*", " ".join(rows))
-    assert len(numbers) > 20 and max(len(n.replace(".", "").strip("0")) for n in numbers) == 3
+    cells = re.findall(r"([\d.]+)(?: \w+)? \(([\d.]+) to ([\d.]+)\)", " ".join(rows))
+    narrow = {n for cell in cells if float(cell[2]) - float(cell[1]) <= float(cell[0]) / 20 for n in cell}
+    digits = {n: len(n.replace(".", "").strip("0")) for n in numbers}
+    assert len(numbers) > 20 and max(digits[n] for n in set(numbers) - narrow) == 3
     assert not any("e" in n for n in numbers)
     assert max(map(len, rows)) <= 100 and all(name in str(sweep) for name in measures)
 
