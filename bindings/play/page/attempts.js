@@ -10,7 +10,7 @@ function runUpTo(run, s) {
 
 /* Checks each notable moment up to s, once. Sets the moment in which the run is `solved`, and its `halts` until then. */
 function judgeUpTo(run, s) {
-  const {solved, halts} = state.challenge;
+  const {breaks, halts, solved = ({violated}) => violated.some(one => one.name === breaks)} = state.challenge;
   const isNotable = (moment, i) =>
     moment.tells || [...run.touches, ...run.violated].some(({t}) => t <= moment.t && t > run.moments[i - 1]?.t);
   for (const last = run.momentAt(s); run.judged <= last && !run.solved; run.judged++) {

@@ -1,17 +1,14 @@
 /* Tasks that the page checks. `solved` receives the run up to the moment shown: the nodes' states, the events, the
  * touches, the links that are cut, and the properties that are violated. `miss` receives the same for a run that was
  * touched and is not solved, and says why. `halts` says what the student must not miss: when that begins, the run
- * pauses, so that no task needs a quick hand. */
+ * pauses, so that no task needs a quick hand. A task that `breaks` a property needs no `solved`, and no other violation
+ * stops its run. */
 'use strict';
 
 const [TRANSACTION_BEGUN, TRANSACTION_PREPARED, TRANSACTION_BLOCKED] = [1, 2, 5]; /* as in quorate.h */
 
 const leadersOf = ({nodes}) => nodes.filter((node, i) => i && node.up && !node.paused && node.life === 'leads');
 const downIn = ({nodes}) => allNodes(nodes.length - 1).filter(id => !nodes[id].up);
-const breaks =
-  property =>
-  ({violated}) =>
-    violated.some(one => one.name === property);
 const crashesIn = events => events.filter(e => e.kind === 'crash');
 const coordinatorOf = transaction => Math.floor(transaction / 2 ** 48);
 
@@ -233,7 +230,7 @@ const CHALLENGES = [
     nodes: 3,
     seed: 2,
     bug: 'vote-before-sync',
-    solved: breaks('election-safety'),
+    breaks: 'election-safety',
     miss: missesTerm,
     halts: haltsVote,
     hint:
@@ -247,7 +244,7 @@ const CHALLENGES = [
     protocol: 'raft',
     nodes: 4,
     bug: 'even-quorum',
-    solved: breaks('leader-completeness'),
+    breaks: 'leader-completeness',
     miss: () => 'Every leader so far had all committed entries.',
     halts: haltsCutOff,
     hint: 'With this mistake, the leader commits alone. Cut it off, propose there, and let the others elect a leader.',
@@ -259,7 +256,7 @@ const CHALLENGES = [
     protocol: 'raft',
     nodes: 3,
     bug: 'read-before-confirm',
-    solved: breaks('linearizability'),
+    breaks: 'linearizability',
     miss: missesRead,
     hint: 'Let c1 write. When it has its answer, cut the leader off. Let c2 write at the next leader. Then let c1 read.',
     lesson: 'A leader that is cut off does not know that there is a newer one. It must ask a majority before it answers.',
@@ -270,7 +267,7 @@ const CHALLENGES = [
     protocol: 'raft',
     nodes: 3,
     bug: 'amnesia-votes',
-    solved: breaks('durability'),
+    breaks: 'durability',
     miss: ({touches}) =>
       hasDone(touches, 'wipe') ? 'No wiped node has broken a promise so far.' : 'Every node still has its disk.',
     hint: 'Wait for a leader. Wipe the disk of a node that voted for it, restart that node, and crash the leader.',
@@ -282,6 +279,8 @@ const CHALLENGES = [
 function isSetFor({protocol, nodes, bug = ''}, {protocol: given, options}) {
   return protocol === given && nodes === +options.nodes && bug === options.bug && !+options.shards && !options.quorum;
 }
+/* The only property whose violation stops a run of that cluster; undefined: each does. */
+const goalOf = setup => (state.challenge && isSetFor(state.challenge, setup) ? state.challenge.breaks : undefined);
 /* Its cluster, with the options of an address if they suit it. A leader that is cut off leads as long as the student needs. */
 function setupFor(challenge, address = '') {
   const {protocol, nodes, seed = 7, bug = ''} = challenge;

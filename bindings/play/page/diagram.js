@@ -1,4 +1,4 @@
-/* The message diagram; time runs downwards. It is the scene (drawing.js), scaled to display time. */
+/* The message diagram; time runs downwards. It is the scene (drawing.js), scaled to a run's depth (run.js). */
 'use strict';
 
 const SECOND = 84; /* pixels */
@@ -15,13 +15,14 @@ function drawDiagram() {
   const {run, s} = state;
   const seen = Math.max(run.seen, s);
   const crowd = run.present.length >= CROWD;
-  const top = Math.max(0, s - ((height - HEAD) * 0.8) / SECOND);
+  const top = Math.max(0, run.depthAt(s) - ((height - HEAD) * 0.8) / SECOND);
   /* Labels beside the outer lifelines cover no arrow, so a wide diagram leaves room there. */
   const spare = Math.max(0, Math.min(110, (width - LEFT - 110 * run.present.length) / 2));
   const gap = (width - LEFT - 2 * spare - (crowd || stage.narrow ? 46 : 90)) / Math.max(1, run.present.length - 1);
   const x = node => LEFT + 26 + spare + run.present.indexOf(node) * gap;
-  const y = at => HEAD + 8 + (at - top) * SECOND;
-  const shown = {run, y, from: Math.max(0, top - 0.5), to: Math.min(seen, top + height / SECOND)};
+  const y = at => HEAD + 8 + (run.depthAt(at) - top) * SECOND;
+  const [from, to] = [Math.max(0, top - 0.5), top + height / SECOND].map(depth => Math.min(seen, run.shownAtDepth(depth)));
+  const shown = {run, y, from, to};
   const drawing = new Drawing({x, left: LEFT, right: width, top: HEAD, size: 14, rows: 3});
   addTouches(drawing, shown);
   addScene(drawing, shown, run.bad && seen >= run.end - 1e-6 ? run.bad : null);
@@ -41,7 +42,7 @@ function drawDiagram() {
   });
   pen.fillStyle = colorOf('line');
   pen.fillRect(0, HEAD - 2, width, 1);
-  canvas.timeOf = at => top + (at - HEAD - 8) / SECOND;
+  canvas.timeOf = at => run.shownAtDepth(top + (at - HEAD - 8) / SECOND);
 }
 
 /* The events of moment i that describe what nodes do. */
@@ -121,7 +122,7 @@ function drawStory() {
   for (let i = run.momentAt(s); i >= 0 && lines.length < MOST; i--) {
     if (!run.moments[i].tells) continue;
     const words = stepsOf(deedsOf(run, i)).map(({node, does}) => `${nameOf(node)} ${does.join(', ')}`);
-    if (words.length) lines.unshift(html('li', {}, `${clockOf(run.moments[i].t)} ms: ${words.join('; ')}`));
+    if (words.length) lines.unshift(`${clockOf(run.moments[i].t)} ms: ${words.join('; ')}`);
   }
-  $('story').replaceChildren(...lines);
+  if (changed($('story'), lines)) $('story').replaceChildren(...lines.map(line => html('li', {}, line)));
 }

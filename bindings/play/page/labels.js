@@ -21,13 +21,15 @@ function boxOf({x, y}, lines, side) {
 }
 const isOnStage = box => box.left >= 0 && box.top >= 0 && box.right <= stage.width && box.bottom <= stage.height;
 
-/* The first lines of a label. Dots show that it has more, which the node's menu lists. */
+/* The first lines of a label. Dots show that it has more, which its menu lists. */
 const firstLines = (lines, count) =>
   lines.slice(0, count).map((line, i) => (i === count - 1 && count < lines.length ? {...line, text: `${line.text} …`} : line));
 
 /* labels: {place, lines: [{text, bold}], most}, the most important first. Gives each a `box`, a `side` and the `count` of
- * lines that fit. All get their first line before any gets its second. */
+ * lines that fit. All get their first line before any gets its second, and those that have only one side go first. */
 function placeLabels(labels, bodies) {
+  const hasChoice = label => label.place.sides.length > 1;
+  labels.sort((a, b) => hasChoice(a) - hasChoice(b));
   for (let count = 1; labels.some(label => label.lines.length >= count); count++)
     for (const label of labels) {
       if (Math.min(label.lines.length, label.most) < count || (label.count || 0) < count - 1) continue;
@@ -42,10 +44,12 @@ function placeLabels(labels, bodies) {
     }
 }
 
+/* If not even its first line fits, its node or client shows the dots. */
 function drawLabel(element, {box, side, count = 0, lines}) {
   const shown = firstLines(lines, count);
-  if (!changed(element, [box, side, shown])) return;
-  element.className = `about ${side || ''}`;
+  const look = side ?? (lines.length ? 'unplaced' : '');
+  if (!changed(element, [box, look, shown])) return;
+  element.className = `about ${look}`;
   element.replaceChildren(
     ...shown.map(line => html('span', {class: `${line.bold ? 'bold' : ''} ${line.look || ''}`}, line.text)),
   );

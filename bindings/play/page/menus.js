@@ -56,8 +56,8 @@ function placeMenu() {
 /* fields: [name, value]. peers: the same, in lines as wide as the menu. */
 function showFields(fields, peers = []) {
   const line = ([name, value]) => [html('dt', {}, name), html('dd', {}, value)];
-  const list = (pairs, look) => html('dl', {class: look}, pairs.map(line));
-  state.menu.box.append(list(fields, 'fields'), peers.length ? list(peers, 'peers') : '');
+  const list = (pairs, look) => (pairs.length ? html('dl', {class: look}, pairs.map(line)) : '');
+  state.menu.box.append(list(fields, 'fields'), list(peers, 'peers'));
   placeMenu();
 }
 /* The paper's name for a field of a node, a peer or a kind of message. */
@@ -154,6 +154,7 @@ function openClient(id) {
     stage.places[id],
     {client: id},
   );
+  showFields([], requestsOf(id).map(({asks, told}) => [asks, told || '…']));
 }
 /* Opens the menu of the next client. */
 const nextClient = () => {

@@ -14,7 +14,7 @@ function drawNodes() {
   const clients = drawnClients.filter(id => stage.places[id]);
   const labels = [
     ...members.map(id => drawNode(id, standing.nodes[id])),
-    ...clients.map(id => drawClient(id, standing.clients[id] || [])),
+    ...clients.map(drawClient),
   ].sort((a, b) => b.urgent - a.urgent);
   const bodies = [...members, ...clients].map(id => {
     const {x, y} = stage.places[id];
@@ -77,11 +77,13 @@ function drawNode(id, node) {
   return {id, place, lines, most: stage.crowd ? 2 : 6, urgent: life !== 'up'};
 }
 
+const requestsOf = id => (standingShown().clients[id] || []).slice(-3);
+
 /* A client's label has its last requests and their replies, the latest first. */
-function drawClient(id, past) {
+function drawClient(id) {
   const button = buttonOf(id, openClient);
   const place = stage.places[id];
-  const words = past.slice(-3).map(({asks, told}) => (told ? `${asks}: ${told}` : `${asks} …`));
+  const words = requestsOf(id).map(({asks, told}) => (told ? `${asks}: ${told}` : `${asks} …`));
   if (changed(button, [place, words])) {
     button.className = 'client';
     button.style.transform = `translate(${place.x}px, ${place.y}px)`;

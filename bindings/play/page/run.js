@@ -1,7 +1,8 @@
 /* A run as the page shows it: its events, and the messages and node states derived from them.
  *
  * There are two clocks: `t` is simulated time in ns, and `s` is display time in seconds. Busy periods are stretched and
- * idle periods are shortened. Every event has a time on both clocks.
+ * idle periods are shortened. Every event has a time on both clocks. The diagram's `depth` is display time too, but it
+ * stands still while there is nothing to draw.
  *
  * A run discards events long before the time shown, so its memory does not grow. The simulator sends them again if the
  * user goes back. */
@@ -9,13 +10,16 @@
 
 const DROP_PARTITION = 2; /* as in quorate.h */
 const MARK_EVERY = 500; /* events */
-const KEPT = {events: 4000, seconds: 60}; /* the minimum kept before the time shown */
-const DRAWN = 40; /* seconds before the time shown that a picture needs */
+const KEPT = {events: 4000, seconds: 60}; /* the minimum kept before the time shown; seconds of depth */
+const DRAWN = 40; /* the depth before the time shown that a picture needs */
+const BLANK = 1; /* the most depth between two things that are drawn */
 
 /* Converts between an idle period in ms and its display seconds, at `pace` seconds per ms. Long periods pass faster. */
 const LONG = 1.5;
 const secondsOf = (ms, pace) => (ms * pace < LONG ? ms * pace : LONG + (ms * pace - LONG) / 10);
 const msOf = (seconds, pace) => (seconds < LONG ? seconds : LONG + (seconds - LONG) * 10) / pace;
+/* The depth at s, from the last display time at which something is drawn. */
+const depthAfter = (drawn, s) => drawn.depth + Math.min(s - drawn.s, BLANK);
 
 class Run {
   /* opening: the state before the first event, if the run does not begin at the start (play_snapshot). */
@@ -26,7 +30,8 @@ class Run {
     this.violated = []; /* properties: {name, t} */
     this.first = count; /* the number of the first event still kept */
     this.events = [];
-    this.moments = [{t, s: 0, end: count, hash, tells: false, pace: 0.007}]; /* an instant: events up to number `end` */
+    /* An instant: events up to number `end`. drawn: where the diagram last had something to draw. */
+    this.moments = [{t, s: 0, end: count, hash, tells: false, pace: 0.007, drawn: {s: 0, depth: 0}}];
     this.messages = [];
     this.underWay = new Map(); /* messages by name */
     this.said = new Map(); /* the last message from each node to each other node */
@@ -76,7 +81,7 @@ class Run {
   /* Discards events long before s. Only the moments of elections and touches stay, because the timeline shows them. */
   forgetBefore(s) {
     const shown = this.moments[this.momentAt(s)].end;
-    const most = Math.min(shown - KEPT.events, this.moments[this.momentAt(s - KEPT.seconds)].end);
+    const most = Math.min(shown - KEPT.events, this.moments[this.momentAt(this.above(s, KEPT.seconds))].end);
     const first = this.marks.findLast(one => one.standing.count <= most)?.standing.count;
     if (!(first > this.first)) return;
     const touched = (from, to) => this.touches.some(touch => touch.t >= from.t && touch.t < to.t);
@@ -89,7 +94,7 @@ class Run {
     this.first = first;
   }
   hasForgotten(s) {
-    return this.first > 0 && this.moments[this.momentAt(s - DRAWN)].end < this.first;
+    return this.first > 0 && this.moments[this.momentAt(this.above(s, DRAWN))].end < this.first;
   }
 
   /* ---- input from the simulator ---- */
@@ -110,7 +115,7 @@ class Run {
     if (e.t > last.t) {
       moment = {t: e.t, s: last.s + Math.max(0.03, secondsOf((e.t - last.t) / 1e6, last.pace)), tells: false};
       this.moments.push(moment);
-      moment.least = last.s;
+      Object.assign(moment, {least: last.s, drawn: last.drawn});
     }
     const isStep = steers && (e.kind === 'fault' || (e.kind === 'receive' && faceOf(this.setup).own));
     if ((news || isStep) && !moment.tells) {
@@ -118,6 +123,7 @@ class Run {
       moment.tells = true;
       if (moment.least !== undefined) moment.s = Math.max(moment.s, moment.least + (steers ? 0.3 : 0.24));
     }
+    if (e.part && !e.quiet) moment.drawn = {s: moment.s, depth: depthAfter((this.moments.at(-2) ?? moment).drawn, moment.s)};
     if (e.life === 'leads') this.leaders.push(moment);
     if (e.harms) this.harms.push(moment);
     /* Nodes and clients also send to spares. A spare is not shown until it starts, nor are those messages. */
@@ -211,6 +217,18 @@ class Run {
   }
   shownOf(event) {
     return this.moments[firstOf(this.moments, moment => moment.end > event)]?.s ?? this.end;
+  }
+  depthAt(s) {
+    return depthAfter(this.moments[this.momentAt(s)].drawn, s);
+  }
+  /* The display time at a depth; Infinity: the diagram ends above it. */
+  shownAtDepth(depth) {
+    const next = firstOf(this.moments, moment => moment.drawn.depth > depth);
+    const {drawn} = this.moments[Math.max(0, next - 1)];
+    return next === this.moments.length && depth > drawn.depth + BLANK ? Infinity : drawn.s + depth - drawn.depth;
+  }
+  above(s, depth) {
+    return this.shownAtDepth(this.depthAt(s) - depth);
   }
 
   /* ---- queries ---- */

@@ -25,7 +25,7 @@ async function startNow(setup, touches, at) {
     if (!(setup.options.nodes >= 1 && setup.options.nodes <= NODES_MAX))
       throw new Error(`this page shows 1 to ${NODES_MAX} nodes, not ${setup.options.nodes}`);
     if (setup.options.seed === '') throw new Error('the seed is empty: enter a whole number');
-    news = await simulator('begin', {setup, touches, now: at ?? 0, until: (at ?? 0) + PORTION});
+    news = await simulator('begin', {setup, touches, goal: goalOf(setup), now: at ?? 0, until: (at ?? 0) + PORTION});
   } catch (error) {
     if (!state.run) await startNow(plainSetup('raft', {}), [], null);
     drawSettings();
@@ -87,7 +87,7 @@ async function touchNow(x, resume) {
   const replaces = was.seen <= state.s + (steers ? 0.1 : 0.5) && touches.length > was.touches.length;
   was.gone = replaces; /* no request may name it meanwhile */
   const given = {setup: was.setup, touches, run: was.number, replaces, now, stand: steers, ...ahead(now)};
-  const news = await simulator('begin', given).finally(() => (was.gone = false));
+  const news = await simulator('begin', {...given, goal: goalOf(was.setup)}).finally(() => (was.gone = false));
   const run = was.branch(touches, news.shared);
   run.number = news.run;
   const refused = news.refused.at(-1);
@@ -134,7 +134,7 @@ async function recall(s) {
   const was = state.run;
   const {setup, touches, seen} = was;
   const now = was.timeAt(s);
-  const news = await simulator('begin', {setup, touches, now, ...ahead(now)});
+  const news = await simulator('begin', {setup, touches, goal: goalOf(setup), now, ...ahead(now)});
   const run = Object.assign(runOf(setup, touches, news), {seen});
   release(was);
   Object.assign(state, {run, s: Math.min(s, run.end)});

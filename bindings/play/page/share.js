@@ -16,10 +16,10 @@ function drawHash() {
   const {hash, events} = hashNow();
   $('hash').textContent = `trace ${hash}, ${events.toLocaleString('en-US')} events`;
 }
-/* Puts the run into the browser's address. */
+/* Puts the run into the browser's address. Only a reload finds the note about earlier runs. */
 function keepAddress() {
   try {
-    if (hasAddress) history.replaceState(null, '', addressNow());
+    if (hasAddress) history.replaceState({others: state.others.length}, '', addressNow());
   } catch {
     /* a sandboxed frame may not change its address */
   }

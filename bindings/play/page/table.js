@@ -55,7 +55,7 @@ function fillTable(table, rows) {
     lines[i].className = up ? (leads ? 'leads' : '') : 'down';
     if (!changed(lines[i], [id, cells, commit, checkpoint, head.drawn])) return;
     const byOrder = new Map(cells.map(cell => [cell.order, cell]));
-    const saved = columns.filter(([order]) => order > 0 && order <= checkpoint).length;
+    const saved = columns.filter(([order]) => order > 0 && order <= checkpoint && !byOrder.has(order)).length;
     const entries = columns.slice(saved).map(([order]) => cellOf(byOrder.get(order), commit === order));
     const words = `checkpoint up to ${checkpoint}`;
     if (saved) entries.unshift(html('td', {class: 'final term0', colspan: saved, title: words}, words));

@@ -56,6 +56,8 @@ QRT_API const char *qrt_cluster_plot(qrt_cluster *c, int64_t from_ns, int64_t to
     if (lanes && !values) source.cast.commands = cluster_commands_proposed(k);
     source.cast.proposals = tables ? 0 : history.count - cluster_history(k)->count;
     source.cast.own_machine = c->own.machine;
+    for (uint16_t node = 1; lanes && node <= k->config.options.nodes && node <= PLOT_LOGS_MAX; node++)
+        source.cast.firsts[node] = cluster_view(k, node).status.first;
     if (lanes && !c->own.script && !c->own.machine && cluster_watch(k, &watched)) source.cast.watched = &watched;
     if (lanes && cluster_violation(k, source.trace, &violation)) source.cast.violation = &violation;
     const char *text = abi_plot(&source, from_ns, to_ns, &k->text, &c->handle.error);

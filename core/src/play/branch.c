@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/unicode.h"
 #include "cluster/verdict/specified.h"
 #include "play/events.h"
 #include "play/faces.h"
@@ -11,8 +12,9 @@
 #define BATCH_EVENTS 500 /* are put into words together; also the distance of copies */
 #define RECENT_COPIES 4  /* are never dropped */
 
-struct branch *branch_new(struct origin *o, json_t *touches, int64_t calm) {
+struct branch *branch_new(struct origin *o, json_t *touches, int64_t calm, const char *goal) {
     struct branch b = {o, json_incref(touches), .calm = calm, .violated = json_array()};
+    text_fit(b.goal, sizeof b.goal, "%s", goal);
     o->references++;
     /* Only the present has the verdicts of a replay's end, which may name earlier times. */
     if (o->present && !json_array_size(touches)) play_violations(o->present, cluster_now(o->present), true, b.violated);
@@ -123,6 +125,7 @@ static json_t *stopped_by(const struct branch *b) {
     for (size_t i = 0; i < json_array_size(b->violated); i++) {
         json_t *one = json_array_get(b->violated, i);
         int64_t t = whole_at(one, "t");
+        if (*b->goal && strcmp(text_at(one, "name"), b->goal)) continue;
         if (t >= b->calm && t <= b->head.t && (!first || t < whole_at(first, "t"))) first = one;
     }
     return first;

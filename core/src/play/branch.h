@@ -5,7 +5,7 @@
  * Invariants
  *  1. The page has got each event up to the head exactly once, from this branch or from the one that it left.
  *  2. The copies are in the order of time, and no copy is later than the head.
- *  3. It is stopped exactly if it has a violation between `calm` and its head. */
+ *  3. It is stopped exactly if it has a violation between `calm` and its head. With a `goal`, only that property counts. */
 #pragma once
 
 #include "base/catalog.h"
@@ -20,12 +20,13 @@ struct branch {
     struct cursor copies[BRANCH_COPIES_MAX]; /* from which the past is simulated again; old ones are sparse */
     size_t copy_count;
     int64_t calm;     /* earlier violations do not stop it */
+    char goal[64];    /* the name of a property, or "" */
     json_t *violated; /* see play_violations */
     int64_t number;   /* by which the page knows it */
 };
 
 /* Takes a reference to the origin and to the touches. The caller sets the head. */
-struct branch *branch_new(struct origin *o, json_t *touches, int64_t calm);
+struct branch *branch_new(struct origin *o, json_t *touches, int64_t calm, const char *goal);
 void branch_free(struct branch *b);
 /* The time of the first touch in which two lists differ; INT64_MAX: they are equal. */
 int64_t branch_parting(const json_t *touches, const json_t *others);

@@ -137,8 +137,8 @@ static void say_deed(const struct word *deed, const qrt_event *e, struct buffer 
  * instance on. The outcome of a transaction has the name of its column in the table. NULL: the words need no name. */
 static json_t *with_instance(const struct protocol_face *f, const qrt_event *e, const char *words, const char *value) {
     if (e->kind == QRT_KIND_DECIDE && f->transacts)
-        return play_text("decides n%u:%" PRIu64 ", %s", (unsigned)(e->index >> 48), e->index << 16 >> 16,
-                         e->detail == 1 ? "commit" : "abort");
+        return play_text("decides to %s n%u:%" PRIu64, e->detail == 1 ? "commit" : "abort", (unsigned)(e->index >> 48),
+                         e->index << 16 >> 16);
     if (e->kind == QRT_KIND_DECIDE && f->instances)
         return play_text("decides instance %" PRIu64 "%s%s", e->index, *value ? ": " : "", value);
     bool sends = e->kind == QRT_KIND_SEND && e->detail != WIRE_PAXOS_ASK; /* that instance may never begin */
@@ -172,18 +172,26 @@ static bool is_harm(const qrt_event *e) {
            (fault_verb_undo(e->detail) || e->detail == FAULT_LOSE || e->detail == FAULT_POSTPONE);
 }
 
+/* Whether the event is the state that follows from the decision just before it. */
+static bool repeats_decision(const struct trace *t, uint64_t number) {
+    const qrt_event *e = trace_at(t, number), *before = number ? trace_at(t, number - 1) : NULL;
+    return e->kind == QRT_KIND_STATE && e->index && before && before->kind == QRT_KIND_DECIDE &&
+           before->node == e->node && before->index == e->index;
+}
+
 static void put_words(const struct narrator *n, struct scene *scene, uint64_t number, json_t *event) {
     const qrt_event *e = trace_at(scene->trace, number);
     struct field_change changes[VIEW_FIELDS];
     struct scene_event s;
     json_t *fields = json_object();
     scene_event(scene, number, &s);
+    bool quiet = s.topic == TOPIC_DISK || repeats_decision(scene->trace, number);
     json_object_update_new(
         event, json_pack("{s:I, s:i, s:s, s:i, s:i, s:I, s:i, s:b, s:s, s:s, s:I, s:s, s:i, s:o}", "number",
                          (json_int_t)number, "node", e->node, "kind", trace_kind_name(e->kind), "peer", e->peer,
-                         "detail", e->detail, "index", (json_int_t)e->index, "shard", e->group, "quiet",
-                         s.topic == TOPIC_DISK, "look", scene_looks[s.words.look], "life", scene_lives[s.life], "step",
-                         (json_int_t)s.step, "part", scene_parts[s.part], "side", s.side, "fields", fields));
+                         "detail", e->detail, "index", (json_int_t)e->index, "shard", e->group, "quiet", quiet, "look",
+                         scene_looks[s.words.look], "life", scene_lives[s.life], "step", (json_int_t)s.step, "part",
+                         scene_parts[s.part], "side", s.side, "fields", fields));
     play_put(event, "says", s.words.says);
     play_put(event, "all", s.words.all);
     for (size_t i = 0, count = states_of(scene->run, e, s.words.says, changes); i < count; i++)

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 import anywidget
 import traitlets
 
-from quorate._results.display import image_html
+from quorate._results.display import image_html, report_html
 from quorate.errors import QuorateError
 
 if TYPE_CHECKING:
@@ -62,6 +62,10 @@ class JupyterPage(Page):
         self._turn = threading.RLock()
         self._waiting: list[dict[str, Any]] = []
         self._pictured = ""  # the trace hash of the static picture
+
+    def __repr__(self) -> str:
+        """What a notebook shows in place of a widget that it does not trust."""
+        return "The page of play() needs a running kernel."
 
     def show(self) -> None:
         """Displays the widget, and a picture. Without its kernel, a widget shows none of its other forms."""
@@ -132,8 +136,15 @@ class JupyterPage(Page):
         cluster = self._cluster
         self._pictured = cluster.hash
         forms = [cluster._repr_html_(), ""]
-        if not cluster._live and cluster.events <= _DRAWN_MAX:
-            forms.insert(0, image_html(cluster.trace.svg(), "the run"))
+        verdict = ""
+        if not cluster._live:
+            with cluster.fork() as fork:  # a check changes its cluster
+                result = fork.check(seconds=1)
+                text = str(result.explain()) if result.violations else result._outcome()["headline"]
+                verdict = report_html("text", {"text": text})
+                if fork.events <= _DRAWN_MAX:
+                    forms.insert(0, image_html(fork.trace.svg(), "the run"))
         picture = next(form for form in forms if len(form) <= _PICTURE_MAX)
         words = "This is a static picture. Run the cell to steer the cluster."
-        return {"text/html": f'<div class="{self.still}"><p>{words}</p>{picture}</div>', "text/plain": words}
+        html = f'<div class="{self.still}"><p>{words}</p>{verdict}{picture}</div>'
+        return {"text/html": html, "text/plain": words}

@@ -13,7 +13,6 @@ from playing import (
     FORGETS,
     LEADS,
     PREPARED,
-    VIOLATED,
     needs_the_page,
     overlaps,
     press,
@@ -41,9 +40,9 @@ SOLUTIONS = {
     "blocked": ["p", PREPARED, "1c"],
     "not-blocked": ["p", PREPARED, "1c"],
     "one-value": ["1p2p"],
-    "two-in-a-term": ["23", FORGETS, "1c1r", LEADS, "3o", VIOLATED, " "],
-    "alone": [LEADS, "LoLp", VIOLATED, " "],
-    "stale-read": [LEADS, "cw", ANSWERED, "Lo", LEADS, "ccw", ANSWERED, "cr", VIOLATED, " "],
+    "two-in-a-term": ["23", FORGETS, "1c1r", LEADS, "3o"],
+    "alone": [LEADS, "LoLp"],
+    "stale-read": [LEADS, "cw", ANSWERED, "Lo", LEADS, "ccw", ANSWERED, "cr"],
     "forgotten": [LEADS, "1w1rLc"],
 }
 

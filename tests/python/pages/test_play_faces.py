@@ -53,7 +53,7 @@ FACES = {
     "3pc&touch=transact~1@1&at=13": ("coordinator, prepared, precommitted", "prepare, vote yes, precommit"),
     "timestamp&touch=elect~1@1&at=50": ("leader, timestamp 0", "request, reply: timestamp 0, result"),
     "bully&touch=crash~5@10,elect~2@20&at=300": ("coordinator, follows n4", "election, answer, coordinator"),
-    "ring&touch=elect~1@1&at=90": ("leader, non-participant, elected: n5", "election(5), elected(5)"),
+    "ring&touch=elect~1@1&at=90": ("leader, follower, elected: n5", "election(5), elected(5)"),
     "heartbeat&touch=crash~5@10&at=200": ("suspects n5, suspected, trusted", "heartbeat"),
 }
 
@@ -164,7 +164,9 @@ def test_instances(browser: Browser, tmp_path: Path) -> None:
         assert "instance 2" in browser.page.inner_text("#about2")
         assert browser.run("state.run.messages.some(message => message.says.endsWith(', instance 2'))")
     show(browser, "protocol=2pc&touch=transact~1@1,transact~1@100,crash~3@100&at=2000")
-    assert browser.run(decisions) == ["decides n1:1, commit", "decides n1:2, abort"]
+    assert browser.run(decisions) == ["decides to commit n1:1", "decides to abort n1:2"]
+    browser.wait("$('story').textContent.includes('n2 decides to abort n1:2')")
+    assert "aborted" not in browser.run("$('story').textContent")
 
 
 def test_own_words(browser: Browser, tmp_path: Path) -> None:

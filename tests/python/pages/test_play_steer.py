@@ -259,6 +259,8 @@ def test_labels_checkpoints_and_the_verdict_agree_with_the_cluster(browser, tmp_
         "c = q.Cluster(nodes=3, snapshot_keep=0); c.propose_many(range(10)); c.checkpoint()"
     ) as program:
         assert opened(browser, program).inner_text("#table").count("checkpoint up to 11") == 3
+    with page_of("c = q.Cluster(nodes=3); c.propose('kept'); c.checkpoint()") as program:
+        assert opened(browser, program).inner_text("#table").count("kept") == 3
     with page_of("c = q.Cluster(nodes=5, seed=7); c.crash(c.wait_leader())") as program:
         assert "no-op" not in opened(browser, program).inner_text("#table")
     with page_of("c = q.Cluster('heartbeat'); c.run(1)") as program:

@@ -10,7 +10,7 @@ import pytest
 import quorate as q
 from browser import Browser
 from firefox import Firefox
-from playing import ANSWERED, FORGETS, LEADS, PHONE, needs_the_page, press, settled, show
+from playing import ANSWERED, FORGETS, LEADS, PHONE, needs_the_page, overlaps, press, settled, show
 
 needs_the_page()
 pytestmark = pytest.mark.slow
@@ -92,6 +92,7 @@ def watch(browser: Browser, condition: str, leader: int = 0) -> None:
     for _ in range(5):
         if browser.run(f"pass(60, {until})"):
             return
+        assert not browser.run("stopped()"), says(browser)  # no hint says "go on"
         if not browser.run("state.playing"):
             keys(browser, "k")
     raise AssertionError(f"{condition}: {says(browser)}")
@@ -176,6 +177,57 @@ def test_it_says_when_it_drops_a_run(browser: Browser) -> None:
         assert ("dropped the oldest" in says(browser)) == (count >= 5)
     browser.page.select_option("#bug", "vote-before-sync")
     assert "dropped the earlier runs" in says(browser)
+
+
+def test_a_reload_says_that_it_drops_the_earlier_runs(browser: Browser) -> None:
+    browser.run("go(3).then(() => go(1))")
+    keys(browser, "1 c")
+    browser.run("pass(0)")
+    for drops in True, False:
+        reload(browser)
+        assert ("dropped the earlier runs" in says(browser)) == drops
+        browser.run("pass(0)")
+
+
+def test_no_label_is_dropped_in_silence(browser: Browser, page: Path) -> None:
+    opened(browser, page, 390, 844)
+    touches = "write~1~~~~a@199.275054,cut~3@407.991432,write~2~~~~b@730.181521"
+    show(browser, f"#challenge=stale-read&touch={touches}&at=2500")
+    assert browser.page.inner_text("#about" + str(browser.run("CLIENTS[1]"))) == "put x = b: done"
+    assert browser.run("[1, 2, 3].every(id => $(`about${id}`).innerText)") and overlaps(browser) == []
+    keys(browser, "c c")
+    assert "put x = b done" in " ".join(browser.page.inner_text(".menu").split())
+
+    show(browser, "protocol=raft&nodes=25&at=900")
+    browser.run("stage.font = 40; drawNodes()")  # most labels find no room
+    dots = "getComputedStyle($(`n${id}`), '::after').content.includes('…')"
+    marks = browser.run(f"state.run.members.map(id => [$(`about${{id}}`).innerText === '', {dots}])")
+    assert [True, True] in marks and all(hidden == dotted for hidden, dotted in marks)
+
+
+@pytest.mark.parametrize("run", ["bully&touch=crash~5@10,elect~2@20", "2pc&touch=transact~1@1"])
+def test_the_diagram_of_an_idle_cluster_keeps_its_messages(browser: Browser, run: str) -> None:
+    arrows = """(() => {
+      const kinds = [], own = paint;
+      window.paint = (pen, shape) => kinds.push(shape.kind);
+      drawDiagram();
+      window.paint = own;
+      return kinds.filter(kind => kind.startsWith('arrow')).length;
+    })()"""
+    show(browser, f"protocol={run}&at=3000")
+    drawn = browser.run(arrows)
+    browser.run("go(state.s + 120)")
+    assert browser.run(arrows) == drawn >= 4
+    keys(browser, "p")
+    touched = browser.run("go(state.s + 0.5).then(() => state.run.shownAt(state.run.touches.at(-1).t))")
+    assert browser.run(f"state.run.above({touched} + 0.25, 0.25)") == pytest.approx(touched)
+
+
+def test_the_list_for_screen_readers_follows_a_run_that_plays(browser: Browser) -> None:
+    show(browser, "protocol=ring&touch=elect~1@1&at=0")
+    browser.run("play(true); pass(20)")
+    story = browser.run("state.playing && $('story').textContent")
+    assert "is leader" in story and "steps down" not in story
 
 
 def test_an_action_before_a_later_one_keeps_that_run(browser: Browser) -> None:

@@ -61,6 +61,32 @@ def test_a_closed_widget_frees_its_cluster():
 
 
 @pytest.mark.slow
+def test_a_saved_widget_shows_words_and_the_violation():
+    pytest.importorskip("anywidget")
+    from quorate._play.widget import JupyterPage
+
+    class Alone(q.Node):
+        value = None
+
+        def on_write(self, value, ticket):
+            self.value = value
+            self.reply(ticket)
+
+        def on_read(self, ticket):
+            self.reply(ticket, self.value)
+
+    c = q.Cluster(Alone, nodes=2)
+    widget = JupyterPage(q.PlaySession(c)._answer_page, c)
+    assert "<" not in widget._repr_mimebundle_()[0]["text/plain"]
+    c.client().write("a")
+    assert "violated" not in widget._picture()["text/html"]
+    c.client().read()
+    before, html = c.hash, widget._picture()["text/html"]
+    assert "linearizability is violated" in html and "<img" in html and c.hash == before
+    widget.close()
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("guard", ["", "if __name__ == '__main__': "])
 def test_the_command_takes_a_script_that_calls_play(guard, tmp_path, monkeypatch, capsys):
     def interrupt(*args, **named):

@@ -121,3 +121,37 @@ def test_a_script_leaves_its_cluster_open_and_prints_the_verdict(capsys: pytest.
     exec(q.PlaySession(c).script(), names := {})
     assert capsys.readouterr().out.splitlines()[1] == str(c.check()).splitlines()[0]
     assert names["c"].propose("b").index
+
+
+@pytest.mark.parametrize("protocol", ["bully", "ring"])
+def test_the_roles_of_an_election_have_the_words_of_the_status(protocol: str) -> None:
+    c = q.Cluster(protocol, nodes=4)
+    c.elect(1)
+    c.run(0.2)
+    assert {"follower"} == {"follower", "process"} & set(texts_of(c.plot_svg())) and "follower" in str(c.status())
+    said = [row["says"] for row in c.tell() if row["kind"] == "role" and row["node"] == 1]
+    assert "stands no more" in said and "steps down" not in said
+
+
+class Forgetful(q.Node):
+    """A register that only the node of a write knows."""
+
+    def on_start(self) -> None:
+        self.value: str | None = None
+
+    def on_write(self, value: str, ticket: int) -> None:
+        self.value = value
+        self.reply(ticket)
+
+    def on_read(self, ticket: int) -> None:
+        self.reply(ticket, self.value)
+
+
+def test_a_shrunk_run_draws_a_request_before_its_effects() -> None:
+    found = q.campaign(Forgetful, nodes=2, seeds=5, fail_fast=True)
+    c = q.replay(q.shrink(found.violations[0].run))
+    c.check()
+    steps = [texts_of(step) for step in re.findall(r"(?s)<g><title>.*?</g>", c.trace.svg())]
+    assert [step[0] for step in steps if any(line.startswith("value = ") for line in step)] == ["write"]
+    assert steps.count(["read"]) == 2  # at the client, and at the node
+    assert not any("propos" in line for step in steps for line in step)

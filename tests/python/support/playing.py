@@ -20,7 +20,6 @@ SETTLED = """turn.then(() => play(false)).then(() => new Promise(done => {
 LEADS = "(node, i) => node.life === 'leads' && i !== LEADER"  # another than the one that led first
 PREPARED = "(node, i) => i > 1 && node.fields.state?.includes('prepared')"
 FORGETS = "(node, i) => i === 1 && node.fields.vote === 'n3' && node.writes.length"
-VIOLATED = "() => stopped()"
 ANSWERED = (
     "() => state.run.touches.filter(x => ['read', 'write'].includes(x.is)).length"
     " === Object.values(state.run.standingAt(state.s).clients).flat().filter(one => one.told).length"

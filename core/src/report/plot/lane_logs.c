@@ -1,6 +1,6 @@
 /* Draws the logs as a grid below the lanes, as in the figures 6, 8 and 12 of Ongaro and Ousterhout 2014. See lanes.h.
  *
- * A run without clients gets the grid if its logs differ at the end, or have a checkpoint. If an entry was overwritten,
+ * A run without clients gets the grid if its logs differ at the end, or a checkpoint has replaced entries. If an entry was overwritten,
  * it also gets one for the end of each leader's term, and one for the logs with which a user's nodes began. An entry is identified by its prefix hash, so all entries of a
  * run form a tree, and a log is the path to its last entry. */
 #include <inttypes.h>
@@ -16,7 +16,7 @@
 #include "user/noted.h"
 #include "user/rules.h"
 
-enum { GRID_NODES = 9, GRID_ENTRIES = 256, GRIDS_MAX = 8, GRID_COLUMNS = 16 };
+enum { GRID_NODES = PLOT_LOGS_MAX, GRID_ENTRIES = 256, GRIDS_MAX = 8, GRID_COLUMNS = 16 };
 enum { CELL_WIDTH = 44, CELL_HEIGHT = 36, GRID_MARGIN = 30, GRID_NAMES = 34, GRID_REMARKS = 52, GRID_LEAST = 222 };
 
 struct grid_entry {
@@ -168,6 +168,12 @@ static bool follow_logs(struct logs *l, const qrt_event *e, bool shown) {
     return sound;
 }
 
+/* The last entry that a checkpoint has replaced. A log may keep entries that its checkpoint covers. */
+static uint64_t replaced_upto(const struct logs *l, const struct grid *g, uint16_t node) {
+    uint64_t first = l->source->cast.firsts[node], checkpoint = g->rows[node].checkpoint;
+    return first && first <= checkpoint ? first - 1 : checkpoint;
+}
+
 /* False: the run gets no grid. */
 static bool read_logs(struct logs *l, const struct axis *a) {
     const struct trace *t = l->source->trace;
@@ -182,7 +188,7 @@ static bool read_logs(struct logs *l, const struct axis *a) {
     }
     if (!l->overwritten) l->grid_count = l->grids->given;
     keep_grid(l);
-    for (int node = 1; node <= GRID_NODES; node++) checkpoints |= l->now.rows[node].checkpoint > 0;
+    for (int node = 1; node <= GRID_NODES; node++) checkpoints |= replaced_upto(l, &l->now, (uint16_t)node) > 0;
     return l->overwritten || l->given || checkpoints || (l->disturbed && logs_differ(&l->now));
 }
 
@@ -274,10 +280,11 @@ static void draw_log(struct logs *l, const struct grid *g, uint16_t node, uint64
     grid_text(l, x - GRID_NAMES, y + 21, lane_text(l->words, "n%u", node), 13, node == g->leader ? "hue1" : "fg");
     if (row->down) grid_text(l, end + 2, y + 20, "down", 11, "dim");
     if (node == g->leader) grid_text(l, end + 2, y + 20, leader ? leader : "leader", 11, "hue1");
-    for (; entry->index >= first && entry->index > row->checkpoint; entry = &l->entries[entry->before])
+    uint64_t replaced = replaced_upto(l, g, node);
+    for (; entry->index >= first && entry->index > replaced; entry = &l->entries[entry->before])
         draw_entry(l, g, entry, x + (double)(entry->index - first) * CELL_WIDTH, y);
-    if (row->checkpoint < first) return;
-    double width = (double)(row->checkpoint + 1 - first) * CELL_WIDTH - 4;
+    if (replaced < first) return;
+    double width = (double)(replaced + 1 - first) * CELL_WIDTH - 4;
     grid_box(l, x, y, width, CELL_HEIGHT - 4, "term0", true);
     grid_centred(l, x + width / 2, y + 20,
                  width > 3 * CELL_WIDTH ? lane_text(l->words, "checkpoint up to %" PRIu64, row->checkpoint)

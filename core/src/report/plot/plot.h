@@ -21,6 +21,7 @@
 
 #define PLOT_PIXELS 760  /* across the time axis; smaller details are merged */
 #define PLOT_LETTERS 112 /* of labels that fit across it */
+#define PLOT_LOGS_MAX 9  /* nodes in a grid of logs */
 
 #define PLOT_TABLES (-1) /* as both times: the whole run, without lanes and series */
 
@@ -44,6 +45,7 @@ struct plot_cast {                          /* what the lanes need to know about
     bool own_machine;                       /* the state machine is the user's */
     const struct watched_run *watched;      /* watched.h; NULL: the run was not repeated */
     const struct plot_violation *violation; /* NULL: nothing is violated */
+    uint64_t firsts[PLOT_LOGS_MAX + 1];     /* by node: the first index that its log has now; 0: not known */
 };
 
 struct plot_source {

@@ -120,7 +120,8 @@ static uint64_t step_of(struct scene *s, uint64_t number) {
     uint64_t first = number;
     for (; first > trace_first(s->trace); first--) {
         const qrt_event *e = trace_at(s->trace, first), *before = trace_at(s->trace, first - 1);
-        if (before->node != e->node || before->time != e->time || kind_in(e->kind, INPUTS) || is_log_line(e)) break;
+        bool is_input = kind_in(e->kind, INPUTS) && !view_is_operation(s->run, e);
+        if (before->node != e->node || before->time != e->time || is_input || is_log_line(e)) break;
         if (first != s->next) continue;
         first = s->step;
         break;

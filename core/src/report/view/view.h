@@ -141,6 +141,12 @@ void view_under_way(void *under_way, struct bytes frame, uint16_t from, uint16_t
 void view_text(struct buffer *out, const char *text, size_t size);
 void view_write_history(const struct view_history *h, int64_t origin, struct buffer *out);
 
+/* Whether the event hands a client's read or write to a protocol that executes it itself. That is no proposal, but a
+ * part of the request's arrival. */
+static inline bool view_is_operation(const struct view_run *run, const qrt_event *e) {
+    return e->kind == QRT_KIND_PROPOSE && e->detail == ENTRY_COMMAND && !run->replicates;
+}
+
 #define VIEW_NODES (UINT16_MAX + 1)
 #define VIEW_SAYS_MAX 64
 #define VIEW_ALL_MAX 160

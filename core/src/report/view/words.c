@@ -36,7 +36,8 @@ static void say_role(const struct view_run *run, const qrt_event *e, uint8_t rol
     case QRT_ROLE_PRE_CANDIDATE: say(w, LOOK_PLAIN, "hears no leader", ""); break;
     case QRT_ROLE_RECOVERING: say(w, LOOK_BAD, "recovers, without a vote", ""); break;
     default:
-        if (role > QRT_ROLE_FOLLOWER && role < QRT_ROLE_RECOVERING) say(w, LOOK_PLAIN, "steps down", "");
+        if (role > QRT_ROLE_FOLLOWER && role < QRT_ROLE_RECOVERING)
+            say(w, LOOK_PLAIN, role == QRT_ROLE_LEADER ? "steps down" : "stands no more", "");
     }
 }
 
@@ -125,6 +126,7 @@ static void say_client(const struct view_run *run, const qrt_event *e, struct ev
 
 static void say_fault(const qrt_event *e, const char *peer, struct event_words *w) {
     bool cut = e->detail == FAULT_CUT;
+    if (e->detail == FAULT_PROPOSE) return; /* it is no fault, and the events that follow tell it */
     if (fault_takes_messages(e->detail) && *peer) {
         w->look = LOOK_BAD;
         text_format(w->says, sizeof w->says, "%s a message to %s", fault_verb_name(e->detail), peer);
@@ -156,7 +158,7 @@ static void say_other(const struct view_run *run, const qrt_event *e, const char
         say_client(run, e, w);
     } else if (e->kind == QRT_KIND_FAULT) {
         say_fault(e, peer, w);
-    } else if (e->kind != QRT_KIND_START || e->time) {
+    } else if ((e->kind != QRT_KIND_START || e->time) && !view_is_operation(run, e)) {
         say_from_table(run, e, peer, index, w);
     }
 }

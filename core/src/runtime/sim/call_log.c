@@ -174,7 +174,8 @@ void sim_rerun_calls(const struct sim_rerun *r, call_fn *each, void *context) {
 
 static void on_event(void *rerun, const qrt_event *e, uint64_t number) {
     struct sim_rerun *r = rerun;
-    if (e->node && e->node <= r->config.options.nodes + r->config.options.spares && !r->first[e->node])
+    bool announces = e->kind == QRT_KIND_FAULT && e->detail == FAULT_PROPOSE; /* the node's step comes later */
+    if (e->node && e->node <= r->config.options.nodes + r->config.options.spares && !r->first[e->node] && !announces)
         r->first[e->node] = number + 1;
     if (!r->parted) r->parted = !r->onlooker->event(r->onlooker->context, e, number);
 }
@@ -228,11 +229,9 @@ void sim_rerun_call(struct sim *s, uint16_t client, struct bytes request, const 
     if (o && o->call) o->call(o->context, client, s->now, request, answer);
 }
 
-/* Clients' frames are shown to the onlooker when they arrive. */
-static void hear_client(const struct sim_rerun *r, const struct sim *s) {
-    if (!s->heap.count || !listens(r, s)) return;
-    const struct queued_event *next = queued_event_at(s, heap_slot(s->heap.keys[0]));
-    if (next->type == QUEUED_FRAME && next->from > QRT_CLIENT)
+void sim_rerun_arrival(const struct sim *s, const struct queued_event *next) {
+    const struct sim_rerun *r = s->rerun;
+    if (r && listens(r, s) && next->type == QUEUED_FRAME && next->from > QRT_CLIENT)
         r->onlooker->frame(r->onlooker->context, bytes_of(queued_event_frame(next), next->size));
 }
 
@@ -246,7 +245,7 @@ static bool is_before(const struct sim_rerun *r, const struct sim *s, uint64_t e
 
 static void run_to(struct sim_rerun *r, struct sim *s, uint64_t events, int64_t now) {
     while (is_before(r, s, events, now) && s->trace.count < r->onlooker->to && !r->parted) {
-        hear_client(r, s);
+        if (s->heap.count) sim_rerun_arrival(s, queued_event_at(s, heap_slot(s->heap.keys[0])));
         if (!sim_step(s)) return;
         look(r, s);
     }

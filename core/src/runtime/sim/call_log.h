@@ -50,6 +50,8 @@ void sim_rerun_free(struct sim_rerun *r);
 bool sim_rerun_run(struct sim_rerun *r, const struct onlooker *onlooker);
 /* Shows the onlooker the nodes in the middle of a step, in which a fault may crash one and restart it. */
 void sim_rerun_look(struct sim *s);
+/* Shows the onlooker, if there is one, a client's frame before it arrives. Ignores other events. */
+void sim_rerun_arrival(const struct sim *s, const struct queued_event *next);
 /* Shows the onlooker, if there is one, the request or the answer of a manual client. */
 void sim_rerun_call(struct sim *s, uint16_t client, struct bytes request, const struct answer *answer);
 const struct runtime_config *sim_rerun_setup(const struct sim_rerun *r);
