@@ -141,7 +141,7 @@ class JupyterPage(Page):
             with cluster.fork() as fork:  # a check changes its cluster
                 result = fork.check(seconds=1)
                 text = str(result.explain()) if result.violations else result._outcome()["headline"]
-                verdict = report_html("text", {"text": text})
+                verdict = report_html("text", {"text": text.partition("\n")[0]})
                 if fork.events <= _DRAWN_MAX:
                     forms.insert(0, image_html(fork.trace.svg(), "the run"))
         picture = next(form for form in forms if len(form) <= _PICTURE_MAX)

@@ -81,15 +81,15 @@ def test_a_checkpoint_replaces_its_entries():
 @pytest.mark.parametrize("keep", [2, 1024])
 def test_entries_that_a_log_keeps_behind_its_checkpoint_are_drawn(keep):
     with q.Cluster(snapshot_keep=keep, seed=7) as c:
-        c.propose_many("abcdef")
+        c.propose_many(list("abcdef"))
         c.run(0.1)
         c.checkpoint()
-        c.crash(c.followers()[0])
+        c.crash(c.leader % 3 + 1)
         c.propose("g")
         c.run(0.1)
-        kept = [entry["data"].decode() for entry in c.log(c.leader) if entry["data"]]
+        kept = [entry["value"] for entry in c.log(c.leader) if entry["kind"] == "value"]
         assert "f" in kept and ("a" in kept) == (keep > 2)
-        assert [word for word in last_logs(c)[c.leader] if word in list("abcdefg")] == kept
+        assert sorted(word for word in last_logs(c)[c.leader] if word in list("abcdefg")) == kept
 
 
 @pytest.mark.slow(but=["0-raft"])

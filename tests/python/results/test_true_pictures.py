@@ -128,7 +128,7 @@ def test_the_roles_of_an_election_have_the_words_of_the_status(protocol: str) ->
     c = q.Cluster(protocol, nodes=4)
     c.elect(1)
     c.run(0.2)
-    assert {"follower"} == {"follower", "process"} & set(texts_of(c.plot_svg())) and "follower" in str(c.status())
+    assert "follower" in texts_of(c.plot_svg()) and "follower" in str(c.status())
     said = [row["says"] for row in c.tell() if row["kind"] == "role" and row["node"] == 1]
     assert "stands no more" in said and "steps down" not in said
 

@@ -1,6 +1,6 @@
 /* Draws the logs as a grid below the lanes, as in the figures 6, 8 and 12 of Ongaro and Ousterhout 2014. See lanes.h.
  *
- * A run without clients gets the grid if its logs differ at the end, or a checkpoint has replaced entries. If an entry was overwritten,
+ * A run without clients gets the grid if its logs differ at the end, or were compacted. If an entry was overwritten,
  * it also gets one for the end of each leader's term, and one for the logs with which a user's nodes began. An entry is identified by its prefix hash, so all entries of a
  * run form a tree, and a log is the path to its last entry. */
 #include <inttypes.h>
