@@ -16,7 +16,7 @@ import pytest
 import quorate as q
 from checkout import ROOT
 from lua_support import lua_environment
-from manual import API, DOCS, FIRST_CLUSTER, MANUAL, README, blocks, examples, name_of
+from manual import API, DOCS, FIRST_CLUSTER, MANUAL, README, blocks, examples, name_of, run_python
 from sizes import LONG_FORM
 
 SHOWN = {"readme": README, "failover": FIRST_CLUSTER}  # examples that a page shows with their output
@@ -149,8 +149,7 @@ def test_pages_run(page: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
                 pyplot.close("all")
             printed = output.getvalue()
         else:
-            done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True)
-            assert done.returncode == 0, done.stderr
+            done = run_python(program)
             printed = done.stdout
         if shown and shown.endswith("\n...\n"):
             printed = printed[: len(shown) - len("...\n")] + "...\n"
