@@ -11,8 +11,11 @@ function drawTable() {
   for (const id of members.filter(one => nodes[one] && title)) {
     const {up, replicas, life, saved} = nodes[id];
     const wiped = !replicas.length && !isSharded(setup) ? [{shard: 0, cells: [], commit: -1}] : [];
-    for (const {shard, cells, commit, checkpoint: known, leads, apart} of [...replicas, ...wiped]) {
+    for (const {shard, cells: held, commit, checkpoint: known, leads, apart} of [...replicas, ...wiped]) {
       const checkpoint = commit < 0 ? 0 : Math.max(known, saved[shard] ?? 0);
+      /* A log is compacted without an event, so its face may be behind. By default it keeps more entries than fit here. */
+      const keeps = checkpoint > known ? (setup.options.snapshot_keep ?? Infinity) : Infinity;
+      const cells = held.filter(cell => cell.order > checkpoint - keeps);
       if (!shards.has(shard)) shards.set(shard, []);
       if (!apart) shards.get(shard).push({id, up, leads: up && leads && life === 'leads', cells, commit, checkpoint});
     }
