@@ -13,7 +13,7 @@ from quorate.cli import main
 @pytest.mark.slow
 def test_no_late_fault_stays_only_to_keep_the_run_going():
     """Another property is violated first, so this run ends with its plan."""
-    run = run_file({"bug": "snapshot-without-config"}, 1212)
+    run = run_file({"bug": "snapshot-without-config"}, 1488)
     with q.replay(q.shrink(run, seconds=1e-9)) as c:
         harm = c.check()["state-machine-safety"]
         assert harm.verdict == "violated" and c.check()["leader-completeness"].time < harm.time - 0.1
