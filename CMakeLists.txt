@@ -1,6 +1,4 @@
-# Quorate's build. A plain build needs CMake 3.25 (Debian 12); the Python extension needs 3.26, because older
-# versions cannot build against the stable ABI and would put a version-bound object into a wheel tagged abi3.
-cmake_minimum_required(VERSION 3.25...4.0)
+cmake_minimum_required(VERSION 4.4)
 
 # The public header has the version, for programs that compile against it.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS core/include/quorate.h)

@@ -26,8 +26,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 
-# Debian's own Python, so that python3-dev and python3-venv from packages.txt belong to it.
-PYTHON ?= $(shell test -x /usr/bin/python3 && echo /usr/bin/python3 || echo python3)
+PYTHON ?= python3
 JOBS ?= $(shell nproc)
 # Continuous integration sets CI; others may have a newer compiler with newer warnings.
 WERROR ?= $(if $(CI),ON,OFF)
@@ -38,7 +37,7 @@ BIN := $(VENV)/bin
 DEV := $(BUILD)/dev
 STAMPS := $(BUILD)/stamps
 configured := $(STAMPS)/configured-$(WERROR)
-# From PyPI: the extension needs a newer CMake than Debian 12 has.
+# From PyPI, so that the system needs none.
 CMAKE ?= $(BIN)/cmake
 CTEST ?= $(BIN)/ctest
 # Python compiles the few modules that are imported; pip would compile all, which takes most of its time.
@@ -95,10 +94,10 @@ $(STAMPS)/place: always | $(STAMPS)/system
 	@[[ -e $@ ]] || pwd -P >$@
 
 $(STAMPS)/venv: $(STAMPS)/system $(STAMPS)/place pyproject.toml
-	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 10) and "Quorate needs Python 3.10 or newer, \
+	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 14) and "Quorate needs Python 3.14 or newer, \
 	this is " + sys.version.split()[0] + "; name another one: make PYTHON=...")'
 	@test -x $(BIN)/pip || $(STAGE) "a virtual environment in $(VENV)" $(PYTHON) -m venv $(VENV)
-	@$(STAGE) "the Python packages for building" $(INSTALL) 'scikit-build-core>=0.11' 'cffi>=1.17' 'cmake>=3.26'
+	@$(STAGE) "the Python packages for building" $(INSTALL) 'scikit-build-core>=1.2' 'cffi>=2.1' 'cmake>=4.4'
 	@$(STAGE) "the command quorate" $(editable) .
 	@touch $@
 
@@ -170,7 +169,7 @@ play: $(page)
 # --- The docs as a website --------------------------------------------------------------------------------------
 
 $(STAMPS)/site-tools: $(STAMPS)/venv Makefile
-	$(INSTALL) 'furo>=2024.8' 'myst-parser>=4'
+	$(INSTALL) 'furo>=2025.12' 'myst-parser>=5.2'
 	@touch $@
 
 # Pages of protocols link to runs in the page of `quorate play`. Without that page, the site has no such links.
@@ -285,7 +284,7 @@ shell_files = $(shell awk 'FILENAME ~ /\.(ba)?sh$$/ || /^.!.*[\/ ](ba|da)?sh( |$
 ESLINT := $(BUILD)/eslint
 $(STAMPS)/eslint: $(STAMPS)/system
 	command -v npm >/dev/null || echo npm | $(PACKAGES) -
-	npm install --silent --no-audit --no-fund --ignore-scripts --prefix $(ESLINT) eslint@9 @eslint/js@9 globals@16
+	npm install --silent --no-audit --no-fund --ignore-scripts --prefix $(ESLINT) eslint@10 @eslint/js@10 globals@17
 	@touch $@
 
 # Every linter has its say before the first failure ends it.

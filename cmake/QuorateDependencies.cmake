@@ -79,14 +79,10 @@ if(QUORATE_TESTS)
 endif()
 
 if(QUORATE_PYTHON)
-  if(CMAKE_VERSION VERSION_LESS 3.26)
-    message(FATAL_ERROR "The Python extension needs CMake 3.26 or newer, this is ${CMAKE_VERSION}: "
-                        "build it with `pip install .`, which brings one, or configure with -DQUORATE_PYTHON=OFF.")
-  endif()
   if(QUORATE_TARGET_PYTHON)
-    find_package(Python 3.10 COMPONENTS Interpreter)
+    find_package(Python 3.14 COMPONENTS Interpreter)
   else()
-    find_package(Python 3.10 COMPONENTS Interpreter Development.SABIModule)
+    find_package(Python 3.14 COMPONENTS Interpreter Development.SABIModule)
   endif()
   if(Python_Interpreter_FOUND)
     execute_process(COMMAND ${Python_EXECUTABLE} -c "import sysconfig; print(sysconfig.get_config_var('Py_GIL_DISABLED'))"

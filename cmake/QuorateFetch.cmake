@@ -18,7 +18,7 @@ endfunction()
 function(quorate_unpack name variable)
   set(here ${CMAKE_CURRENT_FUNCTION_LIST_DIR})
   set(source ${CMAKE_BINARY_DIR}/sources/${name})
-  find_package(Python 3.10 QUIET REQUIRED COMPONENTS Interpreter)
+  find_package(Python 3.14 QUIET REQUIRED COMPONENTS Interpreter)
   file(GLOB patches CONFIGURE_DEPENDS ${here}/../packaging/patches/${name}/*.patch)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${here}/../packaging/sources.py ${patches})
   execute_process(

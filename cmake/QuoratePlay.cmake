@@ -6,7 +6,7 @@
 
 set(page ${CMAKE_BINARY_DIR}/play.html)
 if(NOT Python_EXECUTABLE)
-  find_package(Python 3.10 QUIET COMPONENTS Interpreter)
+  find_package(Python 3.14 QUIET COMPONENTS Interpreter)
 endif()
 add_custom_target(
   play

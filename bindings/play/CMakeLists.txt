@@ -1,6 +1,6 @@
 # The page of `quorate play`, as the file PAGE. The target `play` of the main build configures this project with
 # cmake/zig.cmake.
-cmake_minimum_required(VERSION 3.25...4.0)
+cmake_minimum_required(VERSION 4.4)
 project(quorate_play LANGUAGES NONE)
 
 set(root ${CMAKE_CURRENT_SOURCE_DIR}/../..)

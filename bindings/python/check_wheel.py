@@ -94,8 +94,8 @@ def faults_of_wheel(wheel: Path) -> list[str]:
     faults = []
     _name, _version, python, abi, platform = wheel.stem.split("-")
     system = platform.split("_")[0]
-    if (python, abi) != ("cp310", "abi3") or system not in PROGRAMS:
-        return [f"{wheel.name}: not tagged cp310-abi3 for one of {', '.join(PROGRAMS)}"]
+    if (python, abi) != ("cp314", "abi3") or system not in PROGRAMS:
+        return [f"{wheel.name}: not tagged cp314-abi3 for one of {', '.join(PROGRAMS)}"]
     with tempfile.TemporaryDirectory() as folder, zipfile.ZipFile(wheel) as archive:
         archive.extractall(folder)
         package, (information,) = Path(folder, "quorate"), Path(folder).glob("*.dist-info")

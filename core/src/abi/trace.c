@@ -552,7 +552,7 @@ static void begin_at(struct view_run *run, uint64_t parting) {
 }
 
 /* Compares with another run that the caller gave. */
-static void compare_given(const qrt_trace *t, const qrt_trace *given, struct telling *p, struct view_other *other) {
+static void compare_given(const qrt_trace *t, qrt_trace *given, struct telling *p, struct view_other *other) {
     begin_telling(given, UINT64_MAX, p);
     *other = (struct view_other){given->title, &given->trace, &p->run, view_parting(&t->trace, &given->trace), NULL};
     if (other->parting == EXPLAIN_NONE) return;
@@ -608,7 +608,7 @@ static qrt_status prepare_play(qrt_trace *t, struct view_play *play) {
 }
 
 /* play: NULL, or what the user needs to continue the run interactively. */
-static void write_page(qrt_trace *t, const qrt_trace *given, uint64_t around, uint64_t events,
+static void write_page(qrt_trace *t, qrt_trace *given, uint64_t around, uint64_t events,
                        const struct view_play *play) {
     struct telling main = {0}, there = {0};
     struct view_rerun again = {0};

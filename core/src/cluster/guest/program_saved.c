@@ -104,11 +104,11 @@ static void saved_program_print_command(const char *name, const json_t *command,
 }
 
 void saved_program_print_commands(json_t *program, struct buffer *out) {
-    static const char *const fields[] = {"setup",  "command", "ready", "init", "leader",
+    static const char *const commands[] = {"setup",  "command", "ready", "init", "leader",
                                          "client", "test",    "check", NULL};
     const char *name = NULL;
     json_t *part = NULL;
-    for (const char *const *field = fields; *field; field++)
+    for (const char *const *field = commands; *field; field++)
         saved_program_print_command(*field, json_object_get(program, *field), out);
     json_object_foreach(json_object_get(program, "processes"), name, part) saved_program_print_command(name, part, out);
     json_object_foreach(json_object_get(program, "services"), name, part) saved_program_print_commands(part, out);

@@ -56,11 +56,11 @@ static void know_requests(struct cluster *c, struct proposed *p) {
 
 /* The decision of a transaction is an outcome, and no hash. */
 static bool names_unknown_value(const struct cluster *c, const struct proposed *p, const struct trace *t) {
-    uint64_t kinds = KIND(PROPOSE) | (face_of(c->config.protocol)->transacts ? 0 : KIND(DECIDE));
+    uint64_t naming = KIND(PROPOSE) | (face_of(c->config.protocol)->transacts ? 0 : KIND(DECIDE));
     if (p->events < trace_first(t)) return true;
     for (uint64_t i = p->events; i < t->count; i++) {
         const qrt_event *e = trace_at(t, i);
-        if (kind_in(e->kind, kinds) && !json_object_get(p->values, key_of(e->value).text)) return true;
+        if (kind_in(e->kind, naming) && !json_object_get(p->values, key_of(e->value).text)) return true;
     }
     return false;
 }

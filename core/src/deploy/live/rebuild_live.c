@@ -12,11 +12,13 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "base/os/linux.h"
 #include "cluster/cluster.h"
 #include "node/audit/recall.h"
 #include "node/shard/reconcile.h"
 #include "runtime/live/node.h"
 #include "store/root.h"
+#include "store/survey.h"
 
 #define COPY_FLUSH_BYTES (1u << 20)
 
