@@ -98,6 +98,7 @@ class Staller(threading.Thread):
         self.files: dict[str, str] = {}  # for each live thread, the test file that has started it
         self.stops: list[bool] = []  # for each, whether it came after a kill
         self.nodes: dict[int, Live] = {}  # by a descriptor that is readable once the process has ended
+        self.pidfd_open = ctypes.CDLL(None).pidfd_open  # a Python for an old glibc lacks it
         self.ptrace = ctypes.CDLL(None).ptrace
         self.ptrace.argtypes = [ctypes.c_long] * 4
 
@@ -136,11 +137,9 @@ class Staller(threading.Thread):
     def watch(self, live: list[Live]) -> None:
         watched = {one.pid for one in self.nodes.values()}
         for one in live:
-            if one.parent and one.pid not in watched and state(one.pid) != "Z":
-                try:
-                    self.nodes[os.pidfd_open(one.pid)] = one
-                except ProcessLookupError:
-                    continue
+            is_new = one.parent and one.pid not in watched and state(one.pid) != "Z"
+            if is_new and (descriptor := self.pidfd_open(one.pid, 0)) >= 0:
+                self.nodes[descriptor] = one
 
     def stall_one(self, live: list[Live], after_kill: bool) -> bool:
         running = [one.pid for one in live if state(one.pid) in "RSD"]

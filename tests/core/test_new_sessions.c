@@ -21,11 +21,13 @@ static void report_term(const void *state, struct protocol_status *s) {
     *s = (struct protocol_status){.role = QRT_ROLE_LEADER, .term = *(const uint64_t *)state};
 }
 
-/* With two sessions, one may be new. */
+/* Both sessions are taken, so one may be new. */
 static void begin(struct bench *b) {
     static const struct fault_model model = {.tolerates_loss = true};
     static const struct protocol leader = {.status = report_term, .model = &model};
     *b = (struct bench){.in = {.protocol = &leader, .state = &b->term, .sessions = sessions_new(2)}};
+    sessions_open(b->in.sessions, 1);
+    sessions_open(b->in.sessions, 2);
 }
 
 static void end(struct bench *b) {

@@ -24,6 +24,7 @@ import shutil
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import takewhile
 from pathlib import Path
 
 from quorate._bridge.ffi import checked_path
@@ -329,8 +330,8 @@ def _may_be_of_canvas(entry: Path) -> bool:
 def _of_blackboard(entries: Sequence[Path]) -> dict[str, dict[Path, str]]:
     """Later attempts come first. A name begins with the assignment's title, which all have in common."""
     parts = {entry: found for entry in entries if (found := _BLACKBOARD.fullmatch(entry.name))}
-    common = os.path.commonprefix([found["owner"] for found in parts.values()])  # noqa: RUF071
-    title = common.rfind("_") + 1
+    words = zip(*(found["owner"].split("_")[:-1] for found in parts.values()), strict=False)
+    title = sum(len(same[0]) + 1 for same in takewhile(lambda column: len(set(column)) == 1, words))
     students: dict[str, dict[Path, str]] = defaultdict(dict)
     for entry, found in sorted(parts.items(), key=lambda part: part[1]["time"], reverse=True):
         students[found["owner"][title:]][entry] = found["file"] or f"{found['time']}.txt"

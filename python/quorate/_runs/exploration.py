@@ -26,7 +26,7 @@ from quorate._results.outcome import Checked
 from quorate._results.run_report import note_outcome
 from quorate._runs.campaigns import Violation
 from quorate._runs.seed_run import name_of
-from quorate._user.calls.callbacks import Callbacks, explain
+from quorate._user.calls.callbacks import Callbacks, explain, reading_frames
 from quorate._user.objects import caches
 from quorate._user.objects.attributes import form_of
 from quorate._user.objects.canonical import Form
@@ -519,7 +519,8 @@ class OwnWatcher(Watcher):
         error = error or self._nodes.last_error  # an error of a constructor
         if report["properties"].get("no-exception") == "violated" and error and error.__traceback__:
             own = error.__traceback__.tb_next  # the first frame is the library's
-            report["traceback"] = "".join(traceback.format_exception(type(error), error, own))
+            with reading_frames():
+                report["traceback"] = "".join(traceback.format_exception(type(error), error, own))
             report["text"] += "\n" + report["traceback"].rstrip()
         warnings = [f"warning: {self._ignored_cache()}"] if self._nodes.shared.ignored else []
         if name := self._kept.changed():

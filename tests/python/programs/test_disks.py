@@ -18,7 +18,7 @@ import pytest
 import quorate as q
 from checkout import ROOT
 from lua_support import run_lua
-from program_support import DOCKER, LONG, PYTHON, command, contained, virtual
+from program_support import DOCKER, FULL_PYTHON, LONG, PROGRAMS, command, contained, virtual
 
 pytestmark = virtual
 EXAMPLES = ROOT / "examples/programs/python"
@@ -39,7 +39,7 @@ def home(tmp_path: Path) -> Path:
 
 def cluster(home: Path, source: str, **options: Any) -> q.Cluster:
     """Its nodes run the source at each start. They have done so when this returns."""
-    program = q.Program([*PYTHON, "-c", f"{PRELUDE}\n{source}\nsys.stdin.read()"], cwd=home)
+    program = q.Program([*FULL_PYTHON, "-c", f"{PRELUDE}\n{source}\nsys.stdin.read()"], cwd=home)
     c = q.Cluster(program, logs=str(home.parent / "logs"), **IDLE | options)
     c.run(0.5)
     return c
@@ -81,7 +81,7 @@ def test_calls_on_files_give_what_the_kernel_gives(home: Path, seed: int) -> Non
 
 
 def test_probes_of_files_agree_with_the_kernel(home: Path) -> None:
-    words = command("file_probes.py")
+    words = [*FULL_PYTHON, str(PROGRAMS / "file_probes.py")]
     names = re.findall(r"@probe\ndef (\w+)", Path(words[-1]).read_text())
     for name in names:
         (home / name).write_text("old")
@@ -432,9 +432,9 @@ def test_power_finds_a_missing_sync(home: Path, name: str, nodes: int, right: st
             "--seeds",
             str(seeds),
             "--bin",
-            PYTHON[0],
+            FULL_PYTHON[0],
             "--",
-            *PYTHON[1:],
+            *FULL_PYTHON[1:],
             str(EXAMPLES / name),
             argument,
         ]

@@ -4,7 +4,7 @@ import shlex
 from pathlib import Path
 
 import quorate as q
-from program_support import PYTHON
+from program_support import FULL_PYTHON
 
 PRELUDE = """
 import errno, os, socket, sys, time
@@ -22,7 +22,7 @@ me, door = socket.gethostname(), socket.create_server(("", 7))
 
 def cluster(folder: Path, code: str, nodes: int = 2, fields=None, **options) -> q.Cluster:
     (folder / "node.py").write_text(f"{PRELUDE}{code}\ntime.sleep(1e6)")
-    server = q.Server(command=shlex.join([*PYTHON, "node.py"]), cwd=folder, **fields or {})
+    server = q.Server(command=shlex.join([*FULL_PYTHON, "node.py"]), cwd=folder, **fields or {})
     return q.Cluster(server, nodes=nodes, logs=str(folder), **options)
 
 

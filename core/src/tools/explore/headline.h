@@ -26,7 +26,7 @@ struct extent {
     bool only_liveness;                          /* no pass has judged safety */
     bool unlikely;                               /* an endless run makes no progress, but has the probability 0 */
     bool late_timers;                            /* timers have fired, but only after all messages had arrived */
-    bool pauses;                                 /* but for those of paused nodes */
+    bool pauses;                                 /* except those of paused nodes */
 };
 
 static inline bool extent_is_complete(const struct extent *e) {

@@ -8,6 +8,7 @@ import os
 import random
 import threading
 import traceback
+import warnings
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from typing import Any
@@ -19,6 +20,11 @@ from quorate._user.calls.interpreter import silenced
 _TRACEBACKS_MAX = 100
 _PACKAGE = os.path.dirname(os.path.dirname(os.path.dirname(__file__)))
 _STANDARD = ("<frozen", os.path.dirname(traceback.__file__) + os.sep)
+
+
+def reading_frames() -> AbstractContextManager[None]:
+    """For `traceback`, which warns of a module from `runpy`. As an error, that would hide the user's."""
+    return warnings.catch_warnings(action="ignore", category=DeprecationWarning)
 
 
 class Callbacks:
@@ -41,7 +47,8 @@ class Callbacks:
         """Keeps the traceback of a callback's error. A live node also sends it to the cluster's process."""
         self.last_error = error
         self.interrupted = interrupt_of(error) or self.interrupted
-        whole = "".join(traceback.format_exception(error))
+        with reading_frames():
+            whole = "".join(traceback.format_exception(error))
         if len(self.tracebacks) < _TRACEBACKS_MAX:
             self.tracebacks.append(whole)
         if self.apart:
@@ -110,7 +117,8 @@ UNQUOTED: set[str] = set()  # files whose code no message shows: those of an exa
 
 def place_in_code(error: BaseException) -> str:
     """The file and the line of the user's code that raised an error, or ""."""
-    frames = traceback.extract_tb(error.__traceback__)
+    with reading_frames():
+        frames = traceback.extract_tb(error.__traceback__)
     outside = [frame for frame in frames if not is_library(frame.filename)]
     own = [one for one in outside if not one.filename.startswith(_STANDARD) or "-packages" in one.filename]
     last = (own or outside)[-1:]

@@ -21,7 +21,8 @@ from quorate._user.sharing.shared_code import codes
 _COMPARES = ("COMPARE_OP", "IS_OP", "CONTAINS_OP", "UNARY_NOT")
 _WRAPPERS = (partial, MethodType, staticmethod, classmethod, CACHE)
 _FORMATS = ("BUILD_STRING", "FORMAT_")
-_TIDIES = ("SWAP", "ROT_", "POP_TOP", "POP_ITER", "POP_BLOCK", "NOP", "EXTENDED_ARG")  # as a loop is left
+_TIDIES = ("SWAP", "POP_TOP", "POP_ITER", "NOP", "EXTENDED_ARG")  # as a loop is left
+_CONSTANTS = ("LOAD_CONST", "LOAD_COMMON_CONSTANT")
 
 
 def results_of(function: FunctionType) -> set[str]:
@@ -30,10 +31,8 @@ def results_of(function: FunctionType) -> set[str]:
     exits = {step.offset for step in steps if step.opname == "RETURN_VALUE"}
     found = set()
     for at, step in enumerate(steps):
-        jumps = step.opcode in dis.hasjrel + dis.hasjabs and step.argval in exits
-        if step.opname == "RETURN_CONST":
-            found.add(_constant(step.argval))
-        elif step.offset in exits or (jumps and step.opname in ("JUMP_FORWARD", "JUMP_ABSOLUTE")):
+        jumps = step.opcode in dis.hasjump and step.argval in exits
+        if step.offset in exits or (jumps and step.opname == "JUMP_FORWARD"):
             found.add(_value(steps[:at]))
         elif jumps:  # the first part of `a and b`
             found.add("computed")
@@ -51,7 +50,7 @@ def _value(steps: list[dis.Instruction]) -> str:
     while steps[-1].opname.startswith(_TIDIES):
         steps.pop()
     last, depth = steps[-1], 0
-    if last.opname == "LOAD_CONST":
+    if last.opname in _CONSTANTS:
         return _constant(last.argval)
     if last.opname in _COMPARES:
         return "truth"
@@ -59,7 +58,7 @@ def _value(steps: list[dis.Instruction]) -> str:
         depth += dis.stack_effect(step.opcode, step.arg, jump=False) + (step.opname == "END_FOR")
         if depth > 0:
             break
-    is_text = last.opname.startswith(_FORMATS) or (step.opname == "LOAD_CONST" and type(step.argval) is str)
+    is_text = last.opname.startswith(_FORMATS) or (step.opname in _CONSTANTS and type(step.argval) is str)
     return "complaint" if is_text else "computed"
 
 
@@ -67,7 +66,7 @@ def may_raise(function: FunctionType, kind: type, seen: set[FunctionType]) -> bo
     """Whether it asserts or raises, or code does that it names. `kind` is the class of the nodes."""
     seen.add(function)
     steps = [step for code in codes(function.__code__) for step in dis.get_instructions(code)]
-    attributes = {step.argval for step in steps if step.opname in ("LOAD_ATTR", "LOAD_METHOD")}
+    attributes = {step.argval for step in steps if step.opname == "LOAD_ATTR"}
     names = {step.argval for step in steps if step.opname == "LOAD_GLOBAL"}
     if any(step.opname in ("RAISE_VARARGS", "IMPORT_NAME") for step in steps):  # that may be of a helper
         return True

@@ -29,7 +29,7 @@ from types import MemberDescriptorType
 from typing import Any, NamedTuple
 
 from quorate._bridge.ffi import lib, to_ns, warn
-from quorate._user.calls.callbacks import explain, is_library
+from quorate._user.calls.callbacks import explain, is_library, reading_frames
 from quorate._user.calls.watchdog import EndlessLoop
 from quorate._user.objects.state_bytes import glance
 from quorate._user.properties.returns import answer_of, none_of, place_of
@@ -70,7 +70,8 @@ def specified(protocol: Any, **given: Any) -> Any:
             f"{', '.join(given)} can be given only for a protocol of your own: {protocol} is judged by its "
             "checkers, and in a campaign by your `properties`"
         )
-    frame = [one for one in traceback.extract_stack() if not is_library(one.filename)][-1]
+    with reading_frames():
+        frame = [one for one in traceback.extract_stack() if not is_library(one.filename)][-1]
     place = f"{os.path.basename(frame.filename)}, line {frame.lineno}"
     if callable(given.get("invariants")):
         raise WrongTypeError(f"invariants are a list of functions, not {given['invariants']!r:.80} ({place})")
