@@ -9,12 +9,13 @@ const PAGES = ["bindings/play/page", "core/src/report/view"];
 
 // The scripts of a page are joined into one, so each sees what the others declare.
 function declaredIn(folder) {
-  const { parse } = require("espree");
+  const { parse, latestEcmaVersion } = require("espree");
   const { analyze } = require("eslint-scope");
   const files = fs.readdirSync(`${__dirname}/${folder}`).filter((name) => name.endsWith(".js"));
   return files.flatMap((name) => {
     const tree = parse(fs.readFileSync(`${__dirname}/${folder}/${name}`, "utf8"), { ecmaVersion: "latest", range: true });
-    return analyze(tree, { ecmaVersion: 2022 }).globalScope.variables.map((variable) => [variable.name, "writable"]);
+    const { globalScope } = analyze(tree, { ecmaVersion: latestEcmaVersion });
+    return globalScope.variables.map((variable) => [variable.name, "writable"]);
   });
 }
 

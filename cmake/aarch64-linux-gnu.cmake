@@ -1,8 +1,9 @@
-# Toolchain: AArch64 from another machine, with Debian's cross compiler; tests run under qemu-user. The libraries are
+# Toolchain: AArch64 from another machine, with clang and Debian's cross linker; tests run under qemu-user. The libraries are
 # those that .ci/aarch64 unpacked into the folder named by QUORATE_SYSROOT (environment).
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
-set(CMAKE_C_COMPILER aarch64-linux-gnu-gcc)
+set(CMAKE_C_COMPILER clang-22)
+set(CMAKE_C_COMPILER_TARGET aarch64-linux-gnu)
 
 set(root $ENV{QUORATE_SYSROOT})
 set(libraries ${root}/usr/lib/aarch64-linux-gnu)

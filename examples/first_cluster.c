@@ -1,6 +1,6 @@
 /* Build a Raft cluster from C, inject failures, and check it. Simulated: every run prints the same.
  *
- *     cc -std=c11 first_cluster.c $(pkg-config --cflags --libs quorate) -o first_cluster
+ *     cc first_cluster.c $(pkg-config --cflags --libs quorate) -o first_cluster
  */
 #include <quorate.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* A rate limiter that many servers share: 5 requests a second for each caller, also while its nodes are killed.
  *
- *     cc -std=c11 rate_limiter.c $(pkg-config --cflags --libs quorate) -o rate_limiter
+ *     cc rate_limiter.c $(pkg-config --cflags --libs quorate) -o rate_limiter
  *
  * The nodes are processes: this program, started again with the word "node". */
 #include <quorate.h>

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# A bare Debian in a folder, for prove-source and prove-checkout. Needs root and debootstrap.
+# A bare Debian in a folder, for prove-source and prove-checkout. Needs root, debootstrap and micromamba.
 
-make_debian() { # make_debian ROOT RELEASE PACKAGE,...: it has an empty folder /trial
+make_debian() { # make_debian ROOT RELEASE PACKAGE,...: it has micromamba, and an empty folder /trial
     local root=$1 mirror file
     if [[ ! -e $root/complete ]]; then
         mirror=$(PYTHONPATH=packaging python3 -c 'import sources; print(sources.debian_mirror() or "")')
@@ -14,6 +14,7 @@ make_debian() { # make_debian ROOT RELEASE PACKAGE,...: it has an empty folder /
     for file in /etc/{resolv.conf,hosts,pip.conf,ssl/certs/ca-certificates.crt} ${PIP_CERT:-} ${PIP_CONFIG_FILE:-}; do
         [[ ! -f $file ]] || install -D "$file" "$root$file"
     done
+    install "$(command -v micromamba)" "$root/usr/bin"
     rm -rf "$root/trial"
     mkdir "$root/trial"
 }

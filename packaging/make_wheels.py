@@ -54,7 +54,7 @@ def python_of(system: str, build: Path) -> Path:
         _tag, platform, granted = OTHERS[system]
         shutil.rmtree(prefix, ignore_errors=True)
         create = ["micromamba", "create", "-y", "-p", prefix, "--platform", platform, "-c", "conda-forge"]
-        run(*create, "python=3.13", *(["--no-deps"] if system == "macos" else []), **granted)
+        run(*create, "python=3.15", *(["--no-deps"] if system == "macos" else []), **granted)
         (prefix / "complete").touch()
     return prefix
 

@@ -1,4 +1,4 @@
-"""What a peer's bytes do to a libzmq: ``prove_libzmq.py LIBRARY [EXPECTED]``, with Python 3.10 up.
+"""What a peer's bytes do to a libzmq: ``prove_libzmq.py LIBRARY [EXPECTED]``.
 
 Loads the library, binds a ROUTER in a process of its own, and speaks ZMTP (RFC 23, 37) to it over a plain
 socket, as no well-behaved peer would. Each attack is one that packaging/patches fixes. It prints what became

@@ -1,4 +1,4 @@
-"""Checks a wheel on its own system: ``prove_wheel.py WHEEL [FOLDER]``, with Python 3.10 up.
+"""Checks a wheel on its own system: ``prove_wheel.py WHEEL [FOLDER]``.
 
 Installs the wheel into a clean environment, in a folder whose name has a space and a letter beyond ASCII, and
 uses it there as a student would. Every system must print the hashes of Linux. With FOLDER, the environment

@@ -38,9 +38,16 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v3 # for the other Pythons
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
+      - name: Install GCC, CMake and Python
+        run: |
+          packaging/toolchain "$RUNNER_TEMP/tools"
+          echo "$RUNNER_TEMP/tools/bin" >>"$GITHUB_PATH"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: ${{ matrix.command }}
 
   ubuntu:
@@ -51,5 +58,12 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      - name: Install GCC, CMake and Python
+        run: |
+          packaging/toolchain "$RUNNER_TEMP/tools"
+          echo "$RUNNER_TEMP/tools/bin" >>"$GITHUB_PATH"
       - run: make demo WERROR=OFF
       - run: make test WERROR=OFF

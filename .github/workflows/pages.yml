@@ -29,6 +29,13 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
+      - name: Install GCC, CMake and Python
+        run: |
+          packaging/toolchain "$RUNNER_TEMP/tools"
+          echo "$RUNNER_TEMP/tools/bin" >>"$GITHUB_PATH"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: make site lite
       - run: cp -r build/lite/course build/site/course
       - uses: actions/upload-pages-artifact@v5

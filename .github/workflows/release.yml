@@ -47,6 +47,13 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
+      - name: Install GCC, CMake and Python
+        run: |
+          packaging/toolchain "$RUNNER_TEMP/tools"
+          echo "$RUNNER_TEMP/tools/bin" >>"$GITHUB_PATH"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: ${{ matrix.command }}
       - if: contains(matrix.command, 'promises')
         name: The long forms, without the public data
@@ -69,7 +76,7 @@ jobs:
       fail-fast: false
       matrix:
         system: [ubuntu-latest, windows-latest, macos-latest]
-        python: ["3.10", "3.13", "3.14", "3.15"]
+        python: ["3.14", "3.15"]
         include:
           - { system: ubuntu-latest, tag: manylinux }
           - { system: windows-latest, tag: win_amd64 }

@@ -217,7 +217,7 @@ def drive(folder: str, how: str, workload: str, *numbers: str) -> None:
 
 def build(folder: Path) -> None:
     """Compiles bindings.c both ways."""
-    source = [Path(__file__).with_suffix(".c"), "-std=c11", "-D_GNU_SOURCE", "-O2", f"-I{ROOT}/core/include"]
+    source = [Path(__file__).with_suffix(".c"), "-std=c23", "-D_GNU_SOURCE", "-O2", f"-I{ROOT}/core/include"]
     subprocess.run(["cc", *source, "-shared", "-fPIC", "-o", folder / "bindings.so"], check=True)
     link = [f"-L{BUILD}", "-lquorate", f"-Wl,-rpath,{BUILD}"]
     subprocess.run(["cc", *source, "-DPROGRAM", "-o", folder / "bindings", *link], check=True)

@@ -21,7 +21,7 @@ int buffer_append; /* the library has a function of that name */
 int main(void) { return qrt_abi_version() > 0 ? buffer_append : 1; }
 """
 PROJECT = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(user LANGUAGES C)
 find_package(quorate 0.1 REQUIRED)
 add_executable(user main.c)
@@ -50,7 +50,7 @@ def load_script(path: Path):  # type: ignore[no-untyped-def]
 @pytest.fixture(scope="module")
 def prefix(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A prefix into which the library and the Lua module were installed."""
-    if not (BUILD / "CMakeCache.txt").exists() or not shutil.which("cmake", path="/usr/bin:/usr/local/bin"):
+    if not (BUILD / "CMakeCache.txt").exists() or not shutil.which("cmake"):
         pytest.skip(f"nothing is built in {BUILD}: make build")
     folder = tmp_path_factory.mktemp("prefix")
     run("cmake", "--install", BUILD, "--prefix", folder)
@@ -151,16 +151,13 @@ def test_a_free_threaded_python_is_refused(tmp_path: Path) -> None:
     """
     told = "import sysconfig\nsysconfig.get_config_vars()['Py_GIL_DISABLED'] = 1\n"
     (tmp_path / "sitecustomize.py").write_text(told)
-    cmake = shutil.which("cmake", path=Path(sys.executable).parent) or "cmake"  # the system's may be too old
     options = ["-DQUORATE_PYTHON=ON", "-DQUORATE_LUA=OFF", f"-DPython_EXECUTABLE={sys.executable}"]
     done = subprocess.run(
-        [cmake, "-S", ROOT, "-B", tmp_path / "build", *options],
+        ["cmake", "-S", ROOT, "-B", tmp_path / "build", *options],
         env=os.environ | {"PYTHONPATH": str(tmp_path)},
         capture_output=True,
         text=True,
     )
-    if "needs CMake 3.26" in done.stderr:
-        pytest.skip("this CMake is too old for the extension")
     assert done.returncode != 0 and "free-threaded Python" in " ".join(done.stderr.split()), done.stderr
 
 

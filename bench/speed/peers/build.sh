@@ -7,7 +7,7 @@ for tool in go cargo spin; do
     command -v $tool >/dev/null || { echo "the peers need the program $tool: install Go, Rust and spin" >&2 && exit 1; }
 done
 
-[[ -d $folder/python ]] || "$python" -m pip install -q --disable-pip-version-check --target "$folder/python" simpy==4.1.1
+[[ -d $folder/python ]] || "$python" -m pip install -q --disable-pip-version-check --target "$folder/python" simpy==4.1.2
 
 mkdir -p "$folder/spin"
 for model in paxos lamport; do

@@ -55,11 +55,12 @@ def test_both_scripts_of_the_readme_make_one_run():
     assert run(["lua5.4", "-e", lua + "print(c.hash)"], **lua_environment()) == printed
 
 
-def test_the_installation_of_the_readme_has_what_a_bare_debian_needs():
-    """packaging/prove-source installs Quorate with these packages alone. Debian's pip needs a venv."""
-    [needed] = re.findall(r"bookworm (\S+)", (ROOT / "packaging/prove-source").read_text("utf-8"))
-    apt, environment, pip = blocks(README, "sh")[0].splitlines()
-    assert set(needed.split(",")) <= set(apt.split())
+def test_the_installation_of_the_readme_names_what_a_bare_debian_needs():
+    """packaging/prove-source installs Quorate with these tools alone. Debian's pip needs a venv."""
+    python = (ROOT / ".python-version").read_text("utf-8").strip()
+    [gcc] = re.findall(r"gxx\S*=(\d+)", (ROOT / "packaging/toolchain").read_text("utf-8"))
+    assert f"Python {python} and GCC {gcc}" in README.read_text("utf-8")
+    environment, pip = blocks(README, "sh")[0].splitlines()
     assert re.fullmatch(r"python3 -m venv (\S+) && \. \1/bin/activate", environment)
     assert pip.startswith("pip install")
 
@@ -93,7 +94,7 @@ def built(source: Path, folder: Path) -> str:
     compiler = shutil.which("cc") or shutil.which("gcc")
     if not compiler or not (build / "libquorate.so").exists():
         pytest.skip("no C compiler, or the library is not built")
-    warnings = ["-std=c11", "-Wall", "-Wextra", "-pedantic", "-Wconversion", "-Werror"]
+    warnings = ["-std=c23", "-Wall", "-Wextra", "-pedantic", "-Wconversion", "-Werror"]
     place = [f"-I{ROOT}/core/include", f"-L{build}", f"-Wl,-rpath,{build}"]
     program = str(folder / source.stem)
     run([compiler, *warnings, str(source), *place, "-lquorate", "-o", program])

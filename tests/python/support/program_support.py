@@ -22,7 +22,7 @@ LONG = bool(os.environ.get("QUORATE_LONG"))
 PYTHON = [sys.executable, "-S", "-I"]
 # A Python that is built for an old glibc lacks the newer system calls.
 FULL_PYTHON = PYTHON if hasattr(os, "copy_file_range") else ["/usr/bin/python3", *PYTHON[1:]]
-BUILDERS = {".c": ["cc", "-pthread"], ".go": ["go", "build"], ".rs": ["rustc", "--edition=2021"]}
+BUILDERS = {".c": ["cc", "-pthread"], ".go": ["go", "build"], ".rs": ["rustc", "--edition=2024"]}
 
 
 def lacks_virtual_time() -> bool:
