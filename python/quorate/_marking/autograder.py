@@ -36,7 +36,16 @@ set -euo pipefail
 cd /autograder
 apt-get update
 apt-get install -y python3-venv libjansson4 libsodium23 libzmq5
-python3 -m venv venv
+
+# The image's Python may be too old, so it only installs another from conda-forge.
+python3 -m venv installer
+installer/bin/pip install 'py-rattler==0.30.*'
+installer/bin/python - "$PWD/venv" <<'END'
+import asyncio, sys, rattler
+host = rattler.VirtualPackage.detect()
+found = asyncio.run(rattler.solve(["conda-forge"], ["python={python}", "pip"], virtual_packages=host))
+asyncio.run(rattler.install(found, sys.argv[1], show_progress=False))
+END
 venv/bin/pip install cffi cloudpickle shtab tqdm
 find source/library -name 'quorate-*' -exec chmod +x {{}} +
 
@@ -65,6 +74,7 @@ def write_autograder(path: Path, given: Mapping[str, Any], flags: Sequence[str],
     grade = 'env -C source/exam PYTHONPATH="$PWD/source/library" "$PWD/venv/bin/python" -m quorate grade '
     grade += shlex.join(["--layout", "student", "--checks", exam.name, *flags])
     words = {"grade": grade, "seconds": SECONDS, "unfinished": shlex.quote(json.dumps(_UNFINISHED))}
+    words["python"] = sysconfig.get_python_version()  # the one that the exam was written for
     scripts = {"setup.sh": _SETUP.format(**words).encode(), "run_autograder": _RUN.format(**words).encode()}
     path.parent.mkdir(parents=True, exist_ok=True)
     with zipfile.ZipFile(packed := io.BytesIO(), "w") as archive:

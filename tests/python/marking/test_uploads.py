@@ -338,6 +338,7 @@ def test_the_autograder_always_writes_results(tmp_path, monkeypatch):
     with zipfile.ZipFile("a.zip") as archive:
         archive.extractall("source")
     Path("own").rename("elsewhere")
+    assert f'"python={sysconfig.get_python_version()}"' in Path("source/setup.sh").read_text()
 
     def results():
         subprocess.run(["bash", "source/run_autograder"], check=True)
