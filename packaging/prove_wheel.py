@@ -21,7 +21,7 @@ ROOT = Path(__file__).resolve().parents[1]
 HASHES = {  # as Linux prints them; a test compares them with the development build
     "readme": "88c699a5fd0efca0",
     "demo": "ead61a87dac13bc0",
-    "campaign": "ca94ac2cd057a2ab",
+    "campaign": "9207e298045c1454",
     "own": "b563f0d087da42df",
 }
 STATIC = ("libzmq", "libsodium", "libjansson", "liblua")
