@@ -1,7 +1,6 @@
 """A secret key cannot be made again, so keygen replaces only the key that it is asked to rotate."""
 
 import os
-import resource
 import subprocess
 from pathlib import Path
 
@@ -10,6 +9,7 @@ import quorate as q
 from live_support import HAS_PROCESSES
 from quorate._deploy.remote import node_command
 
+resource = pytest.importorskip("resource")
 pytestmark = pytest.mark.skipif(not HAS_PROCESSES, reason="standalone nodes")
 TEXT = '[cluster]\nname = "a"\n[node.1]\nendpoint = "tcp://127.0.0.1:1"\n[client.alice]\nrole = "admin"\n'
 

@@ -1,7 +1,6 @@
 """A standalone node serves only its own cluster, and takes no path or descriptor that is not its own."""
 
 import os
-import resource
 import socket
 import subprocess
 from collections.abc import Iterator
@@ -14,6 +13,7 @@ import quorate as q
 from live_support import HAS_PROCESSES, PATIENCE, eventually, ports
 from quorate._deploy.remote import node_command
 
+resource = pytest.importorskip("resource")
 pytestmark = [pytest.mark.skipif(not HAS_PROCESSES, reason="standalone nodes"), pytest.mark.slow]
 
 

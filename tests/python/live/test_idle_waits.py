@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import fcntl
 import os
 from collections import Counter
 from collections.abc import Iterator
@@ -108,7 +107,10 @@ def test_a_task_wakes_at_its_deadline_and_at_the_end(c: q.Cluster) -> None:
     asyncio.run(main())
 
 
+@pytest.mark.linux("it sets the size of a pipe")
 def test_a_full_pipe_loses_no_answer(c: q.Cluster) -> None:
+    import fcntl
+
     async def main() -> None:
         pendings = waits(c, 600)
         tasks = asyncio.gather(*pendings, return_exceptions=True)

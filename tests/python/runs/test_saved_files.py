@@ -1,7 +1,6 @@
 """What saving a run does to earlier files."""
 
 import json
-import resource
 import shutil
 from contextlib import contextmanager
 from pathlib import Path
@@ -61,6 +60,7 @@ def test_an_edited_run_is_kept_once(save):
 
 @contextmanager
 def files_of_at_most(size):
+    resource = pytest.importorskip("resource")
     limits = resource.getrlimit(resource.RLIMIT_FSIZE)
     resource.setrlimit(resource.RLIMIT_FSIZE, (size, limits[1]))
     try:

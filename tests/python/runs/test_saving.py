@@ -1,10 +1,8 @@
 """Every export is saved in one way, which leaves the earlier file whole if it fails."""
 
 import errno
-import fcntl
 import json
 import os
-import resource
 import signal
 import struct
 import subprocess
@@ -21,6 +19,7 @@ from lua_support import lua_environment, run_lua
 from quorate.cli import main
 from quorate.playing import Play
 
+fcntl, resource = pytest.importorskip("fcntl"), pytest.importorskip("resource")
 pytestmark = pytest.mark.linux("it limits files, mounts a disk and changes its user")
 NOBODY = 65534
 PLAN = q.Plan().crash(1)
