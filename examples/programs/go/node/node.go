@@ -4,6 +4,7 @@ package node
 import (
 	"encoding/json"
 	"log"
+	"maps"
 	"os"
 	"sync"
 	"time"
@@ -92,9 +93,7 @@ func (n *Node) receive(request Request, handle func(Request) Fields) {
 	if request.Type == "init" {
 		n.Name, n.Names = request.NodeID, request.NodeIDs
 	} else {
-		for name, value := range handle(request) {
-			reply[name] = value
-		}
+		maps.Copy(reply, handle(request))
 	}
 	n.send(request.Sender, reply)
 }
