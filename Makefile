@@ -293,7 +293,7 @@ lint: $(STAMPS)/dev-tools $(STAMPS)/eslint
 	@failed=0; try() { echo "== $${1##*/}"; "$$@" || failed=1; }; \
 	try $(BIN)/ruff check -q .; \
 	try $(BIN)/mypy; \
-	try clang-format --dry-run --Werror $(c_files); \
+	try clang-format-22 --dry-run --Werror $(c_files); \
 	echo "== clang-tidy"; $(PYTHON) tests/style/tidy.py || failed=1; \
 	[[ -z "$(lua_files)" ]] || try luacheck -q $(lua_files); \
 	try shellcheck -x $(shell_files); \
@@ -302,7 +302,7 @@ lint: $(STAMPS)/dev-tools $(STAMPS)/eslint
 
 format: $(STAMPS)/dev-tools
 	$(BIN)/ruff check -q --fix .
-	clang-format -i $(c_files)
+	clang-format-22 -i $(c_files)
 
 # --- Other builds ---------------------------------------------------------------------------------------------
 
@@ -315,13 +315,13 @@ sanitize: system
 
 # Debian's libzmq is not built with ThreadSanitizer; without these options it gives false reports.
 tsan: system
-	$(call other_build,clang,tsan,-DQUORATE_TESTS=ON -DQUORATE_SANITIZE=thread)
+	$(call other_build,clang-22,tsan,-DQUORATE_TESTS=ON -DQUORATE_SANITIZE=thread)
 	TSAN_OPTIONS='ignore_noninstrumented_modules=1 halt_on_error=1 suppressions="$(CURDIR)/tests/tsan.suppressions"' \
-	  setarch -R ctest --test-dir $(BUILD)/tsan --output-on-failure --no-tests=ignore -L live
+	  ctest --test-dir $(BUILD)/tsan --output-on-failure --no-tests=ignore -L live
 
 FUZZ_SECONDS ?= 60
 fuzz: system
-	$(call other_build,clang,fuzz,-DQUORATE_FUZZ=ON -DQUORATE_FUZZ_SECONDS=$(FUZZ_SECONDS))
+	$(call other_build,clang-22,fuzz,-DQUORATE_FUZZ=ON -DQUORATE_FUZZ_SECONDS=$(FUZZ_SECONDS))
 	ctest --test-dir $(BUILD)/fuzz --output-on-failure --no-tests=ignore -L fuzz
 
 # Each wheel is checked. That for Linux is also installed elsewhere, and run there.

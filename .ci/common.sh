@@ -29,19 +29,16 @@ build_and_test() {
     names="$*"
     [[ $names != *test_live* ]] || set -- "$@" quorate-node # which those tests start
     .ci/stage "$folder" cmake --build "$folder" --target "$@"
-    fixed_addresses ctest --test-dir "$folder" --output-on-failure --no-tests=error -R "^(${names// /|})\$"
+    ctest --test-dir "$folder" --output-on-failure --no-tests=error -R "^(${names// /|})\$"
 }
-
-# More random addresses than clang 14 expects would stop a sanitizer at its start.
-fixed_addresses() { if setarch -R true 2>/dev/null; then setarch -R "$@"; else "$@"; fi; }
 
 # programs FOLDER PATTERN [COSTLY]: the names of the C files that match, except test_COSTLY, a regular expression.
 programs() { find "$1" -maxdepth 1 -name "$2.c" -printf '%f\n' | sed 's/\.c$//' | grep -Evx "test_(${3:-})" | sort; }
 
 sanitized() { # sanitized FOLDER OPTION...: configures a build with clang, and with its linker, which is faster
-    packages clang libclang-rt-14-dev lld llvm-14
-    need clang
-    configure "$1" clang -DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=lld "${@:2}"
+    packages clang-22 libclang-rt-22-dev lld-22 llvm-22
+    need clang-22
+    configure "$1" clang-22 -DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=lld-22 "${@:2}"
 }
 
 # address_tests SECONDS PATTERN: under AddressSanitizer and UndefinedBehaviorSanitizer. Each fuzzer runs for SECONDS.
@@ -82,7 +79,7 @@ browser_tools() {
 page_tests() {
     browser_tools
     packages firefox-esr
-    .venv/bin/python -m pip install -q 'jupyterlab>=4.2' marimo # for the widget of c.play()
+    .venv/bin/python -m pip install -q 'jupyterlab>=4.7' marimo # for the widget of c.play()
     make site
     python_tests tests/python/pages tests/python/results/test_pictures.py
 }

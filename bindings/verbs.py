@@ -77,20 +77,16 @@ PYTHON_HEAD = '''\
 """The methods that faults.py makes at run time, for type checkers; written by bindings/verbs.py."""
 
 from collections.abc import Iterable, Mapping
-from typing import Generic, Literal, TypeVar, overload
-
-from typing_extensions import Unpack
+from typing import Literal, Unpack, overload
 
 from quorate._bridge.ffi import Seconds
 from quorate._cluster.plan import Plan
 from quorate.types import Delay, End, Link, Nodes, When, WhenAndHowLong
 
-_R = TypeVar("_R")
-
 class Verbs(_Returning[None]): ...
 class PlanVerbs(_Returning[Plan]): ...
 
-class _Returning(Generic[_R]):
+class _Returning[R]:
 '''
 
 NAMES_HEAD = '''\
@@ -184,11 +180,11 @@ def python_signature(verb: dict[str, Any], first: list[str], fields: list[dict[s
     if verb["verb"] in AIMED and all(field["name"] != "probability" for field in fields):
         parts += ["*"] * all(part[0] != "*" for part in parts) + ["probability: float | None = None"]
     parts.append(f"**when: Unpack[{'WhenAndHowLong' if can_end(verb) else 'When'}]")
-    line = f"    def {verb['method']}({', '.join(parts)}) -> _R: ..."
+    line = f"    def {verb['method']}({', '.join(parts)}) -> R: ..."
     if len(line) <= 110:
         return line + "\n"
     listed = "".join(f"        {part},\n" for part in parts)
-    return f"    def {verb['method']}(\n{listed}    ) -> _R: ...\n"
+    return f"    def {verb['method']}(\n{listed}    ) -> R: ...\n"
 
 
 def python_method(verb: dict[str, Any]) -> str:

@@ -65,7 +65,7 @@ endif()
 
 if(QUORATE_FUZZ)
   if(NOT CMAKE_C_COMPILER_ID MATCHES Clang)
-    message(FATAL_ERROR "The fuzz targets need clang: CC=clang cmake -DQUORATE_FUZZ=ON ...")
+    message(FATAL_ERROR "The fuzz targets need clang: CC=clang-22 cmake -DQUORATE_FUZZ=ON ...")
   endif()
   if(NOT QUORATE_SANITIZE)
     set(QUORATE_SANITIZE "address,undefined")

@@ -38,7 +38,8 @@ The last section has [what does not work together](#what-does-not-work-together)
 
 A *fixed* option keeps its value once the nodes have data; the pages on
 [live clusters](live.md#what-a-data-directory-records) and
-[standalone nodes](../guides/operate.md#configuration-changes) have the exceptions. All other options may change."""
+[standalone nodes](../guides/operate.md#configuration-changes) have the exceptions.
+All other options may change."""
 CHANGES = {"no": ". *Fixed*", "together": ". *Fixed* for standalone nodes"}
 REFUSALS = """Quorate refuses these combinations; `q.refusals()` returns them. Options have
 [limits](limits.md) too, and [model checking](../guides/explore.md) supports only some protocols."""

@@ -62,7 +62,7 @@ class Recovery:
         return (phase, ledger, entry) == (self.phase, self.ledger, self.last + 1)
 
 
-def no_truncation(nodes: Mapping[int, "BookKeeper"]) -> bool:
+def no_truncation(nodes: Mapping[int, BookKeeper]) -> bool:
     """A closed ledger has every entry that its writer has confirmed."""
     ends = nodes[METADATA_STORE].metadata.ends
     writers = [node.writer for node in nodes.values() if node.writer]

@@ -21,7 +21,7 @@ Entry = list[Any]
 TERM, VALUE = range(2)  # the fields of an entry; a leader's first entry has the value None
 
 
-def one_lease(nodes: dict[int, "LeasedRaft"]) -> bool | str:
+def one_lease(nodes: dict[int, LeasedRaft]) -> bool | str:
     """At most one lease is valid, each by its holder's clock."""
     holders = [node.id for node in nodes.values() if node.now < node.lease]
     return len(holders) <= 1 or f"the nodes {holders} hold valid leases"

@@ -24,7 +24,7 @@ def other_account(account: int) -> int:
     return sum(ACCOUNTS) - account
 
 
-def snapshots_balance(nodes: Mapping[int, "Percolator"]) -> bool:
+def snapshots_balance(nodes: Mapping[int, Percolator]) -> bool:
     return all(sum(node.snapshot.values()) == 0 for node in nodes.values())
 
 

@@ -30,7 +30,7 @@ class Report:
     commit: int
 
 
-def no_divergence(nodes: Mapping[int, "VSR"]) -> bool:
+def no_divergence(nodes: Mapping[int, VSR]) -> bool:
     """Any two replicas agree on the entries that both have committed."""
     for a, b in combinations(nodes.values(), 2):
         common = min(a.commit, b.commit)

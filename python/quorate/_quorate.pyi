@@ -29,7 +29,6 @@ class _Lib:
 
 def plain_encode(value: Any, limit: int, /) -> bytes: ...  # these functions are in bindings/python/binding.h
 def plain_decode(data: bytes, /) -> Any: ...
-def without_gc(function: Callable[..., Any], /, *args: Any) -> Any: ...
 def state_bytes(
     constants: frozenset[int] | None,
     layout_of: Callable[[type], Any],

@@ -31,7 +31,7 @@ from concurrent.futures import Executor
 from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, cast
+from typing import TYPE_CHECKING, Any, cast
 
 from quorate._bench import benchmarks
 from quorate._bridge import boundary
@@ -52,13 +52,11 @@ from quorate._user.protocols.node import Node
 from quorate.errors import ArgumentError, QuorateError
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
+    from typing import Unpack
 
 
 __all__ = ["bench", "campaign", "cluster", "compare", "grade", "replay", "shrink", "soak", "sweep", "twice"]
 
-P = ParamSpec("P")
-T = TypeVar("T")
 
 
 class Opening:
@@ -90,7 +88,7 @@ def cluster(*args: Any, **named: Any) -> Opening:
     return Opening(args, named)
 
 
-def _like(
+def _like[**P, T](
     plain: Callable[P, T],
 ) -> Callable[[Callable[..., Awaitable[T]]], Callable[P, Coroutine[Any, Any, T]]]:
     """Gives a coroutine function the signature of its plain form. It receives every argument by name."""
@@ -134,7 +132,7 @@ async def shrink(
     return await _run_steps(shrinking.shrink_steps(run, keep, BRIEF_NS, seconds=seconds, **own))
 
 
-async def _run_steps(steps: Generator[Any, None, T]) -> T:
+async def _run_steps[T](steps: Generator[Any, None, T]) -> T:
     """Runs a generator to its end, and returns its result. Other tasks run between its steps."""
     with closing(steps):
         while True:

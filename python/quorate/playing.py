@@ -14,7 +14,7 @@ from quorate._bridge.files import save_file
 from quorate._bridge.page import with_page
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
+    from typing import Unpack
 
     from quorate.types import PlayOptions, ProtocolName
 

@@ -84,7 +84,7 @@ def cluster(request: pytest.FixtureRequest, seed: int) -> Iterator[Clusters]:
 
 
 @pytest.hookimpl(hookwrapper=True, trylast=True)
-def pytest_runtest_setup(item: pytest.Item) -> Generator[None, Any, None]:
+def pytest_runtest_setup(item: pytest.Item) -> Generator[None, Any]:
     """Makes a marked test run for its seeds. pytest sets up the fixtures for the first seed."""
     marker = item.get_closest_marker("seeds")
     if marker is None or not isinstance(item, pytest.Function):
@@ -102,7 +102,7 @@ def pytest_runtest_setup(item: pytest.Item) -> Generator[None, Any, None]:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Generator[None, Any, None]:
+def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Generator[None, Any]:
     """Finds the fixtures of a marked test that depend on the seed."""
     if (seeds := request.node.stash.get(_seeds, None)) is None:
         yield
@@ -127,7 +127,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> None:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
+def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any]:
     """Shows a failure with its seed, and without the frames of this package."""
     seeds = item.stash.get(_seeds, None)
     traced = call.excinfo and getattr(call.excinfo.value, "pytrace", True)

@@ -13,12 +13,12 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import tomllib
 from itertools import groupby
 from pathlib import Path
 
 import pytest
 import quorate as q
-import tomllib
 from checkout import BUILD, ROOT
 from live_support import by_hand, eventually
 from lua_support import lua_environment, run_lua

@@ -98,7 +98,7 @@ def test_python_is_the_same_on_every_system() -> None:
 
 
 def test_the_extension_is_the_same_with_the_headers_of_every_python() -> None:
-    """From 3.12 on these macros take no reference, but one wheel also serves 3.10, which counts them."""
+    """In newer headers these macros take no reference, which the extension's limited API counts."""
     macro = re.compile(r"\bPy_RETURN_\w+")
     files = [path for path in FILES if path.startswith("bindings/python/")]
     report([f"{path}: {name}; use Py_NewRef" for path in files for name in macro.findall(read(path))])

@@ -12,7 +12,7 @@ from project import FILES, ROOT, read
 
 FOR_WINDOWS = {"core/src/base/os/live/windows.c"}  # its headers are not here
 FLAGS = [
-    *("-std=gnu11", "-w", "-D_GNU_SOURCE", '-DQUORATE_SOURCE_DIR="."'),
+    *("-std=gnu23", "-w", "-D_GNU_SOURCE", '-DQUORATE_SOURCE_DIR="."'),
     *("-DQRT_HAVE_LIVE=1", "-DQRT_HAVE_PROCESSES=1"),
     *("-Icore/src", "-Icore/include", "-Itests/core", "-Itests/core/support", "-Ibindings/lua"),
     *subprocess.run(["pkg-config", "--cflags", "lua5.4"], capture_output=True, text=True).stdout.split(),
@@ -27,7 +27,7 @@ def exempt() -> set[str]:
 
 
 def findings(path: str) -> str:
-    command = ["clang-tidy", "--quiet", path, "--", *FLAGS]
+    command = ["clang-tidy-22", "--quiet", path, "--", *FLAGS]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
     return f"{done.stdout or done.stderr}clang-tidy fails on {path}\n" if done.returncode else ""
 

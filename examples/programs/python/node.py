@@ -44,7 +44,7 @@ class Node:
         self.send(to, {**body, "msg_id": number})
         try:
             reply = await asyncio.wait_for(self.calls[number], timeout)
-        except asyncio.TimeoutError:
+        except TimeoutError:
             raise CallError(TIMEOUT) from None
         finally:
             del self.calls[number]

@@ -214,7 +214,7 @@ def _all_fit(value: Any, kind: type, parts: tuple[Any, ...]) -> bool:
             return all(_fits(key, parts[0]) for key in value)
         return all(_fits(key, parts[0]) and _fits(one, parts[1]) for key, one in value.items())
     if isinstance(value, tuple) and kind is tuple and Ellipsis not in parts:
-        return len(value) == len(parts) and all(map(_fits, value, parts))
+        return len(value) == len(parts) and all(map(_fits, value, parts, strict=False))
     if isinstance(value, list | tuple | set | frozenset):
         return all(_fits(one, parts[0]) for one in value)
     return True

@@ -6,13 +6,12 @@ import operator
 import weakref
 from collections.abc import Iterable, Mapping
 from os import PathLike, fspath
-from typing import Any, SupportsIndex, TypeVar, cast
+from typing import Any, SupportsIndex, cast
 
 from quorate._bridge.extent import ITEMS_MAX
 from quorate._bridge.ffi import Handle, brief, c_text, error_of, ffi, hint, lib, with_unit
 from quorate.errors import RangeError, WrongTypeError
 
-T = TypeVar("T")
 NodeName = SupportsIndex | str  # a number, "n1", "leader" or "follower"
 # Begins a value that has no text. Only the core knows whether its option exists, so the core refuses it.
 _NO_TEXT = "<no text> "
@@ -51,7 +50,7 @@ def whole(what: str, number: Any) -> int:
     return value
 
 
-def several(what: str, given: Iterable[T]) -> list[T]:
+def several[T](what: str, given: Iterable[T]) -> list[T]:
     """Converts an iterable to a list. Refuses a single string, which Python would split into letters. `what`
     begins the error message.
     """
@@ -62,7 +61,7 @@ def several(what: str, given: Iterable[T]) -> list[T]:
     return list(given)
 
 
-def with_byzantine(protocol: T, byzantine: Mapping[int, Any] | None) -> T:
+def with_byzantine[T](protocol: T, byzantine: Mapping[int, Any] | None) -> T:
     """The protocol to run: `protocol` itself, or a subclass with the Byzantine nodes that are given."""
     if byzantine is None:
         return protocol
@@ -71,7 +70,7 @@ def with_byzantine(protocol: T, byzantine: Mapping[int, Any] | None) -> T:
     return cast(T, mixed(protocol, byzantine))
 
 
-def with_specification(protocol: T, **given: Any) -> T:
+def with_specification[T](protocol: T, **given: Any) -> T:
     """The protocol to run: `protocol` itself, or a subclass with the invariants and so on that are given."""
     given = {name: one for name, one in given.items() if one is not None and one not in ((), [])}
     if not given:

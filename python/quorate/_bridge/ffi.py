@@ -4,7 +4,7 @@ of C memory.
 
 from __future__ import annotations
 
-import json.scanner
+import json
 import os
 import reprlib
 import sys
@@ -26,7 +26,6 @@ from quorate._quorate import (
     state_bytes,
     state_copy,
     steps_connect,
-    without_gc,
 )
 from quorate.errors import ArgumentError, QuorateError, RangeError, UsageError, WrongTypeError, error_from
 
@@ -56,14 +55,11 @@ __all__ = [
     "to_seconds",
     "view",
     "warn",
-    "without_gc",
 ]
 
 NEVER = 2**63 - 1  # in ns: no deadline
 DEPTH_MAX = 64  # of plain data, and of lists in arguments
 MESSAGE_MAX: int = lib.QRT_MESSAGE_MAX
-# Unlike json.loads, this is a built-in function, which `without_gc` needs.
-_scan_json = json.scanner.make_scanner(cast("Any", json.JSONDecoder()))
 
 Seconds = float | str  # a number of seconds, or text with a unit: "150ms"
 
@@ -391,7 +387,7 @@ class Handle(Finalized):
 
     def json(self, function: Any, *args: Any) -> Any:
         """Like `text`, and parses the text as JSON."""
-        return without_gc(_scan_json, self.text(function, *args), 0)[0]
+        return json.loads(self.text(function, *args))
 
     def note_end_of_with(self) -> None:
         """Makes later errors name the `with` block that is about to close the handle, if it is still open."""

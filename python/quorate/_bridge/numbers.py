@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import array
 from collections.abc import Iterator
-from functools import cache
 from typing import Any, NoReturn
 
 _SHOWN_MAX = 100
@@ -56,15 +55,18 @@ class Rows(tuple[Any, ...]):
 
 
 class Matrix:
-    """Several dimensions: both ``m[0][1]`` and ``m[0, 1]`` give a number. It is also a ctypes array,
-    because before Python 3.12 a class can only inherit a buffer."""
+    """Several dimensions: both ``m[0][1]`` and ``m[0, 1]`` give a number."""
 
-    _view: memoryview
-    _rows: tuple[Any, ...]
     __setitem__, __enter__, __exit__ = Vector.__setitem__, Vector.__enter__, Vector.__exit__
+
+    def __init__(self, view: memoryview[Any]) -> None:
+        self._view, self._rows = view, _rows(view.tolist())
 
     def __getattr__(self, name: str) -> Any:
         return getattr(object.__getattribute__(self, "_view"), name)
+
+    def __len__(self) -> int:
+        return len(self._rows)
 
     def __getitem__(self, index: Any) -> Any:
         if isinstance(index, slice):
@@ -92,24 +94,10 @@ def _rows(rows: list[Any]) -> tuple[Any, ...]:
     return tuple(_rows(row) if isinstance(row, list) else row for row in rows)
 
 
-@cache
-def _matrix_class(shape: tuple[int, ...]) -> Any:
-    import ctypes
-
-    kind: Any = ctypes.c_double
-    for size in reversed(shape):
-        kind *= size
-    return type(kind)("Matrix", (Matrix, kind), {})
-
-
 def printable(view: memoryview[Any]) -> Any:
     """A copy of a read-only view."""
-    made: Any
     if view.ndim > 1:
-        assert view.format == "d"
-        made = _matrix_class(view.shape).from_buffer_copy(view)
-        made._rows = _rows(view.tolist())
-    else:
-        made = Vector("B" if view.format == "?" else view.format, view.tobytes())
+        return Matrix(view)
+    made = Vector("B" if view.format == "?" else view.format, view.tobytes())
     made._view = view
     return made

@@ -17,7 +17,7 @@ from quorate.errors import ArgumentError, WrongTypeError
 Time = Any  # a number, or a datetime or duration of Python, NumPy or pandas
 
 _MISSING = -(2**63)  # NumPy's and pandas' NaT
-_EPOCH = datetime.datetime(1970, 1, 1, tzinfo=datetime.timezone.utc)
+_EPOCH = datetime.datetime(1970, 1, 1, tzinfo=datetime.UTC)
 
 
 def time_ns(time: Time, unit: str = "s") -> int:
@@ -124,7 +124,7 @@ def _datetime_ns(time: Any) -> int | None:
             raise ArgumentError("a time is missing (NaT)")
         return moment
     if isinstance(time, datetime.datetime):
-        time = (time if time.tzinfo else time.replace(tzinfo=datetime.timezone.utc)) - _EPOCH
+        time = (time if time.tzinfo else time.replace(tzinfo=datetime.UTC)) - _EPOCH
     if isinstance(time, datetime.timedelta):
         return ((time.days * 86400 + time.seconds) * 10**6 + time.microseconds) * 1000
     if isinstance(time, str | bytes) or not hasattr(time, "__float__"):

@@ -6,7 +6,7 @@ from __future__ import annotations
 import asyncio
 import functools
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
-from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Any, Concatenate, TypeVar, cast, overload
 
 from quorate._bridge.convert import NodeName, whole
 from quorate._bridge.ffi import NEVER, Seconds, checked_wait, ffi, lib, to_seconds
@@ -22,7 +22,7 @@ from quorate._cluster.workload import Workload
 from quorate.errors import QuorateError
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
+    from typing import Unpack
 
     from quorate._cluster.cluster import Cluster, Nodes, Work
     from quorate._deploy.remote import Remote
@@ -30,7 +30,6 @@ if TYPE_CHECKING:
     from quorate._runs.campaigns import Campaign, CampaignResult
     from quorate.types import WorkloadFields
 
-P = ParamSpec("P")
 T = TypeVar("T")
 STEPS = 5000  # events of a simulated cluster in one turn
 
@@ -188,7 +187,7 @@ class _Awaiting(Operations):
         return block_later(pending)
 
 
-def _awaitable(
+def _awaitable[**P, T](
     operation: Callable[Concatenate[Any, P], T],
 ) -> Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]:
     """The operation as a coroutine method, with its signature and its docstring."""

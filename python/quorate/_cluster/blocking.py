@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import quorate
 from quorate._bridge.convert import whole
@@ -15,7 +15,6 @@ from quorate.errors import ArgumentError, QuorateError, RangeError, WrongTypeErr
 if TYPE_CHECKING:
     from quorate._cluster.client import Client, Value
 
-T = TypeVar("T")
 _ITS_OWN_END = NEVER - 1  # as a deadline: the operation has its time limit in the core
 
 
@@ -31,7 +30,7 @@ class Change(NamedTuple):
     index: int  # type: ignore[assignment]
 
 
-def start(client: Client, convert: Convert[T], function: Any, *arguments: Any) -> Pending[T]:
+def start[T](client: Client, convert: Convert[T], function: Any, *arguments: Any) -> Pending[T]:
     ticket = ffi.new("uint64_t *")
     client.cluster._call(function, client._open_id(), *arguments, ticket)
     return Pending(client.cluster, int(ticket[0]), convert, client)
@@ -77,12 +76,12 @@ def _cancelling(pending: Pending[Any]) -> Iterator[None]:
         raise
 
 
-def block(pending: Pending[T]) -> T:
+def block[T](pending: Pending[T]) -> T:
     with _cancelling(pending):
         return pending.await_until(_ITS_OWN_END)
 
 
-async def block_later(pending: Pending[T]) -> T:
+async def block_later[T](pending: Pending[T]) -> T:
     with _cancelling(pending):
         return await pending.aio.await_until(_ITS_OWN_END)
 

@@ -7,18 +7,17 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from functools import partial
-from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
+from typing import TYPE_CHECKING, Any, NoReturn
 
 from quorate._bridge.ffi import NOTHING, Finalized, Handle, Seconds, bytes_at, encode_value, ffi, lib
 from quorate._cluster.pending import Answered, Pending
 from quorate.errors import ClosedError, Conflict, QuorateError, WrongTypeError
 
 if TYPE_CHECKING:
-    from typing_extensions import Self
+    from typing import Self
 
     from quorate._cluster.client import Client, Value
 
-T = TypeVar("T")
 _Step = tuple[int, bytes, bytes | None, bytes | None]  # operation, key, value, expected
 _CONTENDED = "Each attempt until the timeout met a conflict: raise `timeout`, or let all writers take a lock"
 _CHANGED = "a key that was read between two blocks has changed, so nothing is written: run the block again"
@@ -191,7 +190,7 @@ def start_reads(client: Client, keys: Iterable[Value]) -> Pending[list[str | Non
     return Pending(client.cluster, int(ticket[0]), _values_read)
 
 
-def transact(client: Client, work: Callable[[KeyTransaction], T], timeout: Seconds | None) -> T:
+def transact[T](client: Client, work: Callable[[KeyTransaction], T], timeout: Seconds | None) -> T:
     """Implements `Client.transact`."""
     t = KeyTransaction(client, timeout)
     while True:
@@ -208,7 +207,7 @@ def transact(client: Client, work: Callable[[KeyTransaction], T], timeout: Secon
             client.cluster._run(client.cluster._now_ns() + pause)
 
 
-async def transact_later(
+async def transact_later[T](
     client: Client, work: Callable[[AwaitableKeyTransaction], Awaitable[T]], timeout: Seconds | None
 ) -> T:
     """Implements `AwaitableClient.transact`."""

@@ -12,11 +12,9 @@ import weakref
 from collections.abc import Callable
 from functools import partial
 from operator import attrgetter
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from quorate._bridge.ffi import NOTHING, lib
-
-F = TypeVar("F", bound=Callable[..., Any])
 
 
 class Exit(partial[Any]):
@@ -30,8 +28,8 @@ def guard(fetched: weakref.ref[Exit] | None, cluster: Any, ticket: int, token: i
     """Call it before the renewals begin. `map` asks for the token only at the end, because a rollback may
     have undone the lock."""
     if fetched and (leave := fetched()):
-        tokens = map(lib.qrt_lock_token, [cluster], [ticket], [token])
-        leave._finalize = partial(next, map(lib.qrt_lock_keep, [cluster], tokens, [False]))
+        tokens = map(lib.qrt_lock_token, [cluster], [ticket], [token], strict=False)
+        leave._finalize = partial(next, map(lib.qrt_lock_keep, [cluster], tokens, [False], strict=False))
 
 
 class _Fetched:
@@ -46,6 +44,6 @@ class _Fetched:
         return bound
 
 
-def guarding(method: F) -> F:
+def guarding[F: Callable[..., Any]](method: F) -> F:
     """For ``__exit__``: the instance's `_exit` refers weakly to the `Exit` that was fetched last."""
     return cast("F", _Fetched(method))

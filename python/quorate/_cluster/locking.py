@@ -5,12 +5,10 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable, Coroutine, Generator
 from types import MethodType
-from typing import Any, ParamSpec
+from typing import Any
 
 from quorate._cluster.lock_exit import guarding
 from quorate._cluster.locks import Lock
-
-P = ParamSpec("P")
 
 
 class _Proxy:
@@ -64,5 +62,5 @@ class _Method(_Proxy):
         return Locking(self.__wrapped__(*args, **named))
 
 
-def enterable(method: Callable[P, Coroutine[Any, Any, Lock]]) -> Callable[P, Locking]:
+def enterable[**P](method: Callable[P, Coroutine[Any, Any, Lock]]) -> Callable[P, Locking]:
     return functools.update_wrapper(_Method(), method)

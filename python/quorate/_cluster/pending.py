@@ -5,7 +5,7 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable, Generator
 from functools import partial
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import quorate
 from quorate._bridge.ffi import NOTHING, Finalized, Seconds, bytes_at, error_of, ffi, lib, status_name, to_ns
@@ -20,7 +20,7 @@ T = TypeVar("T")
 Convert = Callable[[Any, QuorateError | None], T]  # takes a qrt_result, and its error if it failed
 
 
-class Pending(Finalized, Generic[T]):
+class Pending[T](Finalized):
     """A request to the cluster that may not have an answer yet, similar to a future.
 
     :meth:`result` runs the cluster until the answer arrives. ``await pending`` also waits for the answer, but
@@ -144,7 +144,7 @@ class Pending(Finalized, Generic[T]):
         return f"<Pending {self.ticket}{how} {self._kept[0]}>"
 
 
-class AwaitablePending(Generic[T]):
+class AwaitablePending[T]:
     """The awaitable forms of the methods of a Pending; see :mod:`quorate.aio`."""
 
     __slots__ = ("_pending",)

@@ -37,8 +37,7 @@ from quorate.errors import QuorateError, RangeError
 
 if TYPE_CHECKING:
     from pathlib import Path
-
-    from typing_extensions import Unpack
+    from typing import Unpack
 
     from quorate._user.protocols.node import Node
     from quorate.types import Delay, Fields, ProtocolName, Verb

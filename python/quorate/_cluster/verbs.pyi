@@ -1,20 +1,16 @@
 """The methods that faults.py makes at run time, for type checkers; written by bindings/verbs.py."""
 
 from collections.abc import Iterable, Mapping
-from typing import Generic, Literal, TypeVar, overload
-
-from typing_extensions import Unpack
+from typing import Literal, Unpack, overload
 
 from quorate._bridge.ffi import Seconds
 from quorate._cluster.plan import Plan
 from quorate.types import Delay, End, Link, Nodes, When, WhenAndHowLong
 
-_R = TypeVar("_R")
-
 class Verbs(_Returning[None]): ...
 class PlanVerbs(_Returning[Plan]): ...
 
-class _Returning(Generic[_R]):
+class _Returning[R]:
     def crash(
         self,
         node: Nodes | None = None,
@@ -25,16 +21,16 @@ class _Returning(Generic[_R]):
         grace: Seconds | None = None,
         probability: float | None = None,
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
-    def restart(self, node: Nodes, **when: Unpack[When]) -> _R: ...
+    ) -> R: ...
+    def restart(self, node: Nodes, **when: Unpack[When]) -> R: ...
     def pause(
         self,
         node: Nodes | None = None,
         *,
         probability: float | None = None,
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
-    def resume(self, node: Nodes, **when: Unpack[When]) -> _R: ...
+    ) -> R: ...
+    def resume(self, node: Nodes, **when: Unpack[When]) -> R: ...
     @overload
     def partition(
         self,
@@ -45,7 +41,7 @@ class _Returning(Generic[_R]):
         one_way: bool = False,
         probability: float | None = None,
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
+    ) -> R: ...
     @overload
     def partition(
         self,
@@ -58,14 +54,14 @@ class _Returning(Generic[_R]):
         one_way: bool = False,
         probability: float | None = None,
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
+    ) -> R: ...
     def isolate(
         self,
         node: Nodes | None = None,
         *,
         probability: float | None = None,
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
+    ) -> R: ...
     @overload
     def cut(
         self,
@@ -75,7 +71,7 @@ class _Returning(Generic[_R]):
         from_: End = "any",
         to: End = "any",
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
+    ) -> R: ...
     @overload
     def cut(
         self,
@@ -87,7 +83,7 @@ class _Returning(Generic[_R]):
         from_: End = "any",
         to: End = "any",
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
+    ) -> R: ...
     @overload
     def reconnect(
         self,
@@ -97,7 +93,7 @@ class _Returning(Generic[_R]):
         from_: End = "any",
         to: End = "any",
         **when: Unpack[When],
-    ) -> _R: ...
+    ) -> R: ...
     @overload
     def reconnect(
         self,
@@ -109,8 +105,8 @@ class _Returning(Generic[_R]):
         from_: End = "any",
         to: End = "any",
         **when: Unpack[When],
-    ) -> _R: ...
-    def heal(self, **when: Unpack[When]) -> _R: ...
+    ) -> R: ...
+    def heal(self, **when: Unpack[When]) -> R: ...
     def loss(
         self,
         probability: float,
@@ -120,7 +116,7 @@ class _Returning(Generic[_R]):
         from_: End = "any",
         to: End = "any",
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
+    ) -> R: ...
     def delay(
         self,
         delay: Delay,
@@ -130,7 +126,7 @@ class _Returning(Generic[_R]):
         from_: End = "any",
         to: End = "any",
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
+    ) -> R: ...
     def reorder(
         self,
         probability: float,
@@ -141,7 +137,7 @@ class _Returning(Generic[_R]):
         from_: End = "any",
         to: End = "any",
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
+    ) -> R: ...
     def duplicate(
         self,
         probability: float | None = None,
@@ -153,7 +149,7 @@ class _Returning(Generic[_R]):
         to: End = "any",
         release: str | None = None,
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
+    ) -> R: ...
     def corrupt(
         self,
         probability: float,
@@ -163,7 +159,7 @@ class _Returning(Generic[_R]):
         from_: End = "any",
         to: End = "any",
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
+    ) -> R: ...
     def lose(
         self,
         message: str | int | Mapping[str, object] | None = None,
@@ -176,7 +172,7 @@ class _Returning(Generic[_R]):
         like: str | None = None,
         probability: float | None = None,
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
+    ) -> R: ...
     def postpone(
         self,
         message: str | int | Mapping[str, object] | None = None,
@@ -191,7 +187,7 @@ class _Returning(Generic[_R]):
         like: str | None = None,
         probability: float | None = None,
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
+    ) -> R: ...
     def hold(
         self,
         *,
@@ -200,7 +196,7 @@ class _Returning(Generic[_R]):
         in_model: bool = False,
         over: bool = False,
         **when: Unpack[When],
-    ) -> _R: ...
+    ) -> R: ...
     def deliver(
         self,
         message: str | int | Mapping[str, object] | None = None,
@@ -213,7 +209,7 @@ class _Returning(Generic[_R]):
         copy: bool = False,
         draw: int | None = None,
         **when: Unpack[When],
-    ) -> _R: ...
+    ) -> R: ...
     def expire(
         self,
         node: Nodes,
@@ -221,14 +217,14 @@ class _Returning(Generic[_R]):
         *,
         draw: int | None = None,
         **when: Unpack[When],
-    ) -> _R: ...
+    ) -> R: ...
     def skew(
         self,
         node: Nodes,
         offset: Seconds = 0.0,
         drift: float = 0.0,
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
+    ) -> R: ...
     def slow(
         self,
         node: Nodes,
@@ -236,7 +232,7 @@ class _Returning(Generic[_R]):
         *,
         disk: bool = False,
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
+    ) -> R: ...
     def lie(
         self,
         node: Nodes,
@@ -245,7 +241,7 @@ class _Returning(Generic[_R]):
         to: End = "any",
         from_: Nodes | None = None,
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
+    ) -> R: ...
     def bandwidth(
         self,
         rate: int,
@@ -255,11 +251,11 @@ class _Returning(Generic[_R]):
         from_: End = "any",
         to: End = "any",
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
-    def fill_disk(self, node: Nodes, **when: Unpack[WhenAndHowLong]) -> _R: ...
-    def free_disk(self, node: Nodes = "all", **when: Unpack[When]) -> _R: ...
-    def leak(self, node: Nodes, within: Seconds = 10.0, **when: Unpack[WhenAndHowLong]) -> _R: ...
-    def hog(self, node: Nodes, within: Seconds = 10.0, **when: Unpack[WhenAndHowLong]) -> _R: ...
+    ) -> R: ...
+    def fill_disk(self, node: Nodes, **when: Unpack[WhenAndHowLong]) -> R: ...
+    def free_disk(self, node: Nodes = "all", **when: Unpack[When]) -> R: ...
+    def leak(self, node: Nodes, within: Seconds = 10.0, **when: Unpack[WhenAndHowLong]) -> R: ...
+    def hog(self, node: Nodes, within: Seconds = 10.0, **when: Unpack[WhenAndHowLong]) -> R: ...
     def wear(
         self,
         node: Nodes,
@@ -267,7 +263,7 @@ class _Returning(Generic[_R]):
         *,
         eio: Literal["write", "sync", "all"] | None = None,
         **when: Unpack[WhenAndHowLong],
-    ) -> _R: ...
-    def relieve(self, node: Nodes = "all", **when: Unpack[When]) -> _R: ...
-    def move(self, slot: str | int, to: int, **when: Unpack[When]) -> _R: ...
-    def cancel(self, **when: Unpack[When]) -> _R: ...
+    ) -> R: ...
+    def relieve(self, node: Nodes = "all", **when: Unpack[When]) -> R: ...
+    def move(self, slot: str | int, to: int, **when: Unpack[When]) -> R: ...
+    def cancel(self, **when: Unpack[When]) -> R: ...

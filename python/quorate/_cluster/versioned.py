@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.ffi import Seconds, checked_wait, encode
 from quorate._cluster.client import Client, T, Value, _strings
@@ -15,7 +15,7 @@ from quorate.errors import Conflict, QuorateError
 if TYPE_CHECKING:
     from quorate._cluster.awaitables import AwaitableVersionedClient
 
-Merge: TypeAlias = Callable[[Sequence[str]], str]
+type Merge = Callable[[Sequence[str]], str]
 
 
 @dataclass(frozen=True)

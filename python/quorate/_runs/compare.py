@@ -20,7 +20,7 @@ from quorate._user.machines.machine import Machines
 from quorate.errors import ArgumentError, OptionError, WrongTypeError
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
+    from typing import Unpack
 
     from quorate.types import CompareOptions, ProtocolName
 

@@ -9,12 +9,11 @@ from concurrent.futures import Executor, Future
 from contextlib import suppress
 from functools import partial
 from queue import Empty, SimpleQueue
-from typing import Any, TypeVar
+from typing import Any
 
 from quorate._bridge.extras import need_processes
 from quorate.errors import WrongTypeError
 
-T = TypeVar("T")
 PARTS = 64  # tasks for one job: enough to keep many workers busy, and few enough to send cheaply
 
 
@@ -41,9 +40,9 @@ class _Task:
         return partial, (parcel,)
 
 
-def spread(
+def spread[T](
     executor: Executor, function: Callable[..., T], tasks: Iterable[tuple[Any, ...]]
-) -> Generator[tuple[int, T], None, None]:
+) -> Generator[tuple[int, T]]:
     """Submits the tasks, and yields the number and result of each in the order in which they end. If the
     caller stops early, also by Ctrl-C, tasks that have not started are cancelled.
     """
@@ -70,7 +69,7 @@ def spread(
             future.cancel()
 
 
-def in_order(found: Iterable[tuple[int, T]]) -> Iterator[T]:
+def in_order[T](found: Iterable[tuple[int, T]]) -> Iterator[T]:
     """Yields the results of ``spread`` in the order of the tasks, each as soon as all earlier ones are
     there."""
     early: dict[int, T] = {}

@@ -44,7 +44,7 @@ from quorate._user.source.record import code_of
 from quorate.errors import ArgumentError, UnsupportedError, WrongTypeError
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
+    from typing import Unpack
 
     from quorate.types import Claims, ExploreOptions, LeadsTo, ProtocolName, Steps
 

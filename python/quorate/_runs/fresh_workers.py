@@ -17,14 +17,13 @@ import warnings
 from collections.abc import Callable, Generator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, redirect_stderr, redirect_stdout, suppress
-from typing import IO, Any, TypeVar
+from typing import IO, Any
 
 from quorate._runs.executors import spread
 from quorate._runs.workers import attempt, outcome
 from quorate._system.interpreter import OPTIMIZED, interpreter
 from quorate._user.source.parcel import parcel_of
 
-T = TypeVar("T")
 _DEAF = "import signal; signal.signal(signal.SIGINT, signal.SIG_IGN)"  # the parent decides about Ctrl-C
 
 
@@ -62,9 +61,9 @@ def _start(count: int, work: object, started: ExitStack) -> list[subprocess.Pope
     return workers
 
 
-def fresh(
+def fresh[T](
     jobs: int, function: Callable[..., T], tasks: Sequence[tuple[Any, ...]]
-) -> Generator[tuple[int, T], None, None]:
+) -> Generator[tuple[int, T]]:
     """Like `workers.forked`. If the code cannot be sent, this process runs it, and warns."""
     idle: queue.SimpleQueue[subprocess.Popen[bytes]] = queue.SimpleQueue()
 

@@ -33,7 +33,7 @@ from quorate._user.source.project import home_of_file, is_beside
 from quorate.errors import ArgumentError, NotFoundError, UnsupportedError
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
+    from typing import Unpack
 
 
 @dataclass(frozen=True)

@@ -20,7 +20,7 @@ from quorate._user.source.unguarded import preserved
 from quorate.errors import ArgumentError
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
+    from typing import Unpack
 
     from quorate._runs.user_runs import OwnRuns
 

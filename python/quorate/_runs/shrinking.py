@@ -16,7 +16,7 @@ from quorate._runs.replays import replay_begun, replay_steps
 from quorate.errors import ArgumentError
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
+    from typing import Unpack
 
     from quorate._bridge.ffi import Handle
     from quorate._runs.user_runs import OwnRuns

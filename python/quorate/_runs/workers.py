@@ -15,7 +15,7 @@ import traceback
 import warnings
 from collections.abc import Callable, Generator, Sequence
 from contextlib import nullcontext, suppress
-from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
+from typing import TYPE_CHECKING, Any, NoReturn
 
 from quorate._runs.executors import spread
 from quorate._system import BROWSER, FORKS
@@ -25,7 +25,6 @@ from quorate.errors import ScriptError
 if TYPE_CHECKING:
     from multiprocessing.connection import Connection
 
-T = TypeVar("T")
 _shown: dict[Any, Any] = {}  # the registry of the warnings that workers have sent
 
 
@@ -34,9 +33,9 @@ def workers_for(jobs: int | None) -> int:
     return jobs if jobs and jobs > 1 and not BROWSER and not is_debugged(sys._getframe()) else 0
 
 
-def in_workers(
+def in_workers[T](
     jobs: int, function: Callable[..., T], tasks: Sequence[tuple[Any, ...]]
-) -> Generator[tuple[int, T], None, None]:
+) -> Generator[tuple[int, T]]:
     """Runs the tasks in the kind of worker that this system has; see `forked`."""
     if FORKS:
         return forked(jobs, function, tasks)
@@ -45,9 +44,9 @@ def in_workers(
     return fresh(jobs, function, tasks)
 
 
-def in_threads(
+def in_threads[T](
     jobs: int | None, function: Callable[..., T], tasks: Sequence[tuple[Any, ...]]
-) -> Generator[tuple[int, T], None, None]:
+) -> Generator[tuple[int, T]]:
     """The same in threads, by default one for each core. In a browser, the caller runs the tasks."""
     if BROWSER:
         yield from enumerate(function(*task) for task in tasks)
@@ -58,9 +57,9 @@ def in_threads(
         yield from spread(threads, function, tasks)
 
 
-def forked(
+def forked[T](
     jobs: int, function: Callable[..., T], tasks: Sequence[tuple[Any, ...]]
-) -> Generator[tuple[int, T], None, None]:
+) -> Generator[tuple[int, T]]:
     """Yields the number and result of each task, in the order in which they end. Raises the error of a task
     that failed. When the generator ends or is closed, no worker is left.
     """

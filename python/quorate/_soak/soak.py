@@ -50,7 +50,7 @@ from quorate.errors import (
 )
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
+    from typing import Unpack
 
     from quorate.types import ProtocolName, SoakOptions
 
@@ -179,7 +179,7 @@ def _next_change(c: Cluster, leaving: int) -> Wait:
     return lambda form: form(c).add()
 
 
-def change_members(c: Cluster, choose: random.Random, grows: bool) -> Generator[Wait, Any, None]:
+def change_members(c: Cluster, choose: random.Random, grows: bool) -> Generator[Wait, Any]:
     """Adds or removes one voter, even if nodes are killed meanwhile. A cancelled change is
     requested again.
     """
@@ -307,7 +307,7 @@ def _answered(c: Cluster) -> Callable[[Cluster], bool]:
     return lambda c: c.load_report().ok > load.ok + load.clients
 
 
-def _write(c: Cluster, kv: Client, key: str) -> Generator[Wait, Any, None]:
+def _write(c: Cluster, kv: Client, key: str) -> Generator[Wait, Any]:
     """Writes until the write is acknowledged. If a protocol answers before a write is safe, a fail-over may
     lose the client's session and with it the outcome. The write is then sent again.
     """

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import argparse
 import re
-import sys
-from importlib import import_module
 from pathlib import Path
 from typing import Any
 
@@ -19,7 +17,6 @@ from quorate.cli.output import exit_code, show, tell
 from quorate.errors import (
     ParseError,
     QuorateError,
-    UnsupportedError,
 )
 
 
@@ -91,13 +88,11 @@ def _with_line_number(path: str, text: str) -> str:
 
 
 def _read_toml(path: str) -> dict[str, Any]:
+    import tomllib
+
     text = file_text(path)
     try:
-        toml = import_module("tomllib" if sys.version_info >= (3, 11) else "tomli")
-    except ModuleNotFoundError:
-        raise UnsupportedError("Python 3.10 reads no TOML by itself: pip install tomli") from None
-    try:
-        fields = dict(toml.loads(text))
+        fields = tomllib.loads(text)
     except ValueError as error:
         raise ParseError(f"{path}: {error}") from None
     except RecursionError:

@@ -80,7 +80,7 @@ def test_a_new_function_can_be_called(tmp_path):
     names = ["lua5.4", "jansson", "libsodium", "zlib", "libzmq"]
     flags = subprocess.check_output(["pkg-config", "--cflags", "--libs", *names], text=True).split()
     own = [str(path) for path in (ROOT / "bindings/lua").glob("*.c")]
-    command = ["gcc", "-std=gnu11", "-w", "-shared", "-fPIC", "-o", tmp_path / "quorate/core.so"]
+    command = ["gcc", "-std=gnu23", "-w", "-shared", "-fPIC", "-o", tmp_path / "quorate/core.so"]
     folders = ["-I", tmp_path, "-I", ROOT / "bindings/lua", "-I", ROOT / "core/src"]
     made = [tmp_path / "new.c", tmp_path / "wrappers.c"]
     subprocess.run([*command, *folders, *made, *own, *objects, *flags, "-lm"], check=True)

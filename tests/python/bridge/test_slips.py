@@ -103,7 +103,7 @@ def errors_in_lua(protocol, statements):
 @pytest.mark.parametrize("protocol", SERVE_USERS)
 def test_every_hint_works_in_lua(protocol):
     statements, receivers = zip(*slips(lua=True), strict=True)
-    calls = sorted(set(map(advised, errors_in_lua(protocol, statements), receivers)) - {None})
+    calls = sorted(set(map(advised, errors_in_lua(protocol, statements), receivers, strict=False)) - {None})
     assert len(calls) > 35
     assert dict(zip(calls, errors_in_lua(protocol, calls), strict=True)) == dict.fromkeys(calls, "")
 

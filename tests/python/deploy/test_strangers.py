@@ -26,7 +26,7 @@ def formatted(folder: Path, endpoint: str) -> Path:
 
 
 @contextmanager
-def running(file: Path, descriptors: int = 1024) -> Iterator["subprocess.Popen[bytes]"]:
+def running(file: Path, descriptors: int = 1024) -> Iterator[subprocess.Popen[bytes]]:
     def limit() -> None:
         resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
 

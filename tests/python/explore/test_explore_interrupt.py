@@ -27,7 +27,7 @@ def test_a_notebook_shows_the_states(monkeypatch: pytest.MonkeyPatch, capsys: py
     lines: list[str] = []
 
     class Place:
-        def update(self, data: dict[str, str], **_: object) -> "Place":
+        def update(self, data: dict[str, str], **_: object) -> Place:
             lines.append(data["text/plain"])
             return self
 

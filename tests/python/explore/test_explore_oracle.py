@@ -141,10 +141,10 @@ class World(NamedTuple):
     def node(self, i: int) -> Local:
         return self.nodes[i - 1]
 
-    def where(self, i: int, **changes) -> "World":
+    def where(self, i: int, **changes) -> World:
         return self._replace(nodes=(*self.nodes[: i - 1], self.node(i)._replace(**changes), *self.nodes[i:]))
 
-    def without(self, message: tuple) -> "World":
+    def without(self, message: tuple) -> World:
         at = self.messages.index(message)
         return self._replace(messages=self.messages[:at] + self.messages[at + 1 :])
 

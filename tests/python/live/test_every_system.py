@@ -4,7 +4,7 @@ import asyncio
 import re
 import subprocess
 import sys
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 import pytest
 import quorate as q
@@ -60,7 +60,7 @@ def test_a_log_and_a_capture(tmp_path):
     with PatientCluster(runtime="live", log=str(log), capture=str(capture)) as c:
         c.propose("x")
     line = re.search(r"(\S+)Z info n\d is leader of term \d+\n", log.read_bytes().decode())
-    written = datetime.fromisoformat(line[1]).replace(tzinfo=timezone.utc)
+    written = datetime.fromisoformat(line[1]).replace(tzinfo=UTC)
     assert abs(written.timestamp() - log.stat().st_mtime) < 5 * PATIENCE
     replayed = q.replay(capture)
     assert replayed.verdict == "ok" and replayed.matched

@@ -468,7 +468,7 @@ def test_a_node_of_a_copy_that_has_run_apart_is_refused(tmp_path):
     (tmp_path / "n1").rename(ours / "n1")
     earlier = (ours / "made-with").read_text()
     opened(ours).close()
-    (ours / "n2" / "made-with").write_text(earlier)  # a kill came before this copy, and so before the next stamp
+    (ours / "n2" / "made-with").write_text(earlier)  # a kill came before this copy and the next stamp
     stamp = re.compile(r"^stamp = .*$", re.MULTILINE)
     (ours / "made-with").write_text(stamp.sub(stamp.findall(earlier)[0], (ours / "made-with").read_text()))
     with opened(ours) as c:

@@ -147,7 +147,7 @@ def test_a_missing_leader_command_is_named():
 
 def test_tomorrow_is_saved_as_a_day():
     def tomorrow():
-        return str(datetime.datetime.now(datetime.timezone.utc).date() + datetime.timedelta(1))
+        return str(datetime.datetime.now(datetime.UTC).date() + datetime.timedelta(1))
 
     before = tomorrow()
     server = q.Server(command="sleep 1; date +%F; false", ready="true", test="sleep 9", date="tomorrow")

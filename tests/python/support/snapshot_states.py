@@ -125,7 +125,7 @@ def idioms():
             [
                 *(decimal.Decimal("1.10"), fractions.Fraction(1, 3), uuid.UUID(int=7), pathlib.PurePath("a")),
                 *(
-                    datetime.datetime(2020, 1, 2, tzinfo=datetime.timezone.utc),
+                    datetime.datetime(2020, 1, 2, tzinfo=datetime.UTC),
                     re.compile("a+"),
                     range(3),
                     1j,

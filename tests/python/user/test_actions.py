@@ -97,9 +97,8 @@ def test_usual_calls_run_no_python_and_keep_no_reference():
         node.refuse(2, None)
         node.decide(1, "a")
         node.become("candidate")
-        if sys.version_info >= (3, 11):  # Python 3.10 binds the method for a call with keywords
-            node.decide(2, "a", ballot=2)
-            node.become("leader", term=1, leader=1)
+        node.decide(2, "a", ballot=2)
+        node.become("leader", term=1, leader=1)
         node.random.random()
         sys.setprofile(None)
         after = sys.getrefcount(message), sys.getrefcount(node), sys.getrefcount(node._x)

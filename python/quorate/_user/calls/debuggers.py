@@ -9,8 +9,6 @@ from contextlib import contextmanager
 from types import FrameType
 from typing import Any
 
-from quorate._bridge.ffi import without_gc
-
 # ipdb, pudb and pytest use bdb. The debuggers of VS Code, JupyterLab and PyCharm use pydevd.
 _MODULES = {"bdb", "pdb", "pydevd", "_pydevd_bundle"}
 _QUITS = {("bdb", "BdbQuit"), ("pdb", "Restart"), ("_pytest.outcomes", "Exit")}
@@ -19,7 +17,7 @@ _QUITS = {("bdb", "BdbQuit"), ("pdb", "Restart"), ("_pytest.outcomes", "Exit")}
 def _stack(frame: FrameType | None) -> Iterator[FrameType]:
     while frame is not None:
         yield frame
-        frame = without_gc(getattr, frame, "f_back")  # watchdog.py says why
+        frame = frame.f_back
 
 
 def _is_debuggers(frame: FrameType) -> bool:

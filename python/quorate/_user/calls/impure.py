@@ -14,7 +14,6 @@ from types import BuiltinMethodType, FrameType, MethodType
 from typing import Any
 
 from quorate._bridge.ffi import lib
-from quorate._user.calls.interpreter import set_profile
 
 _EVENTS_MAX = 2000  # calls and returns of one step; the rest of a long handler runs at full speed
 _CLOCKS = [
@@ -98,7 +97,7 @@ def watch(kind: type, x: Any, pops: list[Any] | None, step: Callable[..., None],
     def observe(frame: FrameType, event: str, function: Any) -> None:
         nonlocal left
         if (left := left - 1) < 0:
-            set_profile(None)
+            sys.setprofile(None)
         elif event == "c_call" and function.__name__ in _NAMES and (call := _name_of(function)) in _KINDS:
             _report(kind, x, call, frame)
         elif event == "c_call" and pops is not None and function.__name__ == "pop" and _may_choose(function):
@@ -106,9 +105,9 @@ def watch(kind: type, x: Any, pops: list[Any] | None, step: Callable[..., None],
 
     try:
         if sys.getprofile() is None:
-            set_profile(observe)
+            sys.setprofile(observe)
         step(*args)
     finally:
         left = 0  # the handler may have saved the function, and set it again later
         if sys.getprofile() is observe:
-            set_profile(None)
+            sys.setprofile(None)

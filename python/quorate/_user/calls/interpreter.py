@@ -17,12 +17,6 @@ if hasattr(os, "register_at_fork"):
     os.register_at_fork(before=_lock.acquire, after_in_parent=_lock.release, after_in_child=_lock.release)
 
 
-def set_profile(function: Any) -> None:
-    """Python 3.11 raises an error if another thread is in this call, where an audit hook can hold it."""
-    with _lock:
-        sys.setprofile(function)
-
-
 class _Filter:
     """Stands for `stream`, except in the silent threads."""
 

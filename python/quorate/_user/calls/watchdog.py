@@ -17,9 +17,6 @@ makes calls such as `time.sleep` and `input` return; on Windows only `time.sleep
 Only Linux has the times of a thread. Elsewhere the processor time of the whole process counts, and a wait for
 a processor counts as sleep. A browser has no threads: there a signal handler looks, and all real time counts
 as work.
-
-Up to Python 3.11, reading a frame may start a garbage collection. If a finalizer then gives up the GIL, the
-frame's thread goes on, and Python crashes. So frames are read through `without_gc`.
 """
 
 from __future__ import annotations
@@ -37,7 +34,6 @@ from pathlib import Path
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
-from quorate._bridge.ffi import without_gc
 from quorate._system import BROWSER, THREAD_CLOCKS, system
 from quorate._user.calls.debuggers import is_debugged
 
@@ -153,7 +149,7 @@ def _judge(since: dict[int, tuple[FrameType, _Times]], real: float) -> dict[int,
     """Which call each thread is in, and since when; raises in those that are late."""
     found = {}
     clocks = _clocks()
-    for thread, frame in without_gc(sys._current_frames).items():
+    for thread, frame in sys._current_frames().items():
         call = _callback(frame)
         now = _times(clocks[thread], real) if call and thread in clocks else None
         if call is None or now is None or is_debugged(frame):
@@ -173,7 +169,7 @@ def _is_late(began: _Times, now: _Times, limit: float) -> bool:
 
 
 def _owners(call: FrameType) -> list[Any]:
-    context = without_gc(getattr, call, "f_locals").get("context")
+    context = call.f_locals.get("context")
     with _lock:
         return [s for s in _watched if getattr(s, "_handle", None) == context]
 
@@ -186,7 +182,7 @@ def _limit(call: FrameType) -> float:
 
 
 def _stop(thread: int, call: FrameType) -> None:
-    if _callback(without_gc(sys._current_frames).get(thread)) is not call:
+    if _callback(sys._current_frames().get(thread)) is not call:
         return  # it has returned while its times were read
     _cut.update(_owners(call))
     ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(EndlessLoop))
@@ -196,13 +192,13 @@ def _stop(thread: int, call: FrameType) -> None:
 
 def _clocks() -> dict[int, int]:
     """The clock of each thread's processor time. To ask for that of a thread that has ended may crash. These
-    iterators are lazy, so `list` lists the threads and asks for their clocks without giving up the GIL.
+    iterators are lazy, so `dict` lists the threads and asks for their clocks without giving up the GIL.
     """
     if not THREAD_CLOCKS:
-        return dict.fromkeys(without_gc(sys._current_frames), 0)
+        return dict.fromkeys(sys._current_frames(), 0)
     threads, same = itertools.tee(itertools.chain.from_iterable(itertools.starmap(sys._current_frames, [()])))
     try:
-        return dict(without_gc(list, zip(threads, map(time.pthread_getcpuclockid, same), strict=True)))
+        return dict(zip(threads, map(time.pthread_getcpuclockid, same), strict=True))
     except OSError:
         return {}
 
@@ -225,5 +221,5 @@ def _times(clock: int, real: float) -> _Times | None:
 def _callback(frame: FrameType | None) -> FrameType | None:
     """The callback's frame that the thread is in, if it is in one."""
     while frame is not None and frame.f_code not in HANDLERS:
-        frame = without_gc(getattr, frame, "f_back")
+        frame = frame.f_back
     return frame

@@ -50,7 +50,7 @@ from quorate._user.source.project import note_import
 from quorate.errors import WrongTypeError
 
 if TYPE_CHECKING:
-    from typing_extensions import Self
+    from typing import Self
 
 MachineFactory = Callable[[], Any]
 _METHODS = ("apply", "query", "snapshot", "restore")

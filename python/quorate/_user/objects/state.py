@@ -227,7 +227,7 @@ def parts_of(value: Any) -> Parts | str:
         return Parts(kind, (value.fget, value.fset, value.fdel))
     if kind is CACHE:
         return Parts(cached, (value.__wrapped__, *value.cache_parameters().values()))
-    if is_lock(value) and repr(value).startswith("<unlocked"):  # an RLock has no locked() before 3.14
+    if is_lock(value) and not value.locked():
         return Parts(kind if kind.__name__ == "RLock" else threading.Lock, ())
     if kind in ProxyTypes:  # it would give the parts of its target
         raise NotStateError("a weak proxy, which hides its state")

@@ -89,7 +89,7 @@ class SharedWatch(Shared):
         """The variables that have changed, each with its holder."""
         data = set(filter(self.differs, self._data))
         values = self._values()
-        if not data and len(values) == len(self._same) and all(map(operator.is_, values, self._same)):
+        if not data and len(values) == len(self._same) and all(map(operator.is_, values, self._same, strict=False)):
             return
         for holder, before in self.holders.values():
             now = self.read(holder)
