@@ -110,7 +110,7 @@ __declspec(dllexport)
 #else
 __attribute__((visibility("default")))
 #endif
-    int luaopen_quorate_core(lua_State *L) {
+int luaopen_quorate_core(lua_State *L) {
     static const luaL_Reg functions[] = {
         {"home", face_home},
         {"format", core_format},

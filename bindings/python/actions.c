@@ -23,7 +23,9 @@ struct action {
 };
 
 static PyObject *name_x, *name_node, *name_scripts, *name_values;
-static struct inherited { PyObject *name, *method; } our_send, our_note;
+static struct inherited {
+    PyObject *name, *method;
+} our_send, our_note;
 
 static PyObject *bind_method(PyObject *method, PyObject *node, PyObject *type) {
     return ((descrgetfunc)PyType_GetSlot(Py_TYPE(method), Py_tp_descr_get))(method, node, type);

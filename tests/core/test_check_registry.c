@@ -17,8 +17,7 @@ struct row {
     const char *text;     /* a part of what the property then says */
 };
 
-#define EVENT(what, by, ...) \
-    { .kind = QRT_KIND_##what, .node = by, __VA_ARGS__ }
+#define EVENT(what, by, ...) {.kind = QRT_KIND_##what, .node = by, __VA_ARGS__}
 #define LEAD(by, t) EVENT(ROLE, by, .detail = QRT_ROLE_LEADER, .term = t)
 #define APPEND(by, t, i, hash) EVENT(APPEND, by, .term = t, .index = i, .value = hash)
 #define COMMIT(by, t, i, hash, how) EVENT(COMMIT, by, .term = t, .index = i, .value = hash, .detail = how)

@@ -705,7 +705,7 @@ static void test_client_rejects_forged_answers(void **unused) {
         struct message m = {.kind = WIRE_CLIENT_REPLY, .from = (uint16_t)random_below(&r, 5), .to = QRT_CLIENT + 1};
         m.as.client_reply = (struct wire_client_reply){.number = random_below(&r, 12),
                                                        .index = random_below(&r, 2),
-                                                       .status = (uint32_t) - (int)random_below(&r, 40),
+                                                       .status = (uint32_t)-(int)random_below(&r, 40),
                                                        .leader = (uint16_t)random_below(&r, 6),
                                                        .data = bytes_of(data, random_below(&r, 13))};
         struct client_io io = io_of(w, 0);

@@ -289,8 +289,7 @@ static void promise_is_broken(struct story *s, bool wrong) {
     ballot(s, 2, QRT_BALLOT_ACCEPTED, wrong ? 1 : 2, 0);
 }
 
-#define CASE(tell, family, lemma) \
-    { #tell, tell, LEMMAS_##family, LEMMA_##lemma }
+#define CASE(tell, family, lemma) {#tell, tell, LEMMAS_##family, LEMMA_##lemma}
 static const struct {
     const char *name;
     void (*tell)(struct story *s, bool wrong);

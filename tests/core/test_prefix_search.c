@@ -151,7 +151,7 @@ static void record_invocation(struct history *h, struct asked *a) {
     if (a->kind == BIND) op.expected = bytes_of(&"012"[a->lock], 1);
     if (a->kind == SCAN)
         scan_print_request(&text, bytes_text(a->other ? keys[a->other] : ""),
-                           bytes_of(&"012345"[a->limit], a -> limit < KEYS));
+                           bytes_of(&"012345"[a->limit], a->limit < KEYS));
     if (a->kind == MOVE) {
         history_print_action(&text, "r", bytes_text(keys[a->key]), bytes_text(a->expected));
         history_print_action(&text, "d", bytes_text(keys[a->key]), (struct bytes){0});

@@ -132,7 +132,7 @@ static void test_all_are_replaced_again_and_again(void **state) {
     (void)state;
     static const char *const small[] = {"snapshot_threshold", "9", "snapshot_keep", "2", NULL};
     struct net *n = led_by_1(1, small);
-    for (uint16_t new = 4; new <= NET_NODES; new ++) {
+    for (uint16_t new = 4; new <= NET_NODES; new++) {
         net_propose(n, net_leader(n), "x");
         change(n, CHANGE_ADD, new);
         change(n, CHANGE_PROMOTE, new);
@@ -158,7 +158,7 @@ static bool caught_up(struct net *n) {
 static void test_who_catches_up_asks_only_who_takes_part(void **state) {
     (void)state;
     struct net *n = led_by_1(1, NULL);
-    for (uint16_t new = 4; new <= 5; new ++) {
+    for (uint16_t new = 4; new <= 5; new++) {
         uint16_t old = new == 4 ? 1 : 3;
         change(n, CHANGE_ADD, new);
         change(n, CHANGE_PROMOTE, new);

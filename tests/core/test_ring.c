@@ -38,7 +38,7 @@ static void ring_join(struct ring *r, const char *name, const char *zone, double
 
 static void ring_join_numbered(struct ring *r, const char *prefix, int first, int count) {
     struct ring_member *members = calloc((size_t)count, sizeof *members);
-    char(*names)[32] = calloc((size_t)count, sizeof *names);
+    char (*names)[32] = calloc((size_t)count, sizeof *names);
     for (int i = 0; i < count; i++) {
         snprintf(names[i], sizeof names[i], "%s%d", prefix, first + i);
         members[i] = (struct ring_member){bytes_text(names[i]), {0}, 1};

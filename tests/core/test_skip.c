@@ -31,7 +31,7 @@ static void *sum_clone(const void *state) {
     return mem_copy(state, sizeof(int64_t));
 }
 static uint64_t sum_fingerprint(const void *state) {
-    return (uint64_t) * (const int64_t *)state;
+    return (uint64_t)*(const int64_t *)state;
 }
 static qrt_status sum_apply(void *state, uint64_t index, struct bytes command, struct buffer *reply, struct error *e) {
     (void)index;

@@ -78,7 +78,9 @@ static _Thread_local char raised[ERROR_TEXT_MAX - 100]; /* the last error raised
 #define WAIT_FACTOR 10
 #define EXACT_NS 100000
 
-static _Thread_local struct { int64_t real_ns, work_ns; } reading;
+static _Thread_local struct {
+    int64_t real_ns, work_ns;
+} reading;
 
 void own_script_time(struct own_script *s, int64_t time_ns) {
     if (!s) return;

@@ -608,8 +608,7 @@ static qrt_status prepare_play(qrt_trace *t, struct view_play *play) {
 }
 
 /* play: NULL, or what the user needs to continue the run interactively. */
-static void write_page(qrt_trace *t, qrt_trace *given, uint64_t around, uint64_t events,
-                       const struct view_play *play) {
+static void write_page(qrt_trace *t, qrt_trace *given, uint64_t around, uint64_t events, const struct view_play *play) {
     struct telling main = {0}, there = {0};
     struct view_rerun again = {0};
     struct view_other other;

@@ -32,7 +32,7 @@ struct ballots {
     struct ballots_group {
         uint64_t acceptors[3]; /* bit per node id; empty: every member is an acceptor */
         uint16_t acceptor_count;
-    } * groups;
+    } *groups;
     size_t group_count, group_capacity;
     uint16_t member_count;
     ballots_quorum_fn *quorum;

@@ -21,7 +21,7 @@ struct uptime {
         uint64_t leads, led; /* bit i % 64: leads group i; led: the same when it failed */
         bool member, started, paused, noticed;
         bool linked, missed; /* it is in the chain; it has failed there, and is neither removed nor back */
-    } * node;                /* [1..nodes] */
+    } *node;                 /* [1..nodes] */
 };
 
 void uptime_init(struct uptime *u, const struct check_config *config);

@@ -86,7 +86,7 @@ const char *property_kept_name(const char *name) {
     static struct kept_name {
         struct kept_name *next;
         char name[];
-    } * names;
+    } *names;
     os_lock(&lock);
     struct kept_name *k = names;
     while (k && strcmp(k->name, name)) k = k->next;

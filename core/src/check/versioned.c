@@ -405,7 +405,7 @@ static void count_requests(const struct versioned *c, struct versioned_counts *n
     struct request {
         uint64_t name;
         bool kept, discarded;
-    } * r;
+    } *r;
     struct table requests = {.size = sizeof *r};
     for (uint32_t i = 1; i <= c->writes.count; i++) {
         const struct write *w = item_at(&c->writes, i);

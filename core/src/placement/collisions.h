@@ -9,7 +9,7 @@ struct ring_positions { /* zeroed: none. It has the points of all nodes that hav
     struct known_point {
         uint64_t position;
         uint32_t slot, turn;
-    } * all;
+    } *all;
     size_t count, capacity;
     struct lookup index;
     uint32_t *turns; /* by slot: how many nodes have taken it. A point of an earlier turn is gone */

@@ -86,7 +86,7 @@ static void put_field(void *fields, const char *name, const char *value) {
     if (f->brief && json_array_size(f->all) == OWN_FIELDS_MAX) return;
     json_t *shown = (ballot || node) && !strcmp(value, "0") ? json_string("none")
                     : ballot                                ? json_string(face_ballot(strtoull(value, NULL, 10)).text)
-                    : node                                  ? play_text("n%s", value)
+                    : node ? play_text("n%s", value)
                            : play_shown(value, f->brief ? FIELD_BRIEF_MAX : FIELD_WHOLE_MAX);
     json_t *field = json_pack("[o, o]", play_shown(name, FIELD_NAME_MAX), shown);
     if (f->brief) json_array_append_new(field, hash_value(hash_bytes(value, strlen(value), 0)));

@@ -18,7 +18,7 @@ static struct {
     struct long_name {
         uint64_t number;
         char text[NAME_TEXT_MAX];
-    } * all;
+    } *all;
     size_t count, capacity;
     struct lookup by_number;
 } kept_names;

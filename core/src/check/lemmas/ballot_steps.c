@@ -7,7 +7,7 @@
 
 #include "check/lemmas/parts.h"
 
-#define ROUND(ballot) (ballot) >> 16, (unsigned)((ballot)&0xffff)
+#define ROUND(ballot) (ballot) >> 16, (unsigned)((ballot) & 0xffff)
 #define ROUND_FORMAT "round %" PRIu64 " of n%u"
 
 static struct acceptor *acceptor_of(const struct step *s) {

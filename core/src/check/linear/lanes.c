@@ -30,7 +30,7 @@ struct lanes {
     const struct linear_options *options;
     struct lane_found { /* by part */
         uint32_t states, order_count;
-    } * found;
+    } *found;
     uint32_t *orders; /* each at the place of its part's numbers */
     int64_t until;
     uint32_t count;

@@ -175,7 +175,7 @@ static enum anomaly cycle_name(const struct step *steps, size_t count, bool by_s
         adjacent = adjacent || (misses && steps[(i + 1) % count].relation & BLIND_TIMED);
     }
     /* An order of versions that a session shows holds only from snapshot isolation on, like one that a read shows. */
-    if (by_session && all & (LATE_WRITE | LATE_MISS)) 
+    if (by_session && all & (LATE_WRITE | LATE_MISS))
         all = (uint16_t)((all & ~(unsigned)(LATE_WRITE | LATE_MISS)) | SEEN_WRITE | SESSION);
     int kind = adjacent ? 4 : blind > 1 ? 3 : blind || all & SEEN_WRITE ? 2 : all & WRITE_READ ? 1 : 0;
     int order = all & (REAL_TIME | LATE_WRITE | LATE_MISS) ? 2 : all & SESSION ? 1 : 0;

@@ -105,7 +105,7 @@ static void saved_program_print_command(const char *name, const json_t *command,
 
 void saved_program_print_commands(json_t *program, struct buffer *out) {
     static const char *const commands[] = {"setup",  "command", "ready", "init", "leader",
-                                         "client", "test",    "check", NULL};
+                                           "client", "test",    "check", NULL};
     const char *name = NULL;
     json_t *part = NULL;
     for (const char *const *field = commands; *field; field++)

@@ -123,8 +123,7 @@ json_t *server_origin(const json_t *saved) {
 
 /* In TOML, a line at the end of a file belongs to the last table. Returns a remark on such a command, or NULL. */
 static const char *stray_command(const json_t *value, const json_t *part) {
-#define STRAY(name) \
-    { name, "'" name "' is a variable of [environment], so it does not run: write it above that table" }
+#define STRAY(name) {name, "'" name "' is a variable of [environment], so it does not run: write it above that table"}
     static const char *const commands[][2] = {STRAY("command"), STRAY("check"), STRAY("test"),  STRAY("client"),
                                               STRAY("setup"),   STRAY("init"),  STRAY("ready"), STRAY("leader")};
 #undef STRAY

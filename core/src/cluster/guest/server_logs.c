@@ -20,7 +20,7 @@ struct fault_lines {
     struct fault_line {
         double time;
         char *text;
-    } * all;
+    } *all;
     size_t count, capacity;
 };
 

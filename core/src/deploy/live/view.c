@@ -17,7 +17,7 @@ struct field {
 };
 
 #define FIELD(name, member, kind) \
-    { name, offsetof(struct node_view, member), sizeof((struct node_view *)0)->member, kind }
+    {name, offsetof(struct node_view, member), sizeof((struct node_view *)0)->member, kind}
 
 static const struct field fields[] = {
     FIELD("node", node, NUMBER),

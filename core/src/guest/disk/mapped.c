@@ -25,7 +25,7 @@ struct shadow {
     struct shadow_block {
         int64_t start;
         uint8_t *bytes;
-    } * blocks;
+    } *blocks;
     size_t count, capacity;
     struct lookup by_start;
     bool changed;       /* since the last period */

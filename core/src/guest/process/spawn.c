@@ -125,9 +125,9 @@ void spawned_kill(struct spawned *s) {
 }
 
 void spawned_ended(int status, struct error *e) {
-    static const char *const names[] = {
-        [SIGILL] = " (SIGILL)",   [SIGABRT] = " (SIGABRT)", [SIGBUS] = " (SIGBUS)",   [SIGFPE] = " (SIGFPE)",
-        [SIGKILL] = " (SIGKILL)", [SIGSEGV] = " (SIGSEGV)", [SIGALRM] = " (SIGALRM)", [SIGTERM] = " (SIGTERM)"};
+    static const char *const names[] = {[SIGILL] = " (SIGILL)",   [SIGABRT] = " (SIGABRT)", [SIGBUS] = " (SIGBUS)",
+                                        [SIGFPE] = " (SIGFPE)",   [SIGKILL] = " (SIGKILL)", [SIGSEGV] = " (SIGSEGV)",
+                                        [SIGALRM] = " (SIGALRM)", [SIGTERM] = " (SIGTERM)"};
     int number = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
     const char *name = number < (int)(sizeof names / sizeof *names) && names[number] ? names[number] : "";
     if (number)

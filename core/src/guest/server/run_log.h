@@ -31,7 +31,7 @@ struct run_log {
         uint32_t start, size; /* in `text` */
         uint16_t host;
         const char *task; /* the command that the host ran in place of a client, or NULL */
-    } * lines;
+    } *lines;
     size_t count, capacity;
     struct buffer text;
     int file;  /* merged.log, which is written at the end. -1: there is no such file */

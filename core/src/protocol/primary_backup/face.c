@@ -62,8 +62,9 @@ const struct protocol_face primary_face = {
     .leader = "primary",
     .candidate = "wants to take over",
     .term = "epoch",
-    .role_names =
-        {[QRT_ROLE_FOLLOWER] = "backup", [QRT_ROLE_PRE_CANDIDATE] = "asking", [QRT_ROLE_RECOVERING] = "silent"},
+    .role_names = {[QRT_ROLE_FOLLOWER] = "backup",
+                   [QRT_ROLE_PRE_CANDIDATE] = "asking",
+                   [QRT_ROLE_RECOVERING] = "silent"},
     .dataless = "witness",
     .timers = {[PRIMARY_TIMER_ELECTION] = "failover timeout check",
                [PRIMARY_TIMER_HEARTBEAT] = "next heartbeat",

@@ -13,7 +13,7 @@ struct deadlines { /* zeroed at first */
     struct deadline {
         double seconds;
         bool runs;
-    } * of; /* by timer; the owner copies and frees it */
+    } *of; /* by timer; the owner copies and frees it */
     size_t count, capacity;
     double reached; /* the latest deadline of a timer that has fired */
 };

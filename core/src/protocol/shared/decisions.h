@@ -31,12 +31,16 @@ struct decisions { /* the first member of each protocol's state */
 
 /* The row of that option, for an options struct with `int64_t instances`. It may change on existing data, because each
  * instance is safe by itself. */
-#define DECISIONS_OPTION(options)                                                                                      \
-    {                                                                                                                  \
-        "instances", OPTION_INTEGER, offsetof(options, instances), 0, INSTANCES_MAX, "0", NULL,                        \
-            "number of values to decide; later proposals are answered with the last; 1: as in textbooks; 0: no limit", \
-            .change = OPTION_MAY_CHANGE                                                                                \
-    }
+#define DECISIONS_OPTION(options)                                                                               \
+    {"instances",                                                                                               \
+     OPTION_INTEGER,                                                                                            \
+     offsetof(options, instances),                                                                              \
+     0,                                                                                                         \
+     INSTANCES_MAX,                                                                                             \
+     "0",                                                                                                       \
+     NULL,                                                                                                      \
+     "number of values to decide; later proposals are answered with the last; 1: as in textbooks; 0: no limit", \
+     .change = OPTION_MAY_CHANGE}
 
 void *decisions_create(const struct protocol_config *config, size_t size, int64_t waiting_most, int64_t limit);
 void decisions_destroy(void *state);

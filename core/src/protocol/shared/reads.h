@@ -10,7 +10,7 @@
 struct reads {
     struct waiting_read {
         uint64_t token, round, index;
-    } * waiting;
+    } *waiting;
     size_t count, capacity;
 };
 

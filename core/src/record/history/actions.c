@@ -60,7 +60,7 @@ static void print_single(struct buffer *out, const char *function, const struct 
     buffer_printf(out, "%s[:%s ", out->size ? " " : "[", function);
     op->flags &HISTORY_KEY ? buffer_append(out, op->key.data, op->key.size) : history_print_text(out, op->key);
     buffer_append(out, " ", 1);
-    op->flags &flag &&value.data ? buffer_append(out, value.data, value.size) : history_print_text(out, value);
+    op->flags & flag && value.data ? buffer_append(out, value.data, value.size) : history_print_text(out, value);
     buffer_append(out, "]", 1);
 }
 

@@ -50,7 +50,7 @@ void answers_settle(struct events *s) {
         if (!(op->flags & HISTORY_BLIND) || !op->result.size) continue;
         if (cell_truth(&(struct edn_form){EDN_ATOM, op->result}) == TRUTH_FALSE) op->status = QRT_ENOTFOUND;
         op->result = (struct bytes){0};
-        op->flags &= (uint16_t) ~(HISTORY_BLIND | HISTORY_RESULT);
+        op->flags &= (uint16_t)~(HISTORY_BLIND | HISTORY_RESULT);
     }
 }
 

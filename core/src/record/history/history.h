@@ -161,7 +161,7 @@ struct history {
     /* Of a run: waiting_ns at the end of an operation, if a client has waited since the end before. */
     struct history_wait {
         int64_t ended_ns, waiting_ns;
-    } * waits;
+    } *waits;
     size_t wait_count, wait_capacity;
     struct history_dropped dropped;
     /* Of a run: the highest log index that a client was told, and whether a client has waited for a change. */

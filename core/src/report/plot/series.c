@@ -14,9 +14,9 @@
 enum { STEPS_MIN = 20, STEPS_MAX = 150, PER_STEP = 25, COLUMNS = PLOT_PIXELS / 2, ROWS = 100 };
 enum { PERCENTILE_MIN = 5 }; /* a step with fewer successes has no percentiles */
 
-static const char *const ending_colours[ENDING_PENDING] = {
-    [ENDING_OK] = "hue1",        [ENDING_ABORTED] = "hue4", [ENDING_REFUSED] = "hue5",
-    [ENDING_TIMED_OUT] = "hue6", [ENDING_FAILED] = "bad",   [ENDING_UNKNOWN] = "lead"};
+static const char *const ending_colours[ENDING_PENDING] = {[ENDING_OK] = "hue1",      [ENDING_ABORTED] = "hue4",
+                                                           [ENDING_REFUSED] = "hue5", [ENDING_TIMED_OUT] = "hue6",
+                                                           [ENDING_FAILED] = "bad",   [ENDING_UNKNOWN] = "lead"};
 
 /* Without times, the parsers use positions as times, or leave the times out. */
 bool series_untimed(const struct history *h) {
@@ -124,7 +124,7 @@ static void throughput_add(json_t *plot, const struct history *h, const struct a
 
 /* The axis is logarithmic, so a latency of 0 is drawn at its lower end. */
 static json_t *points_value(const struct history *h, const struct axis *a, double low, double high) {
-    bool(*taken)[COLUMNS][ROWS] = mem_zero(ENDINGS, sizeof *taken);
+    bool (*taken)[COLUMNS][ROWS] = mem_zero(ENDINGS, sizeof *taken);
     double base = real_log(low), rows = ROWS / (real_log(high) - base);
     json_t *all = json_object();
     for (size_t i = 0; i < h->count; i++) {

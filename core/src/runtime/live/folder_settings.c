@@ -296,9 +296,9 @@ static qrt_status check_options(const struct live *l, const struct fixed_options
     list_own(l, &is);
     const char *machine = fixed_options_own(&is), *before = fixed_options_own(was);
     if (machine && before && (machine_succeeds(machine, before) || machine_succeeds(before, machine)))
-        return refuse(l, FIXED_OPTION_MACHINE, before, machine,
-                      "only standalone nodes call `migrate`; use the old `version`, and convert the data with a command",
-                      e);
+        return refuse(
+            l, FIXED_OPTION_MACHINE, before, machine,
+            "only standalone nodes call `migrate`; use the old `version`, and convert the data with a command", e);
     const struct fixed_option *now = fixed_options_differ(&is, was, &old);
     for (; now && may_weaken(l, old, now); now = fixed_options_differ(&is, was, &old)) {
         if (!quorum_has_all(l))

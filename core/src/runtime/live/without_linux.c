@@ -22,8 +22,7 @@ qrt_status folder_settings_save(const struct live *l, struct error *e) {
     return error_no_live(e);
 }
 
-void folder_settings_stamp(const struct live *l) {
-}
+void folder_settings_stamp(const struct live *l) {}
 
 qrt_status folder_settings_enter(const struct live *l, uint16_t node, struct error *e) {
     return error_no_live(e);

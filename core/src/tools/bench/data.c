@@ -28,7 +28,7 @@ static uint64_t *keys_new(void) {
 static qrt_status fill_ring(struct ring *r, uint32_t nodes, struct error *e) {
     struct ring_options options = {0};
     option_defaults(&ring_option_table, &options);
-    char(*names)[16] = mem_alloc(nodes * sizeof *names);
+    char (*names)[16] = mem_alloc(nodes * sizeof *names);
     struct ring_member *members = mem_zero(nodes, sizeof *members);
     for (uint32_t i = 0; i < nodes; i++) {
         snprintf(names[i], sizeof names[i], "node-%u", i);

@@ -12,7 +12,7 @@ struct loop_message { /* 64 bytes */
 
 int64_t bench_bare_loop(uint32_t pending, uint64_t events) {
     struct heap h;
-    uint8_t(*frames)[64] = mem_zero(pending, 64);
+    uint8_t (*frames)[64] = mem_zero(pending, 64);
     uint64_t key = random_keyed(1, RANDOM_BENCH, 0), draws = 0;
     heap_init(&h);
     for (uint32_t i = 0; i < pending; i++)

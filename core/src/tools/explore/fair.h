@@ -33,7 +33,7 @@ struct fair {
     struct backlog { /* the states whose steps are not tried yet */
         struct words queue;
         size_t head;
-    } * backlogs;
+    } *backlogs;
     size_t backlog_count, backlog_capacity, backlog_least;
     struct words late; /* a queue of the states that were met after too many timeouts */
     struct words now, to, normal;

@@ -79,7 +79,7 @@ struct input_logs {
     struct trial *trials;
     struct check {
         uint32_t log, trial;
-    } * checks; /* what invariant 2 still asks for */
+    } *checks; /* what invariant 2 still asks for */
     size_t state_count, state_capacity, log_count, log_capacity, trial_count, trial_capacity, check_count,
         check_capacity;
     struct lookup states_by, trials_by;

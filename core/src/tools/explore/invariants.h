@@ -31,11 +31,11 @@ struct invariants {
         bool counts;           /* a verdict or a `sometimes` rests on this state */
         uint64_t others_shown; /* how many other orders it had when invariants_need_order last saw it */
         uint64_t asked, unmet; /* claims */
-    } * judged;                /* in the order of the search */
+    } *judged;                 /* in the order of the search */
     struct judged_step {
         struct combination before;
         uint32_t after; /* the state that replaces one of them, + 1 */
-    } * steps;
+    } *steps;
     size_t count, capacity, step_count, step_capacity;
     struct lookup judged_by, steps_by;
     uint64_t evidence[CLAIMS_MAX]; /* how often each was asked; of a CLAIM_WHEN: how often it was true */

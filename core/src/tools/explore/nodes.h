@@ -118,7 +118,7 @@ struct nodes {
     struct cut { /* a crash before a note that checkers read, as in struct input */
         uint16_t effects;
         uint8_t crash;
-    } * cuts;
+    } *cuts;
     size_t place_count, place_capacity, parcel_count, parcel_capacity, reaction_count, reaction_capacity, sent_count,
         sent_capacity, event_count, event_capacity, cut_count, cut_capacity;
     size_t begun, begun_sent; /* how many of `events` and `sent` come from the first starts of a built-in protocol */

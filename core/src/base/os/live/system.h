@@ -21,7 +21,7 @@ void signals_release(const os_signals *before);
 typedef int os_socket;
 typedef sigset_t os_signals;
 #endif
-#define OS_NO_SOCKET ((os_socket)-1)
+#define OS_NO_SOCKET ((os_socket) - 1)
 
 /* Each cluster calls these once. Between them, sockets work, and timers have a resolution of 1 ms or better. */
 void os_live_begin(void);
