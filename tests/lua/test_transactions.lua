@@ -1,5 +1,4 @@
 -- Two-phase commit from Lua: outcomes, votes, blocking and refusals, with the same texts as in Python.
-local core = require "quorate.core"
 local lu = require "luaunit"
 local q = require "quorate"
 

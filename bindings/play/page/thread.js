@@ -5,7 +5,7 @@ const PORTION = 20e6; /* ns simulated per request */
 /* How far a request simulates from t. A kernel is slower to reach than a worker, and its timers may be long. */
 const ahead = (t, most = 30) => (steers ? {until: t + 60e9, most} : {until: t + PORTION});
 
-let carry; /* carriers.js */
+let carry = null; /* carriers.js */
 let asked = Promise.resolve();
 /* Requests go one at a time. */
 function simulator(ask, given = {}) {

@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "base/check.h"
+
 bool waitlist_admits(struct waitlist *l, int64_t at, int64_t until, int64_t now) {
     if (now < at && at <= until) until = at - 1;
     if (!l->seen++ || until < l->until) l->until = until;

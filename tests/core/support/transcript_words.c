@@ -235,7 +235,7 @@ static void tell_events(struct transcript *t) {
         const qrt_event *e = trace_at(trace, t->shown);
         bool input = kind_in(e->kind, KIND(RECEIVE) | KIND(TIMER) | KIND(PROPOSE));
         bool remarked = input && next < count && remarks[next].events == t->shown + 1 && remarks[next].node == e->node;
-        if (!(t->hidden >> e->kind & 1)) tell_event(t, *e, remarked ? &remarks[next] : NULL);
+        if (!kind_in(e->kind, t->hidden)) tell_event(t, *e, remarked ? &remarks[next] : NULL);
         next += remarked;
     }
     buffer_clear(&t->remarks);

@@ -89,7 +89,8 @@ class SharedWatch(Shared):
         """The variables that have changed, each with its holder."""
         data = set(filter(self.differs, self._data))
         values = self._values()
-        if not data and len(values) == len(self._same) and all(map(operator.is_, values, self._same, strict=False)):
+        is_as_long = len(values) == len(self._same)
+        if not data and is_as_long and all(map(operator.is_, values, self._same, strict=True)):
             return
         for holder, before in self.holders.values():
             now = self.read(holder)
