@@ -46,7 +46,7 @@ def oldest_tools(build: Path) -> Path:
 
 
 def python_of(system: str, build: Path) -> Path:
-    """That system's Python, for its headers and its import library."""
+    """That system's oldest Python that the wheel serves, for its headers and its import library."""
     prefix = build / f"{system}-python"
     if not (prefix / "complete").exists():
         if not shutil.which("micromamba"):
@@ -54,7 +54,7 @@ def python_of(system: str, build: Path) -> Path:
         _tag, platform, granted = OTHERS[system]
         shutil.rmtree(prefix, ignore_errors=True)
         create = ["micromamba", "create", "-y", "-p", prefix, "--platform", platform, "-c", "conda-forge"]
-        run(*create, "python=3.15", *(["--no-deps"] if system == "macos" else []), **granted)
+        run(*create, "python=3.14=*_cp314", *(["--no-deps"] if system == "macos" else []), **granted)
         (prefix / "complete").touch()
     return prefix
 
