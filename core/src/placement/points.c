@@ -177,19 +177,17 @@ void ring_append_points(struct ring *r, uint32_t slot, double total_weight) {
     CHECK(false); /* every dialect has its points */
 }
 
+/* The hash of a key in the dialects that do not use XXH3. */
+static uint64_t foreign_hash(const struct ring *r, struct bytes key) {
+    if (ring_is_ketama(r->options.dialect)) return ketama_hash(r, key);
+    if (r->options.dialect == RING_NGINX) return (uint64_t)crc_add_text(0, key) << 32;
+    uint8_t digest[MD5_DIGEST_SIZE];
+    md5_of(key.data, key.size, digest);
+    return digest_head(digest);
+}
+
 uint64_t ring_hash_text(const struct ring *r, struct bytes key) {
-    uint64_t hash;
-    if (ring_is_xxh3(r->options.dialect)) {
-        hash = hash_bytes(key.data, key.size, 0);
-    } else if (ring_is_ketama(r->options.dialect)) {
-        hash = ketama_hash(r, key);
-    } else if (r->options.dialect == RING_NGINX) {
-        hash = (uint64_t)crc_add_text(0, key) << 32;
-    } else {
-        uint8_t digest[MD5_DIGEST_SIZE];
-        md5_of(key.data, key.size, digest);
-        hash = digest_head(digest);
-    }
+    uint64_t hash = ring_is_xxh3(r->options.dialect) ? hash_bytes(key.data, key.size, 0) : foreign_hash(r, key);
     return hash & precision_mask(r);
 }
 
@@ -197,5 +195,5 @@ uint64_t ring_hash_number(const struct ring *r, uint64_t key) {
     if (ring_is_xxh3(r->options.dialect)) return hash_bytes(&key, sizeof key, 0) & precision_mask(r);
     char text[24];
     int length = snprintf(text, sizeof text, "%llu", (unsigned long long)key);
-    return ring_hash_text(r, bytes_of(text, (size_t)length));
+    return foreign_hash(r, bytes_of(text, (size_t)length)) & precision_mask(r);
 }
