@@ -57,7 +57,8 @@ if(QUORATE_WERROR OR NOT for_wheel) # pip shows no warnings, and looking for the
   target_compile_options(quorate_warnings INTERFACE -Wall -Wextra -Wconversion -Wshadow -Wswitch-enum -Wno-missing-field-initializers)
 endif()
 if(CMAKE_C_COMPILER_ID MATCHES Clang) # in C, the constants of an enum are plain numbers
-  target_compile_options(quorate_warnings INTERFACE -Wno-enum-float-conversion -Wno-enum-enum-conversion)
+  target_compile_options(quorate_warnings INTERFACE -Wno-enum-float-conversion -Wno-enum-enum-conversion
+                                                    -Wno-enum-compare-conditional)
 endif()
 if(QUORATE_WERROR)
   target_compile_options(quorate_warnings INTERFACE -Werror)
