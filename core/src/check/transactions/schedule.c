@@ -30,7 +30,7 @@ struct point {
     uint32_t place; /* in `placed`; UNPLACED; or PURSUED: it is on the path */
 };
 
-struct wait {
+struct awaiting {
     uint32_t event, awaited, next;
 };
 
@@ -72,7 +72,7 @@ struct schedule {
     int64_t work;
     struct point *points;
     size_t point_count, point_capacity;
-    struct wait *waits;
+    struct awaiting *waits;
     size_t wait_count, wait_capacity, fixed; /* fixed: how many are no choices */
     struct choice *choices;
     size_t choice_capacity;
@@ -122,7 +122,7 @@ static uint32_t event_new(struct schedule *s) {
 /* An event pursues its newest wait first. */
 static void wait_add(struct schedule *s, uint32_t event, uint32_t awaited) {
     s->waits = mem_grow(s->waits, &s->wait_capacity, s->wait_count + 1, sizeof *s->waits);
-    s->waits[s->wait_count] = (struct wait){event, awaited, s->points[event].waits};
+    s->waits[s->wait_count] = (struct awaiting){event, awaited, s->points[event].waits};
     s->points[event].waits = (uint32_t)s->wait_count++;
     s->work--;
 }
@@ -286,7 +286,7 @@ static uint32_t rival_awaited(struct schedule *s, struct pursuit *p) {
 /* NONE: the event may be placed. */
 static uint32_t next_awaited(struct schedule *s, struct pursuit *p) {
     while ((p->wait = p->next) != NONE) {
-        const struct wait *w = &s->waits[p->wait];
+        const struct awaiting *w = &s->waits[p->wait];
         p->next = w->next;
         s->work--;
         if (!is_placed(s, w->awaited)) return w->awaited;
@@ -351,7 +351,7 @@ static bool guess_reverse(struct schedule *s) {
     if (!s->conflict.count) return false;
     uint32_t last = s->conflict.all[--s->conflict.count];
     while (choice_count(s) > last) {
-        const struct wait *w = &s->waits[--s->wait_count];
+        const struct awaiting *w = &s->waits[--s->wait_count];
         s->points[w->event].waits = w->next;
     }
     s->reasons.count = s->choices[last].first;
