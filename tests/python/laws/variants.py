@@ -85,7 +85,8 @@ def lua_call(call):
 def printed_by_lua(lines):
     program = "\n".join([f"local _ENV = dofile [[{Path(__file__).with_name('prelude.lua')}]]", *lines])
     environment = os.environ | lua_environment()
-    done = subprocess.run(["lua5.4", "-"], input=program, env=environment, capture_output=True, text=True)
+    command = ["lua5.4", "-"]
+    done = subprocess.run(command, input=program, env=environment, capture_output=True, encoding="utf-8")
     need(not done.returncode, "the script stops", done.stderr)
     return done.stdout.splitlines()
 

@@ -12,7 +12,7 @@ def run_lua(program: str) -> subprocess.CompletedProcess[str]:
     """Runs a program that must succeed. Skips the test if there is no Lua."""
     paths = lua_environment()
     run = subprocess.run(
-        ["lua5.4", "-"], input=program, env=os.environ | paths, capture_output=True, text=True
+        ["lua5.4", "-"], input=program, env=os.environ | paths, capture_output=True, encoding="utf-8"
     )
     assert run.returncode == 0, run.stderr
     return run
