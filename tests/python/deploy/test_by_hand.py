@@ -599,6 +599,7 @@ def test_a_full_disk_refuses_and_votes(hand: ByHand, small: Path) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+@pytest.mark.linux("it mounts a disk")
 def test_a_follower_waits_for_room_for_a_snapshot(tmp_path: Path, small: Path, protocol: str) -> None:
     """n3 lags, and has room for its log but not for the snapshot, also after a stop and after kill -9."""
     captured = tmp_path / "captured"
