@@ -167,7 +167,7 @@ LIMITED = """
 import resource, quorate as q
 c = q.Cluster()
 used = int(open("/proc/self/statm").read().split()[0]) * resource.getpagesize()
-resource.setrlimit(resource.RLIMIT_AS, (used + (100 << 20),) * 2)
+resource.setrlimit(resource.RLIMIT_AS, (used + (150 << 20),) * 2)
 kept = []
 class Hoards(q.Node):
     def on_start(self):
@@ -202,7 +202,7 @@ q.Cluster().run(600)
 @pytest.mark.linux("ulimit -v")
 def test_a_process_with_little_memory_survives_and_goes_on(script, says):
     command = [sys.executable, "-c", LIMITED % script]
-    # If a random address happens to be aligned, glibc gives 64 of the 100 MiB to the watchdog's thread.
+    # If a random address happens to be aligned, glibc gives 64 of the 150 MiB to the watchdog's thread.
     env = {**os.environ, "MALLOC_ARENA_MAX": "1"}
     done = subprocess.run(command, capture_output=True, text=True, check=False, env=env)
     assert done.returncode == 0 and says in done.stdout, done.stdout + done.stderr

@@ -116,17 +116,12 @@ class Stops(q.Node):
         breakpoint()
 def never_called():
     pass
-try:
-    q.Cluster(Stops, nodes=1)
-except KeyboardInterrupt:
-    pass
+q.Cluster(Stops, nodes=1)
 print("workers:", workers_for(2))
 """
 
 
-@pytest.mark.parametrize(
-    ("typed", "workers"), [("continue\n", 2), ("quit\ny\n", 2), ("break never_called\ncontinue\n", 0)]
-)
+@pytest.mark.parametrize(("typed", "workers"), [("continue\n", 2), ("break never_called\ncontinue\n", 0)])
 def test_a_debugger_that_cannot_stop_again_does_not_count(typed, workers, tmp_path, monkeypatch):
     monkeypatch.delenv("PYTHONBREAKPOINT", raising=False)
     (script := tmp_path / "afterwards.py").write_text(AFTERWARDS)

@@ -2,7 +2,6 @@
 
 import collections
 import decimal
-import itertools
 import json
 import os
 import pathlib
@@ -170,7 +169,7 @@ def same_state(machine):
 @pytest.mark.filterwarnings("ignore:turns")  # the nodes share it on purpose, to differ
 def test_same_state_sees_the_order_of_a_dict_but_not_of_a_set():
     def machine(kind):
-        turns = itertools.cycle([(0, 8), (8, 0)])
+        turns = iter([(0, 8), (8, 0)] * 1000)
 
         class Orders(q.StateMachine):
             def __init__(self):
