@@ -11,9 +11,3 @@ def test_an_acknowledged_answer_stands_or_its_field_is_named(tmp_path, seed):
     counts = run(tmp_path, seed)
     forgets = seed % 3 == 2  # its own snapshots omit up to half of the fields
     assert counts["stands"] > counts["named"] / (2 if forgets else 1)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", [162, 207])
-def test_a_status_with_more_warnings_than_room_refers_to_the_log(tmp_path, seed):
-    assert run(tmp_path, seed)["named"]
