@@ -65,6 +65,21 @@ def prepare(app: Sphinx, page: str, source: list[str]) -> None:
     source[0] = text
 
 
+# On a protocol's page, the link of `quorate play PROTOCOL` opens a run in which something happens.
+PREPARED = {
+    "raft": "touch=crash~3@200",
+    "multi-paxos": "nodes=3&touch=cut~2@250",
+    "paxos": "nodes=3&touch=propose~1~~~~a@10,propose~3~~~~b@10",
+    "floodset": "nodes=4&touch=propose~1~~~~a@10,propose~2~~~~b@10,cut~1@10",
+    "benor": "nodes=4&seed=9&touch=propose~1~~~~0@10,propose~2~~~~1@10",
+    "bully": "touch=crash~5@10,elect~2@20",
+    "primary-backup": "touch=crash~3@200",
+    "chain-replication": "nodes=4&touch=crash~2@50,propose~1~~~~x@60",
+    "2pc": "nodes=3&touch=transact~1@10,crash~1@15",
+    "3pc": "nodes=3&touch=transact~1@10,crash~1@15",
+}
+
+
 def link_runs(app: Sphinx, tree: nodes.document, page: str) -> None:
     """A command `quorate play ..` in a sentence becomes a link: the page in the site opens the same run."""
     for file in app.config.html_extra_path:
@@ -73,6 +88,8 @@ def link_runs(app: Sphinx, tree: nodes.document, page: str) -> None:
             if command.startswith("quorate play"):
                 run = command.removeprefix("quorate play").replace("--touches", "--touch")
                 run = re.sub(r" --(\w+) ", r"&\1=", run).replace(" ", "protocol=")
+                if "protocols/" in page and (prepared := PREPARED.get(run.removeprefix("protocol="))):
+                    run += f"&{prepared}"
                 address = f"{'../' * page.count('/')}{Path(file).name}#{run}"
                 code.replace_self(nodes.reference("", "", code.deepcopy(), refuri=address))
 

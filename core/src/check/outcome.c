@@ -93,6 +93,12 @@ static const char *attributes_needed(const char *judged_by) {
     return text_lists(judged_by, "atomic-commit") ? "`status` to a map" : NULL;
 }
 
+static bool has_caveat(const struct outcome *o, enum caveat_kind kind) {
+    for (size_t i = 0; i < json_array_size(o->caveats); i++)
+        if (!strcmp(text_at(json_array_get(o->caveats, i), "kind"), CAVEAT_ROWS[kind].name)) return true;
+    return false;
+}
+
 void outcome_properties(struct outcome *o, const struct verdicts *v) {
     const char *needed = attributes_needed(o->derived_for);
     bool has_others = false, checked = false, progressed = false, decisions = false;
@@ -117,6 +123,8 @@ void outcome_properties(struct outcome *o, const struct verdicts *v) {
         outcome_caveat(o, CAVEAT_NO_PROPERTY,
                        "no property was checked\n  name a checker in `judged_by`, or declare `invariants`; a cluster "
                        "also needs `check` on");
+    else if (decisions && has_caveat(o, CAVEAT_BLOCKED)) /* which says why */
+        outcome_caveat(o, CAVEAT_NOTHING_CHECKED, "there were no decisions to check");
     else if (has_others)
         outcome_caveat(
             o, CAVEAT_NOTHING_CHECKED, "%s\n  %s%s%s",

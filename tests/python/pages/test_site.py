@@ -136,22 +136,21 @@ def test_prepared_runs() -> None:
         pytest.skip("the website was built without the page of `quorate play`")
     shows = {
         "raft": "n2 leads term 2",
-        "multi-paxos": "n3 leads term 3",
+        "multi-paxos": "n3 leads ballot 3",
         "paxos": 'n1 decides "b"',
         "floodset": 'n1 decides "a"',
         "benor": 'n1 decides "1"',
-        "elections": "n4 leads term 8",
-        "primary-backup": "n2 leads term 2",
+        "elections": "n4 leads epoch 8",
+        "primary-backup": "n2 leads epoch 2",
         "chain-replication": "n4 removes n2",
         "two-phase-commit": "n3 blocked",
         "three-phase-commit": "n3 decides: abort",
     }
-    browser = Browser()
-    browser.open(PLAY)
-    for name, event in shows.items():
-        links = PAGES[SITE / f"docs/protocols/{name}.html"].links
-        [run] = [link for link in links if link.startswith("../../play.html#protocol=")]
-        browser.run(f"startFrom({urlsplit(run).fragment!r}).then(() => go(40))")
-        assert event in browser.run("state.run.events.map(e => `n${e.node} ${e.says}`)"), name
-        assert browser.run("state.word") == "", name
-    browser.close()
+    with closing(Browser()) as browser:
+        browser.open(PLAY)
+        for name, event in shows.items():
+            links = PAGES[SITE / f"docs/protocols/{name}.html"].links
+            [run] = [link for link in links if link.startswith("../../play.html#protocol=")]
+            browser.run(f"startFrom({urlsplit(run).fragment!r}).then(() => go(40))")
+            assert event in browser.run("state.run.events.map(e => `n${e.node} ${e.says}`)"), name
+            assert browser.run("state.word") == "", name

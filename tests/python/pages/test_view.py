@@ -208,7 +208,8 @@ def test_safe_but_blocked(browser: Browser, tmp_path: Path) -> None:
         c.crash(1, effect=6)
         done = c.transaction({2: "debit 5", 3: "credit 5"}, coordinator=1, timeout=2)
         assert set(done.blocked) == {2, 3}
-        assert verdict(c).startswith("safe, but blocked: n2 and n3 for 1.7 s")
+        assert re.match(r"unknown: .*; blocked: n2 and n3 for 1\.7 s", verdict(c))
+        assert "propose a value" not in str(c.check())
         c.restart(1)
         c.run(1)
         assert "ok" in verdict(c)
@@ -224,7 +225,7 @@ def test_safe_but_blocked(browser: Browser, tmp_path: Path) -> None:
         c.crash(2)
         c.propose_later("green", node=3)
         c.run(2)
-        assert re.match(r"safe, but no decision for [12]\.\d s", verdict(c))
+        assert re.match(r"unknown: .*; no decision for [12]\.\d s", verdict(c))
 
 
 @pytest.mark.slow

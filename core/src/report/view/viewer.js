@@ -199,7 +199,7 @@ function view(element, model, from, back) {
     const outside = run.total - run.count;
     const {headline = run.holds ? 'ok' : 'not judged', colour = run.holds ? 'ok' : 'unknown'} = run;
     const stuck = run.ok && run.standstill, good = colour === 'ok' && !stuck;
-    const says = good ? '✓ ok' : stuck ? `safe, but ${stuck}` : headline;
+    const says = good ? '✓ ok' : stuck ? `safe, but ${stuck}` : [headline, colour === 'unknown' && run.standstill].filter(Boolean).join('; ');
     return html('header', {class: colour === 'violated' ? 'bad' : good ? 'good' : 'stuck'},
       html('h1', {}, html('bdi', {}, run.run), html('small', {}, ` trace ${run.hash}`), back && [' ', html('button', {onclick: back}, 'Back to the run')]),
       violated.map(p => html('p', {class: 'verdict'}, html('b', {}, '✗ ' + p.name), ' ', html('bdi', {}, p.text),
