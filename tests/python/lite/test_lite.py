@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import hashlib
-import io
 import json
 import os
 import re
 import runpy
+import subprocess
+import sys
 from base64 import b64decode
-from contextlib import closing, redirect_stdout
+from contextlib import closing
 from pathlib import Path
 from textwrap import dedent
 from zipfile import ZipFile
@@ -101,9 +102,8 @@ def imports(lesson: str) -> set[str]:
 
 
 def on_linux(source: str) -> str:
-    with redirect_stdout(io.StringIO()) as printed:
-        exec(CLASSES + dedent(source), {"__name__": "cell"})
-    return printed.getvalue()
+    """As in a notebook, the classes are those of a __main__ without a file."""
+    return subprocess.check_output([sys.executable, "-c", CLASSES + dedent(source)], text=True)
 
 
 @pytest.fixture(scope="module")
