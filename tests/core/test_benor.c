@@ -252,7 +252,7 @@ static void test_benor_clones_are_independent(void **unused) {
 /* Default seeds never disagree, and go on when the faults end. */
 static void test_benor_campaign_is_clean(void **unused) {
     (void)unused;
-    struct draw_request request = {protocol_find("benor"), 0, "", NULL, 10000, false, false};
+    struct draw_request request = {protocol_find("benor"), 0, "", NULL, 10000};
     for (uint64_t seed = 1; seed <= CAMPAIGNS_SEEDS(100); seed++) {
         struct run_spec spec;
         struct error e = {0};

@@ -18,7 +18,7 @@
 #define SEEDS 200
 
 static struct runner *run_of(const char *protocol, const char *bug, uint64_t seed, bool keep) {
-    struct draw_request request = {protocol_find(protocol), 0, bug, NULL, 10000, false, false};
+    struct draw_request request = {protocol_find(protocol), 0, bug, NULL, 10000};
     struct run_spec spec;
     struct error e = {0};
     spec_draw(&spec, &request, seed);

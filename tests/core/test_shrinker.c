@@ -26,7 +26,7 @@ static struct runner *run_of(struct run_spec *spec) {
 
 /* Runs the first failing seed of a mistake. The caller frees it. */
 static struct runner *failing_run(const char *bug, uint64_t *seed) {
-    struct draw_request request = {protocol_find("raft"), 0, bug, NULL, 10000, false, false};
+    struct draw_request request = {protocol_find("raft"), 0, bug, NULL, 10000};
     for (*seed = 1; *seed <= 40; ++*seed) {
         struct run_spec spec;
         spec_draw(&spec, &request, *seed);
@@ -159,7 +159,7 @@ static void test_shrinker_keeps_the_harm(void **state) {
                                            {"2pc", "refuse-after-yes", "atomicity"},
                                            {"primary-backup", "unclean-switch-over", "no-acknowledged-write-lost"}};
     for (size_t i = 0; i < sizeof known / sizeof *known; i += SIZED(3, 1)) {
-        struct draw_request request = {protocol_find(known[i][0]), 0, known[i][1], NULL, 10000, false, false};
+        struct draw_request request = {protocol_find(known[i][0]), 0, known[i][1], NULL, 10000};
         for (uint64_t seed = 1, found = 0; found < (LONG_FORM ? 2u : 1u); seed++) {
             struct run_spec spec;
             spec_draw(&spec, &request, seed);
@@ -185,7 +185,7 @@ static void test_shrinker_keeps_the_harm(void **state) {
 
 static void test_shrinker_refuses_a_run_that_does_not_fail(void **state) {
     (void)state;
-    struct draw_request request = {protocol_find("raft"), 3, "", NULL, 3000, false, false};
+    struct draw_request request = {protocol_find("raft"), 3, "", NULL, 3000};
     struct run_spec spec;
     struct error e = {0};
     spec_draw(&spec, &request, 1);
