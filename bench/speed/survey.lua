@@ -137,8 +137,24 @@ local function models(count)
    row("read a table" .. of, function() assert(q.history.parse(text)) end, count)
 end
 
+local function textbook(count)
+   local classes = require "quorate.textbook"
+   row(("textbook.Raft, each of %d proposals"):format(count), anew({ protocol = classes.Raft }, function(c)
+      for i = 1, count do
+         assert(c:propose("v" .. i))
+      end
+   end), count)
+   local commits = anew({ protocol = classes.TwoPhaseCommit }, function(c)
+      for _ = 1, count do
+         assert(c:transaction({ 2, 3 }, { coordinator = 1 }))
+      end
+   end)
+   row(("textbook.TwoPhaseCommit, each of %d transactions"):format(count), commits, count)
+end
+
 for _, case in ipairs {
    { requests, 100, 3000 }, { looks, 3, 100 }, { records, 200, 10000 }, { custom, 100, 5000 }, { models, 100, 10000 },
+   { textbook, 10, 1000 },
 } do
    case[1](case[2])
    case[1](case[3])

@@ -390,6 +390,37 @@ def many_runs() -> None:
     row("shrink it", lambda: q.shrink(run))
 
 
+@case(10, 1000)
+def textbook(count: int) -> None:
+    from quorate import textbook as classes
+
+    def proposals(c: q.Cluster) -> None:
+        for i in range(count):
+            c.propose(f"v{i}")
+
+    def transactions(c: q.Cluster) -> None:
+        for _ in range(count):
+            c.transaction([2, 3], coordinator=1)
+
+    row(f"textbook.Raft, each of {count} proposals", anew(proposals, classes.Raft), per=count)
+    commits = anew(transactions, classes.TwoPhaseCommit)
+    row(f"textbook.TwoPhaseCommit, each of {count} transactions", commits, per=count)
+
+
+@case(10, 1000)
+def statistics(seeds: int) -> None:
+    found = q.sweep("raft", over={"nodes": [3, 5]}, seeds=seeds, time=0.5, measure=["first_leader"])
+    row(f"a sweep's table, of {seeds} seeds", lambda: str(found))
+    row(f"its mean, of {seeds} seeds", lambda: found.mean("first_leader"))
+    row(f"its paired difference, of {seeds} seeds", lambda: str(found.difference("nodes", 5, 3)))
+
+
+@case(1, 100)
+def tuned(seconds: int) -> None:
+    run = anew(lambda c: c.run(seconds), "heartbeat", detector=q.PhiDetector(threshold=4))
+    row(f"a cluster with a tuned detector, each of {seconds} s", run, per=seconds)
+
+
 @case()
 def lua() -> None:
     subprocess.run([sys.executable, "-m", "quorate", "run", Path(__file__).with_suffix(".lua")], check=False)
