@@ -303,9 +303,12 @@ def on_error(_: Any, error: BaseException, trace: Any) -> None:
 
 def _on_step_error(node: int, x: Any, error: BaseException) -> None:
     """As `on_error`, for a step. The node crashes."""
-    own = _nodes[node]
-    lib.qrt_ctx_raise(x, own._scripts.raised("a handler", error))
-    own._x = None
+    own, why = _nodes[node], b"a handler raised an error"
+    try:
+        why = own._scripts.raised("a handler", error)
+    finally:  # also if the error cannot be described, or the run would pass
+        lib.qrt_ctx_raise(x, why)
+        own._x = None
 
 
 def _text(data: bytes) -> str | bytes:
