@@ -69,6 +69,7 @@ QRT_API const char *qrt_cluster_under_way(qrt_cluster *c) {
     k->class->under_way(k->runtime, view_under_way, &u);
     buffer_printf(u.out, "]");
     rerun_free(u.rerun);
+    lookup_free(&u.sends);
     return handle_text(&c->handle, buffer_text(u.out));
 }
 

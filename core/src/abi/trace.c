@@ -186,7 +186,7 @@ void trace_of_capture(qrt_trace *t, const char *folder, const char *bug) {
 QRT_API qrt_status qrt_cluster_trace(qrt_cluster *c, qrt_trace **out) {
     ENTER(c);
     if (!out) return handle_leave(&c->handle, error_set(&c->handle.error, QRT_EINVAL, "out must not be NULL"));
-    static const uint8_t copies[MEMORY_PARTS] = {[MEMORY_TRACE] = 1, [MEMORY_CALLS] = 1};
+    static const uint8_t copies[MEMORY_PARTS] = {[MEMORY_TRACE] = 1};
     if (memory_budget_allows(&c->cluster->budget, copies, "a copy of the trace", &c->handle.error))
         return handle_leave(&c->handle, QRT_ENOMEM);
     const struct trace *events = cluster_trace(c->cluster);

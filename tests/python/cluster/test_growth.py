@@ -435,6 +435,61 @@ def test_the_length_of_a_trace_costs_no_more_when_it_is_long():
     assert cost("3000s") < 3 * cost("10s")
 
 
+@pytest.mark.slow
+def test_the_length_of_a_trace_costs_no_more_after_many_calls():
+    def cost(calls: int) -> float:
+        c = q.Cluster("raft")
+        for i in range(calls):
+            c.propose(f"{i:1000}")
+        return least_cost(lambda: [(c.propose("x"), len(c.trace)) for _ in range(100)])
+
+    assert cost(5000) < 3 * cost(10)
+
+
+def test_snapshots_and_forks_keep_their_own_calls():
+    """They share the log of calls, to which the cluster goes on adding. A page repeats the run from it."""
+
+    def call(c: q.Cluster, number: int) -> None:
+        c.propose(f"{number:{number}}") if number % 3 else c.delay(number / 1e5, for_=0.01)
+
+    c, twin = q.Cluster("raft"), q.Cluster("raft")
+    kept = []
+    for number in range(1, 30):
+        call(c, number)
+        kept.append((c.trace, c.fork()))
+    c.close()
+    for number, (snapshot, fork) in enumerate(kept, 1):
+        call(twin, number)
+        other = twin.fork()
+        for one in fork, other:
+            one.propose("only here")
+        if number % 4 == 0:
+            assert snapshot.html() == twin.trace.html()
+            assert fork.trace.html() == other.trace.html()
+
+
+def with_waiting_messages(count: int, release: str) -> q.Cluster:
+    c = q.Cluster("raft")
+    c.wait_leader()
+    c.duplicate(on="send:append_reply", count=count, release=release)
+    c.run(count / 30)
+    assert sum(m["sent"] is not None and m["arrives"] is None for m in c.under_way()) == count
+    return c
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("release", ["leader", "receive:vote_request"])
+def test_messages_that_wait_for_a_release_do_not_slow_other_events(release):
+    many, few = (with_waiting_messages(count, release) for count in (10_000, 10))
+    assert least_cost(lambda: many.run(20)) < 3 * least_cost(lambda: few.run(20))
+
+
+@pytest.mark.slow
+def test_listing_old_messages_costs_in_proportion_to_their_number():
+    many, few = (with_waiting_messages(count, "leader") for count in (5000, 250))
+    assert least_cost(many.under_way) < 3 * 20 * least_cost(few.under_way)
+
+
 @pytest.mark.parametrize("options", [{}, {"record": "last", "record_last": 1000}])
 def test_snapshots_and_forks_keep_their_own_events(options):
     """They share the list of blocks, to which the cluster goes on adding."""

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "protocol/message.h"
 #include "report/view/scene.h"
 
@@ -69,11 +70,16 @@ void view_tell(const struct trace *t, const struct view_run *run, uint64_t first
     scene_free(&scene);
 }
 
-/* Searches backwards, because the send is recent. */
-static const qrt_event *send_event_of(const struct trace *t, uint64_t id) {
-    for (uint64_t i = t->count, first = trace_first(t); i-- > first;) {
-        const qrt_event *e = trace_at(t, i);
-        if (e->kind == QRT_KIND_SEND && e->link == id) return e;
+/* Searches backwards, because the send is recent, and only once for all messages. */
+static const qrt_event *send_event_of(struct view_under_way *u, uint64_t id) {
+    const struct trace *t = u->trace;
+    for (struct probe p = lookup_probe(&u->sends, hash_fold(0, id)); lookup_next(&p);)
+        if (trace_at(t, t->count - p.place)->link == id) return trace_at(t, t->count - p.place);
+    for (uint64_t kept = t->count - trace_first(t); u->searched < kept;) {
+        const qrt_event *e = trace_at(t, t->count - ++u->searched);
+        if (e->kind != QRT_KIND_SEND) continue;
+        lookup_add(&u->sends, hash_fold(0, e->link), (size_t)u->searched);
+        if (e->link == id) return e;
     }
     return NULL;
 }
@@ -81,7 +87,7 @@ static const qrt_event *send_event_of(const struct trace *t, uint64_t id) {
 void view_under_way(void *under_way, struct bytes frame, uint16_t from, uint16_t to, int64_t arrives) {
     struct view_under_way *u = under_way;
     struct buffer *out = u->out;
-    const qrt_event *sent = send_event_of(u->trace, wire_id(frame.data));
+    const qrt_event *sent = send_event_of(u, wire_id(frame.data));
     rerun_frame(u->rerun, frame);
     buffer_printf(out, "%s{\"from\":%u,\"to\":%u,", out->size > 1 ? ",\n" : "", from, to);
     if (sent)

@@ -19,6 +19,7 @@
 
 #include <jansson.h>
 
+#include "base/lookup.h"
 #include "base/memory.h"
 #include "check/check.h"
 #include "fault/plan.h"
@@ -132,6 +133,8 @@ struct view_under_way {
     const struct trace *trace;
     struct rerun *rerun;
     struct buffer *out;
+    struct lookup sends; /* among the last `searched` events, by their distance from the end; the caller frees it */
+    uint64_t searched;
 };
 void view_under_way(void *under_way, struct bytes frame, uint16_t from, uint16_t to, int64_t arrives);
 

@@ -13,38 +13,71 @@
 
 /* ---- recording ---- */
 
-static void add_plan(struct call_log *c, const struct plan *plan) {
+/* A clone shares the arrays of its original, which goes on appending to them. So shared arrays never move. */
+struct call_sharing {
+    uint32_t references; /* atomic: clones may live on several threads */
+    size_t plan_count;   /* of the log that appends */
+};
+
+static struct call_sharing *sharing_new(size_t plan_count) {
+    return mem_copy(&(struct call_sharing){1, plan_count}, sizeof(struct call_sharing));
+}
+
+static void release_arrays(struct call_log *c) {
+    if (__atomic_sub_fetch(&c->sharing->references, 1, __ATOMIC_ACQ_REL)) return;
+    for (size_t i = 0; i < c->sharing->plan_count; i++) plan_free(&c->plans[i]);
+    free(c->plans);
+    free(c->all);
+    buffer_free(&c->data);
+    free(c->sharing);
+}
+
+static void copy_arrays(struct call_log *c) {
+    struct call_log shared = *c;
+    c->all = mem_copy_array(shared.all, c->count, &c->capacity, sizeof *c->all);
+    c->data = buffer_copy(&shared.data);
+    c->plans = mem_copy_array(shared.plans, c->plan_count, &c->plan_capacity, sizeof *c->plans);
+    for (size_t i = 0; i < c->plan_count; i++) plan_clone(&c->plans[i], &shared.plans[i]);
+    c->sharing = sharing_new(c->plan_count);
+    c->borrowed = false;
+    release_arrays(&shared);
+}
+
+/* For one more call, with `size` bytes and a plan. */
+static void make_room(struct call_log *c, size_t size) {
+    bool full = c->count == c->capacity || c->plan_count == c->plan_capacity || c->data.size + size >= c->data.capacity;
+    if (c->borrowed || (full && __atomic_load_n(&c->sharing->references, __ATOMIC_ACQUIRE) > 1)) copy_arrays(c);
+    c->all = mem_grow(c->all, &c->capacity, c->count + 1, sizeof *c->all);
     c->plans = mem_grow(c->plans, &c->plan_capacity, c->plan_count + 1, sizeof *c->plans);
+    c->data.data = mem_grow(c->data.data, &c->data.capacity, c->data.size + size + 1, 1);
+}
+
+static void add_plan(struct call_log *c, const struct plan *plan) {
     struct plan *to = &c->plans[c->plan_count++];
     *to = (struct plan){0};
     if (plan) plan_clone(to, plan);
+    c->sharing->plan_count = c->plan_count;
 }
 
 struct call_log *call_log_new(const struct runtime_config *config) {
     if (config->options.record != RECORD_ALL) return NULL;
     struct call_log *c = mem_zero(1, sizeof *c);
+    c->sharing = sharing_new(0);
+    make_room(c, 0);
     add_plan(c, config->plan);
     return c;
 }
 
 void call_log_free(struct call_log *c) {
-    if (!c) return;
-    for (size_t i = 0; i < c->plan_count; i++) plan_free(&c->plans[i]);
-    free(c->plans);
-    free(c->all);
-    buffer_free(&c->data);
+    if (c) release_arrays(c);
     free(c);
 }
 
 struct call_log *call_log_clone(const struct call_log *from) {
     if (!from) return NULL;
     struct call_log *c = mem_copy(from, sizeof *from);
-    c->all = mem_copy(from->all, from->count * sizeof *from->all);
-    c->capacity = from->count;
-    c->data = buffer_copy(&from->data);
-    c->plans = NULL;
-    c->plan_count = c->plan_capacity = 0;
-    for (size_t i = 0; i < from->plan_count; i++) add_plan(c, &from->plans[i]);
+    c->borrowed = true;
+    __atomic_add_fetch(&c->sharing->references, 1, __ATOMIC_RELAXED);
     return c;
 }
 
@@ -61,7 +94,7 @@ static struct call *note(struct sim *s, enum call_kind kind, uint16_t who, struc
     struct call_log *c = s->calls;
     if (c->data.size + data.size + c->count * sizeof *c->all > CALLS_MAX) c->lost = true;
     if (c->lost) return &discarded;
-    c->all = mem_grow(c->all, &c->capacity, c->count + 1, sizeof *c->all);
+    make_room(c, data.size);
     struct call *at = &c->all[c->count];
     *at = call_log_present(s);
     at->size = data.size;
@@ -108,7 +141,7 @@ void call_log_advise(struct sim *s, uint16_t node, uint8_t act) {
 void call_log_fault(struct sim *s, const struct plan *plan) {
     if (!s->calls) return;
     note(s, CALL_FAULT, 0, (struct bytes){0})->number = s->calls->plan_count;
-    add_plan(s->calls, plan);
+    if (!s->calls->lost) add_plan(s->calls, plan);
 }
 
 void call_log_by_hand(struct sim *s) {

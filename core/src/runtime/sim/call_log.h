@@ -9,6 +9,8 @@ struct call_log {
     struct buffer data;
     struct plan *plans; /* the first is the plan of the run's configuration */
     size_t plan_count, plan_capacity;
+    struct call_sharing *sharing; /* of these three arrays */
+    bool borrowed;                /* it is a clone, and copies them before it appends */
     bool lost;
 };
 

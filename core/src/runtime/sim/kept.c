@@ -28,6 +28,19 @@ static void send_on(struct sim *s, const struct kept *k, int64_t time) {
     if (!k->copy) sim_note_arrival(s, time);
 }
 
+static bool waits_alike(const struct kept *a, const struct kept *b) {
+    return a->to == b->to && a->answerer == b->answerer && !memcmp(&a->release, &b->release, sizeof a->release);
+}
+
+static void keep(struct sim *s, const struct kept *k) {
+    s->kept = mem_grow(s->kept, &s->kept_capacity, s->kept_count + 1, sizeof *s->kept);
+    s->kept[s->kept_count++] = *k;
+    for (size_t i = 0; i < s->awaited_count; i++)
+        if (waits_alike(&s->awaited[i], k)) return;
+    s->awaited = mem_grow(s->awaited, &s->awaited_capacity, s->awaited_count + 1, sizeof *s->awaited);
+    s->awaited[s->awaited_count++] = *k;
+}
+
 static void make_late(struct sim *s, const struct sent_message *m, const struct trap_catch *c, uint32_t event_id,
                       int64_t due) {
     queued_event_at(s, event_id)->stage = STAGE_LATE;
@@ -36,9 +49,8 @@ static void make_late(struct sim *s, const struct sent_message *m, const struct 
         .delay = c->delay, .due = due, .event_id = event_id, .to = m->to, .copy = d->verb == FAULT_DUPLICATE};
     if (!*d->release) return send_on(s, &k, time_add(due, c->delay));
     k.release = release_of(s, d->release, m);
-    k.answers = !strcmp(d->release, RELEASE_AGAIN);
-    s->kept = mem_grow(s->kept, &s->kept_capacity, s->kept_count + 1, sizeof *s->kept);
-    s->kept[s->kept_count++] = k;
+    if (!strcmp(d->release, RELEASE_AGAIN)) k.answerer = m->from;
+    keep(s, &k);
 }
 
 static void carry_out(struct sim *s, const struct sent_message *m, const struct trap_catch *c, size_t place) {
@@ -74,7 +86,7 @@ void sim_trap(struct sim *s, const struct sent_message *m) {
 /* A request that a partition drops gets no answer, not even an old one. */
 static bool releases(struct sim *s, const struct kept *k, const struct step_done *step) {
     if (k->to != step->node || !aim_moment_in(&k->release, step)) return false;
-    return !k->answers || !faults_cut(s->faults, k->to, queued_event_at(s, k->event_id)->from);
+    return !k->answerer || !faults_cut(s->faults, k->to, k->answerer);
 }
 
 bool sim_postpones(const struct sim *s) {
@@ -85,6 +97,11 @@ bool sim_postpones(const struct sim *s) {
 
 void sim_release_kept(struct sim *s, const struct step_done *step) {
     size_t left = 0;
+    for (size_t i = 0; step && i < s->awaited_count; i++)
+        if (!releases(s, &s->awaited[i], step)) s->awaited[left++] = s->awaited[i];
+    if (left == s->awaited_count) return;
+    s->awaited_count = left;
+    left = 0;
     for (size_t i = 0; i < s->kept_count; i++) {
         const struct kept *k = &s->kept[i];
         if (!step || releases(s, k, step))

@@ -119,7 +119,8 @@ struct kept { /* a message that waits for a moment of its receiver: see kept.c *
     int64_t due;   /* when it would have arrived */
     uint32_t event_id;
     uint16_t to;
-    bool copy, answers; /* answers: its release is RELEASE_AGAIN */
+    uint16_t answerer; /* its sender, if its release is RELEASE_AGAIN; else 0 */
+    bool copy;
 };
 
 struct sim {
@@ -176,6 +177,8 @@ struct sim {
     int64_t doubled_before; /* no fault has duplicated a message at this time or later */
     struct kept *kept;      /* in the order in which they were sent */
     size_t kept_count, kept_capacity;
+    struct kept *awaited; /* one for each moment that they wait for, so that a step need not look at all of them */
+    size_t awaited_count, awaited_capacity;
     step_fn *observer; /* NULL: none */
     void *observer_context;
     struct sim_capture *capture; /* NULL: not captured, as in every clone */
