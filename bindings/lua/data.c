@@ -18,6 +18,7 @@
 
 #define DEPTH_MAX 64
 #define MIB_MAX 512
+#define SHORT_MAX 23                /* items of a list whose head is one byte */
 #define REPEATS_MAX 1000000         /* entries of tables that are written as JSON once more */
 #define SIZE_KEPT ((size_t)1 << 20) /* the largest buffer kept between uses */
 
@@ -80,9 +81,14 @@ static void refuse(lua_State *L, const struct place *p, const char *why) {
     face_raise(L, "%s %s", lua_tostring(L, -1), why);
 }
 
+static void check_size(lua_State *L, size_t more) {
+    if ((out.size + more) >> 20 >= MIB_MAX) face_raise(L, "plain data of more than %d MiB", MIB_MAX);
+}
+
 static void put_string(lua_State *L, int index) {
     size_t size;
     const char *s = lua_tolstring(L, index, &size);
+    check_size(L, size);
     bool text = form != SNAPSHOT && unicode_is_utf8(bytes_of(s, size));
     if (form == JSON) {
         if (!text) face_raise(L, "a text of %d bytes is not UTF-8, as JSON must be", (int)size);
@@ -214,8 +220,27 @@ static void count_repeats(lua_State *L, int index, size_t entries) {
         face_raise(L, "the table repeats its shared parts, with more than %d items in all: give fewer", REPEATS_MAX);
 }
 
+/* Most tables are short lists without tables, such as the entries of a log. This writes one in a single pass. False: it
+ * is another table, and nothing was written. */
+static bool put_short_list(lua_State *L, int index, const struct place *p, int depth) {
+    size_t start = out.size;
+    struct place item = {p, NULL, 0};
+    buffer_extend(&out, 1);
+    lua_pushnil(L);
+    for (int value = lua_gettop(L) + 1; lua_next(L, index); lua_pop(L, 1)) {
+        if (++item.number > SHORT_MAX || !lua_isinteger(L, -2) || lua_tointeger(L, -2) != item.number ||
+            lua_istable(L, value)) {
+            lua_pop(L, 2);
+            out.size = start;
+            return false;
+        }
+        put_value(L, value, &item, depth + 1);
+    }
+    out.data[start] = (uint8_t)(4 << 5 | item.number);
+    return true;
+}
+
 static void put_table(lua_State *L, int index, const struct place *p, int depth) {
-    size_t count = 0, length = lua_rawlen(L, index);
     if (depth > DEPTH_MAX && form == JSON) face_raise(L, "the table is nested deeper than 64, or holds itself");
     if (depth > DEPTH_MAX) refuse(L, p, "is nested deeper than 64, or holds itself");
     luaL_checkstack(L, 12, "plain data");
@@ -223,6 +248,8 @@ static void put_table(lua_State *L, int index, const struct place *p, int depth)
         lua_pushfstring(L, "has a metatable, which is not plain data; use a table without one%s", other_way());
         refuse(L, p, lua_tostring(L, -1));
     }
+    if (form != JSON && put_short_list(L, index, p, depth)) return;
+    size_t count = 0, length = lua_rawlen(L, index);
     bool list = true; /* the length alone does not say so: { 1, nil, 3, x = 4 } has the length 3 */
     for (lua_pushnil(L); lua_next(L, index); lua_pop(L, 1), count++) {
         if (form == JSON && is_client_name(L)) {
@@ -243,13 +270,12 @@ static void put_table(lua_State *L, int index, const struct place *p, int depth)
 
 /* index is absolute */
 static void put_value(lua_State *L, int index, const struct place *p, int depth) {
-    bool json = form == JSON, truth = lua_toboolean(L, index);
-    size_t size = out.size + (lua_type(L, index) == LUA_TSTRING ? lua_rawlen(L, index) : 0);
+    bool json = form == JSON;
     if (out.size > limit) return;
-    if (size >> 20 >= MIB_MAX) face_raise(L, "plain data of more than %d MiB", MIB_MAX);
+    check_size(L, 0);
     switch (lua_type(L, index)) {
     case LUA_TNIL: put(json ? "null" : "\xf6"); break;
-    case LUA_TBOOLEAN: put(json ? (truth ? "true" : "false") : truth ? "\xf5" : "\xf4"); break;
+    case LUA_TBOOLEAN: put(lua_toboolean(L, index) ? (json ? "true" : "\xf5") : json ? "false" : "\xf4"); break;
     case LUA_TNUMBER:
         if (lua_isinteger(L, index))
             put_integer(lua_tointeger(L, index));

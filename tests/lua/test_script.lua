@@ -314,6 +314,12 @@ function TestScript:test_plain_data()
       lu.assertEquals(core.plain_decode(core.plain_encode(value)), value)
    end
    lu.assertEquals(core.plain_encode { k = 1 }, "\xa1\x61k\x01")
+   lu.assertEquals(core.plain_encode { [3] = 7, [2] = 6, [1] = 5 }, "\x83\5\6\7")
+   lu.assertEquals(core.plain_encode { 5, { 6 }, false }, "\x83\5\x81\6\xf4")
+   lu.assertEquals(core.plain_encode { 5, nil, 7 }, "\xa2\1\5\3\7")
+   lu.assertEquals(core.plain_encode { 5, ["2"] = 6 }, "\xa2\1\5\x612\6")
+   lu.assertEquals(core.plain_encode { ("\1"):rep(23):byte(1, -1) }, "\x97" .. ("\1"):rep(23))
+   lu.assertEquals(core.plain_encode { ("\1"):rep(24):byte(1, -1) }, "\x98\24" .. ("\1"):rep(24))
    lu.assertEquals(core.plain_encode "\xc3\xa9", "\x62\xc3\xa9")
    lu.assertEquals(core.plain_encode "\xff", "\x41\xff")
    for _, bad in ipairs {

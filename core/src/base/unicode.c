@@ -20,7 +20,7 @@ size_t unicode_length(const uint8_t *p, size_t left) {
 
 bool unicode_is_utf8(struct bytes text) {
     for (size_t i = 0, step; i < text.size; i += step) {
-        step = unicode_length(text.data + i, text.size - i);
+        step = text.data[i] < 0x80 ? 1 : unicode_length(text.data + i, text.size - i);
         if (step == 0) return false;
     }
     return true;
