@@ -395,6 +395,7 @@ static void test_base_prints_as_the_c_library_does(void **state) {
         assert_printed_alike("%s %lld%% %.2s %g %zu", "a", n, "abc", 0.5, i);
     }
     assert_printed_alike("[%s|%6s|%-6s|%-2s|%s]", "ab", "ab", "ab", "abc", "");
+    assert_printed_alike("[%c%u|%3c|%-3c]", 'c', 7u, 'x', 'y');
 }
 
 /* ---- heap ---- */

@@ -1,6 +1,8 @@
 /* See pool.h. */
 #include "base/pool.h"
 
+static _Thread_local bool is_worker;
+
 uint32_t thread_pool_jobs(int64_t processors) {
     return processors < 1 ? 1 : processors > THREAD_POOL_MAX ? THREAD_POOL_MAX : (uint32_t)processors;
 }
@@ -8,7 +10,7 @@ uint32_t thread_pool_jobs(int64_t processors) {
 void thread_pool_init(struct thread_pool *p, uint32_t jobs, void (*task)(void *context, uint64_t number),
                       void *context) {
     *p = (struct thread_pool){.task = task, .context = context};
-    p->jobs = thread_pool_jobs(jobs ? (int64_t)jobs : os_processors());
+    p->jobs = is_worker ? 1 : thread_pool_jobs(jobs ? (int64_t)jobs : os_processors());
     os_mutex_init(&p->lock);
     os_condition_init(&p->begun);
     os_condition_init(&p->ended);
@@ -31,6 +33,7 @@ static void take_tasks(struct thread_pool *p) {
 
 static void *work(void *pool) {
     struct thread_pool *p = pool;
+    is_worker = true;
     os_lock(&p->lock);
     for (take_tasks(p); !p->stop; take_tasks(p)) os_wait(&p->begun, &p->lock);
     os_unlock(&p->lock);

@@ -28,7 +28,8 @@ struct thread_pool {
 
 /* The default of `jobs` for that many processors. */
 uint32_t thread_pool_jobs(int64_t processors);
-/* The pool has no tasks yet. jobs 0: one for each processor. */
+/* The pool has no tasks yet. jobs 0: one for each processor. On a thread of another pool it has one job, because that
+ * pool already keeps the processors busy. */
 void thread_pool_init(struct thread_pool *p, uint32_t jobs, void (*task)(void *context, uint64_t number),
                       void *context);
 /* Runs the tasks 0 to tasks - 1, and returns when they are done. */

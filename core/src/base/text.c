@@ -79,6 +79,7 @@ static const char *printed_conversion(struct printed *p, const char *at, va_list
     while (text_is_digit(*at)) width = width * 10 + (size_t)(*at++ - '0');
     for (; *at == 'l'; at++) ells++;
     if (*at == 'd' || *at == 'u' || *at == 'x') return printed_whole(p, *at, ells, flag, width, args) ? at : NULL;
+    if (*at == 'c' && !ells) return printed_pad(p, &(char){(char)va_arg(*args, int)}, 1, flag, width), at;
     const char *text = *at == 's' && !ells ? va_arg(*args, const char *) : NULL;
     if (text) printed_pad(p, text, strlen(text), flag, width);
     return text ? at : NULL;

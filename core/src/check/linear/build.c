@@ -255,7 +255,9 @@ bool partition_read(struct partition *p, const struct history *h, const struct p
     bool joins = false;
     for (size_t i = 0; i < task->count; i++) {
         const struct history_operation *op = &h->operations[task->numbers[i]];
-        joins = joins || (op->function == HISTORY_APPEND && op->outcome != HISTORY_FAILED);
+        __builtin_prefetch(&op->key); /* a key's operations lie far apart, and calls_make reads them next */
+        __builtin_prefetch(&op->status);
+        joins |= op->function == HISTORY_APPEND && op->outcome != HISTORY_FAILED;
     }
     bool room = model_init(&p->model, options->model, joins, budget);
     p->calls = mem_alloc(task->count * sizeof *p->calls);

@@ -59,6 +59,7 @@ struct linear {
     size_t prefix_part;          /* the size of the partition whose order the result shows */
     int64_t spent_ns, worked_ns; /* wall time and processor time of earlier calls */
     bool under_way, done;
+    bool borrowed; /* the history is still the caller's */
 };
 
 static const char *const model_names[] = {
@@ -83,7 +84,8 @@ struct linear *linear_new(const struct history *h, const struct linear_options *
     if (options->room && l->budget.limit > options->room / 2) l->budget.limit = (size_t)(options->room / 2);
     l->result.bad = SIZE_MAX;
     l->result.bad_event = UINT64_MAX;
-    history_clone(&l->history, h);
+    l->history = *h;
+    l->borrowed = true;
     l->numbers = mem_alloc(h->count * sizeof *l->numbers);
     l->parts = keys_group(&l->history, l->numbers, &l->part_count);
     l->undecided = l->result.partitions = l->part_count;
@@ -105,7 +107,7 @@ void linear_free(struct linear *l) {
     if (l->lanes) free(lanes_end(l->lanes).order);
     zones_free(&l->zones);
     if (l->under_way) partition_free(&l->partition);
-    history_free(&l->history);
+    if (!l->borrowed) history_free(&l->history);
     free(l->initial);
     free(l->numbers);
     for (size_t i = 0; i < l->part_count; i++) kept_search_free(&l->parts[i]);
@@ -527,6 +529,13 @@ static void evidence_make(struct linear *l) {
     buffer_free(&text);
 }
 
+/* Most checks end in their first step. They need only the text then, because the result has a key. */
+static void history_keep(struct linear *l) {
+    struct history needed = l->done ? (struct history){.arena = l->history.arena} : l->history;
+    history_clone(&l->history, &needed);
+    l->borrowed = false;
+}
+
 bool linear_step(struct linear *l, int64_t slice_ns) {
     int64_t start = stopwatch_ns(), work_start = stopwatch_work_ns(), elapsed = 0;
     while (!l->done) {
@@ -550,6 +559,7 @@ bool linear_step(struct linear *l, int64_t slice_ns) {
         if (elapsed >= slice_ns) break;
     }
     if (l->done && !*l->result.evidence) evidence_make(l);
+    if (l->borrowed) history_keep(l);
     l->spent_ns += elapsed;
     l->worked_ns += stopwatch_work_ns() - work_start;
     l->result.seconds = (double)l->spent_ns * 1e-9;

@@ -52,7 +52,7 @@ struct linear_result {
 
 struct linear; /* a check under way */
 
-/* Keeps what it needs of h (a clone, which shares the text). */
+/* h must not change until the first linear_step has returned. That step clones what the check still needs. */
 struct linear *linear_new(const struct history *h, const struct linear_options *options);
 /* Works for about `slice_ns` of wall time; true when the verdict is final. */
 bool linear_step(struct linear *l, int64_t slice_ns);

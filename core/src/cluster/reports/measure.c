@@ -232,8 +232,8 @@ static void measure_workload(struct cluster *c, double values[MEASURES]) {
     verdicts_free(&v);
 }
 
-void measure_columns(struct cluster *c, const struct census *t, int64_t from, const struct column *columns,
-                     size_t count, double *values) {
+double measure_columns(struct cluster *c, const struct census *t, int64_t from, const struct column *columns,
+                       size_t count, double *values) {
     double all[MEASURES];
     struct history_tally tally = {.from = from, .steady = from && c->endless, .load = c->tally.load};
     bool judged = false;
@@ -248,7 +248,9 @@ void measure_columns(struct cluster *c, const struct census *t, int64_t from, co
         }
         values[i] = all[columns[i].measure];
     }
+    double served = served_share(&tally.all);
     tally_free(&tally);
+    return served;
 }
 
 static qrt_status no_measure(const char *name, struct error *e) {

@@ -92,9 +92,10 @@ struct column {
 };
 qrt_status column_named(const char *name, struct column *column, struct error *e);
 /* Fills in each column that has a measure. An undefined value, such as the latency if no operation succeeded, is
- * NaN; see measure_may_not_apply. Operations that ended before `from` do not count. */
-void measure_columns(struct cluster *c, const struct census *t, int64_t from, const struct column *columns,
-                     size_t count, double *values);
+ * NaN; see measure_may_not_apply. Operations that ended before `from` do not count. Returns served_share of
+ * the others, or -1 if no column measures clients. */
+double measure_columns(struct cluster *c, const struct census *t, int64_t from, const struct column *columns,
+                       size_t count, double *values);
 /* As JSON; an undefined or infinite value is null. */
 const char *report_measures(struct cluster *c, struct error *e);
 

@@ -24,7 +24,7 @@ struct sweep_run { /* a row that the caller runs */
     const char *verdict;
     size_t count;
     struct column columns[SWEEP_COLUMNS_MAX];
-    double values[SWEEP_COLUMNS_MAX];
+    double values[SWEEP_COLUMNS_MAX], served;
 };
 
 /* JSON as of qrt_sweep_new in quorate.h. own: a script's protocol, which outlives it; NULL: the one that the spec

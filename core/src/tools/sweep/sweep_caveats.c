@@ -21,11 +21,7 @@ static void find_raised(struct cluster *c, struct caveat *found) {
                 (int)strcspn(counts.why_raised, "\n"), counts.why_raised);
 }
 
-static void find_failures(struct cluster *c, int64_t warmup_ns, struct caveat *found) {
-    struct history_tally tally = {.from = warmup_ns};
-    tally_look(&tally, cluster_history(c));
-    double ok = served_share(&tally.all);
-    tally_free(&tally);
+static void find_failures(double ok, struct caveat *found) {
     if (ok < 0 || 1 - ok < NOTABLE) return;
     found->weight = 1 - ok;
     text_format(found->text, sizeof found->text, "up to %.0f %% of operations did not succeed, and latencies omit them",
@@ -79,7 +75,7 @@ static void find_impure(const struct cluster *c, struct caveat *found) {
     found->weight = *found->text != 0;
 }
 
-void caveats_find(struct cluster *c, int64_t warmup_ns, const struct column *columns, size_t count,
+void caveats_find(struct cluster *c, double served, const struct column *columns, size_t count,
                   struct caveat found[CAVEATS]) {
     memset(found, 0, CAVEATS * sizeof *found);
     find_raised(c, &found[CAVEAT_RAISED]);
@@ -92,7 +88,7 @@ void caveats_find(struct cluster *c, int64_t warmup_ns, const struct column *col
         if (has_gets && shows(&columns[i], 1, MEASURE_AVAILABILITY, MEASURE_UNAVAILABLE))
             find_waits(cluster_history(c), &found[CAVEAT_WAITS]);
     }
-    if (shows(columns, count, MEASURE_P50, MEASURE_MAX)) find_failures(c, warmup_ns, &found[CAVEAT_FAILURES]);
+    if (shows(columns, count, MEASURE_P50, MEASURE_MAX)) find_failures(served, &found[CAVEAT_FAILURES]);
     bool counts = shows(columns, count, MEASURE_OF_CLIENTS, MEASURE_PENDING) ||
                   shows(columns, count, MEASURE_P50, MEASURE_MAX) ||
                   shows(columns, count, MEASURE_GOODPUT, MEASURE_GOODPUT);

@@ -21,6 +21,6 @@ struct caveat {
     char text[256];
 };
 
-/* The caveats of a finished run, for a table with these columns. */
-void caveats_find(struct cluster *c, int64_t warmup_ns, const struct column *columns, size_t count,
+/* The caveats of a finished run, for a table with these columns. served: what measure_columns has returned. */
+void caveats_find(struct cluster *c, double served, const struct column *columns, size_t count,
                   struct caveat found[CAVEATS]);
