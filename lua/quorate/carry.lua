@@ -140,6 +140,7 @@ function carry.pack(value, place, with_modules)
    return core.plain_encode { rows, edited, record_of(value) }
 end
 
+--- Also returns a message if the value's settings differ from the sender's, because a module was not copied.
 function carry.unpack(bytes)
    local rows, edited, record = table.unpack(core.plain_decode(bytes))
    for name, one in pairs(edited) do
@@ -156,11 +157,8 @@ function carry.unpack(bytes)
       package.loaded[name] = module
    end
    local difference = core.code_difference(record, record_of(sent.value))
-   if difference ~= "" then
-      core.warn(("another process has required your modules again, and has other values: %s. To change them, edit the "
-         .. "file or read an environment variable there"):format(difference))
-   end
-   return sent.value
+   return sent.value, difference ~= "" and ("another process has required your modules again, and has other values: "
+      .. "%s. Set them in the module's file, or keep no file or coroutine in a module"):format(difference) or nil
 end
 
 return carry

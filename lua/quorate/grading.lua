@@ -100,8 +100,15 @@ end
 function grading.child(encoded, out)
    local request = core.plain_decode(encoded)
    local path, spec = request.path, core.json_decode(request.spec or "{}")
-   local class = path and assert(assert(project.loadfile(path))(), path .. " must return the protocol")
-      or carry.unpack(request.cargo)
+   local class, difference
+   if path then
+      class = assert(assert(project.loadfile(path))(), path .. " must return the protocol")
+   else
+      class, difference = carry.unpack(request.cargo)
+   end
+   if difference then -- a value that each process computes anew is what these runs must expose
+      core.warn(difference)
+   end
    local run = ownruns.seed(class, spec, assert(math.tointeger(tonumber(request.seed))), true)
    local file <close> = assert(io.open(out, "wb"))
    for name in pairs(math) do

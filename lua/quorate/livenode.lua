@@ -22,7 +22,10 @@ end
 
 --- The command that starts a node's interpreter, and what that has to unpack. kind: "protocol" or "machine".
 function livenode.launch(given, kind)
-   local done, cargo = pcall(carry.pack, given, tostring(type(given) == "table" and given.name or "the " .. kind))
+   local place = tostring(type(given) == "table" and given.name or "the " .. kind)
+   local done, cargo = pcall(function()
+      return core.plain_encode { carry.pack(given, place), carry.pack(given, place, true) }
+   end)
    arguments.need(done, "the %s cannot run live: %s", kind, cargo)
    local begin = string.format("package.path, package.cpath = %q, %q; require('quorate.livenode').main(%q)",
       package.path, package.cpath, kind)
@@ -33,7 +36,10 @@ end
 function livenode.main(kind)
    io.stdout:setvbuf "line"
    local done, driver = xpcall(function()
-      local given = carry.unpack(assert(arguments.read_file(CARGO)))
+      local by_name, copied = table.unpack(core.plain_decode(assert(arguments.read_file(CARGO))))
+      carry.unpack(by_name) -- requires the modules, which may extend `string` or set up a library
+      local given, difference = carry.unpack(copied)
+      arguments.need(not difference, "%s", difference)
       return kind == "machine" and require "quorate.machine".live(given) or require "quorate.node".driver(given)
    end, debug.traceback)
    if done then

@@ -35,7 +35,8 @@ function workers.main(cargo, out, first, seeds, generation)
       warning = text
    end
    local done, part, message, name = pcall(function()
-      local given = carry.unpack(assert(arguments.read_file(cargo)))
+      local given, difference = carry.unpack(assert(arguments.read_file(cargo)))
+      arguments.need(not difference, "%s", difference)
       given.first, given.seeds, given.jobs, given.save, given.seconds = first, seeds, nil, nil, nil
       given.part = core.plain_decode(generation).part
       return require("quorate.campaign").part(given)

@@ -129,6 +129,27 @@ function TestLiveScript:test_errors_and_limits()
    lu.assertEquals(assert(c:propose("again", { node = 1 })).answer, "n1 noted again")
 end
 
+-- A module that holds a file cannot be copied, so its changed setting is refused.
+function TestLiveScript:test_nodes_have_the_settings_of_the_script()
+   live("ipc"):close()
+   local path, search = os.tmpname(), package.path
+   local module = path:match "[^/]*$"
+   local function answer(head)
+      local file <close> = assert(io.open(path, "w"))
+      file:write(head, "function string.twice(s) return s .. s end return { QUORUM = 3, log = log }"):flush()
+      package.path, package.loaded[module] = path:sub(1, -#module - 1) .. "?;" .. search, nil
+      local rules = require(module)
+      rules.QUORUM = 2
+      local Says = { on_propose = function(own, _, ticket) own:reply(ticket, tostring(rules.QUORUM):twice()) end }
+      local c <close> = assert(q.cluster { Says, nodes = 1, runtime = "live", transport = "ipc", timeout = 120 })
+      return assert(c:propose("x", { node = 1 })).answer
+   end
+   lu.assertEquals(answer "", "22")
+   lu.assertErrorMsgContains("QUORUM was 2 and is 3", answer, "local log = io.stderr ")
+   package.path, package.loaded[module] = search, nil
+   os.remove(path)
+end
+
 -- Threads are refused, and so is what cannot be packed, with the reason.
 function TestLiveScript:test_what_cannot_be_is_said()
    live("ipc"):close()

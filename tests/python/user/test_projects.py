@@ -7,6 +7,7 @@ import json
 import os
 import subprocess
 import sys
+from functools import partial
 from pathlib import Path
 from unittest.mock import patch
 
@@ -532,14 +533,17 @@ def test_twice_gets_the_settings_but_not_what_each_import_computes(tmp_path, eag
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("eager", [True, False])
-def test_a_live_node_names_the_settings_that_it_lacks(tmp_path, capfd, eager):
-    write(tmp_path, FLAT)
-    kind = class_of("chooser.py")
-    sys.modules["chooser"].EAGER = eager
-    with q.Cluster(kind, nodes=1, runtime="live", transport="ipc") as c:
-        c.propose("x", node=1)
-    assert ("other values of chooser:EAGER" in capfd.readouterr().err) != eager
+def test_a_live_node_has_the_settings_of_the_script(tmp_path):
+    says = CHOOSER.replace("reply(ticket)", "reply(ticket, f'{rules.QUORUM} {rules.limits.n} {rules.f()}')")
+    rules = "class Limits: pass\nlimits = Limits()\nQUORUM = limits.n = 3\ndef f(): return 3"
+    write(tmp_path, {"rules.py": rules, "chooser.py": "import rules\nEAGER = False" + says})
+    live = partial(q.Cluster, class_of("chooser.py"), nodes=1, runtime="live", transport="ipc")
+    sys.modules["rules"].QUORUM = sys.modules["rules"].limits.n = 2
+    with live() as c:
+        assert c.propose("x", node=1).answer == b"2 2 3"
+    sys.modules["rules"].f = lambda: 2
+    with pytest.raises(q.QuorateError, match=r"rules\.f was replaced"):
+        live()
 
 
 @pytest.mark.slow

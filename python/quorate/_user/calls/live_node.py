@@ -59,14 +59,7 @@ def pack(kind: Callable[..., Any]) -> bytes:
 def _unpack() -> Any:
     with open(_CARGO, "rb") as file:
         parcel: Parcel = pickle.load(file)
-    kind = parcel.open(adopted=())  # a node may have computed its own settings
-    if names := [*parcel.own_values(), *parcel.replaced()]:
-        print(
-            f"quorate: warning: a live node has imported your code again, and has other values of "
-            f"{', '.join(names)}. To change them, edit the file or read an environment variable there",
-            file=sys.stderr,
-        )
-    return kind
+    return parcel.open_whole()
 
 
 def main() -> None:

@@ -89,15 +89,19 @@ class Parcel:
         """After `open`: the variables in which the sender had another function."""
         return [*replaced(self.functions)]
 
-    def __call__(self) -> Any:
-        """Calls the object, in the worker of an executor."""
-        call = self.open()
+    def open_whole(self) -> Any:
+        """As `open`, but refuses to run another function than the sender has."""
+        what = self.open()
         for name in self.replaced():
             raise ScriptError(
-                f"{name} was replaced while Python was running, so a worker has another function there. "
-                "Make the change in a subclass or in the file, or in the pool's initializer"
+                f"{name} was replaced while Python was running, so another process has the original. "
+                "Make the change in a subclass or in the file, or in a pool's initializer"
             )
-        return call()
+        return what
+
+    def __call__(self) -> Any:
+        """Calls the object, in the worker of an executor."""
+        return self.open_whole()()
 
     def _check_main(self) -> None:
         """The worker's ``__main__`` stays as it is, and so do the modules that it has imported."""

@@ -16,9 +16,9 @@ from types import FunctionType, ModuleType, SimpleNamespace
 from typing import Any
 
 from quorate._user.objects.contents import contents, is_bookkeeping
-from quorate._user.objects.state import attributes
+from quorate._user.objects.state import attributes, native_base
 from quorate._user.sharing.shared_code import Shared, path_of
-from quorate._user.source.project import member
+from quorate._user.source.project import is_users, member
 from quorate._user.source.syntax import hash_of_functions
 
 Variable = tuple[str, str, str]  # a module; a class or function in it, or ""; and a name
@@ -53,12 +53,13 @@ def is_record(value: Any) -> bool:
     kind = type(value)
     named_tuple = issubclass(kind, tuple) and hasattr(kind, "_fields")
     dataclass = hasattr(kind, "__dataclass_fields__")
-    return (named_tuple or dataclass or kind is SimpleNamespace) and has_name(kind)
+    own = is_users(kind.__module__) and native_base(kind) is object
+    return (named_tuple or dataclass or own or kind is SimpleNamespace) and has_name(kind)
 
 
 def settings_of(shared: Shared, objects: bool = False) -> dict[Variable, Any]:
     """The plain variables that this code reaches, and never assigns. With `objects`, dataclasses, named
-    tuples and namespaces of plain values are plain too."""
+    tuples, namespaces and the user's own objects are plain too, if their values are."""
     return {variable: value for variable, value in _constants(shared).items() if _is_plain(value, objects)}
 
 
