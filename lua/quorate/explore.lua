@@ -14,38 +14,28 @@ local specification = require "quorate.specification"
 local LARGE <const> = 5000 -- more shared variables than this are not compared after every step,
 local LOOKS <const> = 100 -- but after each of the first steps, and then after every such step
 
---- Returns a function that names a shared variable which has changed since, or returns nil; and their number.
-local function watch(owners)
-   local graph = shared.now(owners, true)
-   local first = core.shallow_digest(graph.changeable, graph.object)
-   return function()
-      if first and core.shallow_digest(graph.changeable, graph.object) == first then
-         return nil
-      end
-      local change = shared.changes(graph)[1]
-      return change and change.text
-   end, shared.size(graph)
-end
-
 --- The driver of a protocol, fit for a search. Its `look` raises an error if a shared variable has changed.
 --- Its `aside` calls code that is not a handler, and so may change them.
-local function searched(class)
+local function searched(class, constraint)
    local driver, steps = node.driver(class), 0
-   local owners, known = driver.known.owners, driver.known
-   local changed, size = watch(owners)
-   local name
+   local owners, known = arguments.copy(driver.known.owners), driver.known
+   table.insert(owners, { "specification", { driver.claims.claims, constraint } })
+   local changed, size = shared.watch(owners, true)
+   local change
    driver.claims:searched()
    function driver.look()
-      name = name or changed()
-      if name then
-         error("a handler changes " .. name .. ", which all nodes share and a search cannot undo; "
+      change = change or changed()
+      if change and change.root == "specification" then
+         specification.refuse_memory(change)
+      elseif change then
+         error("a handler changes " .. change.text .. ", which all nodes share and a search cannot undo; "
             .. "keep what a node knows in the node itself", 0)
       end
    end
    function driver.aside(...)
-      name = name or changed()
+      change = change or changed()
       local done, answer = pcall(...)
-      changed, size = watch(owners)
+      changed, size = shared.watch(owners, true)
       return done, answer
    end
    local last, described -- a search describes each node right after it has saved it
@@ -106,7 +96,7 @@ local function search(given, progress)
    local class = node.mixed(spec.protocol, spec.byzantine)
    if type(class) == "table" then
       class = node.specified(class, spec)
-      driver, spec.protocol, spec.byzantine = searched(class), nil, nil
+      driver, spec.protocol, spec.byzantine = searched(class, given.constraint), nil, nil
       spec.code = owncode.code(given.protocol, {}, {}, given.byzantine, nil, class)
       spec.passive = not class.byzantine and (class.on_propose or core.Node.on_propose) == core.Node.on_propose
       spec.bounds = figure.paper(class) and class.bounds or nil
@@ -133,23 +123,12 @@ local function search(given, progress)
       end
       return done and what or core.returned["false"], text
    end
-   local functions = {}
-   for at, kind in ipairs(specification.KINDS) do
-      functions[at] = given[kind]
-   end
-   local kept = driver and not progress and watch { { "specification", functions } }
    local ended, report, message, name = pcall(core.explore_script, driver, spec, watcher)
    if not told or not ended then
       error(told and report or answer, 0)
    elseif report and driver then
       local same, why = pcall(driver.look)
       arguments.need(same, "%s cannot be explored: %s", driver.name, why)
-      if kept and kept() then
-         local warning = "warning: a function of the specification changes a variable outside of it. A search jumps "
-            .. "between runs, so a verdict that depends on it is wrong; keep history in the nodes"
-         report.warnings, report.text = report.warnings or {}, report.text .. "\n" .. warning
-         table.insert(report.warnings, warning)
-      end
       for _, traceback in ipairs(driver.tracebacks) do
          if not report.traceback and report.text:find(traceback:match "[^\n]*":sub(1, 200), 1, true) then
             report.traceback, report.text = traceback, report.text .. "\n" .. traceback

@@ -407,14 +407,19 @@ end
 
 shared.variable = variable
 
---- What has changed since a graph was made: { entry, text, name, upvalue } for each, in the order of the texts.
+--- The name of the root from which the walk first reached an entry.
+local function root_of(entry)
+   return entry.above and root_of(entry.above) or entry.key
+end
+
+--- What has changed since a graph was made: { entry, text, name, upvalue, root } for each, in the order of the texts.
 function shared.changes(graph)
    local found, difference = {}, shared.difference
    for _, entry in ipairs(graph.changeable) do
       local keys = difference(graph, entry)
       for i = 1, not keys and 0 or entry.prefix and math.max(#keys, 1) or 1 do
          local text, name, upvalue = variable(graph, entry, keys[i])
-         found[#found + 1] = { entry = entry, text = text, name = name, upvalue = upvalue }
+         found[#found + 1] = { entry = entry, text = text, name = name, upvalue = upvalue, root = root_of(entry) }
       end
    end
    table.sort(found, function(a, b) return a.text < b.text end)
@@ -433,6 +438,18 @@ end
 --- The shared variables as they are now, for shared.changes. owners, whole: as for `survey`.
 function shared.now(owners, whole)
    return loosen((survey(owners, whole)))
+end
+
+--- Returns a function that gives one of the changes since this call, or nil; and the number of variables.
+function shared.watch(owners, whole)
+   local graph = shared.now(owners, whole)
+   local first = core.shallow_digest(graph.changeable, graph.object)
+   return function()
+      if first and core.shallow_digest(graph.changeable, graph.object) == first then
+         return nil
+      end
+      return shared.changes(graph)[1]
+   end, shared.size(graph)
 end
 
 -- Private copies. A node stands for a machine, but in one process it can read what another node wrote to a shared

@@ -167,6 +167,12 @@ function specification.answer(name, f, ...)
    return described(name, f, xpcall(f, caught, ...))
 end
 
+--- Raises the error for a change, of shared.changes, in a variable that the claims reach.
+function specification.refuse_memory(change)
+   error(("a function of the specification uses %s, which has changed, so one run could decide the verdict of "
+      .. "another; keep history in the nodes, or compare two states with `steps`"):format(change.text), 0)
+end
+
 local Specification = {}
 Specification.__index = Specification
 

@@ -200,13 +200,41 @@ function TestSpecification.test_a_variable_that_nodes_share_is_no_ok()
    end
 end
 
-function TestSpecification.test_unjudged_notes_and_history_warn()
-   local Enters, calls = grab "Enters", 0
+function TestSpecification.test_unjudged_notes_warn()
+   local Enters = grab "Enters"
    function Enters:on_start() self:note_enter() end
-   local counts = { counts = function() calls = calls + 1 return true end }
-   local result = q.explore { protocol = Enters, proposals = { "a" }, invariants = counts }
+   local result = q.explore { protocol = Enters, proposals = { "a" } }
    lu.assertStrContains(result.warnings[1], "no checker judges note_enter()")
-   lu.assertStrContains(result.warnings[2], "keep history in the nodes")
+end
+
+-- No count ever falls, but `grows` would compare the counts of different runs.
+function TestSpecification.test_a_property_that_remembers_is_refused()
+   local Counter, seen = { name = "Counter", judged_by = "", fault_model = { crashes = "0" }, count = 0 }, {}
+   function Counter:on_propose(_, ticket)
+      self.count = self.count + 1
+      self:reply(ticket)
+   end
+   local function grows(nodes, known)
+      for id, node in pairs(nodes) do
+         assert(node.count >= (known[id] or 0))
+         known[id] = node.count
+      end
+      return true
+   end
+   local function refused(name, call, spec, ...)
+      seen = {}
+      rawset(_G, "Seen", {})
+      lu.assertErrorMsgContains(name, call, spec, ...)
+      rawset(_G, "Seen", nil)
+   end
+   local own = { grows = function(nodes) return grows(nodes, seen) end }
+   local global = { grows = function(nodes) return grows(nodes, rawget(_G, "Seen")) end }
+   local search = { Counter, nodes = 2, proposals = { "a", "b" }, invariants = own }
+   refused("uses the variable seen", q.explore, search, function() end)
+   refused("uses the variable seen", q.campaign, { Counter, nodes = 1, seeds = 8, events = 300, invariants = own })
+   refused("uses the global Seen", q.campaign, { Counter, nodes = 1, seeds = 8, events = 300, invariants = global })
+   Counter.invariants = own
+   refused("uses the variable seen", q.sweep, { Counter, nodes = 1, seeds = 2, workload = { clients = 1 } })
 end
 
 function TestSpecification.test_a_misspelt_argument_of_an_action_is_an_error()

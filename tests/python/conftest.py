@@ -21,3 +21,9 @@ def pytester(pytester, monkeypatch):
 
     monkeypatch.setattr("_pytest.pytester.SysModulesSnapshot.restore", restore)
     return pytester
+
+
+@pytest.fixture
+def recording(monkeypatch):
+    """Lets a specification's functions keep data, such as the states that a search shows them."""
+    monkeypatch.setattr("quorate._user.sharing.shared_watch.Memory.refuse_change", lambda _: None)

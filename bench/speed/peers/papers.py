@@ -21,6 +21,7 @@ from itertools import repeat
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import patch
 
 import quorate as q
 from quorate._bridge.lua import interpreter
@@ -93,6 +94,7 @@ def own_time(name: str) -> float:
     return sum(len(life) - 1 for life in lives.values()) / (whole - alone)
 
 
+@patch("quorate._user.sharing.shared_watch.Memory.refuse_change", lambda _: None)  # `timed` adds up
 def invariants(checked: bool) -> float:
     """Seeds of PySyncObj, without the time of the invariants' own code."""
     protocol, seeds, spent = cases.load("syncobj:0.3.17:").protocol, SEEDS[:32], [0.0]

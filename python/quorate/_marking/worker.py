@@ -87,6 +87,14 @@ class MarkedRuns(HandInRuns):
         self.seeds: dict[str, int] = {}
         self._secret, self._tell, self._count = bool(exam.secret), tell, 0
         self._shared = ""
+        if exam.checks:  # the class's claims are then the exam's, and are watched from before the scenarios
+            self.refuse_memory()
+
+    def refuse_memory(self) -> None:
+        try:
+            super().refuse_memory()
+        except ArgumentError as error:
+            raise ExamMistake(f"the exam has a mistake: {error}") from None
 
     def steps(self, handle: Handle) -> Generator[None, None, SeedRun]:
         self._count += 1

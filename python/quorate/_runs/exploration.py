@@ -14,7 +14,6 @@ import traceback
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
-from types import FunctionType
 from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from quorate._bridge.convert import several, with_byzantine, with_specification
@@ -32,13 +31,12 @@ from quorate._user.objects.attributes import form_of
 from quorate._user.objects.canonical import Form
 from quorate._user.objects.state import attributes
 from quorate._user.objects.state_bytes import Keys
-from quorate._user.properties.compiled import unwrapped
 from quorate._user.properties.returns import answer_of, place_of
 from quorate._user.properties.specification import changed
 from quorate._user.protocols.figure import Figure
 from quorate._user.protocols.node import Node
 from quorate._user.protocols.scripts import Scripts, node_of, popping, tell
-from quorate._user.sharing.shared_watch import SearchWatch
+from quorate._user.sharing.shared_watch import Memory, SearchWatch
 from quorate._user.source.lines import lines_of
 from quorate._user.source.record import code_of
 from quorate.errors import ArgumentError, UnsupportedError, WrongTypeError
@@ -457,8 +455,7 @@ class OwnWatcher(Watcher):
         self._constraint = constraint
         self.callbacks = self._nodes = Searched(kind)
         self.script = self._nodes.struct
-        functions = [unwrapped(claim.function) for claim in self._nodes.specification.claims if claim.given]
-        self._kept = SearchWatch([one for one in functions if isinstance(one, FunctionType)])
+        self._memory = Memory([constraint, *(claim.function for claim in self._nodes.specification.claims)])
 
     def search(self, spec: Mapping[str, Any], result_of: Callable[[dict[str, Any]], R]) -> R:
         kinds = [self._nodes.kind, *self._nodes.kind.byzantine.values()]
@@ -486,6 +483,7 @@ class OwnWatcher(Watcher):
             self._nodes.end_watch()
         if why := self._nodes.changed():
             raise UnsupportedError(f"{self._nodes.kind.__name__} cannot be explored: {why}")
+        self._memory.refuse_change()
         return result
 
     def _ignored_cache(self) -> str:
@@ -523,11 +521,6 @@ class OwnWatcher(Watcher):
                 report["traceback"] = "".join(traceback.format_exception(type(error), error, own))
             report["text"] += "\n" + report["traceback"].rstrip()
         warnings = [f"warning: {self._ignored_cache()}"] if self._nodes.shared.ignored else []
-        if name := self._kept.changed():
-            warnings.append(
-                f"warning: a function of the specification changes {name}. A search jumps between runs, so a "
-                "verdict that depends on it is wrong; keep history in the nodes"
-            )
         report["warnings"] = [*report.get("warnings", ()), *warnings]
         report["text"] = "\n".join([report["text"], *warnings])
         return report

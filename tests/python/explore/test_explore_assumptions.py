@@ -11,6 +11,8 @@ from checkout import ROOT
 from quorate._user.source.locate import loaded
 from quorate.cli import main
 
+pytestmark = pytest.mark.usefixtures("recording")
+
 abd = loaded(str(ROOT / "examples" / "register.py"))
 
 

@@ -15,6 +15,8 @@ from typing import NamedTuple
 import pytest
 import quorate as q
 
+pytestmark = pytest.mark.usefixtures("recording")
+
 PROTOCOLS = int(os.environ.get("QUORATE_ORACLE_PROTOCOLS", 120 if os.environ.get("QUORATE_LONG") else 40))
 STATES_MAX = 2500  # the oracle gives up on a larger protocol, and the next seed is drawn
 

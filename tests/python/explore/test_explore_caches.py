@@ -63,14 +63,12 @@ def test_a_handler_that_undoes_an_earlier_change_is_refused():
         q.explore(kind, nodes=2, proposals=["a"])
 
 
-def test_a_campaign_calls_a_cached_function_once():
-    calls = []
-
+def test_a_campaign_calls_a_cached_function_once(capsys):
     @functools.cache
     def limits():
-        calls.append(1)
+        print("called")
         return {"nodes": 2}
 
     invariants = {"few": lambda nodes: len(nodes) <= limits()["nodes"]}
     q.campaign(ring(lambda function: function), nodes=2, seeds=1, events=10, invariants=invariants)
-    assert calls == [1]
+    assert capsys.readouterr().out == "called\n"

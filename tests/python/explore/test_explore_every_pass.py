@@ -244,6 +244,7 @@ class Memo(q.Node):
 @pytest.mark.parametrize("partial_order", [True, False])
 @pytest.mark.parametrize("duplicates", [0, None])
 @pytest.mark.parametrize("crashes", [0, 1])
+@pytest.mark.usefixtures("recording")
 def test_only_a_crash_loses_what_a_node_has_sent_itself(crashes, duplicates, partial_order):
     seen = set()
     bounds = {"crashes": crashes, "duplicates": duplicates, "partial_order": partial_order}

@@ -97,6 +97,7 @@ class Numbers(q.Node):
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("recording")
 def test_tickets_sessions_and_sequence_numbers_are_those_of_a_cluster():
     values, searched, simulated = ["hold", "free", "no"], set(), set()
     q.explore(

@@ -14,6 +14,8 @@ import pytest
 import quorate as q
 from verdict_support import finds_nothing
 
+pytestmark = pytest.mark.usefixtures("recording")
+
 PROTOCOLS = int(os.environ.get("QUORATE_ORACLE_PROTOCOLS", "20"))
 STATES_MAX = 1500  # the oracle gives up on a larger protocol, and the next seed is drawn
 

@@ -154,6 +154,7 @@ def test_the_simulator_fires_the_timer_of_that_name():
     assert result.confirmed and result.steps[0]["says"] == 'n2 times out: "x"'
 
 
+@pytest.mark.usefixtures("recording")
 def test_every_outcome_of_finite_draws_is_tried():
     seen = set()
 

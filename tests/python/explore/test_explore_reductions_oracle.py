@@ -12,6 +12,8 @@ from checkout import ROOT
 from lua_support import run_lua
 from sizes import sized
 
+pytestmark = pytest.mark.usefixtures("recording")
+
 BATCH = 5  # protocols
 BATCHES = [0, *(pytest.param(i, marks=pytest.mark.slow) for i in range(1, sized(12, 200)))]
 VIEWS = range(8, 150)  # combinations of nodes; a protocol with fewer or more is skipped

@@ -193,6 +193,7 @@ def test_an_exception_at_the_first_start_is_no_run():
     assert result.confirmed and result.violations == () and "cannot start this cluster either" in str(result)
 
 
+@pytest.mark.usefixtures("recording")
 def test_a_run_that_the_simulator_does_not_repeat_is_not_hidden():
     """This invariant fails only once, so it holds when the simulator repeats the run."""
     objections = ["no"]

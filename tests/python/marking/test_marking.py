@@ -147,6 +147,7 @@ def test_hints_name_only_methods_that_nothing_calls():
         ("memory = 512", "from 64 MiB"),
         ("seeds = 0", "at least one seed"),
         ("def progress(run): pass", "progress is judged already"),
+        ("_seen = []\ninvariants = [lambda nodes: _seen.append(1) or len(_seen) < 9]", "uses _seen, which"),
         ("def f(", "exam.py cannot be loaded: SyntaxError"),
     ],
 )

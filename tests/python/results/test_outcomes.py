@@ -543,6 +543,7 @@ def test_a_program(want, given, seeds, in_shell):
     )
 
 
+@pytest.mark.usefixtures("recording")
 def test_a_counterexample_that_the_simulator_does_not_repeat(in_shell):
     objections = [False]
 

@@ -54,14 +54,39 @@ class Counter(q.Node):
         self.reply(ticket)
 
 
-@pytest.mark.slow(but=["1"])
-@pytest.mark.parametrize("jobs", [1, 2])
-def test_a_campaign_names_what_an_invariant_remembers(jobs):
-    seen = {}
+class Grows:
+    """No count ever falls, but it would compare the counts of different runs."""
 
-    def grows(nodes):
-        assert nodes[1].count >= seen.get(1, 0)
-        seen[1] = nodes[1].count
+    def __init__(self):
+        self.seen = {}
 
-    with pytest.warns(UserWarning, match="uses seen, which has changed"):
-        assert q.campaign(Counter, 8, nodes=1, invariants=[grows], events=300, jobs=jobs).violations
+    def __call__(self, nodes):
+        for at, node in nodes.items():
+            assert node.count >= self.seen.get(at, 0)
+            self.seen[at] = node.count
+        return True
+
+
+TOOLS = {
+    "campaign": lambda f: q.campaign(Counter, 8, nodes=1, invariants=[f], events=300, save="runs"),
+    "workers": lambda f: q.campaign(Counter, 8, nodes=1, invariants=[f], events=300, jobs=2),
+    "goal": lambda f: q.campaign(Counter, 8, nodes=1, eventually=[f], events=300),
+    "grade": lambda f: q.grade(Counter, 2, nodes=1, invariants=[f], events=300),
+    "explore": lambda f: q.explore(Counter, nodes=2, proposals={1: "a", 2: "b"}, invariants=[f]),
+    "constraint": lambda f: q.explore(Counter, nodes=1, proposals=["a"], constraint=f),
+    "sweep": lambda f: q.sweep(
+        type("Sub", (Counter,), {"invariants": [f]}), seeds=2, nodes=1, workload={}, measure=["goodput"]
+    ),
+}
+
+
+@pytest.mark.slow(but=["campaign", "explore"])
+@pytest.mark.parametrize("tool", TOOLS)
+def test_a_property_that_remembers_is_refused(tool, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    grows = Grows()
+    with pytest.raises(q.ArgumentError, match="uses grows, which has changed"):
+        TOOLS[tool](lambda nodes: grows(nodes))
+    with pytest.raises(q.ArgumentError, match="Grows object"):
+        TOOLS[tool](Grows())
+    assert not list(tmp_path.rglob("*.json"))

@@ -6,6 +6,7 @@ The simulator is the oracle. Nothing here says what a link, a write or a crash m
 import collections
 import random
 from typing import NamedTuple
+from unittest.mock import patch
 
 import quorate as q
 from quorate._runs.exploration import OwnWatcher
@@ -278,6 +279,7 @@ def compare(case: Case) -> collections.Counter:
     return collections.Counter({**had, compare_reduced(case, shown): 1})
 
 
+@patch("quorate._user.sharing.shared_watch.Memory.refuse_change", lambda _: None)  # invariants collect states
 def compare_many(count: int, first_seed: int = 1, splits: bool = False) -> collections.Counter:
     """Compares that many protocols."""
     total: collections.Counter = collections.Counter()

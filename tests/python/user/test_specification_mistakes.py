@@ -176,16 +176,6 @@ def test_notes_that_no_checker_judges_warn():
     assert all("note_enter" not in str(result) for result in (search(judged), check(judged)))
 
 
-def test_history_outside_of_the_nodes_warns():
-    before = {}
-
-    def grows(nodes):
-        last, before[1] = before.get(1, 0), nodes[1].x
-        return last <= nodes[1].x
-
-    assert "changes before" in search(Once, invariants=[grows]).warnings[0]
-
-
 def test_bad_arguments_of_a_search_are_refused():
     with pytest.raises(q.errors.RangeError, match="names n9"):
         search(type("Alike", (Once,), {"symmetric": [2, 9]}), nodes=3)

@@ -22,6 +22,7 @@ from quorate._user.objects.contents import contents
 from quorate._user.objects.state import CACHE, HOLDERS, SCALARS
 from quorate._user.sharing.shared_code import Key, Shared, path_of, source_of
 from quorate._user.source.lines import line_of_attribute
+from quorate.errors import ArgumentError
 
 # Attributes of a class that no node runs.
 JUDGES = ("invariants", "eventually", "sometimes", "must_reach", "model")
@@ -226,3 +227,22 @@ class SearchWatch(SharedWatch):
             return False
         self._data[id(value)] = contents(value)
         return True
+
+
+class Memory:
+    """The variables and objects in which a specification's functions could remember earlier calls."""
+
+    def __init__(self, functions: list[Any]) -> None:
+        self._variables = SharedWatch(functions)
+        self._objects = [(one, contents(one)[0]) for one in functions if not isinstance(one, FunctionType)]
+
+    def refuse_change(self) -> None:
+        """Raises an error if one of them has changed. A functools cache may fill."""
+        watch = self._variables
+        names = (path_of(one, key) for one, key in watch.changes() if not is_cache(watch.read(one).get(key)))
+        objects = (f"{one!r:.80}" for one, marks in self._objects if contents(one)[0] != marks)
+        if name := next(chain(names, objects), ""):
+            raise ArgumentError(
+                f"a function of the specification uses {name}, which has changed, so one run could decide "
+                "the verdict of another; keep history in the nodes, or compare two states with `steps`"
+            )
