@@ -67,7 +67,7 @@ arguments.guard(Run)
 
 local ownruns = {}
 
-local WORTH <const> = 5000 -- the shared variables that may be compared for each run
+ownruns.WORTH = 5000 -- the shared variables that may be compared for each run
 
 local Runs = {}
 Runs.__index = Runs
@@ -163,7 +163,7 @@ function Runs:prepare()
    if self.driver and self.driver.claims then
       self.driver.claims:begin()
    end
-   self.unwatched = not self.graded and self.driver and not self.driver.watch:begin(WORTH)
+   self.unwatched = not self.graded and self.driver and not self.driver.watch:begin(ownruns.WORTH)
    ownruns.watch_memory(self.driver, self.graded)
 end
 

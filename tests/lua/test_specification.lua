@@ -198,6 +198,8 @@ function TestSpecification.test_a_variable_that_nodes_share_is_no_ok()
       lu.assertEquals({ result.verdict, result.caveats[1].kind }, { "unknown", "shared-variable" })
       lu.assertStrContains(result.caveats[1].text, "seen")
    end
+   local swept = q.sweep { Shares, seeds = 2, time = 0.1, workload = { clients = 1 } }
+   lu.assertStrContains(swept:to_csv(), "1,unknown,\n2,unknown,")
 end
 
 function TestSpecification.test_unjudged_notes_warn()

@@ -127,3 +127,17 @@ def test_a_heal_that_ends_the_fault_of_an_axis_is_named():
     plan = q.Plan().at(1, "heal")
     assert "the axis loss" in str(swept(over={"loss": [0.5]}, plan=plan))
     assert swept(over={"crash": [1]}, plan=plan).report["notes"] == []
+
+
+def test_nodes_that_share_a_variable_get_no_ok():
+    seen = []
+
+    class Shares(q.Node):
+        judged_by, invariants = "", (lambda nodes: True,)
+
+        def on_propose(self, value, ticket):
+            seen.append(value)
+            self.reply(ticket)
+
+    with pytest.warns(UserWarning, match="nodes share it"):
+        assert list(swept(Shares, seeds=2, time=0.1, workload={}).verdicts) == ["unknown"] * 2
