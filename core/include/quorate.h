@@ -1402,7 +1402,7 @@ typedef struct qrt_sweep qrt_sweep; /* options times seeds: each pair is a row, 
 QRT_API qrt_status qrt_sweep_new(qrt_sweep **out, const char *spec_json);
 /* The rows that a sweep of any release has saved; nothing runs, and the file does not change. The seeds are those from
  * its lowest to its highest. axes_json: the names of "over" in their order, for files before 0.4.0, which do not record
- * it; NULL: alphabetical, with a warning if the order matters. */
+ * it; NULL is refused if the order matters. */
 QRT_API qrt_status qrt_sweep_load(qrt_sweep **out, const char *path, const char *axes_json);
 QRT_API void qrt_sweep_free(qrt_sweep **s);
 /* Runs the rows that are missing. QRT_MORE until all are there. done and total may be NULL. */

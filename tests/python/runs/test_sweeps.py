@@ -148,8 +148,8 @@ def test_a_sweep_of_an_earlier_release_is_loaded_but_not_continued(tmp_path):
     loaded = q.SweepResult.load(file, axes=["nodes", "delay"])
     assert loaded.to_csv() == swept.to_csv().replace(",verdict", "").replace(",ok", "")
     assert set(loaded.verdicts) == {""} and loaded.version == "0.2.0"
-    with pytest.warns(UserWarning, match="read as delay, nodes; .*axes="):
-        assert len(q.SweepResult.load(file)) == len(swept)
+    with pytest.raises(q.ArgumentError, match="give delay, nodes as `axes`"):
+        q.SweepResult.load(file)
     with pytest.raises(q.ArgumentError, match="each of the 2 axes"):
         q.SweepResult.load(file, axes=["nodes", "nodes"])
     with pytest.raises(q.ForeignError, match=r"SweepResult\.load"):

@@ -23,17 +23,18 @@ static qrt_status load_axes(struct sweep *s, const json_t *names, struct error *
                      json_object_size(over));
 }
 
-static void warn_of_order(const struct sweep *s, const struct sweep_saved *saved) {
+static qrt_status refuse_unordered(const struct sweep *s, const struct sweep_saved *saved, struct error *e) {
     char names[ERROR_TEXT_MAX / 4];
     size_t at = 0, varied = 0;
     for (size_t i = 0; i < s->axis_count; i++) {
         at += text_format(names + at, sizeof names - at, "%s%s", i ? ", " : "", s->axes[i].name);
         varied += s->axes[i].count > 1;
     }
-    if (varied > 1)
-        warning_set("%.150s does not record the order of its axes, so it is read as %s; if over= had another order, "
-                    "the rows get wrong options: give that order as axes=",
-                    saved->path, names);
+    if (varied < 2) return QRT_OK;
+    return error_set(e, QRT_EINVAL,
+                     "%.150s does not record the order of its axes, so the options of its rows are unknown: give %s "
+                     "as `axes`, in the order that `over` had",
+                     saved->path, names);
 }
 
 /* The measures of another release need not be known to this one. */
@@ -89,9 +90,9 @@ static qrt_status load_all(struct sweep *s, struct sweep_saved *saved, const jso
     s->unchecked = saved->unchecked;
     s->by_means = !strcmp(text_at(saved->head, "statistic"), "mean");
     qrt_status status = sweep_read_saved(s, axes, e);
+    if (!status && !axes) status = refuse_unordered(s, saved, e);
     if (!status) status = load_rows(s, saved, e);
     memcpy(s->mixed, saved->change, sizeof s->mixed);
-    if (!status && !axes) warn_of_order(s, saved);
     return status;
 }
 
