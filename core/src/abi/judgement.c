@@ -115,7 +115,7 @@ static void put_measures(json_t *root, const struct judgement *j) {
 
 static void put_outcome(json_t *root, const struct judgement *j) {
     struct outcome o = {0};
-    struct property p = {"the history", .evidence = {j->result.judged, .inexact = j->inexact}, .judge = BY_HISTORY};
+    struct property p = {"the history", .evidence = {j->result.judged}, .judge = BY_HISTORY};
     property_set(&p, j->result.verdict, j->result.text);
     outcome_properties(&o, &(struct verdicts){&p, 1, 1});
     outcome_put(&o, root);
@@ -150,7 +150,7 @@ json_t *judgement_value(const struct history *h, const struct judgement *j) {
     put_text(root, "evidence", r->evidence);
     explain_history(j->workload || j->observed.count ? &j->observed : h, l, &x);
     if (x.property) json_object_set_new(root, "explained", explanation_value(&x));
-    if (*j->level || j->inexact) put_bool(root, "exact", !j->inexact || r->verdict != VERDICT_OK);
+    if (*j->level || j->inexact) put_bool(root, "exact", !j->inexact || r->verdict != VERDICT_UNKNOWN);
     if (j->workload) put_measures(root, j);
     return root;
 }

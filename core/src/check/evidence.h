@@ -19,7 +19,6 @@ struct evidence {
     uint32_t stale, scans;  /* stale reads and scans that it left out */
     /* Sets of kinds of operation. lacks is not empty if the property is unknown only because these never succeeded. */
     uint64_t lacks, succeeded;
-    bool inexact; /* no violation was found, but the search for an order that proves the property has given up */
 };
 
 #define SOME_OPERATION UINT64_C(1) /* in these sets, for a property that does not tell kinds apart */

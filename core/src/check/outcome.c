@@ -108,11 +108,6 @@ void outcome_properties(struct outcome *o, const struct verdicts *v) {
         if (p->verdict == VERDICT_UNKNOWN)
             outcome_caveat(o, of_history ? CAVEAT_HISTORY_UNKNOWN : CAVEAT_PROPERTY_UNKNOWN,
                            "%s could not be checked\n  %s", p->name, p->text);
-        if (p->verdict == VERDICT_OK && p->evidence.inexact)
-            outcome_caveat(o, CAVEAT_PARTLY_CHECKED,
-                           "%s has no proof\n  no anomaly was found, but the search for an order gave up: check a "
-                           "history with fewer clients or operations",
-                           p->name);
         if (!has_others) decisions = p->evidence.unit && !strcmp(p->evidence.unit, "decision(s)"); /* of the first */
         has_others |= !is_of_every_run(p);
         checked |= p->verdict != VERDICT_OK || (p->evidence.judged && !is_of_every_run(p));

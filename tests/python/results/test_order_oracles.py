@@ -202,17 +202,15 @@ def test_every_tool_says_when_it_has_found_neither_an_order_nor_an_anomaly():
     assert not results[1].exact
     results.append(q.campaign(Shuffler, 2, nodes=1, jobs=2))
     for result in results:
-        assert result.verdict != "violated" and "partly-checked" in [one.kind for one in result.caveats], (
-            result
-        )
+        assert result.verdict == "unknown" and "limit of work" in str(result), result
 
 
-def test_equal_times_that_the_search_cannot_follow_are_a_caveat():
+def test_equal_times_that_the_search_cannot_follow_are_unknown():
     """It does not know what a delete finds in a key whose initial value is unknown."""
     text = "client,op,key,value,start,end,found\n" + "".join(
         f"{client},delete,{one},,0,1,true\n{client},get,{other},,1,2,\n"
         for client, one, other in ("axy", "byx")
     )
     verdict = q.History.parse(text).check("kv", "any")
-    assert [one.kind for one in verdict.caveats] == ["partly-checked"]
+    assert verdict.verdict == "unknown" and [one.kind for one in verdict.caveats] == ["history-unknown"]
     assert q.History.parse(text).check("kv", "5").exact

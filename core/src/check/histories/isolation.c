@@ -22,12 +22,14 @@ static void transactions_take(const struct history *h, const char *level, struct
     struct buffer text = {0};
     text_format(j->level, sizeof j->level, "%s", level + (*level == ':'));
     j->result.seconds = r->seconds;
-    j->inexact |= r->verdict == VERDICT_OK && !r->exact;
+    bool gave_up = r->verdict == VERDICT_OK && !r->exact;
+    j->inexact |= gave_up;
     transactions_print_evidence(h, r, &text);
     text_format(j->result.evidence, sizeof j->result.evidence, "%s", buffer_text(&text));
     buffer_clear(&text);
     transactions_print(h, r, &text);
-    judgement_set(j, r->verdict, r->count ? r->cases->operations[0] : SIZE_MAX, r->judged, buffer_text(&text));
+    judgement_set(j, gave_up ? VERDICT_UNKNOWN : r->verdict, r->count ? r->cases->operations[0] : SIZE_MAX, r->judged,
+                  buffer_text(&text));
     buffer_free(&text);
 }
 

@@ -184,7 +184,6 @@ static void property_add(const struct history *h, const struct judgement *j, str
                          .operation = r->bad,
                          .judge = j->workload || own ? BY_WORKLOAD : BY_HISTORY};
     if (j->unit) p.evidence.unit = j->unit;
-    p.evidence.inexact = j->inexact && r->verdict == VERDICT_OK;
     property_set(&p, r->verdict, r->verdict == VERDICT_OK ? "" : r->text);
     if (m->checker == by_store && !h->dropped.count) store_tell(h, &j->transactions, &p);
     if (p.verdict == VERDICT_UNKNOWN && (r->idle || none_succeeded(h))) p.evidence.lacks = SOME_OPERATION;

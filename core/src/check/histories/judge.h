@@ -52,7 +52,7 @@ struct judgement {
     bool scans_checked;             /* beside the search for each key */
     struct transactions_result transactions;
     char level[48]; /* the isolation level that they were judged at; "": the model has no levels */
-    bool inexact;   /* a search has found neither an order nor a violation; see struct evidence */
+    bool inexact;   /* a search has found neither an order nor a violation */
     size_t tied;    /* the operation that ties_check accuses, or SIZE_MAX */
 
     const struct history_model *model;

@@ -93,6 +93,10 @@ void judgement_take_order(const struct history *h, struct judgement *j) {
     text_format(j->result.evidence, sizeof j->result.evidence, "%s", r->evidence);
     judgement_set(j, r->verdict, r->bad, r->judged, r->explanation);
     if (r->verdict == VERDICT_OK && j->tied != SIZE_MAX) ties_tell(h, j);
+    if (j->inexact && j->result.verdict == VERDICT_OK)
+        judgement_set(j, VERDICT_UNKNOWN, SIZE_MAX, r->judged,
+                      "each key has an order, but the search for one order of all keys gave up. It is needed because "
+                      "an operation ends at the time when its client's next one begins: record more exact times");
     if (r->verdict == VERDICT_VIOLATED) transactions_free(&j->transactions); /* one key explains it better */
     if (j->transactions.count) {
         struct property p = {0};

@@ -117,8 +117,8 @@ static void unviolated_tell(const struct transactions *t, const struct found *f,
         buffer_printf(note, "the search for cycles reached its limit of work; check a shorter part of the history\n");
     else if (!out->exact)
         buffer_printf(note,
-                      "the verdict rests on cycles alone: the search for an order reached its limit of work, so a "
-                      "violation without a cycle would be missed\n");
+                      "no cycle was found, but the search for an order reached its limit of work; check a history "
+                      "with fewer clients or operations\n");
 }
 
 static void judge(struct transactions *t, const struct transactions_options *options, struct found *f,

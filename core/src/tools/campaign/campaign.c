@@ -817,7 +817,7 @@ static void add_properties(const struct campaign *c, const json_t *root, struct 
     for (size_t i = 0; i < c->property_count; i++) {
         const char *name = c->properties[i].name, *why = text_at(json_object_get(root, "why_unknown"), name);
         const struct total *t = &c->properties[i].total;
-        struct property p = {name, .evidence = {t->judged, t->unit, .inexact = t->inexact},
+        struct property p = {name, .evidence = {t->judged, t->unit},
                              .judge = checkers_acts(name) || is_claim(c, name) ? BY_CHECKER : BY_HISTORY};
         if (*why && !(excuses && t->unknown && total_has_evidence(t))) property_set(&p, VERDICT_UNKNOWN, why);
         verdicts_put(&all, &p);

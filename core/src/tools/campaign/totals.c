@@ -10,7 +10,6 @@ static void add_judged(struct total *t, struct evidence e, uint64_t seeds) {
     t->judged += e.judged;
     t->seeds += seeds;
     t->silent |= e.silent;
-    t->inexact |= e.inexact;
     t->affirmed |= e.affirmed;
     if (!e.unit || !*e.unit || *t->unit) return;
     text_format(t->unit, sizeof t->unit, "%s", e.unit);
@@ -46,20 +45,19 @@ bool total_has_evidence(const struct total *t) {
 }
 
 json_t *total_part(const struct total *t) {
-    return json_pack("[I, I, s, I, I, o, b, b, b, b, I, I, I, b]", (json_int_t)t->judged, (json_int_t)t->seeds, t->unit,
+    return json_pack("[I, I, s, I, I, o, b, b, b, b, I, I, I]", (json_int_t)t->judged, (json_int_t)t->seeds, t->unit,
                      (json_int_t)t->unknown, (json_int_t)t->first_unknown, words_value(t->why), t->cut_short,
                      t->of_runs, t->silent, t->affirmed, (json_int_t)t->lacking, (json_int_t)t->lacks,
-                     (json_int_t)t->succeeded, t->inexact);
+                     (json_int_t)t->succeeded);
 }
 
 bool total_add(struct total *t, json_t *part) {
     json_int_t judged, seeds, unknown, first, lacking, lacks, succeeded;
     const char *unit, *why;
-    int cut_short, of_runs, silent, affirmed, inexact;
-    if (json_unpack(part, "[I, I, s, I, I, s, b, b, b, b, I, I, I, b]", &judged, &seeds, &unit, &unknown, &first, &why,
-                    &cut_short, &of_runs, &silent, &affirmed, &lacking, &lacks, &succeeded, &inexact))
+    int cut_short, of_runs, silent, affirmed;
+    if (json_unpack(part, "[I, I, s, I, I, s, b, b, b, b, I, I, I]", &judged, &seeds, &unit, &unknown, &first, &why,
+                    &cut_short, &of_runs, &silent, &affirmed, &lacking, &lacks, &succeeded))
         return false;
-    t->inexact |= inexact;
     t->lacking += (uint64_t)lacking;
     t->lacks |= (uint64_t)lacks;
     t->succeeded |= (uint64_t)succeeded;

@@ -13,7 +13,6 @@ struct total {
     char unit[EVIDENCE_TEXT_MAX];
     bool of_runs;                    /* as in struct evidence */
     bool silent, affirmed;           /* in some seed, the user's function returned only nothing; true */
-    bool inexact;                    /* as in struct evidence, in some seed */
     bool cut_short;                  /* some seed stopped before it was judged */
     uint64_t unknown, first_unknown; /* how many seeds; the lowest of them */
     char why[PROPERTY_TEXT_MAX];     /* in that seed */
