@@ -141,16 +141,15 @@ def test_a_compose_file_is_refused_with_the_right_format():
         ("! bash -eo pipefail -c 'false | cat'", None),
     ],
 )
-def test_a_failure_that_a_pipeline_hides_is_a_caveat(test, hidden):
+def test_a_failure_that_a_pipeline_hides_is_no_ok(test, hidden):
     result = checked(q.Server(**IDLE, test=CALL + test), nodes=1)
-    said = "".join(c.text for c in result.caveats if c.kind == "partly-checked")
-    assert finds_nothing(result) and (hidden in said if hidden else not said)
+    assert (result.verdicts["test"] == "unknown") == bool(hidden) and (hidden or "") in str(result)
 
 
 def test_a_campaign_has_the_hidden_failure_of_a_check():
     server = q.Server(**IDLE, test=CALL, check="false | cat")
     found = q.campaign(server, 1, nodes=1, time_limit=2, jobs=1)
-    assert "in the command 'check', sh exited with code 1" in str(found)
+    assert "its pipeline hid that sh exited with code 1" in str(found)
 
 
 UNITTEST = """import unittest

@@ -133,7 +133,6 @@ static void add_process_endings(const struct cluster *c, struct outcome *o) {
     if (!protocol_server(c->config.protocol)) return;
     c->class->counts(c->runtime, &n);
     if (n.log->unclean_stop) outcome_caveat(o, CAVEAT_UNCLEAN_STOP, "%s", n.log->unclean_stop);
-    if (n.log->hidden_failure) outcome_caveat(o, CAVEAT_PARTLY_CHECKED, "%s", n.log->hidden_failure);
     if (n.log->all_skipped)
         outcome_caveat(o, CAVEAT_NOTHING_CHECKED,
                        "all tests were skipped\n  the command '%s' reported no test as passed: see test.log",

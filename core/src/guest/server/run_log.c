@@ -214,6 +214,5 @@ void run_log_free(struct run_log *log) {
     free(log->readers);
     free(log->warning);
     free(log->unclean_stop);
-    free(log->hidden_failure);
     buffer_free(&log->text);
 }

@@ -50,7 +50,6 @@ struct run_log {
     size_t reader_count, reader_capacity;
     char *warning;           /* the first that a fault of the test has caused, or NULL */
     char *unclean_stop;      /* the caveat of the first such stop, or NULL */
-    char *hidden_failure;    /* the caveat of a command that has passed although a part of a pipeline failed, or NULL */
     const char *all_skipped; /* the name of a command that has passed by skipping all its tests, or NULL */
     const char *none_passed; /* likewise, if its output shows in another way that no test has passed */
 };

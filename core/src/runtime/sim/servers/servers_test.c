@@ -97,21 +97,20 @@ static const char *why_unjudged(const struct own_test *own, const struct task *t
     return NULL;
 }
 
-static void note_hidden_failure(struct run_log *log, const struct task *t) {
-    if (!t->hidden.code || log->hidden_failure) return;
-    log->hidden_failure = mem_format(
-        "a pipeline hid a failure\n  in the command '%s', %s exited with code %d, but only a pipeline's last program "
-        "counts: remove the pipe, or use bash -eo pipefail -c '...'. If you expect that failure, write (... || true) | "
-        "...",
-        t->name, t->hidden.program, t->hidden.code);
-}
-
 void own_test_take_end(struct sim *s, const struct task *t) {
     struct own_test *own = &s->servers->own;
     bool checks = own->result.test.state != COMMAND_OPEN;
     struct rpc_command *command = checks ? &own->result.check : &own->result.test;
     const char *why =
         why_unjudged(own, t, checks || !servers_description(s)->check, server_has_services(servers_description(s)));
+    char hidden[ERROR_TEXT_MAX];
+    if (!why && !t->code && t->hidden.code) {
+        text_format(hidden, sizeof hidden,
+                    ", but its pipeline hid that %s exited with code %d: remove the pipe, or use bash -eo pipefail -c "
+                    "'...'. If you expect that failure, write (... || true) | ...",
+                    t->hidden.program, t->hidden.code);
+        why = hidden;
+    }
     struct buffer text = {0};
     task_tell(t, why ? why : "", &text);
     *command = (struct rpc_command){why ? COMMAND_UNJUDGED : t->code ? COMMAND_FAILED : COMMAND_PASSED, s->now};
@@ -123,8 +122,6 @@ void own_test_take_end(struct sim *s, const struct task *t) {
     buffer_free(&text);
     if (command->state != COMMAND_PASSED)
         run_log_note(&s->servers->log, (struct incident){t->name, task_cause(t), TESTER, s->now}, command->text);
-    else
-        note_hidden_failure(&s->servers->log, t);
     if (command->state == COMMAND_PASSED && assertion_only_skips(&t->assertions))
         s->servers->log.all_skipped = t->name;
     else if (command->state == COMMAND_PASSED && assertion_shows_no_pass(&t->assertions, t->command))
