@@ -62,7 +62,7 @@ def test_a_search_does_not_approve_what_every_simulation_violates(free, turn):
         c.run(1)
         assert c.check().violations
     result = q.explore(kind, nodes=1, timeouts="any")
-    assert not result.complete and [one.kind for one in result.caveats] == ["partly-checked"]
+    assert result.verdict == "unknown" and not result.complete
     assert "set.pop() (test_explore_pops.py, line" in " ".join(str(result).split()) and not popping
 
 

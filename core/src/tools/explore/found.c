@@ -77,6 +77,7 @@ static struct verdicts verdicts_of(const struct wanted *w, const struct search *
     if (stall->kind == STALL_UNLIKELY) eventually_doubt_unlikely(w, stall, &v);
     if (s->end != SEARCH_COMPLETE) findings_incomplete(&v);
     if (impure_may_differ(protocol_impure(w->protocol))) findings_doubt(&v, IMPURE_CALL);
+    if (impure_pop(protocol_impure(w->protocol))) findings_doubt(&v, "set.pop() may take another element in a run");
     if (stall->owes_again)
         findings_doubt(&v,
                        "in a fair run the nodes agree and differ again for ever, so it has no end to judge; let the "
