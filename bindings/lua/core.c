@@ -32,12 +32,6 @@ static int core_at_most(lua_State *L) {
     return 0;
 }
 
-/* core.warn_here(text) */
-static int core_warn_here(lua_State *L) {
-    face_warn_here(L, luaL_checkstring(L, 1));
-    return 0;
-}
-
 /* core.slip(most or false, is_method, ...): "dot" if a method's first argument is no object, "surplus" if there are more
  * than `most` arguments, else nothing. Each action of a handler calls it, so it does both in one call. */
 static int core_slip(lua_State *L) {
@@ -119,7 +113,6 @@ int luaopen_quorate_core(lua_State *L) {
         {"raise", core_raise},
         {"warn", core_warn},
         {"last_warning", core_last_warning},
-        {"warn_here", core_warn_here},
         {"at_most", core_at_most},
         {"slip", core_slip},
         {"print_raised", core_print_raised},

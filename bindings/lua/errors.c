@@ -137,7 +137,8 @@ void face_warn(void) {
     if (text) fprintf(stderr, "quorate: warning: %s\n", text);
 }
 
-void face_warn_here(lua_State *L, const char *warning) {
+/* Prints a warning with the position in the user's script. Each place is named once: the call may be in a loop. */
+static void face_warn_here(lua_State *L, const char *warning) {
     int top = lua_gettop(L);
     luaL_getsubtable(L, LUA_REGISTRYINDEX, "quorate.warned");
     push_where(L);

@@ -28,8 +28,6 @@ int face_give_text(lua_State *L, const char *text, const void *handle);
 int face_give_json(lua_State *L, const char *json, const void *handle);
 /* Prints the core's last warning to standard error, because Lua's own warnings are off by default. */
 void face_warn(void);
-/* Prints a warning with the position in the user's script. Each place is named once: the call may be in a loop. */
-void face_warn_here(lua_State *L, const char *warning);
 /* Warns if the function `name` has received more than `most` arguments, not counting nil at the end. */
 void face_at_most(lua_State *L, int most, const char *name, const char *example);
 /* Sets the field `status` of the table on top, and also `message` if the status is an error. handle: NULL, or

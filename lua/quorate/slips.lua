@@ -36,15 +36,13 @@ for name, metatable in pairs(debug.getregistry()) do -- the types of the binding
    end
 end
 
---- Answers a method that got no object. A node's action only warns: it runs without one, with shifted arguments.
+--- Answers a method that got no object. A node's action needs none, so it may be called without any argument.
 function slips.dot(owner, name, object)
    local variable = owner == "cluster" and "c" or owner == "node" and "self" or owner or "x"
    local text = ("%s is called as a method, with a colon: %s:%s(..); it got a %s"):format(name, variable, name,
       type(object))
-   if owner ~= "node" then
+   if owner ~= "node" or object ~= nil then
       core.raise(text, true)
-   elseif object ~= nil then
-      core.warn_here(text)
    end
 end
 

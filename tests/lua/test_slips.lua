@@ -185,6 +185,15 @@ function TestSlips:test_lists_and_tables()
    end
 end
 
+-- Its arguments would shift: the node would persist nil, and draw a fraction.
+function TestSlips:test_an_action_with_a_dot_is_an_error()
+   for _, action in ipairs { "persist", "random" } do
+      local c <close> = q.cluster { { on_propose = function(own) own[action](10) end }, nodes = 1 }
+      c:propose("a", { node = 1 })
+      lu.assertStrContains(c:status().nodes[1].why_down, "with a colon: self:" .. action)
+   end
+end
+
 function TestSlips:test_other_errors_get_no_hint()
    for _, code in ipairs { "x:missing()", "missing()", "local _ = x.missing + 1", "local _ = {} < 1", "error 'a'" } do
       lu.assertEquals(slips.hint(answer(code, {})), "", code)
