@@ -5,7 +5,6 @@ from __future__ import annotations
 import argparse
 import itertools
 import re
-import sys
 from collections.abc import Iterable, Sequence
 from functools import partial
 from typing import Any, NamedTuple, NoReturn
@@ -43,7 +42,7 @@ class Parser(argparse.ArgumentParser):
             and "--seed" not in flags
             and any(w.split("=")[0] == "--seed" for w in args or ())
         ):
-            print("quorate: warning: --seed is short for --seeds, the number of seeds", file=sys.stderr)
+            self.error("this command has no --seed; --seeds is the number of seeds")
         for word in itertools.takewhile(lambda word: word != "--", args or ()):
             if meant := _pasted_flag(word, flags):
                 self.error(f"{word} has a typographic dash, as text that is pasted may have: type {meant}")

@@ -138,8 +138,8 @@ def test_the_shell_takes_names_and_units(capsys):
     assert {parsed(line).protocol for line in lines} == {"paxos"} and parsed("campaign").protocol == "raft"
     given = parsed("transfer --id n2 --timeout 500ms")
     assert (given.id, given.timeout) == (2, 0.5)
-    assert parsed("campaign --seed 3").seeds == 3 and "short for --seeds" in capsys.readouterr().err
     for line, meant in {
+        "campaign --seed 3": "--seeds is the number",
         "fuzz": "'campaign'",
         "kill": "'fault'",
         "campaign --runs 3": "'--seeds'",
