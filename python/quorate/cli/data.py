@@ -13,7 +13,7 @@ from quorate.cli.command import Parser
 from quorate.cli.flags import (
     add_timeout,
 )
-from quorate.cli.output import NOT_SO, tell, text_of
+from quorate.cli.output import NOT_SO, text_of
 from quorate.errors import (
     ArgumentError,
     QuorateError,
@@ -191,8 +191,8 @@ def scan(remote: q.Remote, arguments: argparse.Namespace) -> Answer:
         start, end, arguments.limit, arguments.timeout, read=arguments.read, prefix=arguments.prefix
     )
     ambiguous = (k for k, v in found if "\n" in k or (not arguments.keys and ("\t" in k or "\n" in v)))
-    if not arguments.json and (first := next(ambiguous, None)) is not None:
-        tell(f"quorate: warning: a line break or tab splits the record of {first!r}; in scripts, use --json")
+    if not (arguments.json or sys.stdout.isatty()) and (first := next(ambiguous, None)) is not None:
+        raise ArgumentError(f"a line break or tab would split the record of {first!r}; use --json")
     if arguments.keys:
         return {"keys": [key for key, _ in found]}, "\n".join(key for key, _ in found) or None, 0
     pairs = [{"key": key, "value": value} for key, value in found]

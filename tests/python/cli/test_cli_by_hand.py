@@ -35,10 +35,10 @@ def test_a_missing_key(hand: ByHand) -> None:
     assert said_here(hand, "delete", "none", "--fail") == (1, b"", "quorate: there was no value\n")
 
 
-def test_scan_warns_of_a_value_that_looks_like_two_records(hand: ByHand) -> None:
+def test_scan_refuses_a_value_that_looks_like_two_records(hand: ByHand) -> None:
     said_here(hand, "put", "text", "1\nother\t2")
     code, out, err = said_here(hand, "scan", "--prefix", "text")
-    assert (code, out) == (0, b"text\t1\nother\t2\n") and "'text'; in scripts, use --json" in err
+    assert (code, out) == (2, b"") and "'text'; use --json" in err
     for flag in ("--json", "--keys"):
         assert said_here(hand, "scan", "--prefix", "text", flag)[2] == ""
 
