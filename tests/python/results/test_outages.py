@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from math import comb
 from typing import Any
 
@@ -99,19 +100,51 @@ def test_availability_and_fail_overs_add_up_to_the_binomial_formula(nodes):
     assert found["availability"] + found["without_leader"] == pytest.approx(formula, abs=0.05)
 
 
-def test_the_time_between_calls_is_neither_service_nor_outage():
+def test_the_time_between_two_loads_is_neither_service_nor_outage():
     with q.Cluster(timeout=0.5) as c:
         c.wait_leader()
         begun = c.now
         c.load(clients=1, operations=10, think="100ms")
         served = c.now - begun
         c.crash("all")
-        for _ in range(2):
-            c.run(1)
-            with pytest.raises(q.QuorateError):
-                c.client().put("a", "b")
-        assert c.measures()["unavailable"] == pytest.approx(0.5)
-        assert c.measures()["availability"] == pytest.approx(served / (served + 1))
+        c.run(10)
+        begun = c.now
+        c.load(clients=1, operations=1)
+        down = c.now - begun
+        assert c.measures()["availability"] == pytest.approx(served / (served + down), abs=0.01)
+
+
+def put_each_second(c: q.Cluster, seconds: float) -> None:
+    client, end = c.client(), c.now + seconds
+    while c.now < end:
+        with suppress(q.OperatingError):
+            client.put("a", "b")
+        c.run(1)
+
+
+@pytest.mark.parametrize("loaded", [False, True])
+def test_a_loop_of_calls_measures_as_a_load_does(loaded):
+    with q.Cluster(timeout=2) as c:
+        c.wait_leader()
+        if loaded:
+            c.load(operations=10)
+        put_each_second(c, 10)
+        assert c.measures()["availability"] == 1
+        c.crash("all", for_=30)
+        put_each_second(c, 50)
+        assert c.measures()["unavailable"] == pytest.approx(30, abs=1.5)
+        assert c.measures()["availability"] == pytest.approx(0.5, abs=0.03)
+
+
+def test_the_pause_in_which_an_outage_has_ended_does_not_count():
+    with q.Cluster(timeout=2) as c:
+        c.wait_leader()
+        put_each_second(c, 5)
+        c.crash("all", for_=3)
+        put_each_second(c, 1)
+        c.run(100)
+        put_each_second(c, 1)
+        assert c.measures()["unavailable"] == pytest.approx(2)
 
 
 def test_without_a_quorum_to_elect_no_time_counts_as_an_election():

@@ -69,7 +69,8 @@ static void count_end(struct outages *o, const struct history *h, const struct h
 }
 
 void outages_end(struct outages *o, const struct history *h, const struct history_operation *op, struct demand d) {
-    follow(o, d, o->pause);
+    bool recovers = ending_of(op) == ENDING_OK && (o->of[0].open || o->of[op->function].open);
+    follow(o, d, o->by_hand && recovers ? 0 : o->pause);
     o->seen = most(o->seen, d.time);
     count_end(o, h, op, 0);
     count_end(o, h, op, op->function);

@@ -3,7 +3,8 @@
  *  1. A gap begins with the first request after a success, and ends with the next success. It includes the clients'
  *     pauses between their failures, and their waits for sessions.
  *  2. A gap is an outage if it is longer than an ordinary answer takes. The caller says how long that is.
- *  3. Time in which no client had anything to do is not observed. It ends a gap, and is neither an outage nor service.
+ *  3. The idle time before a load is not observed. It ends a gap, and is neither an outage nor service. Pauses between
+ *     the user's own calls count as a load's do, except one in which an outage may have ended at any time.
  *  4. A kind of operation has its own gaps. The outages of all operations count for it too, because a client that waits
  *     for a get tries no put. */
 #pragma once
@@ -33,6 +34,7 @@ struct outages {                      /* begins as zero */
     int64_t unobserved;               /* between `from` and `seen` */
     int64_t pause;                    /* the longest time without a request that is a part of the load */
     int64_t load;                     /* when the latest load began */
+    bool by_hand;                     /* no load runs */
     struct gaps of[HISTORY_LAST + 1]; /* by enum history_function; 0: of all operations */
 };
 

@@ -97,7 +97,8 @@ void tally_look(struct history_tally *t, const struct history *h) {
     if (t->dropped != h->dropped.count || t->dropped_open != h->dropped.endings.of[ENDING_PENDING]) count_dropped(t, h);
     t->outages.from = later_of(t->outages.from, t->from);
     t->outages.load = t->load.since;
-    t->outages.pause = t->load.pause < INT64_MAX / PAUSES ? PAUSES * t->load.pause : INT64_MAX;
+    t->outages.by_hand = !t->load.runs;
+    t->outages.pause = t->load.runs && t->load.pause < INT64_MAX / PAUSES ? PAUSES * t->load.pause : INT64_MAX;
     count_begun(t, h);
     count_ended(t, h);
     for (; t->unsent < h->unsent_count; t->unsent++)
@@ -107,7 +108,7 @@ void tally_look(struct history_tally *t, const struct history *h) {
 void tally_begin_load(struct history_tally *t, const struct history *h, int64_t now, int64_t pause) {
     tally_look(t, h);
     outages_begin_load(&t->outages, demand_now(t, h, now));
-    t->load = (struct tally_load){now, h->count + h->dropped.count + h->unsent_count, pause};
+    t->load = (struct tally_load){now, h->count + h->dropped.count + h->unsent_count, pause, true};
 }
 
 static void served_clone(struct served *to, const struct served *from) {

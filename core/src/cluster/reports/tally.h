@@ -26,6 +26,7 @@ struct history_tally {
         int64_t since;
         uint64_t before; /* operations until then */
         int64_t pause;   /* the mean time between two operations of a client; 0: it does not pause */
+        bool runs;       /* false: the operations are the user's own calls */
     } load;
 };
 
