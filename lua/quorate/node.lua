@@ -317,10 +317,11 @@ end
 
 --- Runs a simulation again, and the user's code in it, without its output or effects.
 function node.again(driver, call, ...)
-   local tracebacks = driver.tracebacks
+   local tracebacks, restore = driver.tracebacks, shared.restorer(driver.known.owners)
    local _ <close> = setmetatable({}, {
       __close = function()
          driver.tracebacks = tracebacks
+         restore()
       end,
    })
    driver.tracebacks = {}
@@ -482,7 +483,7 @@ function node.specified(class, named)
       return class
    end
    arguments.need(type(class) == "table",
-      "%s can be given only for a protocol of your own: a built-in protocol is judged by its checkers", any)
+      "%s can be given only for a protocol of your own: a built-in protocol is checked by its checkers", any)
    validate(class)
    local copy = setmetatable(arguments.copy(class), getmetatable(class))
    specification.given[copy], written[copy] = given, written[class] or class

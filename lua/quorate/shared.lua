@@ -452,6 +452,35 @@ function shared.watch(owners, whole)
    end, shared.size(graph)
 end
 
+local function value_of(item)
+   if type(item) == "table" then
+      return item.value
+   end
+   return item
+end
+
+--- Returns a function that gives the shared variables their present values again.
+function shared.restorer(owners)
+   local graph = survey(owners, true)
+   return function()
+      for _, entry in ipairs(graph) do
+         local object = entry.held and entry.value
+         if object and entry.index then
+            debug.setupvalue(object, entry.index, value_of(entry.held[1]))
+         elseif object and entry.kind == "table" and not rawequal(object, package.loaded) then
+            for key in next, object do
+               if entry.held[graph.entry[key] or key] == nil then
+                  rawset(object, key, nil)
+               end
+            end
+            for key, held in next, entry.held do
+               rawset(object, value_of(key), value_of(held))
+            end
+         end
+      end
+   end
+end
+
 -- Private copies. A node stands for a machine, but in one process it can read what another node wrote to a shared
 -- variable. A run in which every node has its own copy of the variables shows whether that mattered.
 

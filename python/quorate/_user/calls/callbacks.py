@@ -61,11 +61,12 @@ class Callbacks:
     @contextmanager
     def silent_rerun(self) -> Iterator[None]:
         """The context in which C repeats a simulation to draw or check it. Output is discarded. The lists
-        and dicts of this object, and the global random generator, are restored afterwards.
+        and dicts of this object, the user's variables and the global random generator are restored.
         """
         generator = random.getstate()
         before = {name: value.copy() for name, value in vars(self).items() if type(value) in (dict, list)}
-        with silenced(), breakpoints_skipped(), self.called():
+        restored = self.watch.restored() if self.watch else contextlib.nullcontext()
+        with silenced(), breakpoints_skipped(), self.called(), restored:
             yield
         vars(self).update(before)
         random.setstate(generator)

@@ -258,6 +258,18 @@ class Shared:
         return found | imports
 
 
+def assign(holder: Any, key: Key, *value: Any) -> None:
+    """Sets a variable of a class, module or function. Without a value, deletes it."""
+    where, name = key
+    if where == "global":
+        holder.__globals__.update({name: value[0]}) if value else holder.__globals__.pop(name, None)
+    elif where != "import":
+        if where == "cell":
+            holder, name = holder.__closure__[holder.__code__.co_freevars.index(name)], "cell_contents"
+        with suppress(AttributeError):
+            setattr(holder, name, *value) if value else delattr(holder, name)
+
+
 def is_dispatch(function: FunctionType) -> bool:
     """Whether it is the part of a functools.singledispatch that chooses the handler."""
     return function.__code__ is _DISPATCH

@@ -22,7 +22,7 @@ from typing import Any
 from quorate._user.objects.canonical import NOTHING_SHARED, Form, copied
 from quorate._user.objects.state import CACHE, HOLDERS, NotStateError, Parts, parts_of
 from quorate._user.protocols.node import Node
-from quorate._user.sharing.shared_code import Key, is_dispatch, path_of
+from quorate._user.sharing.shared_code import Key, assign, is_dispatch, path_of
 from quorate._user.sharing.shared_watch import JUDGES, SharedWatch, is_cache
 
 _STEPS_FOLLOWED = 500  # of a run, after each of which the variables are compared
@@ -89,11 +89,11 @@ class Sharing:
 
         key = ("attribute", "invariants")
         own = [vars(self._kind)[key[1]]] if key[1] in vars(self._kind) else []
-        _assign(self._kind, key, [goes_on])  # a subclass would get what handlers assign to `type(self)`
+        assign(self._kind, key, [goes_on])  # a subclass would get what handlers assign to `type(self)`
         try:
             run(self._kind)
         finally:
-            _assign(self._kind, key, *own)
+            assign(self._kind, key, *own)
 
     def explain(self, run: Callable[[type[Node]], Sequence[object]]) -> str:
         """Names the variable that nodes share, or returns "". ``run(kind)`` runs a seed with a class, and
@@ -195,7 +195,7 @@ class Sharing:
                 )
                 new.__kwdefaults__, new.__dict__, made[id(one)] = one.__kwdefaults__, dict(vars(one)), new
                 if is_dispatch(one):  # its cache has the original handlers
-                    _assign(new, ("cell", "dispatch_cache"), {})
+                    assign(new, ("cell", "dispatch_cache"), {})
             else:
                 made[id(one)] = self._copy_class(one, [made.get(id(base), base) for base in one.__bases__])
         data = {n: first for n, first in self._first.items() if n in self._reaching and n not in made}
@@ -206,7 +206,7 @@ class Sharing:
             for key in {*variables, *(key for number, key in self._changed if number == id(one))}:
                 if (id(one), key) in self._changed or id(variables[key]) in made:
                     first = [made.get(id(variables[key]), variables[key])] if key in variables else []
-                    _assign(made[id(one)], key, *first)
+                    assign(made[id(one)], key, *first)
         return made
 
     def _copy_class(self, kind: type, bases: list[type]) -> Any:
@@ -222,18 +222,6 @@ class Sharing:
 
 def _cell(cell: CellType) -> CellType:
     return CellType() if cell == CellType() else CellType(cell.cell_contents)
-
-
-def _assign(copy: Any, key: Key, *value: Any) -> None:
-    """Sets a variable of copied code. Without a value, deletes it."""
-    where, name = key
-    if where == "global":
-        copy.__globals__.update({name: value[0]}) if value else copy.__globals__.pop(name, None)
-    elif where != "import":
-        if where == "cell":
-            copy, name = copy.__closure__[copy.__code__.co_freevars.index(name)], "cell_contents"
-        with suppress(AttributeError):
-            setattr(copy, name, *value) if value else delattr(copy, name)
 
 
 def _words(holder: Any, key: Key, value: Any) -> str:

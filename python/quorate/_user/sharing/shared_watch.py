@@ -8,10 +8,10 @@ import marshal
 import operator
 import os
 import re
-from collections import namedtuple
+from collections import deque, namedtuple
 from collections.abc import Collection, Iterable, Iterator
 from contextlib import contextmanager
-from itertools import chain
+from itertools import batched, chain
 from types import FunctionType, MemberDescriptorType
 from typing import Any
 
@@ -20,7 +20,7 @@ from quorate._user.calls.impure import is_global_random
 from quorate._user.objects.caches import Results
 from quorate._user.objects.contents import contents
 from quorate._user.objects.state import CACHE, HOLDERS, SCALARS
-from quorate._user.sharing.shared_code import Key, Shared, path_of, source_of
+from quorate._user.sharing.shared_code import Key, Shared, assign, path_of, source_of
 from quorate._user.source.lines import line_of_attribute
 from quorate.errors import ArgumentError
 
@@ -148,6 +148,25 @@ class SharedWatch(Shared):
         finally:
             self._is_blind = self._is_blind or any(map(self.differs, self._data))
 
+    @contextmanager
+    def restored(self) -> Iterator[None]:
+        """The context of a second run. Then variables, containers and the user's objects are as before."""
+        variables = [(holder, self.read(holder)) for holder, _ in self.holders.values()]
+        met = contents([[*found.values()] for _, found in variables])[1]
+        own = [one for one in met if not isinstance(one, HOLDERS) and self.is_own(type(one).__module__)]
+        met += [getattr(one, "__dict__", None) for one in own]
+        containers = [(one, _items(one)) for one in met if isinstance(one, list | dict | set | deque)]
+        try:
+            yield
+        finally:
+            for container, items in containers:
+                _refill(container, items)
+            for holder, before in variables:
+                now = self.read(holder)
+                for key in now.keys() | before.keys():
+                    if now.get(key, ...) is not before.get(key, ...):
+                        assign(holder, key, *([before[key]] if key in before else []))
+
     def accept(self) -> None:
         """Takes the present data for unchanged, if no node can have changed it."""
         for number in () if self._is_blind else list(filter(self.differs, self._data)):
@@ -191,6 +210,21 @@ class SharedWatch(Shared):
         first, self.warning = not self.warning, self.warning or warning
         if first and not self.silent:
             warn(warning)
+
+
+def _items(container: Any) -> list[Any]:
+    return [*chain(*container.items())] if isinstance(container, dict) else [*container]
+
+
+def _refill(container: Any, items: list[Any]) -> None:
+    if [*map(id, _items(container))] == [*map(id, items)]:
+        return
+    container.clear()
+    if isinstance(container, dict):
+        for key, value in batched(items, 2, strict=True):
+            container[key] = value
+    else:
+        (container.update if isinstance(container, set) else container.extend)(items)
 
 
 def _line_of(holder: Any, key: Key) -> str:

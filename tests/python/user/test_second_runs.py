@@ -1,0 +1,54 @@
+"""A picture repeats the run, and leaves the user's variables as they were."""
+
+import collections
+
+import pytest
+import quorate as q
+from lua_support import run_lua
+
+
+class Totals:
+    def __init__(self):
+        self.messages = 0
+
+
+@pytest.mark.parametrize("draw", ["svg", "html"])
+def test_a_picture_adds_no_observation(draw):
+    seen, senders, totals, latest, count = [], collections.Counter(), Totals(), {"from": [set()]}, 0
+
+    class Greeter(q.Node):
+        def on_start(self):
+            self.send_all("hello")
+
+        def on_message(self, sender, message):
+            nonlocal count
+            count += 1
+            totals.messages += 1
+            senders[sender] += 1
+            seen.append(message)
+            latest["from"][0].add(count)
+
+    with q.Cluster(Greeter, nodes=2) as c:
+        c.run(1)
+        seen.append("of the script")
+        assert getattr(c.trace, draw)()
+    assert (count, totals.messages, senders, latest) == (2, 2, {1: 1, 2: 1}, {"from": [{1, 2}]})
+    assert seen == ["hello", "hello", "of the script"]
+
+
+@pytest.mark.parametrize("draw", ["svg", "html"])
+def test_a_picture_adds_no_observation_in_lua(draw):
+    printed = run_lua(f"""
+        local q, seen, count, odd, Greeter = require "quorate", {{}}, 0, false, {{}}
+        many = {{}}
+        for i = 1, 5000 do many[i] = false end
+        function Greeter:on_start() self:send_all "hello" end
+        function Greeter:on_message(_, message)
+           count, odd, seen[#seen + 1], many[#many + 1] = count + 1, count > 2, message, true
+        end
+        local c = q.cluster {{ protocol = Greeter, nodes = 2 }}
+        c:run(1)
+        assert(c.trace:{draw}())
+        print(count, odd, #seen, #many, many[1])
+    """).stdout
+    assert printed.split() == ["2", "false", "2", "5002", "false"]
