@@ -127,7 +127,8 @@ void outcome_properties(struct outcome *o, const struct verdicts *v) {
             : decisions ? "there were no decisions to check"
                         : "nothing was checked",
             decisions ? "no node decided: propose a value, and run longer. A custom protocol must call "
-                        "`decide`, name another checker in `judged_by`, or declare `invariants`"
+                        "`decide`, name another checker in `judged_by`, such as \"election\", or declare "
+                        "`invariants`"
                       : "nothing happened that could violate a safety property: send requests, and run "
                         "longer. A custom protocol must make the calls that `judged_by` needs, or "
                         "declare `invariants`",

@@ -174,3 +174,15 @@ def test_the_way_to_an_abort_works_and_names_the_timeout(protocol, option, fault
     eval(f"c.{fault}", {"c": c})
     result = c.transaction([2, 3], coordinator=1)
     assert result.outcome == "abort" and result.why.endswith(f"in time ({option}=80ms)")
+
+
+def test_the_status_names_all_leaders_of_a_custom_protocol():
+    class Everyone(q.Node):
+        def on_start(self):
+            self.become("leader")
+
+    with q.Cluster(Everyone, nodes=3) as c:
+        c.run(1)
+        assert c.status().summary == "n1, n2 and n3 each act as the leader"
+        c.crash([1, 2])
+        assert c.status().summary == "n3 leads"

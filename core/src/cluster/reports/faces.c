@@ -5,6 +5,7 @@
 
 #include "base/json.h"
 #include "cluster/transaction.h"
+#include "protocol/shared/faces.h"
 
 static struct face_node face_node_of(const struct node_view *v) {
     return v->up ? (struct face_node){v->node, true, v->status, v->row} : (struct face_node){.id = v->node};
@@ -39,15 +40,20 @@ void add_cells(struct cluster *c, const struct node_view *v, json_t *node) {
 void say_headline(struct cluster *c, struct buffer *out) {
     const struct protocol_face *face = face_of(c->config.protocol);
     uint16_t count = (uint16_t)c->config.options.nodes;
-    if (!face->headline || c->config.shards.count) return;
+    size_t leaders = 0;
+    if (!(face->headline || c->config.protocol->user) || c->config.shards.count) return;
     struct face_node *nodes = mem_zero(count, sizeof *nodes);
     for (uint16_t i = 0; i < count; i++) {
         struct node_view v = cluster_view(c, i + 1);
         nodes[i] = face_node_of(&v);
         if (v.paused) nodes[i].status.role = QRT_ROLE_NONE; /* it does not lead */
+        leaders += nodes[i].status.role == QRT_ROLE_LEADER;
     }
     if (face->transacts) cluster_transaction_rows(c, nodes, count);
-    face->headline(c->config.protocol, nodes, count, out);
+    if (face->headline)
+        face->headline(c->config.protocol, nodes, count, out);
+    else if (leaders > 1)
+        leader_headline(c->config.protocol, nodes, count, out);
     free(nodes);
 }
 

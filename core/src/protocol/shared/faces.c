@@ -40,7 +40,7 @@ static bool same_role(const struct face_node *a, const struct face_node *b) {
 
 void leader_headline(const struct protocol *p, const struct face_node *nodes, size_t count, struct buffer *out) {
     const struct face_node leader = {.status.role = QRT_ROLE_LEADER};
-    const char *title = face_of(p)->leader;
+    const char *title = face_of(p)->leader ? face_of(p)->leader : "leader";
     size_t leaders = count_alike(nodes, count, &leader, same_role);
     say_alike(nodes, count, &leader, same_role, out);
     if (leaders > 1) buffer_printf(out, " each act as the %s", title);
