@@ -147,7 +147,8 @@ def test_lua_workers_get_what_the_script_has_changed_in_a_module():
 def test_a_lua_process_that_requires_a_module_again_names_its_other_settings():
     Path("vote.lua").write_text(VOTE % ("config.log = io.tmpfile()", "''"))
     script = VARIANT.replace("seeds = 1", "seeds = 2, jobs = 2").partition("Vote.config.off = true")[0]
-    assert "config.off was nil and is true" in run_lua(script).stderr
+    with pytest.raises(AssertionError, match=r"config\.off was nil and is true"):
+        run_lua(script)
 
 
 @pytest.mark.slow
