@@ -185,9 +185,9 @@ static int rebuild(const char *path, const char *const *folders, size_t count, b
     if (r) fputs(buffer_text(&report), stdout);
     bool goes = r && (yes || agreed());
     if (goes && !rebuild_write(r, &e))
-        printf(
-            "%s has the folders n1 to n%u: copy each to its host, with this cluster file, and start the node there\n",
-            f->config.data, f->config.node_count);
+        printf("%s has the directories n1 to n%u: copy each to its host, with this cluster file, and start the node "
+               "there\n",
+               f->config.data, f->config.node_count);
     int code = r && !goes ? DEPLOY_USAGE : deploy_ended(&e);
     rebuild_free(r);
     buffer_free(&report);
@@ -236,7 +236,7 @@ static int rebuild_asked(int argc, char **argv) {
     if (to) return rebuild_data(argv[2], to, yes);
     if (is_live_data(argv[count ? 3 : 2]))
         return misuse("is the data of a live cluster: name its new directory with --to", argv[count ? 3 : 2]);
-    if (!count) return misuse("needs a cluster file, and after it the data folders of old nodes", "rebuild");
+    if (!count) return misuse("needs a cluster file, and after it the data directories of old nodes", "rebuild");
     return rebuild(argv[2], (const char *const *)argv + 3, count, yes);
 }
 
@@ -384,9 +384,10 @@ static int restore(const char *path, const char *from) {
     struct deploy_file *f = mem_zero(1, sizeof *f);
     if (!deploy_file_read(f, path, true, &e) && !backup_restore(f, from, &held, &e)) {
         say_text(&held);
-        printf("%s has the folders n1 to n%u with that data: copy each to its host, with this cluster file, and start "
-               "the node there\n",
-               f->config.data, f->config.node_count);
+        printf(
+            "%s has the directories n1 to n%u with that data: copy each to its host, with this cluster file, and start "
+            "the node there\n",
+            f->config.data, f->config.node_count);
     }
     buffer_free(&held);
     free(f);

@@ -243,7 +243,7 @@ local function find(place, beside)
    arguments.need(text, "the run needs %s in %s, and that file is gone: put it back, or beside the run's file",
       place.name, place.file)
    if differs_here then
-      core.warn(("the replay loads %s, and not %s, which has other code: to judge that code, write its path as "
+      core.warn(("the replay loads %s, and not %s, which has other code: to check that code, write its path as "
          .. "\"file\" in the run's file"):format(path, absolute(here)))
    end
    local is = test_for(place, path, saved_sources == place.sources and place.line)

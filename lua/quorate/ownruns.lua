@@ -191,7 +191,7 @@ function Runs:finish(made)
    end
    for _, property in ipairs(asked.properties and self.names or {}) do
       for _, judged in ipairs(run.report.properties) do -- the same name would hide a built-in verdict
-         arguments.need(judged ~= property, "%s is judged already: give the property of your own another name",
+         arguments.need(judged ~= property, "%s is checked already: give the property of your own another name",
             property)
       end
       local what, text = specification.answer(property, self.functions[property], run)

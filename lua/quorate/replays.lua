@@ -149,7 +149,7 @@ function replays.replay(given, bug, record, named)
       named, bug = bug, nil
    end
    if is_capture(given) then
-      arguments.need(not next(named or {}), "%s is for run files: a capture is judged by its protocol's checkers",
+      arguments.need(not next(named or {}), "%s is for run files: a capture is checked by its protocol's checkers",
          next(named or {}))
       return replay_capture(given, bug, record)
    end

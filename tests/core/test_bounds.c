@@ -99,7 +99,7 @@ static void test_the_earliest_breach_counts(void **state) {
     assert_breach(b, 20 * MS, "n2 to n1 lost one: its queue was full, or its link was not connected");
     b = watch();
     tell(b, 5 * MS, QRT_KIND_CRASH, QRT_DISK_WIPED, 2, 0, 0);
-    assert_string_equal(bounds_first(b, true)->assumes, "no disk is lost");
+    assert_string_equal(bounds_first(b, true)->assumes, "no disk is wiped");
     assert_breach(b, 5 * MS, "the crash of n2");
 }
 

@@ -365,7 +365,7 @@ static void test_cluster_judges_every_property(void **unused) {
         bool found = false;
         for (size_t i = 0; i < json_array_size(list); i++)
             found = found || !strcmp(json_string_value(json_object_get(json_array_get(list, i), "name")), names[k]);
-        if (!found) fail_msg("%s is not judged", names[k]);
+        if (!found) fail_msg("%s is not checked", names[k]);
     }
     json_decref(check);
     cluster_free(c);

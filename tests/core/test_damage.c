@@ -158,8 +158,8 @@ static void test_damage_without_a_way_back_halts(void **unused) {
         const char *protocol, *nodes, *load, *why;
     } cases[] = {
         {"raft", "1", "{\"clients\": 2, \"operations\": 0}", "because a single node has no peers to fetch it from"},
-        {"paxos", "3", "{\"machine\": \"values\", \"operations\": 0}", "because paxos does not tolerate a lost disk"},
-        {"2pc", "3", "{\"machine\": \"values\", \"operations\": 0}", "because 2pc does not tolerate a lost disk"},
+        {"paxos", "3", "{\"machine\": \"values\", \"operations\": 0}", "because paxos does not tolerate a wiped disk"},
+        {"2pc", "3", "{\"machine\": \"values\", \"operations\": 0}", "because 2pc does not tolerate a wiped disk"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         unsigned halted = 0;
@@ -177,7 +177,7 @@ static void test_damage_without_a_way_back_halts(void **unused) {
                 halted++;
                 expect_text(v.why_down, "wal-0000");
                 expect_text(v.why_down, cases[i].why);
-                expect_text(v.why_down, "restore an undamaged copy of this folder");
+                expect_text(v.why_down, "restore an undamaged copy of this directory");
             }
             cluster_free(c);
         }

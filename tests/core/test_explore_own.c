@@ -125,7 +125,7 @@ static void test_explore_refuses_with_the_reason(void **state) {
         {&script, "{}", "nothing happens in First"},
         {&script, "{\"proposals\": [\"a\", \"c\"]}", "when n1 receives a proposal, it reads the clock"},
         {&script, "{\"proposals\": [\"s\"]}", "acts differently when the same inputs come again"},
-        {&script, "{\"proposals\": [\"a\"], \"invariants\": [\"holds\"]}", "which the watcher's `judge` judges"},
+        {&script, "{\"proposals\": [\"a\"], \"invariants\": [\"holds\"]}", "which the watcher's `judge` checks"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

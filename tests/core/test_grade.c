@@ -138,7 +138,7 @@ static void test_what_is_misspelt_is_said(void **state) {
         {"{\"points\": {\"agreemnt\": 1}}", "did you mean 'agreement'?; judged are agreement, "},
         {"{\"points\": {\"progress\": -1}}", "'progress'"},
         {"{\"points\": [1]}", "'points'"},
-        {"{\"properties\": [\"validity\"]}", "judged already"},
+        {"{\"properties\": [\"validity\"]}", "checked already"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char spec[200];

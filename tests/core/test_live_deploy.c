@@ -419,7 +419,7 @@ static void test_a_replica_that_differs_stops(void **state) {
     assert_int_equal(operate(alice, QRT_PUT, "x", "1", answer, sizeof answer, PATIENCE, &e), QRT_OK);
     order_wait(&l->nodes[3].actor, &o);
     assert_int_equal(operate(alice, QRT_PUT, "y", "1", answer, sizeof answer, PATIENCE, &e), QRT_OK);
-    wait_for_words(alice, 3, false, "and the majority: stop it, move its data folder away");
+    wait_for_words(alice, 3, false, "and the majority: stop it, move its data directory away");
     assert_int_equal(operate(alice, QRT_GET, "x", "", answer, sizeof answer, PATIENCE, &e), QRT_OK);
     assert_string_equal(answer, "1");
     wait_for_words(alice, 1, true, NULL);

@@ -76,7 +76,7 @@ static void test_failures_say_why(void **state) {
     assert_true(!os_folder_make("/", OS_PUBLIC) && errno == EEXIST);
     assert_true(os_may(folder, OS_MAY_WRITE | OS_MAY_RUN));
     assert_int_equal(file_read(folder, 100, &(struct buffer){0}, &e), QRT_EIO);
-    assert_non_null(strstr(e.text, "is a folder, not a file"));
+    assert_non_null(strstr(e.text, "is a directory, not a file"));
     assert_true(os_folder_current(here, sizeof here) && os_is_absolute(here) && !os_is_absolute("a/b"));
     assert_false(os_folder_current(here, 1));
 }

@@ -110,7 +110,7 @@ end
 
 function TestOwnRuns:test_no_property_hides_a_checker()
    local hiding = { seeds = 1, events = 300, properties = { linearizability = function() return true end } }
-   lu.assertErrorMsgContains("judged already", q.campaign, hiding)
+   lu.assertErrorMsgContains("checked already", q.campaign, hiding)
    hiding.properties = { crashes = function(run)
       return #run:events "crashes" == 0
    end }

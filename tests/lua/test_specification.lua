@@ -206,7 +206,7 @@ function TestSpecification.test_unjudged_notes_warn()
    local Enters = grab "Enters"
    function Enters:on_start() self:note_enter() end
    local result = q.explore { protocol = Enters, proposals = { "a" } }
-   lu.assertStrContains(result.warnings[1], "no checker judges note_enter()")
+   lu.assertStrContains(result.warnings[1], "no checker checks note_enter()")
 end
 
 -- No count ever falls, but `grows` would compare the counts of different runs.

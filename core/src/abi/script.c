@@ -496,7 +496,7 @@ static const struct option_spec model_fields[] = {
     {"skew", OPTION_BOOL, AT(model.tolerates_skew), .help = "it tolerates clock skew"},
     {"late_timers", OPTION_BOOL, AT(model.late_timers), .help = "it tolerates timers that fire late, even after later messages"},
     {"crash_recovers", OPTION_BOOL, AT(model.crash_recovers), .help = "a crashed node may restart"},
-    {"crash_wipes", OPTION_BOOL, AT(model.crash_wipes), .help = "it may have lost its disk then"},
+    {"crash_wipes", OPTION_BOOL, AT(model.crash_wipes), .help = "its disk may be wiped then"},
     {"loses_unsynced", OPTION_BOOL, AT(model.loses_unsynced), .help = "a crash may lose unsynced writes"},
     {"atomic_writes", OPTION_BOOL, AT(atomic_writes), .help = "the writes of one handler become durable together"},
     {"crashes", OPTION_DOCUMENT, .read = read_crashes, .help = "how many of n nodes may be down"},
@@ -584,7 +584,7 @@ static qrt_status find_checkers(struct own_script *s, const char *words, struct 
         }
         const char *found = checkers_of(word, known, &count);
         if (!found)
-            return error_set(e, QRT_ENOTFOUND, "there is no checker '%s' to judge a script%s", word,
+            return error_set(e, QRT_ENOTFOUND, "there is no checker '%s' to check a script%s", word,
                              option_hint(word, known, count, "; use one such as consensus, or write an invariant"));
         if (!text_lists(s->judged_by, found))
             end += text_format(s->judged_by + end, sizeof s->judged_by - end, "%s%s", end ? " " : "", found);
@@ -639,7 +639,7 @@ qrt_status own_script_watch(struct own_script *s, const json_t *names, const qrt
     bool texts = json_is_array(names) || !names;
     for (size_t i = 0; i < json_array_size(names); i++) texts = texts && json_is_string(json_array_get(names, i));
     if (!texts || (json_array_size(names) && !w->judge))
-        return error_set(e, QRT_ETYPE, "invariants are a list of names, which the watcher's `judge` judges");
+        return error_set(e, QRT_ETYPE, "invariants are a list of names, which the watcher's `judge` checks");
     s->watcher = w;
     s->watched = (uint32_t)s->specification.count;
     if (specification_add(&s->specification, CLAIM_INVARIANT, names, e)) return e->status;

@@ -9,7 +9,7 @@
 
 static qrt_status judge(const char *path, const struct os_about *about, uint64_t most, struct error *e) {
     static const char *const kinds[] = {
-        [OS_FOLDER] = "a folder", [OS_PIPE] = "a pipe", [OS_SOCKET] = "a socket", [OS_DEVICE] = "a device"};
+        [OS_FOLDER] = "a directory", [OS_PIPE] = "a pipe", [OS_SOCKET] = "a socket", [OS_DEVICE] = "a device"};
     if (about->kind != OS_FILE)
         return error_set(e, QRT_EIO, "%.300s is %s, not a file: save the content to a file, and give its path", path,
                          kinds[about->kind]);

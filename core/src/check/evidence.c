@@ -33,11 +33,11 @@ struct evidence_words evidence_words(struct evidence e) {
         print_count(&out, e.among, e.among_unit);
     }
     if (e.stale) {
-        buffer_printf(&out, "; not judged: ");
+        buffer_printf(&out, "; not checked: ");
         print_count(&out, e.stale, "stale read(s)");
     }
     if (e.scans) {
-        buffer_printf(&out, "%s", e.stale ? ", " : "; not judged: ");
+        buffer_printf(&out, "%s", e.stale ? ", " : "; not checked: ");
         print_count(&out, e.scans, "scan(s)");
     }
     text_format(words.text, sizeof words.text, "%s", buffer_text(&out));

@@ -32,8 +32,8 @@ static const struct property_entry properties[PROPERTIES] = {
      "a write that a primary acknowledged together with its backups is on every later primary",
      "commit(s) with backups"},
     {"backups-prefix", "nodes apply only acknowledged writes, in the primary's order, without gaps", "apply event(s)"},
-    {"lost-window", "answered writes that a fail-over lost: measured, not judged", "commit(s) by the primary alone",
-     .measured = true},
+    {"lost-window", "acknowledged writes that a fail-over lost: measured, not checked",
+     "commit(s) by the primary alone", .measured = true},
 };
 
 struct acknowledged {

@@ -16,7 +16,7 @@ void unjudged_warn(uint64_t kinds, json_t *report) {
     for (size_t i = 0; i < sizeof NOTES / sizeof *NOTES; i++) {
         if (!(kinds & NOTES[i].kinds)) continue;
         if (!json_object_get(report, "warnings")) json_object_set_new(report, "warnings", json_array());
-        text_format(text, sizeof text, "warning: no checker judges %s; add %s to judged_by", NOTES[i].notes,
+        text_format(text, sizeof text, "warning: no checker checks %s; add %s to judged_by", NOTES[i].notes,
                     NOTES[i].checker);
         json_array_append_new(json_object_get(report, "warnings"), json_string(text));
     }

@@ -29,9 +29,9 @@
 enum property_number { NO_LOST_WRITE, UNIQUE_DOTS, NO_RESURRECTION, MONOTONIC_READS, PROPERTIES };
 
 static const struct property_entry properties[PROPERTIES] = {
-    {"no-lost-write", "an acknowledged write stays until a write that knew it replaces it, or its disks are lost",
+    {"no-lost-write", "an acknowledged write stays until a write that knew it replaces it, or its disks are wiped",
      "acknowledged write(s)"},
-    {"unique-dots", "no two writes of a key have the same version number, even after a deletion or a lost disk",
+    {"unique-dots", "no two writes of a key have the same version number, even after a deletion or a wiped disk",
      "write(s)"},
     {"no-resurrection", "a deleted value does not return after its tombstone was removed",
      "write(s) stored after a tombstone was removed"},

@@ -94,7 +94,7 @@ void versioned_warning(const struct cluster *c) {
     c->config.protocol->store->quorums(c->protocol_options, (uint16_t)c->config.options.nodes, bytes_text(""), &any);
     if (!any.dialect)
         warning_set("the ring is uneven: from n10 on, the nodes share their points, so some get few keys or no keys. "
-                    "Use dialect=\"xxh3-twice\", unless the data folder was created without it");
+                    "Use dialect=\"xxh3-twice\", unless the data directory was created without it");
 }
 
 bool versioned_hindered(struct cluster *c, struct bytes request, char *out, size_t size) {

@@ -440,7 +440,7 @@ static qrt_status place_data(struct deploy_file *f, const char *path, struct err
                    : snprintf(f->config.data, sizeof data, "%s/%s", real ? real : ".", *data ? data : "data");
     free(real);
     if (size >= 0 && (size_t)size < sizeof data) return QRT_OK;
-    return error_set(e, QRT_ETOOLARGE, "the data folder's path is too long: it holds at most %zu bytes",
+    return error_set(e, QRT_ETOOLARGE, "the data directory's path is too long: it holds at most %zu bytes",
                      sizeof data - 1);
 }
 

@@ -133,9 +133,10 @@ static qrt_status check_free(const struct deploy_config *c, struct error *e) {
 
 static qrt_status begin_stores(struct founding *f, struct error *e) {
     const struct deploy_config *c = f->config;
-    qrt_status status = folder_create(c->data) ? QRT_OK
-                                               : error_set(e, QRT_EIO, "the data folder %.300s cannot be created: %s",
-                                                           c->data, strerror(errno));
+    qrt_status status =
+        folder_create(c->data)
+            ? QRT_OK
+            : error_set(e, QRT_EIO, "the data directory %.300s cannot be created: %s", c->data, strerror(errno));
     for (; f->nodes < c->node_count && !status; f->nodes++) {
         uint16_t node = (uint16_t)(f->nodes + 1);
         char path[DEPLOY_FOLDER_MAX];

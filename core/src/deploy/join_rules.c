@@ -278,16 +278,16 @@ void join_text(struct join_verdict v, char *out, size_t size) {
     case JOIN_ADDED: snprintf(out, size, "it joins the cluster"); break;
     case JOIN_LOST: snprintf(out, size, "its data was lost"); break;
     case JOIN_OLDER:
-        snprintf(out, size, "its data folder is an old copy: n%u knows a later start than the folder has", who);
+        snprintf(out, size, "its data directory is an old copy: n%u knows a later start than the directory has", who);
         break;
     case JOIN_LESS:
         snprintf(out, size,
-                 "its data folder lacks data that this node had acknowledged to n%u: it is an old copy, or its disk "
+                 "its data directory lacks data that this node had acknowledged to n%u: it is an old copy, or its disk "
                  "has lost writes",
                  who);
         break;
     case JOIN_STRANGER:
-        snprintf(out, size, "its data folder was formatted again, but the cluster has data, as n%u knows", who);
+        snprintf(out, size, "its data directory was formatted again, but the cluster has data, as n%u knows", who);
         break;
     }
 }

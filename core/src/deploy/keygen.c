@@ -59,7 +59,7 @@ static qrt_status new_key_create(struct new_key *k, const char *path, struct err
     char folder[KEY_PATH_MAX], file[sizeof k->created];
     if (key_file_path(path, "", folder, e)) return e->status;
     if (!folder_create(folder))
-        return error_set(e, QRT_EIO, "the folder %.400s cannot be created: %s", folder, strerror(errno));
+        return error_set(e, QRT_EIO, "the directory %.400s cannot be created: %s", folder, strerror(errno));
     text_format(file, sizeof file, k->replaces ? "%s/" FILE_TEMPORARY "XXXXXX" : "%s", k->replaces ? folder : k->file);
     int fd = k->replaces ? mkostemp(file, O_CLOEXEC) : os_open(file, OS_CREATE, OS_PRIVATE);
     if (fd < 0) return unwritten(k->file, e);

@@ -104,7 +104,7 @@ static qrt_status only_client(const struct deploy_config *c, const char *path, c
     if (found == 1) return QRT_OK;
     return error_set(e, QRT_EINVAL,
                      "a client of %s needs its key: give the file, which `quorate keygen` created as keys/NAME.key%s%s",
-                     path, found ? "; this folder has keys of " : "", names);
+                     path, found ? "; this directory has keys of " : "", names);
 }
 
 qrt_status deploy_identity(struct deploy_file *f, const char *path, uint16_t node, const char *key, struct error *e) {

@@ -44,9 +44,9 @@ static qrt_status fail(const struct member_file *f, const char *what, struct err
 
 static void write_text(const struct member *m, struct buffer *out) {
     const struct standing *s = &m->standing;
-    buffer_printf(out,
-                  "# What this data folder is in its cluster. The node writes it; it belongs to this folder alone.\n"
-                  "[member]\n");
+    buffer_printf(
+        out, "# What this data directory is in its cluster. The node writes it; it belongs to this directory alone.\n"
+             "[member]\n");
     buffer_printf(out, "cluster = \"%s\"\nendpoint = \"%s\"\nkey = \"%s\"\nstore = \"%016llx\"\n", m->cluster,
                   m->endpoint, m->public_key, (unsigned long long)m->store);
     buffer_printf(out, "number = \"%016llx\"\nbegun = %s\nincarnation = \"%016llx\"\ncaught_up = \"%016llx\"\n",

@@ -47,12 +47,13 @@ struct rebuild {
 static qrt_status open_source(struct source *s, struct store **store, struct error *e) {
     struct stat about;
     if (stat(s->path, &about) || !S_ISDIR(about.st_mode))
-        return error_set(e, QRT_ENOTFOUND, "the data folder %.400s does not exist", s->path);
+        return error_set(e, QRT_ENOTFOUND, "the data directory %.400s does not exist", s->path);
     struct disk *disk = disk_posix_new(s->path, e);
     if (!disk) return e->status;
     if (root_whose(disk, &s->id, e)) {
         disk->class->free(disk);
-        return error_set(e, QRT_ENOTFOUND, "%.400s is not a node's data folder: it has no intact file root", s->path);
+        return error_set(e, QRT_ENOTFOUND, "%.400s is not a node's data directory: it has no intact file root",
+                         s->path);
     }
     return store_open_repaired(store, disk, s->id, &s->wiped, &s->damaged, e);
 }
@@ -118,10 +119,11 @@ static qrt_status refuse_parted(const struct rebuild *r, struct error *e) {
     struct buffer lineages = {0};
     uint64_t since = list_lineage(r, &lineages);
     if (since)
-        error_set(e, QRT_EFOREIGN,
-                  "the data of these folders differs since entry %llu, as copies of a cluster ran on their own. The "
-                  "folders in one pair of brackets agree: %.260s. Decide which data is right, and pass only those",
-                  (unsigned long long)since, buffer_text(&lineages));
+        error_set(
+            e, QRT_EFOREIGN,
+            "the data of these directories differs since entry %llu, as copies of a cluster ran on their own. The "
+            "directories in one pair of brackets agree: %.260s. Decide which data is right, and pass only those",
+            (unsigned long long)since, buffer_text(&lineages));
     buffer_free(&lineages);
     return since ? e->status : QRT_OK;
 }
@@ -175,12 +177,13 @@ static qrt_status choose(struct rebuild *r, struct error *e) {
         return error_set(
             e, QRT_EFOREIGN,
             "other nodes have refused the data in %.250s, which may be from a copy of the cluster, and the "
-            "other folders have no usable data: if that data is right, pass only that folder",
+            "other directories have no usable data: if that data is right, pass only that directory",
             first_doubted(r)->path);
     if (!is_usable(r->best))
-        return error_set(e, QRT_ECORRUPT, "the log in %.300s has a gap: add the folder of another node", r->best->path);
+        return error_set(e, QRT_ECORRUPT, "the log in %.300s has a gap: add the directory of another node",
+                         r->best->path);
     if (r->best->recall.last) return QRT_OK;
-    return error_set(e, QRT_ENOTFOUND, "%.300s has no data: give the folders of other nodes, or restore a backup",
+    return error_set(e, QRT_ENOTFOUND, "%.300s has no data: give the directories of other nodes, or restore a backup",
                      r->best->path);
 }
 
@@ -267,12 +270,13 @@ static bool report_doubts(const struct rebuild *r, struct buffer *out) {
         if (may_vote(s) && !has_history_of(r->best, s))
             buffer_printf(out, "The history in %s could not be compared with that in %s.\n", s->path, r->best->path);
     if (!r->best->recall.voters && !founders_elect(r, may_know_term, &nodes) && nodes)
-        buffer_printf(out,
-                      "The log in %s ends in term %llu, which too few of the other folders know to elect a leader.\n",
-                      r->best->path, (unsigned long long)r->best->recall.last_term);
+        buffer_printf(
+            out, "The log in %s ends in term %llu, which too few of the other directories know to elect a leader.\n",
+            r->best->path, (unsigned long long)r->best->recall.last_term);
     if (out->size == before) return false;
-    buffer_printf(out, "If these folders are from copies of a cluster that ran on their own, acknowledged writes are "
-                       "lost: pass only the folders of one copy.\n");
+    buffer_printf(out,
+                  "If these directories are from copies of a cluster that ran on their own, acknowledged writes are "
+                  "lost: pass only the directories of one copy.\n");
     return true;
 }
 
@@ -307,23 +311,24 @@ static void report_loss(const struct rebuild *r, struct buffer *out) {
     if (is_quorum(r, &nodes)) {
         CHECK(!r->best->doubted);
         if (compared)
-            buffer_printf(out,
-                          "No acknowledged write is lost by this rebuild, if each folder is the node's latest one and "
-                          "not an old copy.\n");
+            buffer_printf(
+                out, "No acknowledged write is lost by this rebuild, if each directory is the node's latest one and "
+                     "not an old copy.\n");
         report_earlier_loss(r, out);
         return;
     }
     if (!nodes)
-        buffer_printf(out, "Folders of version 0.1.0 do not say how many nodes there were. If these folders are from a "
-                           "majority, no acknowledged write is lost. Otherwise ");
+        buffer_printf(
+            out, "Directories of version 0.1.0 do not say how many nodes there were. If these directories are from a "
+                 "majority, no acknowledged write is lost. Otherwise ");
     buffer_printf(out, "THESE WRITES ARE LOST: all that were acknowledged after entry %llu of term %llu. %s ",
                   (unsigned long long)r->best->recall.last, (unsigned long long)r->best->recall.last_term,
                   first_doubted(r) && !r->best->doubted ? "A refused log may have some of them."
                                                         : "No log here has them.");
     if (nodes) buffer_printf(out, "There were %u nodes. ", nodes);
     buffer_printf(out, has_all_folders(r, nodes)
-                           ? "These are the folders of all nodes, so no more can be recovered.\n"
-                           : "If more of them can be started, or more folders are available, use those.\n");
+                           ? "These are the directories of all nodes, so no more can be recovered.\n"
+                           : "If more of them can be started, or more directories are available, use those.\n");
 }
 
 static void report(const struct rebuild *r, struct buffer *out) {

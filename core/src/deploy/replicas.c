@@ -73,11 +73,12 @@ static void say_machine(const struct replicas_verdict *v, const char *machine, c
                      "the code has changed, or %.24s is not deterministic (clock, random numbers, set order?); ",
                      machine);
     text_format(out + n, size - n,
-                peer                       ? "that node stops"
-                : v->open                  ? "erase nothing: start all nodes, and let the majority decide"
-                : v->step != REPLICAS_SELF ? "correct it; start the others one by one on empty folders with --lost-data"
-                : v->saved                 ? "correct it, and start on an empty folder with --lost-data"
-                                           : "start the old code, or on an empty folder with --lost-data");
+                peer      ? "that node stops"
+                : v->open ? "erase nothing: start all nodes, and let the majority decide"
+                : v->step != REPLICAS_SELF
+                    ? "correct it; start the others one by one on empty directories with --lost-data"
+                : v->saved ? "correct it, and start on an empty directory with --lost-data"
+                           : "start the old code, or on an empty directory with --lost-data");
 }
 
 void replicas_text(const struct replicas_verdict *v, const char *machine, char *out, size_t size) {
@@ -95,17 +96,18 @@ void replicas_text(const struct replicas_verdict *v, const char *machine, char *
                  "if they are up, %s",
                  what, index, v->who,
                  v->log ? "stop them, and run `quorate rebuild` with the right directory"
-                        : "start the wrong one on an empty folder with --lost-data");
+                        : "start the wrong one on an empty directory with --lost-data");
         break;
     case REPLICAS_PEER:
         snprintf(out, size, "the %s of n%u up to index %llu differs from the majority: that node stops", what, v->who,
                  index);
         break;
     case REPLICAS_SELF:
-        snprintf(out, size,
-                 "its %s up to index %llu differs from n%u and the majority: stop it, move its data folder away, and "
-                 "start it with --lost-data",
-                 what, index, v->who);
+        snprintf(
+            out, size,
+            "its %s up to index %llu differs from n%u and the majority: stop it, move its data directory away, and "
+            "start it with --lost-data",
+            what, index, v->who);
         break;
     }
 }

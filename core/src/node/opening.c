@@ -14,12 +14,12 @@ static qrt_status advise(const struct protocol *protocol, uint16_t members, stru
     if (opening_repairs(protocol, members))
         return error_set(
             e, QRT_ECORRUPT,
-            "%s; move this folder away, and start the node on an empty folder: it catches up from its peers",
+            "%s; move this directory away, and start the node on an empty directory: it catches up from its peers",
             said.text);
     const char *who = members > 1 ? protocol->name : "a single node";
-    const char *why = members > 1 ? "does not tolerate a lost disk" : "has no peers to fetch it from";
+    const char *why = members > 1 ? "does not tolerate a wiped disk" : "has no peers to fetch it from";
     return error_set(e, QRT_ECORRUPT,
-                     "%s; nothing was changed or repaired, because %s %s; restore an undamaged copy of this folder "
+                     "%s; nothing was changed or repaired, because %s %s; restore an undamaged copy of this directory "
                      "only if it is up to date, because an older copy lacks acknowledged writes",
                      said.text, who, why);
 }

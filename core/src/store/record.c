@@ -146,7 +146,7 @@ qrt_status head_open(struct reader *fields, struct bytes file, const char magic[
     if (is.cluster_id != id.cluster_id || is.node != id.node)
         return error_set(e, QRT_EFOREIGN,
                          "%s belongs to node %u of cluster %016llx, not to node %u of cluster "
-                         "%016llx; give each node its own data folder",
+                         "%016llx; give each node its own data directory",
                          name, is.node, (unsigned long long)is.cluster_id, id.node, (unsigned long long)id.cluster_id);
     return QRT_OK;
 }

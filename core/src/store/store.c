@@ -343,8 +343,8 @@ static qrt_status store_load(struct store *s, struct folder *f, bool *wiped, str
 static qrt_status store_enter(struct store *s, struct folder *f, bool format, bool *wiped, struct error *e) {
     if (f->root && format)
         return error_set(e, QRT_EINVAL,
-                         "the data folder already holds a store: start the node without format, or "
-                         "format an empty folder");
+                         "the data directory already holds a store: start the node without format, or "
+                         "format an empty directory");
     if (f->root) return store_load(s, f, wiped, e);
     bool empty = false;
     qrt_status status = folder_empty(s, f, &empty, e);
@@ -460,7 +460,7 @@ qrt_status store_open_repaired(struct store **out, struct disk *disk, struct sto
         *out = store_new(disk, identity);
         status = store_try(*out, wiped, &again, e);
     }
-    if (!status && again) status = error_set(e, QRT_ECORRUPT, "the folder is damaged again after every repair");
+    if (!status && again) status = error_set(e, QRT_ECORRUPT, "the directory is damaged again after every repair");
     if (status)
         store_free(out);
     else

@@ -59,11 +59,11 @@ def _place(entry: zipfile.ZipInfo) -> tuple[str, ...]:
         return ()
     parts = PureWindowsPath(name).parts  # it knows both separators, and drives
     if any(part == ".." or PureWindowsPath(part).anchor for part in parts):
-        raise ValueError(f"its entry {name!r:.80} would leave its folder")
+        raise ValueError(f"its entry {name!r:.80} would leave its directory")
     if stat.S_ISLNK(entry.external_attr >> 16) or any(map(is_clutter, parts)):
         return ()
     if len(parts) - 1 > FOLDERS_MAX:
-        raise ValueError(f"its folders are nested more than {FOLDERS_MAX} deep")
+        raise ValueError(f"its directories are nested more than {FOLDERS_MAX} deep")
     return parts
 
 

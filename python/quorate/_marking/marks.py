@@ -210,7 +210,7 @@ class Marking:
         self._kept = marks.with_name(f".{marks.name}.kept") if marks else None
         for name in files.keys() - {"feedback"}:
             if files[name].is_dir():
-                raise ArgumentError(f"{files[name]} is a folder: {name} takes the name of a file")
+                raise ArgumentError(f"{files[name]} is a directory: {name} takes the name of a file")
 
     def _without_runs(self, name: str, **why: Any) -> dict[str, Any]:
         """The report of a campaign in which nothing runs."""
@@ -227,7 +227,7 @@ class Marking:
     ) -> Marks:
         """Marks the hand-ins that these paths name."""
         if not paths:
-            raise ArgumentError("there is no hand-in to mark: give a folder, or a list of files")
+            raise ArgumentError("there is no hand-in to mark: give a directory, or a list of files")
         if layout not in (None, "student", "class"):
             raise ArgumentError(f'layout is "student" or "class", not {layout!r}')
         likely = "class" if "marks" in self._files else "student" if "gradescope" in self._files else None
@@ -344,7 +344,7 @@ class Marking:
         judged = {row["name"] for row in rows if not row.get("left_out")}
         for name in (name for name in self.exam.points if rows and name not in (*judged, "*")):
             if self.exam.points[name]:
-                warnings.warn(f"there are points for {name!r}, but no hand-in is judged by it", stacklevel=2)
+                warnings.warn(f"there are points for {name!r}, but no hand-in is checked by it", stacklevel=2)
         pages: dict[str, str] = {}
         explained = ({**grade, "failure": failure} for grade, failure in zip(grades, failures, strict=True))
         marks = Marks(tuple(map(_grade_of, explained)), unchanged, tuple(skipped), pages)

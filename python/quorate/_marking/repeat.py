@@ -52,7 +52,7 @@ def recall_hand_in(
                     function = found_at({**one, "file": str(file)})
                 yield one, function
             else:
-                warnings.warn(f"{one['name']} is not judged: its file is not beside the run's", stacklevel=2)
+                warnings.warn(f"{one['name']} is not checked: its file is not beside the run's", stacklevel=2)
 
     judges = [function for _, function in found(properties)] if given is None else given
     claims = list(found(place.get("claims", [])))

@@ -159,7 +159,7 @@ class Uploads:
             if len(protocols) > 1 and _may_be_of_canvas(protocols[0]):
                 self.notes.append(
                     f"{_listed(protocols, protocols[0].parent)} are marked as one student of Canvas, "
-                    f"{readable(student)}. If they belong to several, give each student a folder"
+                    f"{readable(student)}. If they belong to several, give each student a directory"
                 )
         prefixed = {entry for own in students.values() for entry in own}
         rest = [one for one in entries if one not in prefixed]
@@ -170,7 +170,7 @@ class Uploads:
             one for one in rest if (one.is_dir() or is_code(one) or _needs_copy(one)) and one not in shared
         ]
         if not plain and not students:
-            kinds = "Python file, Lua file, program, notebook, zip or folder"
+            kinds = "Python file, Lua file, program, notebook, zip or directory"
             raise NotFoundError(f"{', '.join(given)} has no hand-ins: no {kinds}")
         self.skipped += [readable(one.name) for one in rest if one not in plain]
         found = [self._copied(readable(student), own) for student, own in sorted(students.items())]
@@ -315,10 +315,10 @@ class Uploads:
             return HandIn(name, folder, best[0], notes=notes)
         if best:
             why = (
-                f"the folder has several files with a protocol, {_listed(best, folder)}: hand in one of them"
+                f"the directory has several files with a protocol, {_listed(best, folder)}: hand in only one"
             )
         else:
-            why = "the folder has no Python file, Lua file or program with a protocol"
+            why = "the directory has no Python file, Lua file or program with a protocol"
             why += f"; it has {_listed(files, folder) or 'no files'}"
         return HandIn(name, folder, None, notes=(why,))
 

@@ -116,7 +116,7 @@ class Grade(Report, Checked, kind="grade"):
         for p in self.properties:
             if p.name == name:
                 return p
-        raise KeyError(f"no property {name!r} was judged; there are {[p.name for p in self.properties]}")
+        raise KeyError(f"no property {name!r} was checked; there are {[p.name for p in self.properties]}")
 
     def _outcome(self) -> Outcome:
         return joined([self.data()])

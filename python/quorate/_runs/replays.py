@@ -108,7 +108,7 @@ def file_steps(
     """Like :func:`replay`, in slices of `slice_ns`."""
     if is_capture(run):
         for name in (name for name, given in own.items() if given is not None):
-            raise ArgumentError(f"{name}= is for run files: a capture is judged by its protocol's checkers")
+            raise ArgumentError(f"{name}= is for run files: a capture is checked by its protocol's checkers")
         return (yield from capture_steps(cast("str | Path", run), bug, record, slice_ns))
     handle, runs = replay_begun(run, bug, record, **own)
     try:

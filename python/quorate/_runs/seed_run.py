@@ -218,7 +218,7 @@ class SeedRun:
         """
         name = name_of(function)
         if name in self.report["properties"]:
-            raise ArgumentError(f"{name} is judged already: give the property of your own another name")
+            raise ArgumentError(f"{name} is checked already: give the property of your own another name")
         return name
 
 

@@ -178,7 +178,7 @@ def refounded(o: Operator, host: Host, choose: random.Random) -> None:
         founder.file.write_text(first_file, encoding="utf-8")
     founder.format()
     led = founder.said("leads")
-    with o.named(founder, "has founded a second cluster" if outdated else "folder was formatted again"):
+    with o.named(founder, "has founded a second cluster" if outdated else "directory was formatted again"):
         founder.start()
         time.sleep(2)
         if not outdated and founder.said("leads") > led:

@@ -230,7 +230,7 @@ def accidents(rounds: int = 100, *, nodes: int = 5, clients: int = 8, seed: int 
                     trial.round(seed + number)
                 except UnmendedError as error:
                     again = f"--faults mistakes --nodes {nodes} --rounds 1 --seed {seed + number}"
-                    failure = f"FAILED: {error}\nagain: quorate soak {again}\nits folders: {folder}"
+                    failure = f"FAILED: {error}\nagain: quorate soak {again}\nits directories: {folder}"
                     break
                 progress.update(number + 1)
     finally:

@@ -90,7 +90,7 @@ def formatted(o: Operator, host: Host, choose: random.Random) -> None:
         o.lose_disk(host)
         host.format()
 
-    _returns_with_changed_data(o, host, choose, change, "its data folder was formatted again")
+    _returns_with_changed_data(o, host, choose, change, "its data directory was formatted again")
 
 
 def put_back(o: Operator, host: Host, choose: random.Random) -> None:
@@ -109,7 +109,7 @@ def put_back(o: Operator, host: Host, choose: random.Random) -> None:
         shutil.rmtree(host.data)
         copy.rename(host.data)
 
-    words = "its data folder (is an old copy|lacks data that this node had acknowledged)"
+    words = "its data directory (is an old copy|lacks data that this node had acknowledged)"
     _returns_with_changed_data(o, host, choose, change, words, needs_witnesses=True)
 
 

@@ -287,7 +287,7 @@ def replay(arguments: argparse.Namespace) -> int:
         return exit_code(arguments, replayed._outcome())
     for name in ("bug", "last", "id"):
         if getattr(arguments, name) is not None:
-            raise ArgumentError(f"--{name} is for captures, and {arguments.file} is not a capture's folder")
+            raise ArgumentError(f"--{name} is for captures; {arguments.file} is not a capture's directory")
     announce(arguments.file)
     then = f"quorate view {typed(arguments.file)}"
     if commands_of(arguments.file):

@@ -114,7 +114,7 @@ def load_history(path: str) -> q.History:
     else:
         inside = next(filter(os.path.exists, (os.path.join(path, name) for name in JEPSEN)), None)
         if os.path.isdir(path) and not inside:
-            raise ParseError(f"this folder has no {', '.join(JEPSEN[:-1])} or {JEPSEN[-1]}")
+            raise ParseError(f"this directory has no {', '.join(JEPSEN[:-1])} or {JEPSEN[-1]}")
         history = q.History.load(inside or path)
     if len(history):
         return history

@@ -179,7 +179,7 @@ def restore_arguments(sub: Parser) -> None:
 def restore(arguments: argparse.Namespace) -> int:
     """Makes the data folders of a new cluster."""
     held = q.restore(arguments.config, arguments.file)
-    made = "the new cluster's data folder has n1, n2, ...: copy each to its host, and start it there"
+    made = "the new cluster's data directory has n1, n2, ...: copy each to its host, and start it there"
     show(arguments, vars(held), f"{held}\n{made}")
     return 0
 

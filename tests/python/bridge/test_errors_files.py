@@ -14,7 +14,7 @@ import quorate as q
 from quorate.demo import load_text
 
 SAYS = {
-    "folder": "is a folder, not a file",
+    "folder": "is a directory, not a file",
     "pipe": "is a pipe, not a file",
     "device": "is a device, not a file",
     "huge": "bytes, and such a file has at most",

@@ -184,5 +184,5 @@ def test_the_files_are_those_of_the_first_seeds(tmp_path: Path) -> None:
         f"raft-vote-before-sync-{v.seed}.run.json" for v in campaigns[0].violations[:10]
     ]
     (tmp_path / "file").touch()
-    with pytest.raises(q.StorageError, match="is not a folder"):
+    with pytest.raises(q.StorageError, match="is not a directory"):
         q.campaign("raft", 5, save=tmp_path / "file")

@@ -80,7 +80,7 @@ def test_what_was_not_judged_is_not_ok() -> None:
     with q.Cluster("raft", seed=1, check=False) as c:
         c.run(1)
         result = c.check()
-        assert result.verdict == "unknown" and not result.ok and "nothing was judged" in str(result)
+        assert result.verdict == "unknown" and not result.ok and "nothing was checked" in str(result)
         c.client().put("k", "v")
         assert c.check().verdicts == {"linearizability": "ok"}
 

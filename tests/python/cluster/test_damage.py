@@ -86,7 +86,7 @@ def test_scripts_hear_that_their_store_is_damaged() -> None:
                 assert how == "damaged" and (stored is None or int(stored["value"]) < 29)
                 c.restart(1)
             else:
-                assert "Plain does not tolerate a lost disk; restore" in c.status().nodes[0].why_down
+                assert "Plain does not tolerate a wiped disk; restore" in c.status().nodes[0].why_down
 
 
 @pytest.mark.slow
@@ -94,7 +94,7 @@ def test_campaigns_draw_damage_when_asked(tmp_path: Path) -> None:
     result = q.campaign("raft", sized(10, 40), damage=True)
     assert not result.violations and not result.stuck
     assert result.hash != q.campaign("raft", sized(10, 40)).hash
-    with pytest.raises(q.RangeError, match="paxos does not tolerate a lost disk"):
+    with pytest.raises(q.RangeError, match="paxos does not tolerate a wiped disk"):
         q.campaign("paxos", 10, damage=True)
     ended = quorate("campaign", "--seeds", sized(4, 20), "--damage", "--json", "--save", tmp_path)
     assert ended.returncode == 0, ended.stderr

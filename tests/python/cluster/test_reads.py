@@ -176,5 +176,5 @@ def test_on_request_stale_reads_must_be_linearizable(machine, read, verdict):
         c.load(operations=200, read=read)
         history = c.history()
         result = history.check("linearizable")
-        assert result.verdict == verdict and "not judged" not in str(result)
+        assert result.verdict == verdict and "not checked" not in str(result)
         assert c.check().ok and history.check("kv").ok

@@ -399,7 +399,7 @@ def test_rebuild_passes_over_a_refused_directory(make: Make, stack: ExitStack) -
     shutil.rmtree(n1)
     subprocess.run(hand.command("format", 1), check=True, capture_output=True)
     code, said = rebuild(hand, n3, n1)
-    assert code and "pass only that folder" in said
+    assert code and "pass only that directory" in said
 
 
 def test_rebuild_notices_a_term_that_the_majority_never_had(make: Make, stack: ExitStack) -> None:
@@ -408,7 +408,7 @@ def test_rebuild_notices_a_term_that_the_majority_never_had(make: Make, stack: E
     stop(hand)
     staging = run_briefly(hand, stack)
     code, said = rebuild(hand, data(hand, 1), data(hand, 2), data(staging, 3))
-    assert not code and NO_LOSS not in said and "too few of the other folders know" in said
+    assert not code and NO_LOSS not in said and "too few of the other directories know" in said
 
 
 @pytest.mark.parametrize("options", [(), SNAPSHOTS], ids=["in the log", "in a snapshot"])

@@ -148,7 +148,7 @@ def test_a_folder_of_another_cluster_is_noticed(tmp_path: Path) -> None:
             why = r.status().nodes[2].why_down
             # Digests and lineages both show it, and either may be compared first.
             assert why.startswith(("its log up to index ", "its data differs from that of n"))
-            assert "folder away, and start " in why and why.endswith(" with --lost-data")
+            assert "directory away, and start " in why and why.endswith(" with --lost-data")
             assert f"error n3 stops: {why}" in hand.said(3)
             assert r.get("x", timeout=PATIENCE) == "1"
             hand.kill(3)
@@ -253,7 +253,7 @@ def test_two_damaged_disks_of_three(protocol: str, tmp_path: Path) -> None:
             assert eventually(lambda: "2 of them lost their data" in r.status().reason)
             assert eventually(lambda: "`quorate rebuild` makes a new cluster" in r.status().reason)
         hand.file.write_text(usual, encoding="utf-8")
-        assert "These are the folders of all nodes" in rebuild(hand, 1, 2, 3)
+        assert "These are the directories of all nodes" in rebuild(hand, 1, 2, 3)
         for node in (1, 2, 3):
             hand.start(node)
         with hand.connect() as r:
@@ -344,7 +344,7 @@ def test_a_restored_folder_is_brought_to_a_running_cluster(tmp_path: Path) -> No
             shutil.rmtree(data / "n1")
             (tmp_path / "restored" / "n1").rename(data / "n1")
             hand.start(1)
-            assert eventually(lambda: "move this node's folder away" in r.status().nodes[0].why_down)
+            assert eventually(lambda: "move this node's directory away" in r.status().nodes[0].why_down)
             for node in (2, 3):
                 hand.kill(node)
                 hand.start(node)

@@ -49,4 +49,4 @@ def test_a_node_waits_for_stalled_peers_and_starts_when_they_resume(tmp_path: Pa
             assert not r.node(3).up
         assert eventually(all_serve)
         assert r.status().nodes[2].restarts == 1
-        assert data == "lost" or "its data folder is an old copy" in hand.said(3)
+        assert data == "lost" or "its data directory is an old copy" in hand.said(3)

@@ -73,7 +73,7 @@ def test_only_proposers_receive_proposals():
         (q.WrongTypeError, "'early_timeouts'", {"protocol": "3pc", "early_timeouts": 2}),
         (q.WrongTypeError, "'symmetry'", {"symmetry": "off"}),
         (q.UnsupportedError, "assumes that synced writes survive", {"protocol": "2pc", "disk_loss": True}),
-        (q.RangeError, "a disk is lost only in a crash", {"disk_loss": True}),
+        (q.RangeError, "a disk is wiped only in a crash", {"disk_loss": True}),
         (q.RangeError, "'duplicates'", {"duplicates": -1}),
         (q.OptionError, "duplicates cannot be used with", {"duplicates": 0, "eventually": "decided"}),
         (q.NotFoundError, "did you mean 'paxos'", {"protocol": "paxoss"}),

@@ -431,7 +431,7 @@ def test_what_never_happened_is_named():
         return "\n".join(result.never)
 
     assert "no timer fired; set `timeouts`" in never(Promoted) and "timer" not in never(Promoted, timeouts=1)
-    assert "no node crashed" in never(Promoted) and "no disk was lost" in never(Promoted, crashes=1)
+    assert "no node crashed" in never(Promoted) and "no disk was wiped" in never(Promoted, crashes=1)
     assert "no node sent a message" in never(Promoted) and "message" not in never("paxos")
     assert "no message arrived twice" in never("paxos", duplicates=0)
     assert "nothing was proposed" in never("raft", proposals=[], timeouts=1)

@@ -368,8 +368,8 @@ def greets(self):
         (proposes(lambda self: [self.set_timer(f"t{i}", 1) for i in range(33)]), "32 names of timers"),
         (handlers(on_start=greets, on_message=counts_messages, on_propose=print), "would never end"),
         (handlers(on_opinion=print), "no failure detector"),
-        (handlers(judged_by="consensus election"), "cannot judge by 'consensus election'"),
-        (handlers(judged_by="versioned"), "cannot judge by 'versioned'"),
+        (handlers(judged_by="consensus election"), "cannot check by 'consensus election'"),
+        (handlers(judged_by="versioned"), "cannot check by 'versioned'"),
         (handlers(), "it has no on_propose"),
     ],
 )
@@ -393,7 +393,7 @@ def test_what_a_search_cannot_see_is_refused(kind: type[q.Node], says: str):
             "disk_loss changes nothing for Mine: .* stays down",
             {"protocol": handlers(fault_model={"crash_recovers": False}), "crashes": 1, "disk_loss": True},
         ),
-        (q.OptionError, "judged by its checkers", {"protocol": "paxos", "invariants": [print]}),
+        (q.OptionError, "checked by its checkers", {"protocol": "paxos", "invariants": [print]}),
         (
             q.UnsupportedError,
             "floodset cannot be explored: its safety rests on clocks",

@@ -86,7 +86,7 @@ def test_the_commands(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     assert main(["replay", file]) == 1 and "n2 aborted transaction" in capsys.readouterr().out
     assert main(["view", file, "--html", str(page := tmp_path / "run.html")]) == 0
     assert page.read_text(encoding="utf-8").startswith("<!doctype html>")
-    assert main([*explore, "--save", file]) == 1 and "is not a folder" in capsys.readouterr().out
+    assert main([*explore, "--save", file]) == 1 and "is not a directory" in capsys.readouterr().out
 
 
 # ---- plans that dictate an order ----

@@ -103,7 +103,7 @@ def test_a_later_cluster_has_the_members_that_the_folder_has(tmp_path: Path) -> 
 def test_one_that_cannot_start_is_a_member_that_is_down(transport: str, tmp_path: Path) -> None:
     with live(transport, disk="folder", data=str(tmp_path)) as c:
         c.wait_leader()
-        (tmp_path / "n4").write_text("not a folder")
+        (tmp_path / "n4").write_text("not a directory")
         with pytest.raises(q.NodeDownError, match=r"n4 was added but could not start: .*Not a directory"):
             c.add()
         c.run_until("settled")

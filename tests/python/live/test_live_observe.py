@@ -107,7 +107,7 @@ def test_what_is_wrong_is_said(capfd: pytest.CaptureFixture[str], tmp_path: Path
     [
         ({"log": "loud"}, r"log=loud is invalid: use a level \(off, error, warn, info, debug\)"),
         ({"log": "info:"}, "use a level"),
-        ({"log": "info:/no/such/place/"}, "the folder for logs, /no/such/place/, cannot be created"),
+        ({"log": "info:/no/such/place/"}, "the directory for logs, /no/such/place/, cannot be created"),
         ({"log": "info:/no/such/place"}, "the log /no/such/place cannot be written"),
         ({"metrics": 70000}, "metrics"),
         ({"runtime": "sim", "log": "info"}, "log= and metrics= work only in live clusters"),

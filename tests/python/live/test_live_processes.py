@@ -239,7 +239,7 @@ def test_a_folder_that_cannot_be_opened_again_is_named(tmp_path: Path):
         c.wait_leader()
         c.crash(1)
         folder.rename(tmp_path / "away")
-        folder.write_text("not a folder")
+        folder.write_text("not a directory")
         c.restart(1)
         why = c.status().nodes[0].why_down
         assert "n1 failed: Not a directory" in why and "signal" not in why

@@ -215,7 +215,7 @@ def test_a_bad_zip_costs_only_its_student(find, tmp_path, monkeypatch):
     half = zipped({"data": bytes(600_000)})
     outside = ("../../left.py", "a\\..\\..\\left.py", str(tmp_path / "left.py"))
     bad = [
-        *((zipped({name: ANSWERS}), "would leave its folder") for name in outside),
+        *((zipped({name: ANSWERS}), "would leave its directory") for name in outside),
         (zipped({"a.zip": half, "b.zip": half}), "limit of 1 MiB"),
         (zipped({f"{i}.py": "" for i in range(6)}), "5 files"),
         (zipped({"a/" * 33 + "raft.py": ""}), "more than 32 deep"),

@@ -377,7 +377,7 @@ def test_blanks_brackets_and_gaps(columns, rows, expected):
 def test_failures_that_may_hide_a_lost_write_are_counted():
     heading, rows = in_turn("op,value,old,result,error", "get,0|cas,2,0,false|get,,,,not found")
     verdict = q.History.parse("\n".join([heading, *rows])).check("kv", initial=0)
-    assert verdict.ok and verdict.evidence.endswith("not judged: 1 failed cas, 1 unanswered read")
+    assert verdict.ok and verdict.evidence.endswith("not checked: 1 failed cas, 1 unanswered read")
 
 
 @pytest.mark.parametrize("field", ["status", "value", "id", "error", "n"])
@@ -498,7 +498,7 @@ def test_the_answer_of_a_delete_is_judged_or_named(tmp_path, form, calls, expect
     for one in (history, *map(q.History.parse, [history.to_json(), (tmp_path / "saved.edn").read_text()])):
         for verdict in map(one.check, ["kv", "sequential"]):
             assert verdict.verdict == expected
-            named = verdict.evidence.partition("not judged: ")[2]
+            named = verdict.evidence.partition("not checked: ")[2]
             assert named == (f"{unjudged} answers to delete" if unjudged else "")
 
 

@@ -156,7 +156,7 @@ def test_a_property_that_is_left_out_is_named():
         q.grade(Watched, 1, nodes=4, events=200),
     ):
         assert list(found.not_judged) == ["ballot-quorum"]
-        assert "ballot-quorum is not judged: it needs the votes of all nodes" in str(found)
+        assert "ballot-quorum is not checked: it needs the votes of all nodes" in str(found)
     with q.Cluster(Decides, nodes=129) as c:
         assert "128" in c.check().not_judged["ballot-quorum"]
 
@@ -200,7 +200,7 @@ def test_a_grade_has_its_evidence_as_data():
     grade = pickle.loads(pickle.dumps(q.grade(Decides, 2, events=200)))
     rows = {row["name"]: row for row in json.loads(grade.to_json())["properties"]}
     assert rows["agreement"]["evidence"] == f"{rows['agreement']['judged']} decisions in 2 seeds"
-    assert grade["ballot-quorum"].points == 0 and "anything to judge" in line_of(grade, "ballot-quorum")
+    assert grade["ballot-quorum"].points == 0 and "anything to check" in line_of(grade, "ballot-quorum")
 
 
 def test_all_checkers_together_have_room_in_a_campaign():

@@ -133,7 +133,7 @@ def test_every_file_is_judged(tmp_path):
     data = json.loads(out)
     assert code == 2 and data["verdict"] == "ok" and [f["verdict"] for f in data["files"]] == [None, "ok"]
     assert check("--json", strange)[:2] == (2, "")
-    assert "this folder has no history.edn, " in check(tmp_path)[2]
+    assert "this directory has no history.edn, " in check(tmp_path)[2]
 
 
 @pytest.mark.slow
@@ -155,7 +155,7 @@ def test_nobody_was_answered():
         ("[0 :invoke :write 1] [0 :info :write 1]", "no operation was answered"),
     ):
         verdict = q.History.parse(text).check("cas-register")
-        assert verdict.verdict == "unknown" and verdict.explanation == f"nothing was judged: {why}"
+        assert verdict.verdict == "unknown" and verdict.explanation == f"nothing was checked: {why}"
 
 
 def test_a_violation_is_told_in_the_words_of_the_file():
@@ -280,7 +280,7 @@ def test_a_cluster_says_that_linearizability_omits_stale_reads():
         c.client().put("x", "new")
         assert c.check()["linearizability"].evidence == "2 operations"
         assert reader.get("x", read="stale") == "old"
-        assert c.check()["linearizability"].evidence == "2 operations; not judged: 1 stale read"
+        assert c.check()["linearizability"].evidence == "2 operations; not checked: 1 stale read"
 
 
 def test_a_cluster_counts_a_scan_as_evidence():
@@ -300,7 +300,7 @@ def test_a_verdict_shows_its_evidence():
         {:process 0, :type :invoke, :f :put, :key "c", :value 1} {:process 0, :type :info}
     """)
     verdict = history.check("kv")
-    assert (verdict.judged, verdict.evidence) == (2, "2 operations on 2 keys; not judged: 1 stale read")
+    assert (verdict.judged, verdict.evidence) == (2, "2 operations on 2 keys; not checked: 1 stale read")
     assert str(verdict).startswith("linearizability: ok") and verdict.evidence in str(verdict)
 
 

@@ -447,7 +447,7 @@ def test_what_a_history_cannot_show_is_unknown():
         ] * 2
     both = "\n".join([WHOLE % (0, "x", "y", 0), WHOLE % (0, "z", "x", 1)])
     verdict = judge(both, "list-append", "strong-session-serializable")
-    assert verdict.verdict == "unknown" and "sessions cannot be judged" in str(verdict)
+    assert verdict.verdict == "unknown" and "sessions cannot be checked" in str(verdict)
 
 
 def test_a_violation_without_a_cycle_shows_only_its_own_transactions():
@@ -474,7 +474,7 @@ def test_a_cluster_mixes_single_operations_and_transactions():
     for model in ("kv", "rw-register"):
         assert simple.check(model).ok and simple.check(model).judged == len(simple)
     assert whole.check("kv").ok
-    with pytest.raises(q.ParseError, match="The model kv can judge this history"):
+    with pytest.raises(q.ParseError, match="The model kv can check this history"):
         whole.check("rw-register")
     for history, model in ((simple, "kv"), (simple, "rw-register"), (whole, "kv")):
         stale = history.to_json().replace('"result": "12"', '"result": "1"')

@@ -32,4 +32,4 @@ def test_a_wrong_answer_is_a_violation(c, seen, model):
 def test_other_models_say_that_they_pass_over_it(c, model):
     c.client().get("a")
     result = c.history().check(model)
-    assert result.ok and "not judged: 1 scan" in str(result)
+    assert result.ok and "not checked: 1 scan" in str(result)

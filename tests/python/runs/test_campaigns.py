@@ -48,7 +48,7 @@ def test_beyond_the_fault_model_the_broken_assumption_is_named():
     assert "assumption broken by lie at" in str(result)
     # A majority without its disks makes no progress, but violates nothing.
     wiped = [run["assumption"] for run in result.stuck if run["assumption"]["broken_by"] == "crash"]
-    assert wiped and wiped[0]["assumes"] == "at most a minority has lost its disks and not yet caught up"
+    assert wiped and wiped[0]["assumes"] == "at most a minority has wiped disks and has not yet caught up"
     assert "makes no progress; assumption broken by crash at" in str(result)
 
 

@@ -157,7 +157,7 @@ def agreement(run):
 
 def test_no_verdict_hides_another():
     """Two properties of one name, or one with a checker's name, would hide a verdict, and are refused."""
-    for given, text in (([agreement], "judged already"), ([few_events, few_events], "two properties")):
+    for given, text in (([agreement], "checked already"), ([few_events, few_events], "two properties")):
         for judge in (q.campaign, q.grade):
             with pytest.raises(q.ArgumentError, match=text):
                 judge(FirstWins, seeds=1, events=300, properties=given)

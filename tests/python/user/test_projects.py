@@ -341,7 +341,7 @@ def test_the_advice_for_a_moved_package_works(tmp_path):
     write(tmp_path / "old", PACKAGE)
     write(tmp_path, {"run.json": json.dumps(failing_run(class_of("old/mine/node.py")))})
     (tmp_path / "old").rename("src")
-    with pytest.raises(q.NotFoundError, match="the folder that holds the package mine to PYTHONPATH"):
+    with pytest.raises(q.NotFoundError, match="the directory that holds the package mine to PYTHONPATH"):
         q.replay("run.json")
     assert "agreement" in python("-m", "quorate", "replay", "run.json", path="src", code=1).stdout
 

@@ -45,14 +45,14 @@ static qrt_status mixed_check(const struct history *h, const struct transactions
     history_free(&all);
     if (status != QRT_EPARSE || !store_recognises(h)) return status;
     struct error first = *e;
-    return error_set(e, QRT_EPARSE, "%.380s. The model kv can judge this history", first.text);
+    return error_set(e, QRT_EPARSE, "%.380s. The model kv can check this history", first.text);
 }
 
 /* The result is that of a weaker level than the model. A violation counts only if the model implies that level. */
 static void inexact_tell(const struct level_name *model, enum isolation judged, struct transactions_result *r) {
     if (r->verdict == VERDICT_UNKNOWN || (r->verdict == VERDICT_VIOLATED && model->level)) return;
     struct transactions_result open = {VERDICT_UNKNOWN, .judged = r->judged, .keys = r->keys, .seconds = r->seconds};
-    open.note = mem_format("%s is not judged exactly: %s %s%s. For a verdict, ask for %s, which is stronger",
+    open.note = mem_format("%s is not checked exactly: %s %s%s. For a verdict, ask for %s, which is stronger",
                            model->name, isolation_name(judged), r->verdict == VERDICT_OK ? "holds" : "is violated",
                            model->level ? ", which it implies" : ", but it does not imply that",
                            isolation_name(model->stronger));

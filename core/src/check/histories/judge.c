@@ -48,7 +48,7 @@ qrt_status clients_required(const struct history *h, const char *what, struct er
     for (size_t i = 0; h->name_count && i < h->count; i++)
         if (caller_is_unnamed(h, h->operations[i].process))
             return error_set(e, QRT_EPARSE,
-                             "line %u: this operation has no client, and %s judges the order of each client. Say who "
+                             "line %u: this operation has no client, and %s checks the order of each client. Say who "
                              "asked in a column named client",
                              h->operations[i].line, what);
     return QRT_OK;
@@ -82,7 +82,7 @@ qrt_status by_workload(const struct history *h, const struct model_choice *c, st
         if (scan_is_recorded(op)) op->function = HISTORY_GET, op->outcome = HISTORY_FAILED;
     qrt_status status = workload_check(&j->observed, c, j, e);
     size_t at = strlen(j->result.evidence);
-    text_fit(j->result.evidence + at, sizeof j->result.evidence - at, "; not judged: %s",
+    text_fit(j->result.evidence + at, sizeof j->result.evidence - at, "; not checked: %s",
              evidence_words((struct evidence){scans, "scan(s)"}).text);
     return status;
 }
@@ -107,7 +107,7 @@ static qrt_status options_fit(const struct history_model *m, const struct model_
     if (c->isolation && !(m->traits & LEVELS))
         return error_set(e, QRT_EINVAL,
                          "the model %s has no isolation levels: they are for transactions, which list-append and "
-                         "rw-register judge",
+                         "rw-register check",
                          m->name);
     if (c->initial && !(m->traits & INITIAL))
         return error_set(e, QRT_EINVAL, "the model %s has no initial value; leave it out", m->name);
@@ -125,7 +125,7 @@ static uint64_t choice_hash(const struct model_choice *c) {
 static void doubt_dropped(const struct history *h, struct judgement *j) {
     char why[200];
     text_format(why, sizeof why,
-                "the connection has dropped its first %llu operation(s), and the later ones cannot be judged without "
+                "the connection has dropped its first %llu operation(s), and the later ones cannot be checked without "
                 "them: connect with history=\"all\"",
                 (unsigned long long)h->dropped.count);
     judgement_set(j, VERDICT_UNKNOWN, SIZE_MAX, 0, why);

@@ -19,7 +19,7 @@ static qrt_status functions_fit(const struct history *h, const char *model, stru
     unsigned place = op->line ? op->line : (unsigned)(op - h->operations);
     if (op->function == HISTORY_TRANSACTION)
         return error_set(e, QRT_EPARSE,
-                         "%s %u has a transaction, which the model %s does not know: lists with appends are judged by "
+                         "%s %u has a transaction, which the model %s does not know: lists with appends are checked by "
                          "the model list-append, registers by rw-register",
                          unit, place, model);
     const char *other = model_fitting(h);

@@ -305,7 +305,7 @@ static bool part_begin(struct linear *l) {
         if (room && l->partition.unknown == SIZE_MAX && !endless) return true;
         if (room && endless)
             take_unknown(l,
-                         "a key with appends needs a known first value: give it in `initial`; `any` cannot be judged");
+                         "a key with appends needs a known first value: give it in `initial`; `any` cannot be checked");
         else if (room)
             take_unsupported(l);
         else if (!l->task.count)
@@ -472,7 +472,7 @@ static void answers_count(struct linear *l) {
     for (size_t i = 0; i < l->history.count; i++) answered += l->history.operations[i].outcome == HISTORY_OK;
     if (answered || !l->options.wants_answers || l->result.verdict != VERDICT_OK) return;
     l->result.verdict = VERDICT_UNKNOWN;
-    snprintf(l->result.explanation, sizeof l->result.explanation, "nothing was judged: %s",
+    snprintf(l->result.explanation, sizeof l->result.explanation, "nothing was checked: %s",
              l->history.count ? "no operation was answered" : "there is no operation");
 }
 
@@ -518,7 +518,7 @@ static void evidence_make(struct linear *l) {
     l->result.judged = counts[JUDGED];
     buffer_printf(&text, "%zu operation(s)", counts[JUDGED]);
     if (keys) buffer_printf(&text, " on %zu key(s)", keys);
-    const char *separator = "; not judged: ";
+    const char *separator = "; not checked: ";
     for (int why = JUDGED + 1; why < UNJUDGED_KINDS; why++) {
         if (!counts[why]) continue;
         buffer_printf(&text, "%s%zu %s", separator, counts[why], words[why][counts[why] != 1]);

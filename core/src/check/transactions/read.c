@@ -177,7 +177,7 @@ static qrt_status list_take(const struct reading *s, const struct edn_reader *r,
     if (list->kind == EDN_SEQUENCE || list->kind == EDN_NIL) return QRT_OK;
     buffer_printf(&why, "a read of a list returns a list, not ");
     unicode_brief(&why, list->text, SHOWN_MAX, 0);
-    buffer_printf(&why, "; rw-register judges registers");
+    buffer_printf(&why, "; rw-register checks registers");
     return wrong(s, &why);
 }
 
@@ -284,7 +284,7 @@ static qrt_status transaction_take(const struct reading *s) {
 
 static qrt_status no_transaction(const struct reading *s) {
     struct buffer why = {0};
-    buffer_printf(&why, "this is a %s, not a transaction; %s judges histories of transactions alone",
+    buffer_printf(&why, "this is a %s, not a transaction; %s checks histories of transactions alone",
                   history_function_name(s->op->function), s->t->registers ? "rw-register" : "list-append");
     return wrong(s, &why);
 }

@@ -75,7 +75,7 @@ static char *shared_key_note(const struct history *h) {
             if (!counts || catalog_find(&keys, action[1].text) == NO_TEXT) continue;
             buffer_printf(&note, "the key ");
             unicode_brief(&note, action[1].text, 40, 0);
-            buffer_printf(&note, " is used as a list and as a single value, which cannot be judged; use other keys");
+            buffer_printf(&note, " is used as a list and as a single value, which cannot be checked; use other keys");
         }
     }
     catalog_free(&keys);

@@ -34,7 +34,7 @@ static enum isolation level_possible(const struct transactions *t, enum isolatio
         level = isolation_with(level, BY_SESSION);
         transaction_place(t, i, why);
         buffer_printf(why,
-                      ": this transaction has no invocation, so real time cannot be judged. Record invocations, "
+                      ": this transaction has no invocation, so real time cannot be checked. Record invocations, "
                       "or ask for %s\n",
                       isolation_name(level));
     }
@@ -43,7 +43,7 @@ static enum isolation level_possible(const struct transactions *t, enum isolatio
     level = isolation_with(level, UNORDERED);
     transaction_place(t, overlap, why);
     buffer_printf(why,
-                  ": this transaction began before its client's last one had ended, so sessions cannot be judged. "
+                  ": this transaction began before its client's last one had ended, so sessions cannot be checked. "
                   "Give each session a client of its own, or ask for %s\n",
                   isolation_name(level));
     return level;

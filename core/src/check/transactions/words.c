@@ -256,5 +256,5 @@ void transactions_print_evidence(const struct history *h, const struct transacti
     }
     buffer_printf(out, "%zu transaction(s)", r->judged);
     if (r->judged) buffer_printf(out, " on %zu key(s)", r->keys);
-    if (stale) buffer_printf(out, "; not judged: %zu stale read(s)", stale);
+    if (stale) buffer_printf(out, "; not checked: %zu stale read(s)", stale);
 }

@@ -213,7 +213,7 @@ static bool final_judge(struct counter *c, size_t number, int64_t value) {
     if (value == sure) return true;
     if (!sums_make(c, read, begun, certain)) {
         if (!t->unknown.size)
-            buffer_printf(&t->unknown, "%s was not judged: the adds with an unknown outcome have too many sums",
+            buffer_printf(&t->unknown, "%s was not checked: the adds with an unknown outcome have too many sums",
                           operation_phrase(t, number).text);
         return true;
     }

@@ -71,10 +71,10 @@ static void evidence_tell(const struct trial *t, const struct workloads_checker 
     if (m->things) buffer_printf(&text, " of %s", evidence_words((struct evidence){t->things, m->things}).text);
     if (keys > 1) buffer_printf(&text, " on %zu keys", keys);
     if (t->unanswered)
-        buffer_printf(&text, "; not judged: %s",
+        buffer_printf(&text, "; not checked: %s",
                       evidence_words((struct evidence){t->unanswered, "final read(s) without an answer"}).text);
     struct evidence deletes = {answers_unjudged(t->history), "answer(s) to delete"};
-    if (deletes.judged) buffer_printf(&text, "; not judged: %s", evidence_words(deletes).text);
+    if (deletes.judged) buffer_printf(&text, "; not checked: %s", evidence_words(deletes).text);
     if (m->allows) buffer_printf(&text, "; this model allows %s", m->allows);
     text_format(t->result->evidence, sizeof t->result->evidence, "%s", buffer_text(&text));
     buffer_free(&text);

@@ -67,10 +67,10 @@ qrt_status cluster_check_options(const struct cluster *c, struct error *e) {
                          node_list_last(p->model->never_fail), (long long)o->nodes);
     if (services_fit(c, e)) return e->status;
     if (o->disk == DISK_FOLDER && !*o->data && !c->threads_only)
-        return error_set(e, QRT_EINVAL, "disk=folder needs data=, the folder for the nodes' data");
+        return error_set(e, QRT_EINVAL, "disk=folder needs data=, the directory for the nodes' data");
     if (cluster_refuses_options(c, e)) return e->status;
     if (o->disk != DISK_FOLDER && *o->data)
-        return error_set(e, QRT_EINVAL, "data= needs disk=folder: without it nothing is stored in that folder");
+        return error_set(e, QRT_EINVAL, "data= needs disk=folder: without it nothing is stored in that directory");
     if (c->config.network && network_fits(c->config.network, o->nodes, o->spares, e)) return e->status;
     if (o->spares && spares_fit(c, e)) return e->status;
     if (o->repair && repair_fits(c, e)) return e->status;

@@ -202,7 +202,7 @@ static const struct refusal REFUSALS[] = {
     WITH(UNDER_WAY, LIVE, "the messages of a live cluster cannot be listed, as they are in sockets; use runtime=\"sim\""),
     INVALID(MANY_RUNS, CAPTURE,
             "a capture holds one run, and this call makes several: leave out capture=; the seed repeats any of them"),
-    INVALID(MANY_RUNS, LOGS, "a folder holds the logs of one run, and this call makes several: leave out logs="),
+    INVALID(MANY_RUNS, LOGS, "a directory holds the logs of one run, and this call makes several: leave out logs="),
     WITH(SWEEP, LIVE, "the runs of a sweep are simulated: leave runtime=live out"),
 };
 #undef WITH

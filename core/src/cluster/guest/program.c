@@ -88,7 +88,7 @@ static qrt_status fits(const void *options, uint16_t members, struct error *e) {
             return error_set(e, QRT_EUNSUPPORTED,
                              "a program in real time reads the host's clock: leave out the fault skew");
     if (*o->logs && !results_folder_make(o->logs, OS_PRIVATE, false))
-        return error_set(e, QRT_EIO, "the folder %.300s for the logs cannot be made: %s", o->logs, strerror(errno));
+        return error_set(e, QRT_EIO, "the directory %.300s for the logs cannot be made: %s", o->logs, strerror(errno));
     return QRT_OK;
 }
 

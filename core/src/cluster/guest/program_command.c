@@ -225,7 +225,8 @@ char *command_folder(const json_t *given, struct error *e) {
     find_here(here);
     char *folder = given ? path_in(here, json_string_value(given)) : mem_string(here);
     if (os_about(folder, &s) && s.kind == OS_FOLDER) return folder;
-    error_set(e, QRT_ENOTFOUND, "the program is to run in the folder %.300s, which does not exist: create it", folder);
+    error_set(e, QRT_ENOTFOUND, "the program is to run in the directory %.300s, which does not exist: create it",
+              folder);
     free(folder);
     return NULL;
 }

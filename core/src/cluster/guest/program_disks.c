@@ -29,9 +29,9 @@ static const char *excluded_by(const struct program_options *o) {
 
 qrt_status program_disks_fit(const struct program_options *o, struct error *e) {
     if (!needed_by(&o->rpc) || !excluded_by(o)) return QRT_OK;
-    return error_set(e, QRT_EUNSUPPORTED, "%s needs a disk for each node, but with %s all nodes share your folder: %s",
-                     needed_by(&o->rpc), excluded_by(o),
-                     child_lacks_tracing() ? child_lacks_tracing() : "leave out one of them");
+    return error_set(
+        e, QRT_EUNSUPPORTED, "%s needs a disk for each node, but with %s all nodes share your directory: %s",
+        needed_by(&o->rpc), excluded_by(o), child_lacks_tracing() ? child_lacks_tracing() : "leave out one of them");
 }
 
 void program_choose_files(struct program_options *o, bool repeated) {

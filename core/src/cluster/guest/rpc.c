@@ -298,14 +298,14 @@ static void judge_availability(struct cluster *c, const struct rpc_summary *s, s
         if (k->answered || (changes && k->ended < KIND_TRIES)) continue;
         p->evidence.lacks |= k->bit;
         p->verdict = VERDICT_UNKNOWN;
-        text_fit(p->text, sizeof p->text, "no %.*s succeeded, of %zu, so these are not judged%s%s", (int)k->name.size,
+        text_fit(p->text, sizeof p->text, "no %.*s succeeded, of %zu, so these are not checked%s%s", (int)k->name.size,
                  (const char *)k->name.data, k->ended, k->error ? ". The last error: " : "", k->error ? k->error : "");
     }
     if (s->commits_ok) p->evidence.succeeded |= COMMITS_BIT;
     if (s->commits && !s->commits_ok) {
         p->evidence.lacks |= COMMITS_BIT;
         p->verdict = VERDICT_UNKNOWN;
-        text_format(p->text, sizeof p->text, "no commit_offsets succeeded, of %zu, so these are not judged",
+        text_format(p->text, sizeof p->text, "no commit_offsets succeeded, of %zu, so these are not checked",
                     s->commits);
     }
     if (lists_no_commit(s) && protocol_is_program(c->config.protocol))
@@ -353,7 +353,7 @@ static void judge_progress(struct cluster *c, const struct rpc_summary *s, struc
         return property_set(p, VERDICT_UNKNOWN,
                             "no node answered, but so many hosts are gone that no majority is left");
     if (protocol_is_program(c->config.protocol) && json_real_value(json_object_get(v->figures, "availability")) <= 0)
-        return property_lacks(p, "no operation succeeded, so nothing was judged: read the nodes' logs");
+        return property_lacks(p, "no operation succeeded, so nothing was checked: read the nodes' logs");
     if (protocol_server(c->config.protocol) && s->refuser && !last_kind_has_succeeded(cluster_history(c)))
         return property_set(p, VERDICT_UNKNOWN,
                             "no request like the final one ever succeeded, so the client may be wrong: read its log");

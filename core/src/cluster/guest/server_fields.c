@@ -105,7 +105,7 @@ static qrt_status read_stop_signal(const struct reading *r, const char *name, js
     {"peer", OPTION_DOCUMENT, OF(peer), .help = "one node in {peers} and {others} (default: {address})"}, \
     {"separator", OPTION_DOCUMENT, OF(separator), .help = "between those nodes (default: a comma)"}, \
     {"environment", OPTION_OBJECT, .read = command_check_environment, .help = "variables beside the usual ones"}, \
-    {"folder", OPTION_DOCUMENT, OF(folder), .help = "where the commands run (default: the file's folder, or else here)"}
+    {"folder", OPTION_DOCUMENT, OF(folder), .help = "where the commands run (default: the file's directory, or else here)"}
 static const struct option_spec service_fields[] = {
     NODE_FIELDS(NULL),
     {"replicas", OPTION_INTEGER, OF(replicas), 1, FAULT_NODES_MAX, "1", .help = "how many nodes run the service"},
@@ -124,7 +124,7 @@ static const struct option_spec server_fields[] = {
     {"check", OPTION_DOCUMENT, AT(check), .help = "runs after the test, when the faults have healed"},
     {"date", OPTION_ANY, .read = read_date, .help = "the day on which each run begins, or tomorrow (default: " SERVER_DATE ")"},
     {"shared_localhost", OPTION_BOOL, AT(shared_localhost), 0, 0, "false", .help = "a port of localhost leads to the one node that listens on it"},
-    {"tools", OPTION_DOCUMENT, .internal = true, .help = "a folder that comes first in the PATH"},
+    {"tools", OPTION_DOCUMENT, .internal = true, .help = "a directory that comes first in the PATH"},
     {"origin", OPTION_OBJECT, .internal = true, .help = "the path and hash of its TOML file, in a saved run"},
     {"hashes", OPTION_OBJECT, .internal = true, .help = "of its files, in a saved run"},
     {0},

@@ -159,7 +159,7 @@ static bool say_byzantine(const struct cluster *c, char *text, size_t size) {
 }
 
 static const char NOTHING_JUDGED[] =
-    "nothing was judged: no checker was on (check=false), or the protocol has none, and no client's history says more";
+    "nothing was checked: no checker was on (check=false), or the protocol has none, and no client's history says more";
 
 static void add_notes(struct cluster *c, const struct runtime_counts *counts, json_t *root) {
     const struct trace *t = cluster_trace(c);

@@ -21,7 +21,7 @@ json_t *left_out_value(const struct cluster *c) {
         put_text(all, "linearizability", "there is no model of your own state machine");
     if (c && c->checkers && c->config.protocol->log && c->config.protocol->log->judged_as &&
         !cluster_promises_linearizability(c))
-        put_text(all, "linearizability", "this mode may lose answered writes, by design");
+        put_text(all, "linearizability", "this mode may lose acknowledged writes, by design");
     const struct specification *s = c && c->checkers && c->config.options.runtime == RUNTIME_LIVE
                                         ? protocol_specification(c->config.protocol)
                                         : NULL;

@@ -8,8 +8,8 @@
 
 static const char *crash_breaks(const struct directive *d, const struct fault_model *m) {
     bool returns = d->hold > 0 || d->length.kind || d->timing == FAULT_DURING;
-    if (disk_forgets(d->disk) && !m->crash_wipes) return "no disk is lost";
-    if (disk_forgets(d->disk) && !d->guarded) return "at most a minority has lost its disks and not yet caught up";
+    if (disk_forgets(d->disk) && !m->crash_wipes) return "no disk is wiped";
+    if (disk_forgets(d->disk) && !d->guarded) return "at most a minority has wiped disks and has not yet caught up";
     bool loses = d->disk == QRT_DISK_UNSYNCED_LOST || d->disk == QRT_DISK_LOST;
     if (loses && !m->loses_unsynced) return "a crash loses nothing that was written";
     return returns && !m->crash_recovers ? "a node that crashed stays down" : NULL;

@@ -192,7 +192,7 @@ static qrt_status fetch(struct cluster *c, struct taking *t, struct error *e) {
 static qrt_status sync_folder(const struct taking *t, struct error *e) {
     const char *slash = strrchr(t->path, '/');
     char *folder = slash ? mem_format("%.*s", (int)(slash - t->path) + 1, t->path) : mem_string(".");
-    qrt_status status = folder_sync(folder) ? QRT_OK : failed(t, "syncing the folder of", e);
+    qrt_status status = folder_sync(folder) ? QRT_OK : failed(t, "syncing the directory of", e);
     free(folder);
     return status;
 }

@@ -41,7 +41,7 @@ static void see_file(void *context, const char *name, uint64_t size) {
 
 static qrt_status make_folder(const char *data, struct error *e) {
     if (folder_create(data)) return QRT_OK;
-    return error_set(e, QRT_EIO, "the data folder %s cannot be created: %s", data, strerror(errno));
+    return error_set(e, QRT_EIO, "the data directory %s cannot be created: %s", data, strerror(errno));
 }
 
 /* The store's errors name only files. This adds the folder and what to do. */
@@ -135,14 +135,14 @@ static qrt_status check_owner(const struct deploy_config *c, const struct member
     if (!*m->cluster || !strcmp(m->cluster, c->cluster) || same) return QRT_OK;
     return error_set(e, QRT_EFOREIGN,
                      "%s/n%u has data of the cluster %s, but the cluster file is for %s: give each cluster its own "
-                     "data folder; to rename %s, keep its nodes' %s until they have been up with the new name",
+                     "data directory; to rename %s, keep its nodes' %s until they have been up with the new name",
                      c->data, deploy_own(c), m->cluster, c->cluster, m->cluster, c->curve ? "keys" : "addresses");
 }
 
 static const char *advice_for(const char *name) {
     if (!strcmp(name, "nodes") || !strcmp(name, "quorum"))
         return "change it only with quorate member or quorate-node rebuild: restore the file; if the cluster was "
-               "rebuilt, move this folder away and start with --lost-data";
+               "rebuilt, move this directory away and start with --lost-data";
     return "it affects what the nodes answer, so it cannot change while there is data: restore it";
 }
 

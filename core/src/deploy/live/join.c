@@ -206,24 +206,26 @@ static bool same_life(const struct live *l, uint16_t node, const json_t *o) {
     if (!own->begun || !json_is_true(json_object_get(o, "begun")) || life == own->life) return true;
     if (life > own->life && runs) j->rebuilt = who;
     if (life >> 48 == own->life >> 48) /* see founding.c */
-        snprintf(j->differs, sizeof j->differs,
-                 "its data and that of n%u come from separate restores or rebuilds: restore once, and copy the "
-                 "directories to their hosts; if the cluster already serves, move this node's folder away, and start "
-                 "it with --lost-data",
-                 who);
+        snprintf(
+            j->differs, sizeof j->differs,
+            "its data and that of n%u come from separate restores or rebuilds: restore once, and copy the "
+            "directories to their hosts; if the cluster already serves, move this node's directory away, and start "
+            "it with --lost-data",
+            who);
     else if (life > own->life)
         snprintf(j->differs, sizeof j->differs,
                  "n%u has data from a restore or rebuild, and this node has data from before it: decide which data is "
-                 "right, move the other folder away, and start that node with --lost-data",
+                 "right, move the other directory away, and start that node with --lost-data",
                  who);
     else if (runs)
-        snprintf(j->differs, sizeof j->differs,
-                 "its folder was created by a restore or rebuild, but the cluster runs with its earlier data, as n%u "
-                 "knows: move this node's folder away, and start it with --lost-data",
-                 who);
+        snprintf(
+            j->differs, sizeof j->differs,
+            "its directory was created by a restore or rebuild, but the cluster runs with its earlier data, as n%u "
+            "knows: move this node's directory away, and start it with --lost-data",
+            who);
     else
         snprintf(j->differs, sizeof j->differs,
-                 "the data of n%u is from before the cluster was rebuilt: move its folder away, and start it with "
+                 "the data of n%u is from before the cluster was rebuilt: move its directory away, and start it with "
                  "--lost-data",
                  who);
     return false;
@@ -269,8 +271,8 @@ static bool same_founders(const struct live *l, uint16_t node) {
     struct join *j = deploy_of(l)->join;
     if (!j->alien[node]) return true;
     snprintf(j->differs, sizeof j->differs,
-             "n%u has data of another cluster with the same name, which was formatted separately: check the folder "
-             "`data` on each host, and start all nodes on the right folders",
+             "n%u has data of another cluster with the same name, which was formatted separately: check the directory "
+             "`data` on each host, and start all nodes on the right directories",
              deploy_of(l)->config->nodes[node].node);
     return false;
 }
@@ -341,7 +343,7 @@ static bool is_doubled(struct live *l, uint16_t node) {
     *since = -1;
     log_line(l->log, LOG_WARN, deploy_of(l)->self,
              "a second process wants to run as n%u, with the same key, and has to wait: look for a copy of that node's "
-             "host or folder",
+             "host or directory",
              deploy_of(l)->config->nodes[node].node);
     return true;
 }
@@ -519,8 +521,8 @@ static qrt_status mark_stale(struct live *l, const char *why, struct error *e) {
     const struct deploy_config *c = deploy_of(l)->config;
     if (!p->model->crash_wipes && !runtime_is_witness(&l->config, c->self))
         return error_set(e, QRT_EDENIED,
-                         "%.160s/n%u: %s; %s does not tolerate a lost disk, so this node cannot catch up: start it on "
-                         "the folder that it used last, and never on an older copy",
+                         "%.160s/n%u: %s; %s does not tolerate a wiped disk, so this node cannot catch up: start it on "
+                         "the directory that it used last, and never on an older copy",
                          c->data, deploy_own(c), why, p->name);
     log_line(l->log, LOG_WARN, deploy_of(l)->self, "%s: it catches up before it votes", why);
     return store_mark(n->host.store, why, &n->start, e);
@@ -578,7 +580,7 @@ static void say_wait(const struct live *l, struct join_verdict v, char *out, siz
 static qrt_status refuse_rebuilt(const struct live *l, struct error *e) {
     const struct deploy_config *c = deploy_of(l)->config;
     return error_set(e, QRT_EDENIED,
-                     "the data in %.200s/n%u is from before the cluster was rebuilt, as n%u knows: move that folder "
+                     "the data in %.200s/n%u is from before the cluster was rebuilt, as n%u knows: move that directory "
                      "away, and start this node with --lost-data",
                      c->data, deploy_own(c), deploy_of(l)->join->rebuilt);
 }
@@ -601,11 +603,12 @@ void join_founded_before(struct live *l, uint64_t number, uint16_t member) {
 
 static qrt_status refuse_second(struct live *l, struct error *e) {
     char why[MEMBER_WHY_MAX];
-    text_format(why, sizeof why,
-                "it was formatted again, and has founded a second cluster beside that of n%u, which its cluster file "
-                "lacks: move its folder away, which alone has the writes since then, copy the current file here, and "
-                "start it with --lost-data",
-                deploy_of(l)->join->earlier);
+    text_format(
+        why, sizeof why,
+        "it was formatted again, and has founded a second cluster beside that of n%u, which its cluster file "
+        "lacks: move its directory away, which alone has the writes since then, copy the current file here, and "
+        "start it with --lost-data",
+        deploy_of(l)->join->earlier);
     join_contradicted(l, why);
     return error_set(e, QRT_EDENIED, "%s", why);
 }

@@ -129,7 +129,7 @@ static void leave(struct live *l) {
     const struct deploy_config *c = deploy_of(l)->config;
     if (*m->gone || c->nodes[c->self].part != DEPLOY_REMOVED) return;
     text_format(m->gone, sizeof m->gone,
-                "n%u was removed from %s: stop it; its data folder is no longer needed, and its id is not reused",
+                "n%u was removed from %s: stop it; its data directory is no longer needed, and its id is not reused",
                 deploy_own(c), c->cluster);
     m->gone_at = live_now(l);
     log_line(l->log, LOG_ERROR, c->self, "stops: %s", m->gone);

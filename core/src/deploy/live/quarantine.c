@@ -273,7 +273,7 @@ void quarantine_release(struct quarantine *q) {
 /* A node with --lost-data gets its data from a leader, and only a majority can elect one. */
 static const char *advice_for(const struct quarantine *q) {
     return majority_history(q, 0)
-               ? "decide which data is right, move the other folder away, and start that node with --lost-data"
+               ? "decide which data is right, move the other directory away, and start that node with --lost-data"
                : "no majority has the same data, so stop all nodes, and run `quorate rebuild` with the right directory";
 }
 

@@ -99,7 +99,8 @@ void skips_look(struct live_node *n) {
     atomic_store(&s->doubted, doubted);
     if (doubted)
         log_line(n->actor.live->log, LOG_WARN, n->actor.id,
-                 DOUBT "; unless the nodes compare their data, start it on an empty folder with --lost-data", doubted);
+                 DOUBT "; unless the nodes compare their data, start it on an empty directory with --lost-data",
+                 doubted);
 }
 
 static void skip(struct actor *a, struct order *o) {

@@ -152,7 +152,7 @@ static void end_probation(struct live *l) {
         stop_for_code(l, c->audit.stored,
                       "its data still differs from the majority: its code is not theirs, or is not deterministic, or "
                       "its snapshot has the wrong data; start it with their code, and if that fails, on an empty "
-                      "folder with --lost-data");
+                      "directory with --lost-data");
         return;
     }
     join_contradicted(l, "");

@@ -51,7 +51,7 @@ static bool serves(struct waiting *w) {
 static const char *why_recovering(const struct runtime_config *c, uint16_t place) {
     if (runtime_is_witness(c, place)) return "has lost data, and waits for an answer of each node with data";
     if (protocol_votes(c->protocol) && !c->protocol->model->crash_wipes)
-        return "has lost data, and takes no further part: its protocol does not tolerate a lost disk";
+        return "has lost data, and takes no further part: its protocol does not tolerate a wiped disk";
     return "has lost data, and catches up";
 }
 
@@ -223,7 +223,7 @@ static bool is_rewritten_alone(struct waiting *w, uint16_t last, uint16_t place)
         if (!*cluster_part(c, i) || w->rewritten[i] || may_have_forgotten(c, i, place)) continue;
         text_format(w->why, sizeof w->why,
                     "the replay of the log has changed the data of n%u, which cannot be compared, and n%u reports no "
-                    "such change: start n%u with the old code, or on an empty folder with --lost-data",
+                    "such change: start n%u with the old code, or on an empty directory with --lost-data",
                     cluster_number(c, place), cluster_number(c, i), cluster_number(c, place));
         return true;
     }

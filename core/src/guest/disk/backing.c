@@ -131,7 +131,7 @@ void backing_free(struct node_disk *d) {
 int backing_check(struct node_disk *d, bool done) {
     const char *why = done ? NULL : strerror(errno);
     if (why && !d->failed.status)
-        error_set(&d->failed, QRT_EIO, "cannot keep its files in %.300s (%s): set TMPDIR to a folder that has room",
+        error_set(&d->failed, QRT_EIO, "cannot keep its files in %.300s (%s): set TMPDIR to a directory that has room",
                   temporary_place(), why);
     return done ? 0 : -EIO;
 }

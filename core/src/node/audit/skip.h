@@ -26,7 +26,7 @@
 #include "node/host.h"
 
 /* Ends the error of a node whose disk keeps a snapshot with a skipped command. The runtime must not start it again. */
-#define SKIP_SPOILED "which the cluster skipped: start it on an empty folder with --lost-data"
+#define SKIP_SPOILED "which the cluster skipped: start it on an empty directory with --lost-data"
 
 struct skip {
     uint64_t command, entry; /* indices; entry is 0 if only a snapshot's mark has told of the skip */

@@ -42,7 +42,7 @@ static bool should_answer(struct paxos *p, const struct message *m, uint64_t ins
     }
     bool late = ballot < i->promised;
     if (late) outbox_why(p->base.out, "has promised a higher ballot");
-    if (p->base.recovering) outbox_why(p->base.out, "has lost its disk, and votes no more");
+    if (p->base.recovering) outbox_why(p->base.out, "has a wiped disk, and votes no more");
     if (paxos_accepts(p) && late) refuse(p, m->from, instance, ballot, i->promised);
     return paxos_accepts(p) && !late;
 }

@@ -109,12 +109,12 @@ static bool file_holds(const char *path, struct bytes expected) {
 qrt_status capture_begin(const char *folder, struct bytes about, bool shared, struct error *e) {
     char path[CAPTURE_PATH_MAX];
     if (!os_folder_make(folder, OS_PRIVATE) && errno != EEXIST)
-        return error_set(e, QRT_EIO, "the folder %s for the capture cannot be created: %s", folder, strerror(errno));
+        return error_set(e, QRT_EIO, "the directory %s for the capture cannot be created: %s", folder, strerror(errno));
     snprintf(path, sizeof path, "%s/" CAPTURE_FILE, folder);
     int fd = os_open(path, OS_CREATE, OS_PRIVATE);
     if (fd < 0 && errno == EEXIST && shared && file_holds(path, about)) return QRT_OK;
     if (fd < 0 && errno == EEXIST)
-        return error_set(e, QRT_EINVAL, "%s already contains %s: choose another folder, or remove this one", folder,
+        return error_set(e, QRT_EINVAL, "%s already contains %s: choose another directory, or remove this one", folder,
                          shared ? "another capture, or one with other options" : "a capture");
     if (fd < 0) return error_set(e, QRT_EIO, "the capture %s cannot be created: %s", path, strerror(errno));
     bool whole = file_write_at(fd, about.data, about.size, 0);

@@ -136,7 +136,7 @@ qrt_status history_as_transactions(const struct history *h, struct history *to, 
                                  number);
             return error_set(
                 e, QRT_EPARSE,
-                "%s %zu: a client used %s; beside transactions, only get, put and cas with a key can be judged", place,
+                "%s %zu: a client used %s; beside transactions, only get, put and cas with a key can be checked", place,
                 number, history_function_name(whole ? HISTORY_DELETE : op->function));
         }
         if (whole) continue;

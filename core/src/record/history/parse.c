@@ -162,7 +162,7 @@ static qrt_status packed_refuse(struct bytes file, struct error *e) {
         {"\xfd\x37zXZ", "with xz: unpack it first, as in xz -dc FILE | quorate check -"},
         {"BZh", "with bzip2: unpack it first, as in bunzip2 -c FILE | quorate check -"},
         {"PK\3\4", "with zip: unpack it first, as in unzip -p FILE | quorate check -"},
-        {"JEPSEN", "in Jepsen's own binary form: take history.edn, in the same folder"},
+        {"JEPSEN", "in Jepsen's own binary form: take history.edn, in the same directory"},
         {"PAR1", "as Parquet: save it as CSV or JSON, as in pandas.read_parquet(FILE).to_csv(\"history.csv\")"},
         {"SQLite format 3",
          "in a database: save the table as CSV, as in sqlite3 -header -csv FILE 'select * from ...'"},

@@ -26,7 +26,7 @@ void write_history(struct sheet *s, const json_t *r) {
     bool empty = caveat_is(json_array_get(json_object_get(outcome, "caveats"), 0), CAVEAT_NOTHING_CHECKED);
     const char *verdict = text_at(outcome, has(outcome, "ok") ? "headline" : "verdict");
     const char *name = *level ? level : *text_at(r, "model") ? text_at(r, "model") : "linearizability";
-    sheet_headline(s, outcome_colour(outcome), "%s: %s (%lld %s, judged in %s)%s%s", name,
+    sheet_headline(s, outcome_colour(outcome), "%s: %s (%lld %s, checked in %s)%s%s", name,
                    empty ? "unknown, nothing to judge" : verdict, whole_at(r, "operations"),
                    *level ? "transactions" : "operations", seconds_words(real_at(r, "seconds")).text,
                    *evidence ? "; evidence: " : "", evidence);
@@ -40,7 +40,7 @@ void write_history(struct sheet *s, const json_t *r) {
 void write_not_judged(struct sheet *s, const json_t *r) {
     const json_t *reasons = json_object_get(r, "not_judged");
     const char **names = names_of(reasons);
-    for (size_t i = 0; names[i]; i++) sheet_line(s, "%s is not judged: %s", names[i], text_at(reasons, names[i]));
+    for (size_t i = 0; names[i]; i++) sheet_line(s, "%s is not checked: %s", names[i], text_at(reasons, names[i]));
     free(names);
 }
 
@@ -145,7 +145,7 @@ static void write_losses(struct sheet *s, const json_t *losses) {
 static void write_disks(struct sheet *s, const json_t *d) {
     long long syncs = whole_at(d, "syncs"), cuts = whole_at(d, "cuts"), losses = whole_at(d, "loss_count");
     if (!has(d, "model") && whole_at(d, "crashes"))
-        sheet_line(s, "disks: the nodes share your folder, so their crashes lost no writes");
+        sheet_line(s, "disks: the nodes share your directory, so their crashes lost no writes");
     if (!whole_at(d, "files") && !cuts) return;
     sheet_line(s, "disks: one for each node, model %s; %lld sync(s), %lld power cut(s)", text_at(d, "model"), syncs,
                cuts);

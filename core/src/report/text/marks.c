@@ -130,7 +130,7 @@ void print_marks_csv(struct sheet *s, const json_t *r) {
         put_cell(out, text_of(name));
         buffer_printf(out, ",0,%.12g,", real_at(grade, "of"));
         for (k = 0; k < json_array_size(json_object_get(grade, "properties")); k++) buffer_printf(out, "0,");
-        put_cell(out, "not marked: a hand-in is a folder, a program, or a file whose name ends in .py, .lua, .ipynb "
+        put_cell(out, "not marked: a hand-in is a directory, a program, or a file whose name ends in .py, .lua, .ipynb "
                       "or .zip; unpack or rename this file");
         buffer_printf(out, "%s\n", paged ? "," : "");
     }

@@ -197,7 +197,7 @@ static qrt_status refuse(const struct live *l, const char *name, const char *was
     return error_set(e, strcmp(name, "seed") ? QRT_EINVAL : QRT_EFOREIGN, /* the seed names the cluster */
                      "the data in %.200s was created with %s=%.64s, and this cluster has %.64s: %s",
                      l->config.options.data, name, *was ? was : "\"\"", *is ? is : "\"\"",
-                     advice ? advice : "use the same value, or another folder");
+                     advice ? advice : "use the same value, or another directory");
 }
 
 /* Whether two records have different marks for the last start that both have seen. */
@@ -220,12 +220,12 @@ static qrt_status check_identity(const struct live *l, const struct fixed_option
     if (its && !strcmp(its, ours) && ran_apart(cluster, &copy))
         return error_set(e, QRT_EFOREIGN,
                          "%.120s and %.120s come from two copies of this cluster, and each copy has run since: put the "
-                         "right folder there, or move it away",
+                         "right directory there, or move it away",
                          path_of(l, node, "").text, path_of(l, source, SETTINGS_FILE).text);
     if (its ? !strcmp(its, ours) : fixed_options_value(cluster, ADOPTED) != NULL) return QRT_OK;
     return error_set(e, QRT_EFOREIGN,
                      "%.120s has data of another cluster: its identity is %.16s, and %.120s has %.16s; put the right "
-                     "folder there, or move it away%s",
+                     "directory there, or move it away%s",
                      path_of(l, node, "").text, its ? its : "missing", path_of(l, source, SETTINGS_FILE).text, ours,
                      its ? "" : "; if an earlier release wrote it for this cluster, copy that file into it");
 }
@@ -308,7 +308,7 @@ static qrt_status check_options(const struct live *l, const struct fixed_options
     }
     if (now) return refuse(l, now->name, old->value, now->value, fixed_options_advice(was, &is, now->name), e);
     if (replaced == l->config.shards.change) return QRT_OK;
-    return error_set(e, QRT_EINVAL, "the data in %.200s was created %s replace_after=: %s, or use another folder",
+    return error_set(e, QRT_EINVAL, "the data in %.200s was created %s replace_after=: %s, or use another directory",
                      l->config.options.data, replaced ? "with" : "without", replaced ? "set it" : "leave it out");
 }
 
@@ -616,5 +616,5 @@ qrt_status folder_settings_prepare(struct live *l, struct error *e) {
     const char *data = l->config.options.data;
     if (folder_settings_check(l, e)) return e->status;
     if (folder_create(data)) return QRT_OK;
-    return error_set(e, QRT_EIO, "the folder %s cannot be created: %s", data, strerror(errno));
+    return error_set(e, QRT_EIO, "the directory %s cannot be created: %s", data, strerror(errno));
 }

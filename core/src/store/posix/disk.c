@@ -165,7 +165,7 @@ static void unlock(int fd) {
 static qrt_status lock_taken(const struct posix *p, struct error *e) {
     return error_set(
         e, QRT_EBUSY,
-        "the data folder %s is in use by another node or process; stop that one first, or use a different folder",
+        "the data directory %s is in use by another node or process; stop that one first, or use a different directory",
         p->path);
 }
 
@@ -516,9 +516,10 @@ static const struct disk_class posix_class = {
 
 static qrt_status posix_open(struct posix *p, struct error *e) {
     if (!folder_create(p->path))
-        return error_set(e, QRT_EIO, "creating the data folder %s failed: %s", p->path, strerror(errno));
+        return error_set(e, QRT_EIO, "creating the data directory %s failed: %s", p->path, strerror(errno));
     p->folder = file_open_in(AT_FDCWD, p->path, O_RDONLY | O_DIRECTORY);
-    if (p->folder < 0) return error_set(e, QRT_EIO, "opening the data folder %s failed: %s", p->path, strerror(errno));
+    if (p->folder < 0)
+        return error_set(e, QRT_EIO, "opening the data directory %s failed: %s", p->path, strerror(errno));
     return posix_lock(p, e);
 }
 

@@ -114,7 +114,7 @@ static qrt_status list_own(struct grade *g, json_t *names, struct error *e) {
         if (!text || !*text || strlen(text) >= PROPERTY_NAME_MAX)
             return error_set(e, QRT_ERANGE, "a property's name has 1 to %d bytes", PROPERTY_NAME_MAX - 1);
         if (row_named(g, text))
-            return error_set(e, QRT_EINVAL, "%s is judged already: give the property of your own another name", text);
+            return error_set(e, QRT_EINVAL, "%s is checked already: give the property of your own another name", text);
         row_of(g, text, true);
     }
     return QRT_OK;
@@ -166,7 +166,7 @@ static struct row *row_given(struct grade *g, const char *what, const char *name
     if (g->exam ? !strcmp(name, "linearizability") : g->several ? !misspelt : grade_ended(g))
         (row = row_of(g, name, true))->absent = true;
     else
-        error_set(e, QRT_EINVAL, "there %s for '%.60s', which is not judged%s; judged are %s", what, name, hint,
+        error_set(e, QRT_EINVAL, "there %s for '%.60s', which is not checked%s; checked are %s", what, name, hint,
                   buffer_text(&all));
     buffer_free(&all);
     free(known);
@@ -504,7 +504,7 @@ static bool is_left_out(const struct grade *g, const struct row *r, const char *
 static bool earns_nothing(const struct grade *g, const struct row *r, const char *left_out, char *why, size_t size) {
     const char *text = NULL;
     if (is_left_out(g, r, left_out))
-        text = "it is not judged";
+        text = "it is not checked";
     else if (grade_ended(g))
         text = *g->unloaded ? "nothing has run" : "not every seed has run";
     else if (shares(g))
@@ -513,25 +513,25 @@ static bool earns_nothing(const struct grade *g, const struct row *r, const char
         text = "no seed reached it, but it is in must_reach";
     else if (g->alone && (checkers_acts(r->name) ? !r->seeds : !g->worked))
         text =
-            "no seed had anything to judge: the nodes exchange no messages, or no two of them decide the same instance";
+            "no seed had anything to check: the nodes exchange no messages, or no two of them decide the same instance";
     else if (is_progress(r) && !r->seeds && g->passive)
         text = "it takes no requests: it has no on_propose";
     else if (r->total.cut_short && !r->total.judged)
-        text = "not tested, so no points: it is judged at the end of a run, and a violation of another property "
+        text = "not tested, so no points: it is checked at the end of a run, and a violation of another property "
                "stopped the runs early";
     else if (is_progress(r) && !r->seeds)
         text = "no seed reached the point at which progress is required";
     else if (checkers_acts(r->name) && !r->seeds && !r->acted)
         text = checkers_acts(r->name) & KIND(CRITICAL)
-                   ? "no seed had anything to judge: no node called note_enter"
-                   : "no seed had anything to judge: no node decided, led or committed";
+                   ? "no seed had anything to check: no node called note_enter"
+                   : "no seed had anything to check: no node decided, led or committed";
     else if (checkers_acts(r->name) && !r->seeds)
-        text = "no seed had anything to judge: the nodes note no events that this property is about";
+        text = "no seed had anything to check: the nodes note no events that this property is about";
     else if (!r->seeds && g->worked && !(g->exam && g->raised))
-        text = "no seed had anything to judge: nothing happened that this property is about";
+        text = "no seed had anything to check: nothing happened that this property is about";
     else if (!r->seeds || ((r->scenario || r->required) && !g->worked))
-        text = g->worked ? "no seed had anything to judge: a node died of an exception in each"
-                         : "no seed had anything to judge: no request was answered";
+        text = g->worked ? "no seed had anything to check: a node died of an exception in each"
+                         : "no seed had anything to check: no request was answered";
     if (text) {
         text_format(why, size, "%s", text);
         return true;

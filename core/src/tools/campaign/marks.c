@@ -32,7 +32,7 @@ static json_t *row_named(const json_t *grade, const char *name) {
 /* A row without points is listed only where it is violated. Elsewhere it has held, if seeds ran. */
 static json_t *row_lacking(const json_t *grade, const char *name, double of) {
     bool ran = real_at(grade, "events") > 0, held = ran && of <= 0;
-    const char *text = held ? "" : ran ? "it is not judged" : "nothing has run";
+    const char *text = held ? "" : ran ? "it is not checked" : "nothing has run";
     return json_pack("{s:s, s:s, s:f, s:f, s:i, s:i, s:n, s:s, s:i, s:s}", "name", name, "verdict",
                      held ? "ok" : "unknown", "points", 0.0, "of", of, "held", 0, "seeds", 0, "first", "text", text,
                      "judged", held, "evidence", "");

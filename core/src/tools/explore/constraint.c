@@ -3,7 +3,7 @@
 
 qrt_status constraint_read(struct wanted *w) {
     if (!w->constrained || w->caller->judge) return QRT_OK;
-    return error_set(w->e, QRT_ETYPE, "constraint is true if the watcher's `judge` judges one, or else false");
+    return error_set(w->e, QRT_ETYPE, "constraint is true if the watcher's `judge` checks one, or else false");
 }
 
 enum claim_answer constraint_ask(const struct wanted *w, const uint64_t *nodes, bool may_fail) {

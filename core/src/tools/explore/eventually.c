@@ -165,9 +165,9 @@ const char *eventually_goal(const struct wanted *w, bool met) {
 json_t *eventually_untried(const struct wanted *w, const struct stall *stall, struct buffer *text) {
     json_t *list = json_array();
     if (stall->cut)
-        json_array_append_new(list, json_string("some runs end at a bound, and their progress is not judged"));
+        json_array_append_new(list, json_string("some runs end at a bound, and their progress is not checked"));
     if (!w->bounds.lossless && !w->goals.debts)
-        json_array_append_new(list, json_string("progress is judged without lost messages; run a campaign for those"));
+        json_array_append_new(list, json_string("progress is checked without lost messages; run a campaign for those"));
     for (size_t i = 0; i < json_array_size(list); i++)
         buffer_printf(text, "%s\n- %s", i ? "" : "\nwithin these bounds:", json_string_value(json_array_get(list, i)));
     return list;

@@ -80,11 +80,11 @@ static struct verdicts verdicts_of(const struct wanted *w, const struct search *
     if (impure_pop(protocol_impure(w->protocol))) findings_doubt(&v, "set.pop() may take another element in a run");
     if (stall->owes_again)
         findings_doubt(&v,
-                       "in a fair run the nodes agree and differ again for ever, so it has no end to judge; let the "
+                       "in a fair run the nodes agree and differ again for ever, so it has no end to check; let the "
                        "updates stop");
     if ((w->goals.decided || w->goals.settles || w->goals.debts) && w->eventually && rest_holds_timers(&s->system))
         findings_doubt(&v,
-                       "messages may hold a timer back for ever, and such runs are not judged; set `early_timeouts`");
+                       "messages may hold a timer back for ever, and such runs are not checked; set `early_timeouts`");
     return v;
 }
 

@@ -181,7 +181,7 @@ void headline_report(const struct extent *e, const struct verdicts *v, json_t *r
     else if (count)
         say_cut(e, list, count, verdict == VERDICT_UNKNOWN, text);
     else if (verdict == VERDICT_UNKNOWN)
-        buffer_printf(text, "unknown: every order was tried, but a property could not be judged in all of them");
+        buffer_printf(text, "unknown: every order was tried, but a property could not be checked in all of them");
     else
         say_complete(e, has(outcome, "caveats") ? text_at(outcome, "headline") : shown, text);
     if (e->only_liveness && verdict != VERDICT_VIOLATED) buffer_printf(text, "; " ONLY_LIVENESS);

@@ -138,7 +138,7 @@ static void note_unknown(struct judges *j, const struct checkers *c) {
     for (size_t i = 0; i < count; i++)
         if (all[i].verdict == VERDICT_UNKNOWN && !*j->unknown[i])
             text_format(j->unknown[i], sizeof j->unknown[i], "%s",
-                        *all[i].text ? all[i].text : "a run could not be judged");
+                        *all[i].text ? all[i].text : "a run could not be checked");
 }
 
 /* A sorted list is stored whole. Otherwise only the last event is stored, with a link to the account before it. */

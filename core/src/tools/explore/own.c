@@ -55,7 +55,7 @@ static qrt_status check_class(const struct wanted *w) {
     if (checkers_can_be_searched(w->protocol->judged_by)) return QRT_OK;
     return error_set(
         w->e, QRT_EUNSUPPORTED,
-        "%s cannot be explored: a search cannot judge by '%s'; judged_by may be consensus alone, or any of "
+        "%s cannot be explored: a search cannot check by '%s'; judged_by may be consensus alone, or any of "
         "atomic-commit, election, leaders, replicated-log, the broadcasts, mutual-exclusion and convergence, or \"\" "
         "with invariants of your own",
         p->name, p->judged_by);

@@ -70,7 +70,7 @@ static void list_faults(const struct system *s, json_t *list) {
     if (!s->bounds.crashes)
         add(list, "no node crashed; set `crashes`");
     else if (disks && !s->bounds.disk_loss)
-        add(list, "no disk was lost; set `disk_loss`");
+        add(list, "no disk was wiped; set `disk_loss`");
     else if (s->bounds.disk_loss && !system_repairs(s))
         add(list, "no node restarted with a damaged disk; that needs a peer, and `crash_wipes` in the fault model");
     if (s->bounds.crashes && !n->protocol->model->splits_writes && writes_twice(n))

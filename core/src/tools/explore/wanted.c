@@ -105,7 +105,7 @@ static qrt_status read_timeout_bound(const struct reading *r, const char *name, 
 static qrt_status read_save(const struct reading *r, const char *name, json_t *folder, void *wanted) {
     (void)wanted;
     return json_is_string(folder) || json_is_false(folder) ? QRT_OK
-                                                           : refuse_value(r, QRT_ETYPE, name, "a folder", folder);
+                                                           : refuse_value(r, QRT_ETYPE, name, "a directory", folder);
 }
 
 #define AT(member) OPTION_MEMBER(struct wanted, member)
@@ -136,10 +136,10 @@ static const struct option_spec fields[] = {
     {"jobs", OPTION_INTEGER, AT(bounds.jobs), 0, THREAD_POOL_MAX, .flag = "J", .help = "threads (default: all cores)"},
     {"seconds", OPTION_DURATION, AT(bounds.time_ns), 0, 1e6, "0", .flag = "S", .help = "time budget (default: no limit)"},
     {"memory", OPTION_INTEGER, AT(bounds.memory), 0x1p20, 0x1p40, "1073741824", .flag = "BYTES", .help = "memory budget (default: 1 GiB)"},
-    {"save", OPTION_ANY, .read = read_save, .help = "a folder for the run of a violation"},
+    {"save", OPTION_ANY, .read = read_save, .help = "a directory for the run of a violation"},
     {"clients", OPTION_LIST, .help = "of your register: the operations of each client"},
-    {"invariants", OPTION_LIST, .help = "of your class: the names of those that the watcher judges"},
-    {"constraint", OPTION_BOOL, AT(constrained), .help = "of your class: the watcher judges a constraint"},
+    {"invariants", OPTION_LIST, .help = "of your class: the names of those that the watcher checks"},
+    {"constraint", OPTION_BOOL, AT(constrained), .help = "of your class: the watcher checks a constraint"},
     {"symmetric", OPTION_ANY, .internal = true, .help = "true, or the nodes of your class that are alike"},
     {"lines", OPTION_OBJECT, .internal = true, .help = "where the functions of your class are, for errors"},
     {"bounds", OPTION_OBJECT, .internal = true, .help = "those of your class, for the fields that are not given"},
@@ -217,7 +217,7 @@ static qrt_status read_faults(struct wanted *w) {
                          "safety; leave it out",
                          w->bounds.disk_loss ? "disk_loss" : "duplicates");
     if (w->bounds.disk_loss && !w->bounds.crashes)
-        return error_set(w->e, QRT_ERANGE, "a disk is lost only in a crash; set crashes to 1 or more");
+        return error_set(w->e, QRT_ERANGE, "a disk is wiped only in a crash; set crashes to 1 or more");
     return QRT_OK;
 }
 
@@ -270,13 +270,13 @@ static qrt_status refuse_known(struct wanted *w, const char *name) {
                  {"runtime transport curve data log metrics",
                   "it is about live clusters, but a search runs the protocol's code in this process, without sockets, "
                   "files and clocks; leave it out"},
-                 {"properties", "a property judges a finished run, and a search has only states; for a protocol of "
+                 {"properties", "a property checks a finished run, and a search has only states; for a protocol of "
                                 "your own, pass invariants, which must hold in every state"},
                  {"ordered", "it is about the dicts in a protocol of your own; leave it out"},
                  {"inputs repeats", "it bounds the search of a protocol of your own; leave it out"},
                  {"clients", "they use a register of your own; a built-in protocol takes proposals"},
                  {"invariants sometimes must_reach steps leads_to deadlock constraint",
-                  "they judge the nodes of a protocol of your own; a built-in protocol is judged by its checkers"}};
+                  "they check the nodes of a protocol of your own; a built-in protocol is checked by its checkers"}};
     for (size_t i = 0; i < sizeof known / sizeof *known; i++)
         if (text_lists(known[i].names, name)) {
             error_set(w->e, QRT_EOPTION, "an exploration has no option '%s': %s", name, known[i].why);

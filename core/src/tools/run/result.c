@@ -244,7 +244,7 @@ static void amend(struct runner *r, enum judged_by judge, const char *name, cons
 }
 
 qrt_status runner_judge(struct runner *r, const char *property, const char *text, bool silent, struct error *e) {
-    if (r->phase != RUN_DONE) return error_set(e, QRT_EINVAL, "a run is judged when it is over");
+    if (r->phase != RUN_DONE) return error_set(e, QRT_EINVAL, "a run is checked when it is over");
     if (runner_spent(r, e)) return QRT_ENOMEM;
     if (!*property || strlen(property) >= PROPERTY_NAME_MAX)
         return error_set(e, QRT_ERANGE, "a property's name has 1 to %d bytes", PROPERTY_NAME_MAX - 1);

@@ -15,7 +15,7 @@ qrt_status save_begin(struct save *s, const char *folder, const char *protocol, 
     struct os_about about;
     *s = (struct save){0};
     if (strlen(folder) >= sizeof s->folder)
-        return error_set(e, QRT_ETOOLARGE, "a folder for failing runs has a path of %zu bytes at most",
+        return error_set(e, QRT_ETOOLARGE, "a directory for failing runs has a path of %zu bytes at most",
                          sizeof s->folder - 1);
     snprintf(s->folder, sizeof s->folder, "%s", folder);
     snprintf(s->name, sizeof s->name, "%s%s%s", protocol, *bug ? "-" : "", bug);
@@ -23,7 +23,7 @@ qrt_status save_begin(struct save *s, const char *folder, const char *protocol, 
         if (strchr(OS_NOT_IN_NAMES, *at) || (unsigned char)*at < ' ') *at = '-';
     if (!*folder || !os_about(folder, &about)) return QRT_OK;
     if (about.kind != OS_FOLDER)
-        return error_set(e, QRT_EIO, "%.300s is not a folder: failing runs are saved in a folder", folder);
+        return error_set(e, QRT_EIO, "%.300s is not a directory: failing runs are saved in a directory", folder);
     if (os_may(folder, OS_MAY_WRITE | OS_MAY_RUN)) return QRT_OK;
     return error_set(e, QRT_EIO, "failing runs cannot be saved in %.300s: %s", folder, strerror(errno));
 }

@@ -67,7 +67,7 @@ def specified(protocol: Any, **given: Any) -> Any:
         if not isinstance(protocol, str):
             return protocol  # its caller refuses it
         raise OptionError(
-            f"{', '.join(given)} can be given only for a protocol of your own: {protocol} is judged by its "
+            f"{', '.join(given)} can be given only for a protocol of your own: {protocol} is checked by its "
             "checkers, and in a campaign by your `properties`"
         )
     with reading_frames():

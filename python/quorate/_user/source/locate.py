@@ -66,7 +66,7 @@ def found_at(place: Place, beside: Path | None = None) -> Any:
             return found
         advice = "beside the run's file"
         if _in_package(file, imported_as):
-            advice = f"add the folder that holds the package {imported_as.partition('.')[0]} to PYTHONPATH"
+            advice = f"add the directory that holds the package {imported_as.partition('.')[0]} to PYTHONPATH"
         raise NotFoundError(
             f"the run needs {name} in {file}, and that file is gone: put it back, or {advice}"
         )
@@ -94,7 +94,7 @@ def tell_of_copies(places: Iterable[Place], beside: Path) -> None:
 def warn_of_other_version(file: Path, other: Path) -> None:
     """The user may expect that the replay tests a fix in `other`."""
     warnings.warn(
-        f"the replay loads {file}, and not {other}, which has other code: to judge that code, "
+        f"the replay loads {file}, and not {other}, which has other code: to check that code, "
         'write its path as "file" in the run\'s file',
         stacklevel=1,
     )
@@ -128,7 +128,7 @@ def _home_of_module(name: str) -> Home:
         if (spec := importlib.util.find_spec(name)) and spec.has_location:
             return home_of_file(str(spec.origin), name)
     raise NotFoundError(
-        f"there is no file or module {name}: name a file, or run the command in the module's root folder"
+        f"there is no file or module {name}: name a file, or run the command in the module's root directory"
     )
 
 

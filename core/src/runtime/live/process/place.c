@@ -119,12 +119,13 @@ qrt_status place_folder(struct live *l, struct error *e) {
     size_t most = sockets ? SOCKET_BASE_MAX : sizeof l->folder - sizeof FOLDER_NAME "/data";
     uint32_t drawn = 0;
     if (strlen(base) > most)
-        return error_set(e, QRT_ERANGE,
-                         "the name of the folder for temporary files is too long for %s, %zu bytes instead of at most "
-                         "%zu: set TMPDIR to another folder: %.200s",
-                         sockets ? "Unix sockets" : "data", strlen(base), most, base);
+        return error_set(
+            e, QRT_ERANGE,
+            "the name of the directory for temporary files is too long for %s, %zu bytes instead of at most "
+            "%zu: set TMPDIR to another directory: %.200s",
+            sockets ? "Unix sockets" : "data", strlen(base), most, base);
     if (getrandom(&drawn, sizeof drawn, 0) != sizeof drawn)
-        return error_set(e, QRT_EIO, "no random name for the private folder: %s", strerror(errno));
+        return error_set(e, QRT_EIO, "no random name for the private directory: %s", strerror(errno));
     text_format(l->folder, sizeof l->folder, "%s/quorate-%08" PRIx32, base, drawn);
     if (!data) return QRT_OK;
     o->disk = DISK_FOLDER; /* a simulated disk would die with its process */
@@ -134,7 +135,8 @@ qrt_status place_folder(struct live *l, struct error *e) {
 
 qrt_status place_make(struct live *l, struct error *e) {
     if (!*l->folder || !mkdir(l->folder, 0700)) return QRT_OK;
-    error_set(e, QRT_EIO, "the private folder %s cannot be created: %s; set TMPDIR to a folder that you may write to",
+    error_set(e, QRT_EIO,
+              "the private directory %s cannot be created: %s; set TMPDIR to a directory that you may write to",
               l->folder, strerror(errno));
     l->folder[0] = 0; /* if it exists, it is not ours to remove */
     return e->status;
