@@ -36,7 +36,7 @@ LIVE = "Run this cell to see its output: a live cluster behaves differently each
 # The real time that a checker took differs in each run, and the hash of a trace tells a reader nothing.
 # A notebook cannot contain the name of its own commit.
 LEFT_OUT = re.compile(
-    r", judged in [\d.]+ \w+|[\d.]+ s \([\d.]+ million events a second\)"
+    r", checked in [\d.]+ \w+|[\d.]+ s \([\d.]+ million events a second\)"
     r"|, trace hash [0-9a-f]{16}|, commit [\w-]*(?=, hash)"
 )
 SVG = re.compile(r"<svg .*</svg>\n?", re.S)

@@ -135,7 +135,7 @@ static void test_what_is_misspelt_is_said(void **state) {
     const struct {
         const char *grade, *says;
     } cases[] = {
-        {"{\"points\": {\"agreemnt\": 1}}", "did you mean 'agreement'?; judged are agreement, "},
+        {"{\"points\": {\"agreemnt\": 1}}", "did you mean 'agreement'?; checked are agreement, "},
         {"{\"points\": {\"progress\": -1}}", "'progress'"},
         {"{\"points\": [1]}", "'points'"},
         {"{\"properties\": [\"validity\"]}", "checked already"},

@@ -77,19 +77,19 @@ end
 
 -- The page shows the run, even after its cluster is closed.
 function TestScript:test_view()
-   local Echo, heard = echo(), 0
+   local Echo, heard = echo(), assert(io.tmpfile())
    local hear = Echo.on_message
    function Echo:on_message(...)
-      heard = heard + 1
+      heard:write "."
       hear(self, ...)
    end
    local c = q.cluster { protocol = Echo, nodes = 3, seed = 1 }
    assert(c:propose "hello")
-   local once, trace = heard, c.trace
+   local once, trace = heard:seek(), c.trace
    c:close()
    collectgarbage()
    lu.assertStrContains(trace:html(), "<title>Echo, 3 nodes")
-   lu.assertEquals(heard, 2 * once)
+   lu.assertEquals(heard:seek(), 2 * once)
 end
 
 -- Nodes that share a field of their protocol, an upvalue or a global lose points: real machines could not share them.

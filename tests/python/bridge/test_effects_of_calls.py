@@ -29,7 +29,7 @@ def placed(**options):
 
 def checked(**options):
     with q.History.parse(HISTORY) as history:
-        return re.sub(r"judged in [^)]*", "", str(history.check(**options)))
+        return re.sub(r"checked in [^)]*", "", str(history.check(**options)))
 
 
 def of(method, *given, protocol="raft", client=False):

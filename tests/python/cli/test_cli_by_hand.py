@@ -104,7 +104,7 @@ def test_the_key_has_a_default(hand: ByHand) -> None:
     done = subprocess.run(
         [sys.executable, "-m", "quorate", "status"], cwd=hand.folder, env={}, capture_output=True
     )
-    assert done.returncode == 2 and b"this folder has keys of alice, bob, carol" in done.stderr
+    assert done.returncode == 2 and b"this directory has keys of alice, bob, carol" in done.stderr
 
 
 @pytest.mark.slow

@@ -116,16 +116,19 @@ def test_a_directive_that_finds_no_leader_is_named(verb: str):
 
 
 def longest_wait(operations):
-    """Cuts time at each begin and end, and joins adjacent pieces in which an operation is open."""
-    spans, successes = [], set()
+    """Cuts time at each begin and end, and joins adjacent pieces in which an operation is open, or which
+    lie between a failure and a put of the key "a" that fails too."""
+    spans, successes, retries = [], set(), set()
     for op in operations:
         end = op["invoke_ns"] + op["waited_ns"] if op.get("waited_ns") else op["return_ns"]
         spans.append((op["invoke_ns"] - op.get("late_ns", 0), end))
         if op["outcome"] == "ok":
             successes.add(end)
+        elif op["key"] == "a":
+            retries.add(spans[-1][0])
     waits = [0]
     for a, b in pairwise(sorted({time for span in spans for time in span})):
-        is_open = any(due <= a and b <= end for due, end in spans)
+        is_open = any(due <= a and b <= end for due, end in spans) or (waits[-1] > 0 and b in retries)
         waits[-1] += (b - a) * is_open
         if b in successes or not is_open:
             waits.append(0)

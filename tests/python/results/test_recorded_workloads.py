@@ -5,6 +5,7 @@ import json
 import lzma
 import pickle
 import random
+import re
 
 import pytest
 import quorate as q
@@ -146,7 +147,8 @@ def test_each_anomaly_is_named_with_its_operations(model, name, words, steps):
 )
 def test_nothing_to_judge_is_unknown(model, steps):
     verdict = check(model, *steps)
-    assert verdict.verdict == "unknown" and "judge" in verdict.explanation
+    assert verdict.verdict == "unknown"
+    assert re.search("nothing (to judge|was checked)|not checked", verdict.explanation)
     assert q.History.parse("[]").check(model).verdict == "unknown"
 
 

@@ -12,6 +12,7 @@ class Totals:
         self.messages = 0
 
 
+@pytest.mark.filterwarnings("ignore:.*all nodes share it")
 @pytest.mark.parametrize("draw", ["svg", "html"])
 def test_a_picture_adds_no_observation(draw):
     seen, senders, totals, latest, count = [], collections.Counter(), Totals(), {"from": [set()]}, 0
