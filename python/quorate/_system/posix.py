@@ -58,16 +58,17 @@ def wake(main_thread: int) -> None:
     signal.pthread_kill(main_thread, signal.Signals[WAKE])
 
 
-def tied_to_parent() -> dict[str, Any]:
-    """For Popen: the process is killed when the calling thread ends. Only Linux can do that."""
-    options: dict[str, Any] = {}
+def start_tied(command: list[str], **options: Any) -> Popen[bytes]:
+    """As Popen, but the process is killed when its caller ends. macOS cannot do that."""
+    import subprocess
+
     if sys.platform == "linux":
         with suppress(ImportError):
             import ctypes
 
             prctl, set_death_signal = ctypes.CDLL(None).prctl, 1
             options["preexec_fn"] = lambda: prctl(set_death_signal, ctypes.c_ulong(KILL))
-    return options
+    return subprocess.Popen(command, **options)
 
 
 def confine(memory: int, file_bytes: int) -> None:

@@ -61,22 +61,31 @@ def wake(main_thread: int) -> None:
         ctypes.WinDLL("kernel32").SetEvent(ctypes.c_void_p(event))
 
 
-def tied_to_parent() -> dict[str, Any]:
-    return {}
-
-
-def confine(memory: int, file_bytes: int) -> None:
-    """Joins a new job, whose processes end with this one. Windows cannot limit the size of files."""
+def _put_into_job(process: int, flags: int, memory: int = 0) -> None:
+    """Takes a process's handle. The new job stays open, and its processes end when this one does."""
     import ctypes
     import struct
 
-    flags = 0x100 | 0x400 | 0x2000  # PROCESS_MEMORY, DIE_ON_UNHANDLED_EXCEPTION, KILL_ON_JOB_CLOSE
+    flags |= 0x2000  # KILL_ON_JOB_CLOSE
     limits = struct.pack("16xI92xQ24x", flags, memory)  # JOBOBJECT_EXTENDED_LIMIT_INFORMATION, class 9
     kernel = ctypes.WinDLL("kernel32")
     kernel.CreateJobObjectW.restype = ctypes.c_void_p
-    job, this_process = ctypes.c_void_p(kernel.CreateJobObjectW(None, None)), ctypes.c_void_p(-1)
+    job = ctypes.c_void_p(kernel.CreateJobObjectW(None, None))
     if job and kernel.SetInformationJobObject(job, 9, limits, len(limits)):
-        kernel.AssignProcessToJobObject(job, this_process)
+        kernel.AssignProcessToJobObject(job, ctypes.c_void_p(process))
+
+
+def start_tied(command: list[str], **options: Any) -> Popen[bytes]:
+    import subprocess
+
+    child = subprocess.Popen(command, **options)
+    _put_into_job(vars(child)["_handle"], 0x1000)  # SILENT_BREAKAWAY_OK: its own children are free
+    return child
+
+
+def confine(memory: int, file_bytes: int) -> None:
+    """Windows cannot limit the size of files."""
+    _put_into_job(-1, 0x100 | 0x400, memory)  # this process; PROCESS_MEMORY, DIE_ON_UNHANDLED_EXCEPTION
 
 
 def show_stack_when_stopped() -> None:

@@ -26,8 +26,7 @@ def _signal_family(root: int, number: int) -> None:
 
 def run_child(command: list[str], environment: Mapping[str, str], stdout: TextIO | None) -> int:
     """Returns the child's exit code, or the negative number of the signal that has ended it."""
-    tied = system.tied_to_parent()
-    with subprocess.Popen(command, env=environment, stdout=stdout, **tied) as child, ExitStack() as undo:
+    with system.start_tied(command, env=environment, stdout=stdout) as child, ExitStack() as undo:
         for ending in _ENDINGS if threading.current_thread() is threading.main_thread() else ():
             if signal.getsignal(ending) == signal.SIG_DFL:  # nohup ignores SIGHUP
                 signal.signal(ending, lambda number, _: _signal_family(child.pid, number))

@@ -259,7 +259,7 @@ def test_nodes_of_separate_restores_are_told_to_restore_once(tmp_path):
         assert eventually(lambda: "restore once, and copy" in nodes.said(1) + nodes.said(2))
 
 
-@pytest.mark.linux("only Linux ends a process with its parent")
+@pytest.mark.skipif(sys.platform == "darwin", reason="macOS cannot end a process with its parent")
 def test_killing_quorate_run_ends_its_script(tmp_path):
     (tmp_path / "waits.lua").write_text("print 'runs' io.stdout:flush() io.read()")
     line = [sys.executable, "-m", "quorate", "run", tmp_path / "waits.lua"]
