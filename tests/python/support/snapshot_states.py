@@ -131,6 +131,7 @@ def idioms():
                     1j,
                 ),
                 *(bytearray(b"a"), array.array("i", [1]), types.SimpleNamespace(a=1)),
+                pathlib.PureWindowsPath("C:/a"),
             ],
             repr,
         ),

@@ -41,8 +41,8 @@ from quorate._user.sharing.shared_code import Shared
 _MAKERS = """builtins.bytearray builtins.complex builtins.range builtins.slice array._array_reconstructor
     datetime.date datetime.datetime datetime.time datetime.timedelta datetime.timezone decimal.Decimal
     fractions.Fraction functools.partial itertools.count logging.getLogger operator.attrgetter
-    operator.itemgetter pathlib.PosixPath pathlib.PurePosixPath pathlib.WindowsPath random.Random re._compile
-    types.SimpleNamespace uuid.UUID zoneinfo.ZoneInfo builtins.frozendict"""
+    operator.itemgetter pathlib.PosixPath pathlib.PurePosixPath pathlib.PureWindowsPath pathlib.WindowsPath
+    random.Random re._compile types.SimpleNamespace uuid.UUID zoneinfo.ZoneInfo builtins.frozendict"""
 _VALUES = """array.array collections.Counter collections.OrderedDict collections.defaultdict collections.deque
     collections.ChainMap collections.UserDict collections.UserList collections.UserString
     builtins.bool builtins.bytes builtins.dict builtins.float builtins.frozenset builtins.int builtins.list
