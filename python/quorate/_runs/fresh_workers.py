@@ -106,7 +106,7 @@ def main() -> None:
     try:
         orders, answers = sys.stdin.buffer, os.fdopen(os.dup(1), "wb")
         os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
-        sys.stdin = io.StringIO()
+        sys.stdin = open(os.devnull, encoding="utf-8")  # noqa: SIM115
         sys.argv, parcel = pickle.load(orders)
         try:
             function, tasks = parcel.open()

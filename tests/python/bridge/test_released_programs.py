@@ -53,9 +53,15 @@ def test_the_signature_of_a_partial_cluster_can_be_printed(given):
 
 
 @pytest.mark.slow
-def test_a_worker_has_a_standard_input_and_the_users_breakpoint_hook(monkeypatch):
+def test_a_worker_has_a_standard_input():
+    q.campaign("raft", 2, events=50, jobs=2, properties=[lambda run: sys.stdin.fileno() >= 0]).assert_ok()
+
+
+@pytest.mark.slow
+@pytest.mark.linux("only a forked worker sees a change to sys")
+def test_a_worker_has_the_users_breakpoint_hook(monkeypatch):
     def stops(run):
-        return breakpoint() == "mine" and sys.stdin.fileno() >= 0
+        return breakpoint() == "mine"
 
     monkeypatch.delenv("PYTHONBREAKPOINT", raising=False)
     monkeypatch.setattr(sys, "breakpointhook", lambda: "mine")
