@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import sys
 from collections import Counter
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -75,6 +76,7 @@ def test_one_idle_thread_wakes_to_merge_the_trace(c: q.Cluster) -> None:
             del threads[key]
 
 
+@pytest.mark.skipif(sys.platform == "win32", reason="a task polls there")
 def test_tasks_of_two_loops_wake_only_for_their_answers(c: q.Cluster, polls: Counter[int]) -> None:
     async def values(pendings: list[q.Pending[Any]]) -> list[str]:
         return [change.value for change in await asyncio.gather(*pendings)]

@@ -135,6 +135,7 @@ os.kill(os.getpid(), signal.SIGKILL)
 """
 
 
+@pytest.mark.linux("live nodes with code in Python")
 def test_a_class_of_main_travels_by_value_and_dies_with_its_owner():
     """As in a notebook, the class has no file and uses a global. kill -9 of the owner leaves no
     interpreter.

@@ -6,7 +6,6 @@ import sys
 
 import pytest
 import quorate as q
-from quorate._system import system
 
 SMALL = {"seeds": 6, "events": 300, "workload": {"clients": 1}}
 
@@ -28,7 +27,9 @@ def first_wins():
 
 def children():
     if sys.platform == "win32":
-        return {pid for pid, parent, *_ in system.processes() if parent == os.getpid()}
+        import psutil
+
+        return {child.pid for child in psutil.Process().children()}
     with open(f"/proc/self/task/{os.getpid()}/children", encoding="ascii") as file:
         return set(file.read().split())
 

@@ -2,6 +2,7 @@
 
 import functools
 import os
+import sys
 import threading
 from pathlib import Path
 
@@ -43,6 +44,8 @@ def pids(c: q.Cluster) -> list[int]:
 
 def children() -> set[int]:
     """Our own processes of the node program, the janitor among them."""
+    if sys.platform != "linux":  # Wine shows its host's /proc, where no thread is ours
+        pytest.skip("needs Linux: the test reads /proc")
     found = set()
     for task in Path("/proc/self/task").iterdir():
         try:
