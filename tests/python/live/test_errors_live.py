@@ -54,6 +54,7 @@ def test_a_folder_with_too_long_a_name(tmp_path: Path, monkeypatch: pytest.Monke
 
 
 @pytest.mark.slow
+@pytest.mark.linux("ipc, and a quote in a folder's name")
 def test_a_folder_with_odd_letters(monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest) -> None:
     """Spaces, quotes and letters beyond ASCII in every path."""
     short = Path(tempfile.mkdtemp(dir="/tmp"))
@@ -86,6 +87,7 @@ def test_another_program_than_the_node(program, error, says, monkeypatch: pytest
 
 
 @pytest.mark.slow
+@pytest.mark.linux("nodes as processes")
 @pytest.mark.parametrize("transport", ["ipc", "tcp"])
 def test_an_owner_that_is_killed_while_it_starts_leaves_nothing(transport: str, tmp_path: Path) -> None:
     """Whenever kill -9 comes, no process and no folder is left."""
@@ -116,6 +118,7 @@ def test_output_that_nobody_reads() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.linux("sh, and a soak test")
 def test_streams_that_are_closed() -> None:
     """Sockets and files get other descriptors than 0, 1 and 2."""
     script = 'exec "$0" -m quorate soak --rounds 1 --nodes 3 <&- >&- 2>&-'
