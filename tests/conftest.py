@@ -33,7 +33,7 @@ if "QUORATE_LITE" not in os.environ:  # `make test-lite` sets it
 
 LINUX = sys.platform == "linux" and "QUORATE_PORTABLE" not in os.environ  # see .ci/platforms
 REFUSED = re.compile(
-    r"(?:(?:UnsupportedError|quorate|(?:\.lua|\(command line\)):\d+): |Actual message: ')"
+    r"(?:(?:UnsupportedError|quorate|(?:\.lua|stdin|\(command line\)):\d+): |Actual message: ')"
     r"(?:\S+: )?([^\n\\:]*need Linux or WSL)"
 )
 POSIX = re.compile(r"module '(os|signal|time)' has no attribute '(\w+)'|No module named '(resource|termios)'")

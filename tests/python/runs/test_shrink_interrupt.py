@@ -114,6 +114,7 @@ end }
 """
 
 
+@pytest.mark.skipif(sys.platform == "win32", reason="needs signals")
 @pytest.mark.parametrize(
     "spec", ['{ bug = "vote-before-sync", first = 3 }', "{ protocol = textbook.AlternatingBitWithoutAckBit }"]
 )
@@ -137,6 +138,7 @@ def test_the_interrupt_of_lua_has_a_run_with_the_same_violation(spec):
     """)
 
 
+@pytest.mark.skipif(sys.platform == "win32", reason="needs signals")
 def test_the_command_saves_the_run_of_lua(capfd):
     Path("calm.lua").write_text(CALM)
     run_lua("""
