@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import struct
 import weakref
 from contextlib import suppress
 from io import BytesIO
@@ -18,7 +17,6 @@ if TYPE_CHECKING:
     from quorate._cluster.client import Client, Value
 
 _EXPIRES_ANYWAY = (OperatingError, BusyError, ClosedError, ForkedError)
-_NUMBERS = struct.Struct("<QqI")  # of a listed lock; see qrt_client_locks
 
 
 class HeldLock(NamedTuple):
@@ -193,12 +191,15 @@ def _listed(result: Any, error: QuorateError | None) -> list[HeldLock]:
         raise error
     data, found = BytesIO(bytes_at(result.data, result.size)), []
 
+    def number(size: int, signed: bool = False) -> int:
+        return int.from_bytes(data.read(size), "little", signed=signed)
+
     def text() -> str:
-        return data.read(int.from_bytes(data.read(4), "little")).decode("utf-8", "surrogateescape")
+        return data.read(number(4)).decode("utf-8", "surrogateescape")
 
     while data.tell() < result.size:
         name, owner = text(), text()
-        token, ttl_ns, waiters = _NUMBERS.unpack(data.read(_NUMBERS.size))
+        token, ttl_ns, waiters = number(8), number(8, signed=True), number(4)  # see qrt_client_locks
         found.append(HeldLock(name, owner or None, token, ttl_ns / 1e9, waiters))
     return found
 
