@@ -60,13 +60,14 @@ local function get(holder, key)
 end
 
 --- Returns a test of whether a string occurs in your modules, in the running scripts, or in the files of these
---- variables' functions. They are read when first needed. Code in no file has its strings in its bytecode.
+--- variables' functions, also the textbook's. They are read when first needed.
+--- Code in no file has its strings in its bytecode.
 local function source_test(variables)
    local texts
    local function read_all()
       local chunks = {}
       local function add(f)
-         if type(f) == "function" and is_yours(f) then
+         if type(f) == "function" and debug.getinfo(f, "S").what ~= "C" then
             local source = debug.getinfo(f, "S").source
             local file = source:find "^@" and source:sub(2)
             chunks[file or f] = chunks[file] or file and arguments.read_file(file) or string.dump(f, true)
@@ -77,7 +78,7 @@ local function source_test(variables)
          if not frame then
             break
          end
-         add(frame.func)
+         add(is_yours(frame.func) and frame.func)
       end
       for _, variable in ipairs(variables) do
          add(get(variable.holder, variable.key))

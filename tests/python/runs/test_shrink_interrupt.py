@@ -151,7 +151,7 @@ def test_the_command_saves_the_run_of_lua(capfd):
     assert main(["shrink", "bit.run.json"]) == 130
     Path("armed").unlink()
     kept = json.loads(Path("bit.small.run.json").read_text())["shrunk"]["kept"]
-    capfd.readouterr()
+    assert "settings have changed" not in capfd.readouterr().err
     assert main(["replay", "bit.small.run.json", "--json"]) == 1
     assert kept == "once-and-in-order" and kept in capfd.readouterr().out
 
