@@ -35,8 +35,8 @@ class ClusterSlips(Hinted):
         __iter__ = None
 
         def __setattr__(self, name: str, value: object) -> None:
-            is_property = isinstance(getattr(type(self), name, None), property)
-            if name[0] != "_" and not is_property and name not in vars(self):
+            is_new = name[0] != "_" and name not in vars(self)
+            if is_new and not isinstance(getattr(type(self), name, None), property):
                 self._warn_of_assignment(name)
             super().__setattr__(name, value)
 

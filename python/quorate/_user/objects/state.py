@@ -123,14 +123,14 @@ def blank(kind: Any, *contents: Any) -> Any:
 def fill_object(made: Any, state: tuple[Any, ...]) -> None:
     """`state`: the attributes, and then the arguments for the built-in type, such as a list's items."""
     native, slots = _layout(type(made))  # type: ignore[arg-type]
-    slot_of = dict(slots)
-    for name, value in state[0].items():
-        if name == "__dict__" and value is made:
-            object.__setattr__(made, name, made)
-        elif name in slot_of:
-            slot_of[name].__set__(made, value)
-        else:
-            dict.__setitem__(vars(made), name, value)
+    named = dict(state[0])
+    if named.get("__dict__") is made:
+        object.__setattr__(made, "__dict__", named.pop("__dict__"))
+    for name, slot in reversed(slots):
+        if name in named:
+            slot.__set__(made, named.pop(name))
+    if named:
+        dict.update(vars(made), named)
     if state[1:] and native is OrderedDict:  # its __init__ would call the __setitem__ of a subclass
         for key, item in state[1]:
             native.__setitem__(made, key, item)

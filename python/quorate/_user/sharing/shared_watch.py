@@ -10,7 +10,7 @@ import os
 import re
 from collections import deque, namedtuple
 from collections.abc import Collection, Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from itertools import batched, chain
 from types import FunctionType, MemberDescriptorType
 from typing import Any
@@ -137,9 +137,12 @@ class SharedWatch(Shared):
         }
         return bool(names and re.search(_WRITES.format("|".join(sorted(names))), self.source()))
 
-    @contextmanager
-    def running(self) -> Iterator[None]:
+    def running(self) -> AbstractContextManager[None]:
         """The context in which nodes run. What has changed outside of it is the work of the script."""
+        return self._comparing() if self._data and not self._is_blind else nullcontext()
+
+    @contextmanager
+    def _comparing(self) -> Iterator[None]:
         self._credit += _CREDIT_EACH - self.size
         self._is_blind |= self._credit < 0
         self.accept()
