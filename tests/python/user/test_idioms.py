@@ -141,6 +141,7 @@ pytestmark = pytest.mark.filterwarnings("error:.*nodes share")
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("recording")
 @pytest.mark.parametrize("tool", EACH)
 @pytest.mark.parametrize("name", IDIOMS)
 def test_an_idiom(name, tool):
