@@ -129,7 +129,9 @@ end
 local function new_driver(given, live, by_hand)
    local make, name, first = validate(given)
    local plain, constants = first.snapshot == Base.snapshot, shared.constants { { "machine", given } }
-   local driver = { name = name, plain = plain, tracebacks = {}, watch = watch.new(constants), written = given }
+   local driver = {
+      name = name, plain = plain, tracebacks = {}, known = constants, watch = watch.new(constants), written = given,
+   }
    local count, keepers, machines = 0, {}, setmetatable({ [first] = true }, { __mode = "k" })
    local watched = plain and variables.new(constants, snapshot.transient(first), machines)
    driver.watch.excused = snapshot.transient(first)

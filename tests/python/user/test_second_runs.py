@@ -53,3 +53,15 @@ def test_a_picture_adds_no_observation_in_lua(draw):
         print(count, odd, #seen, #many, many[1])
     """).stdout
     assert printed.split() == ["2", "false", "2", "5002", "false"]
+
+
+def test_a_cluster_with_a_state_machine_has_pictures_in_lua():
+    run_lua("""
+        local q, Count = require "quorate", {}
+        function Count:apply() self.count = (self.count or 0) + 1 return tostring(self.count) end
+        function Count:query() return tostring(self.count) end
+        local c = assert(q.cluster { machine = Count })
+        assert(c:propose "a")
+        assert(c.trace:svg():find "<svg" and c.trace:html():find "<title>")
+        assert(c:propose "b".answer == "2" and c:check().verdict == "ok")
+    """)
