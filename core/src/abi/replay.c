@@ -26,7 +26,7 @@ static void replay_end(struct handle *h) {
 
 QRT_API qrt_status qrt_replay_new(qrt_replay **out, const char *folder, const char *bug) {
     struct error e = {0};
-    if (!out || !folder) return last_error_null("out and directory");
+    if (!out || !folder) return last_error_null("out and folder");
     *out = NULL;
     struct capture_replay *r = capture_replay_new(folder, bug, &e);
     if (!r) return last_error_set(&e);
