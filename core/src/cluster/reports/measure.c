@@ -232,11 +232,18 @@ static void measure_workload(struct cluster *c, double values[MEASURES]) {
     verdicts_free(&v);
 }
 
+static bool shows_outages(const struct column *columns, size_t count) {
+    for (size_t i = 0; i < count; i++)
+        if (columns[i].measure == MEASURE_AVAILABILITY || columns[i].measure == MEASURE_UNAVAILABLE) return true;
+    return false;
+}
+
 double measure_columns(struct cluster *c, const struct census *t, int64_t from, const struct column *columns,
                        size_t count, double *values) {
     double all[MEASURES];
     struct history_tally tally = {.from = from, .steady = from && c->endless, .load = c->tally.load};
     bool judged = false;
+    tally.no_outages = !shows_outages(columns, count);
     measure_nodes(c, t, all);
     for (size_t i = 0; i < count; i++) {
         if (columns[i].measure == MEASURES) continue;

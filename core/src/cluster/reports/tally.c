@@ -40,7 +40,7 @@ static void served_end(struct served *s, const struct history_operation *op, con
     if (history_ended(op) < t->from) return;
     endings_add(&s->endings, op);
     if (ending_of(op) != ENDING_OK) return;
-    ranked_add(&s->answers, op->return_ns - op->invoke_ns);
+    if (!t->no_outages) ranked_add(&s->answers, op->return_ns - op->invoke_ns);
     ranked_add(&s->latencies, history_latency(op));
 }
 
@@ -69,27 +69,32 @@ static int64_t waiting_at(struct history_tally *t, const struct history *h, int6
     return t->waits ? h->waits[t->waits - 1].waiting_ns : 0;
 }
 
-static void count_ended(struct history_tally *t, const struct history *h) {
-    size_t left = 0;
+static void count_outages(struct history_tally *t, const struct history *h) {
     sort_stable_with(t->open, t->open_count, sizeof *t->open, by_end, h->operations);
     int64_t *due = mem_alloc((t->open_count + 1) * sizeof *due); /* the earliest, from each operation on */
     due[t->open_count] = INT64_MAX;
     for (size_t i = t->open_count; i-- > 0;) due[i] = earlier_of(due[i + 1], open_since(&h->operations[t->open[i]]));
     for (size_t i = 0; i < t->open_count; i++) {
         const struct history_operation *op = &h->operations[t->open[i]];
+        int64_t ended = history_ended(op);
+        if (op->outcome == HISTORY_PENDING || ended == INT64_MAX) continue;
+        outages_end(&t->outages, h, op, (struct demand){ended, due[i], waiting_at(t, h, ended)});
+    }
+    free(due);
+}
+
+static void count_ended(struct history_tally *t, const struct history *h) {
+    size_t left = 0;
+    for (size_t i = 0; i < t->open_count; i++) {
+        const struct history_operation *op = &h->operations[t->open[i]];
         if (op->outcome == HISTORY_PENDING) {
             t->open[left++] = t->open[i];
             continue;
         }
-        if (history_ended(op) != INT64_MAX) {
-            outages_end(&t->outages, h, op,
-                        (struct demand){history_ended(op), due[i], waiting_at(t, h, history_ended(op))});
-            t->last = later_of(t->last, history_ended(op));
-        }
+        if (history_ended(op) != INT64_MAX) t->last = later_of(t->last, history_ended(op));
         served_end(&t->all, op, t);
         served_end(&t->of[op->function], op, t);
     }
-    free(due);
     t->open_count = left;
 }
 
@@ -100,6 +105,7 @@ void tally_look(struct history_tally *t, const struct history *h) {
     t->outages.by_hand = !t->load.runs;
     t->outages.pause = t->load.runs && t->load.pause < INT64_MAX / PAUSES ? PAUSES * t->load.pause : INT64_MAX;
     count_begun(t, h);
+    if (!t->no_outages) count_outages(t, h);
     count_ended(t, h);
     for (; t->unsent < h->unsent_count; t->unsent++)
         t->all.endings.of[ENDING_TIMED_OUT] += h->unsent[t->unsent] >= t->from;
@@ -134,7 +140,7 @@ void tally_free(struct history_tally *t) {
     outages_free(&t->outages);
     served_free(&t->all);
     for (size_t i = 0; i <= HISTORY_LAST; i++) served_free(&t->of[i]);
-    *t = (struct history_tally){.from = t->from, .steady = t->steady, .load = t->load};
+    *t = (struct history_tally){.from = t->from, .steady = t->steady, .no_outages = t->no_outages, .load = t->load};
 }
 
 double served_share(const struct served *s) {
@@ -166,6 +172,7 @@ static int64_t usual_gap(const struct served *s, size_t least) {
 struct downtime tally_downtime(const struct history_tally *t, uint8_t function, const struct history *h, int64_t now) {
     const struct served *s = function ? &t->of[function] : &t->all;
     struct outage_query q = {function, s->endings.of[ENDING_PENDING] > 0, .overall = usual_gap(&t->all, 1)};
+    if (t->no_outages) return (struct downtime){0};
     if (!endings_all(&s->endings) && (t->all.latencies.count || h->waiting_ns <= t->from)) return (struct downtime){0};
     for (size_t i = 1; i <= HISTORY_LAST; i++) q.overall = later_of(q.overall, usual_gap(&t->of[i], ANSWERS_LEAST));
     q.usual = function && s->answers.count >= ANSWERS_LEAST ? usual_gap(s, 1) : q.overall;
