@@ -16,12 +16,12 @@ from typing import NamedTuple
 
 import quorate as q
 from quorate._bridge.lua import interpreter
-from quorate.museum.raft import ElectedByLog
 from quorate.textbook import RicartAgrawala
 
 HERE = Path(__file__).resolve().parent
 EXAMPLES = HERE.parents[2] / "examples"
-sys.path.append(str(EXAMPLES))
+sys.path += [str(EXAMPLES), str(EXAMPLES / "protocols")]
+from raft import Raft  # noqa: E402
 from register import Register  # noqa: E402
 
 
@@ -105,11 +105,11 @@ def lua(case: str) -> float:
 CASES = {
     "explore-register": lambda: explore(Register, clients=["write a", ["read"]]),
     "explore-mutex": lambda: explore(RicartAgrawala, **RicartAgrawala.bounds),
-    "explore-raft": lambda: explore(ElectedByLog, proposals=["a"], timeouts=1),
+    "explore-raft": lambda: explore(Raft, proposals=["a"], timeouts=1),
     "explore-objects": lambda: explore(MutexOfObjects, **RicartAgrawala.bounds),
     "specification": lambda: campaign(RicartAgrawala, 5),
     "register": lambda: campaign(Register, 10),
-    "raft": lambda: campaign(ElectedByLog, 10),
+    "raft": lambda: campaign(Raft, 10),
 }
 
 if __name__ == "__main__":
