@@ -29,12 +29,12 @@ set(CMAKE_C_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 # A trace must not depend on the compiler: no contraction into fused operations, and square root is the processor's
-# instruction (it needs no errno). Our functions cannot be interposed at load time either.
+# instruction (it needs no errno). Our functions cannot be interposed at load time either, and call libc directly.
 add_library(quorate_flags INTERFACE)
 target_compile_definitions(quorate_flags INTERFACE _GNU_SOURCE)
 target_compile_options(quorate_flags INTERFACE -ffp-contract=off -fno-math-errno)
 if(CMAKE_SYSTEM_NAME STREQUAL Linux)
-  target_compile_options(quorate_flags INTERFACE -fno-semantic-interposition)
+  target_compile_options(quorate_flags INTERFACE -fno-semantic-interposition -fno-plt)
   target_link_options(quorate_flags INTERFACE -Wl,--as-needed)
   # dlclose() must not unmap the code of threads and signal handlers that may still run.
   foreach(kind SHARED MODULE)

@@ -16,7 +16,8 @@ _Noreturn void check_failed(const char *fact, const char *file, int line) {
 
 _Thread_local uint64_t mem_taken;
 
-static void *require(void *p, size_t size) {
+/* If inlined, it would make hot functions look up the thread's counter even when they allocate nothing. */
+__attribute__((noinline)) static void *require(void *p, size_t size) {
     mem_taken += size;
     if (p) return p;
     fprintf(stderr, "quorate: out of memory: %zu bytes were refused\n", size);

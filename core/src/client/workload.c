@@ -278,7 +278,7 @@ void workload_warn_of_times(struct bytes json) {
 }
 
 static bool has_keys(const struct workload *w) {
-    return strcmp(w->machine, "register") && strcmp(w->machine, "counter") && strcmp(w->machine, "values");
+    return !strcmp(w->machine, "kv") || !strcmp(w->machine, "lock") || !strcmp(w->machine, WORKLOAD_OWN);
 }
 
 void workload_warning(const struct workload *w) {

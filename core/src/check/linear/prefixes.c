@@ -49,6 +49,8 @@ static uint32_t range_bisect(const struct prefixes *p, struct prefix_range r, ui
     return r.begin;
 }
 
+enum { FEW = 3 }; /* most values begin fewer strings than this, so the end of their range is first sought there */
+
 /* A rope narrows the range of its parent, which has a lower number. A flat value narrows that of nil: all strings. */
 static struct prefix_range range_of(const struct prefixes *p, const struct model *m, size_t value) {
     if (value == STATE_NIL) return (struct prefix_range){0, (uint32_t)p->observed_count};
@@ -57,7 +59,9 @@ static struct prefix_range range_of(const struct prefixes *p, const struct model
     uint64_t at = m->values[v->parent].roll.length;
     struct prefix_range r = p->ranges[v->parent];
     r.begin = range_bisect(p, r, at, piece, 0);
-    r.end = range_bisect(p, r, at, piece, 1);
+    struct prefix_range near = {r.begin, r.end - r.begin > FEW ? r.begin + FEW : r.end};
+    uint32_t end = range_bisect(p, near, at, piece, 1);
+    r.end = end < near.end ? end : range_bisect(p, (struct prefix_range){end, r.end}, at, piece, 1);
     return r;
 }
 
