@@ -113,27 +113,6 @@ function ownruns.new(class, properties, graded, own_machine)
    }, Runs)
 end
 
---- Call it before each run of a driver, which may be nil. Between runs, the script may change any variable.
---- graded: what only the class reaches is a matter of `no-sharing`.
-function ownruns.watch_memory(driver, graded)
-   local claims = driver and driver.claims and driver.claims.claims
-   if claims and claims[1] and (not driver.changed or driver.changed()) then
-      claims = graded and (specification.given[driver.class] or {}) or claims
-      driver.changed = shared.watch { { "specification", claims } }
-   end
-end
-
---- Call it after the run. Refuses claims whose variables have changed. A global is theirs, unless the nodes share it.
-function ownruns.refuse_memory(driver, graded)
-   local change = driver and driver.changed and driver.changed()
-   if change and not graded then
-      driver.watch:look "both"
-   end
-   if change and (change.root == "specification" or not (graded or driver.watch.variable)) then
-      specification.refuse_memory(change)
-   end
-end
-
 --- Takes all runs that `of` gives by its primitive `make` to their end, one after another, and hands each to the
 --- primitive `enter`, with what `runs:finish(run)` makes of it. `progress` gets how many there were. True; or nil,
 --- message, name.
@@ -164,7 +143,7 @@ function Runs:prepare()
       self.driver.claims:begin()
    end
    self.unwatched = not self.graded and self.driver and not self.driver.watch:begin(ownruns.WORTH)
-   ownruns.watch_memory(self.driver, self.graded)
+   specification.watch_memory(self.driver, self.graded)
 end
 
 --- Takes a run to its end and judges what the core asks about; or nil, message, name.
@@ -184,7 +163,7 @@ function Runs:finish(made)
    if self.driver and not (self.graded or self.unwatched) then -- a grade has `no-sharing` instead
       self.driver.watch:look "nodes"
    end
-   ownruns.refuse_memory(self.driver, self.graded)
+   specification.check_memory(self.driver, self.graded)
    local run, asked = run_of(made), {}
    for _, question in ipairs(run.report.asks) do
       asked[question] = true

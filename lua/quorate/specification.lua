@@ -6,6 +6,7 @@ local fields = require "quorate.fields"
 local project = require "quorate.project"
 local returns = require "quorate.returns"
 local running = require "quorate.running"
+local shared = require "quorate.shared"
 
 -- In the order in which the core numbers them.
 local specification = { KINDS = { "invariants", "eventually", "sometimes", "must_reach", "steps", "leads_to" } }
@@ -171,6 +172,27 @@ end
 function specification.refuse_memory(change)
    error(("a function of the specification uses %s, which has changed, so one run could decide the verdict of "
       .. "another; keep history in the nodes, or compare two states with `steps`"):format(change.text), 0)
+end
+
+--- Call it before each run of a driver, which may be nil. Between runs, the script may change any variable.
+--- graded: what only the class reaches is a matter of `no-sharing`.
+function specification.watch_memory(driver, graded)
+   local claims = driver and driver.claims and driver.claims.claims
+   if claims and claims[1] and (not driver.changed or driver.changed()) then
+      claims = graded and (specification.given[driver.class] or {}) or claims
+      driver.changed = shared.watch { { "specification", claims } }
+   end
+end
+
+--- Call it after the run. Refuses claims whose variables have changed. A global is theirs, unless the nodes share it.
+function specification.check_memory(driver, graded)
+   local change = driver and driver.changed and driver.changed()
+   if change and not graded then
+      driver.watch:look "both"
+   end
+   if change and (change.root == "specification" or not (graded or driver.watch.variable)) then
+      specification.refuse_memory(change)
+   end
 end
 
 local Specification = {}

@@ -237,6 +237,12 @@ function TestSpecification.test_a_property_that_remembers_is_refused()
    refused("uses the global Seen", q.campaign, { Counter, nodes = 1, seeds = 8, events = 300, invariants = global })
    Counter.invariants = own
    refused("uses the variable seen", q.sweep, { Counter, nodes = 1, seeds = 2, workload = { clients = 1 } })
+   seen = {}
+   local c <close> = q.cluster { Counter, nodes = 1 }
+   c:propose("a")
+   local fork <close> = c:fork()
+   refused("uses the variable seen", fork.propose, fork, "b")
+   refused("uses the variable seen", c.propose, c, "b")
 end
 
 function TestSpecification.test_a_misspelt_argument_of_an_action_is_an_error()

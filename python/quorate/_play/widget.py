@@ -138,7 +138,7 @@ class JupyterPage(Page):
         forms = [cluster._repr_html_(), ""]
         verdict = ""
         if not cluster._live:
-            with cluster.fork() as fork:  # a check changes its cluster
+            with cluster._copy() as fork:  # a check changes its cluster
                 result = fork.check(seconds=1)
                 text = str(result.explain()) if result.violations else result._outcome()["headline"]
                 verdict = report_html("text", {"text": text.partition("\n")[0]})

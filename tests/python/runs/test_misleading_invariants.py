@@ -90,3 +90,23 @@ def test_a_property_that_remembers_is_refused(tool, tmp_path, monkeypatch):
     with pytest.raises(q.ArgumentError, match="Grows object"):
         TOOLS[tool](Grows())
     assert not list(tmp_path.rglob("*.json"))
+
+
+@pytest.mark.parametrize("first", [0, 1])
+def test_a_property_that_remembers_is_refused_after_a_fork(first):
+    grows = Grows()
+    with q.Cluster(Counter, nodes=1, invariants=[lambda nodes: grows(nodes)]) as c:
+        c.propose("a")
+        assert c.check().ok
+        with pytest.raises(q.ArgumentError, match="uses grows, which has changed"):
+            [c, c.fork()][first].propose("b")
+
+
+def test_a_script_may_change_a_property_s_variable_between_calls_of_forks():
+    limit = [1]
+    with q.Cluster(Counter, nodes=1, invariants=[lambda nodes: nodes[1].count <= limit[0]]) as c:
+        c.propose("a")
+        fork = c.fork()
+        limit[0] = 2
+        fork.propose("b")
+        assert fork.check().ok

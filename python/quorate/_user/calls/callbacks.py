@@ -42,6 +42,7 @@ class Callbacks:
         self.quiet = False  # discard what the user's code prints
         self.watch: Any = None  # the SharedWatch of the user's code
         self.settings: Callable[[], AbstractContextManager[None]] = contextlib.nullcontext  # of a replay
+        self.forgetting: Callable[[], AbstractContextManager[None]] = contextlib.nullcontext  # of forks
 
     def keep(self, error: BaseException) -> None:
         """Keeps the traceback of a callback's error. A live node also sends it to the cluster's process."""
@@ -53,6 +54,9 @@ class Callbacks:
             self.tracebacks.append(whole)
         if self.apart:
             lib.qrt_node_traceback(encode(whole))
+
+    def note_fork(self) -> None:
+        """From now on, several clusters use these callbacks."""
 
     def may_run_again(self) -> bool:
         """Whether a check may repeat the simulation."""

@@ -10,7 +10,7 @@ import inspect
 import itertools
 import json
 import re
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from functools import partial
 from typing import Any
 
@@ -41,7 +41,7 @@ from quorate._user.protocols.byzantine import classes_of
 from quorate._user.protocols.node import OPERATIONS, Node, how_text
 from quorate._user.protocols.randomness import NodeRandom
 from quorate._user.sharing.shared_code import Shared
-from quorate._user.sharing.shared_watch import JUDGES, SharedWatch
+from quorate._user.sharing.shared_watch import JUDGES, Memory, SharedWatch
 from quorate.errors import WrongTypeError
 
 _HANDLERS = ("on_start", "on_message", "on_timer", "on_propose")
@@ -119,6 +119,10 @@ class Scripts(Callbacks):
     def time_limit(self) -> float:
         """The class's present limit."""
         return float("inf") if self.unlimited else self.kind.time_limit
+
+    def note_fork(self) -> None:
+        if self.specification.claims and self.forgetting is nullcontext:
+            self.forgetting = Memory([claim.function for claim in self.specification.claims]).refusing
 
     def may_run_again(self) -> bool:
         """Whether a second run would change nothing but its own nodes."""

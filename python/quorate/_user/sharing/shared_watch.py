@@ -270,16 +270,35 @@ class Memory:
     """The variables and objects in which a specification's functions could remember earlier calls."""
 
     def __init__(self, functions: list[Any]) -> None:
-        self._variables = SharedWatch(functions)
-        self._objects = [(one, contents(one)[0]) for one in functions if not isinstance(one, FunctionType)]
+        self._functions = functions
+        self._accept()
 
-    def refuse_change(self) -> None:
-        """Raises an error if one of them has changed. A functools cache may fill."""
+    def _accept(self) -> None:
+        self._variables = SharedWatch(self._functions)
+        objects = (one for one in self._functions if not isinstance(one, FunctionType))
+        self._objects = [(one, contents(one)[0]) for one in objects]
+
+    def _changed(self) -> str:
+        """The name of one that has changed, or "". A functools cache may fill."""
         watch = self._variables
         names = (path_of(one, key) for one, key in watch.changes() if not is_cache(watch.read(one).get(key)))
         objects = (f"{one!r:.80}" for one, marks in self._objects if contents(one)[0] != marks)
-        if name := next(chain(names, objects), ""):
+        return next(chain(names, objects), "")
+
+    def refuse_change(self) -> None:
+        """Raises an error if one of them has changed."""
+        if name := self._changed():
             raise ArgumentError(
                 f"a function of the specification uses {name}, which has changed, so one run could decide "
                 "the verdict of another; keep history in the nodes, or compare two states with `steps`"
             )
+
+    @contextmanager
+    def refusing(self) -> Iterator[None]:
+        """A context in which none of them may change. Outside of it, the script may change them."""
+        if self._changed():
+            self._accept()
+        try:
+            yield
+        finally:
+            self.refuse_change()
