@@ -17,6 +17,6 @@ c:restart(1)
 c:run(0.5)
 local verdict = c:check()
 for _, b in ipairs(verdict.transactions.blocked) do
-   print(string.format("n%d was blocked for %.2f s, waiting for n%d", b.node, b.seconds, b.waits_for))
+   print(string.format("n%d was in doubt for %.2f s, waiting for n%d", b.node, b.in_doubt, b.waits_for))
 end
 print(verdict)

@@ -17,7 +17,7 @@ with q.Cluster("2pc", nodes=4, seed=1) as c:
     c.run(0.5)
     verdict = c.check()
     for b in verdict.transactions["blocked"]:
-        print(f"n{b['node']} was blocked for {b['seconds']:.2f} s, waiting for n{b['waits_for']}")
+        print(f"n{b['node']} was in doubt for {b['in_doubt']:.2f} s, waiting for n{b['waits_for']}")
     print(verdict)
 
 # The cost of a commit with three participants besides the coordinator, counted in the trace.

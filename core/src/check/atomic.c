@@ -53,6 +53,7 @@ struct seen {
 
 struct seen_part {
     struct atomic_part part;
+    int64_t doubted;  /* when it last became undecided */
     uint32_t episode; /* NO_EPISODE: not blocked */
     bool ready;       /* it is the manager, and has prepared */
 };
@@ -153,7 +154,8 @@ static void episode_begin(struct step *s) {
     if (s->mine->episode != NO_EPISODE) return;
     a->episodes = mem_grow(a->episodes, &a->episode_capacity, a->episode_count + 1, sizeof *a->episodes);
     s->mine->episode = (uint32_t)a->episode_count;
-    a->episodes[a->episode_count++] = (struct atomic_episode){e->index, e->node, e->peer, e->time, INT64_MAX};
+    a->episodes[a->episode_count++] =
+        (struct atomic_episode){e->index, e->node, e->peer, s->mine->doubted, e->time, INT64_MAX};
     a->counts.blocked++;
 }
 
@@ -172,6 +174,7 @@ static void on_state(struct step *s) {
         on_begun(s);
         return;
     }
+    if (!is_undecided(s->mine->part.state)) s->mine->doubted = e->time;
     part_enter(s->atomic, s->mine, e->detail);
     s->mine->ready |= e->detail == QRT_TRANSACTION_PREPARED && e->peer == e->node;
     if (e->detail == QRT_TRANSACTION_BLOCKED) episode_begin(s);

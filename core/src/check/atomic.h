@@ -14,6 +14,7 @@ struct atomic_counts {
 struct atomic_episode {
     uint64_t transaction;
     uint16_t node, manager;
+    int64_t doubted;      /* when it prepared, or restarted as prepared */
     int64_t since, until; /* until: INT64_MAX while it lasts; it ends with the decision or with a crash */
 };
 

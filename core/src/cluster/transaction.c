@@ -189,9 +189,10 @@ static int64_t episode_length(struct cluster *c, const struct atomic_episode *b)
 static json_t *episode_value(struct cluster *c, const struct atomic_episode *b) {
     char name[48];
     trace_print_index(name, sizeof name, b->transaction);
-    return json_pack("{s:I, s:s, s:i, s:i, s:f, s:f, s:b}", "transaction", (json_int_t)b->transaction, "name", name,
-                     "node", b->node, "waits_for", b->manager, "since", (double)b->since / 1e9, "seconds",
-                     (double)episode_length(c, b) / 1e9, "lasts", b->until == INT64_MAX);
+    return json_pack("{s:I, s:s, s:i, s:i, s:f, s:f, s:f, s:b}", "transaction", (json_int_t)b->transaction, "name",
+                     name, "node", b->node, "waits_for", b->manager, "since", (double)b->since / 1e9, "seconds",
+                     (double)episode_length(c, b) / 1e9, "in_doubt",
+                     (double)(b->since - b->doubted + episode_length(c, b)) / 1e9, "lasts", b->until == INT64_MAX);
 }
 
 /* Of one transaction, or, with 0, of all. */

@@ -67,6 +67,8 @@ def test_blocking_is_named_and_measured(form: str):
         assert verdict.ok and verdict.transactions["undecided"] == 0
         assert {b["node"] for b in verdict.transactions["blocked"]} == {2, 3}
         assert all(not b["lasts"] and b["waits_for"] == 1 for b in verdict.transactions["blocked"])
+        for wait in verdict.transactions["blocked"]:  # the request for a vote took 1 ms
+            assert wait["in_doubt"] == pytest.approx(wait["since"] + wait["seconds"] - 0.011, abs=0.002)
 
 
 @pytest.mark.parametrize(
