@@ -90,7 +90,7 @@ def search(name: str, first: int, budget: int) -> Result:
     script = [__file__] if ".lua:" not in name else ["-m", "quorate", "run", str(cases.HERE / "search.lua")]
     command = [*python, *script, name, str(first), str(budget)]
     done = subprocess.run(command, cwd=cases.PROTOCOLS, capture_output=True, text=True, check=False)
-    if done.returncode:
+    if done.returncode and not done.stdout.endswith("}\n"):  # `quorate run` also fails for a violation
         return Result(error=done.stderr.strip().rpartition("\n")[2] or f"exit code {done.returncode}")
     return Result(**json.loads(done.stdout.splitlines()[-1]))
 
