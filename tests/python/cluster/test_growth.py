@@ -40,6 +40,8 @@ def started(act: Callable[[Any], object]) -> q.Cluster:
 
 
 def least_cost(work: Callable[[], object]) -> float:
+    if sys.platform == "win32":
+        pytest.skip("Windows counts CPU time in steps of 16 ms")
     costs = []
     for _ in range(5):
         began = time.process_time()
