@@ -509,7 +509,7 @@ QRT_API const char *qrt_report_details(const char *kind, const char *report_json
  *   leaderless: time without a leader (in any shard); first_leader: time until there was one (in every shard)
  *   elections: how often a node became leader
  *   failover_time, detection_time: the longest from a crash to the next leader, and to a detector's suspicion; null
- *     without such a crash, or while the longest wait still lasts. A sweep has NaN for the first, and infinity for the second
+ *     without such a crash, and the string "inf" while the longest wait still lasts. A sweep has NaN and infinity
  *   messages and bytes between nodes, writes (records), syncs, events
  *   operations of clients, ok, failed, unknown (by reason: aborted, refused, timed_out), pending (under way)
  *   availability: the share of the ended operations that is ok; p50, p99, p999, max: their latency

@@ -197,6 +197,9 @@ def test_failover_time_is_the_longest_wait_for_the_next_leader(protocol, fault):
             waits.append(c.now - began)
             c.run(1)
         assert c.measures()["failover_time"] == pytest.approx(max(waits))
+        getattr(c, fault)("all")
+        c.run(max(waits) + 1)
+        assert c.measures()["failover_time"] == float("inf")
 
 
 @pytest.mark.parametrize("detector", ["timeout", "phi"])
@@ -205,7 +208,7 @@ def test_detection_time_is_that_of_the_slowest_node(detector):
     with q.Cluster(nodes=4, seed=1, detector=detector) as c:
         c.apply(plan)
         c.run(1)
-        assert c.measures()["detection_time"] is None
+        assert c.measures()["detection_time"] == float("inf")
         while not all(1 in c.node(n).suspects for n in (2, 3)):
             c.step(1)
         took = pytest.approx(c.now - 1)

@@ -298,7 +298,7 @@ const struct census *census_recorded(struct cluster *c, struct error *e) {
 }
 
 static json_t *measure_value(double x) {
-    return __builtin_isfinite(x) ? json_real(x) : json_null();
+    return x == ENDLESS ? json_string("inf") : __builtin_isfinite(x) ? json_real(x) : json_null();
 }
 
 const char *report_measures(struct cluster *c, struct error *e) {
