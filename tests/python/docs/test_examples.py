@@ -31,7 +31,7 @@ def test_example(script: Path, tmp_path: Path):
         assert "nothing to judge" in done.stdout
     elif script.stem == "gallery":  # it draws the pictures of its page, in both languages
         drawn, stored = (sorted(folder.iterdir()) for folder in (tmp_path, ROOT / "docs/diagrams/gallery"))
-        assert [(p.name, p.read_bytes()) for p in drawn] == [(p.name, p.read_bytes()) for p in stored]
+        assert {p.name: p.read_text("utf-8") for p in drawn} == {p.name: p.read_text("utf-8") for p in stored}
         page = (ROOT / "docs/start/gallery.md").read_text(encoding="utf-8")
         assert all(f"gallery/{picture.name})" in page for picture in drawn)
     elif script.stem == "heartbeat":  # it has no property to check
