@@ -5,6 +5,7 @@ changes. The failure is found in one of three ways, and each program runs in a p
 """
 
 import json
+import os
 import random
 import shutil
 import subprocess
@@ -334,7 +335,8 @@ def test_a_copy_tests_itself_and_its_replay_names_the_original(commit, tmp_path)
     commit.passes()
     copy.fails()
     line = f"quorate: the replay has loaded {commit.folder / commit.file}, and not {copy.folder / copy.file},"
-    assert copy.quorate("replay bug.run.json")[1].count(line) == 1
+    said = copy.quorate("replay bug.run.json")[1]
+    assert said.replace("/", os.sep).count(line) == 1  # Lua writes slashes on Windows too
     assert "has loaded" not in commit.quorate("replay bug.run.json")[1]
 
 
