@@ -26,10 +26,10 @@ void write_history(struct sheet *s, const json_t *r) {
     bool empty = caveat_is(json_array_get(json_object_get(outcome, "caveats"), 0), CAVEAT_NOTHING_CHECKED);
     const char *verdict = text_at(outcome, has(outcome, "ok") ? "headline" : "verdict");
     const char *name = *level ? level : *text_at(r, "model") ? text_at(r, "model") : "linearizability";
-    sheet_headline(s, outcome_colour(outcome), "%s: %s (%lld %s, checked in %s)%s%s", name,
+    sheet_headline(s, outcome_colour(outcome), "%s: %s (%lld %s%s, checked in %s)%s%s", name,
                    empty ? "unknown, nothing to judge" : verdict, whole_at(r, "operations"),
-                   *level ? "transactions" : "operations", seconds_words(real_at(r, "seconds")).text,
-                   *evidence ? "; evidence: " : "", evidence);
+                   *level ? "transaction" : "operation", whole_at(r, "operations") == 1 ? "" : "s",
+                   seconds_words(real_at(r, "seconds")).text, *evidence ? "; evidence: " : "", evidence);
     write_caveats(s, outcome, "property-unknown history-unknown nothing-checked");
     json_decref(outcome);
     sheet_line(s, "%s", text_at(r, "explanation"));
