@@ -168,7 +168,10 @@ static void test_shrinker_keeps_the_harm(void **state) {
                 struct shrinker *s = shrinker_new(r, NULL, &e);
                 assert_string_equal(shrinker_kept(s), known[i][2]);
                 uint64_t before = run_events_until(r, known[i][2]);
-                assert_true(shrinker_step(s, 0) && shrinker_events(s) <= before);
+                assert_true(shrinker_step(s, 0));
+                /* After the healing, chance decides when it comes, and fewer faults count for more. */
+                bool simpler = before > r->spec.events_min && shrinker_directives(s) < r->spec.plan.count;
+                assert_true(shrinker_events(s) <= before || simpler);
                 shrinker_free(s);
                 found++;
             } else if (r->result.verdict == RUN_VIOLATED) {
@@ -181,6 +184,19 @@ static void test_shrinker_keeps_the_harm(void **state) {
             runner_free(r);
         }
     }
+}
+
+/* Without most of its faults, this run fails only in the test of progress, which began after 10,000 events. */
+static void test_shrinker_heals_sooner(void **state) {
+    (void)state;
+    struct run_spec spec;
+    spec_draw(&spec, &(struct draw_request){protocol_find("paxos"), 0, "one-ballot-variable", NULL, 10000}, 9);
+    struct runner *r = run_of(&spec);
+    struct shrinker *s = shrinker_new(r, "agreement", NULL);
+    assert_true(s && shrinker_step(s, 0));
+    assert_in_range(shrinker_events(s), 1, 5000);
+    shrinker_free(s);
+    runner_free(r);
 }
 
 static void test_shrinker_refuses_a_run_that_does_not_fail(void **state) {
@@ -264,6 +280,7 @@ int main(void) {
         slow(cmocka_unit_test(test_shrinker_ends_at_a_plan_that_needs_all_it_has)),
         slow(cmocka_unit_test(test_shrinker_keeps_the_nodes_of_the_plan)),
         slow(cmocka_unit_test(test_shrinker_keeps_the_harm)),
+        slow(cmocka_unit_test(test_shrinker_heals_sooner)),
         cmocka_unit_test(test_shrinker_refuses_a_run_that_does_not_fail),
         slow(cmocka_unit_test(test_shrinker_in_slices_finds_the_same)),
         slow(cmocka_unit_test(test_shrinker_stops_with_a_failing_run)),

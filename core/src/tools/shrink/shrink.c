@@ -37,7 +37,6 @@
 #include "tools/shrink/steps.h"
 
 #define ROUNDS_MAX 4
-#define EVENTS_FEW 20
 #define STEPS_FEW 40
 #define EVENTS_CHEAP 250
 #define SEEDS_FEW 3
@@ -316,6 +315,7 @@ static bool next_move(struct shrinker *s) {
         bool bold = s->costly && s->rounds == 1 && simplify_saves_time(s->move);
         if (s->costly && seeds > (bold ? SEEDS_FEW : 0)) continue;
         if (seeds > SEEDS_FEW && wastes_seeds(s)) continue;
+        if (simplify_heals_sooner(s->move) && (s->events <= s->spec.events_min || s->keep.at_end)) continue;
         unsigned most = stride_most(&s->stride, bold && !seeds);
         spec_clone(&s->candidate, &s->spec);
         s->stride.taken = 0;

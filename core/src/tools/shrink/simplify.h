@@ -4,6 +4,8 @@
 
 #include "tools/run/run.h"
 
+#define EVENTS_FEW 20 /* a lower events_min is not halved */
+
 size_t simplify_moves(const struct run_spec *spec);
 /* False: that move cannot simplify this spec. */
 bool simplify(struct run_spec *spec, size_t move);
@@ -14,3 +16,5 @@ bool simplify_time_limit(struct run_spec *spec, int64_t limit);
 size_t simplify_other_seeds(size_t move);
 /* Whether that move makes each later run much cheaper, so that it is worth several trials. */
 bool simplify_saves_time(size_t move);
+/* Whether that move only lowers events_min, which helps if the violation comes after so many events. */
+bool simplify_heals_sooner(size_t move);
