@@ -22,9 +22,13 @@ def library(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Lets pkg-config find the built library, as if it were installed."""
     if not (shutil.which("pkg-config") and (BUILD / "libquorate.so").exists()):
         pytest.skip("no pkg-config, or the library is not built")
+    lib = tmp_path / "lib"  # Go refuses a directory of libraries with other objects in it
+    lib.mkdir()
+    for file in BUILD.glob("libquorate.so*"):
+        (lib / file.name).symlink_to(file)
     (tmp_path / "quorate.pc").write_text(
-        f"libdir={BUILD}\nName: quorate\nDescription: this build\nVersion: 0\n"
-        f'Libs: -L"{BUILD}" -lquorate\nCflags: -I"{ROOT}/core/include"\n'
+        f"libdir={lib}\nName: quorate\nDescription: this build\nVersion: 0\n"
+        f'Libs: -L"{lib}" -lquorate\nCflags: -I"{ROOT}/core/include"\n'
     )
     monkeypatch.setenv("PKG_CONFIG_PATH", str(tmp_path))
     monkeypatch.chdir(tmp_path)

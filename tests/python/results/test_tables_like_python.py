@@ -56,7 +56,7 @@ def test_quotation_marks_mean_what_they_mean_to_python():
         cell = "".join(r.choices(['"', '"', "a", "b c", "\t"], k=r.randint(0, 6))) + "z"
         raw = "\t".join(HEADING) + f"\n1\tput\tk\t{cell}\t0\t1\tok\n"
         [_, row] = csv.reader(io.StringIO(raw), delimiter="\t")
-        if len(row) == len(HEADING):
+        if len(row) == len(HEADING) and row[-1] == "ok":  # Python lets an open quotation swallow the rest
             assert q.History.parse(raw).operations[0]["value"] == row[3], raw
             compared += 1
     assert compared > len(SEEDS) / 4

@@ -220,6 +220,7 @@ GUESTS = [pytest.param(kind, marks=virtual) for kind in ("program", "server")]
 def test_the_matrix(kind):
     """A refusal is no way out: each way, and each verb with a method, acts. Only shards can move."""
     spared = {"move", "lose", "postpone", *WAYS[2:]} if kind == "live" else {"move"}
+    spared |= {"lie"} if kind in ("program", "server") else set()  # it knows no fields of their messages
     spared |= {"hold", "deliver", "expire"}  # test_schedules.py has the schedules that they need
     assert {*WAYS, *(verb for verb in VERBS if VERBS[verb]["method"])} - spared <= judge(kind)
 
