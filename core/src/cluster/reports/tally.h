@@ -13,7 +13,7 @@ struct served {
 struct history_tally {
     int64_t from;                   /* operations that end earlier do not count; set it before the first look */
     bool steady;                    /* a load began before `from`, and still runs */
-    bool no_outages;                /* nobody will ask for them; likewise set before the first look */
+    bool no_outages;                /* the caller needs none; likewise set before the first look */
     size_t seen, unsent;            /* how many of the history's operations, and of its unsent ones, have been read */
     size_t waits;                   /* likewise */
     uint64_t dropped, dropped_open; /* by the history; those of them that were pending then */

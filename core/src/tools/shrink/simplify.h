@@ -16,5 +16,5 @@ bool simplify_time_limit(struct run_spec *spec, int64_t limit);
 size_t simplify_other_seeds(size_t move);
 /* Whether that move makes each later run much cheaper, so that it is worth several trials. */
 bool simplify_saves_time(size_t move);
-/* Whether that move only lowers events_min, which helps if the violation comes after so many events. */
+/* Whether that move only lowers events_min, which helps if the violation comes later than that. */
 bool simplify_heals_sooner(size_t move);
