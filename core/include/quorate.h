@@ -505,7 +505,7 @@ QRT_API const char *qrt_report_html(const char *kind, const char *report_json);
 /* The text with what qrt_report_text leaves out: statistics, counters of coverage, every row of a long table. */
 QRT_API const char *qrt_report_details(const char *kind, const char *report_json);
 
-/* Figures of the run so far: {name: number or null}. Times are seconds. Needs the whole trace recorded.
+/* Figures of the run so far: {name: number, null or "inf"}. Times are seconds. Needs the whole trace recorded.
  *   leaderless: time without a leader (in any shard); first_leader: time until there was one (in every shard)
  *   elections: how often a node became leader
  *   failover_time, detection_time: the longest from a crash to the next leader, and to a detector's suspicion; null
