@@ -33,6 +33,7 @@ enum {
 
 struct page {
     uint32_t references; /* atomic: clones may live on several threads */
+    uint32_t reached;    /* the bytes from here on were never written, and are zeros */
     uint64_t hash;       /* of the bytes; 0: not computed since the last write */
     uint8_t bytes[PAGE];
 };
@@ -98,6 +99,7 @@ static void page_unref(struct page *p) {
 static struct page *page_new(void) {
     struct page *p = mem_alloc(sizeof *p);
     p->references = 1;
+    p->reached = 0;
     return p;
 }
 
@@ -174,8 +176,9 @@ static void file_remember(struct file *f, size_t page, size_t first, size_t last
         f->undos = mem_grow(f->undos, &f->undo_capacity, f->undo_count + 1, sizeof(struct undo));
         struct undo *u = &f->undos[f->undo_count++];
         u->sector = (uint32_t)(page * PAGE_SECTORS + s);
-        u->old = p ? (uint32_t)(f->old.size / SECTOR) : BLANK;
-        if (p) buffer_append(&f->old, p->bytes + s * SECTOR, SECTOR);
+        bool written = p && s * SECTOR < p->reached;
+        u->old = written ? (uint32_t)(f->old.size / SECTOR) : BLANK;
+        if (written) buffer_append(&f->old, p->bytes + s * SECTOR, SECTOR);
     }
 }
 
@@ -187,7 +190,9 @@ static void file_write(struct file *f, uint64_t offset, struct bytes data) {
         if (part > data.size - done) part = data.size - done;
         file_remember(f, page, at / SECTOR, (at + part - 1) / SECTOR);
         if (part == PAGE && !f->pages[page]) f->pages[page] = page_new();
-        memcpy(page_own(f, page)->bytes + at, data.data + done, part);
+        struct page *p = page_own(f, page);
+        memcpy(p->bytes + at, data.data + done, part);
+        if (p->reached < at + part) p->reached = (uint32_t)(at + part);
         done += part;
     }
 }

@@ -18,8 +18,8 @@ static struct bytes flat_text(const struct value *v) {
 void prefixes_observe(struct prefixes *p, const struct model *m, const struct step *step) {
     if (step->checked) p->by_length = true;
     if (step->kind == STEP_PUT || step->kind == STEP_APPEND || step->a == STATE_NIL) return;
-    p->observed = mem_grow(p->observed, &p->observed_capacity, p->observed_count + 1, sizeof *p->observed);
-    p->observed[p->observed_count++] = flat_text(&m->values[step->a]);
+    p->observed = mem_reach(p->observed, &p->observed_count, &p->observed_capacity, step->a + 1, sizeof *p->observed);
+    p->observed[step->a] = flat_text(&m->values[step->a]);
 }
 
 static int observed_order(const void *a, const void *b) {
@@ -29,6 +29,10 @@ static int observed_order(const void *a, const void *b) {
 void prefixes_begin(struct prefixes *p, const struct model *m) {
     for (size_t i = 1; i < m->value_count; i++)
         if (m->values[i].digest) return; /* a digest does not show how its string begins */
+    size_t count = 0;
+    for (size_t i = 0; i < p->observed_count; i++)
+        if (p->observed[i].data) p->observed[count++] = p->observed[i];
+    p->observed_count = count;
     sort_stable(p->observed, p->observed_count, sizeof *p->observed, observed_order);
     p->on = true;
 }

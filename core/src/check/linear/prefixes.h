@@ -11,7 +11,7 @@
 
 struct prefixes {
     bool on, by_length;
-    struct bytes *observed; /* sorted */
+    struct bytes *observed; /* each once: by value, and from prefixes_begin on sorted */
     size_t observed_count, observed_capacity;
     struct prefix_range *ranges; /* by value: the observed strings that begin with it */
     size_t range_count, range_capacity;
