@@ -10,6 +10,14 @@ if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
+@pytest.fixture(autouse=True, scope="module")
+def plain_plots():
+    """The manual's programs choose a style, which must not reach the pictures of later tests."""
+    yield
+    if matplotlib := sys.modules.get("matplotlib"):
+        matplotlib.rcdefaults()
+
+
 @pytest.fixture
 def pytester(pytester, monkeypatch):
     """Forgets only the inner suite's modules. A second import of ours would define each class twice."""

@@ -2,8 +2,10 @@
 
 A worker appends lines of JSON to a file, so it never waits for this process. Its clock starts at its first
 line. Each line begins a new run; the line with the grade ends the marking, and what follows has limits of its
-own. Time is processor time. Real time counts only while no process of the hand-in works or is ready to work,
-so the load of the machine changes nothing.
+own. So has the time after a line "starts", in which the worker starts a second interpreter.
+
+Time is processor time. Real time counts only while no process of the hand-in works or is ready to work, so
+the load of the machine changes nothing.
 """
 
 from __future__ import annotations
@@ -67,6 +69,7 @@ class Worker:
         self._rest, self._usage, self._looked = b"", Usage(), time.monotonic()
         self._used = {"time": 0.0, "run": 0.0, "sleep": 0.0}
         self._peak, self._stack_looks = 0, 0
+        self._starts = True  # an interpreter starts, and has not yet loaded the hand-in
 
     def _read(self) -> None:
         *lines, self._rest = (self._rest + self._lines.read()).split(b"\n")
@@ -75,13 +78,14 @@ class Worker:
             fresh = not self.told or "grade" in told
             self._used |= dict.fromkeys(self._used if fresh else ["run"], 0.0)
             self._used["run"] -= NOTEBOOK_SECONDS if told.get("loads_notebook") else 0
+            self._starts = "starts" in told
             self.told |= told
 
     def _count(self, now: Usage) -> None:
         looked = time.monotonic()
         passed, self._looked = min(looked - self._looked, PAUSE_MAX), looked
         work = max(now.work - self._usage.work, 0)
-        self._used["time"] += work
+        self._used["time"] += 0 if self._starts else work
         self._used["run"] += work
         if not now.ready and now.busy >= self._usage.busy:
             self._used["sleep"] += max(passed - max(work, now.busy - self._usage.busy), 0)
@@ -89,7 +93,7 @@ class Worker:
         self._peak = max(self._peak, now.memory)
 
     def _exceeded(self) -> dict[str, Any] | None:
-        limits = self._limits if self.told and "grade" not in self.told else {**self._limits, **OWN_LIMITS}
+        limits = {**self._limits, **OWN_LIMITS} if self._starts or "grade" in self.told else self._limits
         used = {**self._used, "memory": self._peak}
         return next(({"why": why, "limit": limits[why]} for why in used if used[why] > limits[why]), None)
 

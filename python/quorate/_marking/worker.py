@@ -146,7 +146,7 @@ class MarkedRuns(HandInRuns):
 
     def _other_events(self, run: SeedRun, hash_seed: int) -> list[NodeEvent] | None:
         """The events of the seed in a new process, if they differ."""
-        self._tell(loads_notebook=bool(cells.SKIPPED))
+        self._tell(starts=True)
         command, environment = worker_command(hash_seed)
         (file := self._tell.folder / "events").unlink(missing_ok=True)
         words = [str(self._tell.folder), str(run.seed), run.hash]
@@ -266,14 +266,15 @@ def _mark(request: Mapping[str, Any], exam: Exam, tell: Reporter) -> None:
         tell(failure=Explainer(kind, exam, main, hand_in).first(grade, runs.seeds, played))
 
 
-def _run_again(request: Mapping[str, Any], exam: Exam, folder: Path, seed: str, first_hash: str) -> None:
+def _run_again(request: Mapping[str, Any], exam: Exam, tell: Reporter, seed: str, first_hash: str) -> None:
     """Runs one seed, and writes its events if they differ from those of the first run."""
     hand_in = request["hand_in"]
+    tell(loads_notebook=notebooks.is_converted(hand_in.main))
     kind = hand_ins.load(hand_in.main, hand_in.chosen, exam.declared(), exam.forbidden)
     Scripts.unlimited = True
     run = SeedRun(with_specification(kind, **exam.claims), exam.drawn(), int(seed))
     if run.hash != first_hash:
-        (folder / "events").write_bytes(pickle.dumps(list(run.trace)))
+        (tell.folder / "events").write_bytes(pickle.dumps(list(run.trace)))
 
 
 def main() -> None:
@@ -295,7 +296,7 @@ def main() -> None:
     random.seed(len(again))
     try:
         if again:
-            _run_again(request, exam, folder, *again)
+            _run_again(request, exam, tell, *again)
         else:
             tell(seeds=0)
             _mark(request, exam, tell)

@@ -472,3 +472,13 @@ def test_a_lock_without_events_is_told_what_to_call():
         def on_message(self, sender, message): ...
 
     assert "no node called note_enter" in q.grade(Lock, seeds=1, events=20)["mutual-exclusion"].text
+
+
+@pytest.mark.slow
+def test_the_start_of_a_second_interpreter_is_not_the_submissions_time(tmp_path):
+    """The test of determinism starts one, which loads the exam again."""
+    exam = "import time\nwhile time.process_time() < 3: pass\ndef holds(run): return True\n"
+    limits = "timeout, run_timeout, points = 2, 2, {'holds': 1, 'determinism': 1}\n"
+    checks, hand_in = write(tmp_path, {"exam.py": exam + ONE + limits, "p.py": ANSWERS})
+    [grade] = q.mark([hand_in], checks)
+    assert grade.points == grade.of and grade["determinism"].verdict == "ok", str(grade)
