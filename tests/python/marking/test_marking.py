@@ -234,7 +234,7 @@ def test_the_time_limit_holds_whatever_the_code_does(tmp_path):
 def test_time_without_a_processor_does_not_count(monkeypatch):
     """A process that waits for a processor, or for a child that does, neither works nor sleeps."""
     worker = processes.Worker.__new__(processes.Worker)
-    worker._usage, worker._looked, worker._peak = Usage(), 0.0, 0
+    worker._usage, worker._looked, worker._peak, worker._starts = Usage(), 0.0, 0, False
     worker._used = {"time": 0.0, "run": 0.0, "sleep": 0.0}
     monkeypatch.setattr(processes, "COUNTED", True)
     looks = [Usage(0.01, 0.01, True), Usage(0.02, 0.2, False), Usage(0.02, 0.2, False)]
