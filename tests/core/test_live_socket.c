@@ -255,8 +255,8 @@ static void test_a_crowd_is_not_left_behind(void **state) {
     }
     for (unsigned i = 0; i < 3; i++) zmq_send(s, &message, sizeof message, 0);
     while (!f.actor.sockets.came_early) actor_sleep(&f.actor, true, NEVER); /* a sleep may end without a message */
-    WAIT_UNTIL(has_message(&f));                                            /* the second */
     assert_int_equal(actor_receive(&f.actor, count_arrival, &arrived), 1);  /* they come singly, as far as it knows */
+    WAIT_UNTIL(has_message(&f));                                            /* the second: the first has two parts */
     actor_sleep(&f.actor, true, live_now(&f.live) + 1000000);               /* by descriptors */
     assert_true(f.actor.sockets.came_early);
     while (arrived < 23) actor_receive(&f.actor, count_arrival, &arrived);
