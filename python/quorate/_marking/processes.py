@@ -4,7 +4,7 @@ A worker appends lines of JSON to a file, so it never waits for this process. It
 line. Each line begins a new run; the line with the grade ends the marking, and what follows has limits of its
 own. So has the time after a line "starts", in which the worker starts a second interpreter.
 
-Time is processor time. Real time counts only while no process of the hand-in works or is ready to work, so
+Time is CPU time. Real time counts only while no process of the submission works or is ready to work, so
 the load of the machine changes nothing.
 """
 
@@ -69,7 +69,7 @@ class Worker:
         self._rest, self._usage, self._looked = b"", Usage(), time.monotonic()
         self._used = {"time": 0.0, "run": 0.0, "sleep": 0.0}
         self._peak, self._stack_looks = 0, 0
-        self._starts = True  # an interpreter starts, and has not yet loaded the hand-in
+        self._starts = True  # an interpreter starts, and has not yet loaded the submission
 
     def _read(self) -> None:
         *lines, self._rest = (self._rest + self._lines.read()).split(b"\n")
