@@ -76,10 +76,14 @@ def _put_into_job(process: int, flags: int, memory: int = 0) -> None:
 
 
 def start_tied(command: list[str], **options: Any) -> Popen[bytes]:
+    """The child does not run until it is in the job."""
+    import ctypes
     import subprocess
 
-    child = subprocess.Popen(command, **options)
-    _put_into_job(vars(child)["_handle"], 0x1000)  # SILENT_BREAKAWAY_OK: its own children are free
+    child = subprocess.Popen(command, creationflags=0x4, **options)  # CREATE_SUSPENDED
+    handle = vars(child)["_handle"]
+    _put_into_job(handle, 0x1000)  # SILENT_BREAKAWAY_OK: its own children are free
+    ctypes.WinDLL("ntdll").NtResumeProcess(ctypes.c_void_p(handle))
     return child
 
 
