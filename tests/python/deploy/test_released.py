@@ -503,5 +503,10 @@ def test_wait_stops_an_upgrade_that_would_lose_an_omitted_field(tmp_path):
         assert nodes.ask()
         key = tmp_path / "keys" / "alice.key"
         wait = [*node_command("wait", nodes.file, 1)[:3], "--key", key, "--timeout", "6"]
-        done = subprocess.run(wait, capture_output=True, text=True)
-        assert done.returncode == 4 and "n1 has started from an incomplete snapshot" in done.stderr, done
+
+        def refusal():  # until n1 has started, the reason is that it is down
+            done = subprocess.run(wait, capture_output=True, text=True)
+            assert done.returncode == 4, done
+            return done.stderr
+
+        assert eventually(lambda: "n1 has started from an incomplete snapshot" in refusal()), refusal()
