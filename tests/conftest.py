@@ -73,6 +73,8 @@ def pytest_collection() -> Generator[None, Any, Any]:
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, Any]:
     report = yield
+    # A child on Windows prints in its code page, and xdist cannot send the surrogates that this leaves.
+    report.sections = [(title, text.encode(errors="replace").decode()) for title, text in report.sections]
     if not LINUX and report.failed and call.excinfo and (reason := needs_linux(call.excinfo)):
         report.outcome, report.longrepr = "skipped", (str(item.path), item.location[1], f"Skipped: {reason}")
     return report
