@@ -93,8 +93,13 @@ def test_wait_compares_large_replicas(tmp_path, language):
         nodes.call("same")
         assert "but" not in nodes.tool("wait") and not nodes.warnings()
         nodes.call("own")
-        exit_code, _, why = said(nodes, "wait", "--timeout", "6")
-        assert exit_code and "differs from" in why
+
+        def refusal():  # at first, the reason may be that the nodes are still hashing
+            exit_code, _, why = said(nodes, "wait", "--timeout", "6")
+            assert exit_code, why
+            return why
+
+        assert eventually(lambda: "differs from" in refusal()), refusal()
         assert eventually(lambda: "differs from n1 and the majority" in nodes.said(3).replace("n2", "n1"))
 
 
