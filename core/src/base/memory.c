@@ -160,7 +160,12 @@ void buffer_clear(struct buffer *b) {
     b->size = 0;
 }
 
+void *buffer_take(struct buffer *b) {
+    void *data = b->data;
+    *b = (struct buffer){};
+    return data;
+}
+
 void buffer_free(struct buffer *b) {
-    free(b->data);
-    *b = (struct buffer){0};
+    free(buffer_take(b));
 }
