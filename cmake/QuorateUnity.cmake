@@ -9,7 +9,8 @@ function(quorate_unite variable)
     return()
   endif()
   # The files of these folders implement one interface several times, with the same names.
-  set(alike "abi|base/os|check|client/roles|store/posix|deploy/live|guest/process|runtime/(live|sim|sim/servers)|tools/(bench|campaign|draw|explore|run|shrink|sweep)")
+  set(alike "abi|base/os|check|client/roles|store/posix|deploy/live|guest/process|runtime/(live|sim|sim/servers)|\
+tools/(bench|campaign|draw|explore(/(liveness|model|report))?|run|shrink|sweep)")
   set(own_options "base/hash(_long)?|cluster/(cluster|reports/measure)")
   set(result "")
   set(folders "")

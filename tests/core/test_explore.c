@@ -15,8 +15,8 @@
 #include "support/campaigns.h"
 #include "support/slow.h"
 #include "tools/explore/explore.h"
-#include "tools/explore/findings.h"
-#include "tools/explore/search.h"
+#include "tools/explore/report/findings.h"
+#include "tools/explore/search/search.h"
 
 static json_t *found(const char *spec) {
     struct buffer report = {0};

@@ -1,4 +1,4 @@
-/* The walk of a search (tools/explore/search.h): its threads, its table of states, its frontier, and its budget of memory. */
+/* The walk of a search (tools/explore/search/search.h): its threads, its table of states, its frontier, and its budget of memory. */
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,7 +11,7 @@
 #include "support/slow.h"
 #include "tools/bench/models.h"
 #include "tools/explore/explore.h"
-#include "tools/explore/frontier.h"
+#include "tools/explore/search/frontier.h"
 
 static json_t *found(const char *fields, unsigned jobs) {
     struct buffer spec = {0}, report = {0};

@@ -1,4 +1,4 @@
-/* Progress under weak fairness (tools/explore/progress.h): lassos in small graphs, and those of real protocols. */
+/* Progress under weak fairness (tools/explore/liveness/progress.h): lassos in small graphs, and those of real protocols. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,9 +10,9 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "support/slow.h"
-#include "tools/explore/eventually.h"
-#include "tools/explore/forms.h"
-#include "tools/explore/lasso.h"
+#include "tools/explore/liveness/eventually.h"
+#include "tools/explore/liveness/forms.h"
+#include "tools/explore/liveness/lasso.h"
 
 /* ---- graphs ---- */
 

@@ -1,5 +1,5 @@
 /* What a user says must hold in a protocol of their own. A claim is a function of the honest nodes that run. Runs judge
- * claims in cluster/verdict/specified.c, and searches in tools/explore/invariants.c. A set of claims has bit i for claim i. */
+ * claims in cluster/verdict/specified.c, and searches in tools/explore/model/invariants.c. A set of claims has bit i for claim i. */
 #pragma once
 
 #include "base/memory.h"

@@ -92,7 +92,7 @@ struct protocol_untimed {
     /* Symmetry of values: a node stores and sends proposals, and at most compares them for equality. */
     bool opaque_values;
     /* A step survives any message in any state, so the search may combine messages of several runs
-     * (tools/explore/pools.h). */
+     * (tools/explore/search/pools.h). */
     bool pools;
     uint8_t unpooled; /* a message kind that tells runs apart: two such messages of different runs conflict */
     /* Appends a proposal on which those members vote no (bit i: the i-th). The search tries every such set. */

@@ -80,7 +80,7 @@ struct timer_names {
 
 #define SAMPLE_PLAIN 2u /* the first sample without extreme outcomes */
 
-/* What a search (tools/explore/input_logs.h) sets before a step, and learns from it. */
+/* What a search (tools/explore/model/input_logs.h) sets before a step, and learns from it. */
 struct script_search {
     struct timer_names timers; /* of all nodes */
     struct draws draws;

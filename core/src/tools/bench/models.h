@@ -2,7 +2,7 @@
  * Stateright's, and the benchmark its speed (explore.c). They are not protocols of the library. */
 #pragma once
 
-#include "tools/explore/search.h"
+#include "tools/explore/search/search.h"
 
 /* ---- two-phase commit: model_commit.c ---- */
 

@@ -7,14 +7,14 @@
 #include "base/json.h"
 #include "base/stopwatch.h"
 #include "protocol/acts.h"
-#include "tools/explore/constraint.h"
-#include "tools/explore/eventually.h"
-#include "tools/explore/found.h"
-#include "tools/explore/own.h"
-#include "tools/explore/passes.h"
-#include "tools/explore/shortest.h"
-#include "tools/explore/symmetric.h"
-#include "tools/explore/witnesses.h"
+#include "tools/explore/liveness/eventually.h"
+#include "tools/explore/model/constraint.h"
+#include "tools/explore/model/own.h"
+#include "tools/explore/model/symmetric.h"
+#include "tools/explore/report/found.h"
+#include "tools/explore/report/passes.h"
+#include "tools/explore/report/witnesses.h"
+#include "tools/explore/search/shortest.h"
 
 #define TELL_EVERY_NS (20 * QRT_MILLISECOND)
 

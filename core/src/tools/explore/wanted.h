@@ -5,7 +5,7 @@
 
 #include "protocol/specification.h"
 #include "tools/explore/explore.h"
-#include "tools/explore/progress.h"
+#include "tools/explore/liveness/progress.h"
 
 /* A user's protocol may take several passes: for safety; for what the checkers say is owed, if a run may never come to
  * rest (rest.h); and for the goals of its specification. */

@@ -5,7 +5,7 @@
  * A state is never skipped for one of a deeper level. So each run keeps its length. Zero-initialise, then use. */
 #pragma once
 
-#include "tools/explore/system.h"
+#include "tools/explore/model/system.h"
 
 struct cover_entry {  /* of a state */
     uint64_t summary; /* a bit for each message, by its number modulo 64 */

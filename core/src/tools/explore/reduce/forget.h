@@ -12,7 +12,7 @@
  * the places before the one that needs it. Zero-initialise, then use. */
 #pragma once
 
-#include "tools/explore/system.h"
+#include "tools/explore/model/system.h"
 
 struct fates { /* of 64 messages at one place, a bit for each */
     uint64_t gone, kept;
