@@ -10,7 +10,7 @@ function(quorate_unite variable)
   endif()
   # The files of these folders implement one interface several times, with the same names.
   set(alike "abi|base/os|check|client/roles|store/posix|deploy/live|guest/process|runtime/(live|sim|sim/servers)|\
-tools/(bench|campaign|draw|explore(/(liveness|model|report))?|run|shrink|sweep)")
+tools/(bench|campaign|draw|explore(/(liveness|model|report))?|grade|run|shrink|sweep)")
   set(own_options "base/hash(_long)?|cluster/(cluster|reports/measure)")
   set(result "")
   set(folders "")

@@ -26,7 +26,7 @@ TESTS = [
 # Every line of the first files counts. In the others, only the lines about verdicts count.
 WHOLE = r"/(check/outcome|cluster/(caveats|breach)|text/seeds|_results/outcome)\."
 PARTLY = (
-    r"/(abi/judgement|campaign/campaign|report/headline|replay/replay|run/result|text/(check|campaign))\.c"
+    r"/(abi/judgement|campaign/campaign|report/headline|capture/replay|run/result|text/(check|campaign))\.c"
     r"|/(cli/(campaigns|checks|measure|output|programs|replays|soak|start)|_results/(history|results))\.py"
     r"|/(_runs/(campaigns|captures|exploration)|_soak/soak|run_report|testing|pytest_plugin|_pytest_\w+)\.py"
     r"|/(campaign|cluster|explore|grading|history|replays|results)\.lua"

@@ -64,10 +64,11 @@ TABLE: dict[str, str] = {
     "tools/run": "and cluster:",
     "tools/draw": "and tools/run:",
     "tools/shrink": "and tools/draw: runtime/sim",
-    "tools/campaign": "and tools/shrink:",
+    "tools/grade": "and tools/run:",
+    "tools/campaign": "and tools/shrink: tools/grade",
     "tools/sweep": "and tools/campaign:",
     "tools/explore": "and tools/campaign: protocol/script report/text",
-    "tools/replay": "and cluster: protocol/script report/text report/view",
+    "tools/capture": "and cluster: protocol/script report/text report/view",
     "tools/bench": "all",
     "abi": "all",
 }

@@ -5,8 +5,8 @@
 #include "cluster/reports/check.h"
 #include "cluster/reports/plot_violation.h"
 #include "report/plot/plot.h"
-#include "tools/replay/replay.h"
-#include "tools/replay/second_run.h"
+#include "tools/capture/replay.h"
+#include "tools/capture/second_run.h"
 
 struct qrt_replay {
     struct handle handle;

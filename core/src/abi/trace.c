@@ -14,7 +14,7 @@
 #include "report/view/diagram.h"
 #include "report/view/rerun.h"
 #include "report/view/view.h"
-#include "tools/replay/replay.h"
+#include "tools/capture/replay.h"
 #include "user/impure.h"
 
 #define BEGIN_MAX 60    /* events of a run without a notable event: one slide's height */

@@ -1,7 +1,7 @@
 /* Captures in tests: a folder for one, its replay, its clients' history. */
 #pragma once
 
-#include "tools/replay/replay.h"
+#include "tools/capture/replay.h"
 
 extern char captures_folder[64];
 

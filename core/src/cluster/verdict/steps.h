@@ -1,5 +1,5 @@
 /* The steps that lead to a violation of a user's protocol. A replay records its first steps, and so does a cluster from
- * its first hold on. Other runs pay nothing: a second run may record for them (tools/replay/second_run.h). */
+ * its first hold on. Other runs pay nothing: a second run may record for them (tools/capture/second_run.h). */
 #pragma once
 
 #include "cluster/cluster.h"

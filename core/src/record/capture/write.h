@@ -1,5 +1,5 @@
 /* Captures: every input of a node, written down before its step, and a fingerprint after it, in files that a kill
- * cannot tear. What is read back (read.h) is fed to hosts again (tools/replay/steps.h), without sockets, disks or time.
+ * cannot tear. What is read back (read.h) is fed to hosts again (tools/capture/steps.h), without sockets, disks or time.
  *
  *   capture.json             what the cluster is: version, protocol, options
  *   n<node>-<number>.capture segments: a head of CAPTURE_HEAD bytes, then records, each at a multiple of 8

@@ -1,9 +1,9 @@
 /* What a campaign is asked to do: reads its JSON, refuses what cannot run, and warns of what has no effect. */
 #pragma once
 
-#include "tools/campaign/grade.h"
 #include "tools/campaign/reached.h"
 #include "tools/campaign/timing.h"
+#include "tools/grade/grade.h"
 #include "tools/run/save.h"
 
 struct campaign_arguments {

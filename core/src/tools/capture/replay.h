@@ -5,7 +5,7 @@
 #include "check/outcome.h"
 #include "cluster/cluster.h"
 #include "record/capture/history.h"
-#include "tools/replay/steps.h"
+#include "tools/capture/steps.h"
 
 struct capture_replay {
     struct cluster *cluster; /* configured; it never runs */

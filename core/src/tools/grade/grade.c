@@ -1,4 +1,4 @@
-#include "tools/campaign/grade.h"
+#include "tools/grade/grade.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,9 +11,9 @@
 #include "cluster/reports/evidence.h"
 #include "cluster/reports/values.h"
 #include "option/option_json.h"
-#include "tools/campaign/marks.h"
-#include "tools/campaign/totals.h"
+#include "tools/grade/marks.h"
 #include "tools/run/together.h"
+#include "tools/run/totals.h"
 
 #define REPEATS_EVERY 100 /* every such seed runs twice and must give the same hash, as in a campaign */
 #define APART_FIRST 3     /* the first seeds, and the repeated ones, also run without shared variables */

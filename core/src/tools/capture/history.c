@@ -1,5 +1,5 @@
 /* Builds a client history from the nodes' captures. See history.h. */
-#include "tools/replay/history.h"
+#include "tools/capture/history.h"
 
 #include <stdlib.h>
 

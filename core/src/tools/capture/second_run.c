@@ -1,5 +1,5 @@
 /* See second_run.h. */
-#include "tools/replay/second_run.h"
+#include "tools/capture/second_run.h"
 
 #include "cluster/verdict/steps.h"
 #include "user/impure.h"

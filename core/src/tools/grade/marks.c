@@ -1,5 +1,5 @@
 /* See marks.h. */
-#include "tools/campaign/marks.h"
+#include "tools/grade/marks.h"
 
 #include <string.h>
 

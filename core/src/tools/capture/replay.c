@@ -1,5 +1,5 @@
 /* Replays a capture, from its folder to the report. */
-#include "tools/replay/replay.h"
+#include "tools/capture/replay.h"
 
 #include <inttypes.h>
 #include <jansson.h>

@@ -1,5 +1,5 @@
 /* The replay of a capture. See steps.h. */
-#include "tools/replay/steps.h"
+#include "tools/capture/steps.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* See totals.h. */
-#include "tools/campaign/totals.h"
+#include "tools/run/totals.h"
 
 #include <inttypes.h>
 

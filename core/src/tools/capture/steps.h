@@ -19,7 +19,7 @@
 
 #include "record/capture/read.h"
 #include "runtime/runtime.h"
-#include "tools/replay/history.h"
+#include "tools/capture/history.h"
 
 #define REPLAY_NOTES_MAX 16
 #define REPLAY_PATIENCE INT64_C(10000000000) /* ns */
