@@ -7,9 +7,9 @@
  *   key     all bytes. They are equal only for the same types, contents, order and sharing. Labels count up.
  *   digest  the sum of a hash of each pair. It ignores the order of `pairs`, which a temporary key may change. A label
  *           is a hash of the first path to the object. */
-#include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/hash.h"
 #include "base/lookup.h"
 #include "base/memory.h"
@@ -29,8 +29,7 @@ struct labelled {
 struct walk {
     bool is_digest, failed;
     struct buffer out;
-    struct labelled *objects;
-    size_t count, capacity;
+    ARRAY(struct labelled) objects;
     struct lookup objects_by;
     uint64_t holder, digest; /* holder: the label of the object that is being written */
     size_t pair;             /* where its current pair begins in `out` */
@@ -80,7 +79,7 @@ static void end_pair(struct walk *w) {
 static void walk_free(struct walk *w) {
     buffer_free(&w->out);
     lookup_free(&w->objects_by);
-    free(w->objects);
+    array_free(&w->objects);
     *w = (struct walk){0};
 }
 
@@ -107,19 +106,18 @@ static bool put_reference(lua_State *L, struct walk *w, bool waits) {
     const void *address = lua_topointer(L, -1);
     uint64_t hash = hash_fold(0, (uintptr_t)address);
     for (struct probe p = lookup_probe(&w->objects_by, hash); lookup_next(&p);) {
-        if (w->objects[p.place].address != address) continue;
-        put(w, TAG_LABEL, w->objects[p.place].label);
+        if (w->objects.at[p.place].address != address) continue;
+        put(w, TAG_LABEL, w->objects.at[p.place].label);
         return false;
     }
     if (try_constant(L, w)) return false;
-    bool has_path = !w->count || w->out.size > w->pair; /* a key has none */
+    bool has_path = !w->objects.count || w->out.size > w->pair; /* a key has none */
     put(w, TAG_NEW, (uint64_t)lua_type(L, -1));
     /* With the highest bit, the size of a digest's bytes does not depend on the process. */
-    uint64_t label = w->is_digest ? (has_path ? pair_hash(w) : hash) | UINT64_C(1) << 63 : w->count;
+    uint64_t label = w->is_digest ? (has_path ? pair_hash(w) : hash) | UINT64_C(1) << 63 : w->objects.count;
     if (!has_path) put(w, TAG_LABEL, label);
-    lookup_add(&w->objects_by, hash, w->count);
-    w->objects = mem_grow(w->objects, &w->capacity, w->count + 1, sizeof *w->objects);
-    w->objects[w->count++] = (struct labelled){address, label, waits};
+    lookup_add(&w->objects_by, hash, w->objects.count);
+    array_push(&w->objects, (struct labelled){address, label, waits});
     return true;
 }
 
@@ -188,16 +186,17 @@ static struct walk *walk(lua_State *L, bool is_digest) {
     lua_settop(L, NAME_OF);
     lookup_free(&w->objects_by);
     buffer_clear(&w->out);
-    *w = (struct walk){.is_digest = is_digest, .out = w->out, .objects = w->objects, .capacity = w->capacity};
+    *w = (struct walk){
+        .is_digest = is_digest, .out = w->out, .objects.at = w->objects.at, .objects.capacity = w->objects.capacity};
     lua_pushvalue(L, 1);
     put_reference(L, w, true);
     int index = NAME_OF;
-    for (size_t i = 0; i < w->count && !w->failed; i++) {
-        if (!w->objects[i].waits) continue;
+    for (size_t i = 0; i < w->objects.count && !w->failed; i++) {
+        if (!w->objects.at[i].waits) continue;
         index++;
         put(w, TAG_END, 0);
         w->pair = w->out.size;
-        w->holder = w->objects[i].label;
+        w->holder = w->objects.at[i].label;
         if (lua_istable(L, index)) put_table(L, w, index);
         if (lua_isfunction(L, index) && !lua_iscfunction(L, index)) put_closure(L, w, index);
     }

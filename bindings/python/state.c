@@ -9,6 +9,7 @@
  *  3. The walk calls Python code only between two containers. */
 #include "binding.h"
 
+#include "base/array.h"
 #include "base/lookup.h"
 #include "base/memory.h"
 #include "base/random.h"
@@ -46,8 +47,7 @@ struct numbered {
 struct walk {
     PyObject *constants, *layout_of, *substitute;
     struct buffer out;
-    struct numbered *objects;
-    size_t count, capacity;
+    ARRAY(struct numbered) objects;
     struct lookup objects_by;
     size_t top;           /* of the stack of unwritten objects: a number + 1; 0: the stack is empty */
     unsigned substitutes; /* on the way to the object that is being written */
@@ -108,14 +108,13 @@ static void put_item(struct walk *w, PyObject *value) {
     if (try_scalar(w, value)) return;
     uint64_t hash = random_mix((uintptr_t)value);
     for (struct probe p = lookup_probe(&w->objects_by, hash); lookup_next(&p);) {
-        if (w->objects[p.place].object != value) continue;
+        if (w->objects.at[p.place].object != value) continue;
         put(w, TAG_NUMBERED, p.place);
         return;
     }
-    lookup_add(&w->objects_by, hash, w->count);
-    w->objects = mem_grow(w->objects, &w->capacity, w->count + 1, sizeof *w->objects);
-    w->objects[w->count++] = (struct numbered){Py_NewRef(value), w->top, w->substitutes};
-    w->top = w->count;
+    lookup_add(&w->objects_by, hash, w->objects.count);
+    array_push(&w->objects, (struct numbered){Py_NewRef(value), w->top, w->substitutes});
+    w->top = w->objects.count;
     put(w, TAG_NEW, 0);
 }
 
@@ -217,17 +216,20 @@ static bool put_object(struct walk *w, PyObject *value) {
 }
 
 static void walk_end(struct walk *w) {
-    for (size_t i = 0; i < w->count; i++) Py_DECREF(w->objects[i].object);
+    for (size_t i = 0; i < w->objects.count; i++) Py_DECREF(w->objects.at[i].object);
     if (spare.out.data || w->out.capacity > SPARE_MAX) {
         buffer_free(&w->out);
         lookup_free(&w->objects_by);
-        free(w->objects);
+        array_free(&w->objects);
         return;
     }
     buffer_clear(&w->out);
-    if (w->count) memset(w->objects_by.slots, 0, w->objects_by.size * sizeof *w->objects_by.slots);
+    if (w->objects.count) memset(w->objects_by.slots, 0, w->objects_by.size * sizeof *w->objects_by.slots);
     w->objects_by.count = 0;
-    spare = (struct walk){.out = w->out, .objects = w->objects, .capacity = w->capacity, .objects_by = w->objects_by};
+    spare = (struct walk){.out = w->out,
+                          .objects.at = w->objects.at,
+                          .objects.capacity = w->objects.capacity,
+                          .objects_by = w->objects_by};
 }
 
 PyObject *state_bytes(PyObject *module, PyObject *const *args, Py_ssize_t count) {
@@ -241,7 +243,7 @@ PyObject *state_bytes(PyObject *module, PyObject *const *args, Py_ssize_t count)
     put_item(&w, args[3]);
     bool done = true;
     while (done && w.top) {
-        struct numbered next = w.objects[w.top - 1];
+        struct numbered next = w.objects.at[w.top - 1];
         w.top = next.below;
         w.substitutes = next.substitutes;
         done = put_object(&w, next.object);

@@ -26,15 +26,16 @@ static void test_each_part_fails_by_itself(void **state) {
     struct plan nodes = drawn("{\"mttf\": 10, \"mttr\": \"500ms\", \"nodes\": 3}");
     struct plan links = drawn("{\"mttf\": 10, \"mttr\": 1, \"nodes\": 4, \"of\": \"links\", \"until\": 60}");
     struct plan disks = drawn("{\"mttf\": 10, \"mttr\": 1, \"nodes\": 3, \"of\": \"disks\"}");
-    assert_int_equal(nodes.count, 3);
+    assert_int_equal(nodes.directives.count, 3);
     for (uint16_t i = 0; i < 3; i++) {
-        const struct directive *d = &nodes.directives[i];
+        const struct directive *d = &nodes.directives.at[i];
         assert_true(d->verb == FAULT_CRASH && d->node == i + 1 && d->gap.kind == DIST_EXPONENTIAL);
         assert_true(d->gap.a == 10 * S && d->length.a == 500 * MS && d->until == INT64_MAX);
     }
-    assert_true(links.count == 6 && links.directives[5].from == 3 && links.directives[5].to == 4);
-    assert_true(links.directives[0].verb == FAULT_LOSS && links.directives[0].until == 60 * S);
-    assert_true(disks.count == 3 && disks.directives[0].disk == QRT_DISK_WIPED && disks.directives[0].guarded);
+    assert_true(links.directives.count == 6 && links.directives.at[5].from == 3 && links.directives.at[5].to == 4);
+    assert_true(links.directives.at[0].verb == FAULT_LOSS && links.directives.at[0].until == 60 * S);
+    assert_true(disks.directives.count == 3 && disks.directives.at[0].disk == QRT_DISK_WIPED &&
+                disks.directives.at[0].guarded);
     plan_free(&nodes);
     plan_free(&links);
     plan_free(&disks);
@@ -105,7 +106,7 @@ static void test_what_makes_no_sense_is_refused(void **state) {
         qrt_status s = plan_random(&p, bytes_text(cases[i].json), &e);
         if (s != cases[i].status || !strstr(e.text, cases[i].says))
             fail_msg("%s: status %d, %s", cases[i].json, (int)s, e.text);
-        assert_null(p.directives);
+        assert_null(p.directives.at);
     }
 }
 

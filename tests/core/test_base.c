@@ -705,8 +705,8 @@ static void test_base_ledger(void **unused) {
     }
     assert_int_equal(left, 200);
     for (uint64_t i = 0; i <= 2001; i++) ledger_forget(&copy, i);
-    assert_null(copy.pages[0]);
-    assert_non_null(copy.pages[7]); /* it has room for more */
+    assert_null(copy.pages.at[0]);
+    assert_non_null(copy.pages.at[7]); /* it has room for more */
     assert_null(ledger_at(&copy, 5));
     assert_int_equal(ledger_add(&copy, &left), 2001);
     assert_non_null(ledger_at(&copy, 2001));

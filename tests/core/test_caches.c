@@ -37,11 +37,11 @@ static void test_caches_keep_only_what_is_leased(void **state) {
     assert_true(keeps(c, 2, 1, LEASE - 1));
     assert_false(keeps(c, 3, 1, LEASE));
     cache_on_call_back(c, &call, &out);
-    assert_int_equal(out.effects[0].kind, FX_SEND);
+    assert_int_equal(out.effects.at[0].kind, FX_SEND);
     assert_false(keeps(c, 4, 1, 0));
     assert_true(keeps(c, 5, 1, 0));
     cache_on_call_back(NULL, &call, &out); /* a client without a cache rejects it */
-    assert_int_equal(out.effects[1].kind, FX_NOTE);
+    assert_int_equal(out.effects.at[1].kind, FX_NOTE);
     outbox_free(&out);
     cache_free(c);
 }

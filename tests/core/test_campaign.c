@@ -95,7 +95,7 @@ static void test_campaign_machines_give_out_where_that_is_heeded(void **unused) 
     for (uint64_t seed = 1; seed <= SIZED(15, 60); seed++) {
         struct run_spec spec;
         spec_draw(&spec, &request, seed);
-        for (size_t i = 0; i < spec.plan.count; i++) drawn |= 1u << spec.plan.directives[i].verb;
+        for (size_t i = 0; i < spec.plan.directives.count; i++) drawn |= 1u << spec.plan.directives.at[i].verb;
         struct run_result result = run_of(&spec);
         if (result.verdict != RUN_OK) fail_msg("seed %d: %s", (int)seed, result_text(&result));
         result_free(&result);
@@ -148,7 +148,7 @@ static void expect_caught(const char *bug, const char *property, uint64_t seeds)
         assert_int_equal(a.verdict, RUN_VIOLATED);
         assert_true(a.hash == b.hash && a.verdicts.count == b.verdicts.count && result_time(&a) == result_time(&b));
         for (size_t i = 0; i < a.verdicts.count; i++)
-            assert_int_equal(a.verdicts.all[i].verdict, b.verdicts.all[i].verdict);
+            assert_int_equal(a.verdicts.at[i].verdict, b.verdicts.at[i].verdict);
         assert_string_equal(result_text(&a), result_text(&b));
         assert_true(strlen(result_text(&a)) > 10);
         result_free(&a);

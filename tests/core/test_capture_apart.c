@@ -13,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "base/array.h"
 #include "protocol/message.h"
 #include "support/captures.h"
 #include "support/slow.h"
@@ -46,8 +47,7 @@ struct net {
     struct host hosts[NODES + 1];
     struct trace traces[NODES + 1];
     int64_t due[NODES + 1][TIMERS];
-    struct flying *frames;
-    size_t count, capacity;
+    ARRAY(struct flying) frames;
     struct actor actors[CLIENTS + 1];
     struct history history;
 };
@@ -57,8 +57,7 @@ static struct net net;
 /* ---- the network ---- */
 
 static void fly(uint16_t to, const uint8_t *frame, uint32_t size) {
-    net.frames = mem_grow(net.frames, &net.capacity, net.count + 1, sizeof *net.frames);
-    struct flying *f = &net.frames[net.count++];
+    struct flying *f = array_add(&net.frames);
     *f = (struct flying){.at = net.now + MS, .to = to};
     buffer_append(&f->frame, frame, size);
 }
@@ -101,8 +100,8 @@ static struct host *host_now(uint16_t node) {
 
 static void carry_out(uint16_t number) {
     struct actor *a = &net.actors[number];
-    for (size_t i = 0; i < a->out.count; i++) {
-        struct effect *e = &a->out.effects[i];
+    for (size_t i = 0; i < a->out.effects.count; i++) {
+        struct effect *e = &a->out.effects.at[i];
         uint8_t *frame = effect_bytes(e, a->out.arena.data);
         if (e->kind == FX_SEND) {
             wire_seal(frame, e->size, (uint64_t)(QRT_CLIENT + number) << 40 | ++a->sends, CLUSTER);
@@ -172,13 +171,13 @@ static void ring(void) {
 static void run(int64_t time, uint16_t cut) {
     for (int64_t end = net.now + time; net.now < end; net.now += MS / 4) {
         size_t done = 0;
-        for (; done < net.count && net.frames[done].at <= net.now; done++) {
-            struct flying f = net.frames[done];
+        for (; done < net.frames.count && net.frames.at[done].at <= net.now; done++) {
+            struct flying f = net.frames.at[done];
             if (f.to != cut) deliver(&f);
             buffer_free(&f.frame);
         }
-        memmove(net.frames, net.frames + done, (net.count - done) * sizeof *net.frames);
-        net.count -= done;
+        memmove(net.frames.at, net.frames.at + done, (net.frames.count - done) * sizeof *net.frames.at);
+        net.frames.count -= done;
         ring();
     }
 }
@@ -235,12 +234,12 @@ static void stop_all(void) {
         host_free(&net.hosts[i]);
         trace_free(&net.traces[i]);
     }
-    for (size_t i = 0; i < net.count; i++) buffer_free(&net.frames[i].frame);
+    for (size_t i = 0; i < net.frames.count; i++) buffer_free(&net.frames.at[i].frame);
     for (uint16_t i = 1; i <= CLIENTS; i++) {
         client_free(net.actors[i].client);
         outbox_free(&net.actors[i].out);
     }
-    free(net.frames);
+    array_free(&net.frames);
     history_free(&net.history);
 }
 
@@ -268,9 +267,9 @@ static void capture_apart(int64_t first, int64_t second, int64_t third) {
 static struct capture_replay *replayed(void) {
     struct capture_replay *r = captures_replayed();
     for (uint16_t i = 1; i <= NODES; i++) {
-        assert_int_equal(r->replay->nodes[i].count, 1);
-        assert_int_equal(r->replay->nodes[i].incarnations[0].matched, r->replay->nodes[i].incarnations[0].steps);
-        assert_true(r->replay->nodes[i].incarnations[0].steps > 1000);
+        assert_int_equal(r->replay->nodes[i].incarnations.count, 1);
+        assert_int_equal(r->replay->nodes[i].incarnations.at[0].matched, r->replay->nodes[i].incarnations.at[0].steps);
+        assert_true(r->replay->nodes[i].incarnations.at[0].steps > 1000);
     }
     return r;
 }

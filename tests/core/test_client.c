@@ -102,8 +102,8 @@ static void world_send(struct world *w, uint16_t to, const uint8_t *frame, size_
 
 static void carry_out(struct world *w, int i) {
     struct outbox *o = &w->outboxes[i];
-    for (size_t k = 0; k < o->count; k++) {
-        const struct effect *e = &o->effects[k];
+    for (size_t k = 0; k < o->effects.count; k++) {
+        const struct effect *e = &o->effects.at[k];
         if (e->kind == FX_SEND && w->unplugged) {
             client_unsent(w->clients[i], e);
         } else if (e->kind == FX_SEND) {

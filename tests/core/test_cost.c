@@ -115,7 +115,7 @@ static struct cluster *busy(int seed) {
 
 static size_t waiting(struct cluster *c, uint16_t node) {
     const struct sim_node *n = &((struct sim *)c->runtime)->nodes[node];
-    return n->waiting_count - n->waiting_first;
+    return n->waiting.count - n->waiting_first;
 }
 
 /* A crash loses the messages queued at a node. The node restarts with an idle processor. */
@@ -163,7 +163,7 @@ static void test_cost_waiting_messages_are_lost_or_late(void **unused) {
     for (int i = 0; i < 20; i++) {
         const struct sim_node *n = &s->nodes[leader];
         uint32_t slot =
-            i % 2 && n->waiting_count > n->waiting_first ? n->waiting[n->waiting_first] : n->work.serving - 1;
+            i % 2 && n->waiting.count > n->waiting_first ? n->waiting.at[n->waiting_first] : n->work.serving - 1;
         const char *verb = i % 4 < 2 ? "lose" : "postpone", *delay = i % 4 < 2 ? "" : ", \"delay\": \"3ms\"";
         if (slot == UINT32_MAX) continue;
         scenario_fault(c, "{\"do\": \"%s\", \"message\": %llu%s}", verb,

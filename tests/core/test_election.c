@@ -295,7 +295,8 @@ static void test_election_rejects_what_no_honest_peer_sends(void **unused) {
         bad[i].from = 2;
         e.as.message = &bad[i];
         p->step(state, &e, &out);
-        bool rejected = out.count == 1 && out.effects[0].kind == FX_NOTE && out.effects[0].a == QRT_KIND_REJECT;
+        bool rejected =
+            out.effects.count == 1 && out.effects.at[0].kind == FX_NOTE && out.effects.at[0].a == QRT_KIND_REJECT;
         if (!rejected) fail_msg("message %zu was not rejected", i);
         assert_int_equal(p->fingerprint(state), before);
         p->destroy(state);

@@ -10,6 +10,7 @@
 #include <jansson.h>
 #include <cmocka.h>
 
+#include "base/array.h"
 #include "base/hash.h"
 #include "base/text.h"
 #include "support/campaigns.h"
@@ -213,7 +214,7 @@ static void react(const struct nodes *n, void *state, int64_t now, uint64_t draw
     struct outbox box = {.node = 2};
     struct message m;
     struct event e = {.kind = EVENT_TIMER, .as.timer.id = 1};
-    const struct parcel *p = &n->parcels[draw % n->parcel_count];
+    const struct parcel *p = &n->parcels.at[draw % n->parcels.count];
     if (p->to == 2 && wire_decode_unsealed(bytes_of(n->bytes.data + p->at, p->size), &m))
         e = (struct event){.kind = EVENT_MESSAGE, .as.message = &m};
     else if (draw >> 62 == 0 && !n->protocol->untimed->decides_once)
@@ -222,8 +223,8 @@ static void react(const struct nodes *n, void *state, int64_t now, uint64_t draw
     for (size_t writes = 1; writes; writes--) {
         e.mono = now;
         n->protocol->step(state, &e, &box);
-        for (size_t i = 0; i < box.count; i++) {
-            const struct effect *fx = &box.effects[i];
+        for (size_t i = 0; i < box.effects.count; i++) {
+            const struct effect *fx = &box.effects.at[i];
             writes += fx->kind == FX_PERSIST;
             if (fx->kind == FX_SEND) buffer_append(out, box.arena.data + fx->offset, fx->size);
         }
@@ -243,7 +244,7 @@ static uint64_t compare_walks(const struct nodes *n) {
     struct buffer one = {0}, other = {0}, like = {0};
     struct random r = random_stream(1, 0, RANDOM_BENCH);
     for (int walk = 0; walk < WALKS; walk++) {
-        void *at = p->clone(n->places[1].live);
+        void *at = p->clone(n->places.at[1].live);
         for (int i = 1; i <= WALK_STEPS; i++) {
             react(n, at, i * hour, random_u64(&r), &one);
             buffer_clear(&like);
@@ -333,13 +334,12 @@ static void test_reductions_change_no_answer(void **state) {
 
 struct sights { /* of the nodes of each state, whatever their numbers in one search are */
     struct lookup met;
-    uint64_t *hashes;
-    size_t count, capacity;
+    ARRAY(uint64_t) hashes;
 };
 
 static bool has_sight(const struct sights *s, uint64_t hash) {
     for (struct probe p = lookup_probe(&s->met, hash); lookup_next(&p);)
-        if (s->hashes[p.place] == hash) return true;
+        if (s->hashes.at[p.place] == hash) return true;
     return false;
 }
 
@@ -347,11 +347,10 @@ static bool note_sight(void *context, const struct nodes *n, const uint32_t *pla
     struct sights *s = context;
     uint64_t hash = 0;
     for (size_t i = 0; i < 3; i++)
-        hash = hash_bytes(n->bytes.data + n->places[places[i]].at, n->places[places[i]].size, hash);
+        hash = hash_bytes(n->bytes.data + n->places.at[places[i]].at, n->places.at[places[i]].size, hash);
     if (has_sight(s, hash)) return false;
-    s->hashes = mem_grow(s->hashes, &s->capacity, s->count + 1, sizeof *s->hashes);
-    lookup_add(&s->met, hash, s->count);
-    s->hashes[s->count++] = hash;
+    lookup_add(&s->met, hash, s->hashes.count);
+    array_push(&s->hashes, hash);
     return false;
 }
 
@@ -376,11 +375,11 @@ static void test_pools_miss_no_state_of_the_nodes(void **state) {
             search_free(&s);
             free(options);
         }
-        assert_true(sights[0].count > 100);
-        for (size_t k = 0; k < sights[0].count; k++) assert_true(has_sight(&sights[1], sights[0].hashes[k]));
+        assert_true(sights[0].hashes.count > 100);
+        for (size_t k = 0; k < sights[0].hashes.count; k++) assert_true(has_sight(&sights[1], sights[0].hashes.at[k]));
         for (size_t k = 0; k < 2; k++) {
             lookup_free(&sights[k].met);
-            free(sights[k].hashes);
+            array_free(&sights[k].hashes);
         }
     }
 }

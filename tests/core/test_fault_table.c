@@ -171,8 +171,8 @@ static struct tally send_messages(struct faults *f, const struct verb *v) {
         t.unusable += fate.drop || fate.corrupt;
         t.late += !fate.reorder && (fate.extra_ns || fate.wire_ns);
     }
-    assert_int_equal(faults_log(f)->records[0].verb, v->code);
-    t.counted = faults_log(f)->records[0].messages;
+    assert_int_equal(faults_log(f)->records.at[0].verb, v->code);
+    t.counted = faults_log(f)->records.at[0].messages;
     return t;
 }
 

@@ -529,13 +529,13 @@ static void test_verdicts_are_independent_of_other_directives(void **state) {
     struct plan all = stormy();
     struct faults *whole = faults_new(&all, 42, 3);
     take_all(whole, 0, 3, 0);
-    for (size_t removed = 0; removed < all.count; removed++) {
+    for (size_t removed = 0; removed < all.directives.count; removed++) {
         struct plan some = {0};
-        for (size_t i = 0; i < all.count; i++)
-            if (i != removed) plan_add(&some, &all.directives[i]);
+        for (size_t i = 0; i < all.directives.count; i++)
+            if (i != removed) plan_add(&some, &all.directives.at[i]);
         struct faults *f = faults_new(&some, 42, 3);
         take_all(f, 0, 3, 0);
-        uint8_t verb = all.directives[removed].verb;
+        uint8_t verb = all.directives.at[removed].verb;
         for (uint64_t sequence = 0; sequence < 3000; sequence++) {
             struct fault_fate a, b;
             uint16_t from = (uint16_t)(1 + sequence % 3), to = (uint16_t)(1 + (sequence + 1) % 3);
@@ -829,7 +829,7 @@ static void test_drawn_plan_restarts_everyone(void **state) {
         struct plan_profile profile = {5, 0, 20 * S, 200 * MS, 5, 15, UINT32_MAX, true, true, true};
         struct plan p = {0};
         plan_draw(&p, &profile, &r);
-        p.count -= 3; /* even without the three directives that end it */
+        p.directives.count -= 3; /* even without the three directives that end it */
         struct faults *f = faults_new(&p, seed, 5);
         struct fault_action a;
         struct runtime_config config = {.protocol = protocol_find("raft")};

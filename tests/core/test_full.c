@@ -247,8 +247,8 @@ static void test_full_disks_replay(void **state) {
     cluster_free(c);
     struct capture_replay *r = captures_replayed();
     for (uint16_t i = 1; i <= 3; i++)
-        for (size_t k = 0; k < r->replay->nodes[i].count; k++) {
-            const struct replay_incarnation *in = &r->replay->nodes[i].incarnations[k];
+        for (size_t k = 0; k < r->replay->nodes[i].incarnations.count; k++) {
+            const struct replay_incarnation *in = &r->replay->nodes[i].incarnations.at[k];
             if (in->differs || !in->matched) fail_msg("%s", capture_replay_report(r));
             assert_true(in->matched + in->unfinished == in->steps);
         }

@@ -397,7 +397,7 @@ static void test_lemmas_fail_a_seed_without_harm(void **unused) {
     hasty.name = "hasty";
     hasty.step = hasty_step;
     protocol_add(&link);
-    spec_draw(&spec, &(struct draw_request){&hasty, .bug = "", .plan = &(struct plan){0}}, 1);
+    spec_draw(&spec, &(struct draw_request){&hasty, .bug = "", .plan = &(struct plan){}}, 1);
     spec_replace(&spec, "nodes", "3");
     spec_print(&spec, 0, json_pack("[s]", LEMMAS), &file);
     struct runner *r = finished(&spec);

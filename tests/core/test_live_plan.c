@@ -29,7 +29,7 @@ static struct plan drawn(uint64_t seed) {
                                    .loses_unsynced = true};
     struct plan p = {0};
     plan_draw(&p, &profile, &r);
-    p.count -= 3; /* what ends it */
+    p.directives.count -= 3; /* what ends it */
     return p;
 }
 
@@ -37,8 +37,8 @@ static void apply(struct cluster *c, const struct directive *d) {
     struct plan now = {0};
     struct error e = {0};
     plan_add(&now, d);
-    now.directives[0].timing = FAULT_AT;
-    now.directives[0].at = now.directives[0].hold = 0;
+    now.directives.at[0].timing = FAULT_AT;
+    now.directives.at[0].at = now.directives.at[0].hold = 0;
     if (c->class->fault(c->runtime, &now, &e)) fail_msg("%s", e.text);
     plan_free(&now);
 }
@@ -87,7 +87,7 @@ static void tell(const struct trace *t, const struct plan *p, uint64_t left_out,
         if (e->kind == QRT_KIND_FAULT && faults++ % 3 == 0) buffer_printf(out, "\n%s", fault_verb_name(e->detail));
         if (e->kind != QRT_KIND_CRASH && e->kind != QRT_KIND_PAUSE) continue;
         if (left_out >> (faults - 1) / 3 & 1) continue;
-        uint8_t target = p->directives[(faults - 1) / 3].target;
+        uint8_t target = p->directives.at[(faults - 1) / 3].target;
         if (target == FAULT_LEADER)
             buffer_printf(out, led >> e->node & 1 ? " leader" : " n%u, who never led", e->node);
         else if (target == FAULT_FOLLOWER)
@@ -108,8 +108,8 @@ static char *carried_out(const char *runtime, uint64_t seed, const struct plan *
     struct directive restart = {.verb = FAULT_RESTART, .target = FAULT_ALL, .effect = -1};
     struct buffer said = {0};
     if (!c) fail_msg("%s", e.text);
-    for (size_t i = 0; i < p->count; i++) {
-        if (!apply_to_all(c, &p->directives[i])) *left_out |= UINT64_C(1) << i;
+    for (size_t i = 0; i < p->directives.count; i++) {
+        if (!apply_to_all(c, &p->directives.at[i])) *left_out |= UINT64_C(1) << i;
         apply(c, &resume);
         apply(c, &restart);
     }

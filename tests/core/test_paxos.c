@@ -82,7 +82,7 @@ static void test_paxos_an_acceptor_writes_before_it_speaks(void **unused) {
             accept_(s, 2, 1, BALLOT(1, 2), "b");
         assert_int_equal(steps_count(s, FX_PERSIST), 1);
         assert_true(steps_place(s, FX_PERSIST) < steps_place(s, FX_SEND));
-        assert_int_equal(s->out.effects[steps_place(s, FX_SEND)].flags & FX_BEFORE_DURABLE, 0);
+        assert_int_equal(s->out.effects.at[steps_place(s, FX_SEND)].flags & FX_BEFORE_DURABLE, 0);
     }
     accept_(s, 2, 1, BALLOT(1, 2), "b"); /* the same again: the same answer, and nothing to write */
     assert_int_equal(steps_count(s, FX_PERSIST), 0);
@@ -165,7 +165,7 @@ static void test_paxos_a_quorum_decides_and_all_are_told(void **unused) {
     accepted(s, 3, BALLOT(1, 1));
     assert_int_equal(steps_count_sent(s, WIRE_PAXOS_LEARN), 2);
     assert_int_equal(steps_count(s, FX_REPLY), 2);
-    const struct effect *reply = &s->out.effects[steps_place(s, FX_REPLY)];
+    const struct effect *reply = &s->out.effects.at[steps_place(s, FX_REPLY)];
     assert_true(reply->index == 1 && reply->term == BALLOT(1, 1));
     assert_true(bytes_equal(outbox_bytes(&s->out, reply), bytes_text("a")));
     assert_int_equal(steps_count_noted(s, QRT_KIND_DECIDE), 1);

@@ -31,7 +31,7 @@ static const char *refused(const char *json, qrt_status status) {
     e = (struct error){0};
     qrt_status got = plan_parse(&p, bytes_text(json), 5, &e);
     if (got != status) fail_msg("status %d instead of %d (%s) for %s", (int)got, (int)status, e.text, json);
-    assert_null(p.directives);
+    assert_null(p.directives.at);
     return e.text;
 }
 
@@ -60,9 +60,9 @@ static void round_trip(const struct plan *p, uint16_t nodes, uint64_t seed) {
     plan_print(&read, &twice);
     if (strcmp(buffer_text(&once), buffer_text(&twice)) != 0)
         fail_msg("seed %llu: text differs", (unsigned long long)seed);
-    assert_int_equal(read.count, p->count);
-    for (size_t i = 0; i < p->count; i++)
-        if (!same_directive(&p->directives[i], &read.directives[i]))
+    assert_int_equal(read.directives.count, p->directives.count);
+    for (size_t i = 0; i < p->directives.count; i++)
+        if (!same_directive(&p->directives.at[i], &read.directives.at[i]))
             fail_msg("seed %llu: directive %zu differs in\n%s", (unsigned long long)seed, i + 1, buffer_text(&once));
     buffer_free(&once);
     buffer_free(&twice);
@@ -98,8 +98,8 @@ static void test_plan_reads_every_verb(void **state) {
                "{\"at\": 8, \"do\": \"hog\", \"node\": \"minority\"},"
                "{\"during\": [8, 9], \"do\": \"wear\", \"node\": 1},"
                "{\"at\": 9, \"do\": \"relieve\", \"node\": \"all\"}]}");
-    const struct directive *d = p.directives;
-    assert_int_equal(p.count, 23);
+    const struct directive *d = p.directives.at;
+    assert_int_equal(p.directives.count, 23);
     assert_true(d[0].at == 1500 * MS && d[0].node == 3 && d[0].disk == QRT_DISK_WIPED && d[0].guarded && d[0].id == 1);
     assert_true(d[1].timing == FAULT_AFTER && d[1].at == 250 * MS && d[1].target == FAULT_LEADER && d[1].effect == 2);
     assert_true(d[1].disk == QRT_DISK_UNSYNCED_LOST && d[0].effect == -1);
@@ -126,15 +126,15 @@ static void test_plan_reads_every_verb(void **state) {
 static void test_plan_reads_a_bare_list(void **state) {
     (void)state;
     struct plan p = parsed("[{\"id\": 9, \"at\": 1, \"do\": \"heal\"}, {\"at\": 2, \"do\": \"heal\"}]");
-    assert_int_equal(p.directives[0].id, 9);
-    assert_int_equal(p.directives[1].id, 10);
+    assert_int_equal(p.directives.at[0].id, 9);
+    assert_int_equal(p.directives.at[1].id, 10);
     plan_free(&p);
     p = parsed("{\"directives\": []}");
-    assert_int_equal(p.count, 0);
+    assert_int_equal(p.directives.count, 0);
     round_trip(&p, 5, 0);
     plan_free(&p);
     p = parsed("\xef\xbb\xbf[{\"at\": 1, \"do\": \"heal\"}]"); /* as Windows saves it */
-    assert_int_equal(p.count, 1);
+    assert_int_equal(p.directives.count, 1);
     plan_free(&p);
 }
 
@@ -236,10 +236,10 @@ static void test_plan_absolute_resolves_after(void **state) {
                            "5, \"do\": \"heal\"},"
                            "{\"after\": 1, \"do\": \"heal\"}]");
     plan_absolute(&p);
-    assert_int_equal(p.directives[0].at, 1 * S);
-    assert_int_equal(p.directives[1].at, 3 * S);
-    assert_int_equal(p.directives[3].at, 6 * S);
-    assert_int_equal(p.directives[3].timing, FAULT_AT);
+    assert_int_equal(p.directives.at[0].at, 1 * S);
+    assert_int_equal(p.directives.at[1].at, 3 * S);
+    assert_int_equal(p.directives.at[3].at, 6 * S);
+    assert_int_equal(p.directives.at[3].timing, FAULT_AT);
     plan_free(&p);
 }
 
@@ -303,9 +303,9 @@ static void test_plan_draw_keeps_its_promises(void **state) {
         struct plan p = {0};
         plan_draw(&p, &f, &r);
         uint32_t faults = 0, most = f.faults_max > 5 ? f.faults_max : 5;
-        for (size_t i = 0; i < p.count; i++) {
-            const struct directive *d = &p.directives[i];
-            if (i + 3 >= p.count) {
+        for (size_t i = 0; i < p.directives.count; i++) {
+            const struct directive *d = &p.directives.at[i];
+            if (i + 3 >= p.directives.count) {
                 assert_true(undoes(d->verb) && d->at == f.end_ns);
                 continue;
             }
@@ -325,7 +325,7 @@ static size_t drawn_text(uint64_t seed, struct buffer *out) {
     struct plan p = {0};
     plan_draw(&p, &f, &r);
     plan_print(&p, out);
-    size_t count = p.count;
+    size_t count = p.directives.count;
     plan_free(&p);
     return count;
 }
@@ -353,9 +353,9 @@ static void test_plan_draw_uses_every_verb(void **state) {
         struct random r = random_stream(seed, 0, RANDOM_PLAN);
         struct plan p = {0};
         plan_draw(&p, &f, &r);
-        for (size_t i = 0; i < p.count; i++) {
-            seen |= 1u << p.directives[i].verb;
-            if (p.directives[i].verb == FAULT_PARTITION) shapes |= 1u << p.directives[i].shape;
+        for (size_t i = 0; i < p.directives.count; i++) {
+            seen |= 1u << p.directives.at[i].verb;
+            if (p.directives.at[i].verb == FAULT_PARTITION) shapes |= 1u << p.directives.at[i].shape;
         }
         plan_free(&p);
     }
@@ -372,7 +372,7 @@ static void test_plan_draw_leaves_other_verbs_alone(void **state) {
         struct plan_profile f = {5, 0, 20 * S, 200 * MS, 5, 12, 1u << verb, true, true, true};
         struct plan p = {0};
         plan_draw(&p, &f, &r);
-        assert_int_equal(p.count, 3);
+        assert_int_equal(p.directives.count, 3);
         plan_free(&p);
     }
 }

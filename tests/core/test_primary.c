@@ -245,14 +245,14 @@ static void one_receive(struct one *o, struct message *m) {
 }
 
 static bool one_rejected(const struct one *o) {
-    for (size_t i = 0; i < o->out.count; i++)
-        if (o->out.effects[i].kind == FX_NOTE && o->out.effects[i].a == QRT_KIND_REJECT) return true;
+    for (size_t i = 0; i < o->out.effects.count; i++)
+        if (o->out.effects.at[i].kind == FX_NOTE && o->out.effects.at[i].a == QRT_KIND_REJECT) return true;
     return false;
 }
 
 static size_t one_sends(const struct one *o) {
     size_t count = 0;
-    for (size_t i = 0; i < o->out.count; i++) count += o->out.effects[i].kind == FX_SEND;
+    for (size_t i = 0; i < o->out.effects.count; i++) count += o->out.effects.at[i].kind == FX_SEND;
     return count;
 }
 
@@ -294,12 +294,12 @@ static void test_primary_a_monitor_promises_once_and_refuses_older_views(void **
     ask.as.epoch_request.epoch = 5;
     one_receive(&o, &ask);
     size_t persisted = SIZE_MAX, sent = 0;
-    for (size_t i = 0; i < o.out.count; i++) {
-        if (o.out.effects[i].kind == FX_PERSIST) persisted = i;
-        if (o.out.effects[i].kind == FX_SEND) sent = i;
+    for (size_t i = 0; i < o.out.effects.count; i++) {
+        if (o.out.effects.at[i].kind == FX_PERSIST) persisted = i;
+        if (o.out.effects.at[i].kind == FX_SEND) sent = i;
     }
     assert_true(persisted < sent);
-    assert_int_equal(o.out.effects[sent].flags, 0);
+    assert_int_equal(o.out.effects.at[sent].flags, 0);
     struct primary *p = o.state;
     assert_int_equal(p->epoch, 5);
     assert_int_equal(p->vote, 2);
@@ -356,8 +356,8 @@ static void test_primary_heeds_an_opinion(void **unused) {
     assert_int_equal(((struct primary *)o.state)->role, QRT_ROLE_FOLLOWER); /* it hears its primary */
     opinion.as.opinion.peer = 2;
     one_step(&o, &opinion);
-    assert_int_equal(o.out.effects[0].kind, FX_TIMER);
-    assert_int_equal(o.out.effects[0].a, PRIMARY_TIMER_SUSPECT);
+    assert_int_equal(o.out.effects.at[0].kind, FX_TIMER);
+    assert_int_equal(o.out.effects.at[0].a, PRIMARY_TIMER_SUSPECT);
     one_step(&o, &stand);
     assert_int_equal(((struct primary *)o.state)->role, QRT_ROLE_PRE_CANDIDATE);
     assert_int_equal(one_sends(&o), 2);

@@ -353,7 +353,7 @@ static void test_a_mapping_is_compared_unless_the_kernel_shows_it_idle(void **st
         store_run(d, file, 0, 1, 2);
         faults = cases[i].after;
         write_back_advance(d, &pages, &faults);
-        assert_int_equal(file->undo_count, cases[i].found);
+        assert_int_equal(file->undos.count, cases[i].found);
         node_disk_free(d);
     }
 }

@@ -29,8 +29,7 @@ static bool always(void *context) {
 }
 
 static void add(struct graph *g, uint32_t to, uint32_t duty) {
-    g->edges = mem_grow(g->edges, &g->edge_capacity, g->edge_count + 1, sizeof *g->edges);
-    g->edges[g->edge_count++] = (struct edge){to, duty};
+    array_push(&g->edges, (struct edge){to, duty});
 }
 
 static void add_set(struct graph *g, uint32_t to, unsigned duties) {
@@ -43,9 +42,9 @@ static void add_set(struct graph *g, uint32_t to, unsigned duties) {
 static void check_lasso(const struct small *s, const struct graph *g, const struct lasso *l) {
     uint32_t at = 0, entry = 0;
     unsigned neglected = s->owes[0];
-    for (size_t i = 0; i < l->count; i++) {
-        uint32_t to = g->edges[l->edges[i]].to;
-        assert_in_range(l->edges[i] - g->vertices[at].first, 0, g->vertices[at].count - 1);
+    for (size_t i = 0; i < l->edges.count; i++) {
+        uint32_t to = g->edges.at[l->edges.at[i]].to;
+        assert_in_range(l->edges.at[i] - g->vertices.at[at].first, 0, g->vertices.at[at].count - 1);
         if (i < l->stem) entry = to;
         neglected = i < l->stem ? s->owes[to] : neglected & s->owes[to] & ~(s->step[at][to] - 1);
         assert_true(i < l->stem || s->waits >> to & 1);
@@ -59,24 +58,24 @@ static void check_lasso(const struct small *s, const struct graph *g, const stru
 /* The length of the cycle; -1: there is no lasso. */
 static int cycle_of(const struct small *s) {
     struct vertex vertices[STATES];
-    struct graph g = {.vertices = vertices, .vertex_count = s->count, .duties = DUTIES + 1};
+    struct graph g = {.vertices.at = vertices, .vertices.count = s->count, .duties = DUTIES + 1};
     struct lasso l;
-    g.edges = mem_grow(NULL, &g.edge_capacity, 1, sizeof *g.edges);
+    array_reserve(&g.edges, 1);
     for (uint32_t i = 0; i < s->count; i++) {
-        uint32_t first = (uint32_t)g.edge_count;
+        uint32_t first = (uint32_t)g.edges.count;
         add_set(&g, EDGE_OWES, s->owes[i]);
         for (uint32_t to = 0; to < s->count; to++) {
             if (!s->step[i][to]) continue;
             add(&g, to, (s->step[i][to] - 1) & 1);
             add_set(&g, EDGE_ALSO, (s->step[i][to] - 1) & ~1u);
         }
-        vertices[i] = (struct vertex){first, (uint32_t)g.edge_count - first, s->waits >> i & 1};
+        vertices[i] = (struct vertex){first, (uint32_t)g.edges.count - first, s->waits >> i & 1};
     }
     bool found = lasso_find(&g, always, NULL, &l);
     if (found) check_lasso(s, &g, &l);
-    free(l.edges);
-    free(g.edges);
-    return found ? (int)(l.count - l.stem) : -1;
+    free(l.edges.at);
+    array_free(&g.edges);
+    return found ? (int)(l.edges.count - l.stem) : -1;
 }
 
 /* States 0 and 1 wait and lead to each other. The step to state 2 ends the wait, and does duty 1. */
@@ -174,10 +173,10 @@ static void test_end_components_agree_with_the_definition(void **state) {
         struct small all = {.count = STATES};
         struct vertex vertices[STATES];
         struct toss tosses[4 * STATES];
-        struct graph g = {.vertices = vertices, .tosses = tosses, .vertex_count = STATES, .duties = DUTIES + 1};
+        struct graph g = {.vertices.at = vertices, .tosses.at = tosses, .vertices.count = STATES, .duties = DUTIES + 1};
         struct lasso l;
         for (uint32_t i = 0; i < STATES; i++) {
-            uint32_t first = (uint32_t)g.edge_count;
+            uint32_t first = (uint32_t)g.edges.count;
             c.waits |= (unsigned)random_chance(&r, 0.75) << i;
             c.owes[i] = 1u << random_below(&r, DUTIES);
             add_set(&g, EDGE_OWES, c.owes[i]);
@@ -185,18 +184,18 @@ static void test_end_components_agree_with_the_definition(void **state) {
                 uint32_t to = c.to[i][k / 2][k % 2] = (uint32_t)random_below(&r, STATES);
                 if (k % 2 == 0) c.does[i][k / 2] = (unsigned)random_below(&r, DUTIES);
                 all.step[i][to] = 1;
-                tosses[g.toss_count++] = (struct toss){i, k / 2, k % 2, (uint32_t)g.edge_count};
+                tosses[g.tosses.count++] = (struct toss){i, k / 2, k % 2, (uint32_t)g.edges.count};
                 add(&g, to, c.does[i][k / 2] + 1);
             }
-            vertices[i] = (struct vertex){first, (uint32_t)g.edge_count - first, c.waits >> i & 1};
+            vertices[i] = (struct vertex){first, (uint32_t)g.edges.count - first, c.waits >> i & 1};
         }
         for (uint32_t i = 0; i < STATES; i++) vertices[i].waits = (c.waits & reached(&all, 0, ~0u)) >> i & 1;
         bool found = lasso_find(&g, always, NULL, &l);
         assert_int_equal(found && !l.unlikely, has_end_component(&c, &all));
         likely += found && !l.unlikely;
         unlikely += found && l.unlikely;
-        free(l.edges);
-        free(g.edges);
+        array_free(&l.edges);
+        array_free(&g.edges);
     }
     assert_true(likely > 200 && unlikely > 200);
 }
@@ -209,21 +208,21 @@ static bool twice(void *context) {
 static void test_a_long_ring(void **state) {
     (void)state;
     enum { RING = 300000 };
-    struct graph g = {.vertices = mem_zero(RING, sizeof *g.vertices), .vertex_count = RING, .duties = 2};
+    struct graph g = {.vertices.at = mem_zero(RING, sizeof *g.vertices.at), .vertices.count = RING, .duties = 2};
     struct lasso l;
     int asked = 0;
     for (uint32_t i = 0; i < RING; i++) {
-        g.vertices[i] = (struct vertex){2 * i, 2, true};
+        g.vertices.at[i] = (struct vertex){2 * i, 2, true};
         add(&g, EDGE_OWES, 1);
         add(&g, (i + 1) % RING, i == 7);
     }
     assert_false(lasso_find(&g, twice, &asked, &l));
     assert_int_equal(asked, 3);
     assert_true(lasso_find(&g, always, NULL, &l));
-    assert_int_equal(l.count - l.stem, RING);
-    free(l.edges);
-    free(g.edges);
-    free(g.vertices);
+    assert_int_equal(l.edges.count - l.stem, RING);
+    array_free(&l.edges);
+    array_free(&g.edges);
+    array_free(&g.vertices);
 }
 
 /* ---- protocols ---- */
@@ -265,7 +264,7 @@ static uint32_t deliver(struct run *r, const struct step *step, uint32_t place, 
         if (i == r->flying_count) fail_msg("no message is under way for: %s", buffer_text(&wanted));
         input.what = r->flying[i];
         say(r->nodes, place, input, 0, &words);
-        if (r->nodes->parcels[input.what].to == r->nodes->places[place].node &&
+        if (r->nodes->parcels.at[input.what].to == r->nodes->places.at[place].node &&
             !strcmp(buffer_text(&words), buffer_text(&wanted)))
             break;
     }
@@ -278,20 +277,20 @@ static uint32_t deliver(struct run *r, const struct step *step, uint32_t place, 
 
 static void take(struct run *r, const struct step *step, uint64_t higher) {
     struct input input = step->input;
-    size_t node = r->nodes->places[step->place].node - 1u;
+    size_t node = r->nodes->places.at[step->place].node - 1u;
     if (input.kind == INPUT_MESSAGE || input.kind == INPUT_LOSS) input.what = deliver(r, step, r->places[node], higher);
-    if (input.kind == INPUT_TIMER) assert_true(r->nodes->places[r->places[node]].timers >> input.what & 1);
+    if (input.kind == INPUT_TIMER) assert_true(r->nodes->places.at[r->places[node]].timers >> input.what & 1);
     const struct reaction *done = nodes_step(r->nodes, r->places[node], input);
     r->places[node] = done->to;
-    r->stale[node] &= r->nodes->places[done->to].timers & ~done->armed;
+    r->stale[node] &= r->nodes->places.at[done->to].timers & ~done->armed;
     for (uint32_t i = 0; r->lap && i < done->event_count; i++)
-        assert_int_not_equal(r->nodes->events[done->event + i].kind, QRT_KIND_DECIDE);
+        assert_int_not_equal(r->nodes->events.at[done->event + i].kind, QRT_KIND_DECIDE);
     for (uint32_t i = 0; i < done->sent_count; i++) {
         size_t at = 0;
-        while (at < r->flying_count && r->flying[at] != r->nodes->sent[done->sent + i]) at++;
+        while (at < r->flying_count && r->flying[at] != r->nodes->sent.at[done->sent + i]) at++;
         if (at < r->flying_count) continue;
         assert_true(at < FLYING);
-        r->flying[r->flying_count++] = r->nodes->sent[done->sent + i];
+        r->flying[r->flying_count++] = r->nodes->sent.at[done->sent + i];
         r->sent_in[at] = r->lap;
     }
 }
@@ -302,14 +301,14 @@ static void check_run(struct nodes *n, const struct stall *stall) {
     struct run r = {.nodes = n, .places = {0, 1, 2}};
     for (size_t i = 0; i < stall->stem; i++) take(&r, &stall->path[i], 0);
     for (r.lap = 1; r.lap <= LAPS; r.lap++) {
-        for (size_t i = 0; i < 3; i++) r.stale[i] = n->places[r.places[i]].timers;
+        for (size_t i = 0; i < 3; i++) r.stale[i] = n->places.at[r.places[i]].timers;
         for (size_t i = stall->stem; i < stall->count; i++)
             take(&r, &stall->path[i], (uint64_t)(r.lap - 1) * stall->rounds);
         for (size_t i = 0; i < 3; i++) assert_int_equal(r.stale[i], 0);
         for (size_t i = 0; i < r.flying_count; i++) {
-            const struct parcel *p = &n->parcels[r.flying[i]];
-            assert_true(r.sent_in[i] + 2 > r.lap || n->places[r.places[p->from - 1]].down ||
-                        n->places[r.places[p->to - 1]].down);
+            const struct parcel *p = &n->parcels.at[r.flying[i]];
+            assert_true(r.sent_in[i] + 2 > r.lap || n->places.at[r.places[p->from - 1]].down ||
+                        n->places.at[r.places[p->to - 1]].down);
         }
     }
 }
@@ -431,7 +430,7 @@ static struct relative relative_of(struct forms *f, const struct nodes *n, const
     uint64_t after = hash_fold(forms_of(f, n, FORM_OF_PLACE, r->to, base).number, r->armed);
     assert_true(forms_of(f, n, FORM_OF_PLACE, r->to, 0).lowest >= base);
     for (uint32_t i = 0; i < r->sent_count; i++) {
-        struct form sent = forms_of(f, n, FORM_OF_MESSAGE, n->sent[r->sent + i], base);
+        struct form sent = forms_of(f, n, FORM_OF_MESSAGE, n->sent.at[r->sent + i], base);
         assert_true(sent.lowest >= base);
         after = hash_fold(after, sent.number);
     }
@@ -458,10 +457,10 @@ static void test_steps_with_one_normal_form_act_alike(void **state) {
         size_t shifted = 0;
         begin(&s, &w, specs[k], NULL);
         progress_run(&s, &stall);
-        struct relative *all = mem_zero(n->reaction_count, sizeof *all);
-        for (size_t i = 0; i < n->reaction_count; i++) all[i] = relative_of(&forms, n, &n->reactions[i]);
-        qsort(all, n->reaction_count, sizeof *all, by_before);
-        for (size_t i = 1; i < n->reaction_count; i++) {
+        struct relative *all = mem_zero(n->reactions.count, sizeof *all);
+        for (size_t i = 0; i < n->reactions.count; i++) all[i] = relative_of(&forms, n, &n->reactions.at[i]);
+        qsort(all, n->reactions.count, sizeof *all, by_before);
+        for (size_t i = 1; i < n->reactions.count; i++) {
             if (all[i].before != all[i - 1].before) continue;
             assert_int_equal(all[i].after, all[i - 1].after);
             shifted += all[i].base != all[i - 1].base;

@@ -49,8 +49,8 @@ static struct message vote_message(uint64_t term, uint64_t last_index, uint64_t 
 /* The newest message that a node has sent. */
 static struct message newest(struct net *n) {
     struct message m = {0};
-    assert_true(n->frame_count > 0);
-    assert_true(net_message(n, n->frame_count - 1, &m));
+    assert_true(n->frames.count > 0);
+    assert_true(net_message(n, n->frames.count - 1, &m));
     return m;
 }
 
@@ -258,8 +258,8 @@ static void figure_8(struct net *n, uint64_t *committed) {
     net_deliver_kind(n, WIRE_APPEND_REQUEST, 1, 3); /* refused */
     net_deliver_kind(n, WIRE_APPEND_REPLY, 3, 1);   /* sends index 2 alone */
     net_deliver_kind(n, WIRE_APPEND_REQUEST, 1, 3);
-    for (size_t i = n->frame_count; i-- > 0;)
-        if (n->frames[i].to == 2) net_drop(n, i); /* index 3 never reaches S2 */
+    for (size_t i = n->frames.count; i-- > 0;)
+        if (n->frames.at[i].to == 2) net_drop(n, i); /* index 3 never reaches S2 */
     net_timer(n, 1, RAFT_TIMER_HEARTBEAT);
     net_deliver_kind(n, WIRE_APPEND_REQUEST, 1, 2); /* S2 confirms index 2 */
     net_deliver_kind(n, WIRE_APPEND_REPLY, 2, 1);
@@ -352,7 +352,7 @@ static void test_raft_a_live_leader_is_sticky(void **state) {
     struct message vote = vote_message(9, 99, 8);
     net_inject(n, 2, &vote, 3);
     net_inject(n, 1, &vote, 3);
-    assert_int_equal(n->frame_count, 0);
+    assert_int_equal(n->frames.count, 0);
     assert_int_equal(net_raft(n, 2)->term, 1);
     n->clock += n->options.election_timeout;
     net_inject(n, 2, &vote, 3);
@@ -370,7 +370,7 @@ static void test_raft_a_vote_waits_for_the_disk(void **state) {
         struct net *n = net_new(&setup);
         struct message vote = vote_message(2, 0, 0);
         net_inject(n, 1, &vote, 2);
-        assert_int_equal(n->frame_count, mistaken);
+        assert_int_equal(n->frames.count, mistaken);
         assert_int_equal(n->votes_sent, mistaken);
         net_crash(n, 1, NET_UNSYNCED_LOST);
         net_start(n, 1);
@@ -560,7 +560,7 @@ static void test_raft_clone_and_fingerprint(void **state) {
         struct outbox a = {.node = i}, b = {.node = i};
         raft->step(n->nodes[i].state, &e, &a);
         raft->step(copy, &e, &b);
-        assert_int_equal(a.count, b.count);
+        assert_int_equal(a.effects.count, b.effects.count);
         assert_int_equal(a.arena.size, b.arena.size);
         if (a.arena.size) assert_memory_equal(a.arena.data, b.arena.data, a.arena.size);
         assert_true(raft->fingerprint(copy) == raft->fingerprint(n->nodes[i].state));

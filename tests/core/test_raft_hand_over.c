@@ -109,8 +109,8 @@ static void test_a_late_order_deposes_nobody(void **state) {
     assert_int_equal(net_raft(n, 1)->role, QRT_ROLE_FOLLOWER);
     assert_int_equal(net_count(n, WIRE_HAND_OVER, 1, 4), 1);
     struct net_frame late = {0};
-    for (size_t i = 0; i < n->frame_count; i++)
-        if (n->frames[i].data.data[9] == WIRE_HAND_OVER && n->frames[i].to == 4) late = n->frames[i];
+    for (size_t i = 0; i < n->frames.count; i++)
+        if (n->frames.at[i].data.data[9] == WIRE_HAND_OVER && n->frames.at[i].to == 4) late = n->frames.at[i];
     uint8_t order[128];
     size_t size = late.data.size;
     memcpy(order, late.data.data, size);
@@ -138,8 +138,8 @@ static void test_an_order_that_nobody_knows_costs_an_election(void **state) {
     struct net *n = led_by_1(3);
     ask(n, 1, 2);
     while (!net_count(n, WIRE_HAND_OVER, 0, 0)) net_deliver(n, 0);
-    for (size_t i = n->frame_count; i-- > 0;)
-        if (n->frames[i].data.data[9] == WIRE_HAND_OVER) net_drop(n, i);
+    for (size_t i = n->frames.count; i-- > 0;)
+        if (n->frames.at[i].data.data[9] == WIRE_HAND_OVER) net_drop(n, i);
     net_settle(n);
     assert_int_equal(net_leader(n), 0);
     assert_true(net_run(n, 100, net_agreed));

@@ -35,13 +35,13 @@ static int count_wiped(const struct net *n) {
 }
 
 static void act_on_message(struct net *n, uint64_t what) {
-    if (!n->frame_count) return;
-    size_t i = (size_t)random_below(&n->random, n->frame_count);
+    if (!n->frames.count) return;
+    size_t i = (size_t)random_below(&n->random, n->frames.count);
     if (what < 94)
         net_deliver(n, what < 60 ? 0 : i);
     else if (what < 97)
         net_drop(n, i);
-    else if (n->frame_count < 500)
+    else if (n->frames.count < 500)
         net_duplicate(n, i);
 }
 

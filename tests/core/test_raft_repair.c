@@ -69,7 +69,7 @@ static void test_raft_sends_a_snapshot_to_a_slow_follower(void **state) {
 static int run_transfer(struct net *n, int lose, uint64_t *largest) {
     int from_zero = 0;
     for (int i = 0; i < 400 && n->nodes[3].applied < 31; i++) {
-        if (!n->frame_count) net_timer(n, 1, RAFT_TIMER_HEARTBEAT);
+        if (!n->frames.count) net_timer(n, 1, RAFT_TIMER_HEARTBEAT);
         struct message m;
         bool chunk = net_message(n, 0, &m) && m.kind == WIRE_SNAPSHOT_CHUNK && m.as.snapshot_chunk.data.size;
         if (chunk && m.as.snapshot_chunk.offset == 0) from_zero++;
@@ -148,9 +148,9 @@ static void test_raft_a_transfer_survives_crashes_anywhere(void **state) {
         for (long effects = 0; effects < 6; effects++) {
             struct net *n = lagging();
             net_timer(n, 1, RAFT_TIMER_HEARTBEAT);
-            for (int i = 0; i < at && n->frame_count; i++) net_deliver(n, 0);
+            for (int i = 0; i < at && n->frames.count; i++) net_deliver(n, 0);
             n->crash_after = effects;
-            if (n->frame_count) net_deliver(n, 0);
+            if (n->frames.count) net_deliver(n, 0);
             n->crash_after = -1;
             for (uint16_t i = 1; i <= 3; i++) net_start(n, i);
             if (!net_run(n, 2000, net_agreed)) fail_msg("crash at message %d after %ld effects", at, effects);
@@ -175,7 +175,7 @@ static void test_raft_a_wiped_member_catches_up_first(void **state) {
     vote.as.vote_request = (struct wire_vote_request){.term = 9, .last_index = 99, .last_term = 8};
     net_drop_all(n);
     net_time_out(n, 3);
-    assert_int_equal(n->frame_count, 0);
+    assert_int_equal(n->frames.count, 0);
     net_inject(n, 3, &vote, 2);
     struct message answer;
     assert_true(net_message(n, 0, &answer));

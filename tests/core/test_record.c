@@ -158,7 +158,7 @@ static void test_another_choice_does_not_get_the_verdict_of_an_unfinished_search
     while (history_judge(&h, &same, &j, 1, &e) == QRT_MORE) continue;
     assert_int_equal(j.verdicts.count, 1);
     assert_true(verdicts_violate(&j.verdicts, "linearizability"));
-    assert_int_equal(j.verdicts.all->operation, 1);
+    assert_int_equal(j.verdicts.at->operation, 1);
     judgement_free(&j);
     history_free(&h);
 }

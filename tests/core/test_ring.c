@@ -49,7 +49,7 @@ static void ring_join_numbered(struct ring *r, const char *prefix, int first, in
 }
 
 static const char *ring_name(const struct ring *r, const char *key) {
-    return r->nodes[ring_owner(r, ring_hash_text(r, bytes_text(key)))].name;
+    return r->nodes.at[ring_owner(r, ring_hash_text(r, bytes_text(key)))].name;
 }
 
 /* The md5(name+index) dialect's published example. */
@@ -58,7 +58,7 @@ static void test_ring_md5_index_example(void **state) {
     struct ring r = ring_make(RING_MD5_INDEX, RING_CLOCKWISE, 0);
     ring_join_numbered(&r, "node", 1, 3);
     assert_string_equal(ring_name(&r, "example"), "node2");
-    assert_int_equal(r.point_count, 300);
+    assert_int_equal(r.points.count, 300);
     ring_free(&r);
 }
 
@@ -83,7 +83,7 @@ static void test_ring_libmemcached_vectors(void **state) {
         uint32_t cell = ring_cell(&r, position);
         assert_int_equal(position >> 32, hash);
         assert_int_equal(r.bounds[cell] >> 32, point);
-        assert_memory_equal(r.nodes[r.owners[cell]].name, server, strlen(server));
+        assert_memory_equal(r.nodes.at[r.owners[cell]].name, server, strlen(server));
         rows++;
     }
     assert_int_equal(rows, 99);
@@ -130,7 +130,7 @@ static void test_ring_libketama_output(void **state) {
         uint32_t shown = cell == r.cell_count ? 0 : cell; /* past the last point comes the first */
         char line[96];
         int size = snprintf(line, sizeof line, "%u %u %s\n", (unsigned)(position >> 32),
-                            (unsigned)(r.bounds[shown] >> 32), r.nodes[r.owners[cell]].name);
+                            (unsigned)(r.bounds[shown] >> 32), r.nodes.at[r.owners[cell]].name);
         buffer_append(&output, line, (size_t)size);
     }
     assert_md5(output.data, output.size, "5672b131391f5aa2b280936aec1eea74");
@@ -162,7 +162,7 @@ static void test_ring_libmemcached_unweighted_points(void **state) {
     (void)state;
     struct ring r = ring_make(RING_LIBMEMCACHED_EVEN, RING_CLOCKWISE, 0);
     ring_join_numbered(&r, "10.0.1.", 1, 8);
-    assert_int_equal(r.point_count, 800);
+    assert_int_equal(r.points.count, 800);
     ring_free(&r);
 }
 
@@ -171,17 +171,17 @@ static const char *owner_by_definition(const struct ring *r, uint64_t position) 
     const struct ring_point *best = NULL;
     uint64_t best_distance = 0;
     bool best_ahead = false;
-    for (size_t i = 0; i < r->point_count; i++) {
-        const struct ring_point *p = &r->points[i];
+    for (size_t i = 0; i < r->points.count; i++) {
+        const struct ring_point *p = &r->points.at[i];
         uint64_t forward = p->position - position, backward = position - p->position;
         bool ahead = r->options.rule == RING_CLOCKWISE || forward <= backward;
         uint64_t distance = ahead ? forward : backward;
         bool better = !best || distance < best_distance || (distance == best_distance && ahead && !best_ahead);
         bool rival = best && p->position == best->position;
-        if (rival) better = strcmp(r->nodes[p->node].name, r->nodes[best->node].name) < 0;
+        if (rival) better = strcmp(r->nodes.at[p->node].name, r->nodes.at[best->node].name) < 0;
         if (better) best = p, best_distance = distance, best_ahead = ahead;
     }
-    return r->nodes[best->node].name;
+    return r->nodes.at[best->node].name;
 }
 
 /* Both rules agree with their definitions on random rings, with collisions, at random and at edge positions.
@@ -198,8 +198,8 @@ static void test_ring_lookup_is_the_definition(void **state) {
         for (int i = 0; i < 400; i++) {
             uint64_t position = random_u64(&random) & mask;
             if (i % 4 == 0)
-                position = r.points[random_below(&random, r.point_count)].position + random_below(&random, 3) - 1;
-            const char *got = r.nodes[ring_owner(&r, position)].name;
+                position = r.points.at[random_below(&random, r.points.count)].position + random_below(&random, 3) - 1;
+            const char *got = r.nodes.at[ring_owner(&r, position)].name;
             if (strcmp(got, owner_by_definition(&r, position)))
                 fail_msg("seed %llu: position %llx belongs to %s, not %s", (unsigned long long)seed,
                          (unsigned long long)position, owner_by_definition(&r, position), got);
@@ -222,7 +222,7 @@ static unsigned orders_that_differ(int32_t bug, int32_t dialect) {
                 snprintf(name, sizeof name, "n%d-%d", (int)seed, turn ? 7 - i : i);
                 ring_join(&r, name, "", 1);
             }
-            struct bytes gone = bytes_text(r.nodes[r.by_name[seed % 8]].name);
+            struct bytes gone = bytes_text(r.nodes.at[r.by_name.at[seed % 8]].name);
             char *again = mem_format("%.*s", (int)gone.size, (const char *)gone.data);
             if (turn) { /* leaving and coming back changes nothing either */
                 assert_int_equal(ring_remove(&r, bytes_text(again), NULL), QRT_OK);
@@ -260,7 +260,7 @@ static void test_ring_moves_minimally(void **state) {
         double share = 0;
         uint64_t previous = 0;
         for (size_t i = 0; i < count; i++) {
-            assert_string_equal(after.nodes[moves[i].to].name, "node10");
+            assert_string_equal(after.nodes.at[moves[i].to].name, "node10");
             assert_true(moves[i].first <= moves[i].last && (i == 0 || moves[i].first > previous));
             previous = moves[i].last;
             share += (double)(moves[i].last - moves[i].first + 1) * 0x1p-64;
@@ -270,7 +270,8 @@ static void test_ring_moves_minimally(void **state) {
         unsigned moved = 0;
         for (uint64_t k = 0; k < 20000; k++) {
             uint64_t h = ring_hash_number(&before, k);
-            moved += strcmp(before.nodes[ring_owner(&before, h)].name, after.nodes[ring_owner(&after, h)].name) != 0;
+            moved +=
+                strcmp(before.nodes.at[ring_owner(&before, h)].name, after.nodes.at[ring_owner(&after, h)].name) != 0;
         }
         assert_true(fabs(moved / 20000.0 - share) < 0.01);
         assert_int_equal(ring_remove(&after, bytes_text("node10"), NULL), QRT_OK);
@@ -336,7 +337,7 @@ static void test_ring_replicas_are_distinct(void **state) {
             uint64_t h = ring_hash_number(&r, k);
             assert_int_equal(ring_replicas(&r, h, 9, slots, NULL), QRT_OK);
             for (int i = 0; i < 9; i++) nodes_seen |= 1u << slots[i];
-            for (int i = 0; i < 3; i++) zones_seen |= 1u << r.nodes[slots[i]].zone;
+            for (int i = 0; i < 3; i++) zones_seen |= 1u << r.nodes.at[slots[i]].zone;
             assert_int_equal(nodes_seen, 0x1ff);
             assert_int_equal(zones_seen, 7);
             assert_int_equal(slots[0], ring_owner(&r, h));
@@ -375,7 +376,7 @@ static void test_ring_refuses_bad_input(void **state) {
     struct ring_member twins[2] = {{bytes_text("t"), {0}, 1}, {bytes_text("t"), {0}, 1}};
     assert_int_equal(ring_add_many(&r, twins, 2, &e), QRT_EINVAL);
     assert_int_equal(ring_remove(&r, bytes_text("zz"), &e), QRT_ENOTFOUND);
-    assert_true(ring_fingerprint(&r) == before && r.node_count == 1);
+    assert_true(ring_fingerprint(&r) == before && r.by_name.count == 1);
     assert_int_equal(ring_remove(&r, bytes_text("a"), &e), QRT_OK);
     assert_int_equal(ring_lookup_numbers(&r, &key, 1, &slot, &e), QRT_EINVAL);
     int64_t offsets[] = {3, 1};

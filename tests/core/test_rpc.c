@@ -92,9 +92,9 @@ static struct verdicts run(const char *workload, const char *nemesis, uint64_t *
 
 static const struct property *property(const struct verdicts *v, const char *name) {
     size_t i = 0;
-    while (i < v->count && strcmp(v->all[i].name, name)) i++;
+    while (i < v->count && strcmp(v->at[i].name, name)) i++;
     assert_true(i < v->count);
-    return &v->all[i];
+    return &v->at[i];
 }
 
 static void assert_complaint(const char *workload, const char *reply, const char *says) {
@@ -146,7 +146,7 @@ static void test_a_request_may_be_handed_to_a_service(void **unused) {
     program.reply = NULL;
     struct verdicts v = run("lin-kv", "partition,loss,duplicate,reorder,skew", NULL);
     assert_int_equal(v.count, 5);
-    for (size_t i = 0; i < v.count; i++) assert_int_equal(v.all[i].verdict, VERDICT_OK);
+    for (size_t i = 0; i < v.count; i++) assert_int_equal(v.at[i].verdict, VERDICT_OK);
     assert_in_range(property(&v, "linearizability")->evidence.judged, 250,
                     350); /* five requests a second for a minute */
 }

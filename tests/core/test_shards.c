@@ -66,8 +66,8 @@ static void ignore_timer(void *kept, struct host *h, uint16_t group, uint32_t id
 static void deliver(struct host *h, uint16_t from, uint16_t group, struct message m) {
     struct outbox out = {.node = from, .group = group};
     outbox_send(&out, h->config.node, &m, 0, 0, 0);
-    wire_seal(out.arena.data, out.effects->size, 1, h->config.cluster_id);
-    host_receive(h, bytes_of(out.arena.data, out.effects->size));
+    wire_seal(out.arena.data, out.effects.at->size, 1, h->config.cluster_id);
+    host_receive(h, bytes_of(out.arena.data, out.effects.at->size));
     outbox_free(&out);
 }
 

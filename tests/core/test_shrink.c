@@ -42,8 +42,8 @@ static struct plan drawn(uint64_t seed, uint32_t faults) {
 }
 
 static bool has(const struct plan *p, uint32_t id) {
-    for (size_t i = 0; i < p->count; i++)
-        if (p->directives[i].id == id) return true;
+    for (size_t i = 0; i < p->directives.count; i++)
+        if (p->directives.at[i].id == id) return true;
     return false;
 }
 
@@ -60,13 +60,13 @@ static void test_shrink_finds_the_needed_directives(void **state) {
     for (uint64_t seed = 0; seed < 300; seed++) {
         struct random r = random_stream(seed, 1, RANDOM_PLAN);
         struct plan p = drawn(seed, (uint32_t)random_between(&r, 5, 40));
-        uint64_t a = 1 + random_below(&r, p.count), b = 1 + random_below(&r, p.count),
-                 c = 1 + random_below(&r, p.count);
+        uint64_t a = 1 + random_below(&r, p.directives.count), b = 1 + random_below(&r, p.directives.count),
+                 c = 1 + random_below(&r, p.directives.count);
         size_t distinct = 1u + (b != a) + (c != a && c != b);
         uint32_t tries;
         struct plan best = shrunk(&p, fails_with_three, a | b << 8 | c << 16, &tries);
-        if (best.count != distinct || !fails_with_three(&best, a | b << 8 | c << 16))
-            fail_msg("seed %llu: %zu of %zu", (unsigned long long)seed, best.count, distinct);
+        if (best.directives.count != distinct || !fails_with_three(&best, a | b << 8 | c << 16))
+            fail_msg("seed %llu: %zu of %zu", (unsigned long long)seed, best.directives.count, distinct);
         if (tries > most) most = tries;
         plan_free(&p);
         plan_free(&best);
@@ -85,7 +85,7 @@ static void test_shrink_tries_the_empty_plan_first(void **state) {
     (void)state;
     uint32_t tries;
     struct plan p = drawn(1, 30), best = shrunk(&p, fails_always, 0, &tries);
-    assert_int_equal(best.count, 0);
+    assert_int_equal(best.directives.count, 0);
     assert_int_equal(tries, 1);
     plan_free(&p);
     plan_free(&best);
@@ -95,8 +95,8 @@ static void test_shrink_tries_the_empty_plan_first(void **state) {
 static bool fails_with_outage_and_loss(const struct plan *p, uint64_t key) {
     bool outage = false, loss = false;
     (void)key;
-    for (size_t i = 0; i < p->count; i++) {
-        const struct directive *d = &p->directives[i];
+    for (size_t i = 0; i < p->directives.count; i++) {
+        const struct directive *d = &p->directives.at[i];
         outage |= d->verb == FAULT_CRASH && d->hold >= 100 * MS;
         loss |= d->verb == FAULT_LOSS && d->probability > 0;
     }
@@ -128,8 +128,8 @@ static void test_shrink_simplifies_fields(void **state) {
     add_noise(&p);
     uint32_t tries;
     struct plan best = shrunk(&p, fails_with_outage_and_loss, 0, &tries);
-    assert_int_equal(best.count, 2);
-    const struct directive *crash = &best.directives[0], *loss = &best.directives[1];
+    assert_int_equal(best.directives.count, 2);
+    const struct directive *crash = &best.directives.at[0], *loss = &best.directives.at[1];
     assert_true(crash->timing == FAULT_AT && crash->disk == QRT_DISK_KEPT && crash->effect == -1 && !crash->guarded);
     assert_true(crash->hold >= 100 * MS && crash->hold < 200 * MS && crash->at == 1200 * MS && crash->id == 1);
     assert_true(loss->probability == 1 && loss->until - loss->at <= 2 * MS && loss->id == 2);
@@ -140,8 +140,9 @@ static void test_shrink_simplifies_fields(void **state) {
 /* Keyed nonsense: whatever the predicate says, shrinking ends, and its best is a plan that failed. */
 static bool fails_by_hash(const struct plan *p, uint64_t key) {
     uint64_t h = key;
-    for (size_t i = 0; i < p->count; i++)
-        h = random_keyed(h, p->directives[i].id, (uint64_t)p->directives[i].at + (uint64_t)p->directives[i].hold);
+    for (size_t i = 0; i < p->directives.count; i++)
+        h = random_keyed(h, p->directives.at[i].id,
+                         (uint64_t)p->directives.at[i].at + (uint64_t)p->directives.at[i].hold);
     return h % 3 == 0;
 }
 
@@ -154,7 +155,7 @@ static void test_shrink_always_ends(void **state) {
         struct plan absolute;
         plan_clone(&absolute, &p);
         plan_absolute(&absolute);
-        bool untouched = best.count == absolute.count && tries > 0 && !fails_by_hash(&best, seed);
+        bool untouched = best.directives.count == absolute.directives.count && tries > 0 && !fails_by_hash(&best, seed);
         if (!fails_by_hash(&best, seed) && !untouched) fail_msg("seed %llu", (unsigned long long)seed);
         assert_true(tries < 3000);
         plan_free(&p);
@@ -171,9 +172,9 @@ static void test_shrink_keeps_times_of_after(void **state) {
         plan_add(&p, &(struct directive){.verb = FAULT_HEAL, .timing = FAULT_AFTER, .at = S, .effect = -1});
     uint32_t tries;
     struct plan best = shrunk(&p, fails_with_three, 4 | 4 << 8 | 4 << 16, &tries);
-    assert_int_equal(best.count, 1);
-    assert_int_equal(best.directives[0].at, 4 * S);
-    assert_int_equal(best.directives[0].timing, FAULT_AT);
+    assert_int_equal(best.directives.count, 1);
+    assert_int_equal(best.directives.at[0].at, 4 * S);
+    assert_int_equal(best.directives.at[0].timing, FAULT_AT);
     plan_free(&p);
     plan_free(&best);
 }

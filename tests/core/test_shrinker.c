@@ -53,8 +53,8 @@ static void test_shrinker_keeps_the_failure_and_drops_faults(void **state) {
         struct run_spec small;
         shrinker_print(s, &file);
         if (spec_parse(&small, bytes_of(file.data, file.size), &e)) fail_msg("%s", e.text);
-        assert_true(small.plan.count < first->spec.plan.count);
-        assert_int_equal(small.plan.count, shrinker_directives(s));
+        assert_true(small.plan.directives.count < first->spec.plan.directives.count);
+        assert_int_equal(small.plan.directives.count, shrinker_directives(s));
         uint64_t hash = small.hash;
         struct runner *again = run_of(&small);
         assert_int_equal(again->result.verdict, RUN_VIOLATED);
@@ -62,7 +62,7 @@ static void test_shrinker_keeps_the_failure_and_drops_faults(void **state) {
         assert_true(verdicts_violate(&first->result.verdicts, shrinker_kept(s)));
         assert_true(again->result.hash == hash);
         print_message("    %s, seed %d: %zu directives, then %zu, in %u runs\n", bugs[i], (int)seed,
-                      first->spec.plan.count, shrinker_directives(s), shrinker_tries(s));
+                      first->spec.plan.directives.count, shrinker_directives(s), shrinker_tries(s));
         runner_free(again);
         runner_free(first);
         shrinker_free(s);
@@ -88,8 +88,8 @@ static void test_shrinker_ends_at_a_plan_that_needs_all_it_has(void **state) {
     for (size_t without = 0; without < shrinker_directives(s); without++) {
         struct run_spec spec;
         assert_int_equal(spec_parse(&spec, bytes_of(file.data, file.size), &e), QRT_OK);
-        struct directive *at = spec.plan.directives + without;
-        memmove(at, at + 1, (--spec.plan.count - without) * sizeof *at);
+        struct directive *at = spec.plan.directives.at + without;
+        memmove(at, at + 1, (--spec.plan.directives.count - without) * sizeof *at);
         struct runner *r = run_of(&spec);
         assert_false(verdicts_violate(&r->result.verdicts, shrinker_kept(s)) &&
                      run_events_until(r, shrinker_kept(s)) <= events);
@@ -170,7 +170,7 @@ static void test_shrinker_keeps_the_harm(void **state) {
                 uint64_t before = run_events_until(r, known[i][2]);
                 assert_true(shrinker_step(s, 0));
                 /* After the healing, chance decides when it comes, and fewer faults count for more. */
-                bool simpler = before > r->spec.events_min && shrinker_directives(s) < r->spec.plan.count;
+                bool simpler = before > r->spec.events_min && shrinker_directives(s) < r->spec.plan.directives.count;
                 assert_true(shrinker_events(s) <= before || simpler);
                 shrinker_free(s);
                 found++;

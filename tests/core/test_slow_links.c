@@ -16,7 +16,7 @@ static void draw_slow(struct run_spec *spec, const char *protocol, uint64_t *see
         assert_true(*seed < 200);
         spec_free(spec);
     }
-    assert_int_equal(spec->plan.directives[spec->plan.count - 1].verb, FAULT_BANDWIDTH);
+    assert_int_equal(spec->plan.directives.at[spec->plan.directives.count - 1].verb, FAULT_BANDWIDTH);
 }
 
 static struct run_result run_of(struct run_spec *spec) {

@@ -72,9 +72,9 @@ static void wait_and_catch_up(const char *protocol) {
     catch_up(c);
     cluster_free(c);
     struct capture_replay *r = captures_replayed();
-    for (size_t k = 0; k < r->replay->nodes[3].count; k++)
-        if (r->replay->nodes[3].incarnations[k].differs) fail_msg("%s", capture_replay_report(r));
-    assert_int_equal(r->replay->nodes[3].count, 3);
+    for (size_t k = 0; k < r->replay->nodes[3].incarnations.count; k++)
+        if (r->replay->nodes[3].incarnations.at[k].differs) fail_msg("%s", capture_replay_report(r));
+    assert_int_equal(r->replay->nodes[3].incarnations.count, 3);
     assert_int_equal(r->replay->gaps, 0);
     capture_replay_free(r);
 }

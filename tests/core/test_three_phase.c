@@ -235,7 +235,8 @@ static void test_three_phase_rejects_impossible_messages(void **unused) {
         e.as.message = &bad[i];
         outbox_clear(&out);
         p->step(state, &e, &out);
-        if (out.count != 1 || out.effects[0].a != QRT_KIND_REJECT) fail_msg("message %zu was not rejected", i);
+        if (out.effects.count != 1 || out.effects.at[0].a != QRT_KIND_REJECT)
+            fail_msg("message %zu was not rejected", i);
         assert_int_equal(p->fingerprint(state), before);
     }
     outbox_free(&out);
@@ -265,9 +266,9 @@ static unsigned from_n2(const struct protocol *p, void *state, uint8_t kind, uin
         m.as.commit_prepare = (struct wire_commit_prepare){.transaction = id, .data = bytes_text("work")};
     else
         m.as.commit_decision = (struct wire_commit_decision){.transaction = id, .outcome = OUTCOME_COMMIT};
-    size_t before = out->count;
+    size_t before = out->effects.count;
     p->step(state, &e, out);
-    for (size_t i = before; i < out->count; i++) records += out->effects[i].kind == FX_PERSIST;
+    for (size_t i = before; i < out->effects.count; i++) records += out->effects.at[i].kind == FX_PERSIST;
     return records;
 }
 
@@ -283,7 +284,7 @@ static void test_commit_keeps_its_votes_under_a_lower_limit(void **unused) {
         struct event start = {.kind = EVENT_START, .as.start.how = QRT_START_FORMAT};
         p->step(before, &start, &log);
         for (uint64_t i = 1; i <= 3; i++) assert_int_equal(from_n2(p, before, WIRE_COMMIT_PREPARE, i, &log), 1);
-        for (const struct effect *f = log.effects; f < log.effects + log.count; f++) {
+        for (const struct effect *f = log.effects.at; f < log.effects.at + log.effects.count; f++) {
             struct event record = {.kind = EVENT_RECORD};
             if (f->kind != FX_PERSIST) continue;
             record.as.record.data = bytes_of(log.arena.data + f->offset, f->size);

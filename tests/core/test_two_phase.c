@@ -443,7 +443,8 @@ static void test_two_phase_rejects_impossible_messages(void **unused) {
         e.as.message = &bad[i];
         outbox_clear(&out);
         p->step(state, &e, &out);
-        if (out.count != 1 || out.effects[0].a != QRT_KIND_REJECT) fail_msg("message %zu was not rejected", i);
+        if (out.effects.count != 1 || out.effects.at[0].a != QRT_KIND_REJECT)
+            fail_msg("message %zu was not rejected", i);
         assert_int_equal(p->fingerprint(state), before);
     }
     outbox_free(&out);
@@ -479,18 +480,18 @@ static void test_two_phase_who_is_asked_before_it_has_voted_never_votes_yes(void
         if (!life) p->step(state, &e, &out);
         size_t at = 0;
         if (!life) { /* the record, and then the answer */
-            while (at < out.count && out.effects[at].kind != FX_SEND) at++;
-            assert_int_equal(out.effects[0].kind, FX_PERSIST);
-            assert_true(at < out.count && out.effects[at].peer == 2);
-            buffer_append(&record, outbox_bytes(&out, &out.effects[0]).data, out.effects[0].size);
+            while (at < out.effects.count && out.effects.at[at].kind != FX_SEND) at++;
+            assert_int_equal(out.effects.at[0].kind, FX_PERSIST);
+            assert_true(at < out.effects.count && out.effects.at[at].peer == 2);
+            buffer_append(&record, outbox_bytes(&out, &out.effects.at[0]).data, out.effects.at[0].size);
         }
         e.as.message = &prepare;
         outbox_clear(&out);
         p->step(state, &e, &out);
-        assert_int_equal(out.count, 2);
-        assert_int_equal(out.effects[0].a, QRT_KIND_VOTE);
-        assert_int_equal(out.effects[0].b, QRT_VOTE_NO);
-        assert_int_equal(out.effects[1].kind, FX_SEND);
+        assert_int_equal(out.effects.count, 2);
+        assert_int_equal(out.effects.at[0].a, QRT_KIND_VOTE);
+        assert_int_equal(out.effects.at[0].b, QRT_VOTE_NO);
+        assert_int_equal(out.effects.at[1].kind, FX_SEND);
         p->destroy(state);
     }
     outbox_free(&out);
@@ -525,13 +526,13 @@ static void test_two_phase_presumed_commit_remembers_an_abort_that_came_too_soon
     outbox_clear(&out);
     e.as.message = &told;
     p->step(state, &e, &out);
-    assert_int_equal(out.effects[0].kind, FX_PERSIST);
-    assert_int_equal(out.effects[out.count - 1].kind, FX_SEND);
+    assert_int_equal(out.effects.at[0].kind, FX_PERSIST);
+    assert_int_equal(out.effects.at[out.effects.count - 1].kind, FX_SEND);
     outbox_clear(&out);
     e.as.message = &prepare;
     p->step(state, &e, &out);
-    assert_int_equal(out.count, 2);
-    assert_int_equal(out.effects[0].b, QRT_VOTE_NO);
+    assert_int_equal(out.effects.count, 2);
+    assert_int_equal(out.effects.at[0].b, QRT_VOTE_NO);
     p->destroy(state);
     outbox_free(&out);
     buffer_free(&data);

@@ -9,7 +9,8 @@ from project import FILES, read, report
 
 # They keep no state of a run, and decide nothing: another binding would take them from its own language.
 HELPERS = {
-    f"base/{name}.h" for name in ("hash", "lookup", "memory", "order", "os/os", "random", "text", "unicode")
+    f"base/{name}.h"
+    for name in ("array", "hash", "lookup", "memory", "order", "os/os", "random", "text", "unicode")
 }
 BINDINGS = ("bindings/lua/", "bindings/python/", "bindings/play/")
 PORT = "bindings/play/wasi/os.c"  # the core's own calls of the operating system, for WebAssembly

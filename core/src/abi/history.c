@@ -142,7 +142,7 @@ QRT_API const char *qrt_history_summary(qrt_history *h) {
 QRT_API const char *qrt_history_plot(qrt_history *h, int64_t from_ns, int64_t to_ns) {
     ENTER_OR_NULL(h);
     struct plot_source source = {.title = "", .history = &h->history};
-    if (!h->history.nemesis_count)
+    if (!h->history.nemesis.count)
         source.missing = "this history has no record of faults: a cluster and a saved run know theirs";
     return handle_text(&h->handle, abi_plot(&source, from_ns, to_ns, &h->text, &h->handle.error));
 }

@@ -117,7 +117,7 @@ static void put_outcome(json_t *root, const struct judgement *j) {
     struct outcome o = {0};
     struct property p = {"the history", .evidence = {j->result.judged}, .judge = BY_HISTORY};
     property_set(&p, j->result.verdict, j->result.text);
-    outcome_properties(&o, &(struct verdicts){&p, 1, 1});
+    outcome_properties(&o, &(struct verdicts){.at = &p, .count = 1});
     outcome_put(&o, root);
 }
 

@@ -84,9 +84,9 @@ QRT_API const char *qrt_ring_options(void) {
 static void look_for_shared_points(qrt_ring *r) {
     const struct ring_options *o = &r->ring.options;
     if (r->warned || r->refuses || o->dialect != RING_XXH3 || o->bits < 64 || o->bug) return;
-    if (r->ring.point_count > 16384 && r->ring.point_count < 2 * r->checked) return;
+    if (r->ring.points.count > 16384 && r->ring.points.count < 2 * r->checked) return;
     ring_settle(&r->ring);
-    r->checked = r->ring.point_count;
+    r->checked = r->ring.points.count;
     r->warned = ring_warn_of_shared_points(&r->ring);
 }
 
@@ -117,15 +117,15 @@ QRT_API qrt_status qrt_ring_remove(qrt_ring *r, const char *node) {
 }
 
 QRT_API uint32_t qrt_ring_slots(const qrt_ring *r) {
-    return r && handle_open(&r->handle, HANDLE_RING) ? r->ring.slot_count : 0;
+    return r && handle_open(&r->handle, HANDLE_RING) ? (uint32_t)r->ring.nodes.count : 0;
 }
 
 QRT_API const char *qrt_ring_node(const qrt_ring *r, uint32_t slot) {
-    return slot < qrt_ring_slots(r) ? r->ring.nodes[slot].name : NULL;
+    return slot < qrt_ring_slots(r) ? r->ring.nodes.at[slot].name : NULL;
 }
 
 QRT_API double qrt_ring_weight(const qrt_ring *r, uint32_t slot) {
-    return qrt_ring_node(r, slot) ? r->ring.nodes[slot].weight : 0;
+    return qrt_ring_node(r, slot) ? r->ring.nodes.at[slot].weight : 0;
 }
 
 static struct bytes key_bytes(const uint8_t *key, size_t size) {
@@ -155,11 +155,11 @@ QRT_API qrt_status qrt_ring_points(qrt_ring *r, const qrt_ring_point **points, s
     if (!points || !count) return handle_null(r, "points and count");
     ENTER_SETTLED(r);
     free(r->points);
-    r->points = mem_alloc(r->ring.point_count * sizeof *r->points);
-    for (size_t i = 0; i < r->ring.point_count; i++)
-        r->points[i] = (qrt_ring_point){share_of(r->ring.points[i].position), 0, r->ring.points[i].node};
+    r->points = mem_alloc(r->ring.points.count * sizeof *r->points);
+    for (size_t i = 0; i < r->ring.points.count; i++)
+        r->points[i] = (qrt_ring_point){share_of(r->ring.points.at[i].position), 0, r->ring.points.at[i].node};
     *points = r->points;
-    *count = r->ring.point_count;
+    *count = r->ring.points.count;
     return handle_leave(&r->handle, QRT_OK);
 }
 
@@ -168,7 +168,7 @@ QRT_API qrt_status qrt_ring_distances(qrt_ring *r, const uint8_t *key, size_t si
     if ((size && !key) || !points || !count) return handle_null(r, "key, points and count");
     ENTER_SETTLED(r);
     uint64_t at = ring_hash_text(&r->ring, key_bytes(key, size));
-    struct ring_reach *found = mem_alloc(((size_t)r->ring.slot_count + 1) * sizeof *found);
+    struct ring_reach *found = mem_alloc(((size_t)r->ring.nodes.count + 1) * sizeof *found);
     *count = ring_reaches(&r->ring, at, found);
     free(r->points);
     r->points = mem_alloc(*count * sizeof *r->points);

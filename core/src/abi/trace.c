@@ -139,7 +139,7 @@ static void describe(qrt_trace *t, const struct cluster *c) {
     t->run.standstill = t->standstill;
     impure_caption(protocol_impure(p), t->warning);
     t->run.warning = *t->warning ? t->warning : NULL;
-    t->run.properties = t->verdicts.all;
+    t->run.properties = t->verdicts.at;
     t->run.property_count = t->verdicts.count;
     view_blocked(c->checkers, &t->trace, t->standstill, sizeof t->standstill);
     t->decides = p->values && !p->user;
@@ -406,7 +406,7 @@ static bool draw(qrt_trace *t, uint64_t focus, bool whole, bool slide) {
     if (!begins || !count) {
         size_t found;
         struct explanation *explained =
-            view_explain(&t->trace, t->verdicts.all, t->verdicts.count, &t->unordered, &found);
+            view_explain(&t->trace, t->verdicts.at, t->verdicts.count, &t->unordered, &found);
         room = count = view_story(&t->trace, explained, found, focus, numbers, DRAWN_MAX);
         free(explained);
     }
@@ -517,7 +517,7 @@ struct telling { /* a run as a page shows it, with the memory that it borrows */
 };
 
 static struct explanation *explain(const qrt_trace *t, size_t *count) {
-    struct explanation *all = view_explain(&t->trace, t->verdicts.all, t->verdicts.count, &t->unordered, count);
+    struct explanation *all = view_explain(&t->trace, t->verdicts.at, t->verdicts.count, &t->unordered, count);
     const struct protocol *own = own_script_protocol(t->own.script);
     for (size_t i = 0; i < *count; i++) explain_values(&t->trace, t->proposed, own ? own->user->noted : NULL, &all[i]);
     for (size_t i = 0; i < *count && t->act.property; i++)
@@ -675,8 +675,8 @@ QRT_API const char *qrt_trace_cause(qrt_trace *t, const char *property) {
     ENTER_OR_NULL(t);
     const struct property *p = NULL;
     for (size_t i = 0; property && i < t->run.property_count; i++)
-        if (!strcmp(t->verdicts.all[i].name, property) && t->verdicts.all[i].verdict == VERDICT_VIOLATED)
-            p = &t->verdicts.all[i];
+        if (!strcmp(t->verdicts.at[i].name, property) && t->verdicts.at[i].verdict == VERDICT_VIOLATED)
+            p = &t->verdicts.at[i];
     if (!property || !t->count || t->first) {
         error_set(&t->handle.error, QRT_EINVAL, "a cause needs the name of a property, and a trace with all events");
         return handle_text(&t->handle, NULL);

@@ -3,6 +3,7 @@
  * timer that every append postpones, never touches the heap. */
 #pragma once
 
+#include "base/array.h"
 #include "base/heap.h"
 
 #define ALARM_NEVER INT64_MAX
@@ -16,8 +17,7 @@ struct alarm {
 };
 
 struct alarms { /* of one owner */
-    struct alarm *alarms;
-    size_t count, capacity;
+    ARRAY(struct alarm);
 };
 
 #define ALARMS_MANY 128
@@ -29,7 +29,7 @@ struct alarm *alarms_search(const struct alarms *t, uint16_t group, uint32_t id)
 static inline struct alarm *alarms_find(const struct alarms *t, uint16_t group, uint32_t id) {
     if (__builtin_expect(t->count > ALARMS_MANY, 0)) return alarms_search(t, group, id);
     for (size_t i = 0; i < t->count; i++)
-        if (t->alarms[i].id == id && t->alarms[i].group == group) return &t->alarms[i];
+        if (t->at[i].id == id && t->at[i].group == group) return &t->at[i];
     return NULL;
 }
 

@@ -1,12 +1,10 @@
 #include "base/catalog.h"
 
-#include <stdlib.h>
-
 #include "base/hash.h"
 
 struct bytes catalog_at(const struct catalog *t, uint32_t number) {
-    size_t start = number ? t->ends[number - 1] : 0;
-    return bytes_of(t->all.data + start, t->ends[number] - start);
+    size_t start = number ? t->ends.at[number - 1] : 0;
+    return bytes_of(t->all.data + start, t->ends.at[number] - start);
 }
 
 static uint32_t find(const struct catalog *t, struct bytes text, uint64_t hash) {
@@ -23,12 +21,10 @@ uint32_t catalog_number(struct catalog *t, struct bytes text) {
     uint64_t hash = hash_bytes(text.data, text.size, 0);
     uint32_t known = find(t, text, hash);
     if (known != NO_TEXT) return known;
-    lookup_add(&t->places, hash, t->count);
+    lookup_add(&t->places, hash, t->ends.count);
     uint8_t *place = buffer_extend(&t->all, text.size);
     if (text.size) memcpy(place, text.data, text.size);
-    t->ends = mem_grow(t->ends, &t->capacity, t->count + 1, sizeof *t->ends);
-    t->ends[t->count] = t->all.size;
-    return (uint32_t)t->count++;
+    return (uint32_t)array_push(&t->ends, t->all.size);
 }
 
 uint32_t catalog_pair(struct catalog *t, uint64_t a, uint64_t b) {
@@ -37,13 +33,13 @@ uint32_t catalog_pair(struct catalog *t, uint64_t a, uint64_t b) {
 }
 
 bool catalog_add(struct catalog *t, const void *data, size_t size) {
-    size_t next = t->count;
+    size_t next = t->ends.count;
     return catalog_number(t, bytes_of(data, size)) == next;
 }
 
 void catalog_free(struct catalog *t) {
     buffer_free(&t->all);
-    free(t->ends);
+    array_free(&t->ends);
     lookup_free(&t->places);
     *t = (struct catalog){0};
 }

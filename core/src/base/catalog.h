@@ -1,6 +1,7 @@
 /* A set of byte strings, numbered from 0 in the order in which they were added. It keeps copies. Zero-initialise. */
 #pragma once
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/lookup.h"
 #include "base/memory.h"
@@ -9,8 +10,7 @@
 
 struct catalog {
     struct buffer all;
-    size_t *ends;
-    size_t count, capacity;
+    ARRAY(size_t) ends;
     struct lookup places;
 };
 

@@ -16,19 +16,18 @@ static size_t page_size(const struct ledger *l) {
 uint64_t ledger_add(struct ledger *l, const void *record) {
     uint64_t place = l->last % LEDGER_PAGE;
     if (!place) {
-        l->pages = mem_grow(l->pages, &l->capacity, l->count + 1, sizeof *l->pages);
         struct page *p = mem_alloc(page_size(l));
         memset(p, 0, sizeof *p);
         p->left = LEDGER_PAGE;
-        l->pages[l->count++] = p;
+        array_push(&l->pages, p);
     }
-    struct page *p = l->pages[l->count - 1];
+    struct page *p = l->pages.at[l->pages.count - 1];
     memcpy(p->records + place * l->record, record, l->record);
     return ++l->last;
 }
 
 static struct page *page_of(const struct ledger *l, uint64_t number) {
-    return number && number <= l->last ? l->pages[(number - 1) / LEDGER_PAGE] : NULL;
+    return number && number <= l->last ? l->pages.at[(number - 1) / LEDGER_PAGE] : NULL;
 }
 
 void *ledger_at(const struct ledger *l, uint64_t number) {
@@ -45,7 +44,7 @@ void ledger_forget(struct ledger *l, uint64_t number) {
     p->forgotten[place / 64] |= UINT64_C(1) << place % 64;
     if (--p->left) return;
     free(p);
-    l->pages[(number - 1) / LEDGER_PAGE] = NULL;
+    l->pages.at[(number - 1) / LEDGER_PAGE] = NULL;
 }
 
 void ledger_skip(struct ledger *l, uint64_t last, const void *blank) {
@@ -54,27 +53,25 @@ void ledger_skip(struct ledger *l, uint64_t last, const void *blank) {
             ledger_forget(l, ledger_add(l, blank));
             continue;
         }
-        l->pages = mem_grow(l->pages, &l->capacity, l->count + 1, sizeof *l->pages);
-        l->pages[l->count++] = NULL;
+        array_push(&l->pages, NULL);
         l->last += LEDGER_PAGE;
     }
 }
 
 uint64_t ledger_next(const struct ledger *l, uint64_t number) {
-    while (number < l->last && number % LEDGER_PAGE == 0 && !l->pages[number / LEDGER_PAGE]) number += LEDGER_PAGE;
+    while (number < l->last && number % LEDGER_PAGE == 0 && !l->pages.at[number / LEDGER_PAGE]) number += LEDGER_PAGE;
     return number + 1;
 }
 
 void ledger_clone(struct ledger *to, const struct ledger *from) {
     *to = *from;
-    to->capacity = from->count;
-    to->pages = mem_alloc(from->count * sizeof *to->pages);
-    for (size_t i = 0; i < from->count; i++)
-        to->pages[i] = from->pages[i] ? mem_copy(from->pages[i], page_size(from)) : NULL;
+    array_copy(&to->pages, &from->pages);
+    for (size_t i = 0; i < from->pages.count; i++)
+        to->pages.at[i] = from->pages.at[i] ? mem_copy(from->pages.at[i], page_size(from)) : NULL;
 }
 
 void ledger_free(struct ledger *l) {
-    for (size_t i = 0; i < l->count; i++) free(l->pages[i]);
-    free(l->pages);
+    for (size_t i = 0; i < l->pages.count; i++) free(l->pages.at[i]);
+    array_free(&l->pages);
     *l = (struct ledger){.record = l->record};
 }

@@ -5,15 +5,14 @@
 
 #include <stdint.h>
 
-#include "base/memory.h"
+#include "base/array.h"
 
 #define LEDGER_PAGE 256u
 
 struct ledger {
-    size_t record; /* bytes per record; the other fields start at zero */
-    void **pages;  /* a NULL page: all its records are forgotten */
-    size_t count, capacity;
-    uint64_t last; /* number of the newest record; 0: no record yet */
+    size_t record;       /* bytes per record; the other fields start at zero */
+    ARRAY(void *) pages; /* a NULL page: all its records are forgotten */
+    uint64_t last;       /* number of the newest record; 0: no record yet */
 };
 
 uint64_t ledger_add(struct ledger *l, const void *record); /* its number */

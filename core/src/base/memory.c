@@ -97,6 +97,12 @@ void *mem_reach_more(void *p, size_t *count, size_t *capacity, size_t need, size
     return grown;
 }
 
+void *mem_open(void *p, size_t count, size_t index, size_t element_size) {
+    uint8_t *gap = (uint8_t *)p + index * element_size;
+    memmove(gap + element_size, gap, (count - index) * element_size);
+    return gap;
+}
+
 bool text_lists(const char *list, const char *word) {
     size_t length = strlen(word);
     if (!length) return !*list;

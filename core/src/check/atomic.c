@@ -23,6 +23,7 @@
 
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/hash.h"
 #include "base/lookup.h"
 #include "base/memory.h"
@@ -59,13 +60,10 @@ struct seen_part {
 };
 
 struct atomic {
-    struct seen *list;
-    size_t count, capacity;
-    struct seen_part *parts; /* [i * stride + node] */
-    size_t part_capacity;
-    struct lookup places; /* in the list, by id */
-    struct atomic_episode *episodes;
-    size_t episode_count, episode_capacity;
+    ARRAY(struct seen);
+    ARRAY(struct seen_part) parts; /* [i * stride + node] */
+    struct lookup places;          /* in the list, by id */
+    ARRAY(struct atomic_episode) episodes;
     uint16_t stride, member_count;
     bool shares_decisions, shares_votes; /* another checker judges those that are not about a transaction */
     bool votes;                          /* the protocol notes them */
@@ -90,13 +88,13 @@ struct step {
 
 static struct seen *seen_find(const struct atomic *a, uint64_t id) {
     for (struct probe p = lookup_probe(&a->places, hash_fold(0, id)); lookup_next(&p);)
-        if (a->list[p.place].id == id) return &a->list[p.place];
+        if (a->at[p.place].id == id) return &a->at[p.place];
     return NULL;
 }
 
 static uint64_t memory_used(const struct atomic *a) {
-    return a->capacity * sizeof *a->list + a->part_capacity * sizeof *a->parts +
-           a->places.size * sizeof *a->places.slots + a->episode_capacity * sizeof *a->episodes;
+    return array_bytes(a) + array_bytes(&a->parts) + a->places.size * sizeof *a->places.slots +
+           array_bytes(&a->episodes);
 }
 
 /* NULL when memory is spent. */
@@ -104,13 +102,13 @@ static struct seen *seen_of(struct atomic *a, uint64_t id, uint64_t number) {
     struct seen *known = seen_find(a, id);
     if (known) return known;
     if (memory_used(a) > a->limit) return NULL;
-    a->list = mem_grow(a->list, &a->capacity, a->count + 1, sizeof *a->list);
-    a->parts = mem_grow(a->parts, &a->part_capacity, (a->count + 1) * a->stride, sizeof *a->parts);
-    struct seen_part *parts = &a->parts[a->count * a->stride];
+    array_reserve(a, a->count + 1);
+    array_reach(&a->parts, (a->count + 1) * a->stride);
+    struct seen_part *parts = &a->parts.at[a->count * a->stride];
     for (uint16_t i = 0; i < a->stride; i++) parts[i] = (struct seen_part){.episode = NO_EPISODE};
-    a->list[a->count] = (struct seen){.id = id, .number = number, .begun = -1};
+    a->at[a->count] = (struct seen){.id = id, .number = number, .begun = -1};
     lookup_add(&a->places, hash_fold(0, id), a->count);
-    return &a->list[a->count++];
+    return &a->at[a->count++];
 }
 
 static unsigned node_of(uint64_t id) {
@@ -143,7 +141,7 @@ static void part_enter(struct atomic *a, struct seen_part *p, uint8_t state) {
 
 static void episode_end(struct atomic *a, struct seen_part *p, int64_t now) {
     if (p->episode == NO_EPISODE) return;
-    a->episodes[p->episode].until = now;
+    a->episodes.at[p->episode].until = now;
     p->episode = NO_EPISODE;
     a->counts.blocked--;
 }
@@ -152,10 +150,8 @@ static void episode_begin(struct step *s) {
     struct atomic *a = s->atomic;
     const qrt_event *e = s->event;
     if (s->mine->episode != NO_EPISODE) return;
-    a->episodes = mem_grow(a->episodes, &a->episode_capacity, a->episode_count + 1, sizeof *a->episodes);
-    s->mine->episode = (uint32_t)a->episode_count;
-    a->episodes[a->episode_count++] =
-        (struct atomic_episode){e->index, e->node, e->peer, s->mine->doubted, e->time, INT64_MAX};
+    s->mine->episode = (uint32_t)a->episodes.count;
+    array_push(&a->episodes, (struct atomic_episode){e->index, e->node, e->peer, s->mine->doubted, e->time, INT64_MAX});
     a->counts.blocked++;
 }
 
@@ -186,7 +182,7 @@ static void on_state(struct step *s) {
  * state is noted before its record is durable, so the crash may have erased it. A decision still binds the node. */
 static void on_crash(struct atomic *a, const qrt_event *e) {
     for (size_t i = 0; i < a->count; i++) {
-        struct seen_part *p = &a->parts[i * a->stride + e->node];
+        struct seen_part *p = &a->parts.at[i * a->stride + e->node];
         part_enter(a, p, 0);
         p->part.bound = false;
         episode_end(a, p, e->time);
@@ -196,7 +192,7 @@ static void on_crash(struct atomic *a, const qrt_event *e) {
 /* how: qrt_start. For reports only: the node's votes and decisions still bind it. */
 static void on_disk_lost(struct atomic *a, uint16_t node, uint8_t how) {
     for (size_t i = 0; i < a->count; i++) {
-        struct atomic_part *p = &a->parts[i * a->stride + node].part;
+        struct atomic_part *p = &a->parts.at[i * a->stride + node].part;
         if ((p->decision || p->vote == QRT_VOTE_YES) && p->lost != QRT_START_WIPED) p->lost = how;
     }
 }
@@ -252,7 +248,7 @@ static void unknown_participants(struct step *s, size_t property, const struct s
 
 /* A manager's own vote leaves no node. A crash may keep its records, and drop the note that waited for them. */
 static uint32_t yes_votes(const struct atomic *a, const struct seen *t) {
-    const struct seen_part *parts = &a->parts[(size_t)(t - a->list) * a->stride];
+    const struct seen_part *parts = &a->parts.at[(size_t)(t - a->at) * a->stride];
     uint32_t count = t->agreed;
     for (uint16_t i = 1; i < a->stride && count < t->participants; i++) count += parts[i].ready && !parts[i].part.vote;
     return count;
@@ -266,7 +262,7 @@ static void judge_commit(struct step *s) {
     else if (a->votes)
         unknown_participants(s, COMMIT_VALIDITY, t);
     else if (!a->unvoted)
-        a->unvoted = (uint64_t)(t - a->list) + 1;
+        a->unvoted = (uint64_t)(t - a->at) + 1;
     if (t->refuser)
         judge_violate(s->judge, COMMIT_VALIDITY,
                       (struct counterpart){.kinds = KIND(VOTE), .node = t->refuser, .detail = QRT_VOTE_NO},
@@ -302,7 +298,7 @@ static void judge_abort(struct step *s) {
 static void judge_late_vote(struct step *s, bool first) {
     struct atomic *a = s->atomic;
     const struct seen *t = s->seen;
-    if (!a->votes && a->unvoted) unknown_participants(s, COMMIT_VALIDITY, &a->list[a->unvoted - 1]);
+    if (!a->votes && a->unvoted) unknown_participants(s, COMMIT_VALIDITY, &a->at[a->unvoted - 1]);
     a->votes = true;
     if (t->outcome == 1 && first && s->event->detail == QRT_VOTE_NO) {
         judge_count(s->judge, COMMIT_VALIDITY);
@@ -397,7 +393,7 @@ static void atomic_event(void *state, struct judge *j, const qrt_event *e) {
         j->spent = true;
         return;
     }
-    struct step s = {a, j, e, t, &a->parts[(size_t)(t - a->list) * a->stride + e->node]};
+    struct step s = {a, j, e, t, &a->parts.at[(size_t)(t - a->at) * a->stride + e->node]};
     switch (e->kind) {
     case QRT_KIND_VOTE: on_vote(&s); break;
     case QRT_KIND_DECIDE: on_decide(&s); break;
@@ -422,20 +418,20 @@ static void *atomic_create(const struct check_config *config) {
 
 static void atomic_destroy(void *state) {
     struct atomic *a = state;
-    free(a->list);
-    free(a->parts);
+    array_free(a);
+    array_free(&a->parts);
     lookup_free(&a->places);
-    free(a->episodes);
+    array_free(&a->episodes);
     free(a);
 }
 
 static void *atomic_clone(const void *state) {
     const struct atomic *from = state;
     struct atomic *a = mem_copy(from, sizeof *from);
-    a->list = mem_copy_array(from->list, from->count, &a->capacity, sizeof *from->list);
-    a->parts = mem_copy_array(from->parts, from->count * from->stride, &a->part_capacity, sizeof *from->parts);
+    array_copy(a, from);
+    array_copy(&a->parts, &from->parts);
     lookup_clone(&a->places, &from->places);
-    a->episodes = mem_copy_array(from->episodes, from->episode_count, &a->episode_capacity, sizeof *from->episodes);
+    array_copy(&a->episodes, &from->episodes);
     return a;
 }
 
@@ -449,14 +445,14 @@ static void atomic_save(const void *state, struct buffer *out) {
     const struct atomic *a = state;
     for (size_t rank = 0; rank < a->count; rank++) {
         for (size_t i = 0; i < a->count; i++) {
-            const struct seen *t = &a->list[i];
+            const struct seen *t = &a->at[i];
             size_t lower = 0;
-            for (size_t k = 0; k < a->count; k++) lower += a->list[k].id < t->id;
+            for (size_t k = 0; k < a->count; k++) lower += a->at[k].id < t->id;
             if (lower != rank) continue;
             const uint64_t facts[] = {t->id, t->participants, t->refuser != 0, t->outcome,
                                       t->participants && a->last_failure > t->number};
             buffer_append(out, facts, sizeof facts);
-            for (const struct seen_part *p = &a->parts[i * a->stride]; p < &a->parts[(i + 1) * a->stride]; p++)
+            for (const struct seen_part *p = &a->parts.at[i * a->stride]; p < &a->parts.at[(i + 1) * a->stride]; p++)
                 buffer_append(out, (const uint8_t[]){p->part.vote, p->part.decision}, 2);
         }
     }
@@ -484,14 +480,14 @@ const struct checker atomic_checker = {
 bool atomic_counts_of(const struct checkers *c, struct atomic_counts *counts) {
     const struct atomic *a = checkers_state(c, &atomic_checker);
     *counts = a ? a->counts : (struct atomic_counts){0};
-    if (a) counts->episodes = a->episode_count;
+    if (a) counts->episodes = a->episodes.count;
     return a != NULL;
 }
 
 bool atomic_episode_at(const struct checkers *c, size_t i, struct atomic_episode *episode) {
     const struct atomic *a = checkers_state(c, &atomic_checker);
-    if (!a || i >= a->episode_count) return false;
-    *episode = a->episodes[i];
+    if (!a || i >= a->episodes.count) return false;
+    *episode = a->episodes.at[i];
     return true;
 }
 
@@ -500,21 +496,20 @@ uint64_t atomic_begun(const struct checkers *c, uint16_t node, uint64_t digest, 
     if (!a) return 0;
     size_t i = a->count;
     uint64_t found = 0;
-    while (i-- > 0 && (a->list[i].begun < 0 || a->list[i].begun >= since))
-        if (a->list[i].begun >= 0 && node_of(a->list[i].id) == node && a->list[i].digest == digest)
-            found = a->list[i].id;
+    while (i-- > 0 && (a->at[i].begun < 0 || a->at[i].begun >= since))
+        if (a->at[i].begun >= 0 && node_of(a->at[i].id) == node && a->at[i].digest == digest) found = a->at[i].id;
     return found;
 }
 
 uint64_t atomic_latest(const struct checkers *c) {
     const struct atomic *a = checkers_state(c, &atomic_checker);
-    return a && a->count && memory_used(a) <= a->limit ? a->list[a->count - 1].id : 0;
+    return a && a->count && memory_used(a) <= a->limit ? a->at[a->count - 1].id : 0;
 }
 
 bool atomic_part_of(const struct checkers *c, uint64_t transaction, uint16_t node, struct atomic_part *part) {
     const struct atomic *a = checkers_state(c, &atomic_checker);
     const struct seen *t = a ? seen_find(a, transaction) : NULL;
     if (!t || node >= a->stride) return false;
-    *part = a->parts[(size_t)(t - a->list) * a->stride + node].part;
+    *part = a->parts.at[(size_t)(t - a->at) * a->stride + node].part;
     return true;
 }

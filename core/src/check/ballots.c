@@ -1,7 +1,6 @@
 #include "check/ballots.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 #include "base/hash.h"
 #include "record/trace/trace.h"
@@ -14,25 +13,25 @@ void ballots_init(struct ballots *b, uint16_t member_count, ballots_quorum_fn *q
 
 void ballots_free(struct ballots *b) {
     lookup_free(&b->places);
-    free(b->groups);
-    free(b->all);
+    array_free(&b->groups);
+    array_free(b);
     *b = (struct ballots){0};
 }
 
 void ballots_clone(struct ballots *to, const struct ballots *from) {
     *to = *from;
-    to->all = mem_copy_array(from->all, from->count, &to->capacity, sizeof *from->all);
-    to->groups = mem_copy_array(from->groups, from->group_count, &to->group_capacity, sizeof *from->groups);
+    array_copy(to, from);
+    array_copy(&to->groups, &from->groups);
     lookup_clone(&to->places, &from->places);
 }
 
 size_t ballots_memory(const struct ballots *b) {
-    return b->capacity * sizeof *b->all + b->places.size * sizeof *b->places.slots;
+    return array_bytes(b) + b->places.size * sizeof *b->places.slots;
 }
 
 static struct ballots_group *group_of(struct ballots *b, uint16_t group) {
-    b->groups = mem_reach(b->groups, &b->group_count, &b->group_capacity, (size_t)group + 1, sizeof *b->groups);
-    return &b->groups[group];
+    array_reach(&b->groups, (size_t)group + 1);
+    return &b->groups.at[group];
 }
 
 static uint64_t ballot_hash(uint16_t group, uint64_t instance, uint64_t number) {
@@ -41,7 +40,7 @@ static uint64_t ballot_hash(uint16_t group, uint64_t instance, uint64_t number) 
 
 const struct ballot *ballots_find(const struct ballots *b, uint16_t group, uint64_t instance, uint64_t number) {
     for (struct probe p = lookup_probe(&b->places, ballot_hash(group, instance, number)); lookup_next(&p);) {
-        const struct ballot *at = &b->all[p.place];
+        const struct ballot *at = &b->at[p.place];
         if (at->instance == instance && at->number == number && at->group == group) return at;
     }
     return NULL;
@@ -53,7 +52,7 @@ static bool set_has(const uint64_t *set, unsigned node) {
 
 bool ballots_is_quorum(const struct ballots *b, uint16_t group, const struct ballot *at) {
     static const struct ballots_group all = {0};
-    const struct ballots_group *g = group < b->group_count ? &b->groups[group] : &all;
+    const struct ballots_group *g = group < b->groups.count ? &b->groups.at[group] : &all;
     unsigned acceptors = 0, accepted = 0;
     uint64_t set[2] = {0};
     if (!at) return false;
@@ -69,11 +68,10 @@ bool ballots_is_quorum(const struct ballots *b, uint16_t group, const struct bal
 
 static struct ballot *ballot_of(struct ballots *b, const qrt_event *e) {
     const struct ballot *known = ballots_find(b, e->group, e->index, e->term);
-    if (known) return &b->all[known - b->all];
+    if (known) return &b->at[known - b->at];
     lookup_add(&b->places, ballot_hash(e->group, e->index, e->term), b->count);
-    b->all = mem_grow(b->all, &b->capacity, b->count + 1, sizeof *b->all);
-    b->all[b->count] = (struct ballot){.instance = e->index, .number = e->term, .chosen_at = -1, .group = e->group};
-    return &b->all[b->count++];
+    array_push(b, (struct ballot){.instance = e->index, .number = e->term, .chosen_at = -1, .group = e->group});
+    return array_last(b);
 }
 
 static bool set_add(uint64_t *set, uint16_t node) {
@@ -105,7 +103,7 @@ const struct ballot *ballots_event(struct ballots *b, const qrt_event *e) {
 
 static struct ballot *slot_find(struct ballots *b, const qrt_event *e, uint64_t slot) {
     const struct ballot *known = ballots_find(b, e->group, slot, e->term);
-    return known ? &b->all[known - b->all] : NULL;
+    return known ? &b->at[known - b->at] : NULL;
 }
 
 /* Adds the slots that a new leader proposes again. Its earlier events have their values. */
@@ -159,7 +157,7 @@ static void print_quorum(const struct ballot *at, struct buffer *out) {
 void ballots_print(const struct ballots *b, struct buffer *out) {
     buffer_printf(out, "[");
     for (size_t i = 0; i < b->count; i++) {
-        const struct ballot *at = &b->all[i];
+        const struct ballot *at = &b->at[i];
         buffer_printf(out, "%s{\"group\": %u, \"instance\": %" PRIu64 ", \"ballot\": %" PRIu64, i ? ",\n" : "",
                       at->group, at->instance, at->number);
         buffer_printf(out, ", \"round\": %" PRIu64 ", \"node\": %u, \"value\": \"%016" PRIx64 "\", \"quorum\": [",

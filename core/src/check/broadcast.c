@@ -21,6 +21,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/lookup.h"
 #include "base/order.h"
 #include "base/random.h"
@@ -66,10 +67,9 @@ struct broadcasts {
     bool confused;          /* two broadcasts had the same message, so a delivery does not say which one it is */
     struct member *members; /* [size] */
     uint32_t *common;       /* TOTAL: [size * size], the last message that both nodes have delivered */
-    struct message *messages;
-    struct mark *marks;          /* `size` for each message */
-    struct delivery *deliveries; /* CAUSAL */
-    size_t count, capacity, mark_count, mark_capacity, delivery_count, delivery_capacity;
+    ARRAY(struct message) messages;
+    ARRAY(struct mark) marks;          /* `size` for each message */
+    ARRAY(struct delivery) deliveries; /* CAUSAL */
     struct lookup by_value;
 };
 
@@ -78,11 +78,11 @@ struct name {
 };
 
 static struct message *message_at(const struct broadcasts *b, uint32_t id) {
-    return &b->messages[id - 1];
+    return &b->messages.at[id - 1];
 }
 
 static struct mark *mark_at(const struct broadcasts *b, uint32_t id, unsigned node) {
-    return &b->marks[(size_t)(id - 1) * b->size + node - 1];
+    return &b->marks.at[(size_t)(id - 1) * b->size + node - 1];
 }
 
 static struct name name_of(const struct broadcasts *b, uint32_t id) {
@@ -106,23 +106,21 @@ static size_t pairs_of(const struct broadcasts *b) {
 
 static uint64_t broadcasts_memory(const void *state) {
     const struct broadcasts *b = state;
-    return b->capacity * sizeof *b->messages + b->mark_capacity * sizeof *b->marks +
-           b->delivery_capacity * sizeof *b->deliveries + b->by_value.size * sizeof *b->by_value.slots +
-           pairs_of(b) * sizeof *b->common;
+    return array_bytes(&b->messages) + array_bytes(&b->marks) + array_bytes(&b->deliveries) +
+           b->by_value.size * sizeof *b->by_value.slots + pairs_of(b) * sizeof *b->common;
 }
 
 static uint32_t message_find(const struct broadcasts *b, uint64_t value) {
     for (struct probe p = lookup_probe(&b->by_value, random_mix(value)); lookup_next(&p);)
-        if (b->messages[p.place].value == value) return p.place + 1;
+        if (b->messages.at[p.place].value == value) return p.place + 1;
     return 0;
 }
 
 static uint32_t message_add(struct broadcasts *b, const struct judge *j) {
-    lookup_add(&b->by_value, random_mix(j->event->value), b->count);
-    b->messages = mem_grow(b->messages, &b->capacity, b->count + 1, sizeof *b->messages);
-    b->messages[b->count++] = (struct message){j->event->value, j->number};
-    b->marks = mem_reach(b->marks, &b->mark_count, &b->mark_capacity, b->count * b->size, sizeof *b->marks);
-    return (uint32_t)b->count;
+    lookup_add(&b->by_value, random_mix(j->event->value), b->messages.count);
+    array_push(&b->messages, (struct message){j->event->value, j->number});
+    array_reach(&b->marks, b->messages.count * b->size);
+    return (uint32_t)b->messages.count;
 }
 
 static void all_unknown(const struct broadcasts *b, struct judge *j, const char *why) {
@@ -172,8 +170,8 @@ static void judge_causes(struct broadcasts *b, struct judge *j, const qrt_event 
         judge_violate(j, 0, event_of(KIND(BROADCAST), m->sender, message_at(b, m->past.previous)->value),
                       "n%u delivers %s, but has not delivered %s", e->node, name_of(b, id).text,
                       name_of(b, m->past.previous).text);
-    for (uint32_t i = 0, at = m->past.latest; i < m->past.fresh; i++, at = b->deliveries[at - 1].before) {
-        uint32_t cause = b->deliveries[at - 1].message;
+    for (uint32_t i = 0, at = m->past.latest; i < m->past.fresh; i++, at = b->deliveries.at[at - 1].before) {
+        uint32_t cause = b->deliveries.at[at - 1].message;
         if (!mark_at(b, cause, e->node)->place)
             judge_violate(j, 0, event_of(KIND(DELIVER), m->sender, message_at(b, cause)->value),
                           "n%u delivers %s, but has not delivered %s, which n%u had delivered before it broadcast",
@@ -200,21 +198,19 @@ static void judge_total(struct broadcasts *b, struct judge *j, const qrt_event *
 
 /* Marks all direct and indirect causes of a message as passed. Each is visited once in a life. */
 static void causes_pass(struct broadcasts *b, unsigned node, uint32_t id) {
-    uint32_t *stack = NULL, life = b->members[node - 1].crashes;
-    size_t depth = 0, capacity = 0;
-    for (uint32_t next = id; next; next = depth ? stack[--depth] : 0) {
+    scoped_array(uint32_t) stack = {};
+    uint32_t life = b->members[node - 1].crashes;
+    for (uint32_t next = id; next; next = stack.count ? stack.at[--stack.count] : 0) {
         const struct past *past = &message_at(b, next)->past;
         for (uint32_t i = 0, at = past->latest; i <= past->fresh; i++) {
-            uint32_t cause = i < past->fresh ? b->deliveries[at - 1].message : past->previous;
-            if (i < past->fresh) at = b->deliveries[at - 1].before;
+            uint32_t cause = i < past->fresh ? b->deliveries.at[at - 1].message : past->previous;
+            if (i < past->fresh) at = b->deliveries.at[at - 1].before;
             struct mark *mark = cause ? mark_at(b, cause, node) : NULL;
             if (!mark || mark->passed_in == life) continue;
             mark->passed_by = id, mark->passed_in = life;
-            stack = mem_grow(stack, &capacity, depth + 1, sizeof *stack);
-            stack[depth++] = cause;
+            array_push(&stack, cause);
         }
     }
-    free(stack);
 }
 
 /* A restarted node delivers a message for the first time in its present life. */
@@ -248,9 +244,8 @@ static void on_deliver(struct broadcasts *b, struct judge *j, const qrt_event *e
     if (member->crashes && !again && b->order != RELIABLE) judge_replay(b, j, e, id);
     if (!again) member->last = id;
     if (b->order != CAUSAL || again) return;
-    b->deliveries = mem_grow(b->deliveries, &b->delivery_capacity, b->delivery_count + 1, sizeof *b->deliveries);
-    b->deliveries[b->delivery_count++] = (struct delivery){id, member->past.latest};
-    member->past.latest = (uint32_t)b->delivery_count;
+    array_push(&b->deliveries, (struct delivery){id, member->past.latest});
+    member->past.latest = (uint32_t)b->deliveries.count;
     member->past.fresh++;
 }
 
@@ -277,7 +272,7 @@ static bool is_correct(const struct broadcasts *b, unsigned node) {
 
 static bool reliable_owes(const void *state, size_t property, struct debt *d) {
     const struct broadcasts *b = state;
-    for (uint32_t id = 1; id <= b->count; id++) {
+    for (uint32_t id = 1; id <= b->messages.count; id++) {
         const struct message *m = message_at(b, id);
         unsigned has = 0, lacks = 0;
         for (unsigned node = b->size; node; node--)
@@ -324,9 +319,9 @@ static void broadcasts_destroy(void *state) {
     struct broadcasts *b = state;
     free(b->members);
     free(b->common);
-    free(b->messages);
-    free(b->marks);
-    free(b->deliveries);
+    array_free(&b->messages);
+    array_free(&b->marks);
+    array_free(&b->deliveries);
     lookup_free(&b->by_value);
     free(b);
 }
@@ -336,9 +331,9 @@ static void *broadcasts_clone(const void *state) {
     struct broadcasts *b = mem_copy(from, sizeof *from);
     b->members = mem_copy(from->members, b->size * sizeof *b->members);
     b->common = mem_copy(from->common, pairs_of(b) * sizeof *b->common);
-    b->messages = mem_copy_array(from->messages, b->count, &b->capacity, sizeof *b->messages);
-    b->marks = mem_copy_array(from->marks, b->mark_count, &b->mark_capacity, sizeof *b->marks);
-    b->deliveries = mem_copy_array(from->deliveries, b->delivery_count, &b->delivery_capacity, sizeof *b->deliveries);
+    array_copy(&b->messages, &from->messages);
+    array_copy(&b->marks, &from->marks);
+    array_copy(&b->deliveries, &from->deliveries);
     lookup_clone(&b->by_value, &from->by_value);
     return b;
 }
@@ -351,8 +346,8 @@ static void put(struct buffer *out, uint64_t number) {
 static void past_save(const struct broadcasts *b, struct past past, struct buffer *out) {
     uint64_t sum = 0;
     if (b->order != FIFO && b->order != CAUSAL) return;
-    for (uint32_t i = 0, at = past.latest; i < past.fresh; i++, at = b->deliveries[at - 1].before)
-        sum += random_mix(~message_at(b, b->deliveries[at - 1].message)->value);
+    for (uint32_t i = 0, at = past.latest; i < past.fresh; i++, at = b->deliveries.at[at - 1].before)
+        sum += random_mix(~message_at(b, b->deliveries.at[at - 1].message)->value);
     put(out, past.previous ? message_at(b, past.previous)->value : 0);
     put(out, (uint64_t)past.fresh << 1 | !past.previous);
     put(out, sum);
@@ -361,11 +356,11 @@ static void past_save(const struct broadcasts *b, struct past past, struct buffe
 /* Messages are sorted by their values, so that the order of unrelated events leaves no trace. */
 static void broadcasts_save(const void *state, struct buffer *out) {
     const struct broadcasts *b = state;
-    uint64_t *values = mem_alloc(b->count * sizeof *values);
-    for (size_t i = 0; i < b->count; i++) values[i] = b->messages[i].value;
-    sort_stable(values, b->count, sizeof *values, order_u64);
-    put(out, (uint64_t)b->count << 1 | b->confused);
-    for (size_t i = 0; i < b->count; i++) {
+    uint64_t *values = mem_alloc(b->messages.count * sizeof *values);
+    for (size_t i = 0; i < b->messages.count; i++) values[i] = b->messages.at[i].value;
+    sort_stable(values, b->messages.count, sizeof *values, order_u64);
+    put(out, (uint64_t)b->messages.count << 1 | b->confused);
+    for (size_t i = 0; i < b->messages.count; i++) {
         uint32_t id = message_find(b, values[i]);
         put(out, values[i]);
         put(out, (uint64_t)message_at(b, id)->number << 16 | message_at(b, id)->sender);

@@ -17,6 +17,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/hash.h"
 #include "base/lookup.h"
 #include "base/memory.h"
@@ -50,13 +51,11 @@ struct instance { /* with its first decision */
 };
 
 struct group {
-    struct instance *instances; /* in the order of their first decisions */
-    size_t instance_count, instance_capacity;
+    ARRAY(struct instance) instances; /* in the order of their first decisions */
     struct lookup instance_places;
-    uint64_t *proposed; /* hashes of values */
-    size_t proposed_count, proposed_capacity;
-    struct lookup places; /* index of `proposed` */
-    bool ballots;         /* the protocol notes ballots */
+    ARRAY(uint64_t) proposed; /* hashes of values */
+    struct lookup places;     /* index of `proposed` */
+    bool ballots;             /* the protocol notes ballots */
 };
 
 struct member {
@@ -65,12 +64,9 @@ struct member {
 };
 
 struct consensus {
-    struct group *groups;
-    size_t group_count, group_capacity;
-    struct decision *decisions;
-    size_t decision_count, decision_capacity;
-    struct member *members; /* by id */
-    size_t member_count, member_capacity;
+    ARRAY(struct group) groups;
+    ARRAY(struct decision) decisions;
+    ARRAY(struct member) members; /* by id */
     const struct check_config *config;
     struct ballots ballots;
     struct agreement agreement;
@@ -79,16 +75,18 @@ struct consensus {
 };
 
 static struct group *group_of(struct consensus *c, uint16_t number) {
-    c->groups = mem_reach(c->groups, &c->group_count, &c->group_capacity, (size_t)number + 1, sizeof *c->groups);
-    return &c->groups[number];
+    array_reach(&c->groups, (size_t)number + 1);
+    return &c->groups.at[number];
 }
 
 static uint64_t consensus_memory(const void *state) {
     const struct consensus *c = state;
-    uint64_t taken = ballots_memory(&c->ballots) + c->decision_capacity * sizeof *c->decisions;
-    for (size_t i = 0; i < c->group_count; i++)
-        taken += c->groups[i].instance_capacity * sizeof(struct instance) +
-                 (c->groups[i].proposed_capacity + c->groups[i].places.size + c->groups[i].instance_places.size) * 8;
+    uint64_t taken = ballots_memory(&c->ballots) + array_bytes(&c->decisions);
+    for (size_t i = 0; i < c->groups.count; i++)
+        taken +=
+            c->groups.at[i].instances.capacity * sizeof(struct instance) +
+            (c->groups.at[i].proposed.capacity + c->groups.at[i].places.size + c->groups.at[i].instance_places.size) *
+                8;
     return taken;
 }
 
@@ -100,15 +98,14 @@ static void check_memory(const struct consensus *c, struct judge *j) {
 
 static bool was_proposed(const struct group *g, uint64_t value) {
     for (struct probe p = lookup_probe(&g->places, value); lookup_next(&p);)
-        if (g->proposed[p.place] == value) return true;
+        if (g->proposed.at[p.place] == value) return true;
     return false;
 }
 
 static void propose(struct group *g, uint64_t value) {
     if (was_proposed(g, value)) return;
-    g->proposed = mem_grow(g->proposed, &g->proposed_capacity, g->proposed_count + 1, sizeof *g->proposed);
-    lookup_add(&g->places, value, g->proposed_count);
-    g->proposed[g->proposed_count++] = value;
+    lookup_add(&g->places, value, g->proposed.count);
+    array_push(&g->proposed, value);
 }
 
 /* ---- events ---- */
@@ -117,10 +114,10 @@ static void on_ballot(struct consensus *c, struct judge *j, const qrt_event *e) 
     const struct ballot *b = c->config->fixed_members && !c->config->no_lemmas ? ballots_event(&c->ballots, e) : NULL;
     if (!b) return;
     struct group *g = group_of(c, e->group);
-    if (!g->ballots && g->instance_count && !c->continued) /* only now is it known that decisions need ballots */
-        judge_violate(j, BALLOT_QUORUM, against(KIND(DECIDE), g->instances->node, 0, g->instances->number),
-                      "n%u decided instance %" PRIu64 " before any acceptor had accepted a value", g->instances->node,
-                      g->instances->number);
+    if (!g->ballots && g->instances.count && !c->continued) /* only now is it known that decisions need ballots */
+        judge_violate(j, BALLOT_QUORUM, against(KIND(DECIDE), g->instances.at->node, 0, g->instances.at->number),
+                      "n%u decided instance %" PRIu64 " before any acceptor had accepted a value",
+                      g->instances.at->node, g->instances.at->number);
     g->ballots = true;
     judge_count(j, BALLOT_QUORUM);
     if (b->split)
@@ -148,27 +145,26 @@ static void judge_quorum(const struct consensus *c, struct judge *j, const qrt_e
 }
 
 static struct decision *decision_of(struct consensus *c, const struct instance *i, uint16_t node) {
-    for (uint32_t at = i->latest; at; at = c->decisions[at - 1].next)
-        if (c->decisions[at - 1].node == node) return &c->decisions[at - 1];
+    for (uint32_t at = i->latest; at; at = c->decisions.at[at - 1].next)
+        if (c->decisions.at[at - 1].node == node) return &c->decisions.at[at - 1];
     return NULL;
 }
 
 static void note_known(struct consensus *c, const qrt_event *e) {
     uint64_t decision[3] = {e->group, e->index, e->value};
     if (e->node > c->config->member_count) return;
-    uint64_t now = c->members[e->node].known + hash_bytes(decision, sizeof decision, 0);
-    agreement_change(&c->agreement, &c->clock, c->members[e->node].known, now, e->time);
-    c->members[e->node].known = now;
+    uint64_t now = c->members.at[e->node].known + hash_bytes(decision, sizeof decision, 0);
+    agreement_change(&c->agreement, &c->clock, c->members.at[e->node].known, now, e->time);
+    c->members.at[e->node].known = now;
 }
 
 static void judge_integrity(struct consensus *c, struct judge *j, struct instance *i, const qrt_event *e) {
-    uint32_t incarnation = c->members[e->node].incarnation;
+    uint32_t incarnation = c->members.at[e->node].incarnation;
     struct decision *d = decision_of(c, i, e->node);
     judge_count(j, INTEGRITY);
     if (!d) {
-        c->decisions = mem_grow(c->decisions, &c->decision_capacity, c->decision_count + 1, sizeof *c->decisions);
-        c->decisions[c->decision_count] = (struct decision){e->value, incarnation, i->latest, e->node};
-        i->latest = (uint32_t)++c->decision_count;
+        i->latest =
+            (uint32_t)array_push(&c->decisions, (struct decision){e->value, incarnation, i->latest, e->node}) + 1;
         note_known(c, e);
         return;
     }
@@ -184,11 +180,10 @@ static void judge_integrity(struct consensus *c, struct judge *j, struct instanc
 static struct instance *instance_of(struct group *g, uint64_t number) {
     uint64_t hash = hash_fold(0, number);
     for (struct probe p = lookup_probe(&g->instance_places, hash); lookup_next(&p);)
-        if (g->instances[p.place].number == number) return &g->instances[p.place];
-    lookup_add(&g->instance_places, hash, g->instance_count);
-    g->instances = mem_grow(g->instances, &g->instance_capacity, g->instance_count + 1, sizeof *g->instances);
-    g->instances[g->instance_count] = (struct instance){.number = number};
-    return &g->instances[g->instance_count++];
+        if (g->instances.at[p.place].number == number) return &g->instances.at[p.place];
+    lookup_add(&g->instance_places, hash, g->instances.count);
+    array_push(&g->instances, (struct instance){.number = number});
+    return array_last(&g->instances);
 }
 
 /* A decision on a transaction also has an outcome. */
@@ -228,13 +223,12 @@ static void on_decide(struct consensus *c, struct judge *j, const qrt_event *e) 
 static void consensus_event(void *state, struct judge *j, const qrt_event *e) {
     struct consensus *c = state;
     if (j->spent || e->node == 0 || e->node >= QRT_CLIENT) return;
-    if (e->node >= c->member_count)
-        c->members = mem_reach(c->members, &c->member_count, &c->member_capacity, e->node + 1u, sizeof *c->members);
+    if (e->node >= c->members.count) array_reach(&c->members, e->node + 1u);
     switch (e->kind) {
     case QRT_KIND_PROPOSE: propose(group_of(c, e->group), e->value); break;
     case QRT_KIND_START:
-        if (!c->members[e->node].incarnation++ && e->detail == QRT_START_RECOVERED && !c->decision_count &&
-            !group_of(c, e->group)->proposed_count)
+        if (!c->members.at[e->node].incarnation++ && e->detail == QRT_START_RECOVERED && !c->decisions.count &&
+            !group_of(c, e->group)->proposed.count)
             c->continued = true;
         break;
     case QRT_KIND_STATE:
@@ -262,17 +256,17 @@ static void *consensus_create(const struct check_config *config) {
 
 static void consensus_destroy(void *state) {
     struct consensus *c = state;
-    for (size_t i = 0; i < c->group_count; i++) {
-        free(c->groups[i].instances);
-        free(c->groups[i].proposed);
-        lookup_free(&c->groups[i].places);
-        lookup_free(&c->groups[i].instance_places);
+    for (size_t i = 0; i < c->groups.count; i++) {
+        array_free(&c->groups.at[i].instances);
+        array_free(&c->groups.at[i].proposed);
+        lookup_free(&c->groups.at[i].places);
+        lookup_free(&c->groups.at[i].instance_places);
     }
     ballots_free(&c->ballots);
     agreement_free(&c->agreement);
-    free(c->groups);
-    free(c->decisions);
-    free(c->members);
+    array_free(&c->groups);
+    array_free(&c->decisions);
+    array_free(&c->members);
     free(c);
 }
 
@@ -281,16 +275,16 @@ static void *consensus_clone(const void *state) {
     struct consensus *c = mem_copy(from, sizeof *from);
     ballots_clone(&c->ballots, &from->ballots);
     agreement_clone(&c->agreement, &from->agreement, honest(c->config));
-    c->members = mem_copy_array(from->members, from->member_count, &c->member_capacity, sizeof *c->members);
-    c->groups = mem_copy_array(from->groups, from->group_count, &c->group_capacity, sizeof *from->groups);
-    for (size_t i = 0; i < c->group_count; i++) {
-        struct group *g = &c->groups[i];
-        g->instances = mem_copy_array(g->instances, g->instance_count, &g->instance_capacity, sizeof *g->instances);
-        g->proposed = mem_copy_array(g->proposed, g->proposed_count, &g->proposed_capacity, sizeof *g->proposed);
+    array_copy(&c->members, &from->members);
+    array_copy(&c->groups, &from->groups);
+    for (size_t i = 0; i < c->groups.count; i++) {
+        struct group *g = &c->groups.at[i];
+        array_copy(&g->instances, &g->instances);
+        array_copy(&g->proposed, &g->proposed);
         lookup_clone(&g->places, &g->places);
         lookup_clone(&g->instance_places, &g->instance_places);
     }
-    c->decisions = mem_copy_array(from->decisions, from->decision_count, &c->decision_capacity, sizeof *c->decisions);
+    array_copy(&c->decisions, &from->decisions);
     return c;
 }
 

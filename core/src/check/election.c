@@ -9,8 +9,8 @@
  * role, crashes or restarts. A paused leader still counts, because it would act as the leader when it resumes. */
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
+#include "base/array.h"
 #include "base/memory.h"
 #include "check/checker.h"
 
@@ -25,31 +25,28 @@ struct leading {
 };
 
 struct group {
-    struct epoch_leader *epochs; /* ascending */
-    size_t epoch_count, epoch_capacity;
-    struct leading *leading; /* by node */
-    size_t leading_count, leading_capacity;
+    ARRAY(struct epoch_leader) epochs; /* ascending */
+    ARRAY(struct leading) leading;     /* by node */
 };
 
 struct election {
-    struct group *groups; /* by number */
-    size_t group_count, group_capacity;
+    ARRAY(struct group) groups; /* by number */
     uint64_t memory;
     bool custom;
 };
 
 static struct group *group_of(struct election *c, uint16_t number) {
-    c->groups = mem_reach(c->groups, &c->group_count, &c->group_capacity, (size_t)number + 1, sizeof *c->groups);
-    return &c->groups[number];
+    array_reach(&c->groups, (size_t)number + 1);
+    return &c->groups.at[number];
 }
 
 /* ---- one leader an epoch ---- */
 
 static void name_leader(struct election *c, struct judge *j, const qrt_event *e, uint64_t leader) {
     struct group *g = group_of(c, e->group);
-    size_t i = g->epoch_count;
-    while (i > 0 && g->epochs[i - 1].epoch > e->term) i--;
-    const struct epoch_leader *known = i > 0 && g->epochs[i - 1].epoch == e->term ? &g->epochs[i - 1] : NULL;
+    size_t i = g->epochs.count;
+    while (i > 0 && g->epochs.at[i - 1].epoch > e->term) i--;
+    const struct epoch_leader *known = i > 0 && g->epochs.at[i - 1].epoch == e->term ? &g->epochs.at[i - 1] : NULL;
     judge_count(j, 0);
     if (known) {
         uint64_t claims = c->custom ? KIND(ROLE) : KIND(DECIDE) | KIND(ROLE);
@@ -59,14 +56,11 @@ static void name_leader(struct election *c, struct judge *j, const qrt_event *e,
                           leader, e->term, known->named_by, known->leader);
         return;
     }
-    if ((g->epoch_count + 1) * sizeof *g->epochs > c->memory) {
+    if ((g->epochs.count + 1) * sizeof *g->epochs.at > c->memory) {
         j->spent = true;
         return;
     }
-    g->epochs = mem_grow(g->epochs, &g->epoch_capacity, g->epoch_count + 1, sizeof *g->epochs);
-    memmove(&g->epochs[i + 1], &g->epochs[i], (g->epoch_count - i) * sizeof *g->epochs);
-    g->epochs[i] = (struct epoch_leader){e->term, leader, e->node};
-    g->epoch_count++;
+    *array_insert(&g->epochs, i) = (struct epoch_leader){e->term, leader, e->node};
     judge_among(j, 0);
 }
 
@@ -74,7 +68,7 @@ static void name_leader(struct election *c, struct judge *j, const qrt_event *e,
 static bool follows(struct election *c, const qrt_event *e) {
     const struct group *g = group_of(c, e->group);
     bool follower = e->detail == (e->kind == QRT_KIND_ROLE ? QRT_ROLE_FOLLOWER : QRT_NAMED_ROLE);
-    return follower && e->peer && (e->term || !g->epoch_count || !g->epochs[g->epoch_count - 1].epoch);
+    return follower && e->peer && (e->term || !g->epochs.count || !g->epochs.at[g->epochs.count - 1].epoch);
 }
 
 static void epochs_event(void *state, struct judge *j, const qrt_event *e) {
@@ -88,8 +82,8 @@ static void epochs_event(void *state, struct judge *j, const qrt_event *e) {
 /* ---- one leader at a time ---- */
 
 static struct leading *leading_of(struct group *g, uint16_t node) {
-    g->leading = mem_reach(g->leading, &g->leading_count, &g->leading_capacity, (size_t)node + 1, sizeof *g->leading);
-    return &g->leading[node];
+    array_reach(&g->leading, (size_t)node + 1);
+    return &g->leading.at[node];
 }
 
 static void on_role(struct election *c, struct judge *j, const qrt_event *e) {
@@ -97,15 +91,15 @@ static void on_role(struct election *c, struct judge *j, const qrt_event *e) {
     bool leads = e->detail == QRT_ROLE_LEADER;
     if (leads) judge_count(j, 0);
     *leading_of(g, e->node) = (struct leading){e->term, leads};
-    for (size_t i = 0; leads && i < g->leading_count; i++)
-        if (i != e->node && g->leading[i].leads)
-            judge_violate(j, 0, against(KIND(ROLE), (uint16_t)i, g->leading[i].epoch, 0),
+    for (size_t i = 0; leads && i < g->leading.count; i++)
+        if (i != e->node && g->leading.at[i].leads)
+            judge_violate(j, 0, against(KIND(ROLE), (uint16_t)i, g->leading.at[i].epoch, 0),
                           "n%u leads epoch %" PRIu64 " while n%u still leads epoch %" PRIu64, e->node, e->term,
-                          (unsigned)i, g->leading[i].epoch);
+                          (unsigned)i, g->leading.at[i].epoch);
 }
 
 static void on_gone(struct election *c, uint16_t node) {
-    for (size_t i = 0; i < c->group_count; i++) leading_of(&c->groups[i], node)->leads = false;
+    for (size_t i = 0; i < c->groups.count; i++) leading_of(&c->groups.at[i], node)->leads = false;
 }
 
 static void leaders_event(void *state, struct judge *j, const qrt_event *e) {
@@ -127,34 +121,34 @@ static void *election_create(const struct check_config *config) {
 
 static void election_destroy(void *state) {
     struct election *c = state;
-    for (size_t i = 0; i < c->group_count; i++) {
-        free(c->groups[i].epochs);
-        free(c->groups[i].leading);
+    for (size_t i = 0; i < c->groups.count; i++) {
+        array_free(&c->groups.at[i].epochs);
+        array_free(&c->groups.at[i].leading);
     }
-    free(c->groups);
+    array_free(&c->groups);
     free(c);
 }
 
 static void *election_clone(const void *state) {
     const struct election *from = state;
     struct election *c = mem_copy(from, sizeof *from);
-    c->groups = mem_copy_array(from->groups, from->group_count, &c->group_capacity, sizeof *from->groups);
-    for (size_t i = 0; i < c->group_count; i++) {
-        struct group *g = &c->groups[i];
-        g->epochs = mem_copy_array(g->epochs, g->epoch_count, &g->epoch_capacity, sizeof *g->epochs);
-        g->leading = mem_copy_array(g->leading, g->leading_count, &g->leading_capacity, sizeof *g->leading);
+    array_copy(&c->groups, &from->groups);
+    for (size_t i = 0; i < c->groups.count; i++) {
+        struct group *g = &c->groups.at[i];
+        array_copy(&g->epochs, &g->epochs);
+        array_copy(&g->leading, &g->leading);
     }
     return c;
 }
 
 static void election_save(const void *state, struct buffer *out) {
     const struct election *c = state;
-    for (size_t i = 0; i < c->group_count; i++) {
-        const struct group *g = &c->groups[i];
-        for (size_t k = 0; k < g->epoch_count; k++)
-            buffer_printf(out, "%zu %" PRIu64 " %" PRIu64 ",", i, g->epochs[k].epoch, g->epochs[k].leader);
-        for (size_t node = 0; node < g->leading_count; node++)
-            if (g->leading[node].leads) buffer_printf(out, "%zu %zu,", i, node);
+    for (size_t i = 0; i < c->groups.count; i++) {
+        const struct group *g = &c->groups.at[i];
+        for (size_t k = 0; k < g->epochs.count; k++)
+            buffer_printf(out, "%zu %" PRIu64 " %" PRIu64 ",", i, g->epochs.at[k].epoch, g->epochs.at[k].leader);
+        for (size_t node = 0; node < g->leading.count; node++)
+            if (g->leading.at[node].leads) buffer_printf(out, "%zu %zu,", i, node);
     }
     buffer_printf(out, ";");
 }

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/lookup.h"
 #include "base/random.h"
 #include "check/checker.h"
@@ -25,33 +26,29 @@ struct seen_token {
 };
 
 struct seen_locks {
-    struct seen_lock *locks;
-    struct seen_token *tokens;
-    size_t lock_count, lock_capacity, token_count, token_capacity;
+    ARRAY(struct seen_lock) locks;
+    ARRAY(struct seen_token) tokens;
     struct lookup lock_places, token_places;
     uint64_t budget;
 };
 
 static struct seen_token *token_find(const struct seen_locks *s, uint64_t token) {
     for (struct probe p = lookup_probe(&s->token_places, random_mix(token)); lookup_next(&p);)
-        if (s->tokens[p.place].token == token) return &s->tokens[p.place];
+        if (s->tokens.at[p.place].token == token) return &s->tokens.at[p.place];
     return NULL;
 }
 
 static size_t lock_place(struct seen_locks *s, uint64_t name) {
     for (struct probe p = lookup_probe(&s->lock_places, name); lookup_next(&p);)
-        if (s->locks[p.place].name == name) return p.place;
-    lookup_add(&s->lock_places, name, s->lock_count);
-    s->locks = mem_grow(s->locks, &s->lock_capacity, s->lock_count + 1, sizeof *s->locks);
-    s->locks[s->lock_count] = (struct seen_lock){.name = name};
-    return s->lock_count++;
+        if (s->locks.at[p.place].name == name) return p.place;
+    lookup_add(&s->lock_places, name, s->locks.count);
+    return array_push(&s->locks, (struct seen_lock){.name = name});
 }
 
 static struct seen_token *token_add(struct seen_locks *s, const qrt_event *e) {
-    lookup_add(&s->token_places, random_mix(e->term), s->token_count);
-    s->tokens = mem_grow(s->tokens, &s->token_capacity, s->token_count + 1, sizeof *s->tokens);
-    s->tokens[s->token_count] = (struct seen_token){e->term, lock_place(s, e->value), INT64_MAX};
-    return &s->tokens[s->token_count++];
+    lookup_add(&s->token_places, random_mix(e->term), s->tokens.count);
+    array_push(&s->tokens, (struct seen_token){e->term, lock_place(s, e->value), INT64_MAX});
+    return array_last(&s->tokens);
 }
 
 static void on_grant(struct seen_locks *s, struct judge *j, const qrt_event *e) {
@@ -63,7 +60,7 @@ static void on_grant(struct seen_locks *s, struct judge *j, const qrt_event *e) 
         judge_violate(j, EXCLUSION, against(KIND(LOCK), 0, e->term, 0),
                       "c%u gets the token %" PRIu64 ", which was given out before", client, e->term);
     if (!t) t = token_add(s, e);
-    struct seen_lock *l = &s->locks[t->lock];
+    struct seen_lock *l = &s->locks.at[t->lock];
     struct counterpart other = against(KIND(LOCK), l->holder, l->token, 0);
     unsigned holder = (uint16_t)(l->holder - QRT_CLIENT);
     if (e->term < l->token) { /* a late answer is harmless if its time is over */
@@ -88,7 +85,7 @@ static void on_grant(struct seen_locks *s, struct judge *j, const qrt_event *e) 
 static void on_write(const struct seen_locks *s, struct judge *j, const qrt_event *e) {
     const struct seen_token *t = token_find(s, e->term);
     if (!t) return judge_unknown(j, FENCING, "no client of this run has got the token %" PRIu64, e->term);
-    const struct seen_lock *l = &s->locks[t->lock];
+    const struct seen_lock *l = &s->locks.at[t->lock];
     judge_count(j, FENCING);
     if (t->replaced < (int64_t)e->link)
         judge_violate(j, FENCING, against(KIND(LOCK), l->holder, l->token, 0),
@@ -99,12 +96,12 @@ static void on_write(const struct seen_locks *s, struct judge *j, const qrt_even
 
 static void on_release(struct seen_locks *s, const qrt_event *e) {
     const struct seen_token *t = token_find(s, e->term);
-    if (t && s->locks[t->lock].token == t->token) s->locks[t->lock].until = e->time;
+    if (t && s->locks.at[t->lock].token == t->token) s->locks.at[t->lock].until = e->time;
 }
 
 static uint64_t seen_memory(const void *state) {
     const struct seen_locks *s = state;
-    return 3 * (s->lock_count * sizeof *s->locks + s->token_count * sizeof *s->tokens);
+    return 3 * (s->locks.count * sizeof *s->locks.at + s->tokens.count * sizeof *s->tokens.at);
 }
 
 static void seen_event(void *state, struct judge *j, const qrt_event *e) {
@@ -125,8 +122,8 @@ static void *seen_create(const struct check_config *config) {
 
 static void seen_destroy(void *state) {
     struct seen_locks *s = state;
-    free(s->locks);
-    free(s->tokens);
+    array_free(&s->locks);
+    array_free(&s->tokens);
     lookup_free(&s->lock_places);
     lookup_free(&s->token_places);
     free(s);
@@ -135,8 +132,8 @@ static void seen_destroy(void *state) {
 static void *seen_clone(const void *state) {
     const struct seen_locks *from = state;
     struct seen_locks *s = mem_copy(from, sizeof *from);
-    s->locks = mem_copy_array(from->locks, from->lock_count, &s->lock_capacity, sizeof *s->locks);
-    s->tokens = mem_copy_array(from->tokens, from->token_count, &s->token_capacity, sizeof *s->tokens);
+    array_copy(&s->locks, &from->locks);
+    array_copy(&s->tokens, &from->tokens);
     lookup_clone(&s->lock_places, &from->lock_places);
     lookup_clone(&s->token_places, &from->token_places);
     return s;

@@ -7,7 +7,6 @@
 #include "check/log_tree.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/check.h"
 #include "base/memory.h"
@@ -22,14 +21,14 @@ struct log_chunk {
 
 void log_tree_init(struct log_tree *t, struct log_budget *budget) {
     *t = (struct log_tree){.budget = budget};
-    t->others = mem_grow(NULL, &t->other_capacity, 1, sizeof *t->others);
-    t->other_count = 1;
-    t->chunks = mem_grow(NULL, &t->chunk_capacity, 1, sizeof(struct log_chunk *));
-    t->chunks[0] = mem_zero(1, sizeof(struct log_chunk));
-    t->chunks[0]->references = 1;
-    t->chunks[0]->records[0] = (struct log_record){
+    array_reserve(&t->others, 1);
+    t->others.count = 1;
+    array_reserve(&t->chunks, 1);
+    t->chunks.at[0] = mem_zero(1, sizeof(struct log_chunk));
+    t->chunks.at[0]->references = 1;
+    t->chunks.at[0]->records[0] = (struct log_record){
         .parent = LOG_TREE_UNKNOWN, .decided = 1, .present = true, .applied = true, .term_known = true};
-    t->chunk_count = 1;
+    t->chunks.count = 1;
     budget->taken += sizeof(struct log_chunk);
 }
 
@@ -38,29 +37,29 @@ static void chunk_release(struct log_chunk *chunk) {
 }
 
 void log_tree_free(struct log_tree *t) {
-    for (size_t i = 0; i < t->chunk_count; i++) chunk_release(t->chunks[i]);
-    free(t->chunks);
-    free(t->others);
+    for (size_t i = 0; i < t->chunks.count; i++) chunk_release(t->chunks.at[i]);
+    array_free(&t->chunks);
+    array_free(&t->others);
     *t = (struct log_tree){0};
 }
 
 void log_tree_clone(struct log_tree *to, const struct log_tree *from, struct log_budget *budget) {
     *to = *from;
     to->budget = budget;
-    to->chunks = mem_copy_array(from->chunks, from->chunk_count, &to->chunk_capacity, sizeof(struct log_chunk *));
-    to->others = mem_copy_array(from->others, from->other_count, &to->other_capacity, sizeof *from->others);
-    for (size_t i = 0; i < from->chunk_count; i++)
-        if (from->chunks[i]) __atomic_add_fetch(&from->chunks[i]->references, 1, __ATOMIC_RELAXED);
+    array_copy(&to->chunks, &from->chunks);
+    array_copy(&to->others, &from->others);
+    for (size_t i = 0; i < from->chunks.count; i++)
+        if (from->chunks.at[i]) __atomic_add_fetch(&from->chunks.at[i]->references, 1, __ATOMIC_RELAXED);
 }
 
 const struct log_record *log_tree_at(const struct log_tree *t, struct log_place place) {
-    if (place.record) return &t->others[place.record];
-    return &t->chunks[place.index / LOG_TREE_CHUNK]->records[place.index % LOG_TREE_CHUNK];
+    if (place.record) return &t->others.at[place.record];
+    return &t->chunks.at[place.index / LOG_TREE_CHUNK]->records[place.index % LOG_TREE_CHUNK];
 }
 
 struct log_record *log_tree_edit(struct log_tree *t, struct log_place place) {
-    if (place.record) return &t->others[place.record];
-    struct log_chunk **chunk = &t->chunks[place.index / LOG_TREE_CHUNK];
+    if (place.record) return &t->others.at[place.record];
+    struct log_chunk **chunk = &t->chunks.at[place.index / LOG_TREE_CHUNK];
     if (__builtin_expect(__atomic_load_n(&(*chunk)->references, __ATOMIC_ACQUIRE) > 1, 0)) {
         struct log_chunk *mine = mem_copy(*chunk, sizeof **chunk);
         mine->references = 1;
@@ -71,7 +70,7 @@ struct log_record *log_tree_edit(struct log_tree *t, struct log_place place) {
 }
 
 bool log_tree_first(const struct log_tree *t, uint64_t index, struct log_place *place) {
-    if (index / LOG_TREE_CHUNK >= t->chunk_count || !t->chunks[index / LOG_TREE_CHUNK]) return false;
+    if (index / LOG_TREE_CHUNK >= t->chunks.count || !t->chunks.at[index / LOG_TREE_CHUNK]) return false;
     *place = (struct log_place){index, 0};
     return log_tree_at(t, *place)->present;
 }
@@ -100,9 +99,9 @@ static bool budget_take(struct log_budget *budget, uint64_t bytes) {
 }
 
 static void chunk_drop(struct log_tree *t, size_t chunk) {
-    if (!t->chunks[chunk]) return;
-    chunk_release(t->chunks[chunk]);
-    t->chunks[chunk] = NULL;
+    if (!t->chunks.at[chunk]) return;
+    chunk_release(t->chunks.at[chunk]);
+    t->chunks.at[chunk] = NULL;
     t->budget->taken -= sizeof(struct log_chunk);
 }
 
@@ -110,12 +109,12 @@ static void chunk_drop(struct log_tree *t, size_t chunk) {
 static bool tree_reach(struct log_tree *t, uint64_t index) {
     if (index >= INDEX_MAX) return false;
     size_t chunk = (size_t)(index / LOG_TREE_CHUNK);
-    if (chunk < t->chunk_count && t->chunks[chunk]) return true;
-    size_t more = chunk < t->chunk_count ? 0 : chunk + 1 - t->chunk_count;
+    if (chunk < t->chunks.count && t->chunks.at[chunk]) return true;
+    size_t more = chunk < t->chunks.count ? 0 : chunk + 1 - t->chunks.count;
     if (!budget_take(t->budget, sizeof(struct log_chunk) + more * sizeof(struct log_chunk *))) return false;
-    t->chunks = mem_reach(t->chunks, &t->chunk_count, &t->chunk_capacity, chunk + 1, sizeof(struct log_chunk *));
-    t->chunks[chunk] = mem_zero(1, sizeof(struct log_chunk));
-    t->chunks[chunk]->references = 1;
+    array_reach(&t->chunks, chunk + 1);
+    t->chunks.at[chunk] = mem_zero(1, sizeof(struct log_chunk));
+    t->chunks.at[chunk]->references = 1;
     if (chunk >= t->first / LOG_TREE_CHUNK) return true;
     size_t *oldest = &t->revived[t->revivals++ % LOG_TREE_REVIVED];
     if (*oldest) chunk_drop(t, *oldest);
@@ -125,11 +124,11 @@ static bool tree_reach(struct log_tree *t, uint64_t index) {
 
 /* Adds a further record to an index that has one, linked after the first. */
 static bool tree_branch(struct log_tree *t, uint64_t index, struct log_place *place) {
-    if (t->other_count >= LOG_TREE_UNKNOWN || !budget_take(t->budget, sizeof *t->others)) return false;
-    t->others = mem_grow(t->others, &t->other_capacity, t->other_count + 1, sizeof *t->others);
-    *place = (struct log_place){index, (uint32_t)t->other_count++};
+    if (t->others.count >= LOG_TREE_UNKNOWN || !budget_take(t->budget, sizeof *t->others.at)) return false;
+    array_reserve(&t->others, t->others.count + 1);
+    *place = (struct log_place){index, (uint32_t)t->others.count++};
     struct log_record *first = log_tree_edit(t, (struct log_place){index, 0});
-    t->others[place->record] = (struct log_record){.next = first->next};
+    t->others.at[place->record] = (struct log_record){.next = first->next};
     first->next = place->record;
     return true;
 }
@@ -219,15 +218,12 @@ bool log_tree_forget(struct log_tree *t, uint64_t end) {
 
 const struct reign *reigns_begin(struct reigns *r, const struct reign *reign) {
     size_t i = r->count;
-    while (i > 0 && r->list[i - 1].term > reign->term) i--;
-    if (i > 0 && r->list[i - 1].term == reign->term) return &r->list[i - 1];
-    r->list = mem_grow(r->list, &r->capacity, r->count + 1, sizeof *r->list);
-    memmove(&r->list[i + 1], &r->list[i], (r->count++ - i) * sizeof *r->list);
-    r->list[i] = *reign;
+    while (i > 0 && r->at[i - 1].term > reign->term) i--;
+    if (i > 0 && r->at[i - 1].term == reign->term) return &r->at[i - 1];
+    *array_insert(r, i) = *reign;
     return NULL;
 }
 
 void reigns_clone(struct reigns *to, const struct reigns *from) {
-    to->count = from->count;
-    to->list = mem_copy_array(from->list, from->count, &to->capacity, sizeof *from->list);
+    array_copy(to, from);
 }

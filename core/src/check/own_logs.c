@@ -1,8 +1,7 @@
 /* See own_logs.h. */
 #include "check/own_logs.h"
 
-#include <stdlib.h>
-
+#include "base/array.h"
 #include "base/hash.h"
 #include "user/rules.h"
 
@@ -11,8 +10,7 @@ struct own_entry {
 };
 
 struct own_log {
-    struct own_entry *entries;
-    size_t count, capacity;
+    ARRAY(struct own_entry) entries;
     uint64_t before; /* the index before the first entry */
     uint64_t term, led;
     uint64_t applied; /* in any life */
@@ -25,19 +23,19 @@ static uint64_t name_of(struct own_entry entry) {
 
 /* NULL: the node has noted no such entry. */
 static const struct own_entry *entry_at(const struct own_log *log, uint64_t index) {
-    return index > log->before && index - log->before <= log->count ? &log->entries[index - log->before - 1] : NULL;
+    return index > log->before && index - log->before <= log->entries.count ? &log->entries.at[index - log->before - 1]
+                                                                            : NULL;
 }
 
 static void keep_up_to(struct own_log *log, uint64_t index) {
-    if (index < log->before) log->before = index, log->count = 0;
-    if (index - log->before < log->count) log->count = (size_t)(index - log->before);
+    if (index < log->before) log->before = index, log->entries.count = 0;
+    if (index - log->before < log->entries.count) log->entries.count = (size_t)(index - log->before);
 }
 
 static void entry_put(struct own_log *log, const qrt_event *e) {
     keep_up_to(log, e->index - 1);
-    if (log->before + log->count != e->index - 1) log->before = e->index - 1, log->count = 0;
-    log->entries = mem_grow(log->entries, &log->capacity, log->count + 1, sizeof *log->entries);
-    log->entries[log->count++] = (struct own_entry){e->term, e->value};
+    if (log->before + log->entries.count != e->index - 1) log->before = e->index - 1, log->entries.count = 0;
+    array_push(&log->entries, (struct own_entry){e->term, e->value});
 }
 
 /* Names the entry that the note refers to. Values that only applies give are compared like the machine's replies. */
@@ -56,7 +54,7 @@ static void entry_name(const struct own_logs *logs, const struct own_log *log, s
 static void on_start(const struct own_logs *logs, struct own_log *log, struct own_note *n) {
     qrt_event *e = &n->event;
     n->resumes = log->may_resume = !e->index && e->value;
-    if (n->resumes) e->index = log->count ? log->before + log->count : 0, e->value = 0;
+    if (n->resumes) e->index = log->entries.count ? log->before + log->entries.count : 0, e->value = 0;
     keep_up_to(log, e->index);
     if (e->index) entry_name(logs, log, n);
     if (!n->resumes) log->term = e->term, log->applied = 0;
@@ -69,7 +67,7 @@ static bool on_append(struct own_logs *logs, struct own_log *log, qrt_event *e) 
     if (e->link && own && own->term == e->term && own->value == e->value) return false;
     logs->appends = true;
     entry_put(log, e);
-    e->value = name_of(log->entries[log->count - 1]);
+    e->value = name_of(log->entries.at[log->entries.count - 1]);
     return true;
 }
 
@@ -100,8 +98,8 @@ static void on_restore(const struct own_logs *logs, struct own_log *log, struct 
 }
 
 bool own_logs_read(struct own_logs *logs, const qrt_event *e, struct own_note *out) {
-    logs->nodes = mem_reach(logs->nodes, &logs->count, &logs->capacity, e->node + 1u, sizeof *logs->nodes);
-    struct own_log *log = &logs->nodes[e->node];
+    array_reach(&logs->nodes, e->node + 1u);
+    struct own_log *log = &logs->nodes.at[e->node];
     if (log->term < e->term) log->term = e->term;
     *out = (struct own_note){*e, log->term};
     switch (e->kind) {
@@ -121,24 +119,24 @@ bool own_logs_read(struct own_logs *logs, const qrt_event *e, struct own_note *o
 
 void own_logs_clone(struct own_logs *to, const struct own_logs *from) {
     *to = *from;
-    to->nodes = mem_copy_array(from->nodes, from->count, &to->capacity, sizeof *to->nodes);
-    for (size_t i = 0; i < to->count; i++) {
-        struct own_log *log = &to->nodes[i];
-        log->entries = mem_copy_array(log->entries, log->count, &log->capacity, sizeof *log->entries);
+    array_copy(&to->nodes, &from->nodes);
+    for (size_t i = 0; i < to->nodes.count; i++) {
+        struct own_log *log = &to->nodes.at[i];
+        array_copy(&log->entries, &log->entries);
     }
 }
 
 void own_logs_save(const struct own_logs *logs, struct buffer *out) {
-    for (size_t i = 0; i < logs->count; i++) {
-        const struct own_log *log = &logs->nodes[i];
-        const uint64_t facts[] = {log->count,   log->before, log->term,      log->led,
-                                  log->applied, log->leads,  log->may_resume};
+    for (size_t i = 0; i < logs->nodes.count; i++) {
+        const struct own_log *log = &logs->nodes.at[i];
+        const uint64_t facts[] = {log->entries.count, log->before, log->term,      log->led,
+                                  log->applied,       log->leads,  log->may_resume};
         buffer_append(out, facts, sizeof facts);
-        if (log->count) buffer_append(out, log->entries, log->count * sizeof *log->entries);
+        if (log->entries.count) buffer_append(out, log->entries.at, log->entries.count * sizeof *log->entries.at);
     }
 }
 
 void own_logs_free(struct own_logs *logs) {
-    for (size_t i = 0; i < logs->count; i++) free(logs->nodes[i].entries);
-    free(logs->nodes);
+    for (size_t i = 0; i < logs->nodes.count; i++) array_free(&logs->nodes.at[i].entries);
+    array_free(&logs->nodes);
 }

@@ -12,11 +12,11 @@
  * own voters. A commit with the detail COMMIT_ANSWERED has the term and value of its entry. */
 #pragma once
 
+#include "base/array.h"
 #include "check/check.h"
 
 struct own_logs { /* zero-initialise */
-    struct own_log *nodes;
-    size_t count, capacity;
+    ARRAY(struct own_log) nodes;
     bool appends; /* some node has noted an append */
 };
 

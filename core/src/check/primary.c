@@ -19,6 +19,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/memory.h"
 #include "check/checker.h"
 #include "check/log_tree.h"
@@ -59,18 +60,15 @@ struct loss { /* measured */
 
 struct group {
     struct log_tree tree;
-    struct member *members; /* by node id */
-    size_t member_count, member_capacity;
-    struct acknowledged *acks; /* [i - 1]: index i */
-    size_t ack_count, ack_capacity;
+    ARRAY(struct member) members;    /* by node id */
+    ARRAY(struct acknowledged) acks; /* [i - 1]: index i */
     struct reigns reigns;
     struct loss loss;
     uint64_t known_from; /* below this index, part of an acknowledged log is not known */
 };
 
 struct primary {
-    struct group *groups; /* by number */
-    size_t group_count, group_capacity;
+    ARRAY(struct group) groups; /* by number */
     struct log_budget budget;
     size_t unverified; /* how many members have such an index */
     bool custom;
@@ -89,15 +87,15 @@ struct step { /* the event being judged, with its context */
 /* ---- groups and members ---- */
 
 static struct group *group_of(struct primary *c, uint16_t number) {
-    c->groups = mem_reach(c->groups, &c->group_count, &c->group_capacity, (size_t)number + 1, sizeof *c->groups);
-    struct group *g = &c->groups[number];
+    array_reach(&c->groups, (size_t)number + 1);
+    struct group *g = &c->groups.at[number];
     if (!g->tree.budget) log_tree_init(&g->tree, &c->budget);
     return g;
 }
 
 static struct member *member_of(struct group *g, uint16_t node) {
-    g->members = mem_reach(g->members, &g->member_count, &g->member_capacity, (size_t)node + 1, sizeof *g->members);
-    return &g->members[node];
+    array_reach(&g->members, (size_t)node + 1);
+    return &g->members.at[node];
 }
 
 static bool place_named(struct step *s, uint64_t index, uint64_t hash, struct log_place *place) {
@@ -178,7 +176,7 @@ static void lose(struct step *s, uint64_t index, const struct acknowledged *mine
 static bool acknowledge_one(struct step *s, struct log_place place, bool promised) {
     struct group *g = s->group;
     const qrt_event *e = s->event;
-    struct acknowledged *a = &g->acks[place.index - 1], old = *a;
+    struct acknowledged *a = &g->acks.at[place.index - 1], old = *a;
     struct acknowledged new = {e->term, e->time, place.record, e->node, true, promised};
     if (old.present && old.record == place.record) {
         a->promised = old.promised || promised;
@@ -196,15 +194,15 @@ static bool acknowledge_one(struct step *s, struct log_place place, bool promise
 
 static bool acks_reach(struct step *s, uint64_t index) {
     struct group *g = s->group;
-    while (g->ack_count < index) {
-        if (g->ack_count == g->ack_capacity) {
-            if (index - g->ack_count > g->tree.budget->limit / sizeof *g->acks) {
+    while (g->acks.count < index) {
+        if (g->acks.count == g->acks.capacity) {
+            if (index - g->acks.count > g->tree.budget->limit / sizeof *g->acks.at) {
                 s->judge->spent = true;
                 return false;
             }
-            g->acks = mem_grow(g->acks, &g->ack_capacity, g->ack_count + 1, sizeof *g->acks);
+            array_reserve(&g->acks, g->acks.count + 1);
         }
-        g->acks[g->ack_count++] = (struct acknowledged){0};
+        g->acks.at[g->acks.count++] = (struct acknowledged){0};
     }
     return true;
 }
@@ -219,15 +217,15 @@ static void unknown_log(struct step *s, uint64_t index) {
 /* Entries after `index` that earlier epochs acknowledged are lost if this primary's log lacks them. */
 static void lose_the_rest(struct step *s, uint64_t index) {
     struct group *g = s->group;
-    while (g->ack_count > index) {
-        const struct acknowledged a = g->acks[g->ack_count - 1];
-        struct log_place place = {g->ack_count, a.record};
+    while (g->acks.count > index) {
+        const struct acknowledged a = g->acks.at[g->acks.count - 1];
+        struct log_place place = {g->acks.count, a.record};
         bool older = a.present && a.epoch < s->event->term;
         if (!older) return;
         enum log_holds holds = log_tree_holds(&g->tree, s->member->tip, place);
         if (holds == LOG_HOLDS_UNKNOWN && a.promised) unknown_log(s, place.index);
         if (holds != LOG_HOLDS_NO) return;
-        g->ack_count--;
+        g->acks.count--;
         lose(s, place.index, &a, s->event->term, s->event->node);
     }
 }
@@ -236,7 +234,7 @@ static void lose_the_rest(struct step *s, uint64_t index) {
 static void unknown_before(struct step *s, uint64_t index) {
     struct group *g = s->group;
     if (g->known_from < index) g->known_from = index;
-    if (index > 1 && g->acks[index - 2].promised) unknown_log(s, index - 1);
+    if (index > 1 && g->acks.at[index - 2].promised) unknown_log(s, index - 1);
 }
 
 static void acknowledge(struct step *s, bool promised) {
@@ -346,31 +344,31 @@ static void *primary_create(const struct check_config *config) {
 
 static void group_free(struct group *g) {
     log_tree_free(&g->tree);
-    free(g->members);
-    free(g->acks);
-    free(g->reigns.list);
+    array_free(&g->members);
+    array_free(&g->acks);
+    array_free(&g->reigns);
 }
 
 static void primary_destroy(void *state) {
     struct primary *c = state;
-    for (size_t i = 0; i < c->group_count; i++) group_free(&c->groups[i]);
+    for (size_t i = 0; i < c->groups.count; i++) group_free(&c->groups.at[i]);
     own_logs_free(&c->own);
-    free(c->groups);
+    array_free(&c->groups);
     free(c);
 }
 
 static void group_clone(struct group *g, const struct group *from, struct primary *c) {
     if (from->tree.budget) log_tree_clone(&g->tree, &from->tree, &c->budget);
-    g->members = mem_copy_array(from->members, from->member_count, &g->member_capacity, sizeof *from->members);
-    g->acks = mem_copy_array(from->acks, from->ack_count, &g->ack_capacity, sizeof *from->acks);
+    array_copy(&g->members, &from->members);
+    array_copy(&g->acks, &from->acks);
     reigns_clone(&g->reigns, &from->reigns);
 }
 
 static void *primary_clone(const void *state) {
     const struct primary *from = state;
     struct primary *c = mem_copy(from, sizeof *from);
-    c->groups = mem_copy_array(from->groups, from->group_count, &c->group_capacity, sizeof *from->groups);
-    for (size_t i = 0; i < from->group_count; i++) group_clone(&c->groups[i], &from->groups[i], c);
+    array_copy(&c->groups, &from->groups);
+    for (size_t i = 0; i < from->groups.count; i++) group_clone(&c->groups.at[i], &from->groups.at[i], c);
     own_logs_clone(&c->own, &from->own);
     return c;
 }
@@ -382,9 +380,9 @@ static uint64_t primary_memory(const void *state) {
 struct primary_losses primary_losses_of(const struct checkers *checkers) {
     const struct primary *c = checkers_state(checkers, &primary_checker);
     struct primary_losses sum = {0};
-    for (size_t i = 0; c && i < c->group_count; i++) {
-        sum.entries += c->groups[i].loss.entries;
-        sum.switch_overs += c->groups[i].loss.switch_overs;
+    for (size_t i = 0; c && i < c->groups.count; i++) {
+        sum.entries += c->groups.at[i].loss.entries;
+        sum.switch_overs += c->groups.at[i].loss.switch_overs;
     }
     return sum;
 }

@@ -1,7 +1,6 @@
 /* See verdicts.h. */
 #include "check/verdicts.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/os/os.h"
@@ -25,23 +24,22 @@ void verdicts_put(struct verdicts *v, const struct property *p) {
         *old = *p;
         return;
     }
-    if (old) memmove(old, old + 1, (size_t)(v->all + --v->count - old) * sizeof *p);
-    v->all = mem_grow(v->all, &v->capacity, v->count + 1, sizeof *p);
-    size_t at = v->count++;
-    for (; at && v->all[at - 1].judge > p->judge; at--) v->all[at] = v->all[at - 1];
-    v->all[at] = *p;
+    if (old) memmove(old, old + 1, (size_t)(v->at + --v->count - old) * sizeof *p);
+    size_t at = array_push(v, *p);
+    for (; at && v->at[at - 1].judge > p->judge; at--) v->at[at] = v->at[at - 1];
+    v->at[at] = *p;
 }
 
 void verdicts_drop(struct verdicts *v, enum judged_by judge) {
     size_t kept = 0;
     for (size_t i = 0; i < v->count; i++)
-        if (v->all[i].judge != judge) v->all[kept++] = v->all[i];
+        if (v->at[i].judge != judge) v->at[kept++] = v->at[i];
     v->count = kept;
 }
 
 struct property *verdicts_find(const struct verdicts *v, const char *name) {
     for (size_t i = 0; i < v->count; i++)
-        if (!strcmp(v->all[i].name, name)) return &v->all[i];
+        if (!strcmp(v->at[i].name, name)) return &v->at[i];
     return NULL;
 }
 
@@ -67,11 +65,11 @@ enum verdict verdicts_worst(const struct verdicts *v) {
 }
 
 void verdicts_copy(struct verdicts *to, const struct verdicts *from) {
-    *to = (struct verdicts){mem_copy(from->all, from->count * sizeof *from->all), from->count, from->count};
+    array_copy(to, from);
 }
 
 void verdicts_free(struct verdicts *v) {
-    free(v->all);
+    array_free(v);
     *v = (struct verdicts){0};
 }
 

@@ -2,6 +2,7 @@
  * pictures, campaigns, marks and shrinking all read such a list, so they agree about a run. */
 #pragma once
 
+#include "base/array.h"
 #include "check/check.h"
 
 /* Properties of a whole run. */
@@ -16,11 +17,10 @@
 #define TIMELY_TRUSTED "timely-trusted"
 
 struct verdicts {
-    struct property *all; /* by their judges, and then in the order in which they were put */
-    size_t count, capacity;
+    ARRAY(struct property); /* by their judges, and then in the order in which they were put */
 };
 
-#define VERDICTS_EACH(p, v) for (const struct property *p = (v)->all; p && p < (v)->all + (v)->count; p++)
+#define VERDICTS_EACH(p, v) for (const struct property *p = (v)->at; p && p < (v)->at + (v)->count; p++)
 
 /* Adds a copy. It replaces the same judge's verdict on that property. If another judge has a property of that name,
  * the verdict that says more stays: violated, then unknown, then ok with evidence. */

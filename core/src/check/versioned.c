@@ -18,6 +18,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/hash.h"
 #include "base/lookup.h"
 #include "base/version_events.h"
@@ -84,11 +85,10 @@ struct key {
 };
 
 struct node {
-    uint32_t writing; /* its last write */
-    uint64_t started; /* number of its last start event */
-    uint32_t *shown;  /* the writes that its last read returned */
-    size_t shown_count, shown_capacity;
-    bool listed; /* since its last start, it has listed all that it holds */
+    uint32_t writing;      /* its last write */
+    uint64_t started;      /* number of its last start event */
+    ARRAY(uint32_t) shown; /* the writes that its last read returned */
+    bool listed;           /* since its last start, it has listed all that it holds */
 };
 
 struct versioned {
@@ -233,8 +233,7 @@ static void on_write(struct versioned *c, struct judge *j, const qrt_event *e) {
         judge_loss(j, w, w->disk_lost, "acknowledges");
     }
     if (e->detail == VERSION_SHOWN) {
-        n->shown = mem_grow(n->shown, &n->shown_capacity, n->shown_count + 1, sizeof *n->shown);
-        n->shown[n->shown_count++] = position;
+        array_push(&n->shown, position);
     }
 }
 
@@ -247,14 +246,14 @@ static void on_collected(struct versioned *c, const struct judge *j, const qrt_e
 
 static void on_read(struct versioned *c, struct judge *j, const qrt_event *e) {
     judge_count(j, MONOTONIC_READS);
-    c->nodes[e->node].shown_count = 0;
+    c->nodes[e->node].shown.count = 0;
 }
 
 static void on_carried(struct versioned *c, struct judge *j, const qrt_event *e) {
     const struct node *n = &c->nodes[e->node];
     const struct key *k = item_of(&c->keys, hash_fold(0, e->index));
-    for (size_t i = 0; i < n->shown_count; i++) {
-        const struct write *w = item_at(&c->writes, n->shown[i]), *newer = item_at(&c->writes, w->replacer);
+    for (size_t i = 0; i < n->shown.count; i++) {
+        const struct write *w = item_at(&c->writes, n->shown.at[i]), *newer = item_at(&c->writes, w->replacer);
         if (newer && is_covered(newer, e) && newer->made > c->disk_lost_at &&
             newer->made > c->nodes[newer->node].started)
             violate(j, MONOTONIC_READS, w, "answers a read with",
@@ -263,8 +262,8 @@ static void on_carried(struct versioned *c, struct judge *j, const qrt_event *e)
     for (uint32_t at = k->writes; at;) {
         const struct write *w = item_at(&c->writes, at);
         size_t i = 0;
-        while (i < n->shown_count && n->shown[i] != at) i++;
-        if (i == n->shown_count && is_covered(w, e) && w->acknowledged && !is_replaced(w) && w->made > c->disk_lost_at)
+        while (i < n->shown.count && n->shown.at[i] != at) i++;
+        if (i == n->shown.count && is_covered(w, e) && w->acknowledged && !is_replaced(w) && w->made > c->disk_lost_at)
             violate(j, MONOTONIC_READS, w, "answers a read without", ", although the client has seen it");
         at = w->next;
     }
@@ -379,7 +378,7 @@ static void versioned_destroy(void *state) {
     struct versioned *c = state;
     struct table *tables[] = {&c->writes, &c->actors, &c->copies, &c->keys};
     for (size_t i = 0; i < sizeof tables / sizeof *tables; i++) table_free(tables[i]);
-    for (size_t i = 0; i <= NODES_MAX; i++) free(c->nodes[i].shown);
+    for (size_t i = 0; i <= NODES_MAX; i++) array_free(&c->nodes[i].shown);
     free(c);
 }
 
@@ -387,11 +386,11 @@ static void *versioned_clone(const void *state) {
     struct versioned *c = mem_copy(state, sizeof *c);
     struct table *tables[] = {&c->writes, &c->actors, &c->copies, &c->keys};
     for (size_t i = 0; i < sizeof tables / sizeof *tables; i++) {
-        tables[i]->items = mem_copy_array(tables[i]->items, tables[i]->count, &tables[i]->capacity, tables[i]->size);
+        tables[i]->items = mem_copy(tables[i]->items, (tables[i]->capacity = tables[i]->count) * tables[i]->size);
         lookup_clone(&tables[i]->places, &tables[i]->places);
     }
     for (struct node *n = c->nodes; n <= c->nodes + NODES_MAX; n++)
-        if (n->shown) n->shown = mem_copy_array(n->shown, n->shown_count, &n->shown_capacity, sizeof *n->shown);
+        if (n->shown.at) array_copy(&n->shown, &n->shown);
     return c;
 }
 

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/lookup.h"
 #include "base/wait_notes.h"
 #include "check/checker.h"
@@ -17,8 +18,7 @@ struct log_range {
 };
 
 struct log_ranges { /* in the order of `last` */
-    struct log_range *all;
-    size_t count, capacity;
+    ARRAY(struct log_range);
 };
 
 struct waited_key {
@@ -28,33 +28,31 @@ struct waited_key {
 };
 
 struct waited_keys {
-    struct waited_key *keys;
-    size_t count, capacity;
+    ARRAY(struct waited_key) keys;
     struct lookup places;
     uint64_t ranges, budget;
 };
 
 static struct waited_key *key_of(struct waited_keys *w, uint64_t hash) {
     for (struct probe p = lookup_probe(&w->places, hash); lookup_next(&p);)
-        if (w->keys[p.place].hash == hash) return &w->keys[p.place];
-    lookup_add(&w->places, hash, w->count);
-    w->keys = mem_grow(w->keys, &w->capacity, w->count + 1, sizeof *w->keys);
-    w->keys[w->count] = (struct waited_key){.hash = hash};
-    return &w->keys[w->count++];
+        if (w->keys.at[p.place].hash == hash) return &w->keys.at[p.place];
+    lookup_add(&w->places, hash, w->keys.count);
+    array_push(&w->keys, (struct waited_key){.hash = hash});
+    return array_last(&w->keys);
 }
 
 /* The place of the first range that reaches that index. Most notes are about the end of the log. */
 static size_t reaching(const struct log_ranges *r, uint64_t index) {
     size_t at = r->count;
-    while (at && r->all[at - 1].last >= index) at--;
+    while (at && r->at[at - 1].last >= index) at--;
     return at;
 }
 
 /* Replaces the ranges from `at` to before `end` by one. */
 static void replace(struct waited_keys *w, struct log_ranges *r, size_t at, size_t end, struct log_range range) {
-    r->all = mem_grow(r->all, &r->capacity, r->count + 1, sizeof *r->all);
-    memmove(r->all + at + 1, r->all + end, (r->count - end) * sizeof *r->all);
-    r->all[at] = range;
+    array_reserve(r, r->count + 1);
+    memmove(r->at + at + 1, r->at + end, (r->count - end) * sizeof *r->at);
+    r->at[at] = range;
     r->count = r->count + 1 - (end - at);
     w->ranges = w->ranges + 1 - (end - at);
 }
@@ -75,24 +73,24 @@ static void on_unchanged(struct waited_keys *w, struct judge *j, struct waited_k
     struct log_range whole = told;
     size_t at = reaching(r, told.after), end = at;
     judge_count(j, 0);
-    for (; end < r->count && r->all[end].after <= told.last; end++) {
-        if (r->all[end].after < whole.after) whole.after = r->all[end].after;
-        if (r->all[end].last > whole.last) whole.last = r->all[end].last;
+    for (; end < r->count && r->at[end].after <= told.last; end++) {
+        if (r->at[end].after < whole.after) whole.after = r->at[end].after;
+        if (r->at[end].last > whole.last) whole.last = r->at[end].last;
     }
     replace(w, r, at, end, whole);
     for (size_t i = reaching(&k->written, told.after); i < k->written.count; i++)
-        compare(j, whole, k->written.all[i], QRT_WAIT_WRITTEN);
+        compare(j, whole, k->written.at[i], QRT_WAIT_WRITTEN);
 }
 
 static void on_written(struct waited_keys *w, struct judge *j, struct waited_key *k, struct log_range written) {
     size_t at = reaching(&k->written, written.last), covering = reaching(&k->unchanged, written.last);
     replace(w, &k->written, at, at, written);
-    if (covering < k->unchanged.count) compare(j, k->unchanged.all[covering], written, QRT_WAIT_UNCHANGED);
+    if (covering < k->unchanged.count) compare(j, k->unchanged.at[covering], written, QRT_WAIT_UNCHANGED);
 }
 
 static uint64_t waits_memory(const void *state) {
     const struct waited_keys *w = state;
-    return 2 * (w->ranges * sizeof(struct log_range) + w->count * sizeof *w->keys);
+    return 2 * (w->ranges * sizeof(struct log_range) + w->keys.count * sizeof *w->keys.at);
 }
 
 static void waits_event(void *state, struct judge *j, const qrt_event *e) {
@@ -112,27 +110,27 @@ static void *waits_create(const struct check_config *config) {
 
 static void waits_destroy(void *state) {
     struct waited_keys *w = state;
-    for (size_t i = 0; i < w->count; i++) {
-        free(w->keys[i].unchanged.all);
-        free(w->keys[i].written.all);
+    for (size_t i = 0; i < w->keys.count; i++) {
+        array_free(&w->keys.at[i].unchanged);
+        array_free(&w->keys.at[i].written);
     }
-    free(w->keys);
+    array_free(&w->keys);
     lookup_free(&w->places);
     free(w);
 }
 
 static void ranges_detach(struct log_ranges *r) {
-    r->all = mem_copy_array(r->all, r->count, &r->capacity, sizeof *r->all);
+    array_copy(r, r);
 }
 
 static void *waits_copy(const void *state) {
     const struct waited_keys *from = state;
     struct waited_keys *w = mem_copy(from, sizeof *from);
-    w->keys = mem_copy_array(from->keys, from->count, &w->capacity, sizeof *w->keys);
+    array_copy(&w->keys, &from->keys);
     lookup_clone(&w->places, &from->places);
-    for (size_t i = 0; i < w->count; i++) {
-        ranges_detach(&w->keys[i].unchanged);
-        ranges_detach(&w->keys[i].written);
+    for (size_t i = 0; i < w->keys.count; i++) {
+        ranges_detach(&w->keys.at[i].unchanged);
+        ranges_detach(&w->keys.at[i].written);
     }
     return w;
 }

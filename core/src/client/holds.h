@@ -9,6 +9,7 @@
  *     have it, and then no other client has had it in between. */
 #pragma once
 
+#include "base/array.h"
 #include "client/client.h"
 #include "machine/coordination.h"
 
@@ -17,8 +18,7 @@
 
 struct hold;
 struct holds { /* zero-initialise; all times are of the client's clock */
-    struct hold *all;
-    size_t count, capacity;
+    ARRAY(struct hold);
 };
 
 void holds_free(struct holds *h);

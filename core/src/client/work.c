@@ -67,8 +67,7 @@ bool work_note_wait(const struct client *c, struct client_io *io) {
 void work_count_wait(struct client *c, struct client_io *io) {
     struct history *h = io->history;
     if (!work_note_wait(c, io) || io->now - c->operation.invoked < c->work.timeout_ns) return;
-    h->unsent = mem_grow(h->unsent, &h->unsent_capacity, h->unsent_count + 1, sizeof *h->unsent);
-    h->unsent[h->unsent_count++] = c->operation.invoked = io->now;
+    array_push(&h->unsent, c->operation.invoked = io->now);
 }
 
 /* The next operation was never sent, and has failed. */

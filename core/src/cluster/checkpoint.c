@@ -5,7 +5,6 @@
 #include "cluster/cluster.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #define PATIENCE INT64_C(1000000000)
 

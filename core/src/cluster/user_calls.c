@@ -61,7 +61,7 @@ qrt_status user_gives_fault(struct cluster *c, struct bytes directive_json, stru
     struct hosts hosts = hosts_of(&c->config);
     qrt_status s = hosts.names ? hosts_parse_step(hosts, directive_json, &plan, e)
                                : plan_parse_one(&plan, directive_json, nodes_ever(c), c->remote ? &names : NULL, e);
-    if (!s) s = cluster_moves(c, plan.directives, e);
+    if (!s) s = cluster_moves(c, plan.directives.at, e);
     if (!s) s = apply_plan(c, &plan, true, e);
     plan_free(&plan);
     return s;
@@ -73,7 +73,7 @@ qrt_status user_gives_plan(struct cluster *c, struct bytes plan_json, struct err
     struct hosts hosts = hosts_of(&c->config);
     qrt_status s = hosts.names ? hosts_parse_plan(hosts, plan_json, &plan, e)
                                : plan_parse_named(&plan, plan_json, nodes_ever(c), c->remote ? &names : NULL, e);
-    if (!s && !plan.count)
+    if (!s && !plan.directives.count)
         warning_set("the plan is empty, so no fault happens. A plan never changes: at(), after(), every() and during() "
                     "return a longer plan, so assign their result");
     if (!s) s = apply_plan(c, &plan, false, e);

@@ -44,8 +44,7 @@ static void aliases_expire(struct aliases *t, int64_t now) {
 
 static struct alias *aliases_add(struct aliases *t, int64_t now) {
     struct alias *a = mem_zero(1, sizeof *a);
-    t->all = mem_grow(t->all, &t->capacity, t->count + 1, sizeof(struct alias *));
-    t->all[t->count++] = a;
+    array_push(t, a);
     a->id = (uint16_t)(QRT_CLIENT + t->count);
     a->numbers[0].high = t->first;
     a->numbers[1].high = UINT64_C(1) << 63;
@@ -76,7 +75,7 @@ struct alias *aliases_take(struct aliases *t, struct bytes route, uint16_t clien
     aliases_expire(t, now);
     if (tree_get(&t->by_key, key, &found)) {
         struct reader id = reader_of(found);
-        a = t->all[read_u16(&id) - QRT_CLIENT - 1];
+        a = t->at[read_u16(&id) - QRT_CLIENT - 1];
     } else {
         if (!(a = aliases_vacate(t, now))) return NULL;
         a->client = client;
@@ -90,18 +89,18 @@ struct alias *aliases_take(struct aliases *t, struct bytes route, uint16_t clien
 
 struct alias *aliases_find(const struct aliases *t, uint16_t id, uint64_t number) {
     if (id <= QRT_CLIENT || (size_t)(id - QRT_CLIENT) > t->count) return NULL;
-    struct alias *a = t->all[id - QRT_CLIENT - 1];
+    struct alias *a = t->at[id - QRT_CLIENT - 1];
     const struct alias_numbers *n = &a->numbers[number >> 63];
     return number >= n->low && number <= n->high ? a : NULL;
 }
 
 void aliases_free(struct aliases *t) {
     for (size_t i = 0; i < t->count; i++) {
-        buffer_free(&t->all[i]->key);
-        buffer_free(&t->all[i]->last.answer);
-        free(t->all[i]);
+        buffer_free(&t->at[i]->key);
+        buffer_free(&t->at[i]->last.answer);
+        free(t->at[i]);
     }
-    free(t->all);
+    array_free(t);
     tree_free(&t->by_key);
 }
 

@@ -12,6 +12,7 @@
  *  4. An alias is opening until its client uses the new session, or for ALIAS_OPENING_NS. */
 #pragma once
 
+#include "base/array.h"
 #include "machine/tree.h"
 
 #define ALIAS_SILENT_NS INT64_C(30000000000)
@@ -52,8 +53,7 @@ struct alias {
 struct aliases { /* zero it, and set the first two fields */
     size_t limit;
     uint64_t first; /* all numbers are above it; at most 2^63 */
-    struct alias **all;
-    size_t count, capacity;
+    ARRAY(struct alias *);
     struct tree by_key;
     struct {
         struct alias *oldest, *newest;

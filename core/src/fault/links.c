@@ -4,12 +4,12 @@
 void links_insert(struct faults *f, const struct directive *d, size_t record) {
     bool by_chance = verb_of(d->verb)->by_chance;
     if (!directive_harms(d)) return;
-    f->links = mem_grow(f->links, &f->link_capacity, f->link_count + 1, sizeof *f->links);
+    array_reserve(&f->links, f->links.count + 1);
     uint64_t key = (uint64_t)d->id << 32;
-    size_t i = f->link_count++;
-    for (; i > 0 && f->links[i - 1].key > key; i--) f->links[i] = f->links[i - 1];
-    f->links[i] = (struct link){key,   d->delay, d->probability, d->rate,   d->from,
-                                d->to, d->verb,  d->both,        by_chance, .record = record};
+    size_t i = f->links.count++;
+    for (; i > 0 && f->links.at[i - 1].key > key; i--) f->links.at[i] = f->links.at[i - 1];
+    f->links.at[i] = (struct link){key,   d->delay, d->probability, d->rate,   d->from,
+                                   d->to, d->verb,  d->both,        by_chance, .record = record};
 }
 
 static bool link_matches(const struct faults *f, const struct link *l, uint16_t from, uint16_t to) {
@@ -92,9 +92,9 @@ void faults_message(struct faults *f, uint16_t from, uint16_t to, uint64_t seque
         return;
     }
     struct passage p = {from, to, frame_size};
-    for (size_t i = 0; i < f->link_count; i++) link_judge(f, &f->links[i], p, sequence, fate);
-    for (size_t i = 0; i < f->link_count; i++) /* nothing else happens to a lost message */
-        if (fate->drop ? f->links[i].dropped : f->links[i].hit) fault_log_message(f, f->links[i].record);
+    for (size_t i = 0; i < f->links.count; i++) link_judge(f, &f->links.at[i], p, sequence, fate);
+    for (size_t i = 0; i < f->links.count; i++) /* nothing else happens to a lost message */
+        if (fate->drop ? f->links.at[i].dropped : f->links.at[i].hit) fault_log_message(f, f->links.at[i].record);
 }
 
 /* Tries each condition on a small message, with the median of its delay. A delay counts if most messages wait in order. */
@@ -102,8 +102,8 @@ struct link_state faults_link(const struct faults *f, uint16_t from, uint16_t to
     enum { SMALL_FRAME = 64 };
     const struct passage typical = {from, to, SMALL_FRAME, .delay_bits = MEDIAN_BITS};
     struct link_state s = {.cut = faults_cut(f, from, to), .delay_ns = faults_slowness(f, to, now)};
-    for (size_t i = 0; i < f->link_count; i++) {
-        const struct link *l = &f->links[i];
+    for (size_t i = 0; i < f->links.count; i++) {
+        const struct link *l = &f->links.at[i];
         struct fault_fate fate = {0};
         if (!link_matches(f, l, from, to) || !link_act(f, l, &typical, &fate)) continue;
         double share = l->by_chance ? l->probability : 1;

@@ -7,9 +7,9 @@
 
 size_t fault_log_add(struct faults *f, const struct directive *d, uint64_t random) {
     struct fault_log *log = &f->log;
-    if (log->count == FAULT_LOG_MAX) return FAULT_LOG_MAX;
-    log->records = mem_grow(log->records, &log->capacity, log->count + 1, sizeof *log->records);
-    struct fault_record *r = &log->records[log->count];
+    if (log->records.count == FAULT_LOG_MAX) return FAULT_LOG_MAX;
+    array_reserve(&log->records, log->records.count + 1);
+    struct fault_record *r = &log->records.at[log->records.count];
     *r = (struct fault_record){.since = f->now,
                                .until = INT64_MAX,
                                .random = random,
@@ -34,7 +34,7 @@ size_t fault_log_add(struct faults *f, const struct directive *d, uint64_t rando
                                .single = d->message != 0,
                                .skews = d->offset_ns || d->drift_ppm < 0 || d->drift_ppm > 0};
     memcpy(r->group_of, d->group_of, sizeof r->group_of);
-    return log->count++;
+    return log->records.count++;
 }
 
 /* Whoever gives `nth` may expect the crash right after that message. */
@@ -49,14 +49,14 @@ size_t fault_log_firing(struct faults *f, const struct moment *m, const struct d
     if (is_for_runtime(d->verb) && verb_scope(d->verb) != SCOPE_MESSAGE && !aimed) return FAULT_LOG_MAX;
     size_t record = fault_log_add(f, d, random);
     if (!aimed || record == FAULT_LOG_MAX) return record;
-    f->log.records[record].by = m->by;
-    memcpy(f->log.records[record].kind, d->on[m->number % d->moment_count], FAULT_MOMENT_MAX);
-    note_surplus(&f->log.records[record], m, d);
+    f->log.records.at[record].by = m->by;
+    memcpy(f->log.records.at[record].kind, d->on[m->number % d->moment_count], FAULT_MOMENT_MAX);
+    note_surplus(&f->log.records.at[record], m, d);
     return record;
 }
 
 void fault_log_count_firing(struct faults *f, const struct directive *d) {
-    if (d->outcome) f->log.outcomes.all[d->outcome - 1].firings++;
+    if (d->outcome) f->log.outcomes.at[d->outcome - 1].firings++;
 }
 
 /* Notes the effect of a firing that the engine has carried out itself. */
@@ -75,21 +75,21 @@ void fault_log_applied(struct faults *f, const struct directive *d, const struct
 
 void fault_log_message(struct faults *f, size_t record) {
     if (record == FAULT_LOG_MAX) return;
-    f->log.records[record].messages++;
+    f->log.records.at[record].messages++;
     if (f->shared) f->shared[record]++;
 }
 
 void faults_log_stop(struct faults *f, const struct directive *d, uint16_t node, const char *signal) {
     size_t record = fault_log_add(f, d, 0);
     if (record == FAULT_LOG_MAX) return;
-    f->log.records[record].node = node;
-    f->log.records[record].grace = d->grace;
-    text_format(f->log.records[record].signal, sizeof f->log.records->signal, "%s", signal);
+    f->log.records.at[record].node = node;
+    f->log.records.at[record].grace = d->grace;
+    text_format(f->log.records.at[record].signal, sizeof f->log.records.at->signal, "%s", signal);
 }
 
 void faults_log_stopped(struct faults *f, uint16_t node, const char *ending) {
-    for (size_t i = f->log.count; i-- > 0;) {
-        struct fault_record *r = &f->log.records[i];
+    for (size_t i = f->log.records.count; i-- > 0;) {
+        struct fault_record *r = &f->log.records.at[i];
         if (!r->grace || r->node != node) continue;
         text_format(r->ending, sizeof r->ending, "%s", ending);
         return;
@@ -99,20 +99,21 @@ void faults_log_stopped(struct faults *f, uint16_t node, const char *ending) {
 void faults_log_exit(struct faults *f, uint16_t node, int code, int64_t now) {
     f->now = now;
     size_t record = fault_log_add(f, &(struct directive){.verb = FAULT_CRASH, .node = node, .eio = FAILING_SYNCS}, 0);
-    if (record != FAULT_LOG_MAX) f->log.records[record].exit_code = code;
+    if (record != FAULT_LOG_MAX) f->log.records.at[record].exit_code = code;
 }
 
 void faults_log_point(struct faults *f, uint16_t node, const char *point, int64_t now) {
     f->now = now;
     size_t record = fault_log_add(f, &(struct directive){.verb = FAULT_CRASH, .node = node}, 0);
-    if (record != FAULT_LOG_MAX) text_fit(f->log.records[record].ending, sizeof f->log.records->ending, "%s", point);
+    if (record != FAULT_LOG_MAX)
+        text_fit(f->log.records.at[record].ending, sizeof f->log.records.at->ending, "%s", point);
 }
 
 _Static_assert(SCENE_NODES_MAX <= FAULT_LOG_NODES, "a record has the whole group of a scene");
 
 void faults_log_scene(struct faults *f, uint16_t focus, uint64_t group, int64_t now) {
     struct directive d = {.verb = FAULT_SCENE, .node = focus};
-    if (f->scene_record) f->log.records[f->scene_record - 1].until = now;
+    if (f->scene_record) f->log.records.at[f->scene_record - 1].until = now;
     for (uint16_t node = 1; node <= FAULT_LOG_NODES; node++) d.group_of[node] = node != focus && group >> node & 1;
     f->now = now;
     size_t record = focus ? fault_log_add(f, &d, 0) : FAULT_LOG_MAX;
@@ -120,18 +121,18 @@ void faults_log_scene(struct faults *f, uint16_t focus, uint64_t group, int64_t 
 }
 
 void faults_log_hold(struct faults *f, bool begins, int64_t now) {
-    size_t last = f->log.count;
-    while (last && f->log.records[last - 1].verb != FAULT_HOLD) last--;
-    bool lasts = last && f->log.records[last - 1].until == INT64_MAX;
-    if (lasts && !begins) f->log.records[last - 1].until = now;
+    size_t last = f->log.records.count;
+    while (last && f->log.records.at[last - 1].verb != FAULT_HOLD) last--;
+    bool lasts = last && f->log.records.at[last - 1].until == INT64_MAX;
+    if (lasts && !begins) f->log.records.at[last - 1].until = now;
     if (lasts || !begins) return;
     size_t record = fault_log_add(f, &(struct directive){.verb = FAULT_HOLD}, 0);
-    if (record != FAULT_LOG_MAX) f->log.records[record].since = now;
+    if (record != FAULT_LOG_MAX) f->log.records.at[record].since = now;
 }
 
 void faults_log_tally(struct faults *f, struct scene_tally more) {
     if (!f->scene_record) return;
-    struct scene_tally *t = &f->log.records[f->scene_record - 1].scene;
+    struct scene_tally *t = &f->log.records.at[f->scene_record - 1].scene;
     t->lost += more.lost;
     t->copied += more.copied;
     t->late += more.late;

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "fault/outcome.h"
 
 #define FAULT_LOG_MAX 65536 /* records; later firings are not logged */
@@ -44,20 +45,18 @@ struct fault_record {     /* one firing; most fields are those of its directive 
 };
 
 struct fault_log { /* in the order of the firings */
-    struct fault_record *records;
-    size_t count, capacity;
+    ARRAY(struct fault_record) records;
     struct fault_outcomes outcomes;
 };
 
 static inline struct fault_log fault_log_copy(const struct fault_log *from) {
     struct fault_log copy = *from;
-    copy.records = mem_copy_array(from->records, from->count, &copy.capacity, sizeof *from->records);
-    copy.outcomes.all =
-        mem_copy_array(from->outcomes.all, from->outcomes.count, &copy.outcomes.capacity, sizeof *copy.outcomes.all);
+    array_copy(&copy.records, &from->records);
+    array_copy(&copy.outcomes, &from->outcomes);
     return copy;
 }
 
 static inline void fault_log_free(struct fault_log *log) {
-    free(log->records);
-    free(log->outcomes.all);
+    array_free(&log->records);
+    array_free(&log->outcomes);
 }

@@ -20,8 +20,8 @@ uint32_t outcomes_add(struct fault_outcomes *o, const struct directive *d, uint3
     if (!d->given || o->count == FAULT_DIRECTIVES_MAX) return 0;
     struct directive named = *d;
     directive_peer_to_role(&named);
-    o->all = mem_grow(o->all, &o->capacity, o->count + 1, sizeof *o->all);
-    o->all[o->count] = (struct fault_outcome){
+    array_reserve(o, o->count + 1);
+    o->at[o->count] = (struct fault_outcome){
         .cancelled = INT64_MAX,
         .id = id,
         .passes = d->passes,
@@ -40,20 +40,20 @@ uint32_t outcomes_add(struct fault_outcomes *o, const struct directive *d, uint3
         .words = named.words,
         .at = d->at,
         .message = d->message};
-    memcpy(o->all[o->count].on, d->on[0], FAULT_MOMENT_MAX);
-    memcpy(o->all[o->count].name, d->name, FAULT_MOMENT_MAX);
+    memcpy(o->at[o->count].on, d->on[0], FAULT_MOMENT_MAX);
+    memcpy(o->at[o->count].name, d->name, FAULT_MOMENT_MAX);
     return (uint32_t)++o->count;
 }
 
 void outcomes_note(struct fault_outcomes *o, const struct directive *d, enum fault_miss miss) {
-    struct fault_outcome *one = d->outcome ? &o->all[d->outcome - 1] : NULL;
+    struct fault_outcome *one = d->outcome ? &o->at[d->outcome - 1] : NULL;
     if (!one || one->verb != d->verb) return;
     one->miss = (uint8_t)miss;
     one->effects += !miss;
 }
 
 void outcomes_cancel(struct fault_outcomes *o, int64_t now) {
-    while (o->cancelled < o->count) o->all[o->cancelled++].cancelled = now;
+    while (o->cancelled < o->count) o->at[o->cancelled++].cancelled = now;
 }
 
 bool say_messages_hit(uint8_t verb, uint64_t count, char *out, size_t size) {

@@ -7,6 +7,7 @@
  * crash with `effect` as having happened while it still waits for its step. */
 #pragma once
 
+#include "base/array.h"
 #include "fault/plan.h"
 
 /* Why a directive had no effect. */
@@ -48,8 +49,7 @@ struct fault_outcome {
 };
 
 struct fault_outcomes {
-    struct fault_outcome *all;
-    size_t count, capacity;
+    ARRAY(struct fault_outcome);
     size_t cancelled; /* the first so many */
 };
 

@@ -85,9 +85,9 @@ static bool reaches_none(const struct faults *f, uint16_t node) {
 uint64_t draw_unisolated(const struct faults *f, const struct directive *d, uint64_t random) {
     bool isolated[SIM_NODES_MAX + 1] = {0};
     uint16_t count = 0;
-    for (size_t i = 0; i < f->standing_count; i++) {
-        const struct condition *c = &f->standing[i];
-        const struct directive *other = &f->items[c->item].d;
+    for (size_t i = 0; i < f->standing.count; i++) {
+        const struct condition *c = &f->standing.at[i];
+        const struct directive *other = &f->items.at[c->item].d;
         if ((other->shape != FAULT_ONE && !names_node(other)) || other->id == d->id) continue;
         uint16_t node = lone_node(other, c->random, c->leader, f->nodes);
         if (other->one_way != d->one_way || !reaches_none(f, node) || isolated[node]) continue;
@@ -145,16 +145,16 @@ void cut_partition(struct faults *f, const struct directive *d, const struct con
  * because they come and go. */
 static const struct condition *client_cutter(const struct faults *f, uint16_t from, uint16_t to) {
     uint16_t client = from > to ? from : to, node = from > to ? to : from;
-    for (size_t i = f->cuts_clients && node <= f->nodes ? f->standing_count : 0; i-- > 0;) {
-        const struct directive *d = &f->items[f->standing[i].item].d;
+    for (size_t i = f->cuts_clients && node <= f->nodes ? f->standing.count : 0; i-- > 0;) {
+        const struct directive *d = &f->items.at[f->standing.at[i].item].d;
         bool covers = is_between(d, from, to) || (!d->one_way && is_between(d, to, from));
         uint8_t group = client_group(&d->clients, client), senders = from == client ? group : d->group_of[node];
         if (d->verb == FAULT_RECONNECT && covers) break;
-        if (d->verb == FAULT_CUT && covers && directive_cuts_clients(d)) return &f->standing[i];
-        if (client < f->first_spared && isolates_from_clients(f, d, &f->standing[i]) && (!d->one_way || from == node) &&
-            is_isolated(f, d, &f->standing[i], node))
-            return &f->standing[i];
-        if (group && group != d->group_of[node] && (!d->one_way || senders == 1)) return &f->standing[i];
+        if (d->verb == FAULT_CUT && covers && directive_cuts_clients(d)) return &f->standing.at[i];
+        if (client < f->first_spared && isolates_from_clients(f, d, &f->standing.at[i]) &&
+            (!d->one_way || from == node) && is_isolated(f, d, &f->standing.at[i], node))
+            return &f->standing.at[i];
+        if (group && group != d->group_of[node] && (!d->one_way || senders == 1)) return &f->standing.at[i];
     }
     return NULL;
 }

@@ -1,23 +1,20 @@
 /* Plans as plain data: keeping them. Reading and writing JSON is in plan_json.c, drawing in plan_draw.c. */
 #include "fault/plan.h"
 
-#include <stdlib.h>
-
 #include "base/check.h"
 
 void plan_free(struct plan *p) {
-    free(p->directives);
+    array_free(&p->directives);
     *p = (struct plan){0};
 }
 
 void plan_clone(struct plan *to, const struct plan *from) {
     *to = *from;
-    to->directives = mem_copy_array(from->directives, from->count, &to->capacity, sizeof *from->directives);
+    array_copy(&to->directives, &from->directives);
 }
 
 void plan_add(struct plan *p, const struct directive *d) {
-    p->directives = mem_grow(p->directives, &p->capacity, p->count + 1, sizeof *p->directives);
-    struct directive *added = &p->directives[p->count++];
+    struct directive *added = array_add(&p->directives);
     *added = *d;
     if (!added->id) {
         CHECK(p->last_id < UINT32_MAX);
@@ -27,8 +24,8 @@ void plan_add(struct plan *p, const struct directive *d) {
 }
 
 bool plan_draws(const struct plan *p) {
-    for (size_t i = 0; i < p->count; i++) {
-        const struct directive *d = &p->directives[i];
+    for (size_t i = 0; i < p->directives.count; i++) {
+        const struct directive *d = &p->directives.at[i];
         bool sides = d->shape == FAULT_HALVES || d->shape == FAULT_RING || d->shape == FAULT_BRIDGE ||
                      (d->shape == FAULT_ONE && !d->node);
         bool times = d->gap.kind || (d->message && d->delay.kind > DIST_CONSTANT);
@@ -44,8 +41,8 @@ bool directive_is_drawn(const struct directive *d) {
 
 void plan_absolute(struct plan *p) {
     int64_t previous = 0;
-    for (size_t i = 0; i < p->count; i++) {
-        struct directive *d = &p->directives[i];
+    for (size_t i = 0; i < p->directives.count; i++) {
+        struct directive *d = &p->directives.at[i];
         if (d->timing == FAULT_AFTER) {
             d->timing = FAULT_AT;
             d->at = time_add(previous, d->at);

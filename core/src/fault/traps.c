@@ -35,8 +35,7 @@ qrt_status trap_check(const struct reading *r, const struct directive *d) {
 }
 
 void traps_add(struct traps *t, const struct directive *d, uint64_t seed) {
-    t->all = mem_grow(t->all, &t->capacity, t->count + 1, sizeof *t->all);
-    struct trap *trap = &t->all[t->count++];
+    struct trap *trap = array_add(t);
     *trap = (struct trap){.directive = *d, .key = random_keyed(seed, d->id, 0)};
     for (size_t i = 0; i < d->moment_count; i++) trap->kinds[i] = aim_moment(d->on[i]);
 }
@@ -68,7 +67,7 @@ static uint64_t link_key(uint16_t from, uint16_t to) {
 
 static void index_extend(struct traps *t, int64_t now) {
     while (t->count > WAITLIST_FEW && t->index.seen < t->count) {
-        const struct trap *trap = &t->all[t->index.seen];
+        const struct trap *trap = &t->at[t->index.seen];
         const struct directive *d = &trap->directive;
         if (!waitlist_admits(&t->index, d->at, has_ended(trap, now) ? INT64_MIN : d->until, now)) continue;
         for (size_t i = 0; i < d->moment_count; i++) {
@@ -92,7 +91,7 @@ bool traps_heed(struct traps *t, const struct sent_message *m, int64_t now) {
     struct concerned c;
     find_concerned(t, m, now, &c);
     for (size_t i = 0; (i = concerned_next(&c, i)) < t->count; i++) {
-        const struct trap *trap = &t->all[i];
+        const struct trap *trap = &t->at[i];
         if (has_ended(trap, now) || (now >= trap->directive.at && is_meant(trap, m))) return true;
     }
     if (c.all) waitlist_clear(&t->index);
@@ -102,7 +101,7 @@ bool traps_heed(struct traps *t, const struct sent_message *m, int64_t now) {
 static void remove_ended(struct traps *t, int64_t now) {
     size_t kept = 0;
     for (size_t i = 0; i < t->count; i++)
-        if (!has_ended(&t->all[i], now) && kept++ < i) t->all[kept - 1] = t->all[i];
+        if (!has_ended(&t->at[i], now) && kept++ < i) t->at[kept - 1] = t->at[i];
     t->count = kept;
     waitlist_clear(&t->index);
 }
@@ -112,7 +111,7 @@ bool traps_catch(struct traps *t, const struct sent_message *m, int64_t now, siz
     find_concerned(t, m, now, &c);
     if (!*at && c.all) remove_ended(t, now);
     for (size_t i; (i = concerned_next(&c, *at)) < t->count;) {
-        struct trap *trap = &t->all[i];
+        struct trap *trap = &t->at[i];
         *at = i + 1;
         const struct directive *d = &trap->directive;
         if (now < d->at || !is_meant(trap, m)) continue;

@@ -8,6 +8,7 @@
  * answer to the last one that A received from B, and the new request must be sent on a link that is not cut. */
 #pragma once
 
+#include "base/array.h"
 #include "fault/aim.h"
 #include "fault/waitlist.h"
 
@@ -30,8 +31,7 @@ struct trap {
 };
 
 struct traps {
-    struct trap *all;
-    size_t count, capacity;
+    ARRAY(struct trap);
     struct waitlist index;
 };
 

@@ -1,8 +1,6 @@
 /* See waitlist.h. */
 #include "fault/waitlist.h"
 
-#include <stdlib.h>
-
 #include "base/check.h"
 
 bool waitlist_admits(struct waitlist *l, int64_t at, int64_t until, int64_t now) {
@@ -12,19 +10,16 @@ bool waitlist_admits(struct waitlist *l, int64_t at, int64_t until, int64_t now)
 }
 
 void waitlist_add(struct waitlist *l, uint64_t what, uint64_t where) {
-    size_t known = l->keys.count;
+    size_t known = l->keys.ends.count;
     uint32_t number = catalog_pair(&l->keys, what, where), place = (uint32_t)l->seen - 1;
-    if (number == known) {
-        l->places = mem_grow(l->places, &l->capacity, known + 1, sizeof *l->places);
-        l->places[number] = (struct buffer){0};
-    }
-    buffer_append(&l->places[number], &place, sizeof place);
+    if (number == known) array_push(&l->places, (struct buffer){});
+    buffer_append(&l->places.at[number], &place, sizeof place);
 }
 
 void waitlist_clear(struct waitlist *l) {
     if (!l->seen) return;
-    for (size_t i = 0; i < l->keys.count; i++) buffer_free(&l->places[i]);
-    free(l->places);
+    for (size_t i = 0; i < l->keys.ends.count; i++) buffer_free(&l->places.at[i]);
+    array_free(&l->places);
     catalog_free(&l->keys);
     *l = (struct waitlist){0};
 }
@@ -34,7 +29,7 @@ void concerned_add(struct concerned *c, const struct waitlist *l, uint64_t what,
     uint32_t number = catalog_find(&l->keys, bytes_of(key, sizeof key));
     if (number == NO_TEXT) return;
     CHECK(c->count < WAITLIST_KEYS_MAX);
-    c->lists[c->count++] = &l->places[number];
+    c->lists[c->count++] = &l->places.at[number];
 }
 
 size_t concerned_search(const struct concerned *c, size_t from) {

@@ -5,6 +5,7 @@
  * index. It decides nothing, and a clone starts with an empty one. Zero-initialise. */
 #pragma once
 
+#include "base/array.h"
 #include "base/catalog.h"
 
 #define WAITLIST_FEW 8        /* so many are met sooner without an index */
@@ -14,8 +15,7 @@ struct waitlist {
     size_t seen;   /* the first places of the array, which waitlist_admits has been asked about */
     int64_t until; /* the index holds up to this time */
     struct catalog keys;
-    struct buffer *places; /* by the number of a key: uint32_t, ascending */
-    size_t capacity;
+    ARRAY(struct buffer) places; /* by the number of a key: uint32_t, ascending */
 };
 
 /* Takes note of the next place, which waits from `at` to `until`. True: list it now. */

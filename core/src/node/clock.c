@@ -19,7 +19,7 @@ int64_t clock_due(const struct node_clock *c, int64_t now, int64_t delay) {
 void clock_move_timers(const struct node_clock *c, const struct node_clock *before, int64_t now, struct alarms *timers,
                        struct heap *heap) {
     for (size_t i = 0; c->drift_ppm != before->drift_ppm && i < timers->count; i++) {
-        struct alarm *a = &timers->alarms[i];
+        struct alarm *a = &timers->at[i];
         if (a->due <= now || a->due > ALARM_NEVER / 4) continue; /* it is overdue, or decades away */
         alarm_set(heap, a, clock_due(c, now, clock_mono(before, a->due) - clock_mono(before, now)));
     }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/hash.h"
 #include "machine/session.h"
 
@@ -20,8 +21,7 @@ struct request {
 };
 
 struct new_sessions {
-    struct request *list; /* by client, ascending */
-    size_t count, capacity;
+    ARRAY(struct request);    /* by client, ascending */
     size_t batch, batch_most; /* the requests since the list was last empty, and their limit by rule 2 */
     uint64_t term;
     uint8_t role;
@@ -34,7 +34,7 @@ static size_t request_place(const struct new_sessions *t, uint16_t client) {
     size_t low = 0, high = t->count;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (t->list[middle].client < client)
+        if (t->at[middle].client < client)
             low = middle + 1;
         else
             high = middle;
@@ -44,18 +44,16 @@ static size_t request_place(const struct new_sessions *t, uint16_t client) {
 
 static struct request *request_of_client(const struct new_sessions *t, uint16_t client) {
     size_t at = request_place(t, client);
-    return at < t->count && t->list[at].client == client ? &t->list[at] : NULL;
+    return at < t->count && t->at[at].client == client ? &t->at[at] : NULL;
 }
 
 static void add_request(struct new_sessions *t, struct request r) {
     size_t at = request_place(t, r.client);
-    t->list = mem_grow(t->list, &t->capacity, t->count + 1, sizeof *t->list);
-    memmove(t->list + at + 1, t->list + at, (t->count++ - at) * sizeof *t->list);
-    t->list[at] = r;
+    *array_insert(t, at) = r;
 }
 
 static void drop_request(struct new_sessions *t, struct request *r) {
-    memmove(r, r + 1, (size_t)(t->list + --t->count - r) * sizeof *r);
+    memmove(r, r + 1, (size_t)(t->at + --t->count - r) * sizeof *r);
 }
 
 /* While clients are slow, their first writes keep arriving. Without them, the average is out of date. */
@@ -72,7 +70,7 @@ static void drop_old_requests(struct new_sessions *t, int64_t now) {
     size_t kept = 0;
     if (now - t->swept < NEW_SEARCH_NS) return;
     for (size_t i = 0; i < t->count; i++)
-        if (is_new(t, &t->list[i], now)) t->list[kept++] = t->list[i];
+        if (is_new(t, &t->at[i], now)) t->at[kept++] = t->at[i];
     t->count = kept;
     t->swept = now;
 }
@@ -147,20 +145,20 @@ void new_sessions_read(struct new_sessions *t, struct asker who) {
 struct new_sessions *new_sessions_clone(const struct new_sessions *t) {
     if (!t) return NULL;
     struct new_sessions *copy = mem_copy(t, sizeof *t);
-    copy->list = mem_copy_array(t->list, t->count, &copy->capacity, sizeof *t->list);
+    array_copy(copy, t);
     return copy;
 }
 
 uint64_t new_sessions_fold(uint64_t hash, const struct new_sessions *t) {
     for (size_t i = 0; t && i < t->count; i++) {
-        const struct request *r = &t->list[i];
+        const struct request *r = &t->at[i];
         hash = hash_fold(hash_fold(hash_fold(hash_fold(hash, r->client), r->number), r->session), r->used);
     }
     return t && t->count ? hash_fold(hash, t->batch_most - t->batch) : hash;
 }
 
 void new_sessions_free(struct new_sessions **t) {
-    if (*t) free((*t)->list);
+    if (*t) free((*t)->at);
     free(*t);
     *t = NULL;
 }

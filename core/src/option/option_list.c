@@ -12,13 +12,12 @@ static void release(const char *text) {
 
 static qrt_option *find_listed(const struct option_list *list, const char *name) {
     for (size_t i = 0; i < list->count; i++)
-        if (!strcmp(list->all[i].name, name)) return &list->all[i];
+        if (!strcmp(list->at[i].name, name)) return &list->at[i];
     return NULL;
 }
 
 void option_list_add(struct option_list *list, const char *name, const char *value) {
-    list->all = mem_grow(list->all, &list->capacity, list->count + 1, sizeof *list->all);
-    list->all[list->count++] = (qrt_option){mem_string(name), mem_string(value)};
+    array_push(list, (qrt_option){mem_string(name), mem_string(value)});
 }
 
 void option_list_put(struct option_list *list, const char *name, const char *value) {
@@ -35,19 +34,19 @@ const char *option_list_get(const struct option_list *list, const char *name) {
 }
 
 void option_list_remove(struct option_list *list, size_t index) {
-    release(list->all[index].name);
-    release(list->all[index].value);
-    memmove(&list->all[index], &list->all[index + 1], (--list->count - index) * sizeof *list->all);
+    release(list->at[index].name);
+    release(list->at[index].value);
+    memmove(&list->at[index], &list->at[index + 1], (--list->count - index) * sizeof *list->at);
 }
 
 struct option_list option_list_copy(const struct option_list *from) {
     struct option_list to = {0};
-    for (size_t i = 0; i < from->count; i++) option_list_add(&to, from->all[i].name, from->all[i].value);
+    for (size_t i = 0; i < from->count; i++) option_list_add(&to, from->at[i].name, from->at[i].value);
     return to;
 }
 
 void option_list_free(struct option_list *list) {
     while (list->count) option_list_remove(list, list->count - 1);
-    free(list->all);
+    array_free(list);
     *list = (struct option_list){0};
 }

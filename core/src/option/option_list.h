@@ -4,11 +4,11 @@
 
 #include <stddef.h>
 
+#include "base/array.h"
 #include "quorate.h"
 
 struct option_list {
-    qrt_option *all;
-    size_t count, capacity;
+    ARRAY(qrt_option);
 };
 
 /* Appends an option. If a name is there twice, a cluster takes the later value. */

@@ -2,18 +2,19 @@
  * nearly all their points, so one of them would get all keys. The cost of a check does not depend on the ring's size. */
 #pragma once
 
+#include "base/array.h"
 #include "base/lookup.h"
 #include "placement/ring.h"
 
+struct known_point {
+    uint64_t position;
+    uint32_t slot, turn;
+};
+
 struct ring_positions { /* zeroed: none. It has the points of all nodes that have ever joined */
-    struct known_point {
-        uint64_t position;
-        uint32_t slot, turn;
-    } *all;
-    size_t count, capacity;
+    ARRAY(struct known_point);
     struct lookup index;
-    uint32_t *turns; /* by slot: how many nodes have taken it. A point of an earlier turn is gone */
-    size_t slots;
+    ARRAY(uint32_t) turns; /* by slot: how many nodes have taken it. A point of an earlier turn is gone */
 };
 
 /* As ring_put, but refuses a member that would share a position with another node. */

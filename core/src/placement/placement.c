@@ -2,6 +2,7 @@
  * rings. */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/real.h"
 #include "placement/ring.h"
@@ -50,9 +51,9 @@ static bool slots_hold(const uint32_t *slots, uint32_t count, uint32_t slot) {
 }
 
 static bool zone_used(const struct ring *r, const uint32_t *slots, uint32_t count, uint32_t slot) {
-    uint32_t zone = r->nodes[slot].zone;
+    uint32_t zone = r->nodes.at[slot].zone;
     for (uint32_t i = 0; zone != RING_NONE && i < count; i++)
-        if (r->nodes[slots[i]].zone == zone) return true;
+        if (r->nodes.at[slots[i]].zone == zone) return true;
     return false;
 }
 
@@ -88,17 +89,17 @@ qrt_status ring_replicas(const struct ring *r, uint64_t position, uint32_t count
 
 qrt_status ring_measure(const struct ring *r, double *shares, struct ring_balance *balance, struct error *e) {
     if (!r->cell_count) return error_set(e, QRT_EINVAL, "the ring has no nodes: there is no balance to measure");
-    double *share = mem_zero(r->slot_count, sizeof *share), total = 0;
+    double *share = mem_zero(r->nodes.count, sizeof *share), total = 0;
     for (uint32_t i = 0; i < r->cell_count; i++) {
         uint64_t length = r->bounds[i] - r->bounds[i ? i - 1 : r->cell_count - 1];
         share[r->owners[i]] += r->cell_count == 1 ? 1 : (double)length * 0x1p-64;
     }
-    for (uint32_t i = 0; i < r->node_count; i++) total += r->nodes[r->by_name[i]].weight;
-    double n = r->node_count, mean = 0, squares = 0;
+    for (uint32_t i = 0; i < r->by_name.count; i++) total += r->nodes.at[r->by_name.at[i]].weight;
+    double n = (double)r->by_name.count, mean = 0, squares = 0;
     *balance = (struct ring_balance){.least = 1e300, .most = 0};
-    for (uint32_t i = 0; i < r->node_count; i++) {
-        uint32_t slot = r->by_name[i];
-        double load = share[slot] / (r->nodes[slot].weight / total);
+    for (uint32_t i = 0; i < r->by_name.count; i++) {
+        uint32_t slot = r->by_name.at[i];
+        double load = share[slot] / (r->nodes.at[slot].weight / total);
         mean += load / n;
         squares += load * load / n;
         if (load < balance->least) balance->least = load;
@@ -106,25 +107,23 @@ qrt_status ring_measure(const struct ring *r, double *shares, struct ring_balanc
     }
     double variance = squares - mean * mean;
     balance->sigma_over_mu = variance > 0 ? real_sqrt(variance) / mean : 0;
-    if (shares) memcpy(shares, share, r->slot_count * sizeof *share);
+    if (shares) memcpy(shares, share, r->nodes.count * sizeof *share);
     free(share);
     return QRT_OK;
 }
 
 struct move_list {
-    struct ring_move *moves;
-    size_t count, capacity;
+    ARRAY(struct ring_move);
 };
 
 /* Adds the arc, or lengthens the last one when it goes on with the same owners. */
 static void move_add(struct move_list *list, struct ring_move move) {
-    struct ring_move *tail = list->count ? &list->moves[list->count - 1] : NULL;
+    struct ring_move *tail = list->count ? &list->at[list->count - 1] : NULL;
     if (tail && tail->from == move.from && tail->to == move.to && tail->last + 1 == move.first) {
         tail->last = move.last;
         return;
     }
-    list->moves = mem_grow(list->moves, &list->capacity, list->count + 1, sizeof *list->moves);
-    list->moves[list->count++] = move;
+    array_push(list, move);
 }
 
 static void moves_sweep(const struct ring *before, const struct ring *after, const uint32_t *same,
@@ -157,37 +156,37 @@ qrt_status ring_moves(const struct ring *before, const struct ring *after, struc
     if (!keys_stand_alike(before, after))
         return error_set(e, QRT_EINVAL,
                          "the two rings hash keys differently (dialect, hash or bits), so nearly every key would move");
-    uint32_t *same = mem_alloc(before->slot_count * sizeof *same);
-    for (uint32_t slot = 0; slot < before->slot_count; slot++) {
-        const char *name = before->nodes[slot].name;
+    uint32_t *same = mem_alloc(before->nodes.count * sizeof *same);
+    for (uint32_t slot = 0; slot < before->nodes.count; slot++) {
+        const char *name = before->nodes.at[slot].name;
         same[slot] = name ? ring_find(after, bytes_text(name)) : RING_NONE;
     }
     struct move_list list = {0};
     moves_sweep(before, after, same, &list);
     free(same);
-    *moves = list.moves;
+    *moves = list.at;
     *count = list.count;
     return QRT_OK;
 }
 
 bool ring_warn_of_shared_points(const struct ring *r) {
-    if (r->cell_count == r->point_count) return false;
+    if (r->cell_count == r->points.count) return false;
     struct {
         size_t all, lost;
         uint32_t to;
-    } *of = mem_zero(r->slot_count, sizeof *of);
-    for (size_t i = 0, first = 0; i < r->point_count; i++) {
-        struct ring_point p = r->points[i];
-        if (p.position != r->points[first].position) first = i;
+    } *of = mem_zero(r->nodes.count, sizeof *of);
+    for (size_t i = 0, first = 0; i < r->points.count; i++) {
+        struct ring_point p = r->points.at[i];
+        if (p.position != r->points.at[first].position) first = i;
         of[p.node].all++;
-        if (i != first) of[p.node].lost++, of[p.node].to = r->points[first].node;
+        if (i != first) of[p.node].lost++, of[p.node].to = r->points.at[first].node;
     }
     uint32_t slot = 0;
-    while (slot < r->slot_count && 20 * of[slot].lost <= of[slot].all) slot++;
-    if (slot < r->slot_count)
+    while (slot < r->nodes.count && 20 * of[slot].lost <= of[slot].all) slot++;
+    if (slot < r->nodes.count)
         warning_set("the ring is uneven: '%.40s' loses %zu of its %zu point(s) to similar names, such as '%.40s'. Use "
                     "dialect=\"xxh3-twice\"; it places keys on other nodes",
-                    r->nodes[slot].name, of[slot].lost, of[slot].all, r->nodes[of[slot].to].name);
+                    r->nodes.at[slot].name, of[slot].lost, of[slot].all, r->nodes.at[of[slot].to].name);
     free(of);
-    return slot < r->slot_count;
+    return slot < r->nodes.count;
 }

@@ -67,8 +67,8 @@ static size_t ketama_digests(int32_t dialect, double weight, double total, uint3
     return (size_t)(float)((double)quarter + 0.0000000001);
 }
 
-size_t ring_points_of(const struct ring *r, double weight, double total_weight, uint32_t nodes) {
-    if (ring_weights_relative(r)) return 4 * ketama_digests(r->options.dialect, weight, total_weight, nodes);
+size_t ring_points_of(const struct ring *r, double weight, double total_weight, size_t nodes) {
+    if (ring_weights_relative(r)) return 4 * ketama_digests(r->options.dialect, weight, total_weight, (uint32_t)nodes);
     double own = r->options.dialect == RING_MD5_INDEX || dialect_is_even(r->options.dialect) ? 100 : 160;
     if (r->options.vnodes) own = (double)r->options.vnodes;
     double points = own * weight + 0.5;
@@ -77,18 +77,17 @@ size_t ring_points_of(const struct ring *r, double weight, double total_weight, 
 }
 
 static void point_append(struct ring *r, uint32_t slot, uint64_t position) {
-    r->points = mem_grow(r->points, &r->point_capacity, r->point_count + 1, sizeof *r->points);
-    r->points[r->point_count++] = (struct ring_point){position & precision_mask(r), slot};
+    array_push(&r->points, (struct ring_point){position & precision_mask(r), slot});
 }
 
 static void append_xxh3(struct ring *r, uint32_t slot, size_t count) {
-    const char *name = r->nodes[slot].name;
+    const char *name = r->nodes.at[slot].name;
     size_t length = strlen(name);
     for (size_t i = 0; i < count; i++) point_append(r, slot, hash_bytes(name, length, i));
 }
 
 static void append_xxh3_twice(struct ring *r, uint32_t slot, size_t count) {
-    const char *name = r->nodes[slot].name;
+    const char *name = r->nodes.at[slot].name;
     uint64_t seed = hash_bytes(name, strlen(name), 0);
     for (uint64_t i = 0; i < count; i++) point_append(r, slot, hash_bytes(&i, sizeof i, seed));
 }
@@ -97,7 +96,7 @@ static void append_md5(struct ring *r, uint32_t slot, size_t count) {
     uint8_t digest[MD5_DIGEST_SIZE];
     char text[RING_NAME_MAX + 32];
     for (size_t i = 0; i < count; i++) {
-        int length = snprintf(text, sizeof text, "%s%zu", r->nodes[slot].name, i);
+        int length = snprintf(text, sizeof text, "%s%zu", r->nodes.at[slot].name, i);
         md5_of(text, (size_t)length, digest);
         point_append(r, slot, digest_head(digest));
     }
@@ -114,7 +113,7 @@ static int ketama_name_length(const struct ring *r, const char *name) {
 
 /* words: points of one name, the words of its MD5 digest; 1: its hash. */
 static void append_ketama(struct ring *r, uint32_t slot, size_t names, int words) {
-    const char *name = r->nodes[slot].name;
+    const char *name = r->nodes.at[slot].name;
     int length = ketama_name_length(r, name);
     uint8_t digest[MD5_DIGEST_SIZE];
     char text[RING_NAME_MAX + 32];
@@ -133,7 +132,7 @@ static uint32_t crc_add_text(uint32_t crc, struct bytes text) {
 
 /* As ngx_http_upstream_hash_module.c: the port is the digits after the last colon; unix:/path has no port. */
 static void append_nginx(struct ring *r, uint32_t slot, size_t count) {
-    const char *name = r->nodes[slot].name, *colon = strrchr(name, ':');
+    const char *name = r->nodes.at[slot].name, *colon = strrchr(name, ':');
     struct bytes host = bytes_text(name), port = {0};
     if (!strncmp(name, "unix:", 5)) {
         host = bytes_text(name + 5);
@@ -152,12 +151,12 @@ static void append_nginx(struct ring *r, uint32_t slot, size_t count) {
 
 /* Spymemcached places nodes without weights by the keys' hash, unless that is MD5. */
 static bool spy_hashes(const struct ring *r, uint32_t slot, double total_weight) {
-    bool even = r->nodes[slot].weight * (double)r->node_count == total_weight;
+    bool even = r->nodes.at[slot].weight * (double)r->by_name.count == total_weight;
     return even && ring_hash_used(&r->options) != KEY_HASH_MD5;
 }
 
 void ring_append_points(struct ring *r, uint32_t slot, double total_weight) {
-    size_t points = ring_points_of(r, r->nodes[slot].weight, total_weight, r->node_count);
+    size_t points = ring_points_of(r, r->nodes.at[slot].weight, total_weight, r->by_name.count);
     switch ((enum ring_dialect)r->options.dialect) {
     case RING_XXH3: append_xxh3(r, slot, points); return;
     case RING_XXH3_TWICE: append_xxh3_twice(r, slot, points); return;

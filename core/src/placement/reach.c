@@ -20,14 +20,14 @@ static int by_distance(const void *a, const void *b) {
 
 size_t ring_reaches(const struct ring *r, uint64_t position, struct ring_reach *out) {
     size_t count = 0;
-    struct ring_reach *best = mem_zero((size_t)r->slot_count + 1, sizeof *best);
-    for (size_t i = 0; i < r->point_count; i++) {
-        const struct ring_point *p = &r->points[i];
+    struct ring_reach *best = mem_zero((size_t)r->nodes.count + 1, sizeof *best);
+    for (size_t i = 0; i < r->points.count; i++) {
+        const struct ring_point *p = &r->points.at[i];
         struct ring_reach one = {.node = p->node, .position = p->position, .order = i + 1};
         one.distance = distance_of(r, position, p->position, &one.behind);
         if (!best[p->node].order || by_distance(&one, &best[p->node]) < 0) best[p->node] = one;
     }
-    for (uint32_t slot = 0; slot < r->slot_count; slot++)
+    for (uint32_t slot = 0; slot < r->nodes.count; slot++)
         if (best[slot].order) out[count++] = best[slot];
     free(best);
     sort_stable(out, count, sizeof *out, by_distance);

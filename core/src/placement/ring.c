@@ -61,26 +61,26 @@ static void cells_free(struct ring *r) {
 }
 
 void ring_free(struct ring *r) {
-    for (uint32_t i = 0; i < r->slot_count; i++) free(r->nodes[i].name);
-    for (uint32_t i = 0; i < r->zone_count; i++) free(r->zones[i]);
-    free(r->nodes);
-    free(r->by_name);
-    free(r->zones);
-    free(r->points);
+    for (uint32_t i = 0; i < r->nodes.count; i++) free(r->nodes.at[i].name);
+    for (uint32_t i = 0; i < r->zones.count; i++) free(r->zones.at[i]);
+    array_free(&r->nodes);
+    array_free(&r->by_name);
+    array_free(&r->zones);
+    array_free(&r->points);
     cells_free(r);
     *r = (struct ring){0};
 }
 
 static struct bytes node_name(const struct ring *r, uint32_t slot) {
-    return bytes_text(r->nodes[slot].name);
+    return bytes_text(r->nodes.at[slot].name);
 }
 
 /* The place of a name in by_name, or where it would be inserted. */
 static uint32_t name_place(const struct ring *r, struct bytes name) {
-    uint32_t low = 0, high = r->node_count;
+    uint32_t low = 0, high = (uint32_t)r->by_name.count;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        if (bytes_compare(node_name(r, r->by_name[middle]), name) < 0)
+        if (bytes_compare(node_name(r, r->by_name.at[middle]), name) < 0)
             low = middle + 1;
         else
             high = middle;
@@ -90,8 +90,8 @@ static uint32_t name_place(const struct ring *r, struct bytes name) {
 
 uint32_t ring_find(const struct ring *r, struct bytes name) {
     uint32_t place = name_place(r, name);
-    if (place == r->node_count || !bytes_equal(node_name(r, r->by_name[place]), name)) return RING_NONE;
-    return r->by_name[place];
+    if (place == r->by_name.count || !bytes_equal(node_name(r, r->by_name.at[place]), name)) return RING_NONE;
+    return r->by_name.at[place];
 }
 
 static int point_order(const void *left, const void *right) {
@@ -107,23 +107,23 @@ static bool point_before(const struct ring *r, struct ring_point a, struct ring_
 
 /* Orders points [first, last) by (position, name): by position at first, then the few that share one. */
 static void points_sort(struct ring *r, size_t first, size_t last) {
-    if (last - first > 1) sort_stable(r->points + first, last - first, sizeof *r->points, point_order);
+    if (last - first > 1) sort_stable(r->points.at + first, last - first, sizeof *r->points.at, point_order);
     for (size_t i = first + 1; i < last; i++) {
-        struct ring_point moving = r->points[i];
+        struct ring_point moving = r->points.at[i];
         size_t j = i;
-        for (; j > first && point_before(r, moving, r->points[j - 1]); j--) r->points[j] = r->points[j - 1];
-        r->points[j] = moving;
+        for (; j > first && point_before(r, moving, r->points.at[j - 1]); j--) r->points.at[j] = r->points.at[j - 1];
+        r->points.at[j] = moving;
     }
 }
 
 /* Merges the sorted points [0, middle) and [middle, point_count). */
 static void points_merge(struct ring *r, size_t middle) {
-    size_t count = r->point_count, old = middle, new = count - middle;
+    size_t count = r->points.count, old = middle, new = count - middle;
     if (!old || !new) return;
-    struct ring_point *added = mem_copy(r->points + middle, new * sizeof *added);
+    struct ring_point *added = mem_copy(r->points.at + middle, new * sizeof *added);
     for (size_t at = count; new;) {
-        bool take_old = old && point_before(r, added[new - 1], r->points[old - 1]);
-        r->points[--at] = take_old ? r->points[--old] : added[--new];
+        bool take_old = old && point_before(r, added[new - 1], r->points.at[old - 1]);
+        r->points.at[--at] = take_old ? r->points.at[--old] : added[--new];
     }
     free(added);
 }
@@ -132,21 +132,22 @@ static void points_merge(struct ring *r, size_t middle) {
 static void points_overwrite(struct ring *r, size_t middle) {
     size_t kept = 0;
     for (size_t i = 0; i < middle; i++) {
-        if (!bsearch(&r->points[i], r->points + middle, r->point_count - middle, sizeof *r->points, point_order))
-            r->points[kept++] = r->points[i];
+        if (!bsearch(&r->points.at[i], r->points.at + middle, r->points.count - middle, sizeof *r->points.at,
+                     point_order))
+            r->points.at[kept++] = r->points.at[i];
     }
-    memmove(r->points + kept, r->points + middle, (r->point_count - middle) * sizeof *r->points);
-    size_t added = r->point_count - middle;
-    r->point_count = kept + added;
+    memmove(r->points.at + kept, r->points.at + middle, (r->points.count - middle) * sizeof *r->points.at);
+    size_t added = r->points.count - middle;
+    r->points.count = kept + added;
     points_merge(r, kept);
 }
 
 /* Keeps, of the points at one position, the first. */
 static void winners_pick(struct ring *r) {
-    r->winners = mem_alloc(r->point_count * sizeof *r->winners);
-    for (size_t i = 0; i < r->point_count; i++) {
-        if (r->cell_count && r->winners[r->cell_count - 1].position == r->points[i].position) continue;
-        r->winners[r->cell_count++] = r->points[i];
+    r->winners = mem_alloc(r->points.count * sizeof *r->winners);
+    for (size_t i = 0; i < r->points.count; i++) {
+        if (r->cell_count && r->winners[r->cell_count - 1].position == r->points.at[i].position) continue;
+        r->winners[r->cell_count++] = r->points.at[i];
     }
 }
 
@@ -185,10 +186,10 @@ static void index_fill(struct ring *r) {
 
 /* Counts the nodes that own a cell, and their zones. */
 static void placed_count(struct ring *r) {
-    uint8_t *zone_seen = mem_zero(r->zone_count, 1), *node_seen = mem_zero(r->slot_count, 1);
+    uint8_t *zone_seen = mem_zero(r->zones.count, 1), *node_seen = mem_zero(r->nodes.count, 1);
     r->placed_nodes = r->placed_zones = 0;
     for (uint32_t i = 0; i < r->cell_count; i++) {
-        uint32_t slot = r->owners[i], zone = r->nodes[slot].zone;
+        uint32_t slot = r->owners[i], zone = r->nodes.at[slot].zone;
         if (node_seen[slot]) continue;
         node_seen[slot] = 1;
         r->placed_nodes++;
@@ -201,7 +202,7 @@ static void placed_count(struct ring *r) {
 
 static void cells_build(struct ring *r) {
     cells_free(r);
-    if (!r->point_count) return;
+    if (!r->points.count) return;
     winners_pick(r);
     r->bounds = mem_alloc((r->cell_count + 1) * sizeof *r->bounds);
     r->owners = mem_alloc((r->cell_count + 1) * sizeof *r->owners);
@@ -217,38 +218,38 @@ static void cells_build(struct ring *r) {
 
 static double weight_total(const struct ring *r) {
     double total = 0; /* in order of name: a sum of floats must not depend on the order of insertion either */
-    for (uint32_t i = 0; i < r->node_count; i++) total += r->nodes[r->by_name[i]].weight;
+    for (uint32_t i = 0; i < r->by_name.count; i++) total += r->nodes.at[r->by_name.at[i]].weight;
     return total;
 }
 
 /* Appends the points of one node. With the bug, they replace existing points at the same positions. */
 static void points_of_node(struct ring *r, uint32_t slot, double total) {
-    size_t middle = r->point_count;
+    size_t middle = r->points.count;
     ring_append_points(r, slot, total);
     if (!bug_overwrites(r)) return;
-    points_sort(r, middle, r->point_count);
+    points_sort(r, middle, r->points.count);
     points_overwrite(r, middle);
 }
 
 /* Recomputes the points of all nodes. */
 static void points_renew(struct ring *r) {
     double total = weight_total(r);
-    r->point_count = 0;
-    for (uint32_t slot = 0; slot < r->slot_count; slot++)
-        if (r->nodes[slot].name) points_of_node(r, slot, total);
-    if (!bug_overwrites(r)) points_sort(r, 0, r->point_count);
+    r->points.count = 0;
+    for (uint32_t slot = 0; slot < r->nodes.count; slot++)
+        if (r->nodes.at[slot].name) points_of_node(r, slot, total);
+    if (!bug_overwrites(r)) points_sort(r, 0, r->points.count);
 }
 
 /* Drops the points of removed nodes. Their slots may then be reused. */
 static void points_purge(struct ring *r) {
     size_t kept = 0, sorted = 0;
-    for (size_t i = 0; r->left && i < r->point_count; i++) {
-        if (!r->nodes[r->points[i].node].name) continue;
-        r->points[kept++] = r->points[i];
+    for (size_t i = 0; r->left && i < r->points.count; i++) {
+        if (!r->nodes.at[r->points.at[i].node].name) continue;
+        r->points.at[kept++] = r->points.at[i];
         sorted += i < r->sorted;
     }
     if (!r->left) return;
-    r->point_count = kept;
+    r->points.count = kept;
     r->sorted = sorted;
     r->left = 0;
 }
@@ -259,10 +260,10 @@ void ring_settle(struct ring *r) {
     if (ring_weights_relative(r)) {
         points_renew(r);
     } else {
-        points_sort(r, r->sorted, r->point_count);
+        points_sort(r, r->sorted, r->points.count);
         points_merge(r, r->sorted);
     }
-    r->sorted = r->point_count;
+    r->sorted = r->points.count;
     r->unsettled = false;
     cells_build(r);
 }
@@ -297,10 +298,10 @@ static qrt_status member_validate(const struct ring *r, const struct ring_member
 /* Also refuses a ring whose points would not fit, before anything is changed. */
 static qrt_status members_validate(const struct ring *r, const struct ring_member *members, size_t count,
                                    struct error *e) {
-    if (count > RING_NODES_MAX - r->node_count)
+    if (count > RING_NODES_MAX - r->by_name.count)
         return error_set(e, QRT_ETOOLARGE, "a ring has at most %d nodes; this would make %zu", RING_NODES_MAX,
-                         r->node_count + count);
-    size_t points = ring_weights_relative(r) ? 160 * (r->node_count + count) : r->point_count;
+                         r->by_name.count + count);
+    size_t points = ring_weights_relative(r) ? 160 * (r->by_name.count + count) : r->points.count;
     for (size_t i = 0; i < count; i++) {
         qrt_status status = member_validate(r, &members[i], e);
         if (status) return status;
@@ -316,39 +317,33 @@ static qrt_status members_validate(const struct ring *r, const struct ring_membe
 }
 
 static uint32_t zone_number(struct ring *r, struct bytes zone) {
-    for (uint32_t i = 0; i < r->zone_count; i++)
-        if (bytes_equal(bytes_text(r->zones[i]), zone)) return i;
-    r->zones = mem_grow(r->zones, &r->zone_capacity, r->zone_count + 1, sizeof *r->zones);
-    r->zones[r->zone_count] = mem_format("%.*s", (int)zone.size, (const char *)zone.data);
-    return r->zone_count++;
+    for (uint32_t i = 0; i < r->zones.count; i++)
+        if (bytes_equal(bytes_text(r->zones.at[i]), zone)) return i;
+    return (uint32_t)array_push(&r->zones, mem_format("%.*s", (int)zone.size, (const char *)zone.data));
 }
 
 static uint32_t slot_take(struct ring *r) {
-    for (; r->slot_hint < r->slot_count; r->slot_hint++)
-        if (!r->nodes[r->slot_hint].name) return r->slot_hint;
-    r->nodes = mem_grow(r->nodes, &r->node_capacity, r->slot_count + 1, sizeof *r->nodes);
-    return r->slot_count++;
+    for (; r->slot_hint < r->nodes.count; r->slot_hint++)
+        if (!r->nodes.at[r->slot_hint].name) return r->slot_hint;
+    return (uint32_t)array_push(&r->nodes, (struct ring_node){});
 }
 
 static uint32_t node_insert(struct ring *r, const struct ring_member *m) {
     uint32_t slot = slot_take(r);
-    r->nodes[slot] = (struct ring_node){.weight = m->weight, .zone = RING_NONE};
-    if (m->zone.size) r->nodes[slot].zone = zone_number(r, m->zone);
-    r->nodes[slot].name = mem_format("%.*s", (int)m->name.size, (const char *)m->name.data);
-    r->by_name = mem_grow(r->by_name, &r->by_name_capacity, r->node_count + 1, sizeof *r->by_name);
+    r->nodes.at[slot] = (struct ring_node){.weight = m->weight, .zone = RING_NONE};
+    if (m->zone.size) r->nodes.at[slot].zone = zone_number(r, m->zone);
+    r->nodes.at[slot].name = mem_format("%.*s", (int)m->name.size, (const char *)m->name.data);
     uint32_t place = name_place(r, m->name);
-    memmove(r->by_name + place + 1, r->by_name + place, (r->node_count - place) * sizeof *r->by_name);
-    r->by_name[place] = slot;
-    r->node_count++;
+    *array_insert(&r->by_name, place) = slot;
     return slot;
 }
 
 static void node_forget(struct ring *r, uint32_t slot) {
     uint32_t place = name_place(r, node_name(r, slot));
-    memmove(r->by_name + place, r->by_name + place + 1, (r->node_count - place - 1) * sizeof *r->by_name);
-    r->node_count--;
-    free(r->nodes[slot].name);
-    r->nodes[slot].name = NULL;
+    memmove(r->by_name.at + place, r->by_name.at + place + 1, (r->by_name.count - place - 1) * sizeof *r->by_name.at);
+    r->by_name.count--;
+    free(r->nodes.at[slot].name);
+    r->nodes.at[slot].name = NULL;
     if (slot < r->slot_hint) r->slot_hint = slot;
 }
 
@@ -356,7 +351,7 @@ static void node_forget(struct ring *r, uint32_t slot) {
 static void points_add(struct ring *r, const uint32_t *joined, size_t count) {
     for (size_t i = 0; i < count && !ring_weights_relative(r); i++) {
         points_of_node(r, joined[i], 0);
-        if (bug_overwrites(r)) r->sorted = r->point_count;
+        if (bug_overwrites(r)) r->sorted = r->points.count;
     }
     r->unsettled = true;
 }
@@ -404,13 +399,13 @@ qrt_status ring_remove(struct ring *r, struct bytes name, struct error *e) {
 
 void ring_clone(struct ring *to, const struct ring *from) {
     *to = *from;
-    to->nodes = mem_copy(from->nodes, from->node_capacity * sizeof *to->nodes);
-    for (uint32_t i = 0; i < from->slot_count; i++)
-        if (from->nodes[i].name) to->nodes[i].name = mem_string(from->nodes[i].name);
-    to->zones = mem_copy(from->zones, from->zone_capacity * sizeof *to->zones);
-    for (uint32_t i = 0; i < from->zone_count; i++) to->zones[i] = mem_string(from->zones[i]);
-    to->by_name = mem_copy(from->by_name, from->by_name_capacity * sizeof *to->by_name);
-    to->points = mem_copy(from->points, from->point_capacity * sizeof *to->points);
+    array_copy(&to->nodes, &from->nodes);
+    for (uint32_t i = 0; i < from->nodes.count; i++)
+        if (from->nodes.at[i].name) to->nodes.at[i].name = mem_string(from->nodes.at[i].name);
+    array_copy(&to->zones, &from->zones);
+    for (uint32_t i = 0; i < from->zones.count; i++) to->zones.at[i] = mem_string(from->zones.at[i]);
+    array_copy(&to->by_name, &from->by_name);
+    array_copy(&to->points, &from->points);
     cells_forget(to);
     to->unsettled = true;
     ring_settle(to);

@@ -40,7 +40,7 @@ static const struct call_log *log_of(const struct origin *o) {
 
 /* The next call, or else the present. */
 static struct call next_position(const struct cursor *c, const struct origin *o) {
-    return c->calls < log_of(o)->count ? log_of(o)->all[c->calls] : call_log_present(o->present->runtime);
+    return c->calls < log_of(o)->count ? log_of(o)->at[c->calls] : call_log_present(o->present->runtime);
 }
 
 static void note_job(struct cluster *c, const uint8_t *data) {
@@ -63,11 +63,11 @@ static void repeat_call(struct cluster *c, const struct call_log *log, const str
     else if (call->kind == CALL_STOP_CLIENTS)
         cluster_load_stop(c);
     else if (call->by_hand)
-        c->class->fault_by_hand(c->runtime, &log->plans[call->number], &ignored);
+        c->class->fault_by_hand(c->runtime, &log->plans.at[call->number], &ignored);
     else
         call_log_repeat(c->runtime, log, call, data);
     if (call->kind == CALL_CLIENT && call->size) note_job(c, data);
-    if (call->kind == CALL_FAULT) cluster_note_assumptions(c, &log->plans[call->number]);
+    if (call->kind == CALL_FAULT) cluster_note_assumptions(c, &log->plans.at[call->number]);
 }
 
 static qrt_status refuse_past(struct error *e) {

@@ -37,7 +37,7 @@ struct cluster *origin_cluster(const char *protocol, json_t *options, const stru
     }
     if (like && like->config.protocol->user) extras.protocol = like->config.protocol;
     const struct machine_class *machine = like && like->config.machine == &like->machine ? &like->machine : NULL;
-    struct cluster *c = cluster_new_with(protocol, list.all, list.count, machine, &extras, e);
+    struct cluster *c = cluster_new_with(protocol, list.at, list.count, machine, &extras, e);
     option_list_free(&list);
     return c;
 }

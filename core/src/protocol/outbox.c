@@ -1,5 +1,4 @@
 /* The outbox: the effects of a step. See protocol.h. */
-#include <stdlib.h>
 
 #include "base/check.h"
 #include "protocol/codec.h"
@@ -8,14 +7,14 @@
 #define OUTBOX_EFFECTS_MAX 65536 /* no step of a correct protocol comes near this */
 
 void outbox_free(struct outbox *o) {
-    free(o->effects);
+    array_free(&o->effects);
     buffer_free(&o->arena);
     *o = (struct outbox){0};
 }
 
 void outbox_grow(struct outbox *o) {
-    CHECK(o->count < OUTBOX_EFFECTS_MAX);
-    o->effects = mem_grow(o->effects, &o->capacity, o->count + 1, sizeof *o->effects);
+    CHECK(o->effects.count < OUTBOX_EFFECTS_MAX);
+    array_reserve(&o->effects, o->effects.count + 1);
     if (o->arena.data) return;
     buffer_extend(&o->arena, 256); /* effects without bytes point into it as well */
     buffer_clear(&o->arena);
@@ -24,7 +23,7 @@ void outbox_grow(struct outbox *o) {
 /* Returns the memory for a frame of that size. */
 static inline __attribute__((always_inline)) uint8_t *frame_place(void *outbox, size_t size) {
     struct outbox *o = outbox;
-    struct effect *e = &o->effects[o->count - 1];
+    struct effect *e = &o->effects.at[o->effects.count - 1];
     if (__builtin_expect(!o->large || size < o->large, 1)) return buffer_extend(&o->arena, size);
     e->blob = blob_room((uint32_t)(OUTBOX_ROOM + size));
     return e->blob->data + OUTBOX_ROOM;
@@ -81,7 +80,7 @@ void outbox_answer(struct outbox *o, uint64_t token, qrt_status status, uint16_t
     uint32_t offset = (uint32_t)o->arena.size;
     buffer_append(&o->arena, decided.data, decided.size);
     outbox_reply(o, token, status, leader);
-    struct effect *e = &o->effects[o->count - 1];
+    struct effect *e = &o->effects.at[o->effects.count - 1];
     e->term = term;
     e->index = index;
     e->offset = offset;

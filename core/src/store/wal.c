@@ -36,8 +36,7 @@ bool wal_number(const char *name, const char *prefix, uint64_t *number) {
 }
 
 struct wal_file *wal_file_add(struct wal *w, uint64_t number, uint64_t first, uint32_t size) {
-    w->files = mem_grow(w->files, &w->file_capacity, w->file_count + 1, sizeof *w->files);
-    struct wal_file *f = &w->files[w->file_count++];
+    struct wal_file *f = array_add(&w->files);
     *f = (struct wal_file){.number = number, .first = first, .last = first - 1, .size = size};
     wal_file_name(w->name, "wal-", number);
     wal_file_name(w->ids_name, "ids-", number);
@@ -45,14 +44,13 @@ struct wal_file *wal_file_add(struct wal *w, uint64_t number, uint64_t first, ui
 }
 
 void wal_file_reach(struct wal_file *f, uint16_t group, uint64_t index) {
-    for (size_t i = 0; i < f->reach_count; i++) {
-        struct wal_reach *r = &f->reach[i];
+    for (size_t i = 0; i < f->reach.count; i++) {
+        struct wal_reach *r = &f->reach.at[i];
         if (r->group != group) continue;
         if (index > r->index) r->index = index;
         return;
     }
-    f->reach = mem_grow(f->reach, &f->reach_capacity, f->reach_count + 1, sizeof *f->reach);
-    f->reach[f->reach_count++] = (struct wal_reach){index, group};
+    array_push(&f->reach, (struct wal_reach){index, group});
 }
 
 void wal_spare(struct wal *w, uint64_t number, uint64_t size) {
@@ -62,15 +60,15 @@ void wal_spare(struct wal *w, uint64_t number, uint64_t size) {
 /* ---- a new file -------------------------------------------------------------------------- */
 
 static void shards_note(uint64_t last[WAL_SHARDS], const struct wal_file *f) {
-    for (size_t i = 0; i < f->reach_count; i++)
-        if (f->reach[i].group && f->reach[i].group <= WAL_SHARDS) last[f->reach[i].group - 1] = f->last;
+    for (size_t i = 0; i < f->reach.count; i++)
+        if (f->reach.at[i].group && f->reach.at[i].group <= WAL_SHARDS) last[f->reach.at[i].group - 1] = f->last;
 }
 
 /* Invariant 5. */
 static void shards_write(const struct wal *w, struct writer *fields) {
     uint64_t last[WAL_SHARDS];
     memcpy(last, w->retired, sizeof last);
-    for (size_t i = 0; i < w->file_count; i++) shards_note(last, &w->files[i]);
+    for (size_t i = 0; i < w->files.count; i++) shards_note(last, &w->files.at[i]);
     for (size_t i = 0; i < WAL_SHARDS; i++) {
         write_u32(fields, (uint32_t)last[i]);
         write_u16(fields, (uint16_t)(last[i] >> 32));
@@ -136,8 +134,7 @@ qrt_status wal_create(struct wal *w, uint64_t number, struct error *e) {
 }
 
 struct entry_id *wal_ids_add(struct wal_ids *ids) {
-    ids->at = mem_grow(ids->at, &ids->capacity, ids->count + 1, sizeof *ids->at);
-    return &ids->at[ids->count++];
+    return array_add(ids);
 }
 
 /* ---- gathering --------------------------------------------------------------------------- */
@@ -190,7 +187,7 @@ static struct bytes pending_seal(struct wal *w) {
 static qrt_status wal_roll(struct wal *w, size_t bytes, struct error *e) {
     uint64_t chain = w->chain;
     w->chain = w->pending_chain; /* the head needs the chain from before the gathered records */
-    qrt_status status = log_file_new(w, w->files[w->file_count - 1].number + 1, bytes, e);
+    qrt_status status = log_file_new(w, w->files.at[w->files.count - 1].number + 1, bytes, e);
     w->chain = chain;
     return status;
 }
@@ -199,7 +196,7 @@ static qrt_status wal_roll(struct wal *w, size_t bytes, struct error *e) {
  * no space for it, the log is full, and wal_look tries again. */
 static void file_ahead(struct wal *w) {
     const struct disk_class *disk = w->disk->class;
-    const struct wal_file *last = &w->files[w->file_count - 1];
+    const struct wal_file *last = &w->files.at[w->files.count - 1];
     if (!disk->prepare || w->spare_count || (!w->full && w->at < last->size / AHEAD)) return;
     if (!w->ahead) disk->prepare(w->disk, WAL_TEMPORARY, w->disk->segment);
     w->ahead = true;
@@ -222,14 +219,14 @@ void wal_fill(struct wal *w, bool full) {
 }
 
 uint64_t wal_reserve(const struct wal *w) {
-    return (uint64_t)w->spare_count * w->disk->segment + w->files[w->file_count - 1].size - w->at;
+    return (uint64_t)w->spare_count * w->disk->segment + w->files.at[w->files.count - 1].size - w->at;
 }
 
 qrt_status wal_write(struct wal *w, struct error *e) {
     qrt_status status = wal_sync(w, e); /* one commit is in flight at a time: recovery counts on it */
     if (status || !wal_dirty(w)) return status;
     uint32_t bytes = wal_round(w, (size_t)w->sectors * SECTOR_SIZE);
-    if (bytes > w->files[w->file_count - 1].size - w->at) status = wal_roll(w, bytes, e);
+    if (bytes > w->files.at[w->files.count - 1].size - w->at) status = wal_roll(w, bytes, e);
     if (!status) status = w->disk->class->write(w->disk, w->name, w->at, pending_seal(w), e);
     if (status) return status;
     struct wal_ids flying = w->flying;
@@ -237,7 +234,7 @@ qrt_status wal_write(struct wal *w, struct error *e) {
     w->flying_sector = w->at / SECTOR_SIZE;
     w->ids = flying;
     w->ids.count = 0;
-    w->files[w->file_count - 1].last = w->commit++;
+    w->files.at[w->files.count - 1].last = w->commit++;
     w->at += bytes;
     w->sectors = w->within = 0;
     if (!w->full) file_ahead(w);
@@ -266,7 +263,7 @@ qrt_status wal_sync(struct wal *w, struct error *e) {
     if (ids->count == 0) return QRT_OK;
     qrt_status status = w->disk->class->sync(w->disk, w->name, e);
     if (status) return status;
-    struct wal_file *f = &w->files[w->file_count - 1];
+    struct wal_file *f = &w->files.at[w->files.count - 1];
     for (size_t i = 0; i < ids->count; i++) {
         struct entry_id *entry = &ids->at[i];
         entry->sector = w->flying_sector;
@@ -290,8 +287,8 @@ static bool reach_superseded(const struct wal_file *f, const struct wal_reach *r
 }
 
 static bool file_superseded(const struct wal_file *f, const struct wal_floor *floors, size_t count) {
-    for (size_t i = 0; i < f->reach_count; i++)
-        if (!reach_superseded(f, &f->reach[i], floors, count)) return false;
+    for (size_t i = 0; i < f->reach.count; i++)
+        if (!reach_superseded(f, &f->reach.at[i], floors, count)) return false;
     return true;
 }
 
@@ -313,14 +310,14 @@ static qrt_status file_retire(struct wal *w, const struct wal_file *f, struct er
 qrt_status wal_trim(struct wal *w, const struct wal_floor *floors, size_t count, struct error *e) {
     size_t gone = 0;
     qrt_status status = QRT_OK;
-    while (!status && gone + 1 < w->file_count && file_superseded(&w->files[gone], floors, count)) {
-        status = file_retire(w, &w->files[gone], e);
-        shards_note(w->retired, &w->files[gone]);
-        free(w->files[gone++].reach);
+    while (!status && gone + 1 < w->files.count && file_superseded(&w->files.at[gone], floors, count)) {
+        status = file_retire(w, &w->files.at[gone], e);
+        shards_note(w->retired, &w->files.at[gone]);
+        free(w->files.at[gone++].reach.at);
     }
     if (!gone) return QRT_OK;
-    w->file_count -= gone;
-    memmove(w->files, w->files + gone, w->file_count * sizeof *w->files);
+    w->files.count -= gone;
+    memmove(w->files.at, w->files.at + gone, w->files.count * sizeof *w->files.at);
     wal_look(w);
     /* A spare may be written over only once its old name cannot come back. */
     return status ? status : w->disk->class->sync_folder(w->disk, e);
@@ -329,10 +326,10 @@ qrt_status wal_trim(struct wal *w, const struct wal_floor *floors, size_t count,
 #define LONG_LOG 6 /* files */
 
 uint16_t wal_laggard(const struct wal *w, const struct wal_floor *floors, size_t count, uint64_t covered) {
-    const struct wal_file *oldest = w->files;
-    if (w->file_count < LONG_LOG || w->files[w->file_count * 2 / 3 - 1].last > covered) return 0;
-    for (size_t i = 0; i < oldest->reach_count; i++)
-        if (!reach_superseded(oldest, &oldest->reach[i], floors, count)) return oldest->reach[i].group;
+    const struct wal_file *oldest = w->files.at;
+    if (w->files.count < LONG_LOG || w->files.at[w->files.count * 2 / 3 - 1].last > covered) return 0;
+    for (size_t i = 0; i < oldest->reach.count; i++)
+        if (!reach_superseded(oldest, &oldest->reach.at[i], floors, count)) return oldest->reach.at[i].group;
     return 0;
 }
 
@@ -345,7 +342,7 @@ static void add_names(struct buffer *names, const char *one, const char *other, 
 }
 
 void wal_names(const struct wal *w, struct buffer *names) {
-    for (size_t i = w->file_count; i-- > 0;) add_names(names, "wal-", "ids-", w->files[i].number);
+    for (size_t i = w->files.count; i-- > 0;) add_names(names, "wal-", "ids-", w->files.at[i].number);
     for (size_t i = 0; i < w->spare_count; i++) add_names(names, "spare-", "idle-", w->spares[i]);
 }
 
@@ -357,34 +354,32 @@ void wal_init(struct wal *w, struct disk *disk, struct store_identity id) {
 }
 
 void wal_forget(struct wal *w) {
-    free(w->found);
-    w->found = NULL;
-    w->found_count = w->found_capacity = 0;
+    array_free(&w->found);
     buffer_free(&w->found_bytes);
 }
 
 void wal_free(struct wal *w) {
-    for (size_t i = 0; i < w->file_count; i++) free(w->files[i].reach);
-    free(w->files);
+    for (size_t i = 0; i < w->files.count; i++) array_free(&w->files.at[i].reach);
+    array_free(&w->files);
     free(w->pending);
-    free(w->ids.at);
-    free(w->flying.at);
+    array_free(&w->ids);
+    array_free(&w->flying);
     wal_forget(w);
 }
 
 void wal_clone(struct wal *to, const struct wal *from, struct disk *disk) {
     *to = *from;
     to->disk = disk;
-    to->files = mem_copy_array(from->files, from->file_count, &to->file_capacity, sizeof *from->files);
-    for (size_t i = 0; i < to->file_count; i++) {
-        struct wal_file *f = &to->files[i];
-        f->reach = mem_copy_array(f->reach, f->reach_count, &f->reach_capacity, sizeof *f->reach);
+    array_copy(&to->files, &from->files);
+    for (size_t i = 0; i < to->files.count; i++) {
+        struct wal_file *f = &to->files.at[i];
+        array_copy(&f->reach, &f->reach);
     }
     to->pending_capacity = wal_round(from, (size_t)from->sectors * SECTOR_SIZE);
     to->pending = mem_copy(from->pending, to->pending_capacity);
-    to->ids.at = mem_copy_array(from->ids.at, from->ids.count, &to->ids.capacity, sizeof *from->ids.at);
-    to->flying.at = mem_copy_array(from->flying.at, from->flying.count, &to->flying.capacity, sizeof *from->flying.at);
-    to->found = mem_copy_array(from->found, from->found_count, &to->found_capacity, sizeof *from->found);
+    array_copy(&to->ids, &from->ids);
+    array_copy(&to->flying, &from->flying);
+    array_copy(&to->found, &from->found);
     to->found_bytes = buffer_copy(&from->found_bytes);
 }
 

@@ -35,6 +35,7 @@
  * commit is never taken for an end: the later commits prove that it is damage. */
 #pragma once
 
+#include "base/array.h"
 #include "store/record.h"
 
 #define WAL_TEMPORARY "wal.new" /* a log file until it has its name */
@@ -49,8 +50,7 @@ struct wal_reach { /* the highest index of a group's records in a file */
 struct wal_file {
     uint64_t number, first, last; /* commit numbers; last = first - 1: the file has no commit */
     uint32_t size;
-    struct wal_reach *reach;
-    size_t reach_count, reach_capacity;
+    ARRAY(struct wal_reach) reach;
 };
 
 struct wal_record { /* found at opening, until it was handed out */
@@ -61,8 +61,7 @@ struct wal_record { /* found at opening, until it was handed out */
 };
 
 struct wal_ids {
-    struct entry_id *at;
-    size_t count, capacity;
+    ARRAY(struct entry_id);
 };
 
 /* A checkpoint supersedes the group's records up to index that are in commits up to commit. */
@@ -76,9 +75,8 @@ struct wal {
     struct store_identity id;
     uint64_t seed;
 
-    struct wal_file *files; /* the last one is appended to */
-    size_t file_count, file_capacity;
-    uint64_t spares[WAL_SPARES]; /* numbers of superseded files, kept to be written over */
+    ARRAY(struct wal_file) files; /* the last one is appended to */
+    uint64_t spares[WAL_SPARES];  /* numbers of superseded files, kept to be written over */
     size_t spare_count;
     uint64_t retired[WAL_SHARDS];                      /* invariant 5, for the oldest file; group 1 is at 0 */
     bool ahead;                                        /* the disk was asked to prepare the next file */
@@ -98,8 +96,7 @@ struct wal {
     struct wal_ids flying;    /* the records of the commit that is written and not yet synced */
     uint32_t flying_sector;
 
-    struct wal_record *found;
-    size_t found_count, found_capacity;
+    ARRAY(struct wal_record) found;
     struct buffer found_bytes;
     uint32_t torn_from, torn_to; /* to be blanked by wal_settle; bytes of the last file */
     bool unlisted, no_ids;       /* the last file's directory lacks entries, or is not there at all */

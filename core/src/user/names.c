@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/hash.h"
 #include "base/lookup.h"
 #include "base/memory.h"
@@ -14,28 +15,28 @@
 #define KEPT_MAX 65536  /* long names */
 
 static os_mutex lock = OS_MUTEX_INIT;
+struct long_name {
+    uint64_t number;
+    char text[NAME_TEXT_MAX];
+};
+
 static struct {
-    struct long_name {
-        uint64_t number;
-        char text[NAME_TEXT_MAX];
-    } *all;
-    size_t count, capacity;
+    ARRAY(struct long_name);
     struct lookup by_number;
 } kept_names;
 
 static const struct long_name *find_long_name(uint64_t number) {
     for (struct probe p = lookup_probe(&kept_names.by_number, hash_fold(0, number)); lookup_next(&p);)
-        if (kept_names.all[p.place].number == number) return &kept_names.all[p.place];
+        if (kept_names.at[p.place].number == number) return &kept_names.at[p.place];
     return NULL;
 }
 
 static void keep(uint64_t number, const char *name) {
     os_lock(&lock);
     if (!find_long_name(number) && kept_names.count < KEPT_MAX) {
-        kept_names.all = mem_grow(kept_names.all, &kept_names.capacity, kept_names.count + 1, sizeof *kept_names.all);
-        kept_names.all[kept_names.count].number = number;
-        text_format(kept_names.all[kept_names.count].text, NAME_TEXT_MAX, "%s", name);
-        lookup_add(&kept_names.by_number, hash_fold(0, number), kept_names.count++);
+        lookup_add(&kept_names.by_number, hash_fold(0, number),
+                   array_push(&kept_names, (typeof(*kept_names.at)){.number = number}));
+        text_format(array_last(&kept_names)->text, NAME_TEXT_MAX, "%s", name);
     }
     os_unlock(&lock);
 }

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/cbor.h"
 #include "base/hash.h"
 #include "base/lookup.h"
@@ -19,8 +20,7 @@ struct noted_value {
 };
 
 struct noted_generation {
-    struct noted_value *all;
-    size_t count, capacity;
+    ARRAY(struct noted_value);
     struct lookup places;
 };
 
@@ -30,13 +30,13 @@ struct noted {
 };
 
 static void generation_free(struct noted_generation *g) {
-    free(g->all);
+    array_free(g);
     lookup_free(&g->places);
 }
 
 static const struct noted_value *generation_find(const struct noted_generation *g, uint64_t hash) {
     for (struct probe p = lookup_probe(&g->places, hash); lookup_next(&p);)
-        if (g->all[p.place].hash == hash) return &g->all[p.place];
+        if (g->at[p.place].hash == hash) return &g->at[p.place];
     return NULL;
 }
 
@@ -58,8 +58,7 @@ static void generation_add(struct noted_generation *g, uint64_t hash, struct byt
     if (v.size) memcpy(v.data, value.data, v.size);
     buffer_free(&words);
     lookup_add(&g->places, hash, g->count);
-    g->all = mem_grow(g->all, &g->capacity, g->count + 1, sizeof *g->all);
-    g->all[g->count++] = v;
+    array_push(g, v);
 }
 
 struct noted *noted_new(void) {

@@ -99,8 +99,8 @@ static void time_out(struct script *s, uint16_t node, bool stands) {
 }
 
 static void deliver(struct script *s, const struct member_set *to) {
-    for (size_t i = 0; i < s->net->frame_count;) {
-        uint16_t node = s->net->frames[i].to;
+    for (size_t i = 0; i < s->net->frames.count;) {
+        uint16_t node = s->net->frames.at[i].to;
         if (!s->net->nodes[node].up || !set_has(to, node)) {
             i++;
             continue;
@@ -111,8 +111,8 @@ static void deliver(struct script *s, const struct member_set *to) {
 }
 
 static void drop(struct script *s, const struct member_set *to) {
-    for (size_t i = s->net->frame_count; i-- > 0;)
-        if (set_has(to, s->net->frames[i].to)) net_drop(s->net, i);
+    for (size_t i = s->net->frames.count; i-- > 0;)
+        if (set_has(to, s->net->frames.at[i].to)) net_drop(s->net, i);
 }
 
 /* Whether one of these followers has not yet learned the leader's commit index. */

@@ -29,18 +29,17 @@ static void net_drop_bytes(struct bytes *b) {
 
 static void net_send(struct net *n, uint16_t from, uint16_t to, struct bytes data) {
     if (n->cut[from][to]) return;
-    n->frames = mem_grow(n->frames, &n->frame_capacity, n->frame_count + 1, sizeof *n->frames);
-    n->frames[n->frame_count++] = (struct net_frame){from, to, net_copy(data)};
+    array_push(&n->frames, (struct net_frame){from, to, net_copy(data)});
 }
 void net_drop(struct net *n, size_t i) {
-    net_drop_bytes(&n->frames[i].data);
-    memmove(n->frames + i, n->frames + i + 1, (--n->frame_count - i) * sizeof *n->frames);
+    net_drop_bytes(&n->frames.at[i].data);
+    memmove(n->frames.at + i, n->frames.at + i + 1, (--n->frames.count - i) * sizeof *n->frames.at);
 }
 void net_drop_all(struct net *n) {
-    while (n->frame_count) net_drop(n, n->frame_count - 1);
+    while (n->frames.count) net_drop(n, n->frames.count - 1);
 }
 bool net_message(const struct net *n, size_t i, struct message *m) {
-    return wire_decode_unsealed(n->frames[i].data, m);
+    return wire_decode_unsealed(n->frames.at[i].data, m);
 }
 /* Records what this message proves to others about its sender's term and log. */
 static void net_prove(struct net *n, uint16_t to, const struct message *m) {
@@ -52,8 +51,8 @@ static void net_prove(struct net *n, uint16_t to, const struct message *m) {
 }
 
 void net_deliver(struct net *n, size_t i) {
-    struct net_frame f = n->frames[i];
-    memmove(n->frames + i, n->frames + i + 1, (--n->frame_count - i) * sizeof *n->frames);
+    struct net_frame f = n->frames.at[i];
+    memmove(n->frames.at + i, n->frames.at + i + 1, (--n->frames.count - i) * sizeof *n->frames.at);
     struct message m;
     if (!n->cut[f.from][f.to] && n->nodes[f.to].up && wire_decode_unsealed(f.data, &m)) {
         struct event e = {.kind = EVENT_MESSAGE};
@@ -65,7 +64,7 @@ void net_deliver(struct net *n, size_t i) {
 }
 /* Delivers in order until nothing is left. */
 void net_settle(struct net *n) {
-    for (int limit = 0; n->frame_count && limit < 100000; limit++) net_deliver(n, 0);
+    for (int limit = 0; n->frames.count && limit < 100000; limit++) net_deliver(n, 0);
 }
 
 /* Carrying out effects */
@@ -95,13 +94,13 @@ static void net_checkpoint(struct net_node *node, const struct effect *e, struct
     node->checkpoint_blob = blob;
     node->checkpoint_due = true;
     /* Drops the leading records that the checkpoint supersedes. All records are flushed first. */
-    node->durable = node->record_count;
+    node->durable = node->records.count;
     size_t gone = 0;
-    while (gone < node->record_count && node->records[gone].index <= e->index) gone++;
-    for (size_t i = 0; i < gone; i++) net_drop_bytes(&node->records[i].data);
-    node->record_count -= gone;
+    while (gone < node->records.count && node->records.at[gone].index <= e->index) gone++;
+    for (size_t i = 0; i < gone; i++) net_drop_bytes(&node->records.at[i].data);
+    node->records.count -= gone;
     node->durable -= gone;
-    memmove(node->records, node->records + gone, node->record_count * sizeof *node->records);
+    memmove(node->records.at, node->records.at + gone, node->records.count * sizeof *node->records.at);
 }
 
 static struct blob *net_snapshot(const struct net_node *node) {
@@ -151,8 +150,7 @@ static void net_carry_out(struct net *n, uint16_t id, const struct effect *e, st
     case FX_TIMER: node->timers[e->a] = e->b == (uint64_t)INT64_MAX ? INT64_MAX : node->mono + (int64_t)e->b; break;
     case FX_PERSIST:
         node->written++;
-        node->records = mem_grow(node->records, &node->record_capacity, node->record_count + 1, sizeof *node->records);
-        node->records[node->record_count++] = (struct net_record){e->index, e->term, net_copy(data)};
+        array_push(&node->records, (struct net_record){e->index, e->term, net_copy(data)});
         break;
     case FX_APPLY: net_apply(n, node, e->a, e->b); break;
     case FX_REPLY:
@@ -180,8 +178,7 @@ static bool net_must_wait(const struct net_node *node, const struct effect *e) {
 }
 
 static void net_hold(struct net_node *node, const struct effect *e, struct bytes data) {
-    node->held = mem_grow(node->held, &node->held_capacity, node->held_count + 1, sizeof *node->held);
-    node->held[node->held_count++] = (struct net_held){*e, net_copy(data), 0};
+    array_push(&node->held, (struct net_held){*e, net_copy(data), 0});
 }
 
 void net_crash(struct net *n, uint16_t id, enum net_fate fate) {
@@ -190,11 +187,11 @@ void net_crash(struct net *n, uint16_t id, enum net_fate fate) {
     protocol_find("raft")->destroy(node->state);
     node->state = NULL;
     node->up = false;
-    for (size_t i = 0; i < node->held_count; i++) net_drop_bytes(&node->held[i].data);
-    node->held_count = 0;
-    size_t kept = fate == NET_KEPT ? node->record_count : fate == NET_WIPED ? 0 : node->durable;
-    for (size_t i = kept; i < node->record_count; i++) net_drop_bytes(&node->records[i].data);
-    node->record_count = node->durable = kept;
+    for (size_t i = 0; i < node->held.count; i++) net_drop_bytes(&node->held.at[i].data);
+    node->held.count = 0;
+    size_t kept = fate == NET_KEPT ? node->records.count : fate == NET_WIPED ? 0 : node->durable;
+    for (size_t i = kept; i < node->records.count; i++) net_drop_bytes(&node->records.at[i].data);
+    node->records.count = node->durable = kept;
     node->checkpoint_due = false;
     if (fate == NET_WIPED) {
         node->wiped = true;
@@ -223,12 +220,12 @@ void net_flush(struct net *n, uint16_t id) {
     struct net_node *node = &n->nodes[id];
     if (!node->up) return;
     uint64_t fresh = node->written - node->stored;
-    node->durable = node->record_count;
+    node->durable = node->records.count;
     node->stored = node->written;
-    struct net_held *held = node->held;
-    size_t count = node->held_count;
-    node->held = NULL;
-    node->held_count = node->held_capacity = 0;
+    struct net_held *held = node->held.at;
+    size_t count = node->held.count;
+    node->held.at = NULL;
+    node->held.count = node->held.capacity = 0;
     for (size_t i = 0; i < count; i++) {
         net_carry_out(n, id, &held[i].effect, held[i].data);
         net_drop_bytes(&held[i].data);
@@ -260,15 +257,15 @@ void net_step(struct net *n, uint16_t id, struct event *event) {
     protocol_find("raft")->step(node->state, event, &out);
     long crash = n->crash_after;
     n->crash_after = -1;
-    for (size_t i = 0; i < out.count; i++) {
-        struct bytes data = outbox_bytes(&out, &out.effects[i]);
+    for (size_t i = 0; i < out.effects.count; i++) {
+        struct bytes data = outbox_bytes(&out, &out.effects.at[i]);
         if (crash >= 0 && (long)i >= crash) break;
-        if (net_must_wait(node, &out.effects[i]))
-            net_hold(node, &out.effects[i], data);
+        if (net_must_wait(node, &out.effects.at[i]))
+            net_hold(node, &out.effects.at[i], data);
         else
-            net_carry_out(n, id, &out.effects[i], data);
+            net_carry_out(n, id, &out.effects.at[i], data);
     }
-    for (size_t i = 0; i < out.count; i++) blob_unref(&out.effects[i].blob);
+    for (size_t i = 0; i < out.effects.count; i++) blob_unref(&out.effects.at[i].blob);
     if (crash >= 0) net_crash(n, id, NET_UNSYNCED_LOST);
     outbox_free(&node->out);
     node->out = out;
@@ -307,16 +304,16 @@ void net_start(struct net *n, uint16_t id) {
     for (size_t i = 0; i < NET_TIMERS; i++) node->timers[i] = INT64_MAX;
     node->applied = node->checkpoint_index;
     node->applied_hash = node->checkpoint_index ? node->checkpoint_hash : 0;
-    uint8_t how = !node->existed                                                  ? QRT_START_FORMAT
-                  : node->wiped && !node->record_count && !node->checkpoint_index ? QRT_START_WIPED
-                                                                                  : QRT_START_RECOVERED;
+    uint8_t how = !node->existed                                                   ? QRT_START_FORMAT
+                  : node->wiped && !node->records.count && !node->checkpoint_index ? QRT_START_WIPED
+                                                                                   : QRT_START_RECOVERED;
     node->existed = true;
     bool delayed = n->delayed;
     n->delayed = true; /* no completions while recovering */
     if (node->checkpoint_index) net_tell_checkpoint(n, id, true);
-    for (size_t i = 0; i < node->record_count; i++) {
+    for (size_t i = 0; i < node->records.count; i++) {
         struct event e = {.kind = EVENT_RECORD};
-        e.as.record.data = node->records[i].data;
+        e.as.record.data = node->records.at[i].data;
         struct bytes copy = net_copy(e.as.record.data);
         e.as.record.data = copy;
         net_step(n, id, &e);
@@ -337,7 +334,8 @@ void net_compact(struct net *n, uint16_t id, uint64_t keep) {
     r->options.snapshot_keep = (int64_t)keep;
     r->out = &out;
     raft_maybe_checkpoint(r);
-    for (size_t i = 0; i < out.count; i++) net_carry_out(n, id, &out.effects[i], outbox_bytes(&out, &out.effects[i]));
+    for (size_t i = 0; i < out.effects.count; i++)
+        net_carry_out(n, id, &out.effects.at[i], outbox_bytes(&out, &out.effects.at[i]));
     outbox_free(&out);
     net_tell_checkpoint(n, id, false);
     r->options = options;
@@ -382,12 +380,12 @@ void net_free(struct net *n) {
         net_crash(n, i, NET_WIPED);
         outbox_free(&node->out);
         blob_unref(&node->checkpoint_blob);
-        for (size_t k = 0; k < node->record_count; k++) net_drop_bytes(&node->records[k].data);
-        free(node->records);
-        free(node->held);
+        for (size_t k = 0; k < node->records.count; k++) net_drop_bytes(&node->records.at[k].data);
+        array_free(&node->records);
+        array_free(&node->held);
         buffer_free(&node->checkpoint_meta);
     }
-    free(n->frames);
+    array_free(&n->frames);
     free(n);
 }
 
@@ -400,7 +398,7 @@ void net_inject(struct net *n, uint16_t to, struct message *m, uint16_t from) {
 }
 
 void net_duplicate(struct net *n, size_t i) {
-    struct net_frame f = n->frames[i];
+    struct net_frame f = n->frames.at[i];
     net_send(n, f.from, f.to, f.data);
 }
 
@@ -410,8 +408,8 @@ static bool frame_matches(const struct net_frame *f, uint8_t kind, uint16_t from
 
 size_t net_count(const struct net *n, uint8_t kind, uint16_t from, uint16_t to) {
     size_t count = 0;
-    for (size_t i = 0; i < n->frame_count; i++) {
-        const struct net_frame *f = &n->frames[i];
+    for (size_t i = 0; i < n->frames.count; i++) {
+        const struct net_frame *f = &n->frames.at[i];
         count += frame_matches(f, kind, from, to);
     }
     return count;
@@ -453,7 +451,7 @@ bool net_run(struct net *n, int limit, bool (*done)(struct net *n)) {
         for (uint16_t node = 1; node <= n->count; node++)
             if (n->delayed) net_flush(n, node);
         net_settle(n);
-        if (n->frame_count == 0 && done(n)) return true;
+        if (n->frames.count == 0 && done(n)) return true;
         if (!net_fire_next(n)) return false;
     }
     return false;
@@ -536,8 +534,8 @@ void net_heal(struct net *n) {
 }
 
 void net_deliver_kind(struct net *n, uint8_t kind, uint16_t from, uint16_t to) {
-    for (size_t i = 0; i < n->frame_count;) {
-        if (!frame_matches(&n->frames[i], kind, from, to)) {
+    for (size_t i = 0; i < n->frames.count;) {
+        if (!frame_matches(&n->frames.at[i], kind, from, to)) {
             i++;
             continue;
         }

@@ -10,6 +10,7 @@
  * see it. The machine is its own prefix hash: a snapshot is (index, hash) and some padding. */
 #pragma once
 
+#include "base/array.h"
 #include "protocol/raft/raft.h"
 
 #define NET_NODES 200
@@ -40,11 +41,10 @@ struct net_node {
     bool up, existed, wiped;
     struct outbox out;
     int64_t mono, timers[NET_TIMERS]; /* deadlines; INT64_MAX: not set */
-    struct net_record *records;       /* the disk; the first `durable` of them are synced */
-    size_t record_count, record_capacity, durable;
+    ARRAY(struct net_record) records; /* the disk; the first `durable` of them are synced */
+    size_t durable;
     uint64_t written, stored; /* records written since the node started, and how many of them were reported durable */
-    struct net_held *held;
-    size_t held_count, held_capacity;
+    ARRAY(struct net_held) held;
     uint64_t checkpoint_index, checkpoint_term, checkpoint_hash;
     struct buffer checkpoint_meta;
     struct blob *checkpoint_blob;
@@ -62,8 +62,7 @@ struct net {
     uint64_t bugs, seed;
     struct random random;
     struct net_node nodes[NET_NODES + 1]; /* by id */
-    struct net_frame *frames;
-    size_t frame_count, frame_capacity;
+    ARRAY(struct net_frame) frames;
     bool cut[NET_NODES + 1][NET_NODES + 1];
     bool delayed; /* flushes are actions of their own; otherwise a record is durable at once */
     int64_t clock;

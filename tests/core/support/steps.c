@@ -60,10 +60,10 @@ struct steps *steps_new(const char *protocol, uint16_t node, uint16_t count, con
 
 struct steps *steps_recovered(const struct steps *from, uint16_t count) {
     struct steps *s = create(from->protocol, from->node, count, NULL, 0);
-    for (size_t i = 0; i < from->out.count; i++) {
-        if (from->out.effects[i].kind != FX_PERSIST) continue;
+    for (size_t i = 0; i < from->out.effects.count; i++) {
+        if (from->out.effects.at[i].kind != FX_PERSIST) continue;
         struct event e = {.kind = EVENT_RECORD};
-        e.as.record.data = outbox_bytes(&from->out, &from->out.effects[i]);
+        e.as.record.data = outbox_bytes(&from->out, &from->out.effects.at[i]);
         step(s, &e);
     }
     steps_start(s, QRT_START_RECOVERED);
@@ -109,10 +109,10 @@ void steps_stored(struct steps *s) {
         uint64_t index, term;
     } cookies[64];
     size_t count = 0;
-    for (size_t i = 0; i < s->out.count && count < 64; i++) {
-        if (s->out.effects[i].kind != FX_PERSIST) continue;
-        cookies[count].index = s->out.effects[i].index;
-        cookies[count++].term = s->out.effects[i].term;
+    for (size_t i = 0; i < s->out.effects.count && count < 64; i++) {
+        if (s->out.effects.at[i].kind != FX_PERSIST) continue;
+        cookies[count].index = s->out.effects.at[i].index;
+        cookies[count++].term = s->out.effects.at[i].term;
     }
     for (size_t i = 0; i < count; i++) {
         struct event e = {.kind = EVENT_STORED};
@@ -123,13 +123,13 @@ void steps_stored(struct steps *s) {
 }
 
 static bool decode(const struct steps *s, size_t i, struct message *m) {
-    const struct effect *e = &s->out.effects[i];
+    const struct effect *e = &s->out.effects.at[i];
     return e->kind == FX_SEND && wire_decode_unsealed(outbox_bytes(&s->out, e), m);
 }
 
 struct message steps_sent(const struct steps *s, uint8_t kind, size_t i) {
     struct message m = {0};
-    for (size_t k = 0; k < s->out.count; k++)
+    for (size_t k = 0; k < s->out.effects.count; k++)
         if (decode(s, k, &m) && m.kind == kind && i-- == 0) return m;
     fail_msg("no such message '%s'", wire_kind_name(kind));
     return m;
@@ -137,26 +137,27 @@ struct message steps_sent(const struct steps *s, uint8_t kind, size_t i) {
 
 size_t steps_count(const struct steps *s, uint8_t effect) {
     size_t count = 0;
-    for (size_t i = 0; i < s->out.count; i++) count += s->out.effects[i].kind == effect;
+    for (size_t i = 0; i < s->out.effects.count; i++) count += s->out.effects.at[i].kind == effect;
     return count;
 }
 
 size_t steps_count_sent(const struct steps *s, uint8_t kind) {
     struct message m;
     size_t count = 0;
-    for (size_t i = 0; i < s->out.count; i++) count += decode(s, i, &m) && m.kind == kind;
+    for (size_t i = 0; i < s->out.effects.count; i++) count += decode(s, i, &m) && m.kind == kind;
     return count;
 }
 
 size_t steps_count_noted(const struct steps *s, uint8_t kind) {
     size_t count = 0;
-    for (size_t i = 0; i < s->out.count; i++) count += s->out.effects[i].kind == FX_NOTE && s->out.effects[i].a == kind;
+    for (size_t i = 0; i < s->out.effects.count; i++)
+        count += s->out.effects.at[i].kind == FX_NOTE && s->out.effects.at[i].a == kind;
     return count;
 }
 
 size_t steps_place(const struct steps *s, uint8_t effect) {
-    for (size_t i = 0; i < s->out.count; i++)
-        if (s->out.effects[i].kind == effect) return i;
+    for (size_t i = 0; i < s->out.effects.count; i++)
+        if (s->out.effects.at[i].kind == effect) return i;
     return SIZE_MAX;
 }
 

@@ -201,7 +201,7 @@ static bool is_meant(const struct transcript *t, uint16_t owner, const struct al
 }
 
 static const struct alarms *alarms_of(const struct transcript *t, uint16_t owner) {
-    return owner > QRT_CLIENT ? &t->sim->clients[owner - QRT_CLIENT - 1].alarms : &t->sim->nodes[owner].alarms;
+    return owner > QRT_CLIENT ? &t->sim->clients.at[owner - QRT_CLIENT - 1].alarms : &t->sim->nodes[owner].alarms;
 }
 
 /* The earliest of those timers; NULL: none of them is set. */
@@ -209,7 +209,7 @@ static const struct alarm *next_alarm(const struct transcript *t, uint16_t owner
     const struct alarms *all = alarms_of(t, owner);
     const struct alarm *next = NULL;
     for (size_t i = 0; i < all->count; i++) {
-        const struct alarm *a = &all->alarms[i];
+        const struct alarm *a = &all->at[i];
         if (a->due != ALARM_NEVER && is_meant(t, owner, a, which) && (!next || a->due < next->due)) next = a;
     }
     return next;
@@ -219,7 +219,7 @@ static void __attribute__((noreturn)) refuse_timer(const struct transcript *t, u
     const struct alarms *all = alarms_of(t, owner);
     struct buffer set = {0};
     for (size_t i = 0; i < all->count; i++) {
-        const struct alarm *a = &all->alarms[i];
+        const struct alarm *a = &all->at[i];
         if (a->due != ALARM_NEVER) buffer_printf(&set, " '%s'", transcript_timer_name(t, owner, a->group, a->id).text);
     }
     transcript_refuse(t, "that timer is not set; these are:%s", set.size ? buffer_text(&set) : " none");

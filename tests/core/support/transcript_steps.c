@@ -42,7 +42,7 @@ uint16_t transcript_actor(const struct transcript *t, const char *word) {
     if (*word != 'c') return transcript_node(t, word);
     char *end;
     long number = strtol(word + 1, &end, 10);
-    if (*end || number < 1 || (size_t)number > t->sim->client_count)
+    if (*end || number < 1 || (size_t)number > t->sim->clients.count)
         transcript_refuse(t, "no client '%s' has asked yet", word);
     return (uint16_t)(QRT_CLIENT + number);
 }
@@ -91,9 +91,9 @@ static uint16_t client_read(struct transcript *t, char *word) {
     long number = *word == 'c' ? strtol(word + 1, NULL, 10) : 0;
     if (number < 1 || number > TRANSCRIPT_CLIENTS_MAX)
         transcript_refuse(t, "the clients are c1 to c%d", TRANSCRIPT_CLIENTS_MAX);
-    while (t->sim->client_count < (size_t)number)
+    while (t->sim->clients.count < (size_t)number)
         if (cluster_client(t->c, &id, &e)) transcript_refuse(t, "%s", e.text);
-    if (arrow) client_aim(t->sim->clients[number - 1].client, transcript_node(t, arrow + 2));
+    if (arrow) client_aim(t->sim->clients.at[number - 1].client, transcript_node(t, arrow + 2));
     return transcript_actor(t, word);
 }
 

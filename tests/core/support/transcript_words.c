@@ -156,7 +156,7 @@ static void overhear(struct transcript *t) {
 
 static void note_refusals(struct transcript *t, const struct hooked_step *s) {
     overhear(t); /* earlier frames with the same content do not get this reason */
-    for (const struct effect *e = s->out->effects; e && e < s->out->effects + s->out->count; e++) {
+    for (const struct effect *e = s->out->effects.at; e && e < s->out->effects.at + s->out->effects.count; e++) {
         if (e->kind != FX_SEND || e->peer != s->input->as.message->from) continue;
         struct sent_refusal r = {content_of(bytes_of(effect_bytes(e, s->out->arena.data), e->size)), s->out->why};
         buffer_append(&t->refusals, &r, sizeof r);

@@ -45,7 +45,7 @@ void judgement_doubt(struct judgement *j, const struct history *h, const char *i
 }
 
 qrt_status clients_required(const struct history *h, const char *what, struct error *e) {
-    for (size_t i = 0; h->name_count && i < h->count; i++)
+    for (size_t i = 0; h->names.count && i < h->count; i++)
         if (caller_is_unnamed(h, h->operations[i].process))
             return error_set(e, QRT_EPARSE,
                              "line %u: this operation has no client, and %s checks the order of each client. Say who "

@@ -44,10 +44,9 @@ bool step_quorum(const struct step *s, const struct member *m, bool elects, uint
 }
 
 static struct group *group_of(struct lemmas *l, uint16_t number) {
-    if (number >= l->group_count)
-        l->groups = mem_reach(l->groups, &l->group_count, &l->group_capacity, number + 1u, sizeof(struct group *));
-    if (!l->groups[number]) l->groups[number] = mem_zero(1, sizeof(struct group));
-    return l->groups[number];
+    if (number >= l->groups.count) array_reach(&l->groups, number + 1u);
+    if (!l->groups.at[number]) l->groups.at[number] = mem_zero(1, sizeof(struct group));
+    return l->groups.at[number];
 }
 
 static struct member *member_of(struct group *g, uint16_t node) {
@@ -62,10 +61,10 @@ static struct member *member_of(struct group *g, uint16_t node) {
 /* ---- events ---- */
 
 static void crash_all_groups(struct lemmas *l, const qrt_event *e, uint64_t number) {
-    for (size_t i = 0; i < l->group_count; i++) {
+    for (size_t i = 0; i < l->groups.count; i++) {
         qrt_event in_group = *e;
         in_group.group = (uint16_t)i;
-        struct group *g = l->groups[i];
+        struct group *g = l->groups.at[i];
         if (g && g->members[e->node]) log_step(&(struct step){l, g, g->members[e->node], &in_group, number});
     }
 }
@@ -108,12 +107,12 @@ struct lemmas *lemmas_new(enum lemmas_family family) {
 
 void lemmas_free(struct lemmas *l) {
     if (!l) return;
-    for (size_t i = 0; i < l->group_count; i++) {
-        for (size_t node = 0; l->groups[i] && node < BY_NODE; node++) free(l->groups[i]->members[node]);
-        free(l->groups[i]);
+    for (size_t i = 0; i < l->groups.count; i++) {
+        for (size_t node = 0; l->groups.at[i] && node < BY_NODE; node++) free(l->groups.at[i]->members[node]);
+        free(l->groups.at[i]);
     }
     for (size_t node = 0; node < BY_NODE; node++) free(l->sent[node]);
-    free(l->groups);
+    array_free(&l->groups);
     free(l);
 }
 

@@ -1,6 +1,7 @@
 /* What the files of the lemmas share. A set of nodes has bit i - 1 for node i. */
 #pragma once
 
+#include "base/array.h"
 #include "check/lemmas/lemmas.h"
 
 #define NEVER (-1)
@@ -94,9 +95,8 @@ struct lemmas {
     struct lemmas_config config;
     struct lemmas_verdict verdict;
     bool over;
-    struct group **groups; /* by number; NULL until its first event */
-    size_t group_count, group_capacity;
-    struct sent *sent[BY_NODE]; /* by sender, then by id */
+    ARRAY(struct group *) groups; /* by number; NULL until its first event */
+    struct sent *sent[BY_NODE];   /* by sender, then by id */
     struct trace_sink next;
     uint64_t kinds;
 };

@@ -1,8 +1,6 @@
 /* See prefixes.h. */
 #include "check/linear/prefixes.h"
 
-#include <stdlib.h>
-
 #include "base/order.h"
 
 #define UNOBSERVABLE (UINT32_C(1) << 31) /* above the number of every value */
@@ -18,8 +16,8 @@ static struct bytes flat_text(const struct value *v) {
 void prefixes_observe(struct prefixes *p, const struct model *m, const struct step *step) {
     if (step->checked) p->by_length = true;
     if (step->kind == STEP_PUT || step->kind == STEP_APPEND || step->a == STATE_NIL) return;
-    p->observed = mem_reach(p->observed, &p->observed_count, &p->observed_capacity, step->a + 1, sizeof *p->observed);
-    p->observed[step->a] = flat_text(&m->values[step->a]);
+    array_reach(&p->observed, step->a + 1);
+    p->observed.at[step->a] = flat_text(&m->values[step->a]);
 }
 
 static int observed_order(const void *a, const void *b) {
@@ -30,10 +28,10 @@ void prefixes_begin(struct prefixes *p, const struct model *m) {
     for (size_t i = 1; i < m->value_count; i++)
         if (m->values[i].digest) return; /* a digest does not show how its string begins */
     size_t count = 0;
-    for (size_t i = 0; i < p->observed_count; i++)
-        if (p->observed[i].data) p->observed[count++] = p->observed[i];
-    p->observed_count = count;
-    sort_stable(p->observed, p->observed_count, sizeof *p->observed, observed_order);
+    for (size_t i = 0; i < p->observed.count; i++)
+        if (p->observed.at[i].data) p->observed.at[count++] = p->observed.at[i];
+    p->observed.count = count;
+    sort_stable(p->observed.at, p->observed.count, sizeof *p->observed.at, observed_order);
     p->on = true;
 }
 
@@ -43,7 +41,7 @@ static uint32_t range_bisect(const struct prefixes *p, struct prefix_range r, ui
                              int least) {
     while (r.begin < r.end) {
         uint32_t middle = r.begin + (r.end - r.begin) / 2;
-        struct bytes rest = bytes_of(p->observed[middle].data + at, p->observed[middle].size - at);
+        struct bytes rest = bytes_of(p->observed.at[middle].data + at, p->observed.at[middle].size - at);
         if (rest.size > piece.size) rest.size = piece.size;
         if (bytes_compare(rest, piece) < least)
             r.begin = middle + 1;
@@ -57,7 +55,7 @@ enum { FEW = 3 }; /* most values begin fewer strings than this, so the end of th
 
 /* A rope narrows the range of its parent, which has a lower number. A flat value narrows that of nil: all strings. */
 static struct prefix_range range_of(const struct prefixes *p, const struct model *m, size_t value) {
-    if (value == STATE_NIL) return (struct prefix_range){0, (uint32_t)p->observed_count};
+    if (value == STATE_NIL) return (struct prefix_range){0, (uint32_t)p->observed.count};
     const struct value *v = &m->values[value];
     struct bytes piece = flat_text(v->text ? v : &m->values[v->suffix]);
     uint64_t at = m->values[v->parent].roll.length;
@@ -80,6 +78,6 @@ uint32_t prefixes_class(struct prefixes *p, const struct model *m, uint32_t stat
 }
 
 void prefixes_free(struct prefixes *p, struct budget *budget) {
-    free(p->observed);
+    array_free(&p->observed);
     budget_free(budget, &p->ranges, &p->range_capacity, sizeof *p->ranges);
 }

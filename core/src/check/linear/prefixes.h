@@ -7,13 +7,13 @@
  * one unobservable value, or one of each length, for each set of linearised calls. */
 #pragma once
 
+#include "base/array.h"
 #include "check/linear/model.h"
 
 struct prefixes {
     bool on, by_length;
-    struct bytes *observed; /* each once: by value, and from prefixes_begin on sorted */
-    size_t observed_count, observed_capacity;
-    struct prefix_range *ranges; /* by value: the observed strings that begin with it */
+    ARRAY(struct bytes) observed; /* each once: by value, and from prefixes_begin on sorted */
+    struct prefix_range *ranges;  /* by value: the observed strings that begin with it */
     size_t range_count, range_capacity;
 };
 

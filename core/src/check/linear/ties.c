@@ -11,6 +11,7 @@
 
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/catalog.h"
 #include "base/interrupt.h"
 #include "base/order.h"
@@ -52,8 +53,7 @@ struct tied_search {
     struct tied_turn *path;
     uint64_t print[2]; /* of the taken calls, and of the states */
     struct catalog dead_ends;
-    uint64_t *dead_keys;
-    size_t dead_capacity;
+    ARRAY(uint64_t) dead_keys;
     int64_t work;
     const struct history_operation *furthest; /* due call */
     bool doubtful;                            /* a step could not be followed, so a failure proves nothing */
@@ -233,8 +233,8 @@ static uint32_t call_next(struct tied_search *s, const struct tied_call *due, st
 /* False: the memory is spent. */
 static bool dead_end_keep(struct tied_search *s, uint64_t keys) {
     uint32_t number = catalog_number(&s->dead_ends, bytes_of(s->print, sizeof s->print));
-    s->dead_keys = mem_grow(s->dead_keys, &s->dead_capacity, number + 1u, sizeof *s->dead_keys);
-    s->dead_keys[number] = keys;
+    array_reach(&s->dead_keys, number + 1u);
+    s->dead_keys.at[number] = keys;
     return budget_take(&s->budget, 1, DEAD_END_BYTES);
 }
 
@@ -252,7 +252,7 @@ static enum verdict search_run(struct tied_search *s) {
             *++turn = (struct tied_turn){CALL_NONE};
             continue;
         }
-        uint64_t keys = known == NO_TEXT ? turn->keys : s->dead_keys[known];
+        uint64_t keys = known == NO_TEXT ? turn->keys : s->dead_keys.at[known];
         if (known == NO_TEXT && !dead_end_keep(s, keys)) break;
         do { /* rule 3 */
             if (turn-- == s->path) return s->doubtful ? VERDICT_UNKNOWN : VERDICT_VIOLATED;
@@ -295,7 +295,7 @@ enum verdict ties_check(const struct history *h, const struct linear_options *op
     if (verdict == VERDICT_VIOLATED) *unfit = (size_t)(s.furthest - h->operations);
     model_free(&s.model);
     catalog_free(&s.dead_ends);
-    void *arrays[] = {s.calls, s.states, s.path, s.dead_keys, keys, tied};
+    void *arrays[] = {s.calls, s.states, s.path, s.dead_keys.at, keys, tied};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++) free(arrays[i]);
     return verdict;
 }

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/order.h"
 #include "record/history/scans.h"
 
@@ -18,8 +19,7 @@ struct bound_key {
 struct translation {
     struct candidates *to;
     const struct history *history;
-    struct bound_key *bound;
-    size_t bound_count, bound_capacity;
+    ARRAY(struct bound_key) bound;
     struct buffer name, text;
     bool binds; /* the history has a bound put. Otherwise SWAPS equals WRITES, which the search can prune better */
 };
@@ -40,8 +40,7 @@ static uint32_t name_number(struct translation *t, const char *kind, struct byte
 static void range_add(struct translation *t, uint32_t key, uint32_t end, enum effect_kind kind,
                       struct content content) {
     struct candidates *c = t->to;
-    c->effects = mem_grow(c->effects, &c->effect_capacity, c->effect_count + 1, sizeof *c->effects);
-    c->effects[c->effect_count++] = (struct effect){key, end, (uint8_t)kind, content};
+    array_push(&c->effects, (struct effect){key, end, (uint8_t)kind, content});
 }
 
 static void effect_add(struct translation *t, uint32_t key, enum effect_kind kind, struct content content) {
@@ -165,14 +164,13 @@ static bool add_prefix_deletion(struct translation *t, const struct history_oper
 /* A put without a token gets a lock of its own, which allows all that the true lock does. */
 static bool add_bound_put(struct translation *t, const struct history_operation *op) {
     uint64_t name[2] = {0};
-    if (!whole_number(op->expected, &name[0])) name[1] = t->bound_count + 1;
+    if (!whole_number(op->expected, &name[0])) name[1] = t->bound.count + 1;
     uint32_t key = name_number(t, KEY_NAME, op->key), lock = name_number(t, LOCK_NAME, bytes_of(name, sizeof name));
     struct content value = content_of(op->value);
     value.lock = lock + 1;
     effect_add(t, lock, EXPECTS, (struct content){0});
     effect_add(t, key, WRITES, value);
-    t->bound = mem_grow(t->bound, &t->bound_capacity, t->bound_count + 1, sizeof *t->bound);
-    t->bound[t->bound_count++] = (struct bound_key){lock, key, name[0]};
+    array_push(&t->bound, (struct bound_key){lock, key, name[0]});
     if (!t->to->untimed && !known_lock_find(&t->history->known, name[0])) t->to->untimed = op;
     return value.there && !op->flags;
 }
@@ -194,16 +192,15 @@ static uint64_t fine_position(uint64_t position, unsigned place) {
 
 /* It has the effects from one.first on. */
 static void candidate_keep(struct candidates *c, struct candidate one) {
-    one.end = (uint32_t)c->effect_count;
-    for (uint32_t i = one.first; i < one.end; i++) one.writes = one.writes || c->effects[i].kind >= WRITES;
+    one.end = (uint32_t)c->effects.count;
+    for (uint32_t i = one.first; i < one.end; i++) one.writes = one.writes || c->effects.at[i].kind >= WRITES;
     if (one.first == one.end || (!one.writes && one.returned == NOT_RETURNED)) return;
-    c->all = mem_grow(c->all, &c->capacity, c->count + 1, sizeof *c->all);
-    c->all[c->count++] = one;
+    array_push(c, one);
 }
 
 static void add_operation(struct translation *t, const struct history_operation *op) {
     struct candidate one = {op, .invoked = fine_position(op->invoke_order, 2),
-                            .returned = fine_position(op->return_order, 2), .first = (uint32_t)t->to->effect_count};
+                            .returned = fine_position(op->return_order, 2), .first = (uint32_t)t->to->effects.count};
     if (op->outcome == HISTORY_FAILED || op->flags & HISTORY_STALE || history_refused(op)) return;
     bool known = add_effects(t, op) && !(op->flags & (HISTORY_KEY | HISTORY_AFTER | HISTORY_UNINVOKED));
     if (!known && !t->to->strange) t->to->strange = op;
@@ -243,14 +240,14 @@ static void add_lock_ends(struct translation *t) {
         if (op->outcome == HISTORY_OK || op->outcome == HISTORY_FAILED)
             returns[count++] = (struct timed_return){op->return_order, op->return_ns};
     sort_stable(returns, count, sizeof *returns, order_u64);
-    sort_stable(t->bound, t->bound_count, sizeof *t->bound, bound_order);
-    for (const struct bound_key *b = t->bound, *end = b + t->bound_count; b < end;) {
+    sort_stable(t->bound.at, t->bound.count, sizeof *t->bound.at, bound_order);
+    for (const struct bound_key *b = t->bound.at, *end = b + t->bound.count; b < end;) {
         const struct known_lock *known = known_lock_find(&h->known, b->token);
         uint64_t from = known ? position_at(returns, count, known->until_ns) : 0,
                  to = known ? known->ended : UINT64_MAX;
         if (known && known->released < from) from = known->released;
         struct candidate one = {NULL, b->token, fine_position(from < to ? from : to, 0), fine_position(to, 1),
-                                .first = (uint32_t)t->to->effect_count};
+                                .first = (uint32_t)t->to->effects.count};
         effect_add(t, b->lock, WRITES, (struct content){.there = true});
         for (const struct bound_key *first = b; b < end && b->lock == first->lock; b++)
             if (b == first || b->key != b[-1].key)
@@ -267,7 +264,7 @@ static int name_order(const void *a, const void *b, void *names) {
 }
 
 static void keys_sort(struct candidates *c) {
-    size_t count = c->names.count;
+    size_t count = c->names.ends.count;
     uint32_t *places = mem_alloc(count * sizeof *places);
     bool *named = mem_zero(count + 1, sizeof *named);
     c->sorted = mem_alloc(count * sizeof *c->sorted);
@@ -278,8 +275,8 @@ static void keys_sort(struct candidates *c) {
         places[c->sorted[i]] = i;
         c->key_hashes[i] = scan_key_hash(candidates_key(c, i));
     }
-    for (size_t i = 0; i < c->effect_count; i++) {
-        struct effect *e = &c->effects[i];
+    for (size_t i = 0; i < c->effects.count; i++) {
+        struct effect *e = &c->effects.at[i];
         if ((e->key ^ e->end) == JUST_AFTER) named[places[e->key & ~JUST_AFTER]] = true;
         e->key = places[e->key & ~JUST_AFTER] + (e->key >= JUST_AFTER);
         e->end = places[e->end & ~JUST_AFTER] + (e->end >= JUST_AFTER);
@@ -305,13 +302,13 @@ static int candidate_order(const void *a, const void *b) {
 }
 
 static void groups_make(struct candidates *c) {
-    size_t count = c->names.count + 1;
+    size_t count = c->names.ends.count + 1;
     uint32_t *parents = mem_alloc(count * sizeof *parents), *reach = mem_zero(count, sizeof *reach);
     for (uint32_t key = 0; key < count; key++) parents[key] = key;
     for (size_t i = 0; i < c->count; i++) {
-        struct candidate *one = &c->all[i];
-        one->low = c->effects[one->first].key;
-        for (const struct effect *e = c->effects + one->first; e < c->effects + one->end; e++) {
+        struct candidate *one = &c->at[i];
+        one->low = c->effects.at[one->first].key;
+        for (const struct effect *e = c->effects.at + one->first; e < c->effects.at + one->end; e++) {
             if (e->key >= e->end) continue;
             group_join(parents, one->low, e->key);
             if (e->end > reach[e->key]) reach[e->key] = e->end;
@@ -323,8 +320,8 @@ static void groups_make(struct candidates *c) {
         if (key < end) group_join(parents, key - 1, key);
         if (reach[key] > end) end = reach[key];
     }
-    for (size_t i = 0; i < c->count; i++) c->all[i].group = group_root(parents, c->all[i].low);
-    sort_stable(c->all, c->count, sizeof *c->all, candidate_order);
+    for (size_t i = 0; i < c->count; i++) c->at[i].group = group_root(parents, c->at[i].low);
+    sort_stable(c->at, c->count, sizeof *c->at, candidate_order);
     free(parents);
     free(reach);
 }
@@ -334,17 +331,17 @@ void candidates_read(struct candidates *c, const struct history *h) {
     *c = (struct candidates){0};
     for (size_t i = 0; i < h->count; i++) t.binds |= h->operations[i].function == HISTORY_PUT_BOUND;
     for (size_t i = 0; i < h->count; i++) add_operation(&t, &h->operations[i]);
-    if (t.bound_count) add_lock_ends(&t);
+    if (t.bound.count) add_lock_ends(&t);
     keys_sort(c);
     groups_make(c);
-    free(t.bound);
+    array_free(&t.bound);
     buffer_free(&t.name);
     buffer_free(&t.text);
 }
 
 void candidates_free(struct candidates *c) {
-    free(c->all);
-    free(c->effects);
+    array_free(c);
+    array_free(&c->effects);
     free(c->sorted);
     free(c->key_hashes);
     catalog_free(&c->names);

@@ -4,6 +4,7 @@
  * the holder's time runs out, and returns when a client learns that the lock has ended. */
 #pragma once
 
+#include "base/array.h"
 #include "base/catalog.h"
 #include "check/transactions/map.h"
 #include "record/history/history.h"
@@ -21,10 +22,8 @@ struct candidate {
 };
 
 struct candidates {
-    struct candidate *all; /* by group, then in order of invocation */
-    size_t count, capacity;
-    struct effect *effects;
-    size_t effect_count, effect_capacity;
+    ARRAY(struct candidate); /* by group, then in order of invocation */
+    ARRAY(struct effect) effects;
     struct catalog names; /* of keys, of the bounds of ranges, and of locks */
     uint32_t *sorted;     /* by key of the model: its number in `names` */
     uint64_t *key_hashes;

@@ -26,7 +26,7 @@ void dependency_add(struct graph *g, const struct transactions *t, uint32_t from
  * previous write. */
 static bool update_read(const struct transactions *t, const struct action *a, uint32_t *version) {
     const struct action *write = a;
-    while (a->before != NONE && !t->actions[a->before].writes) a = &t->actions[a->before];
+    while (a->before != NONE && !t->actions.at[a->before].writes) a = &t->actions.at[a->before];
     *version = a->version;
     return a != write && a->version != write->version;
 }
@@ -35,14 +35,14 @@ void updates_judge(struct transactions *t, struct found *f) {
     for (uint32_t i = 0; i < t->count; i++) {
         if (!t->items[i].committed) continue;
         for (uint32_t k = t->items[i].first; k < actions_end(t, i); k++) {
-            const struct action *a = &t->actions[k];
+            const struct action *a = &t->actions.at[k];
             uint32_t read;
             if (!a->writes || !update_read(t, a, &read)) continue;
-            uint32_t *update = read == NONE ? &t->keys[a->key].update : &t->versions[read].update;
+            uint32_t *update = read == NONE ? &t->keys.at[a->key].update : &t->versions.at[read].update;
             if (*update == NONE)
                 *update = a->version;
             else
-                found_add(f, ANOMALY_LOST_UPDATE, t->versions[*update].writer, i, a->key, read);
+                found_add(f, ANOMALY_LOST_UPDATE, t->versions.at[*update].writer, i, a->key, read);
         }
     }
 }
@@ -51,15 +51,15 @@ void updates_judge(struct transactions *t, struct found *f) {
  * earlier. */
 static void unseen_visit(struct graph *g, struct transactions *t, uint32_t transaction) {
     for (uint32_t i = t->items[transaction].first; i < actions_end(t, transaction); i++) {
-        const struct action *a = &t->actions[i];
-        const struct key *key = &t->keys[a->key];
+        const struct action *a = &t->actions.at[i];
+        const struct key *key = &t->keys.at[a->key];
         if (!a->writes && a->version == key->last && key->head != NONE)
             graph_add(g, transaction, key->head, READ_WRITE, NONE);
     }
     for (uint32_t i = t->items[transaction].first; i < actions_end(t, transaction); i++) {
-        const struct action *a = &t->actions[i];
-        if (a->writes && !t->versions[a->version].ordered && is_possible(t, transaction))
-            t->keys[a->key].head = graph_link(g, transaction, a->version, t->keys[a->key].head);
+        const struct action *a = &t->actions.at[i];
+        if (a->writes && !t->versions.at[a->version].ordered && is_possible(t, transaction))
+            t->keys.at[a->key].head = graph_link(g, transaction, a->version, t->keys.at[a->key].head);
     }
 }
 
@@ -67,6 +67,6 @@ static void unseen_visit(struct graph *g, struct transactions *t, uint32_t trans
  * itself. */
 void unseen_connect(struct graph *g, struct transactions *t) {
     for (uint32_t i = (uint32_t)t->count; i-- > 0;) unseen_visit(g, t, i);
-    for (size_t i = 0; i < t->key_count; i++) t->keys[i].head = NONE;
+    for (size_t i = 0; i < t->keys.count; i++) t->keys.at[i].head = NONE;
     for (uint32_t i = 0; i < t->count; i++) unseen_visit(g, t, i);
 }

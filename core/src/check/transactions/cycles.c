@@ -92,8 +92,8 @@ static bool place_next(const struct cycle_search *s, uint32_t place, uint32_t *c
         *to = 2 * next + state;
         return next != NONE;
     }
-    while (g->from[node] + *cursor < g->from[node + 1]) {
-        const struct edge *e = &g->edges[g->from[node] + (*cursor)++];
+    while (g->from.at[node] + *cursor < g->from.at[node + 1]) {
+        const struct edge *e = &g->edges.at[g->from.at[node] + (*cursor)++];
         bool blind = s->apart && e->relation & BLIND_TIMED;
         if (!(e->relation & s->relations) || (blind && state)) continue;
         *to = 2 * e->to + blind;
@@ -245,13 +245,13 @@ static void cycle_search(struct cycle_search *s, uint32_t start) {
     s->start = start;
     s->round++;
     s->queued = 0;
-    for (uint32_t i = g->from[start]; i < g->from[start + 1]; i++)
-        if (g->edges[i].relation & s->kind->first && edge_follow(s, 2 * start, &g->edges[i])) return;
+    for (uint32_t i = g->from.at[start]; i < g->from.at[start + 1]; i++)
+        if (g->edges.at[i].relation & s->kind->first && edge_follow(s, 2 * start, &g->edges.at[i])) return;
     for (size_t next = 0; next < s->queued; next++) {
         uint32_t place = s->queue[next], node = place / 2;
         if (known && s->arrivals[place].depth + 1 >= known) return;
-        for (uint32_t i = g->from[node]; i < g->from[node + 1]; i++) {
-            const struct edge *e = &g->edges[i];
+        for (uint32_t i = g->from.at[node]; i < g->from.at[node + 1]; i++) {
+            const struct edge *e = &g->edges.at[i];
             if (!(e->relation & s->kind->rest) || (s->apart && place % 2 && e->relation & BLIND_TIMED)) continue;
             if (edge_follow(s, place, e)) return;
         }
@@ -268,7 +268,7 @@ static void kind_find(struct cycle_search *s, const struct kind *k) {
 }
 
 void cycles_find(const struct graph *g, enum isolation level, struct found *f) {
-    struct cycle_search s = {.graph = g, .found = f, .places = 2 * (g->transactions + (uint32_t)g->link_count)};
+    struct cycle_search s = {.graph = g, .found = f, .places = 2 * (g->transactions + (uint32_t)g->links.count)};
     s.by_session = isolation_order(level) == BY_SESSION;
     s.components = mem_zero(s.places, sizeof *s.components);
     components_find(&s, PLAIN_TIMED | BLIND_TIMED | SESSION, false);

@@ -6,16 +6,12 @@
 #include "record/history/callers.h"
 
 void graph_add(struct graph *g, uint32_t from, uint32_t to, enum relation relation, uint32_t version) {
-    g->edges = mem_grow(g->edges, &g->edge_capacity, g->edge_count + 1, sizeof *g->edges);
-    g->from = mem_grow(g->from, &g->from_capacity, g->edge_count + 1, sizeof *g->from);
-    g->from[g->edge_count] = from;
-    g->edges[g->edge_count++] = (struct edge){to, version, (uint16_t)relation};
+    array_push(&g->from, from);
+    array_push(&g->edges, (struct edge){to, version, (uint16_t)relation});
 }
 
 uint32_t graph_link(struct graph *g, uint32_t transaction, uint32_t version, uint32_t next) {
-    g->links = mem_grow(g->links, &g->link_capacity, g->link_count + 1, sizeof *g->links);
-    g->links[g->link_count] = (struct link){transaction, next, version};
-    return g->transactions + (uint32_t)g->link_count++;
+    return g->transactions + (uint32_t)array_push(&g->links, (struct link){transaction, next, version});
 }
 
 /* How many transactions began before that position. */
@@ -73,19 +69,19 @@ void graph_add_time(struct graph *g, const struct transactions *t) {
 
 void graph_finish(struct graph *g) {
     uint32_t *first = mem_zero(g->transactions + 2, sizeof *first);
-    struct edge *sorted = mem_alloc(g->edge_count * sizeof *sorted);
-    for (size_t i = 0; i < g->edge_count; i++) first[g->from[i] + 2]++;
+    struct edge *sorted = mem_alloc(g->edges.count * sizeof *sorted);
+    for (size_t i = 0; i < g->edges.count; i++) first[g->from.at[i] + 2]++;
     for (uint32_t i = 0; i < g->transactions; i++) first[i + 2] += first[i + 1];
-    for (size_t i = 0; i < g->edge_count; i++) sorted[first[g->from[i] + 1]++] = g->edges[i];
-    free(g->from);
-    free(g->edges);
-    g->from = first;
-    g->edges = sorted;
+    for (size_t i = 0; i < g->edges.count; i++) sorted[first[g->from.at[i] + 1]++] = g->edges.at[i];
+    free(g->from.at);
+    free(g->edges.at);
+    g->from = (typeof(g->from)){first, g->transactions + 2, g->transactions + 2};
+    g->edges = (typeof(g->edges)){sorted, g->edges.count, g->edges.count};
 }
 
 void graph_free(struct graph *g) {
-    free(g->links);
-    free(g->from);
-    free(g->edges);
+    array_free(&g->links);
+    array_free(&g->from);
+    array_free(&g->edges);
     *g = (struct graph){0};
 }

@@ -10,6 +10,7 @@
  *             T5         T6         T8 */
 #pragma once
 
+#include "base/array.h"
 #include "check/transactions/read.h"
 
 enum relation {
@@ -37,13 +38,11 @@ struct link {
 
 struct graph {
     uint32_t transactions; /* nodes from here on are links */
-    struct link *links;
-    size_t link_count, link_capacity;
+    ARRAY(struct link) links;
     /* Before graph_finish: the source of each edge. After it: the first edge of each transaction, then the edge
      * count. */
-    uint32_t *from;
-    struct edge *edges;
-    size_t edge_count, edge_capacity, from_capacity;
+    ARRAY(uint32_t) from;
+    ARRAY(struct edge) edges;
 };
 
 void graph_add(struct graph *g, uint32_t from, uint32_t to, enum relation relation, uint32_t version);
@@ -60,5 +59,5 @@ void graph_finish(struct graph *g);
 void graph_free(struct graph *g);
 
 static inline struct link *graph_link_at(const struct graph *g, uint32_t node) {
-    return node >= g->transactions ? &g->links[node - g->transactions] : NULL;
+    return node >= g->transactions ? &g->links.at[node - g->transactions] : NULL;
 }

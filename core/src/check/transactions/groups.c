@@ -26,13 +26,13 @@ static void join(uint32_t *parents, uint32_t a, uint32_t b) {
 
 /* For each transaction, the first one of its group. The caller frees them. */
 static uint32_t *groups_find(const struct transactions *t, enum isolation_order order) {
-    uint32_t *parents = mem_alloc(t->count * sizeof *parents), *users = mem_zero(t->key_count, sizeof *users);
+    uint32_t *parents = mem_alloc(t->count * sizeof *parents), *users = mem_zero(t->keys.count, sizeof *users);
     struct callers callers = {0};
     for (uint32_t i = 0; i < t->count; i++) {
         const struct history_operation *op = operation_of(t, i);
         parents[i] = i;
         if (!t->items[i].committed) continue;
-        for (const struct action *a = t->actions + t->items[i].first; a < t->actions + actions_end(t, i); a++) {
+        for (const struct action *a = t->actions.at + t->items[i].first; a < t->actions.at + actions_end(t, i); a++) {
             if (users[a->key]) join(parents, i, users[a->key] - 1);
             users[a->key] = i + 1;
         }

@@ -11,6 +11,7 @@
  * next; real time connects it with the others. */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/catalog.h"
 #include "check/transactions/found.h"
 
@@ -21,8 +22,7 @@ struct pair {
 };
 
 struct list { /* pairs grouped by key: the items of key i are from first[i] to first[i + 1] */
-    struct pair *pairs;
-    size_t count, capacity;
+    ARRAY(struct pair) pairs;
     uint32_t *first, *items;
 };
 
@@ -35,20 +35,19 @@ struct inference {
 };
 
 static void list_add(struct list *l, uint32_t key, uint32_t item) {
-    l->pairs = mem_grow(l->pairs, &l->capacity, l->count + 1, sizeof *l->pairs);
-    l->pairs[l->count++] = (struct pair){key, item};
+    array_push(&l->pairs, (struct pair){key, item});
 }
 
 static void list_sort(struct list *l, size_t keys) {
     l->first = mem_zero(keys + 2, sizeof *l->first);
-    l->items = mem_alloc(l->count * sizeof *l->items);
-    for (size_t i = 0; i < l->count; i++) l->first[l->pairs[i].key + 2]++;
+    l->items = mem_alloc(l->pairs.count * sizeof *l->items);
+    for (size_t i = 0; i < l->pairs.count; i++) l->first[l->pairs.at[i].key + 2]++;
     for (size_t i = 0; i < keys; i++) l->first[i + 2] += l->first[i + 1];
-    for (size_t i = 0; i < l->count; i++) l->items[l->first[l->pairs[i].key + 1]++] = l->pairs[i].item;
+    for (size_t i = 0; i < l->pairs.count; i++) l->items[l->first[l->pairs.at[i].key + 1]++] = l->pairs.at[i].item;
 }
 
 static void list_free(struct list *l) {
-    free(l->pairs);
+    array_free(&l->pairs);
     free(l->first);
     free(l->items);
 }
@@ -61,30 +60,30 @@ static void lists_make(struct inference *x) {
     const struct transactions *t = x->t;
     for (uint32_t i = 0; i < t->count; i++) {
         for (uint32_t k = t->items[i].first; k < actions_end(t, i); k++) {
-            const struct action *a = &t->actions[k];
-            if (a->writes && !t->versions[a->version].passing && is_possible(t, i))
+            const struct action *a = &t->actions.at[k];
+            if (a->writes && !t->versions.at[a->version].passing && is_possible(t, i))
                 list_add(&x->writes, a->key, a->version);
             if (is_external_read(a)) list_add(&x->readers, a->version, i);
         }
     }
-    list_sort(&x->writes, t->key_count);
-    list_sort(&x->readers, t->version_count);
+    list_sort(&x->writes, t->keys.count);
+    list_sort(&x->readers, t->versions.count);
 }
 
 /* Adds edges from the writer and the readers of each version to the writers of the later versions in `orders`. A few
  * later versions are enough, because they are usually ordered among themselves. */
 static void orders_connect(struct inference *x, struct list *orders, enum relation writes, enum relation misses) {
     struct transactions *t = x->t;
-    list_sort(orders, t->version_count);
-    for (size_t i = 0; i < t->version_count; i++) t->versions[i].mark = NONE;
-    for (uint32_t i = 0; i < t->version_count; i++) {
+    list_sort(orders, t->versions.count);
+    for (size_t i = 0; i < t->versions.count; i++) t->versions.at[i].mark = NONE;
+    for (uint32_t i = 0; i < t->versions.count; i++) {
         int left = NEIGHBOURS_MAX;
         for (uint32_t k = orders->first[i]; k < orders->first[i + 1] && left; k++) {
-            struct version *later = &t->versions[orders->items[k]];
+            struct version *later = &t->versions.at[orders->items[k]];
             if (later->mark == i) continue; /* a duplicate */
             later->mark = i;
             left--;
-            dependency_add(x->g, t, t->versions[i].writer, later->writer, writes, orders->items[k]);
+            dependency_add(x->g, t, t->versions.at[i].writer, later->writer, writes, orders->items[k]);
             for (uint32_t r = x->readers.first[i]; r < x->readers.first[i + 1]; r++)
                 dependency_add(x->g, t, x->readers.items[r], later->writer, misses, orders->items[k]);
         }
@@ -98,16 +97,16 @@ static void seen_find(struct inference *x, uint32_t transaction, struct list *or
     const struct transactions *t = x->t;
     uint32_t first = t->items[transaction].first, end = actions_end(t, transaction);
     for (uint32_t i = first; i < end; i++)
-        if (is_external_read(&t->actions[i])) t->keys[t->actions[i].key].recent = i;
+        if (is_external_read(&t->actions.at[i])) t->keys.at[t->actions.at[i].key].recent = i;
     for (uint32_t i = first; i < end; i++) {
-        uint32_t writer = is_external_read(&t->actions[i]) ? t->versions[t->actions[i].version].writer : NONE;
+        uint32_t writer = is_external_read(&t->actions.at[i]) ? t->versions.at[t->actions.at[i].version].writer : NONE;
         if (writer == transaction || !is_possible(t, writer) || x->visited[writer] == transaction) continue;
         x->visited[writer] = transaction;
         for (uint32_t k = t->items[writer].first; k < actions_end(t, writer); k++) {
-            const struct action *wrote = &t->actions[k];
-            uint32_t recent = t->keys[wrote->key].recent;
-            if (!wrote->writes || t->versions[wrote->version].passing || recent < first || recent >= end) continue;
-            const struct action *read = &t->actions[recent];
+            const struct action *wrote = &t->actions.at[k];
+            uint32_t recent = t->keys.at[wrote->key].recent;
+            if (!wrote->writes || t->versions.at[wrote->version].passing || recent < first || recent >= end) continue;
+            const struct action *read = &t->actions.at[recent];
             if (is_external_read(read) && read->version != wrote->version)
                 list_add(orders, wrote->version, read->version);
         }
@@ -115,7 +114,7 @@ static void seen_find(struct inference *x, uint32_t transaction, struct list *or
 }
 
 static const struct history_operation *writing_of(const struct transactions *t, uint32_t version) {
-    return operation_of(t, t->versions[version].writer);
+    return operation_of(t, t->versions.at[version].writer);
 }
 
 /* Whether a transaction that read `version` began after the writer of `other` had ended. */
@@ -146,12 +145,12 @@ static void late_find(const struct inference *x, uint32_t key, struct list *orde
 
 /* Sessions must not overlap. */
 static void sessions_find(const struct transactions *t, struct list *orders) {
-    struct catalog uses = {0};                                  /* pairs of a client and a key */
-    uint32_t *known = mem_zero(t->action_count, sizeof *known); /* per pair: 1 + the client's last version */
+    struct catalog uses = {0};                                   /* pairs of a client and a key */
+    uint32_t *known = mem_zero(t->actions.count, sizeof *known); /* per pair: 1 + the client's last version */
     for (uint32_t i = 0; i < t->count; i++) {
         for (uint32_t k = t->items[i].first; t->items[i].outcome == HISTORY_OK && k < actions_end(t, i); k++) {
-            const struct action *a = &t->actions[k];
-            if (a->writes ? t->versions[a->version].passing : !is_external_read(a)) continue;
+            const struct action *a = &t->actions.at[k];
+            if (a->writes ? t->versions.at[a->version].passing : !is_external_read(a)) continue;
             uint32_t *last = &known[catalog_pair(&uses, operation_of(t, i)->process, a->key)];
             if (*last && *last - 1 != a->version && (!a->writes || a->before == NONE))
                 list_add(orders, *last - 1, a->version);
@@ -170,7 +169,7 @@ void orders_infer(struct transactions *t, struct graph *g, enum isolation_order 
     for (uint32_t i = 0; i < t->count; i++) x.visited[i] = i; /* means "not visited": reads from itself are skipped */
     for (uint32_t i = 0; i < t->count; i++) seen_find(&x, i, &seen);
     orders_connect(&x, &seen, SEEN_WRITE, SEEN_MISS);
-    for (uint32_t i = 0; i < t->key_count && order == BY_REAL_TIME; i++) late_find(&x, i, &late);
+    for (uint32_t i = 0; i < t->keys.count && order == BY_REAL_TIME; i++) late_find(&x, i, &late);
     if (order == BY_SESSION) sessions_find(t, &late);
     if (order != UNORDERED) orders_connect(&x, &late, LATE_WRITE, LATE_MISS);
     list_free(&x.writes);

@@ -21,7 +21,7 @@ static qrt_status rewritten_refuse(const struct transactions *t, const struct ve
     buffer_printf(&why, "the value ");
     unicode_brief(&why, v->text, SHOWN_MAX, 0);
     buffer_printf(&why, " is written to ");
-    unicode_brief(&why, t->keys[v->key].text, SHOWN_MAX, 0);
+    unicode_brief(&why, t->keys.at[v->key].text, SHOWN_MAX, 0);
     buffer_printf(&why, ", which had it at first. Write a new value each time: else a read does not show which write "
                         "it has seen");
     return transaction_refuse(t, v->writer, &why, e);
@@ -30,49 +30,49 @@ static qrt_status rewritten_refuse(const struct transactions *t, const struct ve
 /* ---- registers ---- */
 
 static qrt_status registers_give(struct transactions *t, struct bytes given, struct error *e) {
-    for (uint32_t i = 0; i < t->version_count; i++) {
-        struct version *v = &t->versions[i];
+    for (uint32_t i = 0; i < t->versions.count; i++) {
+        struct version *v = &t->versions.at[i];
         if (!is_given(v->text, given)) continue;
         if (is_possible(t, v->writer)) return rewritten_refuse(t, v, e);
         v->writer = NONE;
-        t->keys[v->key].initial = i;
+        t->keys.at[v->key].initial = i;
     }
-    for (uint32_t i = 0; i < t->key_count; i++)
-        if (t->keys[i].initial == NONE) t->keys[i].initial = version_find(t, i, given);
+    for (uint32_t i = 0; i < t->keys.count; i++)
+        if (t->keys.at[i].initial == NONE) t->keys.at[i].initial = version_find(t, i, given);
     return QRT_OK;
 }
 
 /* A key that was read as nil began as nil. Any other key began with the first unwritten value that was read. */
 static bool registers_infer(struct transactions *t) {
     bool any = false;
-    for (uint32_t i = (uint32_t)t->version_count; i-- > 0;) {
-        if (t->versions[i].writer != NONE) continue;
-        t->keys[t->versions[i].key].initial = i;
+    for (uint32_t i = (uint32_t)t->versions.count; i-- > 0;) {
+        if (t->versions.at[i].writer != NONE) continue;
+        t->keys.at[t->versions.at[i].key].initial = i;
         any = true;
     }
-    for (size_t i = 0; i < t->action_count && any; i++)
-        if (t->actions[i].version == NONE) t->keys[t->actions[i].key].initial = NONE;
+    for (size_t i = 0; i < t->actions.count && any; i++)
+        if (t->actions.at[i].version == NONE) t->keys.at[t->actions.at[i].key].initial = NONE;
     return any;
 }
 
 static uint32_t initial_reader(const struct transactions *t, uint32_t key) {
-    if (t->keys[key].initial != NONE) return t->versions[t->keys[key].initial].reader;
+    if (t->keys.at[key].initial != NONE) return t->versions.at[t->keys.at[key].initial].reader;
     for (uint32_t i = 0; i < t->count; i++)
         for (uint32_t k = t->items[i].first; k < actions_end(t, i); k++)
-            if (t->actions[k].key == key && t->actions[k].version == NONE) return i;
+            if (t->actions.at[k].key == key && t->actions.at[k].version == NONE) return i;
     return NONE;
 }
 
 static void registers_rebase(struct transactions *t, bool inferred, struct found *f) {
     for (uint32_t i = 0; i < t->count; i++) {
         for (uint32_t k = t->items[i].first; k < actions_end(t, i); k++) {
-            struct action *a = &t->actions[k];
+            struct action *a = &t->actions.at[k];
             if (a->writes) continue;
-            if (a->version == t->keys[a->key].initial)
+            if (a->version == t->keys.at[a->key].initial)
                 a->version = NONE;
             else if (a->version == NONE)
                 a->version = version_find(t, a->key, bytes_text("nil"));
-            if (a->version == NONE || t->versions[a->version].writer != NONE || f->counts[ANOMALY_UNWRITTEN_VALUE])
+            if (a->version == NONE || t->versions.at[a->version].writer != NONE || f->counts[ANOMALY_UNWRITTEN_VALUE])
                 continue;
             uint32_t other = inferred ? initial_reader(t, a->key) : NONE;
             found_add(f, ANOMALY_UNWRITTEN_VALUE, i, other == i ? NONE : other, a->key, a->version);
@@ -83,14 +83,14 @@ static void registers_rebase(struct transactions *t, bool inferred, struct found
 /* ---- lists ---- */
 
 static qrt_status unwritten_refuse(const struct transactions *t, struct error *e) {
-    for (size_t i = 0; i < t->version_count; i++) {
-        const struct version *v = &t->versions[i];
+    for (size_t i = 0; i < t->versions.count; i++) {
+        const struct version *v = &t->versions.at[i];
         struct buffer why = {0};
         if (v->writer != NONE) continue;
         buffer_printf(&why, "the element ");
         unicode_brief(&why, v->text, SHOWN_MAX, 0);
         buffer_printf(&why, " was read in ");
-        unicode_brief(&why, t->keys[v->key].text, SHOWN_MAX, 0);
+        unicode_brief(&why, t->keys.at[v->key].text, SHOWN_MAX, 0);
         buffer_printf(&why, ", but no transaction appends it: either the history is not complete, or the element came "
                             "from nowhere. Say with `initial` what the lists held at first: nil, a list, or any");
         return transaction_refuse(t, v->reader, &why, e);
@@ -105,9 +105,8 @@ struct prefix { /* a key's initial list, in transactions.elements */
 };
 
 static void element_add(struct transactions *t, struct prefix *p, uint32_t version) {
-    t->elements = mem_grow(t->elements, &t->element_capacity, t->element_count + 1, sizeof *t->elements);
-    if (!p->count++) p->start = (uint32_t)t->element_count;
-    t->elements[t->element_count++] = version;
+    if (!p->count++) p->start = (uint32_t)t->elements.count;
+    array_push(&t->elements, version);
 }
 
 static qrt_status lists_give(struct transactions *t, struct bytes given, struct prefix *prefixes, struct error *e) {
@@ -116,13 +115,13 @@ static qrt_status lists_give(struct transactions *t, struct bytes given, struct 
     if (edn_next(&whole, &list, NULL) != QRT_OK || (list.kind != EDN_SEQUENCE && list.kind != EDN_NIL))
         return error_set(e, QRT_EINVAL, "`initial` of list-append is nil, a list such as [1 2], or any; not '%.*s'",
                          (int)given.size, (const char *)given.data);
-    for (uint32_t key = 0; key < t->key_count; key++) {
+    for (uint32_t key = 0; key < t->keys.count; key++) {
         struct edn_reader inside = edn_inside(&whole, &list);
         prefixes[key] = (struct prefix){.reader = NONE, .known = true};
         while (list.kind == EDN_SEQUENCE && edn_next(&inside, &one, NULL) == QRT_OK && one.kind != EDN_END) {
             uint32_t version = version_find(t, key, one.text);
-            if (is_possible(t, t->versions[version].writer)) return rewritten_refuse(t, &t->versions[version], e);
-            t->versions[version].writer = NONE;
+            if (is_possible(t, t->versions.at[version].writer)) return rewritten_refuse(t, &t->versions.at[version], e);
+            t->versions.at[version].writer = NONE;
             element_add(t, &prefixes[key], version);
         }
     }
@@ -131,19 +130,19 @@ static qrt_status lists_give(struct transactions *t, struct bytes given, struct 
 
 static void prefix_infer(struct transactions *t, uint32_t transaction, const struct action *a, struct prefix *p) {
     *p = (struct prefix){.reader = transaction, .known = true};
-    for (uint32_t i = 0; i < a->count && t->versions[t->elements[a->start + i]].writer == NONE; i++)
-        element_add(t, p, t->elements[a->start + i]);
+    for (uint32_t i = 0; i < a->count && t->versions.at[t->elements.at[a->start + i]].writer == NONE; i++)
+        element_add(t, p, t->elements.at[a->start + i]);
 }
 
 /* Leaves only appended elements in the read. */
 static void list_rebase(struct transactions *t, uint32_t transaction, struct action *a, const struct prefix *p,
                         struct found *f) {
-    uint32_t *elements = t->elements + a->start, kept = 0, other = p->reader == transaction ? NONE : p->reader;
+    uint32_t *elements = t->elements.at + a->start, kept = 0, other = p->reader == transaction ? NONE : p->reader;
     for (uint32_t i = 0; i < p->count; i++)
-        if (i >= a->count || elements[i] != t->elements[p->start + i])
-            found_add(f, ANOMALY_UNWRITTEN_VALUE, transaction, other, a->key, t->elements[p->start + i]);
+        if (i >= a->count || elements[i] != t->elements.at[p->start + i])
+            found_add(f, ANOMALY_UNWRITTEN_VALUE, transaction, other, a->key, t->elements.at[p->start + i]);
     for (uint32_t i = 0; i < a->count; i++) {
-        if (t->versions[elements[i]].writer != NONE)
+        if (t->versions.at[elements[i]].writer != NONE)
             elements[kept++] = elements[i];
         else if (i >= p->count)
             found_add(f, ANOMALY_UNWRITTEN_VALUE, transaction, other, a->key, elements[i]);
@@ -153,11 +152,11 @@ static void list_rebase(struct transactions *t, uint32_t transaction, struct act
 }
 
 static qrt_status lists_rebase(struct transactions *t, const char *given, struct found *f, struct error *e) {
-    struct prefix *prefixes = mem_zero(t->key_count, sizeof *prefixes);
+    struct prefix *prefixes = mem_zero(t->keys.count, sizeof *prefixes);
     qrt_status status = given ? lists_give(t, bytes_text(given), prefixes, e) : QRT_OK;
     for (uint32_t i = 0; i < t->count && status == QRT_OK; i++) {
         for (uint32_t k = t->items[i].first; k < actions_end(t, i); k++) {
-            struct action *a = &t->actions[k];
+            struct action *a = &t->actions.at[k];
             if (a->writes) continue;
             if (!prefixes[a->key].known) prefix_infer(t, i, a, &prefixes[a->key]);
             if (a->count || prefixes[a->key].count) list_rebase(t, i, a, &prefixes[a->key], f);

@@ -17,7 +17,7 @@ void map_free(struct map *m) {
     free(m->contents);
     free(m->pair_hashes);
     free(m->present);
-    free(m->changes);
+    array_free(&m->changes);
 }
 
 uint32_t map_next(const struct map *m, uint32_t key, uint32_t end) {
@@ -51,8 +51,7 @@ static void map_set(struct map *m, uint32_t key, struct content to) {
 }
 
 static void map_write(struct map *m, uint32_t key, struct content to) {
-    m->changes = mem_grow(m->changes, &m->change_capacity, m->change_count + 1, sizeof *m->changes);
-    m->changes[m->change_count++] = (struct map_change){key, m->contents[key]};
+    array_push(&m->changes, (struct map_change){key, m->contents[key]});
     map_set(m, key, to);
 }
 
@@ -90,8 +89,8 @@ bool map_apply(struct map *m, const struct effect *e) {
 }
 
 void map_undo(struct map *m, size_t change_count) {
-    while (m->change_count > change_count) {
-        const struct map_change *last = &m->changes[--m->change_count];
+    while (m->changes.count > change_count) {
+        const struct map_change *last = &m->changes.at[--m->changes.count];
         map_set(m, last->key, last->before);
     }
 }

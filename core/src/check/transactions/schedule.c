@@ -17,6 +17,7 @@
 
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/interrupt.h"
 #include "base/order.h"
 #include "record/history/callers.h"
@@ -52,8 +53,7 @@ struct pursuit { /* an event on the path; it waits for the next one there */
 };
 
 struct numbers {
-    uint32_t *all;
-    size_t count, capacity;
+    ARRAY(uint32_t);
 };
 
 struct schedule {
@@ -70,26 +70,22 @@ struct schedule {
 
     struct schedule_task task;
     int64_t work;
-    struct point *points;
-    size_t point_count, point_capacity;
-    struct awaiting *waits;
-    size_t wait_count, wait_capacity, fixed; /* fixed: how many are no choices */
-    struct choice *choices;
-    size_t choice_capacity;
+    ARRAY(struct point) points;
+    ARRAY(struct awaiting) waits;
+    size_t fixed; /* fixed: how many are no choices */
+    ARRAY(struct choice) choices;
     struct numbers reasons, conflict, placed;
-    struct pursuit *path;
-    size_t depth, path_capacity;
+    ARRAY(struct pursuit) path;
     uint32_t *completed, *ranks; /* the members in order of completion, and the place of each there */
     uint32_t due;                /* the first of them that may not have committed */
 };
 
-#define ACTIONS_EACH(a, s, member)                                                                  \
-    for (const struct action *a = (s)->t->actions + (s)->t->items[(s)->task.members[member]].first; \
-         a < (s)->t->actions + actions_end((s)->t, (s)->task.members[member]); a++)
+#define ACTIONS_EACH(a, s, member)                                                                     \
+    for (const struct action *a = (s)->t->actions.at + (s)->t->items[(s)->task.members[member]].first; \
+         a < (s)->t->actions.at + actions_end((s)->t, (s)->task.members[member]); a++)
 
 static void numbers_add(struct numbers *n, uint32_t number) {
-    n->all = mem_grow(n->all, &n->capacity, n->count + 1, sizeof *n->all);
-    n->all[n->count++] = number;
+    array_push(n, number);
 }
 
 static const struct history_operation *member_operation(const struct schedule *s, uint32_t member) {
@@ -107,23 +103,20 @@ static uint32_t committer_of(const struct schedule *s, uint32_t event) {
 }
 
 static bool is_last_write(const struct schedule *s, const struct action *a) {
-    return a->writes && !s->t->versions[a->version].passing;
+    return a->writes && !s->t->versions.at[a->version].passing;
 }
 
 /* ---- what the history demands ---- */
 
 static uint32_t event_new(struct schedule *s) {
-    s->points = mem_grow(s->points, &s->point_capacity, s->point_count + 1, sizeof *s->points);
-    s->points[s->point_count] = (struct point){NONE, UNPLACED};
     s->work--;
-    return (uint32_t)s->point_count++;
+    return (uint32_t)array_push(&s->points, (struct point){NONE, UNPLACED});
 }
 
 /* An event pursues its newest wait first. */
 static void wait_add(struct schedule *s, uint32_t event, uint32_t awaited) {
-    s->waits = mem_grow(s->waits, &s->wait_capacity, s->wait_count + 1, sizeof *s->waits);
-    s->waits[s->wait_count] = (struct awaiting){event, awaited, s->points[event].waits};
-    s->points[event].waits = (uint32_t)s->wait_count++;
+    size_t wait = array_push(&s->waits, (struct awaiting){event, awaited, s->points.at[event].waits});
+    s->points.at[event].waits = (uint32_t)wait;
     s->work--;
 }
 
@@ -150,7 +143,7 @@ static void edges_take(struct schedule *s, uint32_t member) {
     unsigned relations = WRITE_WRITE | WRITE_READ | READ_WRITE;
     if (s->task.inferred) relations |= SEEN_WRITE | SEEN_MISS;
     if (s->task.inferred && isolation_order(s->level) != UNORDERED) relations |= LATE_WRITE | LATE_MISS;
-    for (const struct edge *e = &g->edges[g->from[from]]; e < &g->edges[g->from[from + 1]]; e++) {
+    for (const struct edge *e = &g->edges.at[g->from.at[from]]; e < &g->edges.at[g->from.at[from + 1]]; e++) {
         if (!(e->relation & relations) || (e->to < g->transactions && s->events[e->to] == NONE)) continue;
         if (e->to >= g->transactions)
             chain_take(s, e->to, member);
@@ -231,17 +224,17 @@ static void schedule_begin(struct schedule *s) {
     for (uint32_t i = 0; i < count && s->t->registers; i++) reads_take(s, i);
     if (order != UNORDERED) sessions_take(s);
     if (order == BY_REAL_TIME || s->task.punctual) time_take(s, order != BY_REAL_TIME);
-    s->fixed = s->wait_count;
+    s->fixed = s->waits.count;
 }
 
 /* ---- placing events ---- */
 
 static bool is_placed(const struct schedule *s, uint32_t event) {
-    return s->points[event].place < PURSUED;
+    return s->points.at[event].place < PURSUED;
 }
 
 static void place(struct schedule *s, uint32_t event) {
-    s->points[event].place = (uint32_t)s->placed.count;
+    s->points.at[event].place = (uint32_t)s->placed.count;
     numbers_add(&s->placed, event);
     if (event >= s->task.count) return;
     ACTIONS_EACH(a, s, event) {
@@ -253,8 +246,8 @@ static void place(struct schedule *s, uint32_t event) {
 
 static void unplace(struct schedule *s, size_t kept) {
     while (s->placed.count > kept) {
-        uint32_t event = s->placed.all[--s->placed.count], committer = committer_of(s, event);
-        s->points[event].place = UNPLACED;
+        uint32_t event = s->placed.at[--s->placed.count], committer = committer_of(s, event);
+        s->points.at[event].place = UNPLACED;
         if (committer != NONE && s->ranks[committer] < s->due) s->due = s->ranks[committer];
         if (event >= s->task.count) continue;
         ACTIONS_EACH(a, s, event) {
@@ -272,9 +265,9 @@ static uint32_t rival_awaited(struct schedule *s, struct pursuit *p) {
         s->work--;
         uint32_t version = !is_last_write(s, a) ? NONE : starts ? s->latest[a->key] : s->replaced[a->version];
         if (version == NONE) continue;
-        const struct version *v = &s->t->versions[version];
+        const struct version *v = &s->t->versions.at[version];
         /* A serial transaction cannot wait for its own read. The graph puts the other readers before it. */
-        if (s->serial && v->update != NONE && s->t->versions[v->update].writer == s->task.members[member]) continue;
+        if (s->serial && v->update != NONE && s->t->versions.at[v->update].writer == s->task.members[member]) continue;
         uint32_t awaited = starts && !s->serial ? commit_of(s, s->events[v->writer]) : s->readings[version];
         if (awaited == NONE || is_placed(s, awaited)) continue;
         p->order = (struct rivals){s->events[v->writer], member};
@@ -286,7 +279,7 @@ static uint32_t rival_awaited(struct schedule *s, struct pursuit *p) {
 /* NONE: the event may be placed. */
 static uint32_t next_awaited(struct schedule *s, struct pursuit *p) {
     while ((p->wait = p->next) != NONE) {
-        const struct awaiting *w = &s->waits[p->wait];
+        const struct awaiting *w = &s->waits.at[p->wait];
         p->next = w->next;
         s->work--;
         if (!is_placed(s, w->awaited)) return w->awaited;
@@ -295,36 +288,35 @@ static uint32_t next_awaited(struct schedule *s, struct pursuit *p) {
 }
 
 static void pursue(struct schedule *s, uint32_t event) {
-    s->path = mem_grow(s->path, &s->path_capacity, s->depth + 1, sizeof *s->path);
-    s->path[s->depth++] = (struct pursuit){event, s->points[event].waits};
-    s->points[event].place = PURSUED;
+    array_push(&s->path, (struct pursuit){event, s->points.at[event].waits});
+    s->points.at[event].place = PURSUED;
 }
 
 /* ---- choices ---- */
 
 static uint32_t choice_count(const struct schedule *s) {
-    return (uint32_t)(s->wait_count - s->fixed);
+    return (uint32_t)(s->waits.count - s->fixed);
 }
 
 static uint32_t choice_find(const struct schedule *s, struct rivals order) {
-    for (uint32_t i = s->points[order.later].waits; i != NONE && i >= s->fixed; i = s->waits[i].next)
-        if (s->waits[i].awaited == commit_of(s, order.earlier)) return i - (uint32_t)s->fixed;
+    for (uint32_t i = s->points.at[order.later].waits; i != NONE && i >= s->fixed; i = s->waits.at[i].next)
+        if (s->waits.at[i].awaited == commit_of(s, order.earlier)) return i - (uint32_t)s->fixed;
     return NONE;
 }
 
 /* Unless it is a guess, the choices in s->conflict are its reasons. */
 static uint32_t choice_add(struct schedule *s, struct rivals order, bool guess) {
     uint32_t number = choice_count(s), first = (uint32_t)s->reasons.count;
-    for (size_t i = 0; i < s->conflict.count && !guess; i++) numbers_add(&s->reasons, s->conflict.all[i]);
-    s->choices = mem_grow(s->choices, &s->choice_capacity, number + 1u, sizeof *s->choices);
-    s->choices[number] = (struct choice){order, first, (uint32_t)s->reasons.count, guess};
+    for (size_t i = 0; i < s->conflict.count && !guess; i++) numbers_add(&s->reasons, s->conflict.at[i]);
+    array_reach(&s->choices, number + 1u);
+    s->choices.at[number] = (struct choice){order, first, (uint32_t)s->reasons.count, guess};
     wait_add(s, order.later, commit_of(s, order.earlier));
     return number;
 }
 
 static void reverse(struct schedule *s, struct rivals order) {
     choice_add(s, (struct rivals){order.later, order.earlier}, false);
-    if (is_placed(s, order.earlier)) unplace(s, s->points[order.earlier].place);
+    if (is_placed(s, order.earlier)) unplace(s, s->points.at[order.earlier].place);
 }
 
 /* Replaces the choices in s->conflict by the guesses that they rest on, in ascending order. */
@@ -332,42 +324,42 @@ static void guesses_find(struct schedule *s) {
     struct numbers *c = &s->conflict;
     size_t count = 0;
     for (size_t i = 0; i < c->count; i++, s->work--) {
-        struct choice *one = &s->choices[c->all[i]];
-        for (uint32_t k = one->first; k < one->end && !one->marked; k++) numbers_add(c, s->reasons.all[k]);
+        struct choice *one = &s->choices.at[c->at[i]];
+        for (uint32_t k = one->first; k < one->end && !one->marked; k++) numbers_add(c, s->reasons.at[k]);
         one->marked = true;
     }
     for (size_t i = 0; i < c->count; i++) {
-        struct choice *one = &s->choices[c->all[i]];
-        if (one->marked && one->guess) c->all[count++] = c->all[i];
+        struct choice *one = &s->choices.at[c->at[i]];
+        if (one->marked && one->guess) c->at[count++] = c->at[i];
         one->marked = false;
     }
     c->count = count;
-    sort_stable(c->all, count, sizeof *c->all, order_u32);
+    sort_stable(c->at, count, sizeof *c->at, order_u32);
 }
 
 /* False: the conflict rests on no guess. */
 static bool guess_reverse(struct schedule *s) {
     guesses_find(s);
     if (!s->conflict.count) return false;
-    uint32_t last = s->conflict.all[--s->conflict.count];
+    uint32_t last = s->conflict.at[--s->conflict.count];
     while (choice_count(s) > last) {
-        const struct awaiting *w = &s->waits[--s->wait_count];
-        s->points[w->event].waits = w->next;
+        const struct awaiting *w = &s->waits.at[--s->waits.count];
+        s->points.at[w->event].waits = w->next;
     }
-    s->reasons.count = s->choices[last].first;
-    reverse(s, s->choices[last].order);
+    s->reasons.count = s->choices.at[last].first;
+    reverse(s, s->choices.at[last].order);
     return true;
 }
 
 /* The events on the path, from `event` on, wait for each other. False: no order avoids that. */
 static bool cycle_break(struct schedule *s, uint32_t event) {
-    const struct pursuit *end = s->path + s->depth, *first = end - 1;
+    const struct pursuit *end = s->path.at + s->path.count, *first = end - 1;
     const struct rivals *latest = NULL;
     while (first->event != event) first--;
-    while (s->depth) s->points[s->path[--s->depth].event].place = UNPLACED;
+    while (s->path.count) s->points.at[s->path.at[--s->path.count].event].place = UNPLACED;
     for (const struct pursuit *p = first; p < end; p++)
         if (p->wait == NONE && choice_find(s, p->order) == NONE &&
-            (!latest || s->points[p->order.earlier].place > s->points[latest->earlier].place))
+            (!latest || s->points.at[p->order.earlier].place > s->points.at[latest->earlier].place))
             latest = &p->order;
     s->conflict.count = 0;
     for (const struct pursuit *p = first; p < end; p++) {
@@ -385,16 +377,16 @@ static bool cycle_break(struct schedule *s, uint32_t event) {
 
 static enum verdict schedule_run(struct schedule *s) {
     while (s->work > 0) {
-        if (!s->depth) {
+        if (!s->path.count) {
             while (s->due < s->task.count && is_placed(s, commit_of(s, s->completed[s->due]))) s->due++, s->work--;
             if (s->due == s->task.count) return VERDICT_OK;
             if (interrupt_seen()) break;
             pursue(s, commit_of(s, s->completed[s->due]));
         }
-        uint32_t awaited = next_awaited(s, &s->path[s->depth - 1]);
+        uint32_t awaited = next_awaited(s, &s->path.at[s->path.count - 1]);
         if (awaited == NONE)
-            place(s, s->path[--s->depth].event);
-        else if (s->points[awaited].place == UNPLACED)
+            place(s, s->path.at[--s->path.count].event);
+        else if (s->points.at[awaited].place == UNPLACED)
             pursue(s, awaited);
         else if (!cycle_break(s, awaited))
             return VERDICT_VIOLATED;
@@ -404,9 +396,9 @@ static enum verdict schedule_run(struct schedule *s) {
 
 static void schedule_end(struct schedule *s) {
     unplace(s, 0);
-    while (s->nodes.count) s->events[s->nodes.all[--s->nodes.count]] = NONE;
-    while (s->versions.count) s->readings[s->versions.all[--s->versions.count]] = NONE;
-    s->point_count = s->wait_count = s->reasons.count = s->depth = s->due = 0;
+    while (s->nodes.count) s->events[s->nodes.at[--s->nodes.count]] = NONE;
+    while (s->versions.count) s->readings[s->versions.at[--s->versions.count]] = NONE;
+    s->points.count = s->waits.count = s->reasons.count = s->path.count = s->due = 0;
 }
 
 enum verdict schedule_search(struct schedule *s, const struct schedule_task *task, int64_t *work) {
@@ -430,19 +422,19 @@ struct schedule *schedule_open(const struct transactions *t, const struct graph 
                          g,
                          level,
                          isolation_base(level) == SERIALIZABLE,
-                         .events = nones_new(g->transactions + g->link_count),
-                         .readings = nones_new(t->version_count),
-                         .latest = nones_new(t->key_count),
-                         .replaced = nones_new(t->version_count),
+                         .events = nones_new(g->transactions + g->links.count),
+                         .readings = nones_new(t->versions.count),
+                         .latest = nones_new(t->keys.count),
+                         .replaced = nones_new(t->versions.count),
                          .completed = nones_new(t->count),
                          .ranks = nones_new(t->count)};
     return mem_copy(&s, sizeof s);
 }
 
 void schedule_close(struct schedule *s) {
-    void *arrays[] = {s->events,       s->readings,   s->latest, s->replaced,  s->nodes.all,
-                      s->versions.all, s->points,     s->waits,  s->choices,   s->reasons.all,
-                      s->conflict.all, s->placed.all, s->path,   s->completed, s->ranks};
+    void *arrays[] = {s->events,      s->readings,  s->latest,   s->replaced,   s->nodes.at,
+                      s->versions.at, s->points.at, s->waits.at, s->choices.at, s->reasons.at,
+                      s->conflict.at, s->placed.at, s->path.at,  s->completed,  s->ranks};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++) free(arrays[i]);
     free(s);
 }

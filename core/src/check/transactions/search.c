@@ -17,6 +17,7 @@
 
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/hash.h"
 #include "base/interrupt.h"
 #include "base/order.h"
@@ -66,15 +67,14 @@ struct search {
     struct supply *supplies; /* by the number in `values` */
     uint32_t *value_of;      /* by effect; NONE: it is not counted */
 
-    struct visited *visits;
-    size_t visit_count, visit_capacity;
+    ARRAY(struct visited) visits;
     struct lookup visit_places;
     int64_t work_left;
 };
 
-#define EFFECTS_EACH(e, s, number)                                                   \
-    for (const struct effect *e = (s)->of->effects + (s)->of->all[number].first,     \
-                             *e##_end = (s)->of->effects + (s)->of->all[number].end; \
+#define EFFECTS_EACH(e, s, number)                                                     \
+    for (const struct effect *e = (s)->of->effects.at + (s)->of->at[number].first,     \
+                             *e##_end = (s)->of->effects.at + (s)->of->at[number].end; \
          e < e##_end; e++)
 
 static bool is_optional(const struct search *s, uint32_t number) {
@@ -87,22 +87,22 @@ static bool is_optional(const struct search *s, uint32_t number) {
  * counted, and absence only for locks, which are never deleted. */
 static void supplies_make(struct search *s) {
     const struct candidates *c = s->of;
-    bool *appended = mem_zero(c->names.count + 1, sizeof *appended);
-    for (size_t i = 0; i < c->effect_count; i++) appended[c->effects[i].key] |= c->effects[i].kind == APPENDS;
-    s->value_of = mem_alloc(c->effect_count * sizeof *s->value_of);
-    for (size_t i = 0; i < c->effect_count; i++) {
-        const struct effect *e = &c->effects[i];
+    bool *appended = mem_zero(c->names.ends.count + 1, sizeof *appended);
+    for (size_t i = 0; i < c->effects.count; i++) appended[c->effects.at[i].key] |= c->effects.at[i].kind == APPENDS;
+    s->value_of = mem_alloc(c->effects.count * sizeof *s->value_of);
+    for (size_t i = 0; i < c->effects.count; i++) {
+        const struct effect *e = &c->effects.at[i];
         bool named = e->kind == EXPECTS || e->kind == WRITES || e->kind == SWAPS;
         bool counted = named && !appended[e->key] && (e->content.there || !candidates_key(c, e->key).data);
         uint64_t name[] = {e->key, e->content.hash, e->content.length + e->content.there};
         s->value_of[i] = counted ? catalog_number(&s->values, bytes_of(name, sizeof name)) : NONE;
     }
-    s->supplies = mem_zero(s->values.count + 1, sizeof *s->supplies);
+    s->supplies = mem_zero(s->values.ends.count + 1, sizeof *s->supplies);
     free(appended);
 }
 
 static struct supply *supply_of(const struct search *s, const struct effect *e) {
-    uint32_t value = s->value_of[e - s->of->effects];
+    uint32_t value = s->value_of[e - s->of->effects.at];
     return value == NONE ? NULL : &s->supplies[value];
 }
 
@@ -119,8 +119,8 @@ static void supplies_count(struct search *s, uint32_t number, int32_t change) {
 
 /* Rule 3, for the changes from that one on. */
 static bool starves_reader(const struct search *s, size_t change) {
-    for (; change < s->map.change_count; change++) {
-        const struct map_change *c = &s->map.changes[change];
+    for (; change < s->map.changes.count; change++) {
+        const struct map_change *c = &s->map.changes.at[change];
         if (content_same(c->before, s->map.contents[c->key])) continue;
         uint64_t name[] = {c->key, c->before.hash, c->before.length + c->before.there};
         uint32_t value = catalog_find(&s->values, bytes_of(name, sizeof name));
@@ -136,7 +136,7 @@ static void require_if_read(struct search *s, uint32_t number) {
         const struct supply *v = supply_of(s, e);
         if (v && e->kind != EXPECTS && v->writers == 1 && v->first_read < returned) returned = v->first_read;
     }
-    if (returned <= s->of->all[number].invoked) return;
+    if (returned <= s->of->at[number].invoked) return;
     supplies_count(s, number, -1);
     s->waiting[number].returned = returned;
     supplies_count(s, number, 1);
@@ -166,16 +166,16 @@ static void taken_set(struct search *s, uint32_t number, bool taken) {
 static bool state_visit(struct search *s, uint32_t number) {
     uint64_t fingerprint = s->taken ^ s->map.fingerprint;
     for (struct probe p = lookup_probe(&s->visit_places, fingerprint); lookup_next(&p); s->work_left -= 4) {
-        uint32_t link = s->visits[p.place].optionals;
-        if (s->visits[p.place].fingerprint != fingerprint) continue;
-        for (; link != NONE && s->waiting[s->visits[link].number].taken; s->work_left--) link = s->visits[link].earlier;
+        uint32_t link = s->visits.at[p.place].optionals;
+        if (s->visits.at[p.place].fingerprint != fingerprint) continue;
+        for (; link != NONE && s->waiting[s->visits.at[link].number].taken; s->work_left--)
+            link = s->visits.at[link].earlier;
         if (link == NONE) return false;
     }
     uint32_t earlier = s->optionals;
-    if (is_optional(s, number)) s->optionals = (uint32_t)s->visit_count;
-    lookup_add(&s->visit_places, fingerprint, s->visit_count);
-    s->visits = mem_grow(s->visits, &s->visit_capacity, s->visit_count + 1, sizeof *s->visits);
-    s->visits[s->visit_count++] = (struct visited){fingerprint, s->optionals, number, earlier};
+    if (is_optional(s, number)) s->optionals = (uint32_t)s->visits.count;
+    lookup_add(&s->visit_places, fingerprint, s->visits.count);
+    array_push(&s->visits, (struct visited){fingerprint, s->optionals, number, earlier});
     return true;
 }
 
@@ -191,7 +191,7 @@ static uint32_t take_back(struct search *s) {
 /* False: the state after that member is not worth a search; nothing has changed then. */
 static bool take(struct search *s, uint32_t member) {
     uint32_t number = s->members[member];
-    size_t change_count = s->map.change_count;
+    size_t change_count = s->map.changes.count;
     s->path[s->depth++] = (struct turn){number, member + 1, s->optionals, change_count};
     effects_apply(s, number);
     taken_set(s, number, true);
@@ -224,7 +224,7 @@ static bool hides(struct search *s, uint32_t member, uint32_t other) {
 
 /* An optional operation that the member hides could as well be left out. */
 static bool disturbs(struct search *s, uint32_t member, uint32_t other) {
-    const struct candidate *c = &s->of->all[other];
+    const struct candidate *c = &s->of->at[other];
     EFFECTS_EACH(e, s, member) {
         s->work_left--;
         if (e->kind < WRITES || e->end <= c->low || c->high <= e->key) continue;
@@ -250,7 +250,7 @@ static enum repair repair_of(const struct map *m, struct effect *failed) {
 }
 
 static bool repairs(struct search *s, uint32_t other, const struct effect *failed, enum repair how) {
-    if (!s->of->all[other].writes) return false;
+    if (!s->of->at[other].writes) return false;
     EFFECTS_EACH(e, s, other) {
         s->work_left--;
         if (e->kind < WRITES || !ranges_meet(e, failed)) continue;
@@ -272,7 +272,7 @@ static void add_repairs(struct search *s, uint32_t member, struct effect failed)
     enum repair how = repair_of(&s->map, &failed);
     uint64_t rank = s->waiting[member].rank;
     EFFECTS_EACH(e, s, member) {
-        if (!s->of->all[member].writes) break;
+        if (!s->of->at[member].writes) break;
         if (e->kind == APPENDS && e->key == failed.key) how = BY_ANY_WRITE;
     }
     for (size_t i = 0; i < s->member_count; i++) {
@@ -298,9 +298,9 @@ static int member_order(const void *a, const void *b, void *context) {
     uint32_t i = *(const uint32_t *)a, k = *(const uint32_t *)b;
     const struct waiting *x = &s->waiting[i], *y = &s->waiting[k];
     if (x->rank != y->rank) return order_u64(&x->rank, &y->rank);
-    if (!s->of->all[i].op != !s->of->all[k].op && x->returned == y->returned) return s->of->all[i].op ? 1 : -1;
+    if (!s->of->at[i].op != !s->of->at[k].op && x->returned == y->returned) return s->of->at[i].op ? 1 : -1;
     if (x->returned != y->returned) return order_u64(&x->returned, &y->returned);
-    return s->of->all[i].op ? order_u32(b, a) : order_u32(a, b);
+    return s->of->at[i].op ? order_u32(b, a) : order_u32(a, b);
 }
 
 /* Makes the due operation the only member. False: only optional operations are left. */
@@ -308,12 +308,12 @@ static bool ready_find(struct search *s) {
     uint64_t end = NOT_RETURNED;
     size_t due = 0;
     s->other_count = s->member_count = 0;
-    for (uint32_t i = s->head; i != NONE && s->of->all[i].invoked < end; i = s->waiting[i].next) {
+    for (uint32_t i = s->head; i != NONE && s->of->at[i].invoked < end; i = s->waiting[i].next) {
         if (s->waiting[i].returned < end) {
             end = s->waiting[i].returned;
             due = s->other_count;
         }
-        s->waiting[i].rank = rank_of(&s->of->all[i]);
+        s->waiting[i].rank = rank_of(&s->of->at[i]);
         s->others[s->other_count++] = i;
     }
     s->work_left -= (int64_t)s->other_count;
@@ -324,7 +324,7 @@ static bool ready_find(struct search *s) {
 /* Completes the set, and puts the members that fit first, in the order to try them. Returns their number. */
 static uint32_t members_find(struct search *s) {
     uint32_t fitting = 0;
-    size_t change_count = s->map.change_count;
+    size_t change_count = s->map.changes.count;
     for (size_t at = 0; at < s->member_count; at++) {
         uint32_t member = s->members[at];
         const struct effect *failed = effects_apply(s, member);
@@ -333,7 +333,7 @@ static uint32_t members_find(struct search *s) {
             add_repairs(s, member, *failed);
             continue;
         }
-        if (!s->of->all[member].writes) { /* a read that fits loses nothing by coming first */
+        if (!s->of->at[member].writes) { /* a read that fits loses nothing by coming first */
             s->members[0] = member;
             return 1;
         }
@@ -357,7 +357,7 @@ static void search_begin(struct search *s, struct group g, uint64_t until) {
     while (s->depth) take_back(s);
     lookup_free(&s->visit_places);
     s->visit_places = (struct lookup){0};
-    s->visit_count = 0;
+    s->visits.count = 0;
     s->head = s->optionals = NONE;
     s->work_left = (s->work_left > 0 ? s->work_left : 0) + (int64_t)(g.end - g.first) * WORK_PER_OPERATION;
     for (uint32_t i = g.first; i < g.end; i++) {
@@ -365,8 +365,8 @@ static void search_begin(struct search *s, struct group g, uint64_t until) {
             if (supply_of(s, e)) *supply_of(s, e) = (struct supply){.first_read = NOT_RETURNED};
         }
     }
-    for (uint32_t i = g.first; i < g.end && s->of->all[i].invoked < until; i++) {
-        const struct candidate *c = &s->of->all[i];
+    for (uint32_t i = g.first; i < g.end && s->of->at[i].invoked < until; i++) {
+        const struct candidate *c = &s->of->at[i];
         s->waiting[i] = (struct waiting){c->returned <= until ? c->returned : NOT_RETURNED, 0, last, NONE, false};
         if (!c->writes && is_optional(s, i)) continue;
         *(last == NONE ? &s->head : &s->waiting[last].next) = i;
@@ -381,7 +381,7 @@ static void search_begin(struct search *s, struct group g, uint64_t until) {
 static enum verdict search_until(struct search *s, struct group g, uint64_t until) {
     search_begin(s, g, until);
     for (uint32_t tries = 0; ready_find(s);) {
-        if (s->work_left < 0 || s->visit_count > g.end - g.first + SEARCH_STATES_MAX || interrupt_seen())
+        if (s->work_left < 0 || s->visits.count > g.end - g.first + SEARCH_STATES_MAX || interrupt_seen())
             return VERDICT_UNKNOWN;
         uint32_t count = members_find(s);
         while (tries < count && !take(s, tries)) tries++;
@@ -402,12 +402,12 @@ static int by_return(const void *a, const void *b, void *all) {
 static uint32_t unfit_find(struct search *s, struct group g) {
     uint32_t *answered = mem_alloc((g.end - g.first) * sizeof *answered), count = 0, low = 0;
     for (uint32_t i = g.first; i < g.end; i++)
-        if (s->of->all[i].op && s->of->all[i].returned != NOT_RETURNED) answered[count++] = i;
-    sort_stable_with(answered, count, sizeof *answered, by_return, s->of->all);
+        if (s->of->at[i].op && s->of->at[i].returned != NOT_RETURNED) answered[count++] = i;
+    sort_stable_with(answered, count, sizeof *answered, by_return, s->of->at);
     s->work_left = 4 * (int64_t)WORK_SHARED;
     for (uint32_t high = count - 1; low < high;) {
         uint32_t middle = (low + high) / 2;
-        if (search_until(s, g, s->of->all[answered[middle]].returned) == VERDICT_VIOLATED)
+        if (search_until(s, g, s->of->at[answered[middle]].returned) == VERDICT_VIOLATED)
             high = middle;
         else
             low = middle + 1;
@@ -419,15 +419,15 @@ static uint32_t unfit_find(struct search *s, struct group g) {
 
 static const struct candidate *last_writer(const struct search *s, uint32_t key, size_t change) {
     size_t depth = s->depth;
-    while (change && s->map.changes[change - 1].key != key) change--;
+    while (change && s->map.changes.at[change - 1].key != key) change--;
     if (!change) return NULL;
     while (s->path[depth - 1].change_count >= change) depth--;
-    return &s->of->all[s->path[depth - 1].number];
+    return &s->of->at[s->path[depth - 1].number];
 }
 
 /* How many other operations could make a mismatch go away by taking another place. */
 static size_t contention_of(struct search *s, struct group g, uint32_t unfit, struct effect failed) {
-    const struct candidate *all = s->of->all;
+    const struct candidate *all = s->of->at;
     enum repair how = repair_of(&s->map, &failed);
     size_t count = 0;
     for (uint32_t i = g.first; i < g.end && all[i].invoked < all[unfit].returned; i++)
@@ -439,8 +439,8 @@ static size_t contention_of(struct search *s, struct group g, uint32_t unfit, st
 /* Prefers a mismatch that no concurrent write could explain. */
 static struct mismatch mismatch_find(struct search *s, struct group g, uint32_t unfit) {
     struct mismatch why = {0};
-    if (search_until(s, g, s->of->all[unfit].returned - 1) != VERDICT_OK || s->waiting[unfit].taken) return why;
-    size_t change_count = s->map.change_count, least = SIZE_MAX;
+    if (search_until(s, g, s->of->at[unfit].returned - 1) != VERDICT_OK || s->waiting[unfit].taken) return why;
+    size_t change_count = s->map.changes.count, least = SIZE_MAX;
     EFFECTS_EACH(e, s, unfit) {
         if (map_apply(&s->map, e)) continue;
         size_t contention = contention_of(s, g, unfit, *e);
@@ -459,7 +459,7 @@ struct searched candidates_search(const struct candidates *c, const struct histo
     struct searched found = {.verdict = VERDICT_OK, .keys = c->keys};
     if (c->strange) return (struct searched){.verdict = VERDICT_UNKNOWN};
     struct search s = {.of = c,
-                       .map = map_new(c->names.count, c->key_hashes),
+                       .map = map_new(c->names.ends.count, c->key_hashes),
                        .waiting = mem_zero(c->count + 1, sizeof *s.waiting),
                        .path = mem_alloc(c->count * sizeof *s.path),
                        .others = mem_alloc(c->count * sizeof *s.others),
@@ -467,17 +467,17 @@ struct searched candidates_search(const struct candidates *c, const struct histo
                        .work_left = WORK_SHARED};
     supplies_make(&s);
     for (struct group g = {0}; g.end < c->count && found.verdict != VERDICT_VIOLATED; g.first = g.end) {
-        while (g.end < c->count && c->all[g.end].group == c->all[g.first].group) g.end++;
+        while (g.end < c->count && c->at[g.end].group == c->at[g.first].group) g.end++;
         enum verdict verdict = search_until(&s, g, NOT_RETURNED);
         if (verdict != VERDICT_OK) found.verdict = verdict;
         if (verdict != VERDICT_VIOLATED) continue;
         uint32_t unfit = unfit_find(&s, g);
-        found.unfit = (size_t)(c->all[unfit].op - h->operations);
+        found.unfit = (size_t)(c->at[unfit].op - h->operations);
         if (why) *why = mismatch_find(&s, g, unfit);
     }
     if (found.verdict == VERDICT_OK && c->untimed) found.verdict = VERDICT_UNKNOWN;
-    for (size_t i = 0; i < c->count; i++) found.operations += c->all[i].op && c->all[i].returned != NOT_RETURNED;
-    void *arrays[] = {s.waiting, s.path, s.others, s.members, s.supplies, s.value_of, s.visits};
+    for (size_t i = 0; i < c->count; i++) found.operations += c->at[i].op && c->at[i].returned != NOT_RETURNED;
+    void *arrays[] = {s.waiting, s.path, s.others, s.members, s.supplies, s.value_of, s.visits.at};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++) free(arrays[i]);
     map_free(&s.map);
     catalog_free(&s.values);

@@ -1,8 +1,6 @@
 /* See store.h. */
 #include "check/transactions/store.h"
 
-#include <stdlib.h>
-
 #include "base/catalog.h"
 #include "base/interrupt.h"
 #include "base/stopwatch.h"
@@ -64,7 +62,7 @@ static char *shared_key_note(const struct history *h) {
     struct buffer text = {0}, note = {0};
     struct edn_form action[3];
     list_keys_find(h, &keys);
-    for (size_t i = 0; i < h->count && keys.count && !note.size; i++) {
+    for (size_t i = 0; i < h->count && keys.ends.count && !note.size; i++) {
         const struct history_operation *op = &h->operations[i];
         if (op->outcome == HISTORY_FAILED || op->flags & HISTORY_STALE || uses_lists(op)) continue;
         buffer_clear(&text);

@@ -93,13 +93,13 @@ static enum verdict orders_search(const struct transactions *t, const struct gra
 }
 
 static void evidence_count(const struct transactions *t, struct transactions_result *out) {
-    bool *used = mem_zero(t->key_count, sizeof *used);
+    bool *used = mem_zero(t->keys.count, sizeof *used);
     for (uint32_t i = 0; i < t->count; i++) {
         if (!t->items[i].committed) continue;
         out->judged += actions_end(t, i) > t->items[i].first;
-        for (uint32_t k = t->items[i].first; k < actions_end(t, i); k++) used[t->actions[k].key] = true;
+        for (uint32_t k = t->items[i].first; k < actions_end(t, i); k++) used[t->actions.at[k].key] = true;
     }
-    for (size_t i = 0; i < t->key_count; i++) out->keys += used[i];
+    for (size_t i = 0; i < t->keys.count; i++) out->keys += used[i];
     free(used);
 }
 

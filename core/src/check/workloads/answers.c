@@ -42,7 +42,7 @@ qrt_status ids_judge(struct trial *t) {
     size_t *first = mem_alloc(t->count * sizeof *first); /* by id; NO_OPERATION once it is reported */
     uint64_t acknowledged = 0, duplicated = 0;
     for (size_t i = 0; i < t->count; i++) {
-        size_t number = t->numbers[i], known = ids.count;
+        size_t number = t->numbers[i], known = ids.ends.count;
         const struct history_operation *op = trial_operation(t, number);
         if (op->outcome != HISTORY_OK) continue;
         acknowledged++;

@@ -34,7 +34,7 @@ static void accounts_judge(struct bank *b, size_t number, const struct edn_form 
                        operation_phrase(t, number).text, text_phrase(balance.text).text,
                        text_phrase(account.text).text);
     }
-    if ((!same || count != b->accounts.count) && trial_finds(t, "wrong-accounts", (struct bytes){0}))
+    if ((!same || count != b->accounts.ends.count) && trial_finds(t, "wrong-accounts", (struct bytes){0}))
         trial_tell(t, number, b->first, "%s returned %s, but %s had other accounts: %s",
                    operation_phrase(t, number).text, answer_phrase(t, number).text, operation_phrase(t, b->first).text,
                    answer_phrase(t, b->first).text);
@@ -74,8 +74,8 @@ qrt_status bank_judge(struct trial *t) {
         accounts_judge(&b, number, &balances);
         wrong += !total_judge(&b, number, total);
     }
-    t->decided = t->decided || b.accounts.count;
-    t->things += b.accounts.count;
+    t->decided = t->decided || b.accounts.ends.count;
+    t->things += b.accounts.ends.count;
     trial_count(t, "wrong-total-count", wrong);
     catalog_free(&b.accounts);
     return status;

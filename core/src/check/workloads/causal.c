@@ -32,8 +32,8 @@ struct causal {
 };
 
 bool causal_fits(const struct programs *p, uint32_t *bad) {
-    bool *written = mem_zero(p->versions.count, sizeof *written);
-    for (size_t key = 0; key < p->keys.count; key++) written[p->initial[key]] = true;
+    bool *written = mem_zero(p->versions.ends.count, sizeof *written);
+    for (size_t key = 0; key < p->keys.ends.count; key++) written[p->initial[key]] = true;
     for (*bad = 0; *bad < p->count; ++*bad) {
         const struct program_step *s = &p->steps[*bad];
         if (s->differs || (s->makes != NO_TEXT && (s->needs != NO_TEXT || written[s->makes]))) break;
@@ -176,12 +176,12 @@ static void steps_run(struct causal *c) {
 bool causal_find(const struct programs *p, struct trial *t) {
     struct causal c = {.p = p,
                        .trial = t,
-                       .writer = mem_alloc(p->versions.count * sizeof *c.writer),
+                       .writer = mem_alloc(p->versions.ends.count * sizeof *c.writer),
                        .writes = mem_alloc(p->count * sizeof *c.writes),
                        .row = mem_zero(p->count, sizeof *c.row),
                        .done = mem_zero(p->count, sizeof *c.done)};
     size_t rows = p->program_count;
-    for (size_t i = 0; i < p->versions.count; i++) c.writer[i] = NO_STEP;
+    for (size_t i = 0; i < p->versions.ends.count; i++) c.writer[i] = NO_STEP;
     for (uint32_t i = 0; i < p->count; i++) {
         const struct program_step *s = &p->steps[i];
         if (!s->place && s->after != NO_STEP && !c.row[s->after]) c.row[s->after] = (uint32_t)rows++;

@@ -45,7 +45,7 @@ static void versions_take(struct programs *p, struct trial *t, struct program_st
 static void trial_step_take(struct programs *p, struct trial *t, size_t number, struct client *c) {
     const struct history_operation *op = trial_operation(t, number);
     uint32_t id = (uint32_t)p->count++;
-    size_t known = p->keys.count;
+    size_t known = p->keys.ends.count;
     struct program_step *s = &p->steps[id];
     *s = (struct program_step){number, .after = c->last - 1, .next = NO_STEP, .needs = NO_TEXT, .makes = NO_TEXT};
     s->optional = op->outcome != HISTORY_OK;
@@ -89,7 +89,7 @@ qrt_status programs_read(struct programs *p, struct trial *t) {
         t->result->judged += !s->optional;
         t->decided = t->decided || (!s->optional && s->needs != NO_TEXT);
     }
-    t->things = p->keys.count;
+    t->things = p->keys.ends.count;
     catalog_free(&numbers);
     free(clients);
     return status;

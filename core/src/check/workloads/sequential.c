@@ -13,6 +13,7 @@
  * A history that is not causally consistent is not sequentially consistent, and causal.c gives the shorter reason. */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/interrupt.h"
 #include "base/random.h"
 #include "base/stopwatch.h"
@@ -42,8 +43,8 @@ struct search {
     bool *done;
     struct taken *path;
     size_t depth, musts; /* musts: steps that are left and not optional */
-    struct print print, *seen;
-    size_t seen_count, seen_capacity;
+    ARRAY(struct print) seen;
+    struct print print;
     struct lookup places;
     size_t least_left; /* the fewest musts that any order has left, */
     uint32_t stuck_at; /* and the first step that was left then */
@@ -128,10 +129,9 @@ static bool step_choose(struct search *s, uint32_t least) {
 
 static bool is_new(struct search *s) {
     for (struct probe p = lookup_probe(&s->places, s->print.low); lookup_next(&p);)
-        if (s->seen[p.place].low == s->print.low && s->seen[p.place].high == s->print.high) return false;
-    lookup_add(&s->places, s->print.low, s->seen_count);
-    s->seen = mem_grow(s->seen, &s->seen_capacity, s->seen_count + 1, sizeof *s->seen);
-    s->seen[s->seen_count++] = s->print;
+        if (s->seen.at[p.place].low == s->print.low && s->seen.at[p.place].high == s->print.high) return false;
+    lookup_add(&s->places, s->print.low, s->seen.count);
+    array_push(&s->seen, s->print);
     return true;
 }
 
@@ -147,7 +147,7 @@ static enum verdict search_run(struct search *s, const struct trial *t, const ch
                 *spent = "processor time";
             if (interrupt_seen()) return VERDICT_UNKNOWN;
         }
-        if (s->seen_count > trial_memory(t) / STATE_BYTES) *spent = "memory";
+        if (s->seen.count > trial_memory(t) / STATE_BYTES) *spent = "memory";
         if (*spent) return VERDICT_UNKNOWN;
         bool moved = step_choose(s, least);
         least = 0;
@@ -163,9 +163,9 @@ static enum verdict search_run(struct search *s, const struct trial *t, const ch
 static qrt_status order_find(const struct programs *p, struct trial *t) {
     struct search s = {.p = p,
                        .heads = mem_copy(p->firsts, p->program_count * sizeof *p->firsts),
-                       .current = mem_copy(p->initial, p->keys.count * sizeof *p->initial),
-                       .picky = mem_zero(p->keys.count, sizeof *s.picky),
-                       .uses = mem_zero(p->versions.count, sizeof *s.uses),
+                       .current = mem_copy(p->initial, p->keys.ends.count * sizeof *p->initial),
+                       .picky = mem_zero(p->keys.ends.count, sizeof *s.picky),
+                       .uses = mem_zero(p->versions.ends.count, sizeof *s.uses),
                        .done = mem_zero(p->count, sizeof *s.done),
                        .path = mem_alloc(p->count * sizeof *s.path),
                        .least_left = SIZE_MAX};
@@ -191,7 +191,7 @@ static qrt_status order_find(const struct programs *p, struct trial *t) {
     free(s.uses);
     free(s.done);
     free(s.path);
-    free(s.seen);
+    array_free(&s.seen);
     lookup_free(&s.places);
     return verdict == VERDICT_UNKNOWN && !spent ? QRT_MORE : QRT_OK;
 }

@@ -13,6 +13,7 @@
  * No step compares all elements with all reads. An element only counts how many of the last reads have it. */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/order.h"
 #include "check/workloads/trial.h"
 
@@ -28,9 +29,8 @@ struct element {
 struct set {
     struct trial *trial;
     struct catalog texts;
-    struct element *elements; /* by the number of their text */
-    size_t element_count, element_capacity;
-    size_t *reads; /* that were answered, in order of their start */
+    ARRAY(struct element) elements; /* by the number of their text */
+    size_t *reads;                  /* that were answered, in order of their start */
     size_t read_count;
 };
 
@@ -40,9 +40,8 @@ static const struct history_operation *operation(const struct set *s, size_t num
 
 static uint32_t element_of(struct set *s, struct bytes text) {
     uint32_t id = catalog_number(&s->texts, text);
-    if (id < s->element_count) return id;
-    s->elements = mem_grow(s->elements, &s->element_capacity, id + 1u, sizeof *s->elements);
-    s->elements[s->element_count++] = (struct element){.add = NO_OPERATION, .known_by = NO_OPERATION};
+    if (id < s->elements.count) return id;
+    array_push(&s->elements, (struct element){.add = NO_OPERATION, .known_by = NO_OPERATION});
     return id;
 }
 
@@ -65,7 +64,7 @@ static struct edn_reader elements_of(const struct set *s, size_t read) {
 static void add_take(struct set *s, size_t number) {
     const struct history_operation *op = operation(s, number);
     uint32_t id = element_of(s, trial_text(s->trial, op->value, op->flags & HISTORY_VALUE));
-    struct element *x = &s->elements[id];
+    struct element *x = &s->elements.at[id];
     if (x->add == NO_OPERATION) x->tried = op->invoke_order;
     if (x->add == NO_OPERATION || (operation(s, x->add)->outcome == HISTORY_FAILED && op->outcome != HISTORY_FAILED))
         x->add = number;
@@ -94,14 +93,14 @@ static void set_begin(struct set *s, struct trial *t) {
             read_list(s, t->numbers[i]);
         else
             add_take(s, t->numbers[i]);
-    trial_count(t, "attempt-count", s->element_count);
-    t->things += s->element_count;
+    trial_count(t, "attempt-count", s->elements.count);
+    t->things += s->elements.count;
 }
 
 /* Reports an element that the read cannot have. */
 static void origin_judge(struct set *s, uint32_t id, size_t read) {
     struct trial *t = s->trial;
-    struct element *x = &s->elements[id];
+    struct element *x = &s->elements.at[id];
     const struct history_operation *add = x->add == NO_OPERATION ? NULL : operation(s, x->add);
     bool failed = add && add->outcome == HISTORY_FAILED;
     if (x->unexpected || (add && !failed && add->invoke_order < operation(s, read)->return_order)) return;
@@ -121,7 +120,7 @@ static void read_take(struct set *s, size_t place) {
     struct edn_form part;
     for (struct edn_reader r = elements_of(s, s->reads[place]); parts_next(&r, &part);) {
         uint32_t id = element_of(s, trial_part(s->trial, &part));
-        struct element *x = &s->elements[id];
+        struct element *x = &s->elements.at[id];
         if (x->last == place + 1) {
             x->duplicated = true;
             continue;
@@ -136,8 +135,8 @@ static void read_take(struct set *s, size_t place) {
 static void absence_tell(struct set *s, const char *anomaly, uint32_t id, size_t read) {
     struct trial *t = s->trial;
     struct bytes text = catalog_at(&s->texts, id);
-    size_t by = s->elements[id].known_by;
-    s->elements[id].missed = true;
+    size_t by = s->elements.at[id].known_by;
+    s->elements.at[id].missed = true;
     if (trial_finds(t, anomaly, text))
         trial_tell(t, read, by, "the element %s is missing from %s, although %s %s", text_phrase(text).text,
                    operation_phrase(t, read).text, operation_phrase(t, by).text,
@@ -146,14 +145,14 @@ static void absence_tell(struct set *s, const char *anomaly, uint32_t id, size_t
 
 static void set_end(struct set *s) {
     uint64_t unexpected = 0, duplicated = 0;
-    for (size_t i = 0; i < s->element_count; i++) {
-        unexpected += s->elements[i].unexpected;
-        duplicated += s->elements[i].duplicated;
+    for (size_t i = 0; i < s->elements.count; i++) {
+        unexpected += s->elements.at[i].unexpected;
+        duplicated += s->elements.at[i].duplicated;
     }
     trial_count(s->trial, "unexpected-count", unexpected);
     trial_count(s->trial, "repeated-count", duplicated);
     catalog_free(&s->texts);
-    free(s->elements);
+    array_free(&s->elements);
     free(s->reads);
 }
 
@@ -176,12 +175,11 @@ static void fates_judge(struct set *s) {
         uint64_t end = operation(s, s->reads[i])->return_order;
         ends[i] = end > ends[i + 1] ? end : ends[i + 1];
     }
-    for (uint32_t id = 0; id < s->element_count; id++) {
-        const struct element *x = &s->elements[id];
+    for (uint32_t id = 0; id < s->elements.count; id++) {
+        const struct element *x = &s->elements.at[id];
         if (x->add == NO_OPERATION) continue;
         if (x->last && ends[x->last] <= x->tried) {
-            t->latencies = mem_grow(t->latencies, &t->latency_capacity, t->latency_count + 1, sizeof *t->latencies);
-            stale += (t->latencies[t->latency_count++] = stable_latency(s, x)) > 0;
+            stale += (*array_add(&t->latencies) = stable_latency(s, x)) > 0;
             stable++;
         } else if (s->read_count && known_at(s, x) < operation(s, s->reads[s->read_count - 1])->invoke_order) {
             absence_tell(s, "lost", id, s->reads[s->read_count - 1]);
@@ -211,11 +209,11 @@ static int due_order(const void *a, const void *b) {
 /* Each final read goes through the elements that were known when it began. One that it lacks leaves the list, so the
  * work is that of the elements that the reads have. */
 static void finals_judge(struct set *s) {
-    struct due *due = mem_alloc(s->element_count * sizeof *due);
-    size_t count = 0, begun = 0, kept = 0, *seen_in = mem_zero(s->element_count, sizeof *seen_in);
+    struct due *due = mem_alloc(s->elements.count * sizeof *due);
+    size_t count = 0, begun = 0, kept = 0, *seen_in = mem_zero(s->elements.count, sizeof *seen_in);
     uint64_t missing = 0;
-    for (uint32_t id = 0; id < s->element_count; id++)
-        if (!s->elements[id].missed) due[count++] = (struct due){known_at(s, &s->elements[id]), id};
+    for (uint32_t id = 0; id < s->elements.count; id++)
+        if (!s->elements.at[id].missed) due[count++] = (struct due){known_at(s, &s->elements.at[id]), id};
     sort_stable(due, count, sizeof *due, due_order);
     for (size_t i = 0; i < s->read_count; i++) {
         const struct history_operation *read = operation(s, s->reads[i]);
@@ -248,7 +246,7 @@ static bool is_settled(const struct set *s, size_t place, uint64_t last_add) {
 static void equals_judge(struct set *s) {
     struct sighting {
         size_t count, read; /* how many of the first reads have it; 1 + the last that has it */
-    } *seen = mem_zero(s->element_count, sizeof *seen);
+    } *seen = mem_zero(s->elements.count, sizeof *seen);
     size_t *settled = mem_alloc(s->read_count * sizeof *settled), count = 0;
     uint64_t last_add = trial_last_add(s->trial);
     struct edn_form part;
@@ -261,8 +259,8 @@ static void equals_judge(struct set *s) {
             x->count += x->count == i;
         }
     }
-    for (uint32_t id = 0; id < s->element_count; id++)
-        if (seen[id].read && seen[id].count < count && !s->elements[id].missed && !s->elements[id].unexpected)
+    for (uint32_t id = 0; id < s->elements.count; id++)
+        if (seen[id].read && seen[id].count < count && !s->elements.at[id].missed && !s->elements.at[id].unexpected)
             trial_diverged(s->trial, settled[seen[id].read - 1], settled[seen[id].count], catalog_at(&s->texts, id));
     free(settled);
     free(seen);
@@ -289,8 +287,8 @@ qrt_status set_judge(struct trial *t) {
     set_begin(&s, t);
     if (s.read_count) s.reads[0] = s.reads[s.read_count - 1];
     if (s.read_count) read_take(&s, 0);
-    for (uint32_t id = 0; id < s.element_count; id++) {
-        const struct element *x = &s.elements[id];
+    for (uint32_t id = 0; id < s.elements.count; id++) {
+        const struct element *x = &s.elements.at[id];
         bool there = x->last && x->add != NO_OPERATION;
         acknowledged += x->acknowledged;
         found += there;

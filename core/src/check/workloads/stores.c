@@ -30,11 +30,11 @@ static bool sees_another(struct bytes transaction, const char *initial) {
             continue;
         }
         if (three[2].kind == EDN_NIL || (initial && bytes_equal(three[2].text, bytes_text(initial)))) continue;
-        size_t known = own.count; /* a pair that gets a new number is no write of its own */
+        size_t known = own.ends.count; /* a pair that gets a new number is no write of its own */
         if (three[2].kind != EDN_SEQUENCE) catalog_pair(&own, key, catalog_number(&values, three[2].text));
-        for (struct edn_reader r = parts_of(&three[2]); own.count == known && parts_next(&r, &part);)
+        for (struct edn_reader r = parts_of(&three[2]); own.ends.count == known && parts_next(&r, &part);)
             catalog_pair(&own, key, catalog_number(&values, part.text));
-        sees = own.count > known;
+        sees = own.ends.count > known;
     }
     catalog_free(&keys);
     catalog_free(&own);

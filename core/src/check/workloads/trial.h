@@ -1,6 +1,7 @@
 /* One check of a history: what the checkers of this folder get, and how they report. */
 #pragma once
 
+#include "base/array.h"
 #include "base/catalog.h"
 #include "check/workloads/workloads.h"
 #include "record/history/edn.h"
@@ -21,8 +22,7 @@ struct trial {
     struct buffer unknown;             /* why something was left unjudged, so that the verdict cannot be ok */
     struct buffer remark;              /* what an ok rests on */
     size_t things, finals, unanswered; /* for the evidence: elements or messages; final reads with and without answer */
-    int64_t *latencies;                /* of stable elements, in ms */
-    size_t latency_count, latency_capacity;
+    ARRAY(int64_t) latencies;          /* of stable elements, in ms */
     struct buffer scratch;
 };
 

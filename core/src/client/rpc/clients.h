@@ -15,6 +15,7 @@
  * client asks the next node after three failed reads of a key. */
 #pragma once
 
+#include "base/array.h"
 #include "client/rpc/requests.h"
 #include "record/history/history.h"
 
@@ -86,9 +87,8 @@ enum leader_answers { /* of a server's command `leader` */
 
 struct rpc_summary {
     const struct rpc_own_test *own; /* of the workload test; it belongs to the runtime */
-    struct rpc_late *late;          /* belongs to the clients */
-    size_t late_count;
-    const unsigned *restarts; /* of services, by node, after they have exited; it belongs to the runtime */
+    ARRAY(struct rpc_late) late;    /* belongs to the clients */
+    const unsigned *restarts;       /* of services, by node, after they have exited; it belongs to the runtime */
     enum leader_answers leader_answers;
     bool done;
     bool unchanged;       /* servers: there were faults, and no operation has changed anything since the recovery */

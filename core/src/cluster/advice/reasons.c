@@ -489,9 +489,9 @@ static void add_caught_by(uint8_t verb, const struct fault_log *log, int64_t sin
     const struct fault_record *last = NULL;
     char did[64];
     size_t count = 0, at = strlen(e->text);
-    for (size_t i = 0; i < log->count; i++) {
-        if (log->records[i].verb != verb || !log->records[i].single || log->records[i].since < since) continue;
-        last = &log->records[i];
+    for (size_t i = 0; i < log->records.count; i++) {
+        if (log->records.at[i].verb != verb || !log->records.at[i].single || log->records.at[i].since < since) continue;
+        last = &log->records.at[i];
         count++;
     }
     if (!last || !say_messages_hit(verb, count, did, sizeof did)) return;
@@ -501,8 +501,8 @@ static void add_caught_by(uint8_t verb, const struct fault_log *log, int64_t sin
 
 static void add_hold(const struct fault_log *log, struct error *e) {
     size_t at = strlen(e->text);
-    for (size_t i = 0; i < log->count; i++)
-        if (log->records[i].verb == FAULT_HOLD && log->records[i].until == INT64_MAX)
+    for (size_t i = 0; i < log->records.count; i++)
+        if (log->records.at[i].verb == FAULT_HOLD && log->records.at[i].until == INT64_MAX)
             text_format(e->text + at, sizeof e->text - at,
                         "; a hold keeps all messages and timers waiting: deliver them, or end it with heal()");
 }

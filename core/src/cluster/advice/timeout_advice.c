@@ -75,7 +75,7 @@ static bool lacked_leader(const struct cluster *c, const struct trace *t, int64_
     size_t count;
     qrt_event *landmarks = trace_landmarks(t, &count);
     struct fault_log log = c->class->fault_log(c->runtime);
-    int64_t calm = log.count ? log.records->since : cluster_now(c), since = 0;
+    int64_t calm = log.records.count ? log.records.at->since : cluster_now(c), since = 0;
     uint16_t leader = 0;
     bool lacked = false;
     for (const qrt_event *e = landmarks; count-- && e->time <= calm; e++) {

@@ -1,6 +1,5 @@
 #include "cluster/reports/measure.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/percentile.h"
@@ -169,7 +168,7 @@ double measure_backlog(struct cluster *c) {
     int64_t ns = cluster_now(c) - c->tally.load.since;
     double due = w->rate * (double)(w->duration_ns && w->duration_ns < ns ? w->duration_ns : ns) / 1e9;
     if (w->operations && (double)w->operations < due) due = (double)w->operations;
-    double waiting = due - (double)(h->count + h->dropped.count + h->unsent_count - c->tally.load.before);
+    double waiting = due - (double)(h->count + h->dropped.count + h->unsent.count - c->tally.load.before);
     return waiting > w->clients + NOTABLE * due ? waiting / due : 0;
 }
 

@@ -1,8 +1,6 @@
 /* See outages.h. */
 #include "cluster/reports/outages.h"
 
-#include <stdlib.h>
-
 static int64_t most(int64_t a, int64_t b) {
     return a > b ? a : b;
 }
@@ -34,8 +32,7 @@ static void end_gap(struct gaps *g, struct period p, int64_t from) {
     p.from = most(p.from, from);
     g->longest = most(g->longest, p.to - p.from);
     if (p.to - p.from <= OUTAGE_LEAST_NS) return;
-    g->kept = mem_grow(g->kept, &g->capacity, g->count + 1, sizeof *g->kept);
-    g->kept[g->count++] = p;
+    array_push(&g->kept, p);
 }
 
 /* Follows the clients up to the oldest open operation, or to d.time. A client asks for a session only when its load begins or its operation
@@ -83,20 +80,19 @@ void outages_begin_load(struct outages *o, struct demand d) {
 
 void outages_clone(struct outages *to, const struct outages *from) {
     *to = *from;
-    for (struct gaps *g = to->of; g <= to->of + HISTORY_LAST; g++)
-        g->kept = mem_copy_array(g->kept, g->count, &g->capacity, sizeof *g->kept);
+    for (struct gaps *g = to->of; g <= to->of + HISTORY_LAST; g++) array_copy(&g->kept, &g->kept);
 }
 
 void outages_free(struct outages *o) {
-    for (struct gaps *g = o->of; g <= o->of + HISTORY_LAST; g++) free(g->kept);
+    for (struct gaps *g = o->of; g <= o->of + HISTORY_LAST; g++) array_free(&g->kept);
 }
 
 /* ---- the sum ---- */
 
 /* The next outage of the list, from *at on; NULL: there is no more. */
 static const struct period *next_outage(const struct gaps *g, size_t *at, int64_t usual) {
-    while (*at < g->count && g->kept[*at].to - g->kept[*at].from <= usual) ++*at;
-    return *at < g->count ? &g->kept[*at] : NULL;
+    while (*at < g->kept.count && g->kept.at[*at].to - g->kept.at[*at].from <= usual) ++*at;
+    return *at < g->kept.count ? &g->kept.at[*at] : NULL;
 }
 
 /* Adds the union of two lists of outages. */

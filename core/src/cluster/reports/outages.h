@@ -9,6 +9,7 @@
  *     for a get tries no put. */
 #pragma once
 
+#include "base/array.h"
 #include "record/history/history.h"
 
 #define OUTAGE_LEAST_NS 10000000 /* a shorter gap is never an outage */
@@ -18,8 +19,7 @@ struct period {
 };
 
 struct gaps {
-    struct period *kept; /* those that may be outages, in order */
-    size_t count, capacity;
+    ARRAY(struct period) kept; /* those that may be outages, in order */
     int64_t longest;
     bool open; /* the present gap has a failure, and began at `since` */
     int64_t since;

@@ -48,7 +48,7 @@ bool cluster_violation(struct cluster *c, const struct trace *t, struct plot_vio
     const struct property *all = c->checkers ? checkers_properties(c->checkers, &count) : NULL;
     bool ended = !c->runtime || (c->checkers && checkers_ended(c->checkers, cluster_now(c)));
     const struct property *p = first_violated(specified_violated(c), all, count, ended);
-    p = first_violated(p, c->judged.verdicts.all, c->judged.verdicts.count, ended);
+    p = first_violated(p, c->judged.verdicts.at, c->judged.verdicts.count, ended);
     if (p)
         cluster_explain(c, t, p, &x);
     else if (c->runtime && cluster_history(c)->count)

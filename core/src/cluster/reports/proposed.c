@@ -28,8 +28,8 @@ static void know(json_t *known, struct bytes value) {
 
 static bool know_call(void *known, const struct call *call, struct bytes data, const struct plan *plan) {
     if (call && call->kind == CALL_PROPOSE) know(known, data);
-    for (size_t i = 0; plan && i < plan->count; i++)
-        if (plan->directives[i].verb == FAULT_PROPOSE) know(known, bytes_text(plan->directives[i].value));
+    for (size_t i = 0; plan && i < plan->directives.count; i++)
+        if (plan->directives.at[i].verb == FAULT_PROPOSE) know(known, bytes_text(plan->directives.at[i].value));
     return true;
 }
 

@@ -31,7 +31,8 @@ static int64_t open_since(const struct history_operation *op) {
 
 static struct demand demand_now(const struct history_tally *t, const struct history *h, int64_t now) {
     struct demand d = {now, INT64_MAX, h->waiting_ns};
-    for (size_t i = 0; i < t->open_count; i++) d.oldest = earlier_of(d.oldest, open_since(&h->operations[t->open[i]]));
+    for (size_t i = 0; i < t->open.count; i++)
+        d.oldest = earlier_of(d.oldest, open_since(&h->operations[t->open.at[i]]));
     return d;
 }
 
@@ -56,8 +57,7 @@ static void count_dropped(struct history_tally *t, const struct history *h) {
 
 static void count_begun(struct history_tally *t, const struct history *h) {
     for (; t->seen < h->count; t->seen++) {
-        t->open = mem_grow(t->open, &t->open_capacity, t->open_count + 1, sizeof *t->open);
-        t->open[t->open_count++] = t->seen;
+        array_push(&t->open, t->seen);
         t->all.endings.of[ENDING_PENDING]++;
         t->of[h->operations[t->seen].function].endings.of[ENDING_PENDING]++;
     }
@@ -65,17 +65,17 @@ static void count_begun(struct history_tally *t, const struct history *h) {
 
 /* history.waiting_ns as it was then, so that the time of a look changes nothing. */
 static int64_t waiting_at(struct history_tally *t, const struct history *h, int64_t ended) {
-    while (t->waits < h->wait_count && h->waits[t->waits].ended_ns <= ended) t->waits++;
-    return t->waits ? h->waits[t->waits - 1].waiting_ns : 0;
+    while (t->waits < h->waits.count && h->waits.at[t->waits].ended_ns <= ended) t->waits++;
+    return t->waits ? h->waits.at[t->waits - 1].waiting_ns : 0;
 }
 
 static void count_outages(struct history_tally *t, const struct history *h) {
-    sort_stable_with(t->open, t->open_count, sizeof *t->open, by_end, h->operations);
-    int64_t *due = mem_alloc((t->open_count + 1) * sizeof *due); /* the earliest, from each operation on */
-    due[t->open_count] = INT64_MAX;
-    for (size_t i = t->open_count; i-- > 0;) due[i] = earlier_of(due[i + 1], open_since(&h->operations[t->open[i]]));
-    for (size_t i = 0; i < t->open_count; i++) {
-        const struct history_operation *op = &h->operations[t->open[i]];
+    sort_stable_with(t->open.at, t->open.count, sizeof *t->open.at, by_end, h->operations);
+    int64_t *due = mem_alloc((t->open.count + 1) * sizeof *due); /* the earliest, from each operation on */
+    due[t->open.count] = INT64_MAX;
+    for (size_t i = t->open.count; i-- > 0;) due[i] = earlier_of(due[i + 1], open_since(&h->operations[t->open.at[i]]));
+    for (size_t i = 0; i < t->open.count; i++) {
+        const struct history_operation *op = &h->operations[t->open.at[i]];
         int64_t ended = history_ended(op);
         if (op->outcome == HISTORY_PENDING || ended == INT64_MAX) continue;
         outages_end(&t->outages, h, op, (struct demand){ended, due[i], waiting_at(t, h, ended)});
@@ -85,17 +85,17 @@ static void count_outages(struct history_tally *t, const struct history *h) {
 
 static void count_ended(struct history_tally *t, const struct history *h) {
     size_t left = 0;
-    for (size_t i = 0; i < t->open_count; i++) {
-        const struct history_operation *op = &h->operations[t->open[i]];
+    for (size_t i = 0; i < t->open.count; i++) {
+        const struct history_operation *op = &h->operations[t->open.at[i]];
         if (op->outcome == HISTORY_PENDING) {
-            t->open[left++] = t->open[i];
+            t->open.at[left++] = t->open.at[i];
             continue;
         }
         if (history_ended(op) != INT64_MAX) t->last = later_of(t->last, history_ended(op));
         served_end(&t->all, op, t);
         served_end(&t->of[op->function], op, t);
     }
-    t->open_count = left;
+    t->open.count = left;
 }
 
 void tally_look(struct history_tally *t, const struct history *h) {
@@ -107,14 +107,14 @@ void tally_look(struct history_tally *t, const struct history *h) {
     count_begun(t, h);
     if (!t->no_outages) count_outages(t, h);
     count_ended(t, h);
-    for (; t->unsent < h->unsent_count; t->unsent++)
-        t->all.endings.of[ENDING_TIMED_OUT] += h->unsent[t->unsent] >= t->from;
+    for (; t->unsent < h->unsent.count; t->unsent++)
+        t->all.endings.of[ENDING_TIMED_OUT] += h->unsent.at[t->unsent] >= t->from;
 }
 
 void tally_begin_load(struct history_tally *t, const struct history *h, int64_t now, int64_t pause) {
     tally_look(t, h);
     outages_begin_load(&t->outages, demand_now(t, h, now));
-    t->load = (struct tally_load){now, h->count + h->dropped.count + h->unsent_count, pause, true};
+    t->load = (struct tally_load){now, h->count + h->dropped.count + h->unsent.count, pause, true};
 }
 
 static void served_clone(struct served *to, const struct served *from) {
@@ -124,7 +124,7 @@ static void served_clone(struct served *to, const struct served *from) {
 
 void tally_clone(struct history_tally *to, const struct history_tally *from) {
     *to = *from;
-    to->open = mem_copy_array(from->open, from->open_count, &to->open_capacity, sizeof *from->open);
+    array_copy(&to->open, &from->open);
     outages_clone(&to->outages, &from->outages);
     served_clone(&to->all, &from->all);
     for (size_t i = 0; i <= HISTORY_LAST; i++) served_clone(&to->of[i], &from->of[i]);
@@ -136,7 +136,7 @@ static void served_free(struct served *s) {
 }
 
 void tally_free(struct history_tally *t) {
-    free(t->open);
+    array_free(&t->open);
     outages_free(&t->outages);
     served_free(&t->all);
     for (size_t i = 0; i <= HISTORY_LAST; i++) served_free(&t->of[i]);
@@ -149,14 +149,14 @@ double served_share(const struct served *s) {
 }
 
 static int64_t tried_until(const struct history_tally *t, const struct history *h, int64_t now) {
-    return t->open_count ? now : t->last > h->waiting_ns ? t->last : h->waiting_ns;
+    return t->open.count ? now : t->last > h->waiting_ns ? t->last : h->waiting_ns;
 }
 
 /* If the first operations were never sent, clients have tried from the beginning. */
 static int64_t tried_since(const struct history_tally *t, const struct history *h) {
     int64_t due = h->count ? h->operations[0].invoke_ns - h->operations[0].late_ns : 0; /* a backlog built up since */
     if (h->dropped.count) due = h->dropped.first_ns;
-    return due < t->from || (h->unsent_count && h->unsent[0] <= due) ? t->from : due;
+    return due < t->from || (h->unsent.count && h->unsent.at[0] <= due) ? t->from : due;
 }
 
 double tally_rate(const struct history_tally *t, uint64_t count, const struct history *h, int64_t now) {

@@ -1,6 +1,7 @@
 /* Counts what the clients of a history saw. Each look reads only new and pending operations. */
 #pragma once
 
+#include "base/array.h"
 #include "base/percentile.h"
 #include "cluster/reports/outages.h"
 
@@ -17,9 +18,8 @@ struct history_tally {
     size_t seen, unsent;            /* how many of the history's operations, and of its unsent ones, have been read */
     size_t waits;                   /* likewise */
     uint64_t dropped, dropped_open; /* by the history; those of them that were pending then */
-    size_t *open;                   /* the operations that were pending at the last look */
-    size_t open_count, open_capacity;
-    struct served all;                  /* dropped operations count here, but have no latency */
+    ARRAY(size_t) open;             /* the operations that were pending at the last look */
+    struct served all;              /* dropped operations count here, but have no latency */
     struct served of[HISTORY_LAST + 1]; /* by enum history_function */
     int64_t last;                       /* when the last operation ended, in any way */
     struct outages outages;

@@ -53,8 +53,8 @@ static bool rules_out_crashes(const struct protocol *p) {
 /* among: enum verb_assumes; only verbs that can break one of these count, and crashes that are ruled out. */
 static struct broken_assumption first_broken(const struct plan *plan, const struct runtime_config *c, unsigned among) {
     struct broken_assumption first = {0};
-    for (size_t i = 0; i < plan->count; i++) {
-        const struct directive *d = &plan->directives[i];
+    for (size_t i = 0; i < plan->directives.count; i++) {
+        const struct directive *d = &plan->directives.at[i];
         bool witness = d->target == FAULT_NODE && runtime_is_witness(c, d->node);
         if (witness && d->verb == FAULT_CRASH && d->disk == QRT_DISK_WIPED) continue;
         const char *assumes = verb_of(d->verb)->assumes & among ? directive_breaks(d, c->protocol->model) : NULL;

@@ -12,13 +12,13 @@ static bool has_leases(const struct cluster *c) {
 
 void cluster_note_assumptions(struct cluster *c, const struct plan *plan) {
     const struct protocol *p = c->config.protocol;
-    for (size_t i = 0; i < plan->count; i++) {
-        struct directive *d = &plan->directives[i];
+    for (size_t i = 0; i < plan->directives.count; i++) {
+        struct directive *d = &plan->directives.at[i];
         bool counts = p->user || p->model->bound || (d->verb == FAULT_SKEW && has_leases(c));
         /* A built-in protocol that tolerates copies also tolerates late ones. */
         if (!p->user && d->verb == FAULT_DUPLICATE && p->model->tolerates_duplicates) continue;
         if (!counts || !directive_harms(d)) continue;
-        const struct plan one = {.directives = d, .count = 1};
+        const struct plan one = {.directives.at = d, .directives.count = 1};
         struct broken_assumption b = (p->user ? assumption_broken_links : assumption_broken)(&one, &c->config);
         if (b.at < cluster_now(c)) b.at = cluster_now(c);
         bool loses_one = p->user && !p->model->bound && d->verb == FAULT_LOSE && !d->moment_count;

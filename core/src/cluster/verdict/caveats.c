@@ -1,8 +1,6 @@
 /* See caveats.h. */
 #include "cluster/verdict/caveats.h"
 
-#include <string.h>
-
 #include "base/json.h"
 #include "check/atomic.h"
 #include "check/primary.h"
@@ -33,8 +31,8 @@ static bool lacks_faults(const struct cluster *c) {
     if (n.crashes || n.pauses) return false;
     struct fault_log log = c->class->fault_log(c->runtime);
     bool lacks = !log.outcomes.count;
-    for (size_t i = 0; lacks && i < log.count; i++) {
-        const struct fault_record *r = &log.records[i];
+    for (size_t i = 0; lacks && i < log.records.count; i++) {
+        const struct fault_record *r = &log.records.at[i];
         lacks = !fault_verb_undo(r->verb) || (r->eio && !r->messages) || (r->shape == FAULT_SOLO && !r->leader);
     }
     fault_log_free(&log);
@@ -45,8 +43,8 @@ static bool lacks_faults(const struct cluster *c) {
 static bool lacks_io_errors(const struct cluster *c) {
     struct fault_log log = c->class->fault_log(c->runtime);
     bool lacks = true;
-    for (size_t i = 0; lacks && i < log.count; i++) {
-        const struct fault_record *r = &log.records[i];
+    for (size_t i = 0; lacks && i < log.records.count; i++) {
+        const struct fault_record *r = &log.records.at[i];
         lacks = !r->eio || (!r->messages && !r->outcome);
     }
     fault_log_free(&log);
@@ -77,8 +75,8 @@ static bool nodes_have_talked(const struct cluster *c) {
 static const char *fault_between_nodes(const struct cluster *c) {
     struct fault_log log = c->class->fault_log(c->runtime);
     const char *name = protocol_server(c->config.protocol) && cluster_workload(c)->latency ? "latency" : NULL;
-    for (size_t i = 0; i < log.count; i++) {
-        const struct fault_record *r = &log.records[i];
+    for (size_t i = 0; i < log.records.count; i++) {
+        const struct fault_record *r = &log.records.at[i];
         bool splits = (r->verb == FAULT_PARTITION || r->verb == FAULT_CUT) && r->nodes > 1 && !r->clients.count;
         if ((splits || verb_scope(r->verb) == SCOPE_LINK) && !r->single && r->from < QRT_CLIENT && r->to < QRT_CLIENT)
             name = fault_verb_name(r->verb);
@@ -105,8 +103,8 @@ static void add_unreached_files(const struct cluster *c, struct outcome *o) {
     if (!protocol_is_program(c->config.protocol) || options->rpc.files != FILES_SHARED) return;
     struct fault_log log = c->class->fault_log(c->runtime);
     const char *fault = NULL;
-    for (size_t i = 0; i < log.count; i++) {
-        const struct fault_record *r = &log.records[i];
+    for (size_t i = 0; i < log.records.count; i++) {
+        const struct fault_record *r = &log.records.at[i];
         if (r->verb == FAULT_FILL || r->verb == FAULT_WEAR || r->slows_disk) fault = fault_verb_name(r->verb);
     }
     fault_log_free(&log);

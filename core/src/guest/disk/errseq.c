@@ -21,9 +21,7 @@ static uint32_t new_cursor(const struct errseq *errors) {
 }
 
 size_t errseq_open(struct node_disk *d, const struct inode *file) {
-    d->cursors = mem_grow(d->cursors, &d->opening_capacity, d->opening_count + 1, sizeof *d->cursors);
-    d->cursors[d->opening_count] = (struct cursors){new_cursor(&file->errors), new_cursor(&d->errors)};
-    return ++d->opening_count;
+    return array_push(&d->cursors, (struct cursors){new_cursor(&file->errors), new_cursor(&d->errors)}) + 1;
 }
 
 void errseq_add(struct node_disk *d, struct inode *file) {
@@ -37,9 +35,9 @@ void errseq_report(struct node_disk *d, struct sync *sync, struct opening throug
     struct errseq *errors = sync->inode ? &through.inode->errors : &d->errors;
     uint32_t guessed = new_cursor(errors);
     uint32_t *cursor = &guessed;
-    CHECK(through.number <= d->opening_count);
+    CHECK(through.number <= d->cursors.count);
     if (through.number)
-        cursor = sync->inode ? &d->cursors[through.number - 1].file : &d->cursors[through.number - 1].disk;
+        cursor = sync->inode ? &d->cursors.at[through.number - 1].file : &d->cursors.at[through.number - 1].disk;
     else if (errors->reported && !sync->failed)
         gap_note(d, GAP_CURSOR, through.inode);
     CHECK(*cursor <= errors->count);
@@ -49,8 +47,8 @@ void errseq_report(struct node_disk *d, struct sync *sync, struct opening throug
 }
 
 void errseq_crash(struct node_disk *d, bool power_cut) {
-    d->opening_count = 0;
+    d->cursors.count = 0;
     if (!power_cut) return;
     d->errors = (struct errseq){0};
-    for (size_t i = 0; i < d->inode_count; i++) d->inodes[i]->errors = d->errors;
+    for (size_t i = 0; i < d->inodes.count; i++) d->inodes.at[i]->errors = d->errors;
 }

@@ -16,17 +16,19 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "guest/disk/inode.h"
 
 #define READ_BYTES (INT64_C(8) * BLOCK_BYTES)
 #define IDLE_BLOCKS_MIN 256 /* a smaller file is compared sooner than /proc is read */
 
+struct shadow_block {
+    int64_t start;
+    uint8_t *bytes;
+};
+
 struct shadow {
-    struct shadow_block {
-        int64_t start;
-        uint8_t *bytes;
-    } *blocks;
-    size_t count, capacity;
+    ARRAY(struct shadow_block) blocks;
     struct lookup by_start;
     bool changed;       /* since the last period */
     uint64_t unchanged; /* periods in which it was compared in vain */
@@ -37,15 +39,14 @@ struct shadow {
 /* NULL: it has only zeros. */
 static uint8_t *shadow_block_at(const struct shadow *s, int64_t start) {
     for (struct probe p = lookup_probe(&s->by_start, random_mix((uint64_t)start)); lookup_next(&p);)
-        if (s->blocks[p.place].start == start) return s->blocks[p.place].bytes;
+        if (s->blocks.at[p.place].start == start) return s->blocks.at[p.place].bytes;
     return NULL;
 }
 
 static uint8_t *shadow_add_block(struct shadow *s, int64_t start) {
-    s->blocks = mem_grow(s->blocks, &s->capacity, s->count + 1, sizeof *s->blocks);
-    s->blocks[s->count] = (struct shadow_block){start, mem_zero(1, BLOCK_BYTES)};
-    lookup_add(&s->by_start, random_mix((uint64_t)start), s->count);
-    return s->blocks[s->count++].bytes;
+    lookup_add(&s->by_start, random_mix((uint64_t)start), s->blocks.count);
+    array_push(&s->blocks, (struct shadow_block){start, mem_zero(1, BLOCK_BYTES)});
+    return array_last(&s->blocks)->bytes;
 }
 
 /* Takes the file's bytes [from, to), which lie in one block. */
@@ -101,7 +102,7 @@ void mapped_compare(struct node_disk *d, struct inode *file, int64_t from, int64
 /* To unmap a file costs several comparisons. So it happens ever more rarely, unless it pays. */
 static bool become_idle(struct node_disk *d, struct inode *file, const struct page_reports *pages, void *context) {
     struct shadow *s = file->shadow;
-    if (s->changed || s->count < IDLE_BLOCKS_MIN || !pages->faults(context)) return false;
+    if (s->changed || s->blocks.count < IDLE_BLOCKS_MIN || !pages->faults(context)) return false;
     if (!pages->resident(context, file)) return true;
     s->unchanged++;
     bool is_due = s->unchanged > 1 && !(s->unchanged & (s->unchanged - 1));
@@ -128,8 +129,8 @@ void mapped_resize(struct node_disk *d, struct inode *file, int64_t size) {
         update_shadow(d, file, file->size, size, false);
         return;
     }
-    for (size_t i = 0; i < file->shadow->count; i++) {
-        const struct shadow_block *b = &file->shadow->blocks[i];
+    for (size_t i = 0; i < file->shadow->blocks.count; i++) {
+        const struct shadow_block *b = &file->shadow->blocks.at[i];
         int64_t kept = size > b->start ? least(size - b->start, BLOCK_BYTES) : 0;
         memset(b->bytes + kept, 0, (size_t)(BLOCK_BYTES - kept));
     }
@@ -138,8 +139,8 @@ void mapped_resize(struct node_disk *d, struct inode *file, int64_t size) {
 void mapped_end(struct inode *file) {
     struct shadow *s = file->shadow;
     if (!s) return;
-    for (size_t i = 0; i < s->count; i++) free(s->blocks[i].bytes);
-    free(s->blocks);
+    for (size_t i = 0; i < s->blocks.count; i++) free(s->blocks.at[i].bytes);
+    array_free(&s->blocks);
     lookup_free(&s->by_start);
     free(s);
     file->shadow = NULL;

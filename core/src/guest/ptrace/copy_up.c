@@ -21,7 +21,7 @@ struct host_reader {
 };
 
 static void meet_limit(const struct tracer *p, const struct inode *file) {
-    tracer_meet(p, LIMIT_COPIED, file->parent->names[file->slot].text);
+    tracer_meet(p, LIMIT_COPIED, file->parent->names.at[file->slot].text);
 }
 
 /* Adds the thread's descriptors that have the host's version of a copied file. */
@@ -116,9 +116,9 @@ int call_own(const struct file_call *c, struct inode *file) {
     if (error) return error;
     if (!stat(file->host, &host) && host.st_nlink > 1) meet_limit(p, file);
     if (!file->open) return 0;
-    for (size_t i = 0; i < p->process_count; i++) p->processes[i]->has_host_readers = true;
-    for (size_t i = 0; i < p->thread_count; i++) {
-        struct thread *t = p->threads[i];
+    for (size_t i = 0; i < p->processes.count; i++) p->processes.at[i]->has_host_readers = true;
+    for (size_t i = 0; i < p->threads.count; i++) {
+        struct thread *t = p->threads.at[i];
         if (thread_is_first_alive(p, i) && maps_host_file(t->id, file)) meet_limit(p, file);
         if (t->process->has_host_readers && (t == c->thread || waits_at_call(t))) readers_reopen(p, t);
     }

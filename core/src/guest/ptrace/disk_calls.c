@@ -117,7 +117,7 @@ void on_disk_call(struct tracer *p, struct thread *t) {
     struct file_call c = call_by(row, p, t);
     int64_t wall = p->clock->now + p->clock->ahead;
     p->disk->now = (struct timespec){wall / QRT_SECOND, wall % QRT_SECOND};
-    uint64_t before = p->disk->ticks + p->disk->inode_count;
+    uint64_t before = p->disk->ticks + p->disk->inodes.count;
     if (crash_point_before(&c, row->handle)) return;
     p->disk->changed.folder = NULL;
     int64_t result = row->handle(&c);
@@ -126,7 +126,7 @@ void on_disk_call(struct tracer *p, struct thread *t) {
     if (result == -ENOSPC && !p->disk->full) tracer_meet(p, LIMIT_REFUSED, "more than 4 GiB of files");
     if (p->disk->changed.folder) tear_cancel(p);
     if (result >= 0 || result == AHEAD) crash_point_of_change(&c, row->handle);
-    p->worked |= p->disk->ticks + p->disk->inode_count != before;
+    p->worked |= p->disk->ticks + p->disk->inodes.count != before;
     bool redirected = p->next == t; /* see call_borrow */
     if (result == AHEAD && c.detour && !redirected) result = call_redirect(&c, c.detour);
     free(c.detour);

@@ -7,7 +7,6 @@
 
 #ifdef PROGRAM_TRACING
 #include <errno.h>
-#include <stdlib.h>
 #include <sys/msg.h>
 #include <sys/sem.h>
 #include <sys/shm.h>
@@ -39,17 +38,16 @@ static struct ipc_object object_asked(const struct thread *t) {
 
 static int64_t note_object(struct tracer *p, struct thread *t, int64_t result) {
     if (result < 0) return result;
-    p->objects = mem_grow(p->objects, &p->object_capacity, p->object_count + 1, sizeof *p->objects);
-    p->objects[p->object_count] = object_asked(t);
-    p->objects[p->object_count].real = (int)result;
-    return p->first_id + (int64_t)p->object_count++;
+    size_t place = array_push(&p->objects, object_asked(t));
+    p->objects.at[place].real = (int)result;
+    return p->first_id + (int64_t)place;
 }
 
 void on_ipc_get(struct tracer *p, struct thread *t) {
     struct ipc_object asked = object_asked(t);
     uint64_t flags = argument(t, asked.kind == KIND_QUEUE ? 1 : 2);
-    for (size_t i = 0; asked.key != IPC_PRIVATE && i < p->object_count; i++) {
-        const struct ipc_object *o = &p->objects[i];
+    for (size_t i = 0; asked.key != IPC_PRIVATE && i < p->objects.count; i++) {
+        const struct ipc_object *o = &p->objects.at[i];
         if (o->removed || o->kind != asked.kind || o->key != asked.key) continue;
         if (flags & IPC_CREAT && flags & IPC_EXCL) return thread_answer(t, -EEXIST);
         return thread_answer(t, asked.size > o->size ? -EINVAL : p->first_id + (int64_t)i);
@@ -63,7 +61,7 @@ void on_ipc_get(struct tracer *p, struct thread *t) {
 /* NULL: the call names no object of this node. */
 static struct ipc_object *object_given(const struct tracer *p, const struct thread *t) {
     size_t i = (size_t)(int)argument(t, 0) - (size_t)p->first_id;
-    return i < p->object_count && p->objects[i].kind == ipc_kind_of(t) ? &p->objects[i] : NULL;
+    return i < p->objects.count && p->objects.at[i].kind == ipc_kind_of(t) ? &p->objects.at[i] : NULL;
 }
 
 void on_ipc_use(struct tracer *p, struct thread *t) {
@@ -89,13 +87,13 @@ void on_ipc_control(struct tracer *p, struct thread *t) {
 }
 
 void ipc_end(struct tracer *p) {
-    for (size_t i = 0; i < p->object_count; i++) {
-        const struct ipc_object *o = &p->objects[i];
+    for (size_t i = 0; i < p->objects.count; i++) {
+        const struct ipc_object *o = &p->objects.at[i];
         if (o->removed) continue;
         if (o->kind == KIND_MEMORY) shmctl(o->real, IPC_RMID, NULL);
         if (o->kind == KIND_SEMAPHORES) semctl(o->real, 0, IPC_RMID);
         if (o->kind == KIND_QUEUE) msgctl(o->real, IPC_RMID, NULL);
     }
-    free(p->objects);
+    array_free(&p->objects);
 }
 #endif

@@ -53,7 +53,7 @@ void go_wait_begins(struct tracer *p, struct thread *t) {
     t->since = p->clock->now;
     if (!t->monitor) t->process->idles = parks && (t->woken || t->process->idles);
     t->woken = false;
-    for (size_t i = 0; i < p->thread_count; i++)
-        if (p->threads[i]->monitor && p->threads[i]->wait == WAIT_SLEEP) time_monitor(p, p->threads[i]);
+    for (size_t i = 0; i < p->threads.count; i++)
+        if (p->threads.at[i]->monitor && p->threads.at[i]->wait == WAIT_SLEEP) time_monitor(p, p->threads.at[i]);
 }
 #endif

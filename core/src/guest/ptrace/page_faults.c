@@ -28,10 +28,10 @@ static uint64_t hash_faults(void *tracer) {
     struct rusage own;
     if (getrusage(RUSAGE_THREAD, &own)) return 0;
     uint64_t hash =
-        hash_fold(hash_fold((uint64_t)p->first.pid, p->id_count), (uint64_t)(own.ru_minflt + own.ru_majflt));
-    for (size_t i = 0; i < p->thread_count; i++) {
+        hash_fold(hash_fold((uint64_t)p->first.pid, p->ids.count), (uint64_t)(own.ru_minflt + own.ru_majflt));
+    for (size_t i = 0; i < p->threads.count; i++) {
         if (!thread_is_first_alive(p, i)) continue;
-        uint64_t faults = faults_of(p->threads[i]->id);
+        uint64_t faults = faults_of(p->threads.at[i]->id);
         if (!faults) return 0;
         hash = hash_fold(hash, faults);
     }
@@ -62,8 +62,8 @@ static bool is_resident_in(struct node_disk *d, pid_t id, const struct inode *fi
 
 static bool is_resident(void *tracer, const struct inode *file) {
     const struct tracer *p = tracer;
-    for (size_t i = 0; i < p->thread_count; i++)
-        if (thread_is_first_alive(p, i) && is_resident_in(p->disk, p->threads[i]->id, file)) return true;
+    for (size_t i = 0; i < p->threads.count; i++)
+        if (thread_is_first_alive(p, i) && is_resident_in(p->disk, p->threads.at[i]->id, file)) return true;
     return false;
 }
 

@@ -21,14 +21,14 @@ struct pipe_stage {
 };
 
 static struct process *living_parent(const struct tracer *p, const struct process *child) {
-    for (size_t i = 0; i < p->process_count; i++)
-        if (p->processes[i]->pid == child->parent && !p->processes[i]->ended) return p->processes[i];
+    for (size_t i = 0; i < p->processes.count; i++)
+        if (p->processes.at[i]->pid == child->parent && !p->processes.at[i]->ended) return p->processes.at[i];
     return NULL;
 }
 
 static struct pipe_stage *find_stage(const struct process *shell, const struct process *child) {
-    for (size_t i = 0; shell && i < shell->stage_count; i++)
-        if (shell->stages[i].shown == child->shown) return &shell->stages[i];
+    for (size_t i = 0; shell && i < shell->stages.count; i++)
+        if (shell->stages.at[i].shown == child->shown) return &shell->stages.at[i];
     return NULL;
 }
 
@@ -41,16 +41,15 @@ void pipeline_note_dup(struct tracer *p, const struct process *process, int from
     if (stat(path, &file) != 0 || !S_ISFIFO(file.st_mode)) return;
     struct pipe_stage *stage = find_stage(shell, process);
     if (!stage) {
-        shell->stages = mem_grow(shell->stages, &shell->stage_capacity, shell->stage_count + 1, sizeof *stage);
-        stage = &shell->stages[shell->stage_count++];
+        stage = array_add(&shell->stages);
         *stage = (struct pipe_stage){.shown = process->shown};
     }
     if (!stage->pipes[to]) stage->pipes[to] = file.st_ino;
 }
 
 static const struct pipe_stage *next_stage(const struct process *shell, const struct pipe_stage *stage) {
-    for (size_t i = 0; stage->pipes[STDOUT_FILENO] && i < shell->stage_count; i++) {
-        const struct pipe_stage *other = &shell->stages[i];
+    for (size_t i = 0; stage->pipes[STDOUT_FILENO] && i < shell->stages.count; i++) {
+        const struct pipe_stage *other = &shell->stages.at[i];
         if (other->shown > stage->shown && other->pipes[STDIN_FILENO] == stage->pipes[STDOUT_FILENO]) return other;
     }
     return NULL;
@@ -63,8 +62,8 @@ static bool hides_failure(const struct process *shell, const struct pipe_stage *
 }
 
 void pipeline_note_end(struct tracer *p, const struct process *process, int status) {
-    for (size_t i = 0; i < process->stage_count; i++)
-        if (hides_failure(process, &process->stages[i])) *p->hidden = process->stages[i].failure;
+    for (size_t i = 0; i < process->stages.count; i++)
+        if (hides_failure(process, &process->stages.at[i])) *p->hidden = process->stages.at[i].failure;
     struct pipe_stage *stage = find_stage(living_parent(p, process), process);
     if (!stage) return;
     stage->failure.code = WIFSIGNALED(status) ? SHELL_CODE(WTERMSIG(status)) : WEXITSTATUS(status);

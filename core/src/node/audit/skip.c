@@ -4,29 +4,27 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { MARK_INDEX, MARK_BEGUN, MARK_COMMANDS, MARK_SKIPS_MAX = 256, MARK_MAX = MARK_COMMANDS + MARK_SKIPS_MAX };
 
 void skipping_clear(struct skipping *s) {
     blob_unref(&s->base);
     s->halted = s->answered = s->base_index = s->begun = s->doubted = 0;
-    s->waiting_count = s->skip_count = 0;
+    s->waiting.count = s->skips.count = 0;
 }
 
 void skipping_free(struct skipping **s) {
     if (!*s) return;
     skipping_clear(*s);
-    free((*s)->waiting);
+    free((*s)->waiting.at);
     buffer_free(&(*s)->meta);
-    free((*s)->skips);
+    free((*s)->skips.at);
     free(*s);
     *s = NULL;
 }
 
 static void add_skip(struct skipping *s, struct skip skip) {
-    s->skips = mem_grow(s->skips, &s->skip_capacity, s->skip_count + 1, sizeof *s->skips);
-    s->skips[s->skip_count++] = skip;
+    array_push(&s->skips, skip);
 }
 
 /* A skip that has been applied is listed too, because the log may have it a second time. */
@@ -35,10 +33,10 @@ struct blob *skipping_mark(const struct instance *in, uint64_t index) {
     if (!s) return blob_ref(in->addresses);
     uint64_t mark[MARK_MAX] = {[MARK_INDEX] = index, [MARK_BEGUN] = s->begun};
     size_t count = MARK_COMMANDS;
-    for (size_t i = 0; i < s->skip_count; i++) {
-        uint64_t command = s->skips[i].command;
-        if (!s->skips[i].obeyed || command > index) continue;
-        if (s->skip_count - i <= MARK_SKIPS_MAX)
+    for (size_t i = 0; i < s->skips.count; i++) {
+        uint64_t command = s->skips.at[i].command;
+        if (!s->skips.at[i].obeyed || command > index) continue;
+        if (s->skips.count - i <= MARK_SKIPS_MAX)
             mark[count++] = command;
         else if (command > mark[MARK_BEGUN])
             mark[MARK_BEGUN] = command;
@@ -71,8 +69,8 @@ void skipping_based(struct instance *in, struct blob *snapshot, uint64_t index, 
 /* ---- what the log says ---- */
 
 static struct skip *find(const struct skipping *s, uint64_t command) {
-    for (size_t i = 0; i < s->skip_count; i++)
-        if (s->skips[i].command == command) return &s->skips[i];
+    for (size_t i = 0; i < s->skips.count; i++)
+        if (s->skips.at[i].command == command) return &s->skips.at[i];
     return NULL;
 }
 
@@ -118,8 +116,8 @@ static bool remake(struct host *h, struct instance *in, uint64_t to) {
 /* Whether the snapshot that is being saved has a command that the log skips, and that `base` does not have. */
 static bool saves_skipped(const struct instance *in) {
     const struct skipping *s = in->skipping;
-    for (size_t i = 0; i < s->skip_count && in->checkpoint_pending; i++) {
-        const struct skip *skip = &s->skips[i];
+    for (size_t i = 0; i < s->skips.count && in->checkpoint_pending; i++) {
+        const struct skip *skip = &s->skips.at[i];
         if (!skip->obeyed && skip->command > s->base_index && skip->command <= in->checkpoint.index) return true;
     }
     return false;
@@ -138,8 +136,7 @@ static bool undo(struct host *h, struct instance *in, uint64_t to) {
 /* ---- standing still ---- */
 
 static void defer(struct skipping *s, const struct effect *e, struct bytes data) {
-    s->waiting = mem_grow(s->waiting, &s->waiting_capacity, s->waiting_count + 1, sizeof *s->waiting);
-    s->waiting[s->waiting_count++] = *e;
+    array_push(&s->waiting, *e);
     if (e->kind != FX_CHECKPOINT) return;
     buffer_clear(&s->meta);
     buffer_append(&s->meta, data.data, data.size);
@@ -147,11 +144,11 @@ static void defer(struct skipping *s, const struct effect *e, struct bytes data)
 
 static void resume(struct host *h, struct instance *in) {
     struct skipping *s = in->skipping;
-    struct effect *waiting = s->waiting;
-    size_t count = s->waiting_count;
+    struct effect *waiting = s->waiting.at;
+    size_t count = s->waiting.count;
     s->halted = 0;
-    s->waiting = NULL;
-    s->waiting_count = s->waiting_capacity = 0;
+    s->waiting.at = NULL;
+    s->waiting.count = s->waiting.capacity = 0;
     struct bytes meta = bytes_of(s->meta.data, s->meta.size);
     for (size_t i = 0; i < count && !h->dying; i++)
         driver_machine(h, in, &waiting[i], waiting[i].kind == FX_CHECKPOINT ? meta : (struct bytes){0});

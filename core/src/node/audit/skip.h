@@ -23,6 +23,7 @@
  * the node. */
 #pragma once
 
+#include "base/array.h"
 #include "node/host.h"
 
 /* Ends the error of a node whose disk keeps a snapshot with a skipped command. The runtime must not start it again. */
@@ -37,11 +38,9 @@ struct skipping {
     uint64_t halted;   /* the command that failed here; 0: none */
     char why[480];     /* the error's text */
     uint64_t answered; /* the last entry for which this node answered a client */
-    struct effect *waiting;
-    size_t waiting_count, waiting_capacity;
-    struct buffer meta; /* of the waiting checkpoint: there is at most one */
-    struct skip *skips; /* the skips that the log has had since `begun` */
-    size_t skip_count, skip_capacity;
+    ARRAY(struct effect) waiting;
+    struct buffer meta;         /* of the waiting checkpoint: there is at most one */
+    ARRAY(struct skip) skips;   /* the skips that the log has had since `begun` */
     struct blob *base;          /* the latest snapshot; NULL: no snapshot yet */
     uint64_t base_index, begun; /* begun: of the entries after it, this node knows which its state has skipped */
     uint64_t doubted;           /* a skipped command that the state may have; 0: none */

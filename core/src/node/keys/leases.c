@@ -152,8 +152,8 @@ static void propose_waiting(struct host *h, struct instance *in, const struct wa
 static void advance(struct host *h, struct instance *in) {
     struct leases *l = &in->leases;
     int64_t next = INT64_MAX;
-    for (size_t i = 0; i < l->count && !h->dying;) {
-        struct waiting_write w = l->writes[i];
+    for (size_t i = 0; i < l->writes.count && !h->dying;) {
+        struct waiting_write w = l->writes.at[i];
         int64_t until = leased_until(l, w.keys, h->mono);
         if (until > h->mono) {
             if (until < next) next = until;
@@ -161,18 +161,18 @@ static void advance(struct host *h, struct instance *in) {
             continue;
         }
         /* Remove the write first: the proposal's step may answer reads, which look at this list. */
-        memmove(&l->writes[i], &l->writes[i + 1], (--l->count - i) * sizeof w);
+        memmove(&l->writes.at[i], &l->writes.at[i + 1], (--l->writes.count - i) * sizeof w);
         propose_waiting(h, in, &w);
         blob_unref(&w.command);
     }
     if (h->dying) return;
-    outbox_timer(&in->service, LEASES_TIMER, l->count ? next - h->mono : INT64_MAX);
+    outbox_timer(&in->service, LEASES_TIMER, l->writes.count ? next - h->mono : INT64_MAX);
     driver_carry_out(h, in, &in->service);
 }
 
 static bool waits_already(const struct leases *l, struct asker who) {
-    for (size_t i = 0; i < l->count; i++)
-        if (l->writes[i].asker.client == who.client && l->writes[i].asker.number == who.number) return true;
+    for (size_t i = 0; i < l->writes.count; i++)
+        if (l->writes.at[i].asker.client == who.client && l->writes.at[i].asker.number == who.number) return true;
     return false;
 }
 
@@ -210,8 +210,8 @@ static bool is_bound(const struct instance *in, struct bytes key) {
 static bool is_being_written(const struct host *h, const struct instance *in, struct bytes key) {
     struct entry entry;
     struct write_set written;
-    for (size_t i = 0; i < in->leases.count; i++)
-        if (write_set_has(in->leases.writes[i].keys, key)) return true;
+    for (size_t i = 0; i < in->leases.writes.count; i++)
+        if (write_set_has(in->leases.writes.at[i].keys, key)) return true;
     for (uint64_t i = in->applied + 1; in->protocol->log->entry(in->state, i, &entry); i++)
         if (entry.kind == ENTRY_COMMAND && write_set_of(entry.data, &written) && write_set_has(written, key))
             return !cache_errs(&h->config.cache, CACHE_LEASE_DURING_WRITE);
@@ -221,8 +221,8 @@ static bool is_being_written(const struct host *h, const struct instance *in, st
 /* ---- the interface ---- */
 
 void leases_free(struct leases *l) {
-    for (size_t i = 0; i < l->count; i++) blob_unref(&l->writes[i].command);
-    free(l->writes);
+    for (size_t i = 0; i < l->writes.count; i++) blob_unref(&l->writes.at[i].command);
+    array_free(&l->writes);
     tree_free(&l->holders);
     *l = (struct leases){0};
 }
@@ -230,14 +230,15 @@ void leases_free(struct leases *l) {
 struct leases leases_clone(const struct leases *l) {
     struct leases to = *l;
     tree_clone(&to.holders, &l->holders);
-    to.writes = mem_copy_array(l->writes, l->count, &to.capacity, sizeof *l->writes);
-    for (size_t i = 0; i < l->count; i++) blob_ref(l->writes[i].command);
+    array_copy(&to.writes, &l->writes);
+    for (size_t i = 0; i < l->writes.count; i++) blob_ref(l->writes.at[i].command);
     return to;
 }
 
 uint64_t leases_fingerprint(const struct leases *l) {
     uint64_t f = hash_fold(l->term, tree_fingerprint(&l->holders));
-    for (size_t i = 0; i < l->count; i++) f = hash_fold(hash_fold(f, l->writes[i].token), l->writes[i].command->hash);
+    for (size_t i = 0; i < l->writes.count; i++)
+        f = hash_fold(hash_fold(f, l->writes.at[i].token), l->writes.at[i].command->hash);
     return f;
 }
 
@@ -254,7 +255,8 @@ void leases_follow(struct host *h, struct instance *in) {
     in->protocol->status(in->state, &st);
     uint64_t term = st.role == QRT_ROLE_LEADER ? st.term : 0;
     if (term == l->term) return;
-    for (size_t i = 0; i < l->count; i++) refuse_waiting(h, in, l->writes[i].token, QRT_ENOTLEADER, st.leader);
+    for (size_t i = 0; i < l->writes.count; i++)
+        refuse_waiting(h, in, l->writes.at[i].token, QRT_ENOTLEADER, st.leader);
     leases_free(l);
     l->term = term;
     l->barred = l->swept = h->mono;
@@ -294,8 +296,7 @@ bool leases_hold(struct host *h, struct instance *in, const struct message *m, u
     } else {
         w.command = blob_new(r->data);
         write_set_of(blob_bytes(w.command), &w.keys);
-        l->writes = mem_grow(l->writes, &l->capacity, l->count + 1, sizeof *l->writes);
-        l->writes[l->count++] = w;
+        array_push(&l->writes, w);
     }
     advance(h, in);
     return true;
@@ -306,7 +307,7 @@ void leases_on_release(struct host *h, struct instance *in, const struct message
     struct holders of = holders_load(&in->leases.holders, r->key, h->mono);
     holders_release(&of, (struct asker){m->from, r->number});
     holders_store(&in->leases.holders, r->key, of);
-    if (in->leases.count) advance(h, in);
+    if (in->leases.writes.count) advance(h, in);
 }
 
 void leases_on_timer(struct host *h, struct instance *in) {

@@ -1,6 +1,7 @@
 /* The leases that a leader has granted to the caches of clients, and the writes that wait for them. See leases.c. */
 #pragma once
 
+#include "base/array.h"
 #include "machine/tree.h"
 #include "protocol/protocol.h"
 
@@ -10,13 +11,12 @@ struct host;
 struct instance;
 struct waiting_write;
 
-struct leases {                   /* zero-initialise; all times are of the node's monotonic clock */
-    uint64_t term;                /* in which this node leads; 0: it does not */
-    int64_t barred;               /* until then clients may hold leases of an earlier leader */
-    int64_t swept;                /* when expired leases were last removed */
-    struct tree holders;          /* by key: an array of struct holder */
-    struct waiting_write *writes; /* in the order of their arrival */
-    size_t count, capacity;
+struct leases {                         /* zero-initialise; all times are of the node's monotonic clock */
+    uint64_t term;                      /* in which this node leads; 0: it does not */
+    int64_t barred;                     /* until then clients may hold leases of an earlier leader */
+    int64_t swept;                      /* when expired leases were last removed */
+    struct tree holders;                /* by key: an array of struct holder */
+    ARRAY(struct waiting_write) writes; /* in the order of their arrival */
 };
 
 void leases_free(struct leases *l);

@@ -11,8 +11,6 @@
  *  3. A served waiter stays until its time is over, so that a late copy of its request takes no new place. */
 #include "node/keys/lock_queue.h"
 
-#include <stdlib.h>
-
 #include "base/hash.h"
 
 enum waiter_state { WAITER_WAITS, WAITER_CALLED, WAITER_SERVED };
@@ -35,13 +33,13 @@ static bool is_in_line(const struct lock_waiter *w, uint64_t name, int64_t now) 
 
 static struct lock_waiter *first_in_line(const struct lock_queue *q, uint64_t name, int64_t now) {
     for (size_t i = 0; i < q->count; i++)
-        if (is_in_line(&q->all[i], name, now)) return &q->all[i];
+        if (is_in_line(&q->at[i], name, now)) return &q->at[i];
     return NULL;
 }
 
 static struct lock_waiter *waiter_of(const struct lock_queue *q, uint16_t client, int64_t now) {
     for (size_t i = 0; i < q->count; i++)
-        if (q->all[i].who.client == client && q->all[i].until > now) return &q->all[i];
+        if (q->at[i].who.client == client && q->at[i].until > now) return &q->at[i];
     return NULL;
 }
 
@@ -49,10 +47,9 @@ static struct lock_waiter *waiter_of(const struct lock_queue *q, uint16_t client
 static struct lock_waiter *join_line(struct lock_queue *q, uint16_t client, int64_t now) {
     size_t kept = 0;
     for (size_t i = 0; i < q->count; i++)
-        if (q->all[i].who.client != client && q->all[i].until > now) q->all[kept++] = q->all[i];
-    q->count = kept + 1;
-    q->all = mem_grow(q->all, &q->capacity, q->count, sizeof *q->all);
-    return &q->all[kept];
+        if (q->at[i].who.client != client && q->at[i].until > now) q->at[kept++] = q->at[i];
+    q->count = kept;
+    return array_add(q);
 }
 
 static bool is_late_copy(const struct lock_waiter *w, uint64_t number) {
@@ -90,25 +87,25 @@ void lock_queue_granted(struct lock_queue *q, const struct coordination *lock, i
 uint32_t lock_queue_length(const struct lock_queue *q, struct bytes name, int64_t now) {
     uint64_t hash = hash_of_lock(name);
     uint32_t length = 0;
-    for (size_t i = 0; i < q->count; i++) length += is_in_line(&q->all[i], hash, now);
+    for (size_t i = 0; i < q->count; i++) length += is_in_line(&q->at[i], hash, now);
     return length;
 }
 
 /* ---- copies ---- */
 
 void lock_queue_free(struct lock_queue *q) {
-    free(q->all);
+    array_free(q);
 }
 
 struct lock_queue lock_queue_clone(const struct lock_queue *q) {
     struct lock_queue to = {.count = q->count};
-    if (q->count) to.all = mem_copy_array(q->all, q->count, &to.capacity, sizeof *q->all);
+    if (q->count) array_copy(&to, q);
     return to;
 }
 
 uint64_t lock_queue_fold(uint64_t hash, const struct lock_queue *q) {
     for (size_t i = 0; i < q->count; i++) {
-        const struct lock_waiter *w = &q->all[i];
+        const struct lock_waiter *w = &q->at[i];
         hash = hash_fold_all(hash, (uint64_t[]){w->name, w->who.client, w->who.number, w->state}, 4);
     }
     return hash;

@@ -4,13 +4,13 @@
  * end. */
 #pragma once
 
+#include "base/array.h"
 #include "machine/lock_table.h"
 #include "node/host.h"
 
 struct lock_waiter;
 struct lock_queue { /* zero-initialise. One serves all locks, as a client waits for one at a time */
-    struct lock_waiter *all;
-    size_t count, capacity;
+    ARRAY(struct lock_waiter);
 };
 
 void lock_queue_free(struct lock_queue *q);

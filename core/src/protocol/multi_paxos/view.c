@@ -176,7 +176,7 @@ bool multi_invariants(const void *state, struct error *e) {
     HOLDS(!p->taking || p->role == QRT_ROLE_CANDIDATE);
     HOLDS(multi_leads(p) || (!p->yields && !p->wish.what));
     HOLDS(p->config.index <= p->log.last);
-    HOLDS(p->configs.list[0].index <= p->log.base);
+    HOLDS(p->configs.at[0].index <= p->log.base);
     HOLDS(!p->contradicted || p->role == QRT_ROLE_FOLLOWER || p->learns);
     HOLDS(!p->unsaved);
     return !multi_leads(p) || leader_invariants(p, e);

@@ -48,7 +48,7 @@ void paxos_inspect(const void *state, inspect_fn *field, void *context) {
     view_number(field, context, "adopted", a->adopted);
     view_number(field, context, "answers", set_count(&a->answered));
     view_number(field, context, "preempted", a->attempts);
-    view_number(field, context, "waiting", p->base.waiting_count);
+    view_number(field, context, "waiting", p->base.waiting.count);
     if (!instances_fits(paxos_instance_shown(p))) return;
     const struct decree *shown = instances_at(&p->base.instances, paxos_instance_shown(p));
     view_number(field, context, "promised", shown->promised);
@@ -72,7 +72,7 @@ uint64_t paxos_fingerprint(const void *state) {
     f = hash_fold(f, (uint64_t)p->base.recovering | (uint64_t)p->base.asking << 1 | (uint64_t)p->started << 2);
     f = hash_fold_all(f, p->base.random.s, 4);
     f = hash_fold(hash_fold(f, p->heard), p->base.written - p->base.stored);
-    f = hash_fold_all(f, p->base.waiting, p->base.waiting_count);
+    f = hash_fold_all(f, p->base.waiting.at, p->base.waiting.count);
     return fold_proposer(f, p);
 }
 
@@ -118,7 +118,7 @@ bool paxos_invariants(const void *state, struct error *e) {
     if (p->bugs || !p->started) return true;
     HOLDS(p->base.instances.known <= p->base.instances.highest);
     HOLDS(p->base.stored <= p->base.written);
-    HOLDS(a->phase != PAXOS_IDLE || p->base.waiting_count == 0);
+    HOLDS(a->phase != PAXOS_IDLE || p->base.waiting.count == 0);
     if (p->base.instances.known < INSTANCES_MAX) {
         const struct decree *i = instances_at(&p->base.instances, p->base.instances.known + 1);
         HOLDS(i->accepted <= i->promised);
@@ -133,7 +133,7 @@ bool paxos_invariants(const void *state, struct error *e) {
     HOLDS(!a->own_record || a->own_record > p->base.stored);
     HOLDS(!a->own_record || !set_has(&a->answered, p->base.slot));
     HOLDS(set_count(&a->answered) <= (unsigned)(p->base.members.count - p->first_acceptor));
-    HOLDS(p->base.waiting_count > 0);
+    HOLDS(p->base.waiting.count > 0);
     return true;
 }
 #undef HOLDS

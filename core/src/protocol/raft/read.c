@@ -116,7 +116,7 @@ static void on_answer(struct raft *r, const struct wire_read_point *a) {
     if (a->term != r->term || !r->asks || r->round == r->round_confirmed) return;
     if (a->number != r->round && !raft_errs(r, RAFT_READ_TOKEN_REUSED)) return;
     for (size_t i = 0; i < r->reads.count; i++) {
-        struct waiting_read *read = &r->reads.waiting[i];
+        struct waiting_read *read = &r->reads.at[i];
         if (read->round <= r->round && read->index == UNKNOWN) read->index = a->index;
     }
     r->round_confirmed = r->round;

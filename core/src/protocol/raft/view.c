@@ -172,8 +172,7 @@ static uint64_t sum_log(const struct raft *r) {
 static uint64_t sum_reads(const struct raft *r) {
     uint64_t reads = 0;
     for (size_t i = 0; i < r->reads.count; i++)
-        reads += hash_fold(hash_fold(hash_fold(i, r->reads.waiting[i].token), r->reads.waiting[i].round),
-                           r->reads.waiting[i].index);
+        reads += hash_fold(hash_fold(hash_fold(i, r->reads.at[i].token), r->reads.at[i].round), r->reads.at[i].index);
     return reads;
 }
 
@@ -274,7 +273,7 @@ bool raft_invariants(const void *state, struct error *e) {
     HOLDS(r->role == QRT_ROLE_LEADER || (!r->leased && !r->barred && !r->timed));
     HOLDS(r->role != QRT_ROLE_LEADER || (r->vote == r->node && r->log.last_term == r->term));
     HOLDS(r->config.index <= r->log.last);
-    HOLDS(r->configs.list[0].index <= r->log.base);
+    HOLDS(r->configs.at[0].index <= r->log.base);
     HOLDS(r->round_confirmed <= r->round);
     return r->role != QRT_ROLE_LEADER || peer_invariants(r, e);
 }

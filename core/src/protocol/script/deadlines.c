@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include "base/memory.h"
-
 #define ROUNDING_MAX 1e-6 /* seconds. A timer that is earlier was fired by a plan's `expire` */
 
 static double in_seconds(int64_t ns) {
@@ -25,19 +23,19 @@ double deadlines_now(const struct deadlines *d, int64_t mono) {
 }
 
 int64_t deadlines_set(struct deadlines *d, uint32_t timer, int64_t mono, double seconds, int64_t delay_ns) {
-    d->of = mem_reach(d->of, &d->count, &d->capacity, timer + 1u, sizeof *d->of);
-    d->of[timer] = (struct deadline){0, delay_ns != INT64_MAX};
+    array_reach(d, timer + 1u);
+    d->at[timer] = (struct deadline){0, delay_ns != INT64_MAX};
     if (seconds <= 0 || delay_ns >= INT64_MAX - mono) return delay_ns;
     double now = deadlines_now(d, mono), deadline = now + seconds;
     /* The script may test `now - start >= seconds`, or may have computed `seconds` from the next higher deadline. */
     if (deadline - now < seconds || next_above(deadline) - now <= seconds) deadline = next_above(deadline);
-    d->of[timer].seconds = deadline;
+    d->at[timer].seconds = deadline;
     return delay_ns + (deadline - in_seconds(mono + delay_ns) >= 0.5e-9);
 }
 
 void deadlines_reach(struct deadlines *d, uint32_t timer, int64_t mono) {
     if (timer >= d->count) return;
-    double deadline = d->of[timer].seconds;
+    double deadline = d->at[timer].seconds;
     if (deadline > d->reached && deadline - in_seconds(mono) < ROUNDING_MAX) d->reached = deadline;
-    d->of[timer].runs = false;
+    d->at[timer].runs = false;
 }

@@ -136,8 +136,7 @@ void configuration_inspect(const struct configuration *c, const struct members *
 /* ---- the configurations of one log ---- */
 
 static void push(struct configurations *all, const struct configuration *c) {
-    all->list = mem_grow(all->list, &all->capacity, all->count + 1, sizeof *all->list);
-    all->list[all->count++] = *c;
+    array_push(all, *c);
 }
 
 void configurations_reset(struct configurations *all, const struct configuration *c) {
@@ -146,8 +145,7 @@ void configurations_reset(struct configurations *all, const struct configuration
 }
 
 void configurations_clone(struct configurations *to, const struct configurations *from) {
-    to->list = mem_copy_array(from->list, from->count, &to->capacity, sizeof *from->list);
-    to->count = from->count;
+    array_copy(to, from);
 }
 
 bool configurations_append(struct configurations *all, const struct members *m, uint64_t index, struct bytes data) {
@@ -166,15 +164,15 @@ bool configurations_truncate(struct configurations *all, uint64_t last) {
 }
 
 void configurations_compact(struct configurations *all, uint64_t base) {
-    size_t gone = (size_t)(configurations_at(all, base) - all->list);
+    size_t gone = (size_t)(configurations_at(all, base) - all->at);
     all->count -= gone;
-    if (gone) memmove(all->list, all->list + gone, all->count * sizeof *all->list);
+    if (gone) memmove(all->at, all->at + gone, all->count * sizeof *all->at);
 }
 
 const struct configuration *configurations_at(const struct configurations *all, uint64_t index) {
     size_t i = all->count - 1;
-    while (i > 0 && all->list[i].index > index) i--;
-    return &all->list[i];
+    while (i > 0 && all->at[i].index > index) i--;
+    return &all->at[i];
 }
 
 static bool has_vote(const struct configuration *c, int slot, uint16_t node) {

@@ -15,6 +15,7 @@
  * Until the first change, the cluster's configured quorum rule applies. */
 #pragma once
 
+#include "base/array.h"
 #include "protocol/shared/members.h"
 
 #define CONFIGURATION_MAX (3 + 3 * MEMBERS_MAX) /* bytes */
@@ -63,8 +64,7 @@ void configuration_inspect(const struct configuration *c, const struct members *
 /* ---- the configurations of one log ---- */
 
 struct configurations { /* ascending; the first was in force at the log's base, the last is current */
-    struct configuration *list;
-    size_t count, capacity;
+    ARRAY(struct configuration);
 };
 
 void configurations_reset(struct configurations *all, const struct configuration *c); /* c becomes the only one */
@@ -79,8 +79,8 @@ const struct configuration *configurations_at(const struct configurations *all, 
 bool configurations_let_lead(const struct configurations *all, int slot, uint16_t node, uint64_t commit);
 
 static inline const struct configuration *configurations_last(const struct configurations *all) {
-    return &all->list[all->count - 1];
+    return &all->at[all->count - 1];
 }
 static inline const struct configuration *configurations_previous(const struct configurations *all) { /* or NULL */
-    return all->count > 1 ? &all->list[all->count - 2] : NULL;
+    return all->count > 1 ? &all->at[all->count - 2] : NULL;
 }

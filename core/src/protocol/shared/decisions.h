@@ -7,6 +7,7 @@
  *   u8 3                                                              the node lost data and is recovering */
 #pragma once
 
+#include "base/array.h"
 #include "protocol/shared/instances.h"
 #include "protocol/shared/members.h"
 
@@ -24,8 +25,8 @@ struct decisions { /* the first member of each protocol's state */
     bool damaged;             /* recovery met a record that it cannot read */
     bool asking;              /* our request for a decision is unanswered */
     uint64_t written, stored; /* records of this incarnation */
-    uint64_t *waiting;        /* tokens of the proposals that wait for the next decision */
-    size_t waiting_count, waiting_capacity, waiting_most;
+    ARRAY(uint64_t) waiting;  /* tokens of the proposals that wait for the next decision */
+    size_t waiting_most;
     uint64_t limit; /* the option `instances` */
 };
 

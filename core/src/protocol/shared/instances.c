@@ -22,21 +22,21 @@ static void chunk_unref(struct instance_chunk *c) {
 }
 
 void instances_free(struct instances *t) {
-    for (size_t i = 0; i < t->count; i++) chunk_unref(t->chunks[i]);
-    free(t->chunks);
+    for (size_t i = 0; i < t->chunks.count; i++) chunk_unref(t->chunks.at[i]);
+    array_free(&t->chunks);
     *t = (struct instances){0};
 }
 
 void instances_clone(struct instances *to, const struct instances *from) {
     *to = *from;
-    to->chunks = mem_copy_array(from->chunks, from->count, &to->capacity, sizeof *from->chunks);
-    for (size_t i = 0; i < from->count; i++)
-        if (from->chunks[i]) __atomic_add_fetch(&from->chunks[i]->references, 1, __ATOMIC_RELAXED);
+    array_copy(&to->chunks, &from->chunks);
+    for (size_t i = 0; i < from->chunks.count; i++)
+        if (from->chunks.at[i]) __atomic_add_fetch(&from->chunks.at[i]->references, 1, __ATOMIC_RELAXED);
 }
 
 static const struct instance_chunk *chunk_of(const struct instances *t, uint64_t number) {
     size_t i = (size_t)((number - 1) / INSTANCES_CHUNK);
-    return i < t->count ? t->chunks[i] : NULL;
+    return i < t->chunks.count ? t->chunks.at[i] : NULL;
 }
 
 const struct decree *instances_at(const struct instances *t, uint64_t number) {
@@ -63,17 +63,17 @@ static struct instance_chunk *chunk_copy(const struct instance_chunk *from) {
 static struct instance_chunk *chunk_edit(struct instances *t, uint64_t number) {
     CHECK(instances_fits(number));
     size_t i = (size_t)((number - 1) / INSTANCES_CHUNK);
-    t->chunks = mem_reach(t->chunks, &t->count, &t->capacity, i + 1, sizeof *t->chunks);
+    array_reach(&t->chunks, i + 1);
     if (number > t->highest) t->highest = number;
-    struct instance_chunk *c = t->chunks[i];
+    struct instance_chunk *c = t->chunks.at[i];
     if (__builtin_expect(!c, 0)) {
-        c = t->chunks[i] = mem_zero(1, sizeof *c);
+        c = t->chunks.at[i] = mem_zero(1, sizeof *c);
         c->references = 1;
     } else if (__builtin_expect(__atomic_load_n(&c->references, __ATOMIC_ACQUIRE) > 1, 0)) {
-        t->chunks[i] = chunk_copy(c);
+        t->chunks.at[i] = chunk_copy(c);
         chunk_unref(c);
     }
-    return t->chunks[i];
+    return t->chunks.at[i];
 }
 
 struct decree *instances_edit(struct instances *t, uint64_t number) {
@@ -134,8 +134,8 @@ bool instances_decide(struct instances *t, uint64_t number, uint64_t ballot, str
 
 uint64_t instances_fingerprint(const struct instances *t) {
     uint64_t f = hash_fold(t->known, t->highest);
-    for (size_t k = 0; k < t->count; k++) {
-        const struct instance_chunk *c = t->chunks[k];
+    for (size_t k = 0; k < t->chunks.count; k++) {
+        const struct instance_chunk *c = t->chunks.at[k];
         for (size_t i = 0; c && i < INSTANCES_CHUNK; i++) {
             const struct decree *at = &c->at[i];
             if (!at->promised && !at->decided && !at->accepted) continue;

@@ -7,8 +7,8 @@
  * clones. */
 #pragma once
 
+#include "base/array.h"
 #include "base/bytes.h"
-#include "base/memory.h"
 
 #define INSTANCES_CHUNK 64u
 #define INSTANCES_MAX (UINT64_C(1) << 24) /* the highest number; bounds what a peer can make us reserve */
@@ -23,10 +23,9 @@ struct decree {
 struct instance_chunk;
 
 struct instances {
-    struct instance_chunk **chunks; /* a NULL chunk: nothing is known of its instances */
-    size_t count, capacity;
-    uint64_t known;   /* the decisions of all instances up to here are known */
-    uint64_t highest; /* the highest instance that was touched */
+    ARRAY(struct instance_chunk *) chunks; /* a NULL chunk: nothing is known of its instances */
+    uint64_t known;                        /* the decisions of all instances up to here are known */
+    uint64_t highest;                      /* the highest instance that was touched */
 };
 
 void instances_free(struct instances *t);

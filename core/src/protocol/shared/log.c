@@ -27,7 +27,7 @@ static struct log_segment *segment_copy(const struct log_segment *from) {
 
 /* Returns the last segment, after copying it if it is shared. */
 static struct log_segment *segment_own(struct log *l) {
-    struct log_segment **last = &l->segments[l->count - 1];
+    struct log_segment **last = &l->segments.at[l->segments.count - 1];
     if (__builtin_expect(__atomic_load_n(&(*last)->references, __ATOMIC_ACQUIRE) > 1, 0)) {
         struct log_segment *copy = segment_copy(*last);
         segment_unref(*last);
@@ -37,34 +37,34 @@ static struct log_segment *segment_own(struct log *l) {
 }
 
 static struct log_segment *segment_writable(struct log *l) {
-    if (l->count && l->segments[l->count - 1]->count < LOG_SEGMENT) return segment_own(l);
+    if (l->segments.count && l->segments.at[l->segments.count - 1]->count < LOG_SEGMENT) return segment_own(l);
     struct log_segment *s = mem_alloc(sizeof *s); /* its slots are written before they are read */
     s->references = 1;
     s->count = 0;
     s->first = l->last + 1;
     s->start = l->last_end;
     /* Entries have similar sizes, so starting with the previous segment's size avoids reallocations. */
-    s->capacity = l->count ? segment_used(l->segments[l->count - 1]) : LOG_ARENA_MIN;
+    s->capacity = l->segments.count ? segment_used(l->segments.at[l->segments.count - 1]) : LOG_ARENA_MIN;
     s->arena = mem_alloc(s->capacity);
-    l->segments = mem_grow(l->segments, &l->capacity, l->count + 1, sizeof *l->segments);
-    return l->segments[l->count++] = s;
+    return *array_add(&l->segments) = s;
 }
 
 void log_free(struct log *l) {
-    for (size_t i = 0; i < l->count; i++) segment_unref(l->segments[i]);
-    free(l->segments);
+    for (size_t i = 0; i < l->segments.count; i++) segment_unref(l->segments.at[i]);
+    array_free(&l->segments);
     *l = (struct log){0};
 }
 
 void log_clone(struct log *to, const struct log *from) {
     *to = *from;
-    to->segments = mem_copy_array(from->segments, from->count, &to->capacity, sizeof *from->segments);
-    for (size_t i = 0; i < from->count; i++) __atomic_add_fetch(&from->segments[i]->references, 1, __ATOMIC_RELAXED);
+    array_copy(&to->segments, &from->segments);
+    for (size_t i = 0; i < from->segments.count; i++)
+        __atomic_add_fetch(&from->segments.at[i]->references, 1, __ATOMIC_RELAXED);
 }
 
 void log_reset(struct log *l, uint64_t index, uint64_t term, uint64_t hash) {
-    for (size_t i = 0; i < l->count; i++) segment_unref(l->segments[i]);
-    l->count = 0;
+    for (size_t i = 0; i < l->segments.count; i++) segment_unref(l->segments.at[i]);
+    l->segments.count = 0;
     l->base = l->last = index;
     l->base_term = l->last_term = term;
     l->base_hash = l->last_hash = hash;
@@ -99,8 +99,9 @@ void log_truncate(struct log *l, uint64_t from) {
     CHECK(from > l->base);
     if (from > l->last) return;
     last_moved(l, from - 1);
-    while (l->count && l->segments[l->count - 1]->first >= from) segment_unref(l->segments[--l->count]);
-    if (!l->count) return;
+    while (l->segments.count && l->segments.at[l->segments.count - 1]->first >= from)
+        segment_unref(l->segments.at[--l->segments.count]);
+    if (!l->segments.count) return;
     struct log_segment *s = segment_own(l);
     s->count = (uint32_t)(from - s->first);
 }
@@ -113,11 +114,12 @@ void log_compact(struct log *l, uint64_t to) {
     l->base_hash = hash;
     l->base_end = end;
     size_t gone = 0;
-    while (gone < l->count && l->segments[gone]->first + l->segments[gone]->count <= to + 1) gone++;
-    if (gone && gone == l->count && l->segments[gone - 1]->count < LOG_SEGMENT) gone--; /* still being filled */
-    for (size_t i = 0; i < gone; i++) segment_unref(l->segments[i]);
-    l->count -= gone;
-    if (gone) memmove(l->segments, l->segments + gone, l->count * sizeof *l->segments);
+    while (gone < l->segments.count && l->segments.at[gone]->first + l->segments.at[gone]->count <= to + 1) gone++;
+    if (gone && gone == l->segments.count && l->segments.at[gone - 1]->count < LOG_SEGMENT)
+        gone--; /* still being filled */
+    for (size_t i = 0; i < gone; i++) segment_unref(l->segments.at[i]);
+    l->segments.count -= gone;
+    if (gone) memmove(l->segments.at, l->segments.at + gone, l->segments.count * sizeof *l->segments.at);
 }
 
 bool log_entry(const struct log *l, uint64_t index, struct entry *entry) {

@@ -14,6 +14,7 @@
  * A segment with more than one reference is copied before it is written. */
 #pragma once
 
+#include "base/array.h"
 #include "protocol/shared/entries.h"
 
 #define LOG_SEGMENT 256u
@@ -32,8 +33,7 @@ struct log_segment {
 };
 
 struct log {
-    struct log_segment **segments;
-    size_t count, capacity;
+    ARRAY(struct log_segment *) segments;
     uint64_t base; /* compacted up to here; 0 when nothing is */
     uint64_t base_term, base_hash, base_end;
     uint64_t last;                           /* base when the log holds no entry */
@@ -47,7 +47,7 @@ static inline bool log_has(const struct log *l, uint64_t index) {
     return index > l->base && index <= l->last;
 }
 static inline struct log_segment *log_segment_of(const struct log *l, uint64_t index) {
-    return l->segments[(index - l->segments[0]->first) / LOG_SEGMENT];
+    return l->segments.at[(index - l->segments.at[0]->first) / LOG_SEGMENT];
 }
 static inline const struct log_slot *log_slot_of(const struct log *l, uint64_t index) {
     const struct log_segment *s = log_segment_of(l, index);

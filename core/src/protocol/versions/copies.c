@@ -206,7 +206,7 @@ void copies_start(struct versions *v, uint8_t how) {
 void copies_announce(struct versions *v) {
     struct place p;
     struct bytes value;
-    while (v->out->count < ANNOUNCED_MAX) {
+    while (v->out->effects.count < ANNOUNCED_MAX) {
         if (!walk_next(v, WALK_ANNOUNCE, &v->copies, &p, &value)) {
             outbox_note(v->out, QRT_KIND_VERSION, VERSION_RECOVERED, 0, 0, 0, 0, 0);
             return;

@@ -40,19 +40,18 @@ void capture_reader_open(struct capture_reader *r, const char *folder, uint16_t 
 }
 
 void capture_reader_close(struct capture_reader *r) {
-    while (r->head < r->count) capture_take(r);
+    while (r->head < r->records.count) capture_take(r);
     free(r->numbers);
-    free(r->records);
+    array_free(&r->records);
     *r = (struct capture_reader){0};
 }
 
 /* ---- records ---- */
 
 static void add(struct capture_reader *r, struct capture_segment *s, struct capture_record record) {
-    r->records = mem_grow(r->records, &r->capacity, r->count + 1, sizeof *r->records);
     record.segment = s;
     s->waiting++;
-    r->records[r->count++] = record;
+    array_push(&r->records, record);
 }
 
 static void add_gap(struct capture_reader *r, struct capture_segment *s, uint32_t number, const char *what, size_t at) {
@@ -160,24 +159,24 @@ static void see_missing(struct capture_reader *r) {
 }
 
 const struct capture_record *capture_peek(struct capture_reader *r, size_t ahead) {
-    while (r->count - r->head <= ahead && r->segment_at < r->segment_count) {
+    while (r->records.count - r->head <= ahead && r->segment_at < r->segment_count) {
         see_missing(r);
         load_next(r);
     }
-    return r->count - r->head > ahead ? &r->records[r->head + ahead] : NULL;
+    return r->records.count - r->head > ahead ? &r->records.at[r->head + ahead] : NULL;
 }
 
 void capture_take(struct capture_reader *r) {
-    struct capture_segment *s = r->records[r->head++].segment;
+    struct capture_segment *s = r->records.at[r->head++].segment;
     if (--s->waiting == 0) {
         free(s->bytes);
         free(s);
     }
-    if (r->head == r->count) r->head = r->count = 0;
+    if (r->head == r->records.count) r->head = r->records.count = 0;
 }
 
 void capture_drop(struct capture_reader *r, size_t ahead) {
-    r->records[r->head + ahead].kind = CAPTURE_NONE;
+    r->records.at[r->head + ahead].kind = CAPTURE_NONE;
 }
 
 /* ---- bodies ---- */

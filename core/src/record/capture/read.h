@@ -4,6 +4,7 @@
  * A record points into its segment, which stays in memory until every record of it was taken. */
 #pragma once
 
+#include "base/array.h"
 #include "record/capture/write.h"
 
 #define CAPTURE_NONE 0     /* the kind of a record that was consumed out of order */
@@ -25,8 +26,8 @@ struct capture_reader {
     uint64_t identity;
     uint32_t *numbers; /* of segments */
     size_t segment_count, segment_at;
-    struct capture_record *records; /* read, not yet taken: [head, count) */
-    size_t head, count, capacity;
+    ARRAY(struct capture_record) records; /* read, not yet taken: [head, count) */
+    size_t head;
     uint64_t bytes, gaps;
     char version[32]; /* of the library that wrote it */
 };

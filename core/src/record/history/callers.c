@@ -1,7 +1,5 @@
 #include "record/history/callers.h"
 
-#include <stdlib.h>
-
 #include "base/hash.h"
 #include "base/random.h"
 #include "record/history/text.h"
@@ -9,11 +7,10 @@
 struct caller *callers_at(struct callers *c, uint32_t process) {
     uint64_t hash = random_mix(process);
     for (struct probe p = lookup_probe(&c->places, hash); lookup_next(&p);)
-        if (c->items[p.place].process == process) return &c->items[p.place];
+        if (c->at[p.place].process == process) return &c->at[p.place];
     lookup_add(&c->places, hash, c->count);
-    c->items = mem_grow(c->items, &c->capacity, c->count + 1, sizeof *c->items);
-    c->items[c->count] = (struct caller){process, SIZE_MAX, SIZE_MAX, INT64_MIN};
-    return &c->items[c->count++];
+    array_push(c, (struct caller){process, SIZE_MAX, SIZE_MAX, INT64_MIN});
+    return array_last(c);
 }
 
 static uint64_t name_hash(struct bytes name) {
@@ -21,16 +18,14 @@ static uint64_t name_hash(struct bytes name) {
 }
 
 uint32_t callers_named(struct callers *c, struct history *h, struct bytes name) {
-    for (size_t i = c->names.count; i < h->name_count; i++) /* names from an earlier parse */
-        lookup_add(&c->names, name_hash(h->names[i]), i);
+    for (size_t i = c->names.count; i < h->names.count; i++) /* names from an earlier parse */
+        lookup_add(&c->names, name_hash(h->names.at[i]), i);
     uint64_t hash = name_hash(name);
     for (struct probe p = lookup_probe(&c->names, hash); lookup_next(&p);)
-        if (bytes_equal(h->names[p.place], name)) return HISTORY_NAMED + p.place;
-    if (h->name_count == UINT32_MAX - HISTORY_NAMED) return 0;
-    h->names = mem_grow(h->names, &h->name_capacity, h->name_count + 1, sizeof *h->names);
-    lookup_add(&c->names, hash, h->name_count);
-    h->names[h->name_count] = history_copy(h, name);
-    return HISTORY_NAMED + (uint32_t)h->name_count++;
+        if (bytes_equal(h->names.at[p.place], name)) return HISTORY_NAMED + p.place;
+    if (h->names.count == UINT32_MAX - HISTORY_NAMED) return 0;
+    lookup_add(&c->names, hash, h->names.count);
+    return HISTORY_NAMED + (uint32_t)array_push(&h->names, history_copy(h, name));
 }
 
 uint32_t callers_node(struct callers *c, struct history *h, struct bytes name) {
@@ -44,13 +39,13 @@ uint32_t callers_node(struct callers *c, struct history *h, struct bytes name) {
 }
 
 bool caller_is_unnamed(const struct history *h, uint32_t process) {
-    if (process < HISTORY_NAMED || process - HISTORY_NAMED >= h->name_count) return false;
-    struct bytes name = h->names[process - HISTORY_NAMED];
+    if (process < HISTORY_NAMED || process - HISTORY_NAMED >= h->names.count) return false;
+    struct bytes name = h->names.at[process - HISTORY_NAMED];
     return name.size > strlen(CALLER_UNNAMED) && !memcmp(name.data, CALLER_UNNAMED, strlen(CALLER_UNNAMED));
 }
 
 void callers_free(struct callers *c) {
-    free(c->items);
+    array_free(c);
     lookup_free(&c->places);
     lookup_free(&c->names);
     *c = (struct callers){0};

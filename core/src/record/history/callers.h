@@ -1,6 +1,7 @@
 /* The clients of a history while it is read or written: numbers for their names, and what each has under way. */
 #pragma once
 
+#include "base/array.h"
 #include "base/lookup.h"
 #include "record/history/history.h"
 
@@ -12,8 +13,7 @@ struct caller {
 };
 
 struct callers {
-    struct caller *items; /* in order of appearance */
-    size_t count, capacity;
+    ARRAY(struct caller);        /* in order of appearance */
     struct lookup places, names; /* of the items, and of the history's names */
 };
 

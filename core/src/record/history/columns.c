@@ -1,7 +1,6 @@
 /* See columns.h. */
 #include "record/history/columns.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/csv.h"
@@ -116,23 +115,22 @@ struct column_name column_find(struct bytes name) {
 /* ---- Unknown columns ---- */
 
 void column_cell_set(struct column_cells *cells, size_t operation, uint32_t value) {
-    cells->of = mem_grow(cells->of, &cells->capacity, operation + 1, sizeof *cells->of);
-    while (cells->count <= operation) cells->of[cells->count++] = 0;
-    cells->of[operation] = value;
+    array_reach(cells, operation + 1);
+    cells->at[operation] = value;
 }
 
 /* NULL: there are too many. */
 static struct unread_column *column_at(struct columns *c, struct history *h, struct bytes name) {
     for (size_t i = 0; i < c->count; i++)
-        if (bytes_equal(c->items[i].name, name)) return &c->items[i];
+        if (bytes_equal(c->at[i].name, name)) return &c->at[i];
     if (c->count == COLUMNS_MAX) return NULL;
     char plain[LETTERS_MAX + 3];
     name_plain(name, plain);
-    c->items = mem_grow(c->items, &c->capacity, c->count + 1, sizeof *c->items);
-    c->items[c->count] =
+    array_reserve(c, c->count + 1);
+    c->at[c->count] =
         (struct unread_column){.name = history_copy(h, name), .aside = *plain && strstr(aside_names, plain)};
-    c->items[c->count].locates = *plain && strstr(locating_names, plain);
-    return &c->items[c->count++];
+    c->at[c->count].locates = *plain && strstr(locating_names, plain);
+    return &c->at[c->count++];
 }
 
 static int leading_digits(struct bytes text) {
@@ -180,17 +178,18 @@ bool columns_note(struct columns *c, struct history *h, struct bytes name, struc
 
 const struct unread_column *columns_suspect(const struct columns *c) {
     for (size_t i = 0; i < c->count; i++) {
-        const struct unread_column *one = &c->items[i];
+        const struct unread_column *one = &c->at[i];
         if (one->aside && !c->keyless) continue;
-        bool differ = c->keyless && c->unnamed ? one->values.count > 1 : one->pairs.count > one->clients.count;
-        if (differ && one->values.count < one->operations) return one;
+        bool differ =
+            c->keyless && c->unnamed ? one->values.ends.count > 1 : one->pairs.ends.count > one->clients.ends.count;
+        if (differ && one->values.ends.count < one->operations) return one;
     }
     return NULL;
 }
 
 const struct unread_column *columns_clock(const struct columns *c) {
     for (size_t i = 0; i < c->count; i++) {
-        const struct unread_column *one = &c->items[i];
+        const struct unread_column *one = &c->at[i];
         if (one->operations && one->clock.runs && one->clock.falls && !one->clock.refuted) return one;
     }
     return NULL;
@@ -199,21 +198,21 @@ const struct unread_column *columns_clock(const struct columns *c) {
 void columns_print(const struct columns *c, bool aside, struct buffer *out) {
     const char *comma = "";
     for (size_t i = 0; i < c->count; i++) {
-        if (c->items[i].aside && !aside) continue;
+        if (c->at[i].aside && !aside) continue;
         buffer_printf(out, "%s", comma);
-        unicode_show(out, c->items[i].name, LETTERS_MAX, 0);
+        unicode_show(out, c->at[i].name, LETTERS_MAX, 0);
         comma = ", ";
     }
 }
 
 void columns_free(struct columns *c) {
     for (size_t i = 0; i < c->count; i++) {
-        catalog_free(&c->items[i].values);
-        catalog_free(&c->items[i].clients);
-        catalog_free(&c->items[i].pairs);
-        free(c->items[i].cells.of);
+        catalog_free(&c->at[i].values);
+        catalog_free(&c->at[i].clients);
+        catalog_free(&c->at[i].pairs);
+        array_free(&c->at[i].cells);
     }
-    free(c->assumed.of);
-    free(c->items);
+    array_free(&c->assumed);
+    array_free(c);
     *c = (struct columns){0};
 }

@@ -26,6 +26,7 @@
  * existed, unless it is :blind. */
 #pragma once
 
+#include "base/array.h"
 #include "record/history/callers.h"
 #include "record/history/columns.h"
 #include "record/history/edn.h"
@@ -105,8 +106,7 @@ struct events {
     bool unpaired;     /* the error is that invocations and completions do not fit */
     int64_t index_last, time_last, latest_begin; /* latest_begin: the latest invocation among ended operations */
     bool gathers;                                /* events become places, not operations */
-    struct event_place *places;
-    size_t place_count, place_capacity;
+    ARRAY(struct event_place) places;
     size_t gathered_nemesis;         /* how many entries of the nemesis the history had when the places were complete */
     const struct event_place *place; /* of the event that is read, when it is known */
 

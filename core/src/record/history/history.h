@@ -4,6 +4,7 @@
 
 #include <stdint.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "base/rolling.h"
@@ -137,32 +138,30 @@ struct history_dropped {
     int64_t first_ns;                     /* when the first was due */
 };
 
+struct history_wait {
+    int64_t ended_ns, waiting_ns;
+};
+
 struct history {
     struct history_operation *operations; /* in order of invocation */
     size_t count, capacity;
     uint64_t order; /* next position */
     /* Of a run: requests that clients sent again because no answer came, and answers that came, also those too late. */
     uint64_t resent, answers;
-    uint64_t restarted;  /* of a run: committed transactions whose first try had failed */
-    void *arena;         /* owned text, see history.c */
-    uint64_t text_size;  /* of all text in it */
-    struct bytes unread; /* the file's ignored columns, separated by commas */
-    bool json;           /* the file is JSON or a table, so errors must not use the words of EDN */
-    struct bytes *names; /* of the clients from HISTORY_NAMED on */
-    size_t name_count, name_capacity;
-    struct nemesis_entry *nemesis; /* in the order of the file */
-    size_t nemesis_count, nemesis_capacity;
+    uint64_t restarted;                  /* of a run: committed transactions whose first try had failed */
+    void *arena;                         /* owned text, see history.c */
+    uint64_t text_size;                  /* of all text in it */
+    struct bytes unread;                 /* the file's ignored columns, separated by commas */
+    bool json;                           /* the file is JSON or a table, so errors must not use the words of EDN */
+    ARRAY(struct bytes) names;           /* of the clients from HISTORY_NAMED on */
+    ARRAY(struct nemesis_entry) nemesis; /* in the order of the file */
     /* Of a run: when operations of endless loads failed because their client got no session. Nothing was drawn for
      * them, so they are not among the operations. */
-    int64_t *unsent;
-    size_t unsent_count, unsent_capacity;
+    ARRAY(int64_t) unsent;
     int64_t waiting_ns; /* of a run: when a client of a load was last seen to wait for a session */
     int64_t ended_ns;   /* of a run: when an operation last ended */
     /* Of a run: waiting_ns at the end of an operation, if a client has waited since the end before. */
-    struct history_wait {
-        int64_t ended_ns, waiting_ns;
-    } *waits;
-    size_t wait_count, wait_capacity;
+    ARRAY(struct history_wait) waits;
     struct history_dropped dropped;
     /* Of a run: the highest log index that a client was told, and whether a client has waited for a change. */
     uint64_t committed;

@@ -16,7 +16,7 @@ static struct earliest earliest_of(const struct history *h, bool (*counts)(const
     for (size_t i = 0; i < h->count; i++) {
         const struct history_operation *op = &h->operations[i];
         if (op->outcome == HISTORY_FAILED || !counts(op)) continue;
-        size_t known = e.keys.count;
+        size_t known = e.keys.ends.count;
         uint32_t key = catalog_number(&e.keys, op->key);
         if (key == known || op->invoke_order < e.orders[key]) e.orders[key] = op->invoke_order;
     }

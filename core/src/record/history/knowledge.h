@@ -2,6 +2,7 @@
  * saw of the keys that they wait for. Zero-initialise. */
 #pragma once
 
+#include "base/array.h"
 #include "base/catalog.h"
 
 struct known_lock {
@@ -19,14 +20,12 @@ struct known_watch { /* a key or a prefix for which a client has waited */
 };
 
 struct knowledge {
-    struct known_lock *locks;
-    size_t lock_count, lock_capacity;
+    ARRAY(struct known_lock) locks;
     struct lookup by_token, by_name;
 
     struct catalog watched;
-    struct known_watch (*watches)[2]; /* by the number in `watched`: as a key, and as a prefix */
-    size_t watch_capacity;
-    uint64_t prefix_sizes; /* bit n % 64: a watched prefix has n bytes */
+    ARRAY(struct known_watch[2]) watches; /* by the number in `watched`: as a key, and as a prefix */
+    uint64_t prefix_sizes;                /* bit n % 64: a watched prefix has n bytes */
 };
 
 struct known_lock *known_lock_find(const struct knowledge *k, uint64_t token); /* NULL: no client has got it */
@@ -40,7 +39,7 @@ void known_watch_add(struct knowledge *k, struct bytes text, bool prefix);
 struct known_watch *known_watch_find(const struct knowledge *k, struct bytes text, bool prefix); /* may be NULL */
 
 static inline uint64_t knowledge_memory(const struct knowledge *k) {
-    return 2 * (k->lock_count * sizeof *k->locks + k->watched.count * sizeof *k->watches) + k->watched.all.size;
+    return 2 * (k->locks.count * sizeof *k->locks.at + k->watches.count * sizeof *k->watches.at) + k->watched.all.size;
 }
 struct knowledge knowledge_clone(const struct knowledge *from);
 void knowledge_free(struct knowledge *k); /* leaves it empty */

@@ -184,7 +184,7 @@ static qrt_status packed_refuse(struct bytes file, struct error *e) {
 /* After an error h is as it was. */
 static qrt_status form_parse(struct history *h, struct bytes text, bool table, struct columns *columns,
                              struct error *e) {
-    size_t count = h->count, names = h->name_count, nemesis = h->nemesis_count;
+    size_t count = h->count, names = h->names.count, nemesis = h->nemesis.count;
     uint64_t order = h->order;
     struct bytes unread = h->unread;
     bool json = h->json, spanning = h->spanning;
@@ -195,8 +195,8 @@ static qrt_status form_parse(struct history *h, struct bytes text, bool table, s
     h->known = known;
     h->spanning = spanning;
     h->count = count;
-    h->name_count = names;
-    h->nemesis_count = nemesis;
+    h->names.count = names;
+    h->nemesis.count = nemesis;
     h->order = order;
     h->unread = unread;
     h->json = json;

@@ -169,9 +169,9 @@ void history_print_edn(const struct history *h, struct buffer *out) {
             j++;
         }
     }
-    sort_stable(p.callers.items, p.callers.count, sizeof *p.callers.items, process_order);
+    sort_stable(p.callers.at, p.callers.count, sizeof *p.callers.at, process_order);
     for (size_t i = 0; i < p.callers.count; i++)
-        if (p.callers.items[i].open != SIZE_MAX) return_print(&p, &h->operations[p.callers.items[i].open]);
+        if (p.callers.at[i].open != SIZE_MAX) return_print(&p, &h->operations[p.callers.at[i].open]);
     callers_free(&p.callers);
     free(p.returns);
     free(p.processes);

@@ -67,7 +67,7 @@ static void fields_note(struct events *s, const struct edn_reader *r, const stru
 
 /* Whether a result is a stored map, and no Output around one: it has a field that was written and no other field holds a value. */
 static bool result_is_document(const struct events *s, const struct edn_reader *r, const struct event *v) {
-    if (!s->fields.count) return false;
+    if (!s->fields.ends.count) return false;
     if (!is_reading(v)) return bytes_equal(v->result.text, v->value.text);
     struct edn_reader inside = edn_inside(r, &v->result);
     struct edn_form name;
@@ -154,13 +154,13 @@ static qrt_status places_take(struct events *s, const struct edn_reader *r, stru
     half.time = v->start;
     if (!is_there(&v->start)) return edn_error(e, r, v->at, "this operation has no start");
     qrt_status status = events_take(s, r, &half, e);
-    int64_t since = s->places[s->place_count - 1].time;
-    s->places[s->place_count - 1].since = since;
+    int64_t since = s->places.at[s->places.count - 1].time;
+    s->places.at[s->places.count - 1].since = since;
     half.type = (struct edn_form){EDN_ATOM, bytes_text(":ok")};
     half.time = v->end;
     if (status == QRT_OK && is_there(&v->end)) {
         status = events_take(s, r, &half, e);
-        struct event_place *end = &s->places[s->place_count - 1];
+        struct event_place *end = &s->places.at[s->places.count - 1];
         end->since = since;
         if (end->timed && end->time < since)
             return edn_error(e, r, v->end.text.data, "this operation ends before it starts");

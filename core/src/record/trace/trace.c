@@ -55,7 +55,7 @@ void trace_init(struct trace *t, uint64_t keep) {
 
 void trace_free(struct trace *t) {
     shelf_release(t->kept);
-    free(t->landmarks);
+    array_free(&t->landmarks);
     if (t->block) block_release(t->block);
     *t = (struct trace){0};
 }
@@ -65,7 +65,7 @@ void trace_clone(struct trace *to, const struct trace *from) {
     to->sink = (struct trace_sink){0};
     to->block = block_new(from->block->first);
     memcpy(to->block->events, from->block->events, from->count % TRACE_BLOCK * sizeof(qrt_event));
-    to->landmarks = mem_copy_array(from->landmarks, from->landmark_count, &to->landmark_capacity, sizeof(qrt_event));
+    array_copy(&to->landmarks, &from->landmarks);
     to->borrowed = true;
     if (to->kept) __atomic_add_fetch(&to->kept->references, 1, __ATOMIC_RELAXED);
 }
@@ -79,18 +79,17 @@ static void forget_oldest(struct trace *t) {
 static void keep_landmarks(struct trace *t, size_t count) {
     const uint64_t kinds = KIND(START) | KIND(CRASH) | KIND(PAUSE) | KIND(RESUME) | KIND(ROLE);
     for (const qrt_event *e = t->block->events; count--; e++) {
-        if (__builtin_expect(!(kinds >> e->kind & 1), 1) || t->landmark_count == LANDMARKS_MAX) continue;
-        t->landmarks = mem_grow(t->landmarks, &t->landmark_capacity, t->landmark_count + 1, sizeof *e);
-        t->landmarks[t->landmark_count++] = *e;
+        if (__builtin_expect(!(kinds >> e->kind & 1), 1) || t->landmarks.count == LANDMARKS_MAX) continue;
+        array_push(&t->landmarks, *e);
     }
 }
 
 qrt_event *trace_landmarks(const struct trace *t, size_t *count) {
     struct trace copy = *t;
-    copy.landmarks = mem_copy_array(t->landmarks, t->landmark_count, &copy.landmark_capacity, sizeof(qrt_event));
+    array_copy(&copy.landmarks, &t->landmarks);
     if (!t->passing) keep_landmarks(&copy, t->count % TRACE_BLOCK);
-    *count = copy.landmark_count;
-    return copy.landmarks;
+    *count = copy.landmarks.count;
+    return copy.landmarks.at;
 }
 
 void trace_block_full(struct trace *t) {

@@ -18,7 +18,7 @@
 
 /* open: 1 + the number of an interval, or 0. */
 static void finish(struct intervals *out, size_t *open, int64_t time) {
-    if (*open) out->items[*open - 1].end = time;
+    if (*open) out->at[*open - 1].end = time;
     *open = 0;
 }
 
@@ -92,8 +92,8 @@ static bool ends(const struct fault_record *later, const struct fault_record *r,
 
 static int64_t end_of(const struct fault_log *log, const struct fault_record *r, uint16_t node) {
     if (r->single) return r->since;
-    for (const struct fault_record *later = r + 1; later < log->records + log->count && later->since < r->until;
-         later++)
+    for (const struct fault_record *later = r + 1;
+         later < log->records.at + log->records.count && later->since < r->until; later++)
         if (later->until >= r->until && ends(later, r, node)) return later->since;
     return r->until;
 }
@@ -130,7 +130,7 @@ static void add_node_fault(const struct fault_log *log, const struct fault_recor
                 r->eio == FAILING_WRITES  ? "writes"
                 : r->eio == FAILING_SYNCS ? "syncs"
                                           : "writes and syncs");
-        for (const struct interval *c = out->items; r->verb == FAULT_LEAK && c < out->items + of_nodes; c++)
+        for (const struct interval *c = out->at; r->verb == FAULT_LEAK && c < out->at + of_nodes; c++)
             if (c->nodes[0] == who[i] && c->start > v->start && c->start < v->end && !strcmp(c->kind, "crash"))
                 v->end = c->start;
     }
@@ -235,9 +235,9 @@ static void say_effect(struct interval *v, const struct fault_record *r, const c
 
 /* Says whose moment caused a crash or pause. The first `count` intervals are those, in order; *at moves along them. */
 static void add_moment(const struct fault_record *r, size_t *at, size_t count, struct intervals *out) {
-    while (*at < count && out->items[*at].start < r->since) ++*at;
-    for (size_t i = *at; i < count && out->items[i].start == r->since; i++) {
-        struct interval *v = &out->items[i];
+    while (*at < count && out->at[*at].start < r->since) ++*at;
+    for (size_t i = *at; i < count && out->at[i].start == r->since; i++) {
+        struct interval *v = &out->at[i];
         if (r->node && r->node != v->nodes[0]) continue;
         say_effect(v, r, out->names);
         bool of_message = !strncmp(r->kind, "send", 4) || !strncmp(r->kind, "receive", 7);
@@ -249,7 +249,7 @@ static void add_moment(const struct fault_record *r, size_t *at, size_t count, s
 static void add_stop(const struct fault_record *r, size_t count, struct intervals *out) {
     struct interval *v = intervals_add(out, r->since, "stop", r->node);
     SAY(v, " with %s", r->signal);
-    for (const struct interval *c = out->items; c < out->items + count && v->end == ONGOING; c++)
+    for (const struct interval *c = out->at; c < out->at + count && v->end == ONGOING; c++)
         if (c->nodes[0] == r->node && c->start >= v->start && strcmp(c->kind, "pause")) v->end = c->start;
     text_format(v->effect, sizeof v->effect, "%s", r->ending);
 }
@@ -279,8 +279,8 @@ static void add_scene(const struct fault_record *r, struct intervals *out) {
 
 void faults_of_log(const struct fault_log *log, struct intervals *out) {
     size_t of_nodes = out->count, at = 0;
-    for (size_t i = 0; i < log->count; i++) {
-        const struct fault_record *r = &log->records[i];
+    for (size_t i = 0; i < log->records.count; i++) {
+        const struct fault_record *r = &log->records.at[i];
         if (r->verb == FAULT_SCENE) add_scene(r, out);
         if (r->verb == FAULT_HOLD) intervals_add(out, r->since, "hold", 0)->end = r->until;
         if (!harms(r)) continue;
@@ -295,7 +295,7 @@ void faults_of_log(const struct fault_log *log, struct intervals *out) {
             add_node_fault(log, r, of_nodes, out);
         else
             add_link_fault(log, r, out);
-        if (out->count > before) say_effect(&out->items[before], r, out->names);
+        if (out->count > before) say_effect(&out->at[before], r, out->names);
     }
 }
 
@@ -332,7 +332,7 @@ void faults_of_triggers(const struct trace *t, struct intervals *out) {
     struct sends *sent = NULL;
     uint64_t number = trace_first(t);
     for (size_t i = 0; i < out->count; i++) {
-        struct interval *v = &out->items[i];
+        struct interval *v = &out->at[i];
         bool found = false;
         if (!v->by) continue;
         if (!sent) sent = mem_zero(QRT_CLIENT, sizeof *sent);

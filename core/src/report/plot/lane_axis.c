@@ -32,8 +32,8 @@ static int by_hidden(const void *a, const void *b) {
 static size_t starts_within(const struct pieces *list, const struct burst *b) {
     size_t count = 0;
     for (size_t i = 0; i < list->count; i++) {
-        double start = list->items[i].start;
-        count += start >= b->start && start <= b->end && (!i || start > list->items[i - 1].start);
+        double start = list->at[i].start;
+        count += start >= b->start && start <= b->end && (!i || start > list->at[i - 1].start);
     }
     return count;
 }
@@ -56,8 +56,8 @@ static size_t find_bursts(const struct lane *lanes, size_t count, double pixel, 
     if (total > MOMENTS_MAX) return 0;
     double *moments = mem_alloc(total * sizeof *moments), *next = moments;
     for (const struct lane *l = lanes; l < lanes + count; l++) {
-        for (size_t i = 0; i < l->states.count; i++) *next++ = l->states.items[i].start;
-        for (size_t i = 0; i < l->marks.count; i++) *next++ = l->marks.items[i].start;
+        for (size_t i = 0; i < l->states.count; i++) *next++ = l->states.at[i].start;
+        for (size_t i = 0; i < l->marks.count; i++) *next++ = l->marks.at[i].start;
     }
     sort_stable(moments, total, sizeof *moments, by_moment);
     for (size_t first = 0, last = 0; first < total && found <= BURSTS_FOUND_MAX; first = ++last) {

@@ -40,7 +40,7 @@ static size_t assign_rows(const struct sheet_of_lanes *s, const struct pieces *l
     size_t used = 0;
     if (list->count > ROW_PIECES_MAX) return 0;
     for (size_t i = 0; i < list->count; i++) {
-        const struct piece *p = &list->items[i];
+        const struct piece *p = &list->at[i];
         struct room r = room_of(s, p);
         double width = labelled ? label_width(p->says[0], LABEL_SIZE) : 0;
         double x = labelled ? label_place(r, width, p->kind) : r.left;
@@ -63,13 +63,13 @@ static void put_pieces(struct sheet_of_lanes *s, uint16_t node, const struct pie
         if (rows && rows[i] != row) continue;
         size_t next = i + 1;
         while (rows && next < list->count && rows[next] != row) next++;
-        struct room r = room_of(s, &list->items[i]);
+        struct room r = room_of(s, &list->at[i]);
         r.low = taken;
-        if (next < list->count) r.high = room_of(s, &list->items[next]).left;
+        if (next < list->count) r.high = room_of(s, &list->at[next]).left;
         if (list->count > FEW && next < list->count) r.low = r.left; /* a label between two bars belongs to the first */
         if (list->count > FEW && node && r.high > r.right) r.high = r.right + 1;
         if (r.right > r.high - 1 && r.high < s->right && r.high > r.left + THIN) r.right = r.high - 1;
-        taken = put_piece(s, node, &list->items[i], r, s->y, ROW_HEIGHT);
+        taken = put_piece(s, node, &list->at[i], r, s->y, ROW_HEIGHT);
     }
     s->y += ROW_STEP;
 }
@@ -140,31 +140,31 @@ static struct piece join_pieces(struct sheet_of_lanes *s, uint16_t node, const s
 static void put_joined(struct sheet_of_lanes *s, uint16_t node, const struct pieces *list, const struct piece_kind *k) {
     struct pieces same = {0}, joined = {0};
     for (size_t i = 0; i < list->count; i++)
-        if (list->items[i].kind == k) pieces_add(&same, list->items[i]);
+        if (list->at[i].kind == k) pieces_add(&same, list->at[i]);
     for (size_t first = 0, next = 0; first < same.count; first = next) {
-        double left = room_of(s, &same.items[first]).left, right = 0;
+        double left = room_of(s, &same.at[first]).left, right = 0;
         for (; next < same.count; next++) {
-            struct room r = room_of(s, &same.items[next]);
+            struct room r = room_of(s, &same.at[next]);
             if (next > first && r.left > right + THIN) break;
             if (r.right > right) right = r.right;
             s->merged |= r.left > left + THIN;
         }
-        pieces_add(&joined, join_pieces(s, node, &same.items[first], next - first));
+        pieces_add(&joined, join_pieces(s, node, &same.at[first], next - first));
     }
     if (joined.count) put_pieces(s, node, &joined, NULL, 0);
-    free(same.items);
-    free(joined.items);
+    array_free(&same);
+    array_free(&joined);
 }
 
 /* Lays out pieces of one kind under a name, and empties the list. */
 static void put_strip(struct sheet_of_lanes *s, const char *name, struct pieces *list, size_t most) {
     uint8_t rows[ROW_PIECES_MAX];
     if (!list->count) return;
-    sort_stable(list->items, list->count, sizeof *list->items, by_piece_start);
+    sort_stable(list->at, list->count, sizeof *list->at, by_piece_start);
     put_row(s, s->y + ROW_HEIGHT / 2.0, name, false);
     size_t used = assign_rows(s, list, most, true, rows);
     for (size_t row = 0; row < used; row++) put_pieces(s, 0, list, rows, row);
-    if (!used) put_joined(s, 0, list, list->items->kind);
+    if (!used) put_joined(s, 0, list, list->at->kind);
     list->count = 0;
 }
 
@@ -172,7 +172,7 @@ static void put_faults(struct sheet_of_lanes *s, const struct intervals *faults)
     struct pieces list = {0};
     const char *kinds[FAULT_KINDS_MAX];
     size_t count = 0;
-    for (const struct interval *v = faults->items; v < faults->items + faults->count && count < FAULT_KINDS_MAX; v++) {
+    for (const struct interval *v = faults->at; v < faults->at + faults->count && count < FAULT_KINDS_MAX; v++) {
         size_t i = 0;
         while (i < count && strcmp(kinds[i], v->kind)) i++;
         if (i == count) kinds[count++] = v->kind;
@@ -180,7 +180,7 @@ static void put_faults(struct sheet_of_lanes *s, const struct intervals *faults)
     for (size_t i = 0; i < count; i++) {
         const struct piece_kind *k = lane_kind(s->words, "fault", "fault", false);
         size_t skip = strlen(kinds[i]);
-        for (const struct interval *v = faults->items; v < faults->items + faults->count; v++) {
+        for (const struct interval *v = faults->at; v < faults->at + faults->count; v++) {
             if (strcmp(kinds[i], v->kind)) continue;
             struct piece *p = pieces_add(&list, piece_of(s->axis, v->start, v->end, k));
             p->says[0] = lane_text(s->words, "%s", v->says);
@@ -189,7 +189,7 @@ static void put_faults(struct sheet_of_lanes *s, const struct intervals *faults)
         }
         put_strip(s, kinds[i], &list, 2);
     }
-    free(list.items);
+    array_free(&list);
 }
 
 /* Whether a proposal was answered with the value of another. */
@@ -220,7 +220,7 @@ static void put_operations(struct sheet_of_lanes *s) {
         pieces_add(&list, p);
     }
     put_strip(s, "calls", &list, 3);
-    free(list.items);
+    array_free(&list);
 }
 
 /* Returns the number of shards that have had a leader and are left out. */
@@ -228,9 +228,9 @@ static size_t put_shards(struct sheet_of_lanes *s, const struct intervals *leade
     struct pieces list = {0};
     uint16_t last = 0;
     for (size_t i = 0; i < leaders->count; i++)
-        if (leaders->items[i].group > last) last = leaders->items[i].group;
+        if (leaders->at[i].group > last) last = leaders->at[i].group;
     for (uint16_t shard = 1; shard <= last && shard <= NODES_CHOSEN; shard++) {
-        for (const struct interval *v = leaders->items; v < leaders->items + leaders->count; v++) {
+        for (const struct interval *v = leaders->at; v < leaders->at + leaders->count; v++) {
             if (v->group != shard) continue;
             struct piece *p =
                 pieces_add(&list, piece_of(s->axis, v->start, v->end, lane_kind(s->words, "leader", "leader", false)));
@@ -239,7 +239,7 @@ static size_t put_shards(struct sheet_of_lanes *s, const struct intervals *leade
         }
         put_strip(s, lane_text(s->words, "shard %u", shard), &list, 2);
     }
-    free(list.items);
+    array_free(&list);
     return last > NODES_CHOSEN ? last - NODES_CHOSEN : 0;
 }
 
@@ -248,15 +248,15 @@ static size_t put_shards(struct sheet_of_lanes *s, const struct intervals *leade
 /* One bar for states that are too short to be seen. It names the three kinds that lasted longest in all. */
 static struct piece merge_states(struct sheet_of_lanes *s, const struct piece *first, size_t count) {
     struct piece all = {first->start, first[count - 1].end, lane_kind(s->words, "several states", "merged", false)};
-    double *lasted = mem_zero(s->words->count, sizeof *lasted);
+    double *lasted = mem_zero(s->words->kinds.count, sizeof *lasted);
     for (const struct piece *p = first; p < first + count; p++) lasted[p->kind->number] += p->end - p->start;
     all.says[0] = all.says[1] = lane_text(s->words, "%zu states", count);
     for (int named = 0; named < 3; named++) {
         size_t most = 0;
-        for (size_t i = 0; i < s->words->count; i++)
+        for (size_t i = 0; i < s->words->kinds.count; i++)
             if (lasted[i] > lasted[most]) most = i;
         if (lasted[most] <= 0) break;
-        all.says[0] = lane_text(s->words, "%s%s %s %s", all.says[0], named ? "," : ":", s->words->kinds[most]->name,
+        all.says[0] = lane_text(s->words, "%s%s %s %s", all.says[0], named ? "," : ":", s->words->kinds.at[most]->name,
                                 cell_share(lasted[most] / (all.end - all.start)).text);
         lasted[most] = 0;
     }
@@ -266,12 +266,12 @@ static struct piece merge_states(struct sheet_of_lanes *s, const struct piece *f
 }
 
 static double state_right(const struct sheet_of_lanes *s, const struct pieces *states, size_t i) {
-    return i + 1 == states->count ? s->right : warp_place(&s->warp, states->items[i].end);
+    return i + 1 == states->count ? s->right : warp_place(&s->warp, states->at[i].end);
 }
 
 static bool state_is_thin(const struct sheet_of_lanes *s, const struct pieces *states, size_t i) {
     int least = states->count > STATES_MAX ? THIN_OF_MANY : THIN;
-    return i < states->count && state_right(s, states, i) - warp_place(&s->warp, states->items[i].start) < least;
+    return i < states->count && state_right(s, states, i) - warp_place(&s->warp, states->at[i].start) < least;
 }
 
 /* A short state takes pixels from the next one, so that it is seen. */
@@ -279,8 +279,8 @@ void put_states(struct sheet_of_lanes *s, const struct lane *l) {
     double taken = s->left;
     for (size_t first = 0, last = 0; first < l->states.count; first = ++last) {
         while (state_is_thin(s, &l->states, last) && state_is_thin(s, &l->states, last + 1)) last++;
-        struct piece p = l->states.items[first];
-        if (last > first) p = merge_states(s, &l->states.items[first], last - first + 1);
+        struct piece p = l->states.at[first];
+        if (last > first) p = merge_states(s, &l->states.at[first], last - first + 1);
         double left = warp_place(&s->warp, p.start), right = state_right(s, &l->states, last);
         if (left < taken) left = taken;
         if (left > s->right - 3) left = s->right - 3;
@@ -293,7 +293,7 @@ void put_states(struct sheet_of_lanes *s, const struct lane *l) {
 
 /* A label is above the lane, to the right of its marks or else to their left. */
 static void put_marks(struct sheet_of_lanes *s, const struct lane *l) {
-    const struct piece *marks = l->marks.items;
+    const struct piece *marks = l->marks.at;
     double taken = s->left;
     for (size_t first = 0, next = 0; first < l->marks.count; first = next) {
         double left = warp_place(&s->warp, marks[first].start), right = left, high = s->right;
@@ -328,7 +328,7 @@ static void put_marks(struct sheet_of_lanes *s, const struct lane *l) {
 /* After a restart, a suspicion is false until the first heartbeat arrives. That instant deserves no label. */
 static bool only_lingers(const struct sheet_of_lanes *s, const struct pieces *list, const struct piece *p) {
     struct room r = room_of(s, p);
-    for (const struct piece *before = list->items; before < p && r.right - r.left < THIN; before++)
+    for (const struct piece *before = list->at; before < p && r.right - r.left < THIN; before++)
         if (before->peer == p->peer && before->end >= p->start) return true;
     return false;
 }
@@ -337,9 +337,9 @@ static void put_suspicions(struct sheet_of_lanes *s, struct lane *l, size_t most
     struct pieces *list = &l->suspicions;
     uint8_t rows[ROW_PIECES_MAX];
     if (!list->count) return;
-    sort_stable(list->items, list->count, sizeof *list->items, by_piece_start);
+    sort_stable(list->at, list->count, sizeof *list->at, by_piece_start);
     size_t used = assign_rows(s, list, most, false, rows);
-    for (struct piece *p = list->items; used && p < list->items + list->count; p++)
+    for (struct piece *p = list->at; used && p < list->at + list->count; p++)
         if (!only_lingers(s, list, p)) say_suspicion(s, l->node, p, rpc_node_name(s->source->names, p->peer).text);
     for (size_t row = 0; row < used; row++) put_pieces(s, l->node, list, rows, row);
     for (int i = 0; !used && i < SUSPICIONS; i++)
@@ -348,7 +348,7 @@ static void put_suspicions(struct sheet_of_lanes *s, struct lane *l, size_t most
 
 /* Lines above and below the lane, while the node is on a side of a partition that is no majority. */
 static void put_sides(struct sheet_of_lanes *s, uint16_t node, const struct intervals *faults) {
-    for (const struct interval *v = faults->items; v < faults->items + faults->count; v++) {
+    for (const struct interval *v = faults->at; v < faults->at + faults->count; v++) {
         if (faults->count > ROW_PIECES_MAX || !(v->apart[node / 64] >> node % 64 & 1)) continue;
         struct piece p = piece_of(s->axis, v->start, v->end, lane_kind(s->words, MINOR_SIDE, "side", false));
         struct room r = room_of(s, &p);
@@ -361,14 +361,14 @@ static void put_sides(struct sheet_of_lanes *s, uint16_t node, const struct inte
 /* An acceptance may choose a value. So if a lane has few states, one that is too short for a label is also a mark. */
 static void mark_short_acceptances(struct sheet_of_lanes *s, struct lane *l) {
     for (size_t i = 0; i < l->states.count && l->states.count <= 2 * FEW && !l->crowded; i++) {
-        const struct piece *p = &l->states.items[i];
+        const struct piece *p = &l->states.at[i];
         if (strcmp(p->kind->name, "accepted") || !p->says[2]) continue;
         double left = warp_place(&s->warp, p->start), right = state_right(s, &l->states, i) - 1;
         if (label_place((struct room){left, right, left, right}, label_width(p->says[2], SMALL_SIZE), p->kind) >= 0)
             continue;
         const struct piece_kind *kind = lane_kind(s->words, "accepted", "accepted", true);
         pieces_add(&l->marks, (struct piece){p->start, p->start, kind, {p->says[1], p->says[2]}});
-        sort_stable(l->marks.items, l->marks.count, sizeof *l->marks.items, by_piece_start);
+        sort_stable(l->marks.at, l->marks.count, sizeof *l->marks.at, by_piece_start);
     }
 }
 
@@ -377,7 +377,7 @@ static void put_node(struct sheet_of_lanes *s, struct lane *l, const struct inte
     note_lane(s, l->node, s->lane_height);
     put_states(s, l);
     if (!s->story || !story_has_walls(faults)) put_sides(s, l->node, faults);
-    for (const struct piece *p = l->heartbeats.items; p < l->heartbeats.items + l->heartbeats.count; p++) {
+    for (const struct piece *p = l->heartbeats.at; p < l->heartbeats.at + l->heartbeats.count; p++) {
         describe_shape(s, put_mark(s, warp_place(&s->warp, p->start), s->y, p->kind), l->node, p);
         add_to_legend(s, p->kind);
     }
@@ -406,7 +406,7 @@ static int by_lane_node(const void *a, const void *b) {
 
 static uint64_t kinds_in(const struct pieces *list) {
     uint64_t kinds = 0;
-    for (size_t i = 0; i < list->count; i++) kinds |= UINT64_C(1) << list->items[i].kind->number % 64;
+    for (size_t i = 0; i < list->count; i++) kinds |= UINT64_C(1) << list->at[i].kind->number % 64;
     return kinds;
 }
 
@@ -441,7 +441,7 @@ static void fit_axis(struct sheet_of_lanes *s, const struct lane *lanes, size_t 
     s->right = SHEET_WIDTH - SHEET_MARGIN;
     s->warp = warp_of(lanes, count, s->axis, s->left, s->right);
     for (size_t i = 0; i < count && s->axis->to >= axis_place(s->axis, s->axis->last); i++) {
-        const struct piece *last = &lanes[i].states.items[lanes[i].states.count - 1];
+        const struct piece *last = &lanes[i].states.at[lanes[i].states.count - 1];
         double room = s->right - warp_place(&s->warp, last->start) - 2 * INSET;
         double lacks = label_width(last->says[0], LABEL_SIZE) - room;
         double least = last->kind->usual ? 0 : label_width(last->says[1], SMALL_SIZE);
@@ -509,9 +509,9 @@ static bool shows_only_life(const struct sheet_of_lanes *s, const struct lanes *
     for (const struct lane *l = all->items; l < all->items + all->count; l++) {
         if (l->crowded || l->suspicions.count) return false;
         for (size_t i = 0; i < l->states.count; i++)
-            if (!text_lists("up down paused", l->states.items[i].kind->name)) return false;
+            if (!text_lists("up down paused", l->states.at[i].kind->name)) return false;
         for (size_t i = 0; i < l->marks.count; i++)
-            if (strcmp(l->marks.items[i].kind->name, "restart")) return false;
+            if (strcmp(l->marks.at[i].kind->name, "restart")) return false;
     }
     return true;
 }
@@ -585,7 +585,7 @@ json_t *lanes_value(const struct plot_source *source, const struct axis *a, stru
     put_note(&s, text_at(plot, "missing"), "dim");
     put_note(&s, text_at(plot, "warning"), "bad");
     story_free(&story);
-    free(s.labels);
+    array_free(&s.labels);
     return json_pack("{s:i, s:i, s:f, s:f, s:i, s:f, s:f, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "width",
                      (int)s.right + SHEET_MARGIN, "height", (int)s.y + 12, "left", s.left, "right", s.right, "top",
                      SHEET_TOP, "split", split, "bottom", bottom, "knots", knots, "ticks", ticks, "rows", s.rows,

@@ -17,9 +17,8 @@ struct label *put_label(struct sheet_of_lanes *s, double x, double y, const char
     json_t *value = json_pack("{s:f, s:f, s:o, s:i, s:s}", "x", x, "y", y, "text", words_value(text), "size", size,
                               "fill", look_colour(colour));
     json_array_append_new(s->texts, value);
-    s->labels = mem_grow(s->labels, &s->label_capacity, s->label_count + 1, sizeof *s->labels);
-    s->labels[s->label_count] = (struct label){x, label_width(text, size), y - 0.8 * size, y + 0.25 * size, 0, value};
-    return &s->labels[s->label_count++];
+    array_push(&s->labels, (struct label){x, label_width(text, size), y - 0.8 * size, y + 0.25 * size, 0, value});
+    return array_last(&s->labels);
 }
 
 void label_embolden(struct label *l) {
@@ -54,8 +53,8 @@ double label_free_place(const struct sheet_of_lanes *s, const struct label *l, b
     while (x > before && x + l->width <= l->limit) {
         before = x;
         for (size_t i = 0; strokes && i < s->stroke_count; i++) x = past_stroke(x, l, &s->strokes[i]);
-        for (size_t i = 0; i < s->label_count; i++) {
-            const struct label *o = &s->labels[i];
+        for (size_t i = 0; i < s->labels.count; i++) {
+            const struct label *o = &s->labels.at[i];
             if (o != l && o->top < l->bottom && o->bottom > l->top) x = past(x, l->width, o->x, o->x + o->width);
         }
     }

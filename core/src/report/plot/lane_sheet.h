@@ -1,6 +1,7 @@
 /* The sheet on which lanes are laid out, from the top. All lengths are pixels. lanes.h describes the result. */
 #pragma once
 
+#include "base/array.h"
 #include "report/plot/story.h"
 
 enum { SHEET_WIDTH = 950, SHEET_MARGIN = 30, SHEET_TOP = 34, NAMES_LEAST = 84, NAMES_MOST = 200 };
@@ -35,10 +36,10 @@ struct sheet_of_lanes {
     double top, y;           /* of the bands, and of the next row */
     double lane_height;
     json_t *rows, *bars, *lines, *marks, *texts;
-    struct label *labels;
+    ARRAY(struct label) labels;
     struct stroke strokes[ARROWS_MAX];
     struct lane_place places[PLACES_MAX];
-    size_t label_count, label_capacity, stroke_count, place_count;
+    size_t stroke_count, place_count;
     const struct piece_kind *legend[LEGEND_MAX];
     size_t legend_count;
     bool merged; /* some pieces */

@@ -1,6 +1,5 @@
 /* The labels of the lanes, and the colour of each kind of bar and mark. See lanes.h. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/unicode.h"
 #include "report/plot/lanes.h"
@@ -64,29 +63,28 @@ const struct piece_kind *lane_kind(struct lane_words *w, const char *name, const
     const char *key = lane_text(w, "%c%s", mark ? 'm' : like ? 'b' : 'c', name); /* a custom "down" is no crash */
     if (!w->numbers) w->numbers = json_object();
     const json_t *known = json_object_get(w->numbers, key);
-    if (known) return w->kinds[json_integer_value(known)];
+    if (known) return w->kinds.at[json_integer_value(known)];
     const struct piece_kind *look = mark ? mark_looks : bar_looks;
     while (look->name && !(like && text_lists(look->name, like))) look++;
     struct piece_kind kind = look->name ? *look : next_look(w, mark);
     kind.name = key + 1;
-    kind.number = w->count;
-    json_object_set_new(w->numbers, key, json_integer((json_int_t)w->count));
-    w->kinds = mem_grow(w->kinds, &w->capacity, w->count + 1, sizeof(struct piece_kind *));
-    return w->kinds[w->count++] = mem_copy(&kind, sizeof kind);
+    kind.number = w->kinds.count;
+    json_object_set_new(w->numbers, key, json_integer((json_int_t)w->kinds.count));
+    return *array_add(&w->kinds) = mem_copy(&kind, sizeof kind);
 }
 
 const struct piece_kind *lane_value_kind(struct lane_words *w, uint64_t hash, const char *name) {
     static const char *const fills[] = {"term1", "term2", "term3", "term4", "term5", "hue5", "hue2", "hue1", "hue6"};
     enum { PALE = 5, FILLS = sizeof fills / sizeof *fills };
-    size_t count = w->count,
+    size_t count = w->kinds.count,
            number = lane_kind(w, lane_text(w, "%llx %s", (unsigned long long)hash, name), "held", false)->number;
     if (number == count) {
         size_t i = w->values++ % FILLS;
-        w->kinds[number]->name = name;
-        w->kinds[number]->fill = fills[i];
-        w->kinds[number]->opacity = i < PALE ? 1 : 0.3;
+        w->kinds.at[number]->name = name;
+        w->kinds.at[number]->fill = fills[i];
+        w->kinds.at[number]->opacity = i < PALE ? 1 : 0.3;
     }
-    return w->kinds[number];
+    return w->kinds.at[number];
 }
 
 const struct piece_kind *lane_suspicion(struct lane_words *w, enum suspicion which) {
@@ -97,8 +95,8 @@ const struct piece_kind *lane_suspicion(struct lane_words *w, enum suspicion whi
 }
 
 void lane_words_free(struct lane_words *w) {
-    for (size_t i = 0; i < w->count; i++) free(w->kinds[i]);
-    free(w->kinds);
+    for (size_t i = 0; i < w->kinds.count; i++) free(w->kinds.at[i]);
+    array_free(&w->kinds);
     json_decref(w->texts);
     json_decref(w->numbers);
 }

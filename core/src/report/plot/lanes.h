@@ -11,6 +11,7 @@
  *  3. The size of the JSON does not grow with the run. What is merged or left out, the picture says. */
 #pragma once
 
+#include "base/array.h"
 #include "report/plot/plot.h"
 
 enum { PIECE_TEXTS = 3, PIECE_TEXT_MAX = 128 };
@@ -37,8 +38,7 @@ struct piece {         /* a bar or a mark */
 };
 
 struct pieces {
-    struct piece *items;
-    size_t count, capacity;
+    ARRAY(struct piece);
 };
 
 struct lane {
@@ -51,8 +51,8 @@ struct lane {
 
 struct lane_words { /* owns the kinds and the labels */
     json_t *texts, *numbers;
-    struct piece_kind **kinds;
-    size_t count, capacity, states, marks, values; /* the last three: how many of their colours are taken */
+    ARRAY(struct piece_kind *) kinds;
+    size_t states, marks, values; /* the last three: how many of their colours are taken */
 };
 
 struct lanes {
@@ -64,9 +64,8 @@ struct lanes {
 };
 
 static inline struct piece *pieces_add(struct pieces *list, struct piece piece) {
-    list->items = mem_grow(list->items, &list->capacity, list->count + 1, sizeof *list->items);
-    list->items[list->count] = piece;
-    return &list->items[list->count++];
+    array_push(list, piece);
+    return array_last(list);
 }
 
 /* What is ongoing ends after the axis. */

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "report/plot/plot.h"
 
@@ -86,8 +87,7 @@ struct begun { /* a fault that no entry has ended yet */
 
 struct reading {
     struct intervals *out;
-    struct begun *begun;
-    size_t count, capacity;
+    ARRAY(struct begun) begun;
 };
 
 static bool action_ends(const struct action *a, const struct begun *b, const char *kind) {
@@ -100,15 +100,15 @@ static bool action_ends(const struct action *a, const struct begun *b, const cha
 
 /* Returns whether the action has ended a fault. */
 static bool end_faults(struct reading *r, const struct action *a, int64_t time) {
-    size_t kept = 0, before = r->count;
-    for (size_t i = 0; i < r->count; i++) {
-        struct interval *v = &r->out->items[r->begun[i].interval];
-        if (action_ends(a, &r->begun[i], v->kind))
+    size_t kept = 0, before = r->begun.count;
+    for (size_t i = 0; i < r->begun.count; i++) {
+        struct interval *v = &r->out->at[r->begun.at[i].interval];
+        if (action_ends(a, &r->begun.at[i], v->kind))
             v->end = time;
         else
-            r->begun[kept++] = r->begun[i];
+            r->begun.at[kept++] = r->begun.at[i];
     }
-    r->count = kept;
+    r->begun.count = kept;
     return kept < before;
 }
 
@@ -119,17 +119,16 @@ static struct interval *begin_fault(struct reading *r, const struct action *a, c
     say_value(v, entry->value);
     v->end = lasts || entry->end_ns != INT64_MAX ? entry->end_ns : v->start;
     if (entry->end_ns != INT64_MAX) return v;
-    if (r->count == BEGUN_MAX) memmove(r->begun, r->begun + 1, --r->count * sizeof *r->begun);
-    r->begun = mem_grow(r->begun, &r->capacity, r->count + 1, sizeof *r->begun);
-    r->begun[r->count++] = (struct begun){r->out->count - 1, a->row, lasts};
+    if (r->begun.count == BEGUN_MAX) memmove(r->begun.at, r->begun.at + 1, --r->begun.count * sizeof *r->begun.at);
+    array_push(&r->begun, (struct begun){r->out->count - 1, a->row, lasts});
     return v;
 }
 
 /* Whether the history has kill and start, and not start and stop: there, start never begins a fault. */
 static bool start_restarts(const struct history *h) {
     bool kills = false;
-    for (size_t i = 0; i < h->nemesis_count; i++) {
-        struct action a = action_of(h->nemesis[i].function);
+    for (size_t i = 0; i < h->nemesis.count; i++) {
+        struct action a = action_of(h->nemesis.at[i].function);
         if (!*a.kind && !strcmp(a.verb, "stop")) return false;
         kills |= a.row == KILL && !*a.verb;
     }
@@ -141,8 +140,8 @@ void faults_of_nemesis(const struct history *h, struct intervals *out) {
     const struct nemesis_entry *before = NULL; /* the entry whose completion may come next */
     struct interval *latest = NULL;            /* the fault that it began */
     bool restarts = start_restarts(h);
-    for (size_t i = 0; i < h->nemesis_count; i++) {
-        const struct nemesis_entry *entry = &h->nemesis[i];
+    for (size_t i = 0; i < h->nemesis.count; i++) {
+        const struct nemesis_entry *entry = &h->nemesis.at[i];
         if (before && completes(entry, before)) {
             if (latest) say_value(latest, entry->value);
             before = NULL;
@@ -155,5 +154,5 @@ void faults_of_nemesis(const struct history *h, struct intervals *out) {
         if (text_lists(ending_verbs, a.verb) || (restarts && *a.verb && !*a.kind)) continue;
         latest = begin_fault(&r, &a, entry);
     }
-    free(r.begun);
+    array_free(&r.begun);
 }

@@ -15,6 +15,7 @@
 
 #include <jansson.h>
 
+#include "base/array.h"
 #include "fault/log.h"
 #include "record/history/history.h"
 #include "record/trace/trace.h"
@@ -107,8 +108,7 @@ struct interval {
 };
 
 struct intervals {
-    struct interval *items;
-    size_t count, capacity;
+    ARRAY(struct interval);
     const char *names; /* as in plot_source */
     bool own_disks;    /* likewise */
 };

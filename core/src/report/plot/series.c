@@ -103,8 +103,8 @@ static void throughput_add(json_t *plot, const struct history *h, const struct a
         totals[ending_of(op)]++;
         failed[part] += has_failed(op);
     }
-    for (size_t i = 0; i < h->unsent_count; i++) {
-        int part = part_of(a, h->unsent[i], steps);
+    for (size_t i = 0; i < h->unsent.count; i++) {
+        int part = part_of(a, h->unsent.at[i], steps);
         if (part < 0) continue;
         counts[ENDING_TIMED_OUT][part]++;
         totals[ENDING_TIMED_OUT]++;
@@ -252,7 +252,7 @@ json_t *plot_summary(const struct history *h) {
     }
     faults_of_nemesis(h, &faults);
     free(numbers);
-    free(faults.items);
+    free(faults.at);
     return json_pack("{s:I, s:I, s:I, s:o, s:I, s:o}", "operations", (json_int_t)h->count, "dropped",
                      (json_int_t)h->dropped.count, "clients", clients, "seconds",
                      h->count && !a.untimed ? json_real((double)latency_of(all) / 1e9) : json_null(), "faults",

@@ -219,8 +219,8 @@ void story_read_arrows(struct story *t) {
     const struct watched_run *w = t->source->cast.watched;
     struct chooser c = {t, t->source->trace};
     for (size_t i = 0; i < t->call_count; i++) choose_call(&c, &t->calls[i], t->has_values);
-    for (size_t i = 0; t->has_values && i < w->change_count; i++)
-        if (w->changes[i].life == WATCHED_UP) choose_change(&c, w->changes[i].event);
+    for (size_t i = 0; t->has_values && i < w->changes.count; i++)
+        if (w->changes.at[i].life == WATCHED_UP) choose_change(&c, w->changes.at[i].event);
     if (t->transacts) choose_transactions(&c);
     if (t->has_values) choose_losses(&c, true);
     if (t->has_values || t->transacts) choose_losses(&c, false);

@@ -2,7 +2,6 @@
  * a long wait a little more, and each label the room that it needs. A call that waits is no narrower than a quick one. If the sheet would become too wide, the steps
  * shrink, and then the labels. See story.h. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/order.h"
 #include "base/real.h"
@@ -47,9 +46,9 @@ static double padded_width(const char *text, int size) {
 /* A lane's first state is mostly what it has when nothing has happened. */
 static void need_states(struct needs *n, const struct pieces *states, const struct pieces *siblings) {
     for (size_t i = 0; i < states->count && states->count <= LABELLED_STATES_MAX; i++) {
-        const struct piece *p = &states->items[i];
+        const struct piece *p = &states->at[i];
         bool stacked = false;
-        for (size_t k = 0; siblings && k < siblings->count; k++) stacked |= siblings->items[k].start == p->start;
+        for (size_t k = 0; siblings && k < siblings->count; k++) stacked |= siblings->at[k].start == p->start;
         bool quiet = stacked || (!i && p->kind->usual);
         add_need(n, p->start, siblings && i + 1 == states->count ? 2 * n->axis->to : p->end,
                  quiet ? 0 : padded_width(p->says[0], LABEL_SIZE), quiet ? 0 : padded_width(p->says[1], SMALL_SIZE));
@@ -60,17 +59,17 @@ static void need_lane(struct needs *n, const struct lane *l) {
     need_states(n, &l->states, &l->siblings);
     need_states(n, &l->siblings, NULL);
     for (size_t i = 0; i < l->leads.count && l->leads.count <= PLACED_MAX; i++) {
-        const struct piece *p = &l->leads.items[i];
+        const struct piece *p = &l->leads.at[i];
         add_need(n, p->start, p->end < n->axis->to ? p->end : 2 * n->axis->to, padded_width(p->kind->name, MARK_SIZE),
                  0);
     }
     for (size_t i = 0; i < l->marks.count && l->marks.count <= LABELLED_MARKS_MAX; i++) {
-        const struct piece *p = &l->marks.items[i];
+        const struct piece *p = &l->marks.at[i];
         add_need(n, p->start, i + 1 < l->marks.count ? p[1].start : 2 * n->axis->to,
                  padded_width(p->says[0], MARK_SIZE) + 2 * INSET, 0);
     }
     for (size_t i = 0; i < l->suspicions.count && l->suspicions.count <= LABELLED_MARKS_MAX; i++)
-        add_need(n, l->suspicions.items[i].start, l->suspicions.items[i].end, 0, 0);
+        add_need(n, l->suspicions.at[i].start, l->suspicions.at[i].end, 0, 0);
 }
 
 static void need_story(struct needs *n, const struct story *t, const struct intervals *faults) {
@@ -87,7 +86,7 @@ static void need_story(struct needs *n, const struct story *t, const struct inte
     }
     for (size_t i = 0; i < t->lock_count; i++) need_lane(n, &t->locks[i].lane);
     for (size_t i = 0; i < faults->count && faults->count <= PLACED_MAX; i++) {
-        struct piece p = piece_of(n->axis, faults->items[i].start, faults->items[i].end, NULL);
+        struct piece p = piece_of(n->axis, faults->at[i].start, faults->at[i].end, NULL);
         add_need(n, p.start, p.end, 0, 0);
     }
 }

@@ -112,7 +112,7 @@ static void say_outcome(const struct story *t, const struct history_operation *o
 
 static struct story_call call_of(const struct story *t, size_t number, const struct history_operation *op) {
     const struct watched_run *w = t->source->cast.watched;
-    const struct watched_answer *more = w && number < w->answer_count ? &w->answers[number] : NULL;
+    const struct watched_answer *more = w && number < w->answers.count ? &w->answers.at[number] : NULL;
     enum ending ending = ending_of(op);
     struct piece p =
         piece_of(t->axis, op->invoke_ns, ending == ENDING_PENDING ? ONGOING : series_span(op, false).end, NULL);
@@ -173,14 +173,14 @@ void story_read_calls(struct story *t) {
         if (story_has(&h->operations[i]))
             *(numbered[number] = &t->calls[count++]) = call_of(t, number, &h->operations[i]);
     if (count && !h->dropped.count) find_events(t, numbered, CALLS_MAX);
-    bool locks = w && count + w->call_count <= CALLS_MAX;
+    bool locks = w && count + w->calls.count <= CALLS_MAX;
     if (w && !locks) story_omit(t, "the calls for locks");
-    for (size_t i = 0; locks && i < w->call_count; i++) {
+    for (size_t i = 0; locks && i < w->calls.count; i++) {
         struct story_call *c = &t->calls[count++];
-        *c = lock_call_of(t, &w->calls[i]);
-        if (c->last != NO_EVENT && trace_at(t->source->trace, c->last)->time == w->calls[i].end)
+        *c = lock_call_of(t, &w->calls.at[i]);
+        if (c->last != NO_EVENT && trace_at(t->source->trace, c->last)->time == w->calls.at[i].end)
             c->end = story_time(t, c->last);
-        if (c->first && trace_at(t->source->trace, c->first - 1)->time == w->calls[i].start)
+        if (c->first && trace_at(t->source->trace, c->first - 1)->time == w->calls.at[i].start)
             c->start = story_time(t, c->first - 1);
     }
     for (size_t i = 0; i < count; i++)

@@ -77,11 +77,11 @@ void put_locks(struct sheet_of_lanes *s) {
 
 bool put_siblings(struct sheet_of_lanes *s, const struct lane *l, double start, struct room r) {
     size_t first = 0, count = 0;
-    while (first < l->siblings.count && l->siblings.items[first].start < start) first++;
-    while (first + count < l->siblings.count && l->siblings.items[first + count].start <= start) count++;
+    while (first < l->siblings.count && l->siblings.at[first].start < start) first++;
+    while (first + count < l->siblings.count && l->siblings.at[first + count].start <= start) count++;
     for (size_t i = 0; i < count; i++) {
         double height = s->lane_height / (double)count;
-        put_piece(s, l->node, &l->siblings.items[first + i], r, s->y + (double)i * height, height);
+        put_piece(s, l->node, &l->siblings.at[first + i], r, s->y + (double)i * height, height);
     }
     return count;
 }
@@ -90,7 +90,7 @@ bool put_siblings(struct sheet_of_lanes *s, const struct lane *l, double start, 
 
 bool story_has_walls(const struct intervals *faults) {
     for (size_t i = 0; i < faults->count; i++)
-        if (!strcmp(faults->items[i].kind, "partition") && !faults->items[i].sides[1]) return false;
+        if (!strcmp(faults->at[i].kind, "partition") && !faults->at[i].sides[1]) return false;
     return faults->count <= SHADED_MAX;
 }
 
@@ -104,7 +104,7 @@ static double wall_below(const struct sheet_of_lanes *s, const struct interval *
 
 static void put_walls(struct sheet_of_lanes *s, const struct intervals *faults) {
     for (size_t i = 0; i < faults->count && faults->count <= SHADED_MAX; i++) {
-        const struct interval *v = &faults->items[i];
+        const struct interval *v = &faults->at[i];
         struct piece p = piece_of(s->axis, v->start, v->end, NULL);
         struct room r = room_between(s, p.start, p.end);
         if (!text_lists("crash pause", v->kind)) put_shade(s, r.left, r.right, "hue2", 0.06);
@@ -120,9 +120,9 @@ static double end_of_lost(const struct sheet_of_lanes *s, const struct story_arr
                           struct stroke k) {
     double y = k.to_y + (k.to_y > k.y ? -6 : 6);
     for (size_t i = 0; i < faults->count && story_has_walls(faults); i++) {
-        struct piece p = piece_of(s->axis, faults->items[i].start, faults->items[i].end, NULL);
+        struct piece p = piece_of(s->axis, faults->at[i].start, faults->at[i].end, NULL);
         for (size_t n = 0; n < s->place_count && p.start <= a->end && a->start <= p.end; n++) {
-            double wall = wall_below(s, &faults->items[i], &s->places[n]);
+            double wall = wall_below(s, &faults->at[i], &s->places[n]);
             if (wall > 0 && (wall - k.y) * (wall - y) < 0) y = wall;
         }
     }
@@ -174,7 +174,7 @@ static void name_arrows(struct sheet_of_lanes *s, const struct stroke *drawn) {
 static void put_leads(struct sheet_of_lanes *s, const struct lane *l) {
     double y = lane_place_of(s, l->node)->top, taken = 0;
     for (size_t i = 0; i < l->leads.count; i++) {
-        const struct piece *p = &l->leads.items[i];
+        const struct piece *p = &l->leads.at[i];
         struct room r = room_between(s, p->start, p->end < s->axis->to ? p->end : 2 * s->axis->to);
         const char *colour = p->kind->dark ? "hue1" : "hue3";
         if (r.right < taken + 1) continue;
@@ -198,7 +198,7 @@ void put_story(struct sheet_of_lanes *s, const struct lane *lanes, size_t count,
     struct stroke drawn[ARROWS_MAX] = {0};
     put_walls(s, faults);
     put_arrows(s, faults, drawn);
-    for (size_t i = 0; i < s->label_count && s->stroke_count; i++) avoid_arrows(s, &s->labels[i]);
+    for (size_t i = 0; i < s->labels.count && s->stroke_count; i++) avoid_arrows(s, &s->labels.at[i]);
     for (size_t i = 0; i < count; i++) put_leads(s, &lanes[i]);
     name_arrows(s, drawn);
 }

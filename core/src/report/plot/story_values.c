@@ -1,6 +1,5 @@
 /* The lanes of a story: each replica's value in place of its states, and the holders of each lock. See story.h. */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "protocol/face.h"
@@ -11,11 +10,11 @@ static bool begin_state(const struct story *t, struct lane *l, struct piece next
     struct pieces *states = &l->states;
     if (next.start > t->axis->to * STORY_TAIL) return false;
     if (next.start < t->axis->from) next.start = t->axis->from;
-    if (states->count && states->items[states->count - 1].start >= next.start) states->count--;
-    while (l->siblings.count && l->siblings.items[l->siblings.count - 1].start >= next.start) l->siblings.count--;
-    if (states->count) states->items[states->count - 1].end = next.start;
-    for (size_t i = l->siblings.count; i-- > 0 && l->siblings.items[i].end > next.start;)
-        l->siblings.items[i].end = next.start;
+    if (states->count && states->at[states->count - 1].start >= next.start) states->count--;
+    while (l->siblings.count && l->siblings.at[l->siblings.count - 1].start >= next.start) l->siblings.count--;
+    if (states->count) states->at[states->count - 1].end = next.start;
+    for (size_t i = l->siblings.count; i-- > 0 && l->siblings.at[i].end > next.start;)
+        l->siblings.at[i].end = next.start;
     next.end = t->axis->to * STORY_TAIL;
     pieces_add(states, next);
     return true;
@@ -51,14 +50,14 @@ static void read_change(struct story *t, struct lane *l, const struct watched_ch
     if (away) state = named_state(t, state.start, away, away);
     if (!begin_state(t, l, state) || away || count < 2 || count > SIBLINGS_MAX) return;
     for (struct reader r = reader_of(values); reader_left(&r);)
-        pieces_add(&l->siblings, value_state(t, l->states.items[l->states.count - 1].start, read_bytes(&r)));
+        pieces_add(&l->siblings, value_state(t, l->states.at[l->states.count - 1].start, read_bytes(&r)));
 }
 
 /* Keeps what still matters beside the values: when the node leads or ends a row, its restarts and its checkpoints. */
 static void keep_leads(struct lane *l, const struct protocol_face *f, bool alone) {
     size_t kept = 0;
     for (size_t i = 0; i < l->states.count && !alone; i++) {
-        const struct piece *p = &l->states.items[i];
+        const struct piece *p = &l->states.at[i];
         const char *leader = f->role_names[QRT_ROLE_LEADER] ? f->role_names[QRT_ROLE_LEADER]
                              : f->leader                    ? f->leader
                                                             : "leader";
@@ -66,15 +65,15 @@ static void keep_leads(struct lane *l, const struct protocol_face *f, bool alone
             pieces_add(&l->leads, *p);
     }
     for (size_t i = 0; i < l->marks.count; i++)
-        if (l->marks.items[i].kind->shape != SHAPE_CIRCLE || strstr(l->marks.items[i].kind->name, "checkpoint"))
-            l->marks.items[kept++] = l->marks.items[i];
+        if (l->marks.at[i].kind->shape != SHAPE_CIRCLE || strstr(l->marks.at[i].kind->name, "checkpoint"))
+            l->marks.at[kept++] = l->marks.at[i];
     l->marks.count = kept;
     l->states.count = 0;
 }
 
 static bool holds_no_data(const struct lane *l, const struct protocol_face *f) {
     for (size_t i = 0; f->dataless && i < l->states.count; i++)
-        if (!strcmp(l->states.items[i].kind->name, f->dataless)) return true;
+        if (!strcmp(l->states.at[i].kind->name, f->dataless)) return true;
     return false;
 }
 
@@ -83,16 +82,16 @@ void story_read_values(struct story *t, struct lanes *all) {
     const struct protocol_face *f = face_of(t->source->cast.protocol);
     for (struct lane *l = all->items; l < all->items + all->count; l++) {
         if (holds_no_data(l, f)) { /* colours are for values */
-            t->words->kinds[lane_kind(t->words, f->dataless, "dataless", false)->number]->fill = "term0";
+            t->words->kinds.at[lane_kind(t->words, f->dataless, "dataless", false)->number]->fill = "term0";
             continue;
         }
-        struct piece first = named_state(t, l->states.items->start, "no value", "blank");
+        struct piece first = named_state(t, l->states.at->start, "no value", "blank");
         keep_leads(l, f, all->count == 1);
         begin_state(t, l, first);
-        for (size_t i = 0; i < w->change_count; i++)
-            if (w->changes[i].node == l->node) read_change(t, l, &w->changes[i]);
+        for (size_t i = 0; i < w->changes.count; i++)
+            if (w->changes.at[i].node == l->node) read_change(t, l, &w->changes.at[i]);
         for (size_t i = 0, stack = 0; i < l->siblings.count; i++) {
-            stack = i && l->siblings.items[i].start <= l->siblings.items[i - 1].start ? stack + 1 : 1;
+            stack = i && l->siblings.at[i].start <= l->siblings.at[i - 1].start ? stack + 1 : 1;
             if (stack > t->siblings) t->siblings = stack;
         }
     }
@@ -115,9 +114,9 @@ static struct lane *lane_of_lock(struct story *t, const struct buffer *name) {
 
 void story_read_locks(struct story *t) {
     const struct watched_run *w = t->source->cast.watched;
-    bool omits = w->hold_count > WATCHED_LOCKS_MAX;
-    for (size_t i = 0; i < w->hold_count && w->hold_count <= WATCHED_LOCKS_MAX; i++) {
-        const struct watched_hold *h = &w->holds[i];
+    bool omits = w->holds.count > WATCHED_LOCKS_MAX;
+    for (size_t i = 0; i < w->holds.count && w->holds.count <= WATCHED_LOCKS_MAX; i++) {
+        const struct watched_hold *h = &w->holds.at[i];
         struct lane *l = lane_of_lock(t, &h->name);
         struct piece held = named_state(t, story_time(t, h->first), "held", "held");
         omits |= !l;

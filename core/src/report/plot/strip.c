@@ -129,11 +129,11 @@ json_t *strip_of_faults(const struct intervals *faults, const struct axis *a) {
     size_t kind_count = 0;
     struct bars bars = {mem_alloc(faults->count * sizeof *bars.items), 0};
     json_t *lanes = json_array(), *list = json_array(), *bands = json_array();
-    for (size_t i = 0; i < faults->count; i++) kind_number(kinds, &kind_count, faults->items[i].kind);
+    for (size_t i = 0; i < faults->count; i++) kind_number(kinds, &kind_count, faults->at[i].kind);
     for (size_t k = 0; k < kind_count; k++) {
         size_t first = json_array_size(lanes);
         bars.count = 0;
-        for (const struct interval *v = faults->items; v < faults->items + faults->count; v++) {
+        for (const struct interval *v = faults->at; v < faults->at + faults->count; v++) {
             if (kind_number(kinds, &kind_count, v->kind) != k) continue;
             bars.items[bars.count] = bar_of(v, a, 0, fault_colour(kinds[k]));
             memcpy(bars.items[bars.count++].label, v->says, sizeof v->says);
@@ -158,7 +158,7 @@ static int by_number(const void *a, const void *b) {
 /* The different shards, or else nodes, of the leaders; ascending. Returns their number. */
 static size_t lanes_of(const struct intervals *leaders, bool sharded, uint16_t *ids) {
     size_t count = 0;
-    for (size_t i = 0; i < leaders->count; i++) ids[i] = sharded ? leaders->items[i].group : leaders->items[i].nodes[0];
+    for (size_t i = 0; i < leaders->count; i++) ids[i] = sharded ? leaders->at[i].group : leaders->at[i].nodes[0];
     sort_stable(ids, leaders->count, sizeof *ids, by_number);
     for (size_t i = 0; i < leaders->count; i++)
         if (!count || ids[i] != ids[count - 1]) ids[count++] = ids[i];
@@ -166,7 +166,7 @@ static size_t lanes_of(const struct intervals *leaders, bool sharded, uint16_t *
 }
 
 json_t *strip_of_leaders(const struct intervals *leaders, const char *title, const struct axis *a) {
-    bool sharded = leaders->count && leaders->items->group;
+    bool sharded = leaders->count && leaders->at->group;
     uint16_t *ids = mem_alloc(leaders->count * sizeof *ids);
     size_t count = lanes_of(leaders, sharded, ids);
     bool shared = !sharded && count > NODE_LANES_MAX; /* all nodes share one lane */
@@ -181,7 +181,7 @@ json_t *strip_of_leaders(const struct intervals *leaders, const char *title, con
                     sharded ? "shard" : title, ids[lane]);
         json_array_append_new(lanes, json_string(name));
         bars.count = 0;
-        for (const struct interval *v = leaders->items; v < leaders->items + leaders->count; v++) {
+        for (const struct interval *v = leaders->at; v < leaders->at + leaders->count; v++) {
             if (!shared && (sharded ? v->group : v->nodes[0]) != ids[lane]) continue;
             struct bar *b = &bars.items[bars.count++];
             *b = bar_of(v, a, lane, look_hue(v->nodes[0]));

@@ -2,6 +2,7 @@
  * fills it. Numbers of events are those of the trace. */
 #pragma once
 
+#include "base/array.h"
 #include "record/history/history.h"
 
 #define NO_EVENT UINT64_MAX
@@ -41,12 +42,10 @@ struct watched_hold { /* of a lock, on the node that has applied most */
 
 struct watched_run {
     bool has_values; /* the clients use one key, and `changes` are those of its value */
-    struct watched_change *changes;
-    struct watched_answer *answers; /* by the operation's number */
-    struct watched_call *calls;
-    struct watched_hold *holds;
-    size_t change_count, answer_count, call_count, hold_count;
-    size_t change_capacity, answer_capacity, call_capacity, hold_capacity;
+    ARRAY(struct watched_change) changes;
+    ARRAY(struct watched_answer) answers; /* by the operation's number */
+    ARRAY(struct watched_call) calls;
+    ARRAY(struct watched_hold) holds;
 };
 
 /* Whether there are calls of clients, and all of them read or write the same key. A register's key is empty. */

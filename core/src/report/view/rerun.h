@@ -2,6 +2,7 @@
  * functions are the callbacks of an onlooker (runtime/runtime.h). */
 #pragma once
 
+#include "base/array.h"
 #include "fault/plan.h"
 #include "protocol/protocol.h"
 #include "record/trace/trace.h"
@@ -32,8 +33,8 @@ struct rerun_field {
 };
 
 struct rerun_node {
-    struct rerun_field *fields;
-    size_t count, capacity, at;
+    ARRAY(struct rerun_field) fields;
+    size_t at;
     uint64_t looks;
 };
 
@@ -42,11 +43,9 @@ struct rerun {
     void (*caption)(const struct message *m, char *out); /* of a versioned store's face, or NULL */
     struct catalog texts;                                /* the page's */
     struct catalog types; /* of a user's messages between nodes, in the order in which the run first sent them */
-    struct rerun_message *messages;
-    size_t message_count, message_capacity;
+    ARRAY(struct rerun_message) messages;
     struct lookup places; /* of messages, by id */
-    struct rerun_change *changes;
-    size_t change_count, change_capacity;
+    ARRAY(struct rerun_change) changes;
     struct rerun_node nodes[SIM_NODES_MAX + 1]; /* by id */
     uint64_t event;                             /* of the current look */
     uint16_t node;

@@ -52,7 +52,7 @@ void scene_init(struct scene *s, const struct trace *t, const struct view_run *r
 
 void scene_free(struct scene *s) {
     free(s->roles);
-    free(s->sends);
+    array_free(&s->sends);
     lookup_free(&s->sends_by);
 }
 
@@ -133,7 +133,7 @@ static uint64_t step_of(struct scene *s, uint64_t number) {
 /* Where the event number of that message's send is stored; NULL: it is not stored. */
 static uint64_t *sending_of(const struct scene *s, uint64_t link) {
     for (struct probe p = lookup_probe(&s->sends_by, hash_fold(0, link)); lookup_next(&p);)
-        if (trace_at(s->trace, s->sends[p.place])->link == link) return &s->sends[p.place];
+        if (trace_at(s->trace, s->sends.at[p.place])->link == link) return &s->sends.at[p.place];
     return NULL;
 }
 
@@ -147,9 +147,8 @@ static void find_arrow(struct scene *s, const qrt_event *e, uint64_t number, str
         return;
     }
     if (!sent) {
-        s->sends = mem_grow(s->sends, &s->send_capacity, s->send_count + 1, sizeof *s->sends);
-        lookup_add(&s->sends_by, hash_fold(0, e->link), s->send_count);
-        sent = &s->sends[s->send_count++];
+        lookup_add(&s->sends_by, hash_fold(0, e->link), s->sends.count);
+        sent = array_add(&s->sends);
     }
     *sent = number;
 }

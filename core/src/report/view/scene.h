@@ -13,6 +13,7 @@
  * Each drawing chooses the events that are shown, and scales columns and steps to a page, a window or a clock. */
 #pragma once
 
+#include "base/array.h"
 #include "base/lookup.h"
 #include "report/view/rerun.h"
 #include "report/view/view.h"
@@ -49,12 +50,11 @@ struct scene_event {
 struct scene {
     const struct trace *trace;
     const struct view_run *run;
-    uint8_t *roles;      /* by node and by replica (view_replica) */
-    uint64_t guests;     /* a bit for each node that may not vote */
-    uint64_t followed;   /* `roles` and `guests` are the state before this event */
-    uint64_t next, step; /* the event after the last one queried; that last one's step */
-    uint64_t *sends;     /* numbers of events */
-    size_t send_count, send_capacity;
+    uint8_t *roles;        /* by node and by replica (view_replica) */
+    uint64_t guests;       /* a bit for each node that may not vote */
+    uint64_t followed;     /* `roles` and `guests` are the state before this event */
+    uint64_t next, step;   /* the event after the last one queried; that last one's step */
+    ARRAY(uint64_t) sends; /* numbers of events */
     struct lookup sends_by;
 };
 

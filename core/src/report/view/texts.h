@@ -5,7 +5,7 @@
 #include "base/unicode.h"
 
 static inline uint32_t texts_number(struct catalog *t, const char *text) {
-    if (!t->count) catalog_number(t, bytes_text(""));
+    if (!t->ends.count) catalog_number(t, bytes_text(""));
     return catalog_number(t, bytes_text(text));
 }
 

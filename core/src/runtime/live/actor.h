@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/alarms.h"
+#include "base/array.h"
 #include "runtime/link.h"
 #include "runtime/live/journal.h"
 #include "runtime/live/net/socket.h"
@@ -30,12 +31,10 @@ struct actor {
     struct alarms alarms;
     struct heap ringing;    /* of alarms */
     struct heap departures; /* of delayed frames */
-    struct delayed *delayed;
+    ARRAY(struct delayed) delayed;
     uint64_t delayed_bytes;
-    uint32_t delayed_count, delayed_free;
-    size_t delayed_capacity;
-    struct link *links;
-    size_t link_count, link_capacity;
+    uint32_t delayed_free;
+    ARRAY(struct link) links;
     struct runtime_counts counts;
     uint64_t drops[8]; /* by qrt_drop */
     uint64_t departed; /* frames given to ZeroMQ, or delayed for later */

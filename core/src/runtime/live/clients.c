@@ -1,6 +1,5 @@
 /* All clients of a live cluster, on one thread. They are the simulator's client actors, run in real time and driven by
  * orders from the handle. They use the trace's clock, so that a history's intervals agree with the trace. */
-#include <stdlib.h>
 
 #include "record/capture/history.h"
 #include "runtime/live/hosting.h"
@@ -16,7 +15,7 @@ static uint16_t id_at(const struct live_clients *all, size_t place) {
 /* NULL: there is no such client. */
 static struct live_client *client_of(const struct live_clients *all, uint16_t id) {
     size_t place = ((size_t)(id - QRT_CLIENT - 1) + all->own) % CLIENTS_MAX;
-    return id > QRT_CLIENT && place < all->count ? &all->clients[place] : NULL;
+    return id > QRT_CLIENT && place < all->clients.count ? &all->clients.at[place] : NULL;
 }
 
 static struct client_place place_of(struct actor *a, uint16_t id) {
@@ -37,8 +36,8 @@ static void send_request(struct actor *a, const struct client_place *p, struct l
 }
 
 static struct alarm *alarm_of(struct live_clients *all, const struct live_client *c, const struct effect *e) {
-    size_t first = (size_t)(c - all->clients) * CLIENT_TIMERS;
-    return &all->actor.alarms.alarms[first + (size_t)(e->a % CLIENT_TIMERS)];
+    size_t first = (size_t)(c - all->clients.at) * CLIENT_TIMERS;
+    return &all->actor.alarms.at[first + (size_t)(e->a % CLIENT_TIMERS)];
 }
 
 /* Frees the memory of a client that is done, because there may be thousands. */
@@ -51,10 +50,10 @@ static void client_done(struct live_client *c) {
 
 static void carry_out(struct live_clients *all, struct live_client *c) {
     struct actor *a = &all->actor;
-    struct client_place p = place_of(a, id_at(all, (size_t)(c - all->clients)));
+    struct client_place p = place_of(a, id_at(all, (size_t)(c - all->clients.at)));
     struct answer answer;
-    for (size_t i = 0; i < c->out.count; i++) {
-        struct effect *e = &c->out.effects[i];
+    for (size_t i = 0; i < c->out.effects.count; i++) {
+        struct effect *e = &c->out.effects.at[i];
         if (e->kind == FX_SEND) send_request(a, &p, c, e);
         if (e->kind == FX_TIMER) alarm_set(&a->ringing, alarm_of(all, c, e), clients_due(&p, e));
         if (e->kind == FX_NOTE) clients_note(&p, e);
@@ -101,9 +100,10 @@ static void input_end(struct live_clients *all, struct live_client *c) {
 static int64_t doubled_before(struct live *l) {
     os_lock(&l->fault_mutex);
     const struct fault_log *log = faults_log(l->faults);
-    int64_t time = log->count < FAULT_LOG_MAX ? 0 : INT64_MAX;
-    for (size_t i = 0; i < log->count; i++)
-        if (log->records[i].verb == FAULT_DUPLICATE && log->records[i].until > time) time = log->records[i].until;
+    int64_t time = log->records.count < FAULT_LOG_MAX ? 0 : INT64_MAX;
+    for (size_t i = 0; i < log->records.count; i++)
+        if (log->records.at[i].verb == FAULT_DUPLICATE && log->records.at[i].until > time)
+            time = log->records.at[i].until;
     os_unlock(&l->fault_mutex);
     return time;
 }
@@ -135,7 +135,7 @@ static bool ring_timers(struct live_clients *all, size_t arrived) {
     int64_t now = live_now(all->actor.live), due;
     for (struct alarm *a; rung < most && (a = alarms_take(&all->actor.alarms, &all->actor.ringing, now, &due));
          rung++) {
-        struct live_client *c = &all->clients[a->group];
+        struct live_client *c = &all->clients.at[a->group];
         struct client_io io = input_begin(all, c, 0);
         client_timer(c->client, &io, a->id);
         input_end(all, c);
@@ -146,35 +146,36 @@ static bool ring_timers(struct live_clients *all, size_t arrived) {
 /* ---- orders ---- */
 
 static enum client_use use_of(const void *clients, size_t i) {
-    const struct live_client *c = &((const struct live_clients *)clients)->clients[i];
+    const struct live_client *c = &((const struct live_clients *)clients)->clients.at[i];
     return !c->idle ? CLIENT_IN_USE : c->closed ? CLIENT_CLOSED : c->manual ? CLIENT_IN_USE : CLIENT_FINISHED;
 }
 
 void clients_count_room(struct actor *a, struct order *o) {
     const struct live_clients *all = &a->live->clients;
-    o->number = CLIENTS_MAX - all->count;
-    for (size_t i = 0; o->number < o->operations && i < all->count; i++) o->number += use_of(all, i) != CLIENT_IN_USE;
+    o->number = CLIENTS_MAX - all->clients.count;
+    for (size_t i = 0; o->number < o->operations && i < all->clients.count; i++)
+        o->number += use_of(all, i) != CLIENT_IN_USE;
 }
 
 static void add_client(struct live_clients *all, struct order *o) {
     struct live *l = all->actor.live;
-    size_t place = clients_place(&all->places, all->count, !o->job, use_of, all);
+    size_t place = clients_place(&all->places, all->clients.count, !o->job, use_of, all);
     if (place == CLIENTS_MAX) return;
     o->client = id_at(all, place);
     struct client_config config = clients_config(&l->config, l->members, live_there(l), o->client, o->job);
     config.first = all->first;
     config.epoch_us = all->epoch_us;
-    if (place == all->count) {
-        all->clients = mem_grow(all->clients, &all->capacity, all->count + 1, sizeof *all->clients);
+    if (place == all->clients.count) {
+        array_reserve(&all->clients, all->clients.count + 1);
         for (uint32_t i = 0; i < CLIENT_TIMERS; i++)
             alarms_add(&all->actor.alarms, (uint16_t)place, i, (uint32_t)all->actor.alarms.count);
-        all->clients[all->count++] =
+        all->clients.at[all->clients.count++] =
             (struct live_client){.out = {.node = o->client, .large = live_port.large}, .idle = true};
-        all->clients[place].client = client_new(&config);
+        all->clients.at[place].client = client_new(&config);
     } else {
-        client_renew(all->clients[place].client, &config);
+        client_renew(all->clients.at[place].client, &config);
     }
-    struct live_client *c = &all->clients[place];
+    struct live_client *c = &all->clients.at[place];
     if (l->hosting->remote) client_meet(c->client, l->members); /* do not start at a removed node */
     c->manual = !job_ends(o->job);
     c->of_load = o->job && o->job->kind == JOB_LOAD;
@@ -212,8 +213,8 @@ void clients_hear_more(struct actor *a, struct order *o) {
     struct error e = {0};
     if (sockets_connect(&a->sockets, &e)) log_line(a->live->log, LOG_WARN, 0, "%s", e.text);
     a->live->config.left |= o->operations;
-    for (size_t i = 0; i < all->count; i++)
-        client_grow(all->clients[i].client, live_there(a->live), a->live->config.left);
+    for (size_t i = 0; i < all->clients.count; i++)
+        client_grow(all->clients.at[i].client, live_there(a->live), a->live->config.left);
 }
 
 static void submit(struct live_clients *all, struct order *o) {
@@ -239,8 +240,8 @@ static void withdraw(struct live_clients *all, const struct order *o) {
 void clients_call(struct actor *a, struct order *o) {
     struct live_clients *all = &a->live->clients;
     struct client_call *call = (void *)o->data.data;
-    for (size_t i = 0; i < all->count; i++) {
-        struct live_client *c = &all->clients[i];
+    for (size_t i = 0; i < all->clients.count; i++) {
+        struct live_client *c = &all->clients.at[i];
         if (!client_is_called(c->client, c->ticket, call)) continue;
         struct client_io io = input_begin(all, c, o->time);
         client_call(c->client, &io, call);
@@ -249,8 +250,8 @@ void clients_call(struct actor *a, struct order *o) {
 }
 
 static void stop(struct live_clients *all, const struct order *o) {
-    for (size_t i = 0; i < all->count; i++) {
-        struct live_client *c = &all->clients[i];
+    for (size_t i = 0; i < all->clients.count; i++) {
+        struct live_client *c = &all->clients.at[i];
         if (c->manual) continue;
         input_begin(all, c, o->time);
         client_stop(c->client);
@@ -271,8 +272,8 @@ static void take_orders(struct live_clients *all) {
 }
 
 static bool has_load(const struct live_clients *all) {
-    for (size_t i = 0; i < all->count; i++)
-        if (!all->clients[i].manual && !all->clients[i].idle) return true;
+    for (size_t i = 0; i < all->clients.count; i++)
+        if (!all->clients.at[i].manual && !all->clients.at[i].idle) return true;
     return false;
 }
 
@@ -350,11 +351,11 @@ qrt_status clients_start(struct live_clients *all, struct error *e) {
 
 void clients_free(struct live_clients *all) {
     if (!all->actor.live) return;
-    for (size_t i = 0; i < all->count; i++) {
-        client_free(all->clients[i].client);
-        outbox_free(&all->clients[i].out);
+    for (size_t i = 0; i < all->clients.count; i++) {
+        client_free(all->clients.at[i].client);
+        outbox_free(&all->clients.at[i].out);
     }
-    free(all->clients);
+    array_free(&all->clients);
     memory_budget_end(&all->budget);
     capture_history_close(&all->capture, &all->history);
     history_free(&all->history);

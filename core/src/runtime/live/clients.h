@@ -1,6 +1,7 @@
 /* All clients of a live cluster, on one thread. */
 #pragma once
 
+#include "base/array.h"
 #include "client/job.h"
 #include "record/history/history.h"
 #include "runtime/clients.h"
@@ -19,8 +20,7 @@ struct live_client {
 
 struct live_clients {
     struct actor actor;
-    struct live_client *clients;
-    size_t count, capacity;
+    ARRAY(struct live_client) clients;
     struct client_places places;
     size_t own; /* how many of the clients the cluster has started for itself: they come first, and have the last ids */
     int64_t epoch_us;          /* see client_config */

@@ -24,10 +24,10 @@ static void note_told(struct live *l, enum told_kind kind, int64_t now, uint32_t
 }
 
 void live_fault_add(struct live *l, const struct plan *plan, int64_t now) {
-    if (!plan || !plan->count) return;
+    if (!plan || !plan->directives.count) return;
     os_lock(&l->fault_mutex);
     faults_add(l->faults, plan, now);
-    note_told(l, TOLD_ADD, now, (uint32_t)plan->count, plan->directives);
+    note_told(l, TOLD_ADD, now, (uint32_t)plan->directives.count, plan->directives.at);
     os_unlock(&l->fault_mutex);
 }
 
@@ -113,7 +113,7 @@ static bool replay_add(struct live *l, const struct told *t, struct reader *r) {
         r->at += sizeof d;
         plan_add(&plan, &d);
     }
-    bool whole = plan.count == t->number;
+    bool whole = plan.directives.count == t->number;
     if (whole) faults_add(l->faults, &plan, t->now);
     plan_free(&plan);
     return whole;

@@ -3,6 +3,7 @@
 
 #include <stdatomic.h>
 
+#include "base/array.h"
 #include "base/os/os.h"
 #include "record/trace/trace.h"
 
@@ -35,15 +36,13 @@ struct journal {
     bool silent;             /* events are only counted */
     const uint64_t *emitted; /* if silent: their counter; NULL: they arrive here one by one */
     uint64_t counted;        /* how many of *emitted are already in the total */
-    qrt_event *ready;
-    size_t ready_count, ready_capacity;
+    ARRAY(qrt_event) ready;
     atomic_uint_fast64_t total;
     /* Used only by the actor: the events of the open input (if silent, only their count). */
-    qrt_event *fresh;
-    size_t fresh_count, fresh_capacity;
+    ARRAY(qrt_event) fresh;
     /* Used only by the merging thread. */
-    qrt_event *pulled;
-    size_t pulled_count, pulled_capacity, pulled_head;
+    ARRAY(qrt_event) pulled;
+    size_t pulled_head;
 };
 
 void journal_clock_init(struct journal_clock *c, bool shared);

@@ -22,6 +22,7 @@
  *  4. No message is lost silently: a full queue is counted and traced as a drop. */
 #pragma once
 
+#include "base/array.h"
 #include "runtime/live/bells.h"
 #include "runtime/live/clients.h"
 #include "runtime/live/director.h"
@@ -71,11 +72,9 @@ struct live {
     os_mutex wipe_mutex; /* one node decides at a time whether its disk may be wiped */
     os_mutex ticket_mutex;
     struct tickets tickets;
-    struct manual_client *manual; /* of each client */
-    size_t manual_count, manual_capacity;
-    uint16_t *spare; /* idle clients to borrow; guarded by ticket_mutex */
-    size_t spare_count, spare_capacity;
-    struct buffer answer; /* returned by ticket() */
+    ARRAY(struct manual_client) manual; /* of each client */
+    ARRAY(uint16_t) spare;              /* idle clients to borrow; guarded by ticket_mutex */
+    struct buffer answer;               /* returned by ticket() */
 
     /* If threads share the handle, a call admits other calls while it waits. NULL: the handle is not shared. */
     void (*recess)(void *handle, bool back);

@@ -25,38 +25,39 @@ static struct call_sharing *sharing_new(size_t plan_count) {
 
 static void release_arrays(struct call_log *c) {
     if (__atomic_sub_fetch(&c->sharing->references, 1, __ATOMIC_ACQ_REL)) return;
-    for (size_t i = 0; i < c->sharing->plan_count; i++) plan_free(&c->plans[i]);
-    free(c->plans);
-    free(c->all);
+    for (size_t i = 0; i < c->sharing->plan_count; i++) plan_free(&c->plans.at[i]);
+    array_free(&c->plans);
+    array_free(c);
     buffer_free(&c->data);
     free(c->sharing);
 }
 
 static void copy_arrays(struct call_log *c) {
     struct call_log shared = *c;
-    c->all = mem_copy_array(shared.all, c->count, &c->capacity, sizeof *c->all);
+    array_copy(c, &shared);
     c->data = buffer_copy(&shared.data);
-    c->plans = mem_copy_array(shared.plans, c->plan_count, &c->plan_capacity, sizeof *c->plans);
-    for (size_t i = 0; i < c->plan_count; i++) plan_clone(&c->plans[i], &shared.plans[i]);
-    c->sharing = sharing_new(c->plan_count);
+    array_copy(&c->plans, &shared.plans);
+    for (size_t i = 0; i < c->plans.count; i++) plan_clone(&c->plans.at[i], &shared.plans.at[i]);
+    c->sharing = sharing_new(c->plans.count);
     c->borrowed = false;
     release_arrays(&shared);
 }
 
 /* For one more call, with `size` bytes and a plan. */
 static void make_room(struct call_log *c, size_t size) {
-    bool full = c->count == c->capacity || c->plan_count == c->plan_capacity || c->data.size + size >= c->data.capacity;
+    bool full =
+        c->count == c->capacity || c->plans.count == c->plans.capacity || c->data.size + size >= c->data.capacity;
     if (c->borrowed || (full && __atomic_load_n(&c->sharing->references, __ATOMIC_ACQUIRE) > 1)) copy_arrays(c);
-    c->all = mem_grow(c->all, &c->capacity, c->count + 1, sizeof *c->all);
-    c->plans = mem_grow(c->plans, &c->plan_capacity, c->plan_count + 1, sizeof *c->plans);
+    array_reserve(c, c->count + 1);
+    array_reserve(&c->plans, c->plans.count + 1);
     c->data.data = mem_grow(c->data.data, &c->data.capacity, c->data.size + size + 1, 1);
 }
 
 static void add_plan(struct call_log *c, const struct plan *plan) {
-    struct plan *to = &c->plans[c->plan_count++];
+    struct plan *to = &c->plans.at[c->plans.count++];
     *to = (struct plan){0};
     if (plan) plan_clone(to, plan);
-    c->sharing->plan_count = c->plan_count;
+    c->sharing->plan_count = c->plans.count;
 }
 
 struct call_log *call_log_new(const struct runtime_config *config) {
@@ -82,7 +83,7 @@ struct call_log *call_log_clone(const struct call_log *from) {
 }
 
 struct call call_log_present(const struct sim *s) {
-    const struct call *last = s->calls->count ? &s->calls->all[s->calls->count - 1] : NULL;
+    const struct call *last = s->calls->count ? &s->calls->at[s->calls->count - 1] : NULL;
     bool amid = s->heap.count && s->heap.keys[0].time <= s->now, follows = last && last->now == s->now;
     return (struct call){.events = s->events,
                          .now = s->now,
@@ -92,10 +93,10 @@ struct call call_log_present(const struct sim *s) {
 static struct call *note(struct sim *s, enum call_kind kind, uint16_t who, struct bytes data) {
     static struct call discarded;
     struct call_log *c = s->calls;
-    if (c->data.size + data.size + c->count * sizeof *c->all > CALLS_MAX) c->lost = true;
+    if (c->data.size + data.size + c->count * sizeof *c->at > CALLS_MAX) c->lost = true;
     if (c->lost) return &discarded;
     make_room(c, data.size);
-    struct call *at = &c->all[c->count];
+    struct call *at = &c->at[c->count];
     *at = call_log_present(s);
     at->size = data.size;
     at->who = who;
@@ -140,12 +141,12 @@ void call_log_advise(struct sim *s, uint16_t node, uint8_t act) {
 
 void call_log_fault(struct sim *s, const struct plan *plan) {
     if (!s->calls) return;
-    note(s, CALL_FAULT, 0, (struct bytes){0})->number = s->calls->plan_count;
+    note(s, CALL_FAULT, 0, (struct bytes){0})->number = s->calls->plans.count;
     if (!s->calls->lost) add_plan(s->calls, plan);
 }
 
 void call_log_by_hand(struct sim *s) {
-    if (s->calls && !s->calls->lost) s->calls->all[s->calls->count - 1].by_hand = true;
+    if (s->calls && !s->calls->lost) s->calls->at[s->calls->count - 1].by_hand = true;
 }
 
 /* ---- a saved run ---- */
@@ -172,7 +173,7 @@ struct sim_rerun *sim_rerun_new(const struct sim *s) {
     r->config.step_hook = NULL;
     r->config.raised = NULL;
     r->calls = call_log_clone(s->calls);
-    r->config.plan = &r->calls->plans[0];
+    r->config.plan = &r->calls->plans.at[0];
     r->events = s->events;
     r->now = s->now;
     if (s->heard && protocol_is_program(s->config.protocol)) r->frames = buffer_copy(&s->heard->frames);
@@ -196,8 +197,8 @@ void sim_rerun_calls(const struct sim_rerun *r, call_fn *each, void *context) {
     const struct call_log *c = r->calls;
     const uint8_t *data = c->data.data;
     for (size_t i = 0; i < c->count; i++) {
-        const struct call *call = &c->all[i];
-        const struct plan *plan = call->kind == CALL_FAULT ? &c->plans[call->number] : NULL;
+        const struct call *call = &c->at[i];
+        const struct plan *plan = call->kind == CALL_FAULT ? &c->plans.at[call->number] : NULL;
         if (!each(context, call, bytes_of(data, call->size), plan)) return;
         if (call->size) data += call->size;
     }
@@ -297,7 +298,7 @@ void call_log_repeat(struct sim *s, const struct call_log *c, const struct call 
     case CALL_CLOSE: class->close_client(s, call->who); break;
     case CALL_EXTEND: class->extend(s, call->who, 0, (int64_t)call->number); break;
     case CALL_STOP_CLIENTS: class->stop_clients(s); break;
-    case CALL_FAULT: class->fault(s, &c->plans[call->number], NULL); break;
+    case CALL_FAULT: class->fault(s, &c->plans.at[call->number], NULL); break;
     case CALL_ADVISE: class->advise(s, call->who, call->operation, &(struct error){0}); break;
     case CALL_CLIENTS:
         memcpy(&called, data, sizeof called);
@@ -334,7 +335,7 @@ bool sim_rerun_run(struct sim_rerun *r, const struct onlooker *onlooker) {
     look(r, s);
     const uint8_t *data = r->calls->data.data;
     for (size_t i = 0; i < r->calls->count && s->trace.count < onlooker->to && !r->parted; i++) {
-        const struct call *call = &r->calls->all[i];
+        const struct call *call = &r->calls->at[i];
         run_to(r, s, call->events, call->now);
         if (s->trace.count >= onlooker->to) break; /* the rerun has stopped before the call's time */
         call_log_repeat(s, r->calls, call, data);

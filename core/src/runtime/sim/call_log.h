@@ -1,14 +1,13 @@
 /* See call_log.c. */
 #pragma once
 
+#include "base/array.h"
 #include "runtime/sim/sim.h"
 
 struct call_log {
-    struct call *all;
-    size_t count, capacity;
+    ARRAY(struct call);
     struct buffer data;
-    struct plan *plans; /* the first is the plan of the run's configuration */
-    size_t plan_count, plan_capacity;
+    ARRAY(struct plan) plans;     /* the first is the plan of the run's configuration */
     struct call_sharing *sharing; /* of these three arrays */
     bool borrowed;                /* it is a clone, and copies them before it appends */
     bool lost;

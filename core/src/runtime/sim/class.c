@@ -155,8 +155,8 @@ static void workload(void *runtime, struct rpc_summary *out) {
 /* An immediate directive must name a message that is in flight. For a later directive there is no caller to receive the
  * error. */
 static qrt_status check_messages(const struct sim *s, const struct plan *plan, struct error *e) {
-    for (size_t i = 0; i < plan->count && !s->rerun; i++) {
-        const struct directive *d = &plan->directives[i];
+    for (size_t i = 0; i < plan->directives.count && !s->rerun; i++) {
+        const struct directive *d = &plan->directives.at[i];
         if (verb_scope(d->verb) == SCOPE_MESSAGE && d->message && d->timing == FAULT_AT && !d->at &&
             !sim_carries(s, d->message))
             return error_set(e, QRT_ENOTFOUND,
@@ -220,7 +220,7 @@ static uint64_t fingerprint(void *runtime) {
 static void weigh(void *runtime, struct memory_use *use) {
     const struct sim *s = runtime;
     use->of[MEMORY_TRACE] = trace_memory(&s->trace);
-    if (s->calls) use->of[MEMORY_CALLS] = s->calls->data.size + s->calls->count * sizeof *s->calls->all;
+    if (s->calls) use->of[MEMORY_CALLS] = s->calls->data.size + s->calls->count * sizeof *s->calls->at;
     use->of[MEMORY_HISTORY] = history_memory(&s->history);
     use->of[MEMORY_MESSAGES] =
         s->queued_event_count * sizeof(struct queued_event) + s->heap.capacity * sizeof *s->heap.keys + s->large_bytes;
@@ -246,8 +246,7 @@ static bool rests(void *runtime) {
     bool busy = s->clients_busy > 0;
     for (const struct sim_node *n = s->nodes + 1; n <= s->nodes + s->config.options.nodes && !busy; n++) {
         busy = n->host.up && (n->life.paused || n->flush_busy);
-        for (size_t i = 0; n->host.up && i < n->alarms.count; i++)
-            busy = busy || n->alarms.alarms[i].due != ALARM_NEVER;
+        for (size_t i = 0; n->host.up && i < n->alarms.count; i++) busy = busy || n->alarms.at[i].due != ALARM_NEVER;
     }
     if (!busy) sim_under_way(s, frame_note, &busy);
     return !busy;

@@ -33,12 +33,10 @@ static bool waits_alike(const struct kept *a, const struct kept *b) {
 }
 
 static void keep(struct sim *s, const struct kept *k) {
-    s->kept = mem_grow(s->kept, &s->kept_capacity, s->kept_count + 1, sizeof *s->kept);
-    s->kept[s->kept_count++] = *k;
-    for (size_t i = 0; i < s->awaited_count; i++)
-        if (waits_alike(&s->awaited[i], k)) return;
-    s->awaited = mem_grow(s->awaited, &s->awaited_capacity, s->awaited_count + 1, sizeof *s->awaited);
-    s->awaited[s->awaited_count++] = *k;
+    array_push(&s->kept, *k);
+    for (size_t i = 0; i < s->awaited.count; i++)
+        if (waits_alike(&s->awaited.at[i], k)) return;
+    array_push(&s->awaited, *k);
 }
 
 static void make_late(struct sim *s, const struct sent_message *m, const struct trap_catch *c, uint32_t event_id,
@@ -90,24 +88,24 @@ static bool releases(struct sim *s, const struct kept *k, const struct step_done
 }
 
 bool sim_postpones(const struct sim *s) {
-    for (size_t i = 0; i < s->kept_count; i++)
-        if (!s->kept[i].copy) return true;
+    for (size_t i = 0; i < s->kept.count; i++)
+        if (!s->kept.at[i].copy) return true;
     return false;
 }
 
 void sim_release_kept(struct sim *s, const struct step_done *step) {
     size_t left = 0;
-    for (size_t i = 0; step && i < s->awaited_count; i++)
-        if (!releases(s, &s->awaited[i], step)) s->awaited[left++] = s->awaited[i];
-    if (left == s->awaited_count) return;
-    s->awaited_count = left;
+    for (size_t i = 0; step && i < s->awaited.count; i++)
+        if (!releases(s, &s->awaited.at[i], step)) s->awaited.at[left++] = s->awaited.at[i];
+    if (left == s->awaited.count) return;
+    s->awaited.count = left;
     left = 0;
-    for (size_t i = 0; i < s->kept_count; i++) {
-        const struct kept *k = &s->kept[i];
+    for (size_t i = 0; i < s->kept.count; i++) {
+        const struct kept *k = &s->kept.at[i];
         if (!step || releases(s, k, step))
             send_on(s, k, time_add(s->now, step ? k->delay : 0));
         else
-            s->kept[left++] = *k;
+            s->kept.at[left++] = *k;
     }
-    s->kept_count = left;
+    s->kept.count = left;
 }

@@ -5,7 +5,6 @@
  * delivered while it is active. No fault of a link touches a message from a node to itself. */
 #include "runtime/sim/sim.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -23,40 +22,39 @@ static uint64_t link_key(const struct sim *s, uint16_t from, uint16_t to) {
 static __attribute__((noinline)) struct link *link_in_use(struct sim *s, uint16_t from, uint16_t to) {
     uint64_t key = link_key(s, from, to);
     for (struct probe p = lookup_probe(&s->link_places, key); lookup_next(&p);)
-        if (s->links[p.place].key == key) return &s->links[p.place];
-    s->links = mem_grow(s->links, &s->link_capacity, s->link_count + 1, sizeof *s->links);
-    lookup_add(&s->link_places, key, s->link_count);
-    s->links[s->link_count] = (struct link){.key = key};
-    return &s->links[s->link_count++];
+        if (s->links.at[p.place].key == key) return &s->links.at[p.place];
+    lookup_add(&s->link_places, key, s->links.count);
+    array_push(&s->links, (struct link){.key = key});
+    return array_last(&s->links);
 }
 
 /* Links between nodes form a matrix: row from, column to. After it, for each client: n links from it, n links to it. */
 struct link *sim_link(struct sim *s, uint16_t from, uint16_t to) {
     size_t n = s->room;
-    if (__builtin_expect((from | to) < s->dense, 1)) return &s->links[(size_t)(from - 1) * n + (size_t)(to - 1)];
+    if (__builtin_expect((from | to) < s->dense, 1)) return &s->links.at[(size_t)(from - 1) * n + (size_t)(to - 1)];
     if (__builtin_expect(!s->dense, 0)) return link_in_use(s, from, to);
-    if (from > QRT_CLIENT) return &s->links[n * n + (size_t)(from - QRT_CLIENT - 1) * 2 * n + (size_t)(to - 1)];
-    return &s->links[n * n + (size_t)(to - QRT_CLIENT - 1) * 2 * n + n + (size_t)(from - 1)];
+    if (from > QRT_CLIENT) return &s->links.at[n * n + (size_t)(from - QRT_CLIENT - 1) * 2 * n + (size_t)(to - 1)];
+    return &s->links.at[n * n + (size_t)(to - QRT_CLIENT - 1) * 2 * n + n + (size_t)(from - 1)];
 }
 
 void sim_links_begin(struct sim *s) {
     size_t n = s->room;
     if (n > FAULT_NODES_MAX || protocol_server(s->config.protocol)) return;
     s->dense = QRT_CLIENT;
-    s->link_count = s->link_capacity = n * n;
-    s->links = mem_zero(n * n, sizeof *s->links);
+    s->links.count = s->links.capacity = n * n;
+    s->links.at = mem_zero(n * n, sizeof *s->links.at);
     for (uint16_t from = 1; from <= n; from++)
         for (uint16_t to = 1; to <= n; to++) sim_link(s, from, to)->key = link_key(s, from, to);
 }
 
 void sim_links_grow(struct sim *s) {
     if (!s->dense) return;
-    size_t n = s->room, first = s->link_count;
-    s->link_count += 2 * n;
-    s->links = mem_grow(s->links, &s->link_capacity, s->link_count, sizeof *s->links);
-    for (size_t i = first; i < s->link_count; i++) {
-        s->links[i] = (struct link){0};
-        s->links[i].key = random_keyed((uint64_t)s->config.options.seed, RANDOM_LINK, 1u << 31 | i);
+    size_t n = s->room, first = s->links.count;
+    s->links.count += 2 * n;
+    array_reserve(&s->links, s->links.count);
+    for (size_t i = first; i < s->links.count; i++) {
+        s->links.at[i] = (struct link){0};
+        s->links.at[i].key = random_keyed((uint64_t)s->config.options.seed, RANDOM_LINK, 1u << 31 | i);
     }
 }
 
@@ -182,7 +180,7 @@ void sim_resend(struct sim *s, const struct queued_event *at, int64_t time) {
 void sim_port_send(void *runtime, struct host *h, uint16_t to, const uint8_t *frame, uint32_t size) {
     struct sim *s = runtime;
     uint16_t from = h->config.node;
-    if (__builtin_expect(to > QRT_CLIENT && (size_t)(to - QRT_CLIENT) > s->client_count, 0)) {
+    if (__builtin_expect(to > QRT_CLIENT && (size_t)(to - QRT_CLIENT) > s->clients.count, 0)) {
         if (s->rpc) sim_rpc_send(s, from, to, frame, size);
     } else {
         send(s, from, to, frame, size, __builtin_expect(s->costly, 0) ? sim_leaves(s, from, size) : s->now);
@@ -191,15 +189,13 @@ void sim_port_send(void *runtime, struct host *h, uint16_t to, const uint8_t *fr
 }
 
 void sim_wait(struct sim_node *n, uint32_t event_id, bool first) {
-    if (n->waiting_first && n->waiting_count == n->waiting_capacity) {
-        n->waiting_count -= n->waiting_first;
-        memmove(n->waiting, n->waiting + n->waiting_first, n->waiting_count * sizeof *n->waiting);
+    if (n->waiting_first && n->waiting.count == n->waiting.capacity) {
+        n->waiting.count -= n->waiting_first;
+        memmove(n->waiting.at, n->waiting.at + n->waiting_first, n->waiting.count * sizeof *n->waiting.at);
         n->waiting_first = 0;
     }
-    n->waiting = mem_grow(n->waiting, &n->waiting_capacity, n->waiting_count + 1, sizeof *n->waiting);
-    size_t at = first ? n->waiting_first : n->waiting_count;
-    memmove(&n->waiting[at + 1], &n->waiting[at], (n->waiting_count++ - at) * sizeof *n->waiting);
-    n->waiting[at] = event_id;
+    size_t at = first ? n->waiting_first : n->waiting.count;
+    *array_insert(&n->waiting, at) = event_id;
 }
 
 void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, bool held) {

@@ -155,7 +155,7 @@ static void follow_timer(const struct sim *s, struct directive *d) {
     const struct sim_node *n = &s->nodes[d->node];
     const struct alarm *latest = NULL;
     for (size_t i = 0; *d->name && n->host.up && i < n->alarms.count; i++) {
-        const struct alarm *a = &n->alarms.alarms[i];
+        const struct alarm *a = &n->alarms.at[i];
         const char *name = a->group ? NULL : sim_timer_name(n, a);
         if (name && !strcmp(name, d->name)) return;
         if (name && a->due <= s->now && (!latest || a->due > latest->due)) latest = a;

@@ -7,10 +7,11 @@
 
 /* The clients of the user and of the load may be busy, so these requests have their own. */
 static uint16_t idle_requester(struct sim *s) {
-    for (size_t i = 0; i < s->client_count; i++)
-        if (s->clients[i].triggered && s->clients[i].idle && !s->clients[i].ticket) return s->clients[i].out.node;
+    for (size_t i = 0; i < s->clients.count; i++)
+        if (s->clients.at[i].triggered && s->clients.at[i].idle && !s->clients.at[i].ticket)
+            return s->clients.at[i].out.node;
     uint16_t id = sim_client_add(s, NULL);
-    if (id) s->clients[id - QRT_CLIENT - 1].triggered = true;
+    if (id) s->clients.at[id - QRT_CLIENT - 1].triggered = true;
     return id;
 }
 

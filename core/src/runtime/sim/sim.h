@@ -15,6 +15,7 @@
 #include <stdlib.h>
 
 #include "base/alarms.h"
+#include "base/array.h"
 #include "base/hot.h"
 #include "base/lookup.h"
 #include "client/rpc/clients.h"
@@ -85,8 +86,8 @@ struct sim_node {
     bool wrote_for_peer;      /* a node's message caused its latest write; kept only while faults aim */
     uint16_t write_peers[2];  /* step_done.peer of the steps that began the current and the next flush; likewise */
     /* Queued events that arrived while it was paused or busy, in order: [waiting_first, waiting_count). */
-    uint32_t *waiting;
-    size_t waiting_first, waiting_count, waiting_capacity;
+    ARRAY(uint32_t) waiting;
+    size_t waiting_first;
     struct random disk_random;
     uint64_t last_point; /* the kind of its latest crash point; 0: none */
     uint64_t point;      /* likewise, of the latest at which a step has left it */
@@ -138,8 +139,8 @@ struct sim {
     struct draws draws;    /* the random draws, if the order's latest step fixes their outcome */
     int64_t until;         /* end of the current sim_run; a message that is served later is queued again */
     struct heap heap;
-    struct queued_event **chunks; /* QUEUED_CHUNK queued events each; they never move, so frames are read in place */
-    size_t chunk_count, chunk_capacity;
+    ARRAY(struct queued_event *)
+    chunks; /* QUEUED_CHUNK queued events each; they never move, so frames are read in place */
     /* Queued events ever allocated; head of the free list, or NO_EVENT. */
     uint32_t queued_event_count, queued_event_free;
     uint64_t large_bytes; /* of the queued frames that are not inline */
@@ -148,9 +149,8 @@ struct sim {
     struct voter_sets voter_sets;
     int64_t fault_queued; /* time of the current fault entry; ALARM_NEVER: no entry */
     uint64_t fault_order;
-    struct sim_node *nodes;     /* [1..n] */
-    struct sim_client *clients; /* [0..m) */
-    size_t client_count, client_capacity;
+    struct sim_node *nodes;           /* [1..n] */
+    ARRAY(struct sim_client) clients; /* [0..m) */
     struct client_places client_places;
     size_t clients_busy, loads_busy; /* loads_busy: those of them that belong to loads */
     struct rpc_clients *rpc; /* of a named workload (rpc.h); they take the place of all other clients. NULL: none */
@@ -165,8 +165,7 @@ struct sim {
     bool aborts_if_broken;         /* only in Quorate's own tests */
     bool overtakes;                /* links do not keep the order of messages */
     struct broken_invariant broken;
-    struct link *links; /* see sim_link */
-    size_t link_count, link_capacity;
+    ARRAY(struct link) links;  /* see sim_link */
     uint16_t dense;            /* links between ids below it are a matrix: QRT_CLIENT; 0: only links in use are kept */
     struct lookup link_places; /* an index of the links in use */
     struct distribution delay; /* of every link; kind 0: the network decides */
@@ -174,11 +173,10 @@ struct sim {
     struct history history;
     struct tickets tickets;
     struct runtime_counts counts;
-    int64_t doubled_before; /* no fault has duplicated a message at this time or later */
-    struct kept *kept;      /* in the order in which they were sent */
-    size_t kept_count, kept_capacity;
-    struct kept *awaited; /* one for each moment that they wait for, so that a step need not look at all of them */
-    size_t awaited_count, awaited_capacity;
+    int64_t doubled_before;  /* no fault has duplicated a message at this time or later */
+    ARRAY(struct kept) kept; /* in the order in which they were sent */
+    ARRAY(struct kept)
+    awaited;           /* one for each moment that they wait for, so that a step need not look at all of them */
     step_fn *observer; /* NULL: none */
     void *observer_context;
     struct sim_capture *capture; /* NULL: not captured, as in every clone */
@@ -207,7 +205,7 @@ void sim_capture_begin(struct sim *s); /* with its sink, before any node */
 struct capture *sim_capture_of(const struct sim *s, uint16_t node);
 void sim_capture_end(struct sim *s);
 static inline struct queued_event *queued_event_at(const struct sim *s, uint32_t event_id) {
-    return &s->chunks[event_id >> QUEUED_CHUNK_BITS][event_id & (QUEUED_CHUNK - 1)];
+    return &s->chunks.at[event_id >> QUEUED_CHUNK_BITS][event_id & (QUEUED_CHUNK - 1)];
 }
 uint32_t queued_event_new(struct sim *s);
 static inline uint32_t queued_event_take(struct sim *s) {

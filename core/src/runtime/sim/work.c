@@ -58,8 +58,8 @@ static bool has_processor(const struct sim *s) {
 
 /* Starts processing the next waiting message. False: no message can start. */
 static bool next_served(const struct sim *s, struct sim_node *n, uint32_t *event_id, int64_t *until) {
-    if (n->waiting_first == n->waiting_count || n->work.serving || n->life.paused) return false;
-    *event_id = n->waiting[n->waiting_first++];
+    if (n->waiting_first == n->waiting.count || n->work.serving || n->life.paused) return false;
+    *event_id = n->waiting.at[n->waiting_first++];
     *until = serve(s, &n->work, queued_event_at(s, *event_id), *event_id);
     return true;
 }
@@ -157,10 +157,10 @@ struct node_busy sim_busy(const struct sim *s, uint16_t node) {
 uint64_t sim_work_fingerprint(const struct sim *s, uint16_t node) {
     const struct sim_node *n = &s->nodes[node];
     const int64_t until[] = {n->work.processor, n->work.sending, n->work.receiving};
-    uint64_t f = n->waiting_count - n->waiting_first;
+    uint64_t f = n->waiting.count - n->waiting_first;
     for (size_t i = 0; i < 3; i++) f = hash_fold(f, (uint64_t)later(until[i] - s->now, 0));
-    for (size_t i = n->waiting_first; i < n->waiting_count; i++) {
-        const struct queued_event *at = queued_event_at(s, n->waiting[i]);
+    for (size_t i = n->waiting_first; i < n->waiting.count; i++) {
+        const struct queued_event *at = queued_event_at(s, n->waiting.at[i]);
         f = hash_bytes(queued_event_frame(at), at->size, f);
     }
     return f;

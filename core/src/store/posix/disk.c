@@ -20,6 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/file.h"
 #include "base/order.h"
@@ -241,20 +242,18 @@ static qrt_status posix_list(struct disk *d, disk_list_fn *each, void *context, 
         if (fd >= 0) close(fd);
         return posix_fail(p, "listing", "", number, e);
     }
-    struct listing *found = NULL;
-    size_t count = 0, capacity = 0;
+    scoped_array(struct listing) found = {};
     for (struct dirent *entry; (entry = readdir(stream));) {
         struct stat about;
         if (strlen(entry->d_name) >= NAME_MAX_SIZE || strcmp(entry->d_name, LOCK_NAME) == 0) continue;
         if (fstatat(fd, entry->d_name, &about, AT_SYMLINK_NOFOLLOW) || !S_ISREG(about.st_mode)) continue;
-        found = mem_grow(found, &capacity, count + 1, sizeof *found);
-        strcpy(found[count].name, entry->d_name);
-        found[count++].size = (uint64_t)about.st_size;
+        struct listing *file = array_add(&found);
+        strcpy(file->name, entry->d_name);
+        file->size = (uint64_t)about.st_size;
     }
     closedir(stream);
-    sort_stable(found, count, sizeof *found, listing_compare);
-    for (size_t i = 0; i < count; i++) each(context, found[i].name, found[i].size);
-    free(found);
+    sort_stable(found.at, found.count, sizeof *found.at, listing_compare);
+    for (size_t i = 0; i < found.count; i++) each(context, found.at[i].name, found.at[i].size);
     return QRT_OK;
 }
 

@@ -22,20 +22,19 @@ struct restorable_file {
 
 void restorable_add(struct restorable *k, int folder, const char *name) {
     for (size_t i = 0; i < k->count; i++)
-        if (!strcmp(k->files[i].name, name)) return;
+        if (!strcmp(k->at[i].name, name)) return;
     int fd = k->count < FILES_MAX && strlen(name) < NAME_SIZE ? file_open_in(folder, name, O_RDONLY) : -1;
     if (fd < 0) return;
-    k->files = mem_grow(k->files, &k->capacity, k->count + 1, sizeof *k->files);
-    struct restorable_file *f = &k->files[k->count++];
+    struct restorable_file *f = array_add(k);
     memcpy(f->name, name, strlen(name) + 1);
     f->fd = fd;
 }
 
 void restorable_forget(struct restorable *k, const char *name) {
     for (size_t i = 0; i < k->count; i++) {
-        if (strcmp(k->files[i].name, name)) continue;
-        close(k->files[i].fd);
-        k->files[i--] = k->files[--k->count];
+        if (strcmp(k->at[i].name, name)) continue;
+        close(k->at[i].fd);
+        k->at[i--] = k->at[--k->count];
     }
 }
 
@@ -77,7 +76,7 @@ int file_restore(int folder, const char *name, int fd) {
 int restorable_restore(struct restorable *k, int folder, struct buffer *told) {
     int number = 0;
     for (size_t i = 0; i < k->count; i++) {
-        struct restorable_file *f = &k->files[i];
+        struct restorable_file *f = &k->at[i];
         if (!file_was_deleted(folder, f->name, f->fd)) continue;
         int new = file_restore(folder, f->name, f->fd);
         if (new < 0) {
@@ -92,7 +91,7 @@ int restorable_restore(struct restorable *k, int folder, struct buffer *told) {
 }
 
 void restorable_free(struct restorable *k) {
-    for (size_t i = 0; i < k->count; i++) close(k->files[i].fd);
-    free(k->files);
+    for (size_t i = 0; i < k->count; i++) close(k->at[i].fd);
+    array_free(k);
     *k = (struct restorable){0};
 }

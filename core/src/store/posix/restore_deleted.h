@@ -3,14 +3,14 @@
  * has replaced it. Otherwise the node would keep writing to the old file, and find the other one at its next start. */
 #pragma once
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/memory.h"
 
 #define RESTORE_TEMPORARY "kept.new"
 
 struct restorable { /* all zero: no files */
-    struct restorable_file *files;
-    size_t count, capacity;
+    ARRAY(struct restorable_file);
 };
 
 /* Protects this file too, if it exists and the limit on files is not reached. */

@@ -32,8 +32,8 @@ void timing_enter(struct timing *t, const struct run_spec *spec, const struct dr
     if (!t->scales.count || time_scale_is_fixed(spec, request)) return;
     text_format(scale, sizeof scale, "%019lld", (long long)spec->election_timeout); /* so that keys sort as numbers */
     put_int(t->seeds, scale, whole_at(t->seeds, scale) + 1);
-    for (size_t i = 0; i < spec->plan.count && !request->protocol->model->time_scale; i++) {
-        int64_t outage = outage_of(&spec->plan.directives[i], spec);
+    for (size_t i = 0; i < spec->plan.directives.count && !request->protocol->model->time_scale; i++) {
+        int64_t outage = outage_of(&spec->plan.directives.at[i], spec);
         if (outage > t->longest_fault) t->longest_fault = outage;
     }
 }

@@ -1,8 +1,6 @@
 /* Builds a client history from the nodes' captures. See history.h. */
 #include "tools/capture/history.h"
 
-#include <stdlib.h>
-
 #include "base/hash.h"
 #include "client/reply.h"
 #include "machine/command.h"
@@ -28,7 +26,7 @@ static uint64_t hash_of(const struct replay_request *key) {
 /* NULL: not found. */
 static struct replay_request *find(const struct replay_history *h, const struct replay_request *key) {
     for (struct probe at = lookup_probe(&h->places, hash_of(key)); lookup_next(&at);) {
-        struct replay_request *p = &h->requests[at.place];
+        struct replay_request *p = &h->requests.at[at.place];
         if (p->kind == key->kind && p->first == key->first && p->second == key->second && p->third == key->third)
             return p;
     }
@@ -37,9 +35,8 @@ static struct replay_request *find(const struct replay_history *h, const struct 
 
 static void put(struct replay_history *h, struct replay_request *known, const struct replay_request *key) {
     if (!known) {
-        h->requests = mem_grow(h->requests, &h->capacity, h->count + 1, sizeof *h->requests);
-        lookup_add(&h->places, hash_of(key), h->count);
-        known = &h->requests[h->count++];
+        lookup_add(&h->places, hash_of(key), h->requests.count);
+        known = array_add(&h->requests);
     }
     *known = *key;
 }
@@ -122,7 +119,7 @@ void replay_history_reply(struct replay_history *h, uint16_t node, uint32_t life
 
 void replay_history_free(struct replay_history *h) {
     history_free(&h->history);
-    free(h->requests);
+    array_free(&h->requests);
     lookup_free(&h->places);
     *h = (struct replay_history){0};
 }

@@ -15,6 +15,7 @@
  *     operation per node. A command proposed without a session is one operation per copy. */
 #pragma once
 
+#include "base/array.h"
 #include "base/lookup.h"
 #include "client/client.h"
 #include "record/history/history.h"
@@ -23,8 +24,7 @@ struct replay_request; /* the record of a request or a write */
 
 struct replay_history {
     struct history history;
-    struct replay_request *requests;
-    size_t count, capacity;
+    ARRAY(struct replay_request) requests;
     struct lookup places; /* an index of `requests` */
     const char *spoilt;   /* why the history is unusable; NULL: it is usable */
 };

@@ -56,7 +56,7 @@ static struct cluster *configure(json_t *root, const char *bug, struct error *e)
         if (capture_has_option(name) && !retired) option_list_add(&options, name, json_string_value(value));
     }
     if (bug) option_list_put(&options, "bug", bug);
-    struct cluster *c = cluster_configured(protocol, options.all, options.count, NULL, &(struct cluster_extras){0}, e);
+    struct cluster *c = cluster_configured(protocol, options.at, options.count, NULL, &(struct cluster_extras){0}, e);
     option_list_free(&options);
     return c;
 }
@@ -165,7 +165,7 @@ static void doubt(struct capture_replay *r) {
     if (cluster_linear_model(r->cluster) && (why || end) && !verdicts_find(v, "linearizability"))
         verdicts_put(v, &(struct property){"linearizability", LINEARIZABILITY_SAYS,
                                            .evidence = evidence_of_operations(0), .judge = BY_HISTORY});
-    for (struct property *p = v->all; p && p < v->all + v->count; p++) {
+    for (struct property *p = v->at; p && p < v->at + v->count; p++) {
         if (p->judge == BY_CHECKER && p->verdict == VERDICT_VIOLATED && r->replay->unsent)
             property_set(p, VERDICT_UNKNOWN, UNSENT);
         if (p->judge == BY_HISTORY && p->verdict == VERDICT_OK && (why || end))
@@ -212,11 +212,11 @@ static json_t *nodes_value(const struct replay *r, uint64_t *steps, uint64_t *ma
     for (uint16_t i = 1; i <= r->config.options.nodes; i++) {
         const struct replay_node *n = &r->nodes[i];
         json_t *incarnations = json_array();
-        for (size_t k = 0; k < n->count; k++) {
-            *steps += n->incarnations[k].steps;
-            *matched += n->incarnations[k].matched;
-            *uncompared += n->incarnations[k].uncompared;
-            json_array_append_new(incarnations, incarnation_value(&n->incarnations[k]));
+        for (size_t k = 0; k < n->incarnations.count; k++) {
+            *steps += n->incarnations.at[k].steps;
+            *matched += n->incarnations.at[k].matched;
+            *uncompared += n->incarnations.at[k].uncompared;
+            json_array_append_new(incarnations, incarnation_value(&n->incarnations.at[k]));
         }
         json_array_append_new(nodes, json_pack("{s:i, s:I, s:I, s:s, s:o}", "node", i, "bytes",
                                                (json_int_t)n->reader.bytes, "gaps", (json_int_t)n->reader.gaps,
@@ -243,7 +243,7 @@ struct outcome capture_replay_outcome(const struct capture_replay *r) {
     const struct replay *p = r->replay;
     struct outcome o = {0};
     struct verdicts v = r->cluster->judged.verdicts;
-    if (p->inherited && v.count && v.all[v.count - 1].judge == BY_HISTORY && v.all[--v.count].verdict != VERDICT_OK)
+    if (p->inherited && v.count && v.at[v.count - 1].judge == BY_HISTORY && v.at[--v.count].verdict != VERDICT_OK)
         outcome_caveat(&o, CAVEAT_PARTLY_CHECKED, "the history was not checked\n  the nodes began with unknown data");
     if (other_version(p))
         outcome_caveat(&o, CAVEAT_INCOMPLETE, "Quorate %s made the capture, and its steps differ", other_version(p));
@@ -316,7 +316,8 @@ static json_t *summary_value(const struct capture_replay *r, const json_t *root,
     scoped_buffer out = {};
     buffer_printf(&out, "%s\n", text_at(json_object_get(root, "outcome"), "headline"));
     for (uint16_t i = 1; i <= p->config.options.nodes; i++)
-        for (size_t k = 0; k < p->nodes[i].count; k++) say_incarnation(&out, i, &p->nodes[i].incarnations[k]);
+        for (size_t k = 0; k < p->nodes[i].incarnations.count; k++)
+            say_incarnation(&out, i, &p->nodes[i].incarnations.at[k]);
     for (size_t i = 0; i < p->note_count; i++) buffer_printf(&out, "n%u: %s\n", p->notes[i].node, p->notes[i].text);
     if (p->first.node) say_difference(&out, &p->first);
     if (other_version(p))

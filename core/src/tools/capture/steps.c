@@ -16,7 +16,7 @@
 
 /* The number of the node's current incarnation. */
 static uint32_t life_of(const struct replay_node *n) {
-    return (uint32_t)n->count;
+    return (uint32_t)n->incarnations.count;
 }
 
 /* ---- the port: the capture already holds the outcome of every effect ---- */
@@ -105,7 +105,7 @@ static void note(struct replay *r, uint16_t node, const char *text, struct bytes
 
 static struct replay_incarnation *current(struct replay_node *n) {
     static struct replay_incarnation placeholder;
-    return n->count ? &n->incarnations[n->count - 1] : &placeholder;
+    return n->incarnations.count ? &n->incarnations.at[n->incarnations.count - 1] : &placeholder;
 }
 
 static void node_stop(struct replay_node *n) {
@@ -142,7 +142,7 @@ static void see_missing_life(struct replay *r, struct replay_node *n) {
     bool followed = !n->unfollowed;
     see_log(n);
     n->unfollowed = false;
-    if (n->count < 2 || n->last <= before || !followed) return;
+    if (n->incarnations.count < 2 || n->last <= before || !followed) return;
     r->gaps++;
     note(r, n->reader.node, "it recovered data that is not in the capture: it ran without a capture in between",
          (struct bytes){0});
@@ -312,16 +312,14 @@ static void on_start(struct replay *r, struct replay_node *n) {
         return;
     }
     if (start.sends > sent) {
-        n->holes = mem_grow(n->holes, &n->hole_capacity, n->hole_count + 1, sizeof *n->holes);
-        n->holes[n->hole_count++] = (struct replay_hole){sent, start.sends};
+        array_push(&n->holes, (struct replay_hole){sent, start.sends});
     }
     n->sent = sent;
     n->lost = n->dead = false;
     n->time = start.time;
-    if (!n->count && how != QRT_START_FORMAT) r->inherited = true;
+    if (!n->incarnations.count && how != QRT_START_FORMAT) r->inherited = true;
     crash_unseen(r, n, start.time);
-    n->incarnations = mem_grow(n->incarnations, &n->capacity, n->count + 1, sizeof *n->incarnations);
-    n->incarnations[n->count++] = (struct replay_incarnation){.number = start.incarnation + 1, .time = start.time};
+    array_push(&n->incarnations, (struct replay_incarnation){.number = start.incarnation + 1, .time = start.time});
     size_t place = recovered_at(n);
     if (!place) {
         current(n)->unrecovered = n->lost = true;
@@ -406,8 +404,8 @@ static void carry_out(struct replay_node *n, const struct capture_record *record
 }
 
 static bool in_hole(const struct replay_node *n, uint64_t id) {
-    for (size_t i = n->hole_count; i-- > 0 && id <= n->holes[i].to;)
-        if (id > n->holes[i].above) return true;
+    for (size_t i = n->holes.count; i-- > 0 && id <= n->holes.at[i].to;)
+        if (id > n->holes.at[i].above) return true;
     return false;
 }
 
@@ -592,8 +590,8 @@ void replay_free(struct replay *r) {
     for (uint16_t i = 1; i <= r->config.options.nodes; i++) {
         if (r->nodes[i].begun) host_free(&r->nodes[i].host);
         capture_reader_close(&r->nodes[i].reader);
-        free(r->nodes[i].incarnations);
-        free(r->nodes[i].holes);
+        array_free(&r->nodes[i].incarnations);
+        array_free(&r->nodes[i].holes);
     }
     free(r->nodes);
     trace_free(&r->trace);

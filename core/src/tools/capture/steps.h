@@ -17,6 +17,7 @@
  *     or its frames have ids that no captured incarnation used. */
 #pragma once
 
+#include "base/array.h"
 #include "record/capture/read.h"
 #include "runtime/runtime.h"
 #include "tools/capture/history.h"
@@ -56,15 +57,13 @@ struct replay_hole {
 struct replay_node {
     struct capture_reader reader;
     struct host host;
-    struct replay_incarnation *incarnations;
-    size_t count, capacity;
-    int64_t time;              /* of the last input */
-    uint64_t sent;             /* frames sent by its earlier incarnations, as counted in frame ids */
-    uint64_t last;             /* the highest index that its log has had */
-    bool unfollowed;           /* an incarnation since then was not fully replayed, so its log may have been longer */
-    struct replay_hole *holes; /* ids that no captured incarnation has used */
-    size_t hole_count, hole_capacity;
-    bool begun, dead, lost; /* lost: nothing is replayed until the next start */
+    ARRAY(struct replay_incarnation) incarnations;
+    int64_t time;    /* of the last input */
+    uint64_t sent;   /* frames sent by its earlier incarnations, as counted in frame ids */
+    uint64_t last;   /* the highest index that its log has had */
+    bool unfollowed; /* an incarnation since then was not fully replayed, so its log may have been longer */
+    ARRAY(struct replay_hole) holes; /* ids that no captured incarnation has used */
+    bool begun, dead, lost;          /* lost: nothing is replayed until the next start */
 };
 
 struct replay_note {

@@ -68,7 +68,7 @@ static void fit_messages(struct directive *d, const struct run_spec *spec, const
 }
 
 bool fit_to_model(struct directive *d, const struct run_spec *spec, const struct protocol *p) {
-    struct random r = random_stream(random_keyed(spec->seed, spec->plan.count, 0), STREAM, RANDOM_CONFIG);
+    struct random r = random_stream(random_keyed(spec->seed, spec->plan.directives.count, 0), STREAM, RANDOM_CONFIG);
     if (d->verb == FAULT_CRASH) return fit_crash(d, spec, p, &r);
     if (!directive_breaks(d, p->model) || d->verb == FAULT_PAUSE) return true;
     if (d->verb == FAULT_PARTITION)
@@ -79,8 +79,8 @@ bool fit_to_model(struct directive *d, const struct run_spec *spec, const struct
 }
 
 void fit_crashes_singly(struct plan *plan, const struct protocol *p) {
-    for (struct directive *d = plan->directives; d && d < plan->directives + plan->count && !aim_all_may_crash(p);
-         d++) {
+    for (struct directive *d = plan->directives.at;
+         d && d < plan->directives.at + plan->directives.count && !aim_all_may_crash(p); d++) {
         if (d->verb != FAULT_CRASH) continue;
         if (d->target == FAULT_ALL || d->target == FAULT_MAJORITY || d->target == FAULT_MINORITY)
             d->target = FAULT_RANDOM;
@@ -135,7 +135,8 @@ static void fit_leader_cut(struct directive *d, const struct run_spec *spec) {
 void fit_to_steps(struct run_spec *spec, uint64_t did) {
     struct random r = random_stream(spec->seed, STREAM, RANDOM_CONFIG);
     bool leads = did >> STEP_LEADER & 1, stands = did >> STEP_CANDIDATE & 1;
-    for (struct directive *d = spec->plan.directives; did && d && d < spec->plan.directives + spec->plan.count; d++) {
+    for (struct directive *d = spec->plan.directives.at;
+         did && d && d < spec->plan.directives.at + spec->plan.directives.count; d++) {
         if (d->target == FAULT_LEADER && !leads) d->target = FAULT_RANDOM;
         if (d->verb == FAULT_CUT && !leads && spec->lasting) fit_leader_cut(d, spec);
         if ((d->shape == FAULT_SOLO && !leads) || (d->shape == FAULT_RUNNER && !stands)) d->shape = FAULT_ONE;

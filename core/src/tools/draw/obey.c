@@ -8,14 +8,14 @@
 
 void obey_model(struct plan *plan, const struct fault_model *m) {
     size_t kept = 0;
-    for (size_t i = 0; i < plan->count; i++) {
-        struct directive *d = &plan->directives[i];
+    for (size_t i = 0; i < plan->directives.count; i++) {
+        struct directive *d = &plan->directives.at[i];
         if (directive_stops_spared(d, m)) continue;
         if (m->states_drift && d->drift_ppm > m->drift_ppm) d->drift_ppm = m->drift_ppm;
         if (m->states_drift && d->drift_ppm < -m->drift_ppm) d->drift_ppm = 0 - m->drift_ppm; /* never -0.0 */
-        plan->directives[kept++] = *d;
+        plan->directives.at[kept++] = *d;
     }
-    plan->count = kept;
+    plan->directives.count = kept;
 }
 
 void drift_draw(struct plan *plan, const struct fault_model *m, uint16_t nodes, uint64_t seed) {

@@ -8,6 +8,7 @@
  * 3. Wipes are guarded, and hit one node each. */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/order.h"
 #include "fault/plan.h"
@@ -22,8 +23,7 @@
 struct drawing {
     const struct plan_profile *profile;
     struct random *random;
-    struct directive *drawn;
-    size_t count, capacity;
+    ARRAY(struct directive) drawn;
     uint32_t left, mask;
     int64_t quantum;
     int64_t centre; /* of a burst; -1: none */
@@ -82,8 +82,7 @@ static void put(struct drawing *w, struct directive d) {
         }
     }
     if (d.at + d.hold > end) d.hold = end - d.at;
-    w->drawn = mem_grow(w->drawn, &w->capacity, w->count + 1, sizeof *w->drawn);
-    w->drawn[w->count++] = d;
+    array_push(&w->drawn, d);
 }
 
 /* Again and again: `firings` times, each for `hold`. */
@@ -560,13 +559,14 @@ void plan_draw(struct plan *p, const struct plan_profile *profile, struct random
         else
             draw_motif(&w);
     }
-    for (size_t i = 0; i < w.count; i++) w.drawn[i].id = (uint32_t)i; /* equal times keep the order of drawing */
-    sort_stable(w.drawn, w.count, sizeof *w.drawn, time_order);
-    for (size_t i = 0; i < w.count; i++) {
-        w.drawn[i].id = 0;
-        plan_add(p, &w.drawn[i]);
+    for (size_t i = 0; i < w.drawn.count; i++)
+        w.drawn.at[i].id = (uint32_t)i; /* equal times keep the order of drawing */
+    sort_stable(w.drawn.at, w.drawn.count, sizeof *w.drawn.at, time_order);
+    for (size_t i = 0; i < w.drawn.count; i++) {
+        w.drawn.at[i].id = 0;
+        plan_add(p, &w.drawn.at[i]);
     }
-    free(w.drawn);
+    array_free(&w.drawn);
     add_endings(p, profile->end_ns);
 }
 

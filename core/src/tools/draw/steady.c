@@ -15,7 +15,7 @@ static bool needs_other_links(const struct run_spec *spec, const struct draw_req
     json_t *value;
     json_object_foreach(request->options, name, value) if (text_lists(FIXING_OPTIONS, name)) return true;
     for (size_t i = 0; i < spec->options.count; i++)
-        if (text_lists(WINDOW_OPTIONS, spec->options.all[i].name)) return true;
+        if (text_lists(WINDOW_OPTIONS, spec->options.at[i].name)) return true;
     return false;
 }
 

@@ -3,7 +3,6 @@
  * 1. They know no protocol, and stay within its fault model. Every lost disk is guarded.
  * 2. They have ended, and all nodes run again, at the end of the plan.
  * 3. Times are drawn from a few octaves, because a race may need a thousandth of a timeout or several timeouts. */
-#include <string.h>
 
 #include "cluster/verdict/assumption.h"
 #include "fault/traps.h"
@@ -370,9 +369,9 @@ static void add_member_changes(struct troubling *t) {
 /* Removes the usual crashes, pauses and faults of links, which would drown those of the themes. */
 static void remove_usual_faults(struct plan *p) {
     size_t kept = 0;
-    for (size_t i = 0; i < p->count; i++)
-        if (p->directives[i].verb > FAULT_CORRUPT) p->directives[kept++] = p->directives[i];
-    p->count = kept;
+    for (size_t i = 0; i < p->directives.count; i++)
+        if (p->directives.at[i].verb > FAULT_CORRUPT) p->directives.at[kept++] = p->directives.at[i];
+    p->directives.count = kept;
 }
 
 void themes_draw_faults(struct run_spec *spec, const struct draw_request *request, const struct themes *themes) {

@@ -162,7 +162,7 @@ static qrt_status run(const struct wanted *w, struct pass *found) {
     bool fails = w->own && own_refused(w->own)->status == QRT_EUNSUPPORTED;
     if (fails && !w->queues && s.system.nodes.met.own_message) found->impossible = true;
     witnesses_free(&watch.witnesses);
-    free(growth.stages);
+    array_free(&growth.stages);
     search_free(&s);
     acts_free(&acts);
     return status;

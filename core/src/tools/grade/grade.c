@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/hash.h"
 #include "check/outcome.h"
 #include "cluster/guest/rpc.h"
@@ -42,8 +43,7 @@ struct row {
 struct grade {
     char name[256], secret[256];
     int64_t first, step; /* of the seeds' numbers */
-    struct row *rows;
-    size_t count, capacity;
+    ARRAY(struct row) rows;
     bool exam;        /* the rows are fixed, whatever the protocol does */
     bool several;     /* other hand-ins get the same points, and may have other checkers */
     bool worked;      /* in some seed */
@@ -63,16 +63,15 @@ struct grade {
 /* ---- the spec ---- */
 
 static struct row *row_named(struct grade *g, const char *name) {
-    for (size_t i = 0; i < g->count; i++)
-        if (!strcmp(g->rows[i].name, name)) return &g->rows[i];
+    for (size_t i = 0; i < g->rows.count; i++)
+        if (!strcmp(g->rows.at[i].name, name)) return &g->rows.at[i];
     return NULL;
 }
 
 static struct row *row_of(struct grade *g, const char *name, bool wanted) {
     struct row *row = row_named(g, name);
     if (row) return row;
-    g->rows = mem_grow(g->rows, &g->capacity, g->count + 1, sizeof *g->rows);
-    row = &g->rows[g->count++];
+    row = array_add(&g->rows);
     *row = (struct row){.of = wanted, .first = UINT64_MAX, .wanted = wanted};
     text_format(row->name, sizeof row->name, "%s", name);
     return row;
@@ -125,7 +124,7 @@ static qrt_status list_scenarios(struct grade *g, json_t *scenarios, struct erro
     size_t i;
     json_t *one, *names = json_array(), *why;
     const char *name, *property;
-    size_t first = g->count;
+    size_t first = g->rows.count;
     json_array_foreach(scenarios, i, one) json_array_append(names, json_object_get(one, "name"));
     qrt_status s = json_array_size(names) != json_array_size(scenarios) || json_array_size(names) > SCENARIOS_MAX
                        ? error_set(e, QRT_ERANGE, "a grade has at most %d scenarios, each with a name", SCENARIOS_MAX)
@@ -133,7 +132,7 @@ static qrt_status list_scenarios(struct grade *g, json_t *scenarios, struct erro
     json_decref(names);
     if (s) return s;
     json_array_foreach(scenarios, i, one) {
-        struct row *row = &g->rows[first + i];
+        struct row *row = &g->rows.at[first + i];
         json_int_t runs = json_integer_value(json_object_get(one, "runs"));
         name = row->name;
         row->scenario = true;
@@ -158,10 +157,11 @@ static qrt_status list_scenarios(struct grade *g, json_t *scenarios, struct erro
 static struct row *row_given(struct grade *g, const char *what, const char *name, struct error *e) {
     struct row *row = row_named(g, name);
     if (row) return row;
-    const char **known = mem_alloc(g->count * sizeof *known);
+    const char **known = mem_alloc(g->rows.count * sizeof *known);
     scoped_buffer all = {};
-    for (size_t i = 0; i < g->count; i++) buffer_printf(&all, "%s%s", i ? ", " : "", known[i] = g->rows[i].name);
-    const char *hint = option_hint(name, known, g->count, "");
+    for (size_t i = 0; i < g->rows.count; i++)
+        buffer_printf(&all, "%s%s", i ? ", " : "", known[i] = g->rows.at[i].name);
+    const char *hint = option_hint(name, known, g->rows.count, "");
     bool misspelt = *hint && !checkers_acts(name);
     if (g->exam ? !strcmp(name, "linearizability") : g->several ? !misspelt : grade_ended(g))
         (row = row_of(g, name, true))->absent = true;
@@ -194,8 +194,8 @@ static qrt_status read_points(struct grade *g, json_t *points, struct error *e) 
         if (!row && !others) return e->status;
         double worth;
         if (read_real(&(struct reading){e, "points"}, name, value, 0, 1e9, &worth)) return e->status;
-        for (size_t i = 0; others && i < g->count; i++)
-            if (g->rows[i].wanted && !g->rows[i].pointed) g->rows[i].of = worth;
+        for (size_t i = 0; others && i < g->rows.count; i++)
+            if (g->rows.at[i].wanted && !g->rows.at[i].pointed) g->rows.at[i].of = worth;
         if (others) continue;
         row->of = worth;
         row->pointed = true;
@@ -277,7 +277,7 @@ void grade_free(struct grade *g) {
     if (!g) return;
     json_decref(g->raised);
     json_decref(g->excluded);
-    free(g->rows);
+    array_free(&g->rows);
     free(g);
 }
 
@@ -350,7 +350,7 @@ static bool could_violate(struct grade *g, const struct run_result *s, const str
 static void discount(struct grade *g, const struct runner *r, struct run_result *s) {
     if (!g->exam || s->nodes < 2) return;
     struct together t = together_in(cluster_trace(r->cluster));
-    for (struct property *p = s->verdicts.all; p && p < s->verdicts.all + s->verdicts.count; p++) {
+    for (struct property *p = s->verdicts.at; p && p < s->verdicts.at + s->verdicts.count; p++) {
         const struct row *row = row_named(g, p->name);
         if (!row || !checkers_acts(row->name)) continue;
         bool compares = text_lists("agreement atomicity", row->name);
@@ -418,7 +418,7 @@ void grade_compare(struct grade *g, uint64_t place, const struct run_result *fir
 
 void grade_reached(struct grade *g, const json_t *report) {
     const json_t *missed = json_object_get(report, "missed");
-    for (struct row *r = g->rows; r < g->rows + g->count; r++) {
+    for (struct row *r = g->rows.at; r < g->rows.at + g->rows.count; r++) {
         if (!r->required) continue;
         r->seeds = (uint64_t)real_at(report, "seeds");
         r->held = (uint64_t)real_at(json_object_get(report, "sometimes"), r->name);
@@ -433,8 +433,8 @@ void grade_reached(struct grade *g, const json_t *report) {
 
 json_t *grade_part(const struct grade *g) {
     json_t *rows = json_array();
-    for (size_t i = 0; i < g->count; i++) {
-        const struct row *r = &g->rows[i];
+    for (size_t i = 0; i < g->rows.count; i++) {
+        const struct row *r = &g->rows.at[i];
         if (r->scenario) continue; /* the receiver has their results */
         json_array_append_new(rows,
                               json_pack("[s, I, I, I, o, o, b, b]", r->name, (json_int_t)r->held, (json_int_t)r->seeds,
@@ -490,8 +490,8 @@ static uint64_t evidence_of(const struct row *r) {
 
 /* Whether nodes share variables, and that has no points of its own. Such runs prove nothing about separate machines. */
 static bool shares(const struct grade *g) {
-    for (size_t i = 0; i < g->count; i++)
-        if (!strcmp(g->rows[i].name, NO_SHARING)) return g->rows[i].first != UINT64_MAX && !g->rows[i].pointed;
+    for (size_t i = 0; i < g->rows.count; i++)
+        if (!strcmp(g->rows.at[i].name, NO_SHARING)) return g->rows.at[i].first != UINT64_MAX && !g->rows.at[i].pointed;
     return false;
 }
 
@@ -569,7 +569,7 @@ static json_t *row_value(const struct grade *g, const struct row *r, const char 
     add_evidence(value, total_evidence(&r->total));
     if (violated)
         json_object_set_new(value, "scenario",
-                            words_value(r->first == IN_SCENARIO && r->lost_in ? g->rows[r->lost_in - 1].name : ""));
+                            words_value(r->first == IN_SCENARIO && r->lost_in ? g->rows.at[r->lost_in - 1].name : ""));
     else if (!r->total.unknown && is_left_out(g, r, left_out))
         put_bool(value, "left_out", true);
     return value;
@@ -594,8 +594,8 @@ static json_t *undrained_hint(const struct grade *g, uint64_t seeds) {
 json_t *grade_value(const struct grade *g, uint64_t seeds, uint64_t events, double seconds, json_t *left_out) {
     json_t *properties = json_array(), *hints = json_array();
     bool ok = !grade_ended(g);
-    for (size_t i = 0; i < g->count; i++) {
-        const struct row *r = &g->rows[i];
+    for (size_t i = 0; i < g->rows.count; i++) {
+        const struct row *r = &g->rows.at[i];
         ok = ok && (!r->required || r->held);
         if (!is_listed(g, r)) continue;
         json_t *row = row_value(g, r, json_string_value(json_object_get(left_out, r->name)));

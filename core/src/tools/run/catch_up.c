@@ -17,8 +17,8 @@ static bool run_for(struct cluster *c, int64_t ns) {
 
 /* A node may fail to start on a full disk. It must run again once the healing has made room. */
 static bool had_full_disk(const struct run_spec *spec, uint16_t node) {
-    for (size_t i = 0; i < spec->plan.count && !spec->whole_plan; i++)
-        if (spec->plan.directives[i].verb == FAULT_FILL && spec->plan.directives[i].node == node) return true;
+    for (size_t i = 0; i < spec->plan.directives.count && !spec->whole_plan; i++)
+        if (spec->plan.directives.at[i].verb == FAULT_FILL && spec->plan.directives.at[i].node == node) return true;
     return false;
 }
 

@@ -30,8 +30,8 @@ bool cut_faults(struct run_spec *spec, const struct runner *r, int64_t time) {
     struct plan early = {0};
     bool cut = false;
     plan_absolute(&spec->plan);
-    for (size_t i = 0; i < spec->plan.count; i++) {
-        struct directive d = spec->plan.directives[i];
+    for (size_t i = 0; i < spec->plan.directives.count; i++) {
+        struct directive d = spec->plan.directives.at[i];
         bool late = d.at > end || (d.moment_count && last_firing(r, &d, time) == NO_FIRING);
         bool goes_on = (d.timing == FAULT_EVERY || d.count > 1 || d.moment_count > 1) && d.until > end;
         cut = cut || late || goes_on;
@@ -48,8 +48,8 @@ bool cut_faults(struct run_spec *spec, const struct runner *r, int64_t time) {
 bool cut_load(struct run_spec *spec, const struct runner *r, int64_t time) {
     const struct rpc_options *workload = cluster_workload(r->cluster);
     int64_t origin = plan_origin(r), end = workload && time - origin < workload->time_limit ? time : origin;
-    for (size_t i = 0; i < spec->plan.count; i++) {
-        int64_t fired = last_firing(r, &spec->plan.directives[i], time);
+    for (size_t i = 0; i < spec->plan.directives.count; i++) {
+        int64_t fired = last_firing(r, &spec->plan.directives.at[i], time);
         if (fired > end) end = fired;
     }
     return end > origin && simplify_time_limit(spec, ((end - origin) / LIMIT_UNIT_NS + 1) * LIMIT_UNIT_NS);

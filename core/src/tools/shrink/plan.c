@@ -196,21 +196,22 @@ static bool (*const rules[])(struct directive *d) = {
 /* Candidates. */
 
 static void try_without_chunk(struct shrink *s) {
-    size_t from = s->chunk * s->best.count / s->granularity, to = (s->chunk + 1) * s->best.count / s->granularity;
-    for (size_t i = 0; i < s->best.count; i++)
-        if (i < from || i >= to) plan_add(&s->tried, &s->best.directives[i]);
+    size_t from = s->chunk * s->best.directives.count / s->granularity,
+           to = (s->chunk + 1) * s->best.directives.count / s->granularity;
+    for (size_t i = 0; i < s->best.directives.count; i++)
+        if (i < from || i >= to) plan_add(&s->tried, &s->best.directives.at[i]);
 }
 
 /* The next rule that changes something; false when all are through. */
 static bool try_simpler(struct shrink *s) {
-    for (; s->directive < s->best.count; s->directive++, s->rule = 0)
+    for (; s->directive < s->best.directives.count; s->directive++, s->rule = 0)
         for (; s->rule < RULE_COUNT; s->rule++) {
-            struct directive d = s->best.directives[s->directive];
+            struct directive d = s->best.directives.at[s->directive];
             s->stride.taken = 0;
             while (s->stride.taken < stride_most(&s->stride, s->leaps) && rules[s->rule](&d)) s->stride.taken++;
             if (!s->stride.taken) continue;
             plan_clone(&s->tried, &s->best);
-            s->tried.directives[s->directive] = d;
+            s->tried.directives.at[s->directive] = d;
             return true;
         }
     return false;
@@ -220,15 +221,15 @@ static void begin_reduce(struct shrink *s, enum phase phase) {
     s->phase = phase;
     s->chunk = 0;
     s->progress = false;
-    s->granularity = s->best.count < 2 ? 0 : phase == PHASE_AGAIN ? s->best.count : 2;
+    s->granularity = s->best.directives.count < 2 ? 0 : phase == PHASE_AGAIN ? s->best.directives.count : 2;
 }
 
 /* A pass over the chunks is through: finer, once more, or the next phase. */
 static void end_pass(struct shrink *s) {
     s->chunk = 0;
-    if (s->best.count > 1 && s->granularity < s->best.count) {
-        s->granularity = s->granularity * 2 < s->best.count ? s->granularity * 2 : s->best.count;
-    } else if (!s->progress || s->best.count < 2) {
+    if (s->best.directives.count > 1 && s->granularity < s->best.directives.count) {
+        s->granularity = s->granularity * 2 < s->best.directives.count ? s->granularity * 2 : s->best.directives.count;
+    } else if (!s->progress || s->best.directives.count < 2) {
         s->phase = s->phase == PHASE_REDUCE && !s->only_removes ? PHASE_SIMPLIFY : PHASE_DONE;
         s->directive = s->rule = 0;
         s->simplified = false;
@@ -249,7 +250,7 @@ static bool phase_next(struct shrink *s) {
         return true;
     case PHASE_SIMPLIFY:
         if (try_simpler(s)) return true;
-        if (s->simplified && s->best.count > 1)
+        if (s->simplified && s->best.directives.count > 1)
             begin_reduce(s, PHASE_AGAIN);
         else
             s->phase = PHASE_DONE;
@@ -276,8 +277,8 @@ static void report_reduce(struct shrink *s, bool still_fails) {
     }
     s->progress = true;
     if (s->granularity > 1) s->granularity--; /* the chunks keep their size, and this one's place is the next one's */
-    if (s->granularity > s->best.count) s->granularity = s->best.count;
-    if (s->best.count < 2) s->chunk = s->granularity = 0; /* the empty plan was tried first of all */
+    if (s->granularity > s->best.directives.count) s->granularity = s->best.directives.count;
+    if (s->best.directives.count < 2) s->chunk = s->granularity = 0; /* the empty plan was tried first of all */
 }
 
 static void report_rule(struct shrink *s, bool still_fails) {
@@ -313,7 +314,7 @@ struct shrink *shrink_new(const struct plan *plan) {
     struct shrink *s = mem_zero(1, sizeof *s);
     plan_clone(&s->best, plan);
     plan_absolute(&s->best);
-    s->phase = plan->count ? PHASE_EMPTY : PHASE_DONE;
+    s->phase = plan->directives.count ? PHASE_EMPTY : PHASE_DONE;
     return s;
 }
 

@@ -1,5 +1,6 @@
 /* Reads a run's steps from its trace. See schedule.h. Partitions, losses, delays and most pauses need no step: they only
  * decide which messages and timers come, and when. */
+#include "base/array.h"
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/text.h"
@@ -20,8 +21,7 @@ struct heard_frame {
 struct recorder {
     struct schedule *schedule;
     const struct fault_model *model;
-    struct heard_frame *frames;
-    size_t count, capacity;
+    ARRAY(struct heard_frame) frames;
     struct lookup by_id;
     json_t *values;                      /* its keys are the hashes of the requests' values */
     int64_t time;                        /* of the last step */
@@ -35,10 +35,8 @@ static void hear_first(void *sim, struct bytes frame, uint16_t from, uint16_t to
 
 static void keep_frame(void *recorder, struct bytes frame) {
     struct recorder *r = recorder;
-    r->frames = mem_grow(r->frames, &r->capacity, r->count + 1, sizeof *r->frames);
-    r->frames[r->count] = (struct heard_frame){0};
-    buffer_append(&r->frames[r->count].bytes, frame.data, frame.size);
-    lookup_add(&r->by_id, hash_fold(0, wire_id(frame.data)), r->count++);
+    lookup_add(&r->by_id, hash_fold(0, wire_id(frame.data)), array_push(&r->frames, (struct heard_frame){}));
+    buffer_append(&array_last(&r->frames)->bytes, frame.data, frame.size);
 }
 
 void schedule_listen(struct runner *r) {
@@ -48,17 +46,17 @@ void schedule_listen(struct runner *r) {
 
 static struct heard_frame *frame_of(const struct recorder *r, uint64_t id) {
     for (struct probe p = lookup_probe(&r->by_id, hash_fold(0, id)); lookup_next(&p);)
-        if (wire_id(r->frames[p.place].bytes.data) == id) return &r->frames[p.place];
+        if (wire_id(r->frames.at[p.place].bytes.data) == id) return &r->frames.at[p.place];
     return NULL;
 }
 
 static struct directive *add_step(struct recorder *r, uint8_t verb, uint16_t node, int64_t time) {
-    struct scheduled step = {.wait = time - r->time, .label = (uint32_t)r->schedule->count + 1};
+    struct scheduled step = {.wait = time - r->time, .label = (uint32_t)r->schedule->steps.count + 1};
     step.d = (struct directive){.verb = verb, .timing = FAULT_AT, .node = node, .effect = -1, .draw = -1};
     step.d.target = node ? FAULT_NODE : 0;
     r->time = time;
     schedule_add(r->schedule, &step);
-    return &r->schedule->steps[r->schedule->count - 1].d;
+    return &r->schedule->steps.at[r->schedule->steps.count - 1].d;
 }
 
 static const char *hash_word(struct bytes value, char word[WORD_MAX]) {
@@ -101,12 +99,12 @@ static void record_message(struct recorder *r, const qrt_event *e) {
     if (!f || !wire_decode_unsealed(bytes_of(f->bytes.data, f->bytes.size), &m)) return;
     if (m.kind == WIRE_CLIENT_REQUEST) record_request(r, e, &m.as.client_request);
     if (m.kind != WIRE_SCRIPT) return;
-    if (f->delivery) r->schedule->steps[f->delivery - 1].d.copy = true;
+    if (f->delivery) r->schedule->steps.at[f->delivery - 1].d.copy = true;
     struct directive *d = add_step(r, FAULT_DELIVER, 0, e->time);
     directive_name_message(d, bytes_of(f->bytes.data, f->bytes.size));
     if (has(r->values, hash_word(bytes_text(d->name), (char[WORD_MAX]){0}))) *d->name = 0; /* values will be replaced */
-    f->delivery = r->schedule->count;
-    r->schedule->steps[f->delivery - 1].origin = f->origin;
+    f->delivery = r->schedule->steps.count;
+    r->schedule->steps.at[f->delivery - 1].origin = f->origin;
 }
 
 static void record_send(struct recorder *r, const qrt_event *e) {
@@ -172,13 +170,13 @@ static void keep_setting(struct run_spec *spec, const struct run_spec *of, int64
     spec->hash = spec->events_min = 0;
     spec->whole_plan = false;
     for (size_t i = spec->options.count; i-- > 0;)
-        if (!text_lists(KEPT_OPTIONS, spec->options.all[i].name)) option_list_remove(&spec->options, i);
+        if (!text_lists(KEPT_OPTIONS, spec->options.at[i].name)) option_list_remove(&spec->options, i);
     struct plan faults = spec->plan;
     plan_absolute(&faults);
     spec->plan = (struct plan){.last_id = faults.last_id};
     plan_add(&spec->plan, &(struct directive){.verb = FAULT_HOLD, .timing = FAULT_AT, .draw = -1, .in_model = true});
-    for (size_t i = 0; i < faults.count; i++) {
-        const struct directive *d = &faults.directives[i];
+    for (size_t i = 0; i < faults.directives.count; i++) {
+        const struct directive *d = &faults.directives.at[i];
         if ((d->verb == FAULT_SKEW || d->slows_disk) && d->at <= until) plan_add(&spec->plan, d);
     }
     plan_free(&faults);
@@ -189,8 +187,8 @@ void schedule_record(struct schedule *s, const struct runner *run, int64_t until
     struct recorder r = {.schedule = s, .model = run->own->model, .values = json_object()};
     keep_setting(&s->spec, &run->spec, until);
     if (sim_overhear(run->cluster->runtime, t->count, keep_frame, &r) && !trace_first(t)) record_events(&r, t, until);
-    for (size_t i = 0; i < r.count; i++) buffer_free(&r.frames[i].bytes);
-    free(r.frames);
+    for (size_t i = 0; i < r.frames.count; i++) buffer_free(&r.frames.at[i].bytes);
+    array_free(&r.frames);
     lookup_free(&r.by_id);
     json_decref(r.values);
 }

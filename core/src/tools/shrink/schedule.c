@@ -16,25 +16,24 @@ static uint16_t scheduled_node(const struct scheduled *step) {
 }
 
 uint32_t schedule_origin(const struct schedule *s, uint16_t node, uint32_t sequence) {
-    for (size_t i = s->count; i-- > 0;)
-        if (scheduled_node(&s->steps[i]) == node && s->steps[i].sequence <= sequence) return s->steps[i].label;
+    for (size_t i = s->steps.count; i-- > 0;)
+        if (scheduled_node(&s->steps.at[i]) == node && s->steps.at[i].sequence <= sequence) return s->steps.at[i].label;
     return ORIGIN_START;
 }
 
 void schedule_add(struct schedule *s, const struct scheduled *step) {
-    s->steps = mem_grow(s->steps, &s->capacity, s->count + 1, sizeof *step);
-    s->steps[s->count++] = *step;
+    array_push(&s->steps, *step);
 }
 
 void schedule_clone(struct schedule *to, const struct schedule *from) {
     *to = *from;
     spec_clone(&to->spec, &from->spec);
-    to->steps = mem_copy_array(from->steps, from->count, &to->capacity, sizeof *from->steps);
+    array_copy(&to->steps, &from->steps);
 }
 
 void schedule_free(struct schedule *s) {
     spec_free(&s->spec);
-    free(s->steps);
+    array_free(&s->steps);
     *s = (struct schedule){0};
 }
 
@@ -63,8 +62,8 @@ static void settle_after(struct sim *sim, int64_t step) {
 static const struct queued_event *sent_by_origin(const struct sim *sim, const struct schedule *taken,
                                                  const struct scheduled *step) {
     struct match_range range = {0};
-    for (size_t i = taken->count; i-- > 0 && taken->steps[i].label >= step->origin;) {
-        const struct scheduled *earlier = &taken->steps[i];
+    for (size_t i = taken->steps.count; i-- > 0 && taken->steps.at[i].label >= step->origin;) {
+        const struct scheduled *earlier = &taken->steps.at[i];
         if (earlier->label == step->origin)
             return sim_match_in(sim, &step->d, (struct match_range){earlier->sequence, range.end});
         if (scheduled_node(earlier) == step->d.from) range.end = earlier->sequence;
@@ -95,10 +94,10 @@ static bool find_timer(struct sim *sim, struct directive *d) {
 /* The first idle client, or else the one that has waited longest. */
 static uint16_t next_client(const struct sim *sim) {
     size_t best = 0;
-    for (size_t i = 0; i < sim->client_count; i++)
-        if (sim->clients[i].ticket < sim->clients[best].ticket) best = i;
-    bool all_busy = !sim->client_count || sim->clients[best].ticket;
-    if (all_busy && sim->client_count < OPERATIONS_CLIENTS_MAX) best = sim->client_count;
+    for (size_t i = 0; i < sim->clients.count; i++)
+        if (sim->clients.at[i].ticket < sim->clients.at[best].ticket) best = i;
+    bool all_busy = !sim->clients.count || sim->clients.at[best].ticket;
+    if (all_busy && sim->clients.count < OPERATIONS_CLIENTS_MAX) best = sim->clients.count;
     return (uint16_t)(QRT_CLIENT + 1 + best);
 }
 
@@ -122,12 +121,12 @@ struct runner *schedule_follow(struct schedule *s, const struct protocol *own, b
     struct runner *r = runner_new_with(&spec, own, false, NULL, &(struct error){0});
     if (!r) return NULL;
     struct sim *sim = r->cluster->runtime;
-    size_t count = s->count;
+    size_t count = s->steps.count;
     int64_t last = 0, earliest = 0;
-    s->count = 0;
+    s->steps.count = 0;
     pass_until(sim, 1);
     for (size_t i = 0; i < count; i++) {
-        struct scheduled step = s->steps[i];
+        struct scheduled step = s->steps.at[i];
         earliest += step.wait;
         if (!step.d.verb) continue;
         if (step.settles) settle_after(sim, last);
@@ -142,7 +141,7 @@ struct runner *schedule_follow(struct schedule *s, const struct protocol *own, b
     }
     settle_after(sim, last);
     s->end = sim->now;
-    s->length = s->count + (size_t)sim->forced_steps;
+    s->length = s->steps.count + (size_t)sim->forced_steps;
     r->phase = RUN_CHECK;
     r->asks = 0;
     return r;
@@ -151,8 +150,8 @@ struct runner *schedule_follow(struct schedule *s, const struct protocol *own, b
 /* The heal lets a replay's cluster run on. */
 void schedule_run(const struct schedule *s, struct run_spec *spec) {
     spec_clone(spec, &s->spec);
-    if (spec->plan.count == 1) spec->plan.last_id = spec->plan.directives->id = 1;
-    for (size_t i = 0; i < s->count; i++) plan_add(&spec->plan, &s->steps[i].d);
+    if (spec->plan.directives.count == 1) spec->plan.last_id = spec->plan.directives.at->id = 1;
+    for (size_t i = 0; i < s->steps.count; i++) plan_add(&spec->plan, &s->steps.at[i].d);
     plan_add(&spec->plan, &(struct directive){.verb = FAULT_HEAL, .timing = FAULT_AT, .at = s->end + TICK_NS});
     spec->until = s->end;
     spec->whole_plan = true; /* so a replay with other code can name the steps that do not happen */

@@ -6,6 +6,7 @@
  * The steps are taken in a hold within the fault model (runtime/sim/in_model.h), so every schedule is a legal run. */
 #pragma once
 
+#include "base/array.h"
 #include "tools/run/run.h"
 
 #define ORIGIN_START 0 /* the label of the nodes' first starts */
@@ -22,8 +23,7 @@ struct scheduled {
 
 struct schedule {
     struct run_spec spec; /* its plan has the hold, and the faults of clocks and disks */
-    struct scheduled *steps;
-    size_t count, capacity;
+    ARRAY(struct scheduled) steps;
     size_t length; /* with the steps that the fault model has forced */
     int64_t end;
 };

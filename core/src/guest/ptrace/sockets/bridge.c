@@ -52,10 +52,8 @@ struct bridge *bridge_open(struct tracer *p, struct thread *t, uint64_t type, st
     struct bridge b = {0};
     if ((*number = make_pair(t, type, &b)) < 0) return NULL;
     b.socket = listener ? tcp_accept(all->tcp, listener) : tcp_open(all->tcp);
-    all->bridges = mem_grow(all->bridges, &all->capacity, all->count + 1, sizeof *all->bridges);
-    all->open = mem_grow(all->open, &all->open_capacity, all->open_count + 1, sizeof *all->open);
-    lookup_add(&all->by_inode, hash_fold(0, b.inode), all->count);
-    return all->bridges[all->count++] = all->open[all->open_count++] = mem_copy(&b, sizeof b);
+    lookup_add(&all->by_inode, hash_fold(0, b.inode), all->bridges.count);
+    return *array_add(&all->bridges) = *array_add(&all->open) = mem_copy(&b, sizeof b);
 }
 
 struct bridge *bridge_of(struct tracer *p, const struct thread *t, int *near) {
@@ -63,7 +61,7 @@ struct bridge *bridge_of(struct tracer *p, const struct thread *t, int *near) {
     if (!f || !f->socket) return NULL;
     *near = f->copy;
     for (struct probe at = lookup_probe(&p->sockets->by_inode, hash_fold(0, f->inode)); lookup_next(&at);)
-        if (p->sockets->bridges[at.place]->inode == f->inode) return p->sockets->bridges[at.place];
+        if (p->sockets->bridges.at[at.place]->inode == f->inode) return p->sockets->bridges.at[at.place];
     return NULL;
 }
 
@@ -134,16 +132,16 @@ static void hang_up(struct tcp *tcp, struct bridge *b) {
 /* We close with a byte unread, so a poll of the near end shows an error. on_socket_data says which. */
 static void fail(struct tracer *p, struct bridge *b) {
     if (b->socket->readable.size && b->socket->error == EPIPE) b->socket->error = ECONNRESET; /* no whole stream */
-    for (size_t i = 0; i < p->process_count; i++)
-        for (size_t k = 0; k < p->processes[i]->file_count; k++) {
-            const struct file *f = &p->processes[i]->files[k];
+    for (size_t i = 0; i < p->processes.count; i++)
+        for (size_t k = 0; k < p->processes.at[i]->files.count; k++) {
+            const struct file *f = &p->processes.at[i]->files.at[k];
             if (f->socket && f->inode == b->inode) send(f->copy, "", 1, AT_ONCE);
         }
     tcp_close(p->sockets->tcp, b->socket, false);
     close_for_good(b->far);
     b->far = -1;
-    for (size_t i = 0; i < p->thread_count; i++) {
-        struct thread *t = p->threads[i];
+    for (size_t i = 0; i < p->threads.count; i++) {
+        struct thread *t = p->threads.at[i];
         if ((t->wait == WAIT_FILES || t->wait == WAIT_ATTEMPT) && bridge_of(p, t, &(int){0}) == b) on_socket_data(p, t);
     }
 }
@@ -159,15 +157,15 @@ int bridge_take_error(struct bridge *b, int near) {
 void bridges_free(struct tracer *p) {
     struct bridges *all = p->sockets;
     if (!all) return;
-    for (size_t i = 0; i < all->count; i++) {
-        if (all->bridges[i]->far >= 0) hang_up(all->tcp, all->bridges[i]);
-        tcp_release(all->tcp, all->bridges[i]->socket);
-        free(all->bridges[i]);
+    for (size_t i = 0; i < all->bridges.count; i++) {
+        if (all->bridges.at[i]->far >= 0) hang_up(all->tcp, all->bridges.at[i]);
+        tcp_release(all->tcp, all->bridges.at[i]->socket);
+        free(all->bridges.at[i]);
     }
     lookup_free(&all->by_inode);
     buffer_free(&all->local_names);
-    free(all->bridges);
-    free(all->open);
+    array_free(&all->bridges);
+    array_free(&all->open);
     free(all->host_name);
     free(all);
 }
@@ -199,24 +197,24 @@ static bool to_program(struct tracer *p, struct bridge *b) {
 
 bool bridges_move(struct tracer *p) {
     struct bridges *all = p->sockets;
-    size_t count = all ? all->open_count : 0;
+    size_t count = all ? all->open.count : 0;
     bool moved = false;
     if (!count) return false;
-    p->polled = mem_grow(p->polled, &p->polled_capacity, count, sizeof *p->polled);
+    array_reserve(&p->polled, count);
     for (size_t i = 0; i < count; i++) {
-        const struct bridge *b = all->open[i];
+        const struct bridge *b = all->open.at[i];
         bool takes = b->socket->state == SOCKET_OPEN && !b->plug && !b->took_all && tcp_room(b->socket);
-        p->polled[i] = (struct pollfd){b->far, takes ? POLLIN : 0, 0};
+        p->polled.at[i] = (struct pollfd){b->far, takes ? POLLIN : 0, 0};
     }
-    while (poll(p->polled, count, 0) < 0 && errno == EINTR) continue;
-    for (size_t i = 0; i < count; i++) moved |= from_program(all->tcp, all->open[i], p->polled[i].revents);
+    while (poll(p->polled.at, count, 0) < 0 && errno == EINTR) continue;
+    for (size_t i = 0; i < count; i++) moved |= from_program(all->tcp, all->open.at[i], p->polled.at[i].revents);
     tcp_loop_back(all->tcp);
     tcp_take_news(all->tcp);
-    all->open_count = 0;
+    all->open.count = 0;
     for (size_t i = 0; i < count; i++) {
-        struct bridge *b = all->open[i];
+        struct bridge *b = all->open.at[i];
         if (b->far >= 0) moved |= to_program(p, b);
-        if (b->far >= 0) all->open[all->open_count++] = b;
+        if (b->far >= 0) all->open.at[all->open.count++] = b;
     }
     return moved;
 }

@@ -35,6 +35,7 @@
 #include "guest/ptrace/tracer.h"
 
 #ifdef PROGRAM_TRACING
+#include "base/array.h"
 #include "base/lookup.h"
 #include "guest/tcp/tcp.h"
 
@@ -53,8 +54,7 @@ struct bridge {
 struct bridges {
     struct tcp *tcp;
     char *host_name;
-    struct bridge **bridges, **open; /* all; those with a far end */
-    size_t count, capacity, open_count, open_capacity;
+    ARRAY(struct bridge *) bridges, open; /* all; those with a far end */
     struct lookup by_inode;
     struct buffer local_names; /* that were bound: see local.c */
     uint64_t refused;          /* bit i: the log says that the family i is missing */

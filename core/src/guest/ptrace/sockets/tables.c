@@ -25,8 +25,8 @@ static unsigned kernel_state(const struct tcp_socket *s) {
 
 /* 0: no process has the socket. */
 static uint64_t near_inode(const struct bridges *all, const struct tcp_socket *s) {
-    for (size_t i = 0; i < all->open_count; i++)
-        if (all->open[i]->socket == s) return all->open[i]->inode;
+    for (size_t i = 0; i < all->open.count; i++)
+        if (all->open.at[i]->socket == s) return all->open.at[i]->inode;
     return 0;
 }
 

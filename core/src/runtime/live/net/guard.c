@@ -42,6 +42,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/hash.h"
 #include "base/os/linux.h"
 
@@ -96,21 +97,17 @@ struct guard {
         atomic_uint_fast64_t taken;
         atomic_int_fast64_t who;
     } from[GUARD_DESCRIPTORS];
-    struct key_count *keys; /* keys[0] is for all UNNAMED connections */
-    size_t key_count, key_capacity;
-    pthread_mutex_t mutex; /* guards `expelled` */
-    int64_t *expelled;
-    size_t expelled_count, expelled_capacity;
+    ARRAY(struct key_count) keys; /* keys[0] is for all UNNAMED connections */
+    pthread_mutex_t mutex;        /* guards `expelled` */
+    ARRAY(int64_t) expelled;
 };
 
 /* May reallocate g->keys. Do not write `g->keys[key_of(...)]`: C leaves open whether the pointer is read before the
  * call. */
 static size_t key_of(struct guard *g, int64_t who) {
-    for (size_t i = 0; i < g->key_count; i++)
-        if (g->keys[i].who == who) return i;
-    g->keys = mem_grow(g->keys, &g->key_capacity, g->key_count + 1, sizeof *g->keys);
-    g->keys[g->key_count] = (struct key_count){.who = who, .client = who == GUARD_KEYLESS};
-    return g->key_count++;
+    for (size_t i = 0; i < g->keys.count; i++)
+        if (g->keys.at[i].who == who) return i;
+    return array_push(&g->keys, (struct key_count){.who = who, .client = who == GUARD_KEYLESS});
 }
 
 struct guard *guard_new(struct net *n) {
@@ -133,8 +130,8 @@ void guard_free(struct guard *g) {
     pthread_mutex_destroy(&g->mutex);
     if (g->slot >= 0) close(g->slot);
     if (g->blank >= 0) close(g->blank);
-    free(g->keys);
-    free(g->expelled);
+    array_free(&g->keys);
+    array_free(&g->expelled);
     free(g);
 }
 
@@ -258,7 +255,7 @@ static void see_shaken(struct guard *g) {
 }
 
 static size_t connections_most(const struct guard *g, size_t key) {
-    return g->keys[key].client ? table_limit(g->net->tables, GUARD_CLIENTS) : GUARD_CONNECTIONS;
+    return g->keys.at[key].client ? table_limit(g->net->tables, GUARD_CLIENTS) : GUARD_CONNECTIONS;
 }
 
 /* All clients of a standalone node connect at once when it has restarted. */
@@ -269,15 +266,15 @@ static size_t strangers_most(const struct guard *g) {
 
 bool guard_has_room(struct guard *g, int64_t who) {
     size_t key = key_of(g, who);
-    g->keys[key].client = true;
-    if (g->named < g->room && g->keys[key].open < connections_most(g, key)) return true;
+    g->keys.at[key].client = true;
+    if (g->named < g->room && g->keys.at[key].open < connections_most(g, key)) return true;
     net_limit_met(g->net, g->named < g->room ? LIMIT_CONNECTIONS : LIMIT_DESCRIPTORS);
     return false;
 }
 
 bool guard_admitted(struct guard *g, int64_t who, struct bytes address, int64_t now) {
     size_t key = key_of(g, who);
-    struct key_count *k = &g->keys[key];
+    struct key_count *k = &g->keys.at[key];
     uint64_t place = hash_bytes(address.data, address.size, 0);
     if (k->next > now + GUARD_AHEAD * GUARD_HANDSHAKE_NS) {
         net_limit_met(g->net, LIMIT_HANDSHAKE_RATE);
@@ -314,7 +311,7 @@ static void name(struct guard *g, int fd) {
     int64_t who = atomic_load_explicit(&g->from[fd].who, memory_order_relaxed);
     if (!w->used || w->key != UNNAMED || who < 0) return;
     w->key = key_of(g, who);
-    g->keys[w->key].named++;
+    g->keys.at[w->key].named++;
     if (g->unclaimed) g->unclaimed--;
 }
 
@@ -363,8 +360,8 @@ static void shut_offender(struct guard *g, int fd, enum net_limit limit, int64_t
     w->used = false;
     if (w->key == UNNAMED && g->unclaimed) g->unclaimed--;
     g->named -= w->key != UNNAMED;
-    g->keys[w->key].open--;
-    g->keys[w->key].held -= w->held;
+    g->keys.at[w->key].open--;
+    g->keys.at[w->key].held -= w->held;
 }
 
 /* The key's connection that holds most, or the first to go by age. A node's old connections are dead, but those
@@ -374,7 +371,8 @@ static int worst(const struct guard *g, size_t key, bool by_age) {
     for (int fd = 0; fd < g->top; fd++) {
         const struct connection *w = &g->connections[fd], *other = found < 0 ? NULL : &g->connections[found];
         if (!w->used || w->key != key) continue;
-        if (!other || (by_age ? (w->order > other->order) == g->keys[key].client : w->held > other->held)) found = fd;
+        if (!other || (by_age ? (w->order > other->order) == g->keys.at[key].client : w->held > other->held))
+            found = fd;
     }
     return found;
 }
@@ -384,7 +382,7 @@ static int newest_client(const struct guard *g) {
     int found = -1;
     for (int fd = 0; fd < g->top; fd++) {
         const struct connection *w = &g->connections[fd];
-        if (w->used && g->keys[w->key].client && (found < 0 || w->order > g->connections[found].order)) found = fd;
+        if (w->used && g->keys.at[w->key].client && (found < 0 || w->order > g->connections[found].order)) found = fd;
     }
     return found;
 }
@@ -394,23 +392,23 @@ static int newest_client(const struct guard *g) {
 static void limit_descriptors(struct guard *g, int64_t now) {
     for (int fd; g->named > g->room && (fd = newest_client(g)) >= 0;) shut_offender(g, fd, LIMIT_DESCRIPTORS, now);
     size_t most = g->room + g->room / ROOM_PER_EXTRA;
-    for (int fd; g->named + g->keys[UNNAMED].open > most && (fd = worst(g, UNNAMED, true)) >= 0;)
+    for (int fd; g->named + g->keys.at[UNNAMED].open > most && (fd = worst(g, UNNAMED, true)) >= 0;)
         shut_offender(g, fd, LIMIT_DESCRIPTORS, now);
 }
 
 /* Limits the memory and the number of each key's connections. */
 static void limit_keys(struct guard *g, int64_t now) {
-    for (size_t i = 0; i < g->key_count; i++) g->keys[i].open = g->keys[i].held = 0;
+    for (size_t i = 0; i < g->keys.count; i++) g->keys.at[i].open = g->keys.at[i].held = 0;
     g->named = 0;
     for (int fd = 0; fd < g->top; fd++) {
         const struct connection *w = &g->connections[fd];
         if (!w->used) continue;
         g->named += w->key != UNNAMED;
-        g->keys[w->key].open++;
-        g->keys[w->key].held += w->held;
+        g->keys.at[w->key].open++;
+        g->keys.at[w->key].held += w->held;
     }
-    for (size_t i = 0; i < g->key_count; i++) {
-        const struct key_count *k = &g->keys[i];
+    for (size_t i = 0; i < g->keys.count; i++) {
+        const struct key_count *k = &g->keys.at[i];
         size_t most = i == UNNAMED ? strangers_most(g) + g->net->nodes : connections_most(g, i);
         for (int fd; k->held > (k->who ? LIVE_LINK_BYTES : LIVE_OWNER_BYTES) && (fd = worst(g, i, false)) >= 0;)
             shut_offender(g, fd, LIMIT_BYTES, now);
@@ -430,7 +428,7 @@ void guard_relieve(struct guard *g) {
  * from its addresses may be its own, so they are closed too. Those of other keys reconnect. */
 static void expel_key(struct guard *g, int64_t gone) {
     size_t key = key_of(g, gone);
-    struct key_count *k = &g->keys[key];
+    struct key_count *k = &g->keys.at[key];
     bool silent = k->admitted > k->named;
     for (int fd = 0; fd < g->top; fd++) {
         int64_t who = atomic_load(&g->from[fd].who);
@@ -442,8 +440,8 @@ static void expel_key(struct guard *g, int64_t gone) {
 
 static void expel(struct guard *g) {
     pthread_mutex_lock(&g->mutex);
-    for (size_t i = 0; i < g->expelled_count; i++) expel_key(g, g->expelled[i]);
-    g->expelled_count = 0;
+    for (size_t i = 0; i < g->expelled.count; i++) expel_key(g, g->expelled.at[i]);
+    g->expelled.count = 0;
     pthread_mutex_unlock(&g->mutex);
 }
 
@@ -490,10 +488,9 @@ void guard_look(struct guard *g) {
 void guard_expel(struct guard *g, int64_t who) {
     bool known = false;
     pthread_mutex_lock(&g->mutex);
-    for (size_t i = 0; i < g->expelled_count && !known; i++) known = g->expelled[i] == who;
+    for (size_t i = 0; i < g->expelled.count && !known; i++) known = g->expelled.at[i] == who;
     if (!known) {
-        g->expelled = mem_grow(g->expelled, &g->expelled_capacity, g->expelled_count + 1, sizeof *g->expelled);
-        g->expelled[g->expelled_count++] = who;
+        array_push(&g->expelled, who);
     }
     pthread_mutex_unlock(&g->mutex);
 }

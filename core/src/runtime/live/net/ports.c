@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include <zmq.h>
 
+#include "base/array.h"
 #include "base/os/linux.h"
 #include "base/text.h"
 #include "runtime/live/net/net.h"
@@ -22,8 +23,7 @@ struct own_port {
 
 static struct {
     pthread_mutex_t mutex;
-    struct own_port *all;
-    size_t count, capacity;
+    ARRAY(struct own_port);
 } ports = {.mutex = PTHREAD_MUTEX_INITIALIZER};
 
 /* The local address of a stream socket, as libzmq writes it. False: the descriptor is something else. */
@@ -63,7 +63,7 @@ static bool has_own_port(int fd) {
     char endpoint[ENDPOINT_MAX];
     if (!local_endpoint(fd, endpoint)) return false;
     for (size_t i = 0; i < ports.count; i++)
-        if (port_covers(ports.all[i].endpoint, endpoint)) return true;
+        if (port_covers(ports.at[i].endpoint, endpoint)) return true;
     return false;
 }
 
@@ -89,8 +89,7 @@ static void ports_watch_forks(void) {
 }
 
 static void ports_add(const struct own_port *p) {
-    ports.all = mem_grow(ports.all, &ports.capacity, ports.count + 1, sizeof *ports.all);
-    ports.all[ports.count++] = *p;
+    array_push(&ports, *p);
 }
 
 void ports_begin(void) {
@@ -119,7 +118,7 @@ void ports_forget(const struct net *owner) {
     size_t kept = 0;
     ports_begin();
     for (size_t i = 0; i < ports.count; i++)
-        if (ports.all[i].owner != owner) ports.all[kept++] = ports.all[i];
+        if (ports.at[i].owner != owner) ports.at[kept++] = ports.at[i];
     ports.count = kept;
     ports_unlock();
 }

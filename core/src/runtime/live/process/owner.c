@@ -185,7 +185,8 @@ static void stop(struct live *l) {
 
 static void add_counts(struct live *l, struct fault_log *log) {
     for (uint16_t node = 1; node <= live_there(l); node++)
-        for (size_t i = 0; i < log->count; i++) log->records[i].messages += process_share(l, node)->fault_counts[i];
+        for (size_t i = 0; i < log->records.count; i++)
+            log->records.at[i].messages += process_share(l, node)->fault_counts[i];
 }
 
 const struct hosting processes_hosting = {

@@ -17,8 +17,8 @@
     UINT64_C(0x9e3779b97f4a7c15) /* its multiples spread evenly, so a few seeds try different changes */
 
 void first_start_begin(struct sim *s) {
-    for (size_t i = s->waiting_plan.count; i-- > 0;) {
-        struct directive *d = &s->waiting_plan.directives[i];
+    for (size_t i = s->waiting_plan.directives.count; i-- > 0;) {
+        struct directive *d = &s->waiting_plan.directives.at[i];
         if (d->moment_count && aim_moment(d->on[0]).bit == STEP_FIRST_START) s->servers->first_start.fault = d;
     }
 }
@@ -73,9 +73,10 @@ void first_start_strike(struct sim *s, struct computer *c) {
     size_t length = strlen(c->crash_point);
     text_fit(c->crash_point + length, sizeof c->crash_point - length,
              " in its first start, which an 'init' would spare");
-    faults_add(s->faults, &(struct plan){.directives = f->fault, .count = 1}, s->now);
-    waiting->count--;
-    memmove(f->fault, f->fault + 1, (size_t)(waiting->directives + waiting->count - f->fault) * sizeof *f->fault);
+    faults_add(s->faults, &(struct plan){.directives.at = f->fault, .directives.count = 1}, s->now);
+    waiting->directives.count--;
+    memmove(f->fault, f->fault + 1,
+            (size_t)(waiting->directives.at + waiting->directives.count - f->fault) * sizeof *f->fault);
     f->fault = NULL;
     f->struck = true;
     restart_timeouts(s);

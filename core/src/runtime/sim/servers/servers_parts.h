@@ -1,6 +1,7 @@
 /* What the files of servers.h share. */
 #pragma once
 
+#include "base/array.h"
 #include "guest/server/computer.h"
 #include "guest/server/run_log.h"
 #include "runtime/sim/servers/servers.h"
@@ -9,8 +10,7 @@
 enum { ALARM_STEP, ALARM_TCP, ALARM_READY, ALARM_TASK, ALARM_STOP, ALARM_CALLS };
 
 struct sim_servers {
-    struct computer **all; /* the nodes from 0, then the clients; NULL: not needed yet */
-    size_t count, capacity;
+    ARRAY(struct computer *); /* the nodes from 0, then the clients; NULL: not needed yet */
     struct alarms alarms;
     uint64_t lines;
     struct run_log log;
@@ -38,9 +38,8 @@ struct sim_servers {
     unsigned restarts[FAULT_NODES_MAX + 1]; /* of each node, by its restart policy */
 
     struct test_calls {
-        struct test_call *open; /* not answered yet */
-        size_t count, capacity;
-        uint32_t steps; /* that calls have added to the plan */
+        ARRAY(struct test_call) open; /* not answered yet */
+        uint32_t steps;               /* that calls have added to the plan */
     } calls;
 
     struct own_test {

@@ -138,7 +138,7 @@ void eventually_verdicts(const struct wanted *w, const struct search *s, const s
 
 void eventually_doubt_unlikely(const struct wanted *w, const struct stall *stall, struct verdicts *v) {
     const struct specification *s = protocol_specification(w->protocol);
-    for (struct property *p = v->all; p < v->all + v->count; p++) {
+    for (struct property *p = v->at; p < v->at + v->count; p++) {
         bool missed = stall->unlikely_waits && (p->at_end || !strcmp(p->name, EVENTUALLY_DECIDED));
         for (uint64_t left = stall->unlikely; left; left &= left - 1)
             missed = missed || !strcmp(p->name, s->claims[__builtin_ctzll(left)].name);

@@ -75,15 +75,15 @@ static size_t backlog_of(struct fair *f, const struct words *state, uint64_t bas
 static uint32_t number_of(struct fair *f, struct fingerprint print) {
     struct graph *g = &f->graph;
     for (struct probe at = lookup_probe(&f->met_by, print.low); lookup_next(&at);)
-        if (fingerprint_same(f->met[at.place].print, print)) return at.place;
-    f->met = mem_grow(f->met, &f->met_capacity, g->vertex_count + 1, sizeof *f->met);
-    g->vertices = mem_grow(g->vertices, &g->vertex_capacity, g->vertex_count + 1, sizeof *g->vertices);
-    lookup_add(&f->met_by, print.low, g->vertex_count);
-    bool born = g->vertex_count && !system_is_unborn(f->system, f->now.at); /* the state that has led here */
-    f->met[g->vertex_count] = (struct met){
-        .print = print, .upsets = UINT32_MAX, .depth = born ? f->met[f->number].depth + 1 : 0, .parent = f->number};
-    g->vertices[g->vertex_count] = (struct vertex){0};
-    return (uint32_t)g->vertex_count++;
+        if (fingerprint_same(f->met.at[at.place].print, print)) return at.place;
+    array_reserve(&f->met, g->vertices.count + 1);
+    array_reserve(&g->vertices, g->vertices.count + 1);
+    lookup_add(&f->met_by, print.low, g->vertices.count);
+    bool born = g->vertices.count && !system_is_unborn(f->system, f->now.at); /* the state that has led here */
+    f->met.at[g->vertices.count] = (struct met){
+        .print = print, .upsets = UINT32_MAX, .depth = born ? f->met.at[f->number].depth + 1 : 0, .parent = f->number};
+    g->vertices.at[g->vertices.count] = (struct vertex){0};
+    return (uint32_t)g->vertices.count++;
 }
 
 static void enqueue(struct words *queue, const struct words *state, uint32_t number) {
@@ -95,7 +95,7 @@ static void enqueue(struct words *queue, const struct words *state, uint32_t num
 /* Its number in the graph. A state is queued when it is new, and again when fewer upsets lead to it. */
 static uint32_t meet(struct fair *f, const struct words *state, uint64_t base, uint32_t upsets) {
     uint32_t number = number_of(f, print_of(f, state, base));
-    struct met *m = &f->met[number];
+    struct met *m = &f->met.at[number];
     if (m->expanded || m->upsets <= upsets) return number;
     if (f->goals->limited && upsets > f->goals->timeouts) {
         if (!m->late) enqueue(&f->late, state, number);
@@ -104,9 +104,9 @@ static uint32_t meet(struct fair *f, const struct words *state, uint64_t base, u
     }
     m->upsets = upsets;
     size_t backlog = backlog_of(f, state, base, upsets);
-    f->backlogs = mem_reach(f->backlogs, &f->backlog_count, &f->backlog_capacity, backlog + 1, sizeof *f->backlogs);
+    array_reach(&f->backlogs, backlog + 1);
     if (backlog < f->backlog_least) f->backlog_least = backlog;
-    enqueue(&f->backlogs[backlog].queue, state, number);
+    enqueue(&f->backlogs.at[backlog].queue, state, number);
     return number;
 }
 
@@ -116,15 +116,15 @@ static void copy(struct words *to, const uint32_t *words, size_t count) {
 }
 
 bool fair_next(struct fair *f) {
-    for (; f->backlog_least < f->backlog_count; f->backlog_least++) {
-        struct backlog *b = &f->backlogs[f->backlog_least];
+    for (; f->backlog_least < f->backlogs.count; f->backlog_least++) {
+        struct backlog *b = &f->backlogs.at[f->backlog_least];
         while (b->queue.count) {
             const uint32_t *head = b->queue.at + b->head;
             b->head += head[0] + 2u;
             if (b->head == b->queue.count) b->head = b->queue.count = 0;
-            if (f->met[f->number = head[1]].expanded) continue;
+            if (f->met.at[f->number = head[1]].expanded) continue;
             copy(&f->now, head + 2, head[0]);
-            return f->met[f->number].expanded = true;
+            return f->met.at[f->number].expanded = true;
         }
     }
     return false;
@@ -134,7 +134,7 @@ bool fair_next_late(struct fair *f, size_t *at) {
     while (*at < f->late.count) {
         const uint32_t *head = f->late.at + *at;
         *at += head[0] + 2u;
-        if (f->met[f->number = head[1]].expanded) continue;
+        if (f->met.at[f->number = head[1]].expanded) continue;
         copy(&f->now, head + 2, head[0]);
         return true;
     }
@@ -144,8 +144,7 @@ bool fair_next_late(struct fair *f, size_t *at) {
 /* ---- steps and duties; all of f->now ---- */
 
 static void add_edge(struct graph *g, uint32_t to, uint32_t duty) {
-    g->edges = mem_grow(g->edges, &g->edge_capacity, g->edge_count + 1, sizeof *g->edges);
-    g->edges[g->edge_count++] = (struct edge){to, duty};
+    array_push(&g->edges, (struct edge){to, duty});
     if (duty >= g->duties) g->duties = duty + 1;
 }
 
@@ -180,22 +179,22 @@ static uint32_t duty_of(struct fair *f, const struct action *a, uint64_t base) {
     case INPUT_LOSS: break;
     }
     bool copied = a->input.stays && !system_is_many(f->system, a->input.what);
-    if (fair_place(f, f->system->nodes.parcels[a->input.what].from)->down) return copied ? DUTY_ONCE : 0;
+    if (fair_place(f, f->system->nodes.parcels.at[a->input.what].from)->down) return copied ? DUTY_ONCE : 0;
     return copied || a->input.kind == INPUT_LOSS ? DUTY_ONCE : arrival_of(f, a->input.what, base);
 }
 
 /* A timer is owed while it is set, also while it must wait for messages. */
 static void add_owed(struct fair *f, uint64_t base) {
     struct graph *g = &f->graph;
-    size_t first = g->edge_count;
+    size_t first = g->edges.count;
     for (uint16_t node = 1; node <= f->system->node_count; node++)
         add_timers(g, EDGE_OWES, node, fair_place(f, node)->timers);
     for (size_t i = 0; i < f->actions.count; i++) {
         const struct action *a = &f->actions.at[i];
         uint32_t duty = duty_of(f, a, base);
         size_t at = first;
-        while (at < g->edge_count && g->edges[at].duty != duty) at++;
-        if (duty <= DUTY_ONCE || at < g->edge_count) continue;
+        while (at < g->edges.count && g->edges.at[at].duty != duty) at++;
+        if (duty <= DUTY_ONCE || at < g->edges.count) continue;
         add_edge(g, EDGE_OWES, duty);
         if (duty >= DUTY_MESSAGES && system_is_many(f->system, a->input.what)) add_edge(g, EDGE_OWES, duty + 1);
     }
@@ -219,7 +218,7 @@ static bool shares_link(const struct fair *f, uint32_t message) {
 
 static void add_sent_again(struct fair *f, const struct reaction *r) {
     for (uint32_t i = 0; i < r->sent_count; i++) {
-        uint32_t message = f->system->nodes.sent[r->sent + i];
+        uint32_t message = f->system->nodes.sent.at[r->sent + i];
         if (system_is_many(f->system, message) && (message >> WAITS_SHIFT || !shares_link(f, message)))
             add_edge(&f->graph, EDGE_ALSO, arrival_of(f, parcel_in(message), 0) + 1);
     }
@@ -255,8 +254,7 @@ static void add_toss(struct fair *f, const struct action *a, uint32_t edge) {
     if (f->system->nodes.fixed_coins || f->system->generous) return;
     if (a->input.crash || a->input.disk || a->input.write >= WRITE_LOST) return;
     while (!is_same_step(&f->actions.at[step], a)) step++;
-    g->tosses = mem_grow(g->tosses, &g->toss_capacity, g->toss_count + 1, sizeof *g->tosses);
-    g->tosses[g->toss_count++] = (struct toss){f->number, step, a->input.draw, edge};
+    array_push(&g->tosses, (struct toss){f->number, step, a->input.draw, edge});
 }
 
 static int compare_tosses(const void *one, const void *other) {
@@ -266,32 +264,33 @@ static int compare_tosses(const void *one, const void *other) {
 }
 
 void fair_expand(struct fair *f, bool owes) {
-    size_t tosses = f->graph.toss_count;
+    size_t tosses = f->graph.tosses.count;
     struct graph *g = &f->graph;
     uint64_t base = fair_round(f);
-    struct vertex v = {.first = (uint32_t)g->edge_count, .known = owes};
+    struct vertex v = {.first = (uint32_t)g->edges.count, .known = owes};
     bool counts = system_counts_copies(f->system);
-    if (counts) repeats_keep(&f->repeats, f->number, f->met[f->number].parent, &f->now);
+    if (counts) repeats_keep(&f->repeats, f->number, f->met.at[f->number].parent, &f->now);
     if (owes) add_owed(f, base);
     for (const struct action *a = f->actions.at; a && a < f->actions.at + f->actions.count; a++) {
         fair_take(f, a);
         const struct reaction *r = nodes_step(&f->system->nodes, f->now.at[a->node - 1], a->input);
         bool cut = counts && repeats_count(&f->repeats, f->system, f->number, r, &f->to) > f->goals->repeats &&
                    !f->system->generous;
-        if (r->draws.count > 1) add_toss(f, a, cut ? TOSS_CUT : (uint32_t)g->edge_count);
+        if (r->draws.count > 1) add_toss(f, a, cut ? TOSS_CUT : (uint32_t)g->edges.count);
         v.cut = v.cut || cut;
         if (cut) continue;
         uint64_t next_base = lowest_round(f, &f->to);
-        add_edge(g, meet(f, &f->to, next_base, f->met[f->number].upsets + is_upset(f, a->input)), duty_of(f, a, base));
+        add_edge(g, meet(f, &f->to, next_base, f->met.at[f->number].upsets + is_upset(f, a->input)),
+                 duty_of(f, a, base));
         if (!owes) continue;
         add_timers(g, EDGE_ALSO, a->node, r->armed);
         if (next_base > base) add_overtaken(f, base);
         if (f->system->generous) add_sent_again(f, r);
     }
-    if (g->toss_count > tosses)
-        sort_stable(g->tosses + tosses, g->toss_count - tosses, sizeof *g->tosses, compare_tosses);
-    v.count = (uint32_t)g->edge_count - v.first;
-    g->vertices[f->number] = v;
+    if (g->tosses.count > tosses)
+        sort_stable(g->tosses.at + tosses, g->tosses.count - tosses, sizeof *g->tosses.at, compare_tosses);
+    v.count = (uint32_t)g->edges.count - v.first;
+    g->vertices.at[f->number] = v;
 }
 
 /* ---- a run in the graph ---- */
@@ -312,7 +311,7 @@ struct step fair_follow(struct fair *f, const struct edge *e) {
         const struct action *a = &f->actions.at[i];
         if (duty_of(f, a, base) != e->duty) continue;
         fair_take(f, a);
-        if (!fingerprint_same(print_of(f, &f->to, lowest_round(f, &f->to)), f->met[e->to].print)) continue;
+        if (!fingerprint_same(print_of(f, &f->to, lowest_round(f, &f->to)), f->met.at[e->to].print)) continue;
         const struct reaction *r = nodes_step(&f->system->nodes, f->now.at[a->node - 1], a->input);
         struct step step = {.place = r->from, .input = a->input, .event = r->event, .event_count = r->event_count};
         step.input.draw = (uint8_t)r->draws.drawn; /* differs with fixed coins */
@@ -331,27 +330,27 @@ void fair_begin(struct fair *f, struct system *s, const struct goals *goals) {
 
 uint64_t fair_memory(const struct fair *f) {
     const struct graph *g = &f->graph;
-    uint64_t memory = g->vertex_capacity * (sizeof *g->vertices + sizeof *f->met) +
-                      g->edge_capacity * sizeof *g->edges + g->vertex_count * LASSO_STATE_BYTES +
-                      f->met_by.size * sizeof *f->met_by.slots + f->late.capacity * sizeof *f->late.at;
-    if (g->toss_count) memory += g->toss_capacity * sizeof *g->tosses + g->edge_count * sizeof(bool);
-    for (size_t i = 0; i < f->backlog_count; i++) memory += f->backlogs[i].queue.capacity * sizeof(uint32_t);
+    uint64_t memory = g->vertices.capacity * (sizeof *g->vertices.at + sizeof *f->met.at) + array_bytes(&g->edges) +
+                      g->vertices.count * LASSO_STATE_BYTES + f->met_by.size * sizeof *f->met_by.slots +
+                      array_bytes(&f->late);
+    if (g->tosses.count) memory += array_bytes(&g->tosses) + g->edges.count * sizeof(bool);
+    for (size_t i = 0; i < f->backlogs.count; i++) memory += f->backlogs.at[i].queue.capacity * sizeof(uint32_t);
     return memory + forms_memory(&f->forms) + repeats_memory(&f->repeats) + nodes_memory(&f->system->nodes);
 }
 
 void fair_free(struct fair *f) {
-    for (size_t i = 0; i < f->backlog_count; i++) free(f->backlogs[i].queue.at);
-    free(f->backlogs);
+    for (size_t i = 0; i < f->backlogs.count; i++) array_free(&f->backlogs.at[i].queue);
+    array_free(&f->backlogs);
     forms_free(&f->forms);
     repeats_free(&f->repeats);
     lookup_free(&f->met_by);
-    free(f->graph.vertices);
-    free(f->graph.edges);
-    free(f->graph.tosses);
-    free(f->met);
-    free(f->late.at);
-    free(f->now.at);
-    free(f->to.at);
-    free(f->normal.at);
-    free(f->actions.at);
+    array_free(&f->graph.vertices);
+    array_free(&f->graph.edges);
+    array_free(&f->graph.tosses);
+    array_free(&f->met);
+    array_free(&f->late);
+    array_free(&f->now);
+    array_free(&f->to);
+    array_free(&f->normal);
+    array_free(&f->actions);
 }

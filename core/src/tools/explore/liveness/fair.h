@@ -7,6 +7,7 @@
  *   a queue   | number of words | number of the state | words | ... | */
 #pragma once
 
+#include "base/array.h"
 #include "tools/explore/liveness/forms.h"
 #include "tools/explore/liveness/lasso.h"
 #include "tools/explore/liveness/progress.h"
@@ -21,20 +22,21 @@ struct met {
     bool waits;               /* for a decision; with goals.debts: something is owed */
 };
 
+struct backlog { /* the states whose steps are not tried yet */
+    struct words queue;
+    size_t head;
+};
+
 struct fair {
     struct system *system;
     const struct goals *goals;
     struct forms forms;
     struct repeats repeats;
     struct graph graph;
-    struct met *met; /* by the numbers of the graph */
-    size_t met_capacity;
+    ARRAY(struct met) met; /* by the numbers of the graph */
     struct lookup met_by;
-    struct backlog { /* the states whose steps are not tried yet */
-        struct words queue;
-        size_t head;
-    } *backlogs;
-    size_t backlog_count, backlog_capacity, backlog_least;
+    ARRAY(struct backlog) backlogs;
+    size_t backlog_least;
     struct words late; /* a queue of the states that were met after too many timeouts */
     struct words now, to, normal;
     uint32_t number; /* of `now` */
@@ -63,5 +65,5 @@ struct step fair_follow(struct fair *f, const struct edge *e);
 uint64_t fair_round(struct fair *f);
 
 static inline const struct place *fair_place(const struct fair *f, uint16_t node) {
-    return &f->system->nodes.places[f->now.at[node - 1]];
+    return &f->system->nodes.places.at[f->now.at[node - 1]];
 }

@@ -1,8 +1,6 @@
 /* See forms.h. */
 #include "tools/explore/liveness/forms.h"
 
-#include <stdlib.h>
-
 #include "base/check.h"
 
 static void write_place(const struct nodes *n, const struct place *p, struct normal *out) {
@@ -20,40 +18,38 @@ static void write_message(const struct nodes *n, const struct parcel *p, struct 
 
 static uint32_t number_of(struct forms *f, struct fingerprint print) {
     for (struct probe p = lookup_probe(&f->prints_by, print.low); lookup_next(&p);)
-        if (fingerprint_same(f->prints[p.place], print)) return p.place;
-    f->prints = mem_grow(f->prints, &f->print_capacity, f->print_count + 1, sizeof *f->prints);
-    lookup_add(&f->prints_by, print.low, f->print_count);
-    f->prints[f->print_count] = print;
-    return (uint32_t)f->print_count++;
+        if (fingerprint_same(f->prints.at[p.place], print)) return p.place;
+    lookup_add(&f->prints_by, print.low, f->prints.count);
+    return (uint32_t)array_push(&f->prints, print);
 }
 
 struct form forms_of(struct forms *f, const struct nodes *n, enum form_kind kind, uint32_t which, uint64_t base) {
     if (!n->protocol->untimed->normal) return (struct form){.lowest = ROUND_NONE, .number = which};
     uint64_t key = base << 33 | (uint64_t)kind << 32 | which, hash = random_mix(key);
     for (struct probe p = lookup_probe(&f->known_by, hash); lookup_next(&p);)
-        if (f->known[p.place].key == key) return f->known[p.place];
+        if (f->known.at[p.place].key == key) return f->known.at[p.place];
     struct normal out = {.out = &f->scratch, .base = base, .lowest = ROUND_NONE};
     buffer_clear(&f->scratch);
     normal_number(&out, kind);
     if (kind == FORM_OF_PLACE)
-        write_place(n, &n->places[which], &out);
+        write_place(n, &n->places.at[which], &out);
     else
-        write_message(n, &n->parcels[which], &out);
-    f->known = mem_grow(f->known, &f->known_capacity, f->known_count + 1, sizeof *f->known);
-    lookup_add(&f->known_by, hash, f->known_count);
-    f->known[f->known_count] =
+        write_message(n, &n->parcels.at[which], &out);
+    array_reserve(&f->known, f->known.count + 1);
+    lookup_add(&f->known_by, hash, f->known.count);
+    f->known.at[f->known.count] =
         (struct form){key, out.lowest, out.highest, number_of(f, fingerprint_of(f->scratch.data, f->scratch.size))};
-    return f->known[f->known_count++];
+    return f->known.at[f->known.count++];
 }
 
 uint64_t forms_memory(const struct forms *f) {
-    return f->known_capacity * sizeof *f->known + f->print_capacity * sizeof *f->prints +
+    return array_bytes(&f->known) + array_bytes(&f->prints) +
            (f->known_by.size + f->prints_by.size) * sizeof *f->known_by.slots;
 }
 
 void forms_free(struct forms *f) {
-    free(f->known);
-    free(f->prints);
+    array_free(&f->known);
+    array_free(&f->prints);
     lookup_free(&f->known_by);
     lookup_free(&f->prints_by);
     buffer_free(&f->scratch);

@@ -3,6 +3,7 @@
  * Zero-initialise, then use. */
 #pragma once
 
+#include "base/array.h"
 #include "tools/explore/model/judge.h"
 #include "tools/explore/model/nodes.h"
 
@@ -18,9 +19,8 @@ struct form {
 };
 
 struct forms {
-    struct form *known;
-    struct fingerprint *prints; /* by number */
-    size_t known_count, known_capacity, print_count, print_capacity;
+    ARRAY(struct form) known;
+    ARRAY(struct fingerprint) prints; /* by number */
     struct lookup known_by, prints_by;
     struct buffer scratch;
 };

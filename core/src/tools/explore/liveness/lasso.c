@@ -45,19 +45,19 @@ static bool is_step(const struct edge *e) {
     return e->to < EDGE_ALSO;
 }
 static bool may_repeat(const struct finder *f, const struct edge *e) {
-    return is_step(e) && (!f->g->once || e->duty != f->g->once) && !(f->barred && f->barred[e - f->g->edges]);
+    return is_step(e) && (!f->g->once || e->duty != f->g->once) && !(f->barred && f->barred[e - f->g->edges.at]);
 }
 static const struct edge *edges_begin(const struct graph *g, uint32_t state) {
-    return g->edges + g->vertices[state].first;
+    return g->edges.at + g->vertices.at[state].first;
 }
 static const struct edge *edges_end(const struct graph *g, uint32_t state) {
-    return edges_begin(g, state) + g->vertices[state].count;
+    return edges_begin(g, state) + g->vertices.at[state].count;
 }
 static bool takes_part(const struct finder *f, uint32_t state) {
-    return f->recurs || f->after ? f->g->vertices[state].known : f->g->vertices[state].waits;
+    return f->recurs || f->after ? f->g->vertices.at[state].known : f->g->vertices.at[state].waits;
 }
 static uint32_t entry_distance(const struct finder *f, uint32_t state) {
-    return !f->recurs || f->g->vertices[state].unmet ? f->marks[state].distance : NONE;
+    return !f->recurs || f->g->vertices.at[state].unmet ? f->marks[state].distance : NONE;
 }
 static bool is_within(const struct finder *f, uint32_t state, uint32_t root) {
     return f->marks[state].order == NONE && f->marks[state].low == root;
@@ -114,7 +114,7 @@ static void open_state(struct finder *f, uint32_t state) {
 static void move(struct finder *f) {
     uint32_t state = f->calls[f->call_count - 1];
     struct mark *m = &f->marks[state];
-    if (m->next < f->g->vertices[state].count) {
+    if (m->next < f->g->vertices.at[state].count) {
         const struct edge *e = edges_begin(f->g, state) + m->next++;
         if (!may_repeat(f, e) || !takes_part(f, e->to)) return;
         if (!f->marks[e->to].order)
@@ -134,7 +134,7 @@ static void move(struct finder *f) {
 
 static bool find_components(struct finder *f, bool (*goes_on)(void *context), void *context) {
     uint64_t moves = 0;
-    for (uint32_t state = 0; state < f->g->vertex_count; state++) {
+    for (uint32_t state = 0; state < f->g->vertices.count; state++) {
         if (takes_part(f, state) && !f->marks[state].order) open_state(f, state);
         for (; f->call_count; move(f))
             if (moves++ % ASK_EVERY == 0 && !goes_on(context)) return false;
@@ -146,7 +146,7 @@ static bool find_components(struct finder *f, bool (*goes_on)(void *context), vo
 
 static bool stays(const struct finder *f, const struct toss *t) {
     if (t->edge == TOSS_CUT || f->marks[t->state].order != NONE) return false;
-    const struct edge *e = &f->g->edges[t->edge];
+    const struct edge *e = &f->g->edges.at[t->edge];
     return may_repeat(f, e) && is_within(f, e->to, f->marks[t->state].low);
 }
 
@@ -166,14 +166,14 @@ static bool bar_step(struct finder *f, const struct toss *first, const struct to
 
 /* Returns whether a component has lost a step. Then the components are forgotten, to be found again. */
 static bool split_components(struct finder *f) {
-    const struct toss *last = f->g->tosses + f->g->toss_count;
+    const struct toss *last = f->g->tosses.at + f->g->tosses.count;
     bool lost = false;
-    for (const struct toss *first = f->g->tosses, *end = first; first < last; first = end) {
+    for (const struct toss *first = f->g->tosses.at, *end = first; first < last; first = end) {
         while (end < last && end->state == first->state && end->step == first->step) end++;
         lost = bar_step(f, first, end) || lost;
     }
     if (!lost) return false;
-    for (struct mark *m = f->marks; m < f->marks + f->g->vertex_count; m++)
+    for (struct mark *m = f->marks; m < f->marks + f->g->vertices.count; m++)
         if (m->low != NONE) m->order = m->low = m->next = 0; /* `spread` has left the others out */
     f->orders = 0;
     f->entry = NONE;
@@ -183,7 +183,7 @@ static bool split_components(struct finder *f) {
 /* ---- paths ---- */
 
 static void begin_walk(struct finder *f, uint32_t state) {
-    for (size_t i = 0; i < f->g->vertex_count; i++) f->marks[i].from = NONE;
+    for (size_t i = 0; i < f->g->vertices.count; i++) f->marks[i].from = NONE;
     f->marks[state].from = f->stack[0] = state;
     f->stack_count = 1;
 }
@@ -192,22 +192,22 @@ static void begin_walk(struct finder *f, uint32_t state) {
 static bool reach(struct finder *f, uint32_t from, const struct edge *e) {
     if (f->marks[e->to].from != NONE) return false;
     f->marks[e->to].from = from;
-    f->marks[e->to].edge = (uint32_t)(e - f->g->edges);
+    f->marks[e->to].edge = (uint32_t)(e - f->g->edges.at);
     f->stack[f->stack_count++] = e->to;
     return true;
 }
 
 /* Appends the steps by which the latest walk came to that state. */
 static void append_walk(const struct finder *f, uint32_t state, struct lasso *l) {
-    for (uint32_t i = state; f->marks[i].from != i; i = f->marks[i].from) l->count++;
-    l->edges = mem_grow(l->edges, &l->capacity, l->count + 1, sizeof *l->edges);
-    size_t at = l->count;
-    for (uint32_t i = state; f->marks[i].from != i; i = f->marks[i].from) l->edges[--at] = f->marks[i].edge;
+    for (uint32_t i = state; f->marks[i].from != i; i = f->marks[i].from) l->edges.count++;
+    array_reserve(&l->edges, l->edges.count + 1);
+    size_t at = l->edges.count;
+    for (uint32_t i = state; f->marks[i].from != i; i = f->marks[i].from) l->edges.at[--at] = f->marks[i].edge;
 }
 
 /* Returns the largest distance. */
 static uint32_t measure(struct finder *f) {
-    for (size_t i = 1; i < f->g->vertex_count; i++) f->marks[i].distance = NONE;
+    for (size_t i = 1; i < f->g->vertices.count; i++) f->marks[i].distance = NONE;
     begin_walk(f, 0);
     for (size_t i = 0; i < f->stack_count; i++) {
         uint32_t state = f->stack[i];
@@ -252,7 +252,7 @@ static uint32_t go_on(struct finder *f, uint32_t from, uint32_t *duties, size_t 
             }
             *count = left;
             append_walk(f, state, l);
-            l->edges[l->count++] = (uint32_t)(e - f->g->edges);
+            l->edges.at[l->edges.count++] = (uint32_t)(e - f->g->edges.at);
             return e->to;
         }
     }
@@ -267,9 +267,9 @@ static void append_cycle(struct finder *f, struct lasso *l) {
 }
 
 static struct finder finder_of(struct finder f) {
-    f.marks = mem_zero(f.g->vertex_count, sizeof *f.marks);
-    f.stack = mem_zero(f.g->vertex_count, sizeof *f.stack);
-    f.calls = mem_zero(f.g->vertex_count, sizeof *f.calls);
+    f.marks = mem_zero(f.g->vertices.count, sizeof *f.marks);
+    f.stack = mem_zero(f.g->vertices.count, sizeof *f.stack);
+    f.calls = mem_zero(f.g->vertices.count, sizeof *f.calls);
     f.tally = mem_zero(f.g->duties, sizeof *f.tally);
     f.entry = NONE;
     return f;
@@ -287,18 +287,18 @@ static void finder_free(struct finder *f) {
 static bool spread(struct finder *f) {
     const struct graph *g = f->g;
     bool open = false;
-    for (uint32_t state = 0; state < g->vertex_count; state++) {
-        bool begins = g->vertices[state].unmet && g->vertices[state].waits && f->marks[state].distance != NONE;
+    for (uint32_t state = 0; state < g->vertices.count; state++) {
+        bool begins = g->vertices.at[state].unmet && g->vertices.at[state].waits && f->marks[state].distance != NONE;
         f->marks[state].from = begins ? state : NONE;
         if (begins) f->stack[f->stack_count++] = state;
     }
     for (size_t i = 0; i < f->stack_count; i++) {
         uint32_t state = f->stack[i];
-        open = open || g->vertices[state].cut;
+        open = open || g->vertices.at[state].cut;
         for (const struct edge *e = edges_begin(g, state); e < edges_end(g, state); e++)
-            if (is_step(e) && g->vertices[e->to].waits) reach(f, state, e);
+            if (is_step(e) && g->vertices.at[e->to].waits) reach(f, state, e);
     }
-    for (struct mark *m = f->marks; m < f->marks + g->vertex_count; m++)
+    for (struct mark *m = f->marks; m < f->marks + g->vertices.count; m++)
         if (m->from == NONE) m->order = m->low = NONE;
     f->stack_count = 0;
     return open;
@@ -312,9 +312,9 @@ static void append_wait(struct finder *f, struct lasso *l) {
     append_walk(f, f->entry, &wait);
     measure(f);
     append_walk(f, begin, l);
-    l->edges = mem_grow(l->edges, &l->capacity, l->count + wait.count + 1, sizeof *l->edges);
-    for (size_t i = 0; i < wait.count; i++) l->edges[l->count++] = wait.edges[i];
-    free(wait.edges);
+    array_reserve(&l->edges, l->edges.count + wait.edges.count + 1);
+    for (size_t i = 0; i < wait.edges.count; i++) l->edges.at[l->edges.count++] = wait.edges.at[i];
+    array_free(&wait.edges);
 }
 
 /* kind: the graph, `recurs`, `after` and `barred`. Sets kind->open and kind->ended. */
@@ -330,7 +330,7 @@ static bool find_one(struct finder *kind, bool (*goes_on)(void *context), void *
             append_wait(&f, found);
         else
             append_walk(&f, f.entry, found);
-        found->stem = found->count;
+        found->stem = found->edges.count;
         append_cycle(&f, found);
     }
     finder_free(&f);
@@ -339,13 +339,13 @@ static bool find_one(struct finder *kind, bool (*goes_on)(void *context), void *
 
 static bool find(struct finder *kind, bool (*goes_on)(void *context), void *context, struct lasso *found) {
     if (!find_one(kind, goes_on, context, found)) return false;
-    if (!kind->g->toss_count) return true;
+    if (!kind->g->tosses.count) return true;
     struct lasso likely;
-    kind->barred = mem_zero(kind->g->edge_count, sizeof *kind->barred);
+    kind->barred = mem_zero(kind->g->edges.count, sizeof *kind->barred);
     found->unlikely = !find_one(kind, goes_on, context, &likely) && !kind->ended;
     free(kind->barred);
     if (found->unlikely) return true;
-    free(found->edges);
+    array_free(&found->edges);
     *found = likely;
     return !kind->ended;
 }
@@ -370,6 +370,6 @@ void lasso_to(const struct graph *g, uint32_t state, struct lasso *found) {
     struct finder f = finder_of((struct finder){.g = g});
     *found = (struct lasso){.depth = measure(&f)};
     append_walk(&f, state, found);
-    found->stem = found->count;
+    found->stem = found->edges.count;
     finder_free(&f);
 }

@@ -14,6 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/array.h"
+
 #define EDGE_OWES UINT32_MAX       /* no step: the state owes the duty. Each duty is listed once */
 #define EDGE_ALSO (UINT32_MAX - 1) /* no step: the step before it also does this duty */
 #define TOSS_CUT UINT32_MAX
@@ -39,20 +41,18 @@ struct toss { /* an entry of a step that draws */
 };
 
 struct graph {
-    struct vertex *vertices;
-    struct edge *edges;
-    struct toss *tosses; /* those of one state are together, sorted by step and outcome */
-    size_t vertex_count, vertex_capacity, edge_count, edge_capacity, toss_count, toss_capacity;
-    uint32_t duties; /* all are below this */
-    uint32_t once;   /* not 0: a step with this duty is in no cycle */
+    ARRAY(struct vertex) vertices;
+    ARRAY(struct edge) edges;
+    ARRAY(struct toss) tosses; /* those of one state are together, sorted by step and outcome */
+    uint32_t duties;           /* all are below this */
+    uint32_t once;             /* not 0: a step with this duty is in no cycle */
 };
 
 struct lasso {
-    uint32_t *edges; /* its steps, by their places in the graph's `edges`; free() it */
-    size_t count, capacity;
-    size_t stem;    /* the number of steps before the cycle. If it equals `count`, the run ends there */
-    uint32_t depth; /* the most steps that any state is away from state 0 */
-    bool unlikely;  /* it has the probability 0, as have all others */
+    ARRAY(uint32_t) edges; /* its steps, by their places in the graph's `edges`; free() it */
+    size_t stem;           /* the number of steps before the cycle. If it equals `count`, the run ends there */
+    uint32_t depth;        /* the most steps that any state is away from state 0 */
+    bool unlikely;         /* it has the probability 0, as have all others */
 };
 
 /* Whether a fair run stays in waiting states for ever. Then `found` is the one with the shortest stem. `goes_on` is

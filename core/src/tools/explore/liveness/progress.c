@@ -91,7 +91,7 @@ static bool lacks_timeouts(const struct fair *f) {
 
 static bool is_within_bounds(struct progress *p) {
     const struct fair *f = &p->fair;
-    bool deep = p->system->bounds.depth && f->met[f->number].depth >= p->system->bounds.depth;
+    bool deep = p->system->bounds.depth && f->met.at[f->number].depth >= p->system->bounds.depth;
     bool follows = search_follows(p->search, f->now.at, f->now.count);
     if (deep) p->search->cut |= CUT_DEPTH;
     p->search->within += follows;
@@ -104,8 +104,8 @@ static uint64_t claims_of(const struct progress *p, enum claim_kind kind) {
 
 /* A run goes on after the state, but the search does not. A state without known steps is in no lasso. */
 static void cut_off(struct progress *p) {
-    const struct met *m = &p->fair.met[p->fair.number];
-    p->fair.graph.vertices[p->fair.number].cut = true;
+    const struct met *m = &p->fair.met.at[p->fair.number];
+    p->fair.graph.vertices.at[p->fair.number].cut = true;
     p->found->cut++;
     p->found->cut_unmet |= m->unmet & claims_of(p, CLAIM_EVENTUALLY);
     p->found->cut_waits = p->found->cut_waits || m->waits;
@@ -116,8 +116,8 @@ static void cut_late(struct progress *p) {
     struct fair *f = &p->fair;
     for (size_t at = 0; fair_next_late(f, &at);) {
         p->search->cut |= CUT_TIMEOUTS;
-        f->met[f->number].unmet = own_peek(p->goals->own, &p->system->nodes, f->now.at);
-        f->met[f->number].waits = is_waiting(f);
+        f->met.at[f->number].unmet = own_peek(p->goals->own, &p->system->nodes, f->now.at);
+        f->met.at[f->number].waits = is_waiting(f);
         cut_off(p);
     }
 }
@@ -128,18 +128,19 @@ static void cut_late(struct progress *p) {
 static void unroll(struct progress *p, const struct lasso *l, enum stall_kind kind) {
     struct fair *f = &p->fair;
     struct stall *found = p->found;
-    size_t lap = l->count - l->stem, all = l->stem + STALL_LAPS * lap;
+    size_t lap = l->edges.count - l->stem, all = l->stem + STALL_LAPS * lap;
     found->kind = kind;
     found->path = mem_zero(all + 1, sizeof *found->path);
-    found->count = l->count, found->unrolled = all, found->stem = l->stem;
+    found->count = l->edges.count, found->unrolled = all, found->stem = l->stem;
     fair_rewind(f);
-    for (size_t i = 0; i < l->stem; i++) found->path[i] = fair_follow(f, &f->graph.edges[l->edges[i]]);
+    for (size_t i = 0; i < l->stem; i++) found->path[i] = fair_follow(f, &f->graph.edges.at[l->edges.at[i]]);
     uint64_t base = fair_round(f);
-    for (size_t i = l->stem; i < l->count; i++) found->path[i] = fair_follow(f, &f->graph.edges[l->edges[i]]);
+    for (size_t i = l->stem; i < l->edges.count; i++)
+        found->path[i] = fair_follow(f, &f->graph.edges.at[l->edges.at[i]]);
     found->rounds = fair_round(f) - base;
-    for (size_t i = l->count; i < all; i++)
-        found->path[i] = fair_follow(f, &f->graph.edges[l->edges[l->stem + (i - l->stem) % lap]]);
-    for (size_t i = l->stem; i < l->count; i++)
+    for (size_t i = l->edges.count; i < all; i++)
+        found->path[i] = fair_follow(f, &f->graph.edges.at[l->edges.at[l->stem + (i - l->stem) % lap]]);
+    for (size_t i = l->stem; i < l->edges.count; i++)
         found->refused |= nodes_step(&p->system->nodes, found->path[i].place, found->path[i].input)->retried;
     found->waiting = waiting_in(f);
     for (uint16_t node = 1; node <= p->system->node_count; node++)
@@ -153,7 +154,7 @@ static bool end_with(struct progress *p, struct lasso *l, enum stall_kind kind) 
     p->search->depth = l->depth;
     if (real) *p->found = (struct stall){0};
     if (real) unroll(p, l, kind);
-    free(l->edges);
+    array_free(&l->edges);
     return real;
 }
 
@@ -169,7 +170,7 @@ static bool end_here(struct progress *p, enum stall_kind kind) {
 static bool goes_on(void *context) {
     struct progress *p = context;
     struct search *s = p->search;
-    if (interrupt_seen() || (s->goes_on && !s->goes_on(s->context, p->fair.graph.vertex_count - p->unborn, s->depth)))
+    if (interrupt_seen() || (s->goes_on && !s->goes_on(s->context, p->fair.graph.vertices.count - p->unborn, s->depth)))
         s->end = SEARCH_INTERRUPTED;
     if (p->system->bounds.time_ns && stopwatch_ns() - p->since > p->system->bounds.time_ns) s->end = SEARCH_TIME;
     return s->end != SEARCH_INTERRUPTED && s->end != SEARCH_TIME;
@@ -178,17 +179,18 @@ static bool goes_on(void *context) {
 /* A lasso of probability 0 violates nothing, so the search goes on. Keeps the first one for the report. */
 static bool is_unlikely(struct progress *p, struct lasso *l) {
     if (!l->unlikely) return false;
-    if (p->unlikely.edges)
-        free(l->edges);
+    if (p->unlikely.edges.at)
+        array_free(&l->edges);
     else
         p->unlikely = *l;
-    l->edges = NULL;
+    l->edges = (typeof(l->edges)){};
     return true;
 }
 
 static bool finds_wait(struct progress *p, struct lasso *l) {
     struct graph *g = &p->fair.graph;
-    for (size_t i = 0; i < g->vertex_count; i++) g->vertices[i].waits = g->vertices[i].known && p->fair.met[i].waits;
+    for (size_t i = 0; i < g->vertices.count; i++)
+        g->vertices.at[i].waits = g->vertices.at[i].known && p->fair.met.at[i].waits;
     if (!lasso_find(g, goes_on, p, l)) return false;
     if (is_unlikely(p, l)) {
         p->found->unlikely_waits = true;
@@ -205,15 +207,15 @@ static bool finds_wait(struct progress *p, struct lasso *l) {
 static bool owes_again(struct progress *p) {
     struct graph *g = &p->fair.graph;
     struct lasso l;
-    for (size_t i = 0; i < g->vertex_count; i++) g->vertices[i].unmet = p->fair.met[i].waits;
+    for (size_t i = 0; i < g->vertices.count; i++) g->vertices.at[i].unmet = p->fair.met.at[i].waits;
     bool found = lasso_find_unmet(g, goes_on, p, &l);
-    free(l.edges);
+    array_free(&l.edges);
     return found;
 }
 
 static bool misses(struct progress *p, uint64_t claims, struct lasso *l) {
     struct graph *g = &p->fair.graph;
-    for (size_t i = 0; i < g->vertex_count; i++) g->vertices[i].unmet = p->fair.met[i].unmet & claims;
+    for (size_t i = 0; i < g->vertices.count; i++) g->vertices.at[i].unmet = p->fair.met.at[i].unmet & claims;
     return lasso_find_unmet(g, goes_on, p, l);
 }
 
@@ -235,9 +237,9 @@ static bool finds_unsettled(struct progress *p, struct lasso *l) {
 static bool finds_starved(struct progress *p, uint64_t then, struct lasso *l) {
     struct graph *g = &p->fair.graph;
     bool open;
-    for (size_t i = 0; i < g->vertex_count; i++) {
-        g->vertices[i].unmet = !(p->fair.met[i].unmet & then >> 1);
-        g->vertices[i].waits = p->fair.met[i].unmet & then;
+    for (size_t i = 0; i < g->vertices.count; i++) {
+        g->vertices.at[i].unmet = !(p->fair.met.at[i].unmet & then >> 1);
+        g->vertices.at[i].waits = p->fair.met.at[i].unmet & then;
     }
     bool found = lasso_find_after(g, goes_on, p, l, &open);
     if (!found || is_unlikely(p, l)) {
@@ -256,7 +258,7 @@ static void find_lasso(struct progress *p) {
         if (finds_starved(p, left & -left, &l)) return;
     if (!p->goals->decided && !p->goals->debts && !p->goals->settles) lasso_to(&p->fair.graph, 0, &l);
     p->search->depth = l.depth;
-    free(l.edges);
+    array_free(&l.edges);
 }
 
 /* ---- the search ---- */
@@ -265,10 +267,10 @@ static void find_lasso(struct progress *p) {
 static bool judge_state(struct progress *p) {
     struct fair *f = &p->fair;
     struct own *own = p->goals->own;
-    f->met[f->number].waits = is_waiting(f);
+    f->met.at[f->number].waits = is_waiting(f);
     if (!own) return true;
     if (!p->system->generous && own_violates(own, &p->system->nodes, f->now.at)) return false;
-    f->met[f->number].unmet = own_peek(own, &p->system->nodes, f->now.at);
+    f->met.at[f->number].unmet = own_peek(own, &p->system->nodes, f->now.at);
     return !p->system->generous || !(own_raised(own, &p->system->nodes, f->now.at) || account_in(f)->violated);
 }
 
@@ -277,7 +279,7 @@ static void judge_steps(struct progress *p) {
     if (!claims_of(p, CLAIM_STEP) || p->system->generous) return;
     for (size_t i = 0; i < f->actions.count; i++) {
         struct action a = f->actions.at[i];
-        if (a.input.kind == INPUT_TIMER && p->goals->limited && f->met[f->number].upsets == p->goals->timeouts)
+        if (a.input.kind == INPUT_TIMER && p->goals->limited && f->met.at[f->number].upsets == p->goals->timeouts)
             continue;
         fair_take(f, &a);
         if (!own_step_violates(p->goals->own, &p->system->nodes, f->now.at, f->to.at)) continue;
@@ -301,18 +303,18 @@ static void visit(struct progress *p) {
     }
     if (!judge_state(p)) return (void)end_here(p, STALL_UNSAFE);
     if (is_settled(f)) return (void)p->search->within++;
-    bool skips = p->goals->strict && f->met[f->number].upsets >= p->goals->timeouts && has_timers(f);
+    bool skips = p->goals->strict && f->met.at[f->number].upsets >= p->goals->timeouts && has_timers(f);
     fair_list(f, skips);
     if (!is_within_bounds(p)) {
         if (!rests(f)) return cut_off(p);
         f->actions.count = 0; /* a run may end here, so the state is judged like any other end */
     }
     if (skips || lacks_timeouts(f)) p->search->cut |= CUT_TIMEOUTS;
-    fair_expand(f, f->met[f->number].waits || p->goals->settles || p->goals->debts);
+    fair_expand(f, f->met.at[f->number].waits || p->goals->settles || p->goals->debts);
     p->search->steps += f->actions.count;
-    p->search->waiting += f->met[f->number].waits;
-    if (f->graph.vertices[f->number].cut) p->search->cut |= CUT_REPEATS;
-    if (f->graph.vertices[f->number].cut || skips) cut_off(p);
+    p->search->waiting += f->met.at[f->number].waits;
+    if (f->graph.vertices.at[f->number].cut) p->search->cut |= CUT_REPEATS;
+    if (f->graph.vertices.at[f->number].cut || skips) cut_off(p);
     if (p->goals->deadlock && is_deadlock(f)) return (void)end_here(p, STALL_DEADLOCK);
     judge_steps(p);
 }
@@ -332,7 +334,7 @@ static void build(struct progress *p) {
     while (s->end == SEARCH_COMPLETE && !is_outdated(p) && fair_next(&p->fair)) {
         visit(p);
         if (s->end != SEARCH_COMPLETE || ++expanded % LOOK_EVERY || !goes_on(p)) continue;
-        if (fair_memory(&p->fair) > p->system->bounds.memory || p->fair.graph.edge_count > UINT32_MAX / 2) {
+        if (fair_memory(&p->fair) > p->system->bounds.memory || p->fair.graph.edges.count > UINT32_MAX / 2) {
             s->end = SEARCH_MEMORY;
         } else if (expanded == due) {
             find_lasso(p);
@@ -342,7 +344,7 @@ static void build(struct progress *p) {
     if (s->end == SEARCH_COMPLETE && is_outdated(p)) return;
     if (s->end == SEARCH_COMPLETE) cut_late(p);
     if (s->end == SEARCH_COMPLETE || s->end == SEARCH_MEMORY) find_lasso(p);
-    if (p->unlikely.edges && s->end != SEARCH_VIOLATED && s->end != SEARCH_INTERRUPTED)
+    if (p->unlikely.edges.at && s->end != SEARCH_VIOLATED && s->end != SEARCH_INTERRUPTED)
         unroll(p, &p->unlikely, STALL_UNLIKELY);
     else if (s->end == SEARCH_COMPLETE && p->goals->debts)
         p->found->owes_again = owes_again(p);
@@ -353,18 +355,17 @@ static void search_graph(struct progress *p) {
     struct search *s = p->search;
     for (bool again = true; again; fair_free(&p->fair)) {
         build(p);
-        free(p->unlikely.edges);
-        p->unlikely.edges = NULL;
+        array_free(&p->unlikely.edges);
         again = s->end == SEARCH_COMPLETE && is_outdated(p);
         system_learns(p->system);
-        s->count = p->fair.graph.vertex_count - p->unborn;
+        s->count = p->fair.graph.vertices.count - p->unborn;
         if (fair_memory(&p->fair) > s->memory) s->memory = fair_memory(&p->fair);
     }
 }
 
 static bool has_endless(const struct nodes *n) {
-    for (size_t i = 0; i < n->parcel_count; i++)
-        if (n->parcels[i].endless) return true;
+    for (size_t i = 0; i < n->parcels.count; i++)
+        if (n->parcels.at[i].endless) return true;
     return false;
 }
 

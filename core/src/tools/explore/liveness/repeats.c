@@ -5,7 +5,7 @@
 #include <string.h>
 
 void repeats_keep(struct repeats *r, uint32_t number, uint32_t parent, const struct words *state) {
-    r->at = mem_reach(r->at, &r->count, &r->capacity, (size_t)number + 1, sizeof *r->at);
+    array_reach(r, (size_t)number + 1);
     r->at[number] = r->states.count;
     words_put(&r->states, parent);
     words_put(&r->states, (uint32_t)state->count);
@@ -39,7 +39,7 @@ static bool is_endless(const struct repeats *r, const struct system *s, uint32_t
                        uint32_t parcel) {
     for (;;) {
         uint32_t *kept = r->states.at + r->at[number];
-        if (piles_up(s, &(struct words){kept + 2, kept[1]}, to, parcel)) return true;
+        if (piles_up(s, &(struct words){.at = kept + 2, .count = kept[1]}, to, parcel)) return true;
         if (kept[0] == number) return false;
         number = kept[0];
     }
@@ -49,8 +49,8 @@ uint32_t repeats_count(struct repeats *r, struct system *s, uint32_t number, con
                        const struct words *to) {
     uint32_t most = 0;
     for (uint32_t i = 0; i < step->sent_count; i++) {
-        uint32_t parcel = parcel_in(s->nodes.sent[step->sent + i]), copies = neighbours_in(s, to, parcel);
-        struct parcel *p = &s->nodes.parcels[parcel];
+        uint32_t parcel = parcel_in(s->nodes.sent.at[step->sent + i]), copies = neighbours_in(s, to, parcel);
+        struct parcel *p = &s->nodes.parcels.at[parcel];
         if (copies > 1 && !p->endless && is_endless(r, s, number, to, parcel)) p->endless = r->grown = true;
         if (p->endless && copies > most) most = copies;
     }
@@ -58,10 +58,10 @@ uint32_t repeats_count(struct repeats *r, struct system *s, uint32_t number, con
 }
 
 uint64_t repeats_memory(const struct repeats *r) {
-    return r->states.capacity * sizeof *r->states.at + r->capacity * sizeof *r->at;
+    return array_bytes(&r->states) + array_bytes(r);
 }
 
 void repeats_free(struct repeats *r) {
-    free(r->states.at);
-    free(r->at);
+    array_free(&r->states);
+    array_free(r);
 }

@@ -12,13 +12,13 @@
  * Zero-initialise, then use. */
 #pragma once
 
+#include "base/array.h"
 #include "tools/explore/model/system.h"
 
 struct repeats {
     struct words states; /* of each state that was expanded: its parent, its number of words, and these */
-    size_t *at;          /* by the number of a state: where it is in `states` */
-    size_t count, capacity;
-    bool grown; /* a message has turned out to be endless */
+    ARRAY(size_t);       /* by the number of a state: where it is in `states` */
+    bool grown;          /* a message has turned out to be endless */
 };
 
 /* The steps of this state are tried next. The first state is its own parent. */

@@ -33,14 +33,14 @@ struct outcome { /* of one run of a step; the effects are in input_logs.out */
 };
 
 void input_logs_free(struct input_logs *l) {
-    for (size_t i = 0; i < l->log_count; i++)
-        if (l->logs[i].shown) l->protocol->destroy(l->logs[i].shown);
+    for (size_t i = 0; i < l->logs.count; i++)
+        if (l->logs.at[i].shown) l->protocol->destroy(l->logs.at[i].shown);
     for (size_t i = 0; i < 2 * EXPLORE_NODES_MAX; i++)
         if (l->kept[i / 2][i % 2].node) l->protocol->destroy(l->kept[i / 2][i % 2].node);
-    free(l->states);
-    free(l->logs);
-    free(l->trials);
-    free(l->checks);
+    array_free(&l->states);
+    array_free(&l->logs);
+    array_free(&l->trials);
+    array_free(&l->checks);
     free(l->search.timers.names);
     lookup_free(&l->states_by);
     lookup_free(&l->trials_by);
@@ -67,7 +67,7 @@ static void refuse(struct input_logs *l, const struct trial *t, const char *why)
         buffer_printf(&does, " from n%u", t->input.what);
     }
     error_set(&l->refused, QRT_EUNSUPPORTED, "%s cannot be explored: when n%u %s, it %s", l->protocol->name,
-              l->states[t->from].node, buffer_text(&does), why);
+              l->states.at[t->from].node, buffer_text(&does), why);
 }
 
 static void refuse_copies(struct input_logs *l, const struct trial *t) {
@@ -91,32 +91,29 @@ static bool is_kept(const struct input_logs *l, struct span s, struct bytes data
 static uint32_t state_of(struct input_logs *l, uint16_t node, enum own_phase phase, struct bytes saved) {
     uint64_t hash = hash_bytes(saved.data, saved.size, (uint64_t)node << 8 | phase);
     for (struct probe p = lookup_probe(&l->states_by, hash); lookup_next(&p);) {
-        const struct own_state *s = &l->states[p.place];
+        const struct own_state *s = &l->states.at[p.place];
         if (s->node == node && s->phase == phase && is_kept(l, s->saved, saved)) return p.place;
     }
-    l->states = mem_grow(l->states, &l->state_capacity, l->state_count + 1, sizeof *l->states);
-    lookup_add(&l->states_by, hash, l->state_count);
-    l->states[l->state_count] = (struct own_state){.saved = keep(l, saved), .node = node, .phase = phase};
-    return (uint32_t)l->state_count++;
+    lookup_add(&l->states_by, hash, l->states.count);
+    return (uint32_t)array_push(&l->states, (struct own_state){.saved = keep(l, saved), .node = node, .phase = phase});
 }
 
 static void add_check(struct input_logs *l, uint32_t log, uint32_t trial) {
-    l->checks = mem_grow(l->checks, &l->check_capacity, l->check_count + 1, sizeof *l->checks);
-    l->checks[l->check_count++] = (struct check){log, trial};
+    array_push(&l->checks, (struct check){log, trial});
 }
 
 /* Adds the log, unless its state has one with the same order of dicts. False: the state has too many orders. */
 static bool add_log(struct input_logs *l, struct input_log log) {
-    struct own_state *s = &l->states[log.state];
+    struct own_state *s = &l->states.at[log.state];
     uint32_t last = s->log;
-    for (uint32_t i = 0, at = s->log; i < s->log_count; i++, at = l->logs[last = at].other)
-        if (l->logs[at].order == log.order) return true;
+    for (uint32_t i = 0, at = s->log; i < s->log_count; i++, at = l->logs.at[last = at].other)
+        if (l->logs.at[at].order == log.order) return true;
     if (s->log_count == ORDERS_MAX) return false;
-    l->logs = mem_grow(l->logs, &l->log_capacity, l->log_count + 1, sizeof *l->logs);
-    l->logs[l->log_count] = log;
-    *(s->log_count++ ? &l->logs[last].other : &s->log) = (uint32_t)l->log_count;
-    for (uint32_t t = s->last_trial; t; t = l->trials[t - 1].earlier) add_check(l, (uint32_t)l->log_count, t - 1);
-    l->log_count++;
+    array_reserve(&l->logs, l->logs.count + 1);
+    l->logs.at[l->logs.count] = log;
+    *(s->log_count++ ? &l->logs.at[last].other : &s->log) = (uint32_t)l->logs.count;
+    for (uint32_t t = s->last_trial; t; t = l->trials.at[t - 1].earlier) add_check(l, (uint32_t)l->logs.count, t - 1);
+    l->logs.count++;
     return true;
 }
 
@@ -132,8 +129,8 @@ uint32_t input_logs_begin(struct input_logs *l, uint16_t node, const struct byte
 static uint64_t hash_effects(const struct input_logs *l) {
     const struct outbox *out = &l->out;
     uint64_t ordered = 0, others = 0, marks = 0, sent[EXPLORE_NODES_MAX + 1] = {0};
-    for (size_t i = 0; i < out->count; i++) {
-        const struct effect *e = &out->effects[i];
+    for (size_t i = 0; i < out->effects.count; i++) {
+        const struct effect *e = &out->effects.at[i];
         uint64_t hash = hash_bytes(out->arena.data + e->offset, e->size, (uint64_t)e->kind << 8 | e->flags);
         const uint64_t fields[] = {e->peer, e->term, e->index, e->a, e->b, e->c, e->d};
         if (e->kind == FX_NOTE || e->kind == FX_REPLY) hash = hash_fold_all(hash, fields, 7);
@@ -166,7 +163,7 @@ static uint64_t give(struct input_logs *l, void *node, const struct trial *t, st
     l->search = (struct script_search){
         .timers = l->search.timers, .draws.wanted = t->draw, .sample = sample.number, .only = sample.only};
     outbox_clear(&l->out);
-    l->out.node = l->states[t->from].node;
+    l->out.node = l->states.at[t->from].node;
     l->protocol->step(node, &e, &l->out);
     if (l->search.clock)
         refuse(l, t, "reads the clock. A search has no time, only orders of events; use a timer instead");
@@ -196,14 +193,14 @@ static void discard(struct input_logs *l, struct kept_node *k) {
 static void rebuild(struct input_logs *l, struct kept_node *k, uint32_t log) {
     if (k->node && k->log == log) return;
     if (k->is_copy) discard(l, k);
-    uint32_t *trials = mem_alloc((l->logs[log].length + 1u) * sizeof *trials), count = 0, at = log;
-    for (; l->logs[at].length && !(k->node && k->log == at); at = l->logs[at].before)
-        trials[count++] = l->logs[at].trial;
+    uint32_t *trials = mem_alloc((l->logs.at[log].length + 1u) * sizeof *trials), count = 0, at = log;
+    for (; l->logs.at[at].length && !(k->node && k->log == at); at = l->logs.at[at].before)
+        trials[count++] = l->logs.at[at].trial;
     if (k->node && k->log != at) l->protocol->destroy(k->node);
-    if (!k->node || k->log != at) k->node = create(l, &l->states[l->logs[at].state]);
+    if (!k->node || k->log != at) k->node = create(l, &l->states.at[l->logs.at[at].state]);
     l->replayed += count;
     while (count && !l->refused.status) {
-        struct trial *t = &l->trials[trials[--count]];
+        struct trial *t = &l->trials.at[trials[--count]];
         if (give(l, k->node, t, FIRST_SAMPLE) == t->effects)
             t->only_on_copies = false;
         else if (t->only_on_copies)
@@ -218,7 +215,7 @@ static void rebuild(struct input_logs *l, struct kept_node *k, uint32_t log) {
 /* Computes the state of a node that has run that trial. If the class cannot save the node, it has noted why. */
 static void look_at(struct input_logs *l, void *node, const struct trial *t, struct outcome *o) {
     const struct script_class *class = protocol_class(l->protocol);
-    uint16_t id = l->states[t->from].node;
+    uint16_t id = l->states.at[t->from].node;
     buffer_clear(&l->scratch);
     struct state_query q = {.cache = &l->cache, .entry = {.node = id, .noted = script_noted(node)}};
     if (!script_own(node) || !class->save_unless_known(class->context, script_own(node), &q, &l->scratch))
@@ -235,29 +232,29 @@ static void look_at(struct input_logs *l, void *node, const struct trial *t, str
     const char *both = buffer_text(&l->scratch);
     o->order = q.entry.order = hash_bytes(both + saved, l->scratch.size - saved, 0);
     o->state = q.entry.state = state_of(l, id, OWN_RUNS, bytes_of(both, l->ordered ? l->scratch.size : saved));
-    l->states[o->state].canonical = (uint32_t)saved;
+    l->states.at[o->state].canonical = (uint32_t)saved;
     state_cache_add(&q);
 }
 
 static void *shown_node(struct input_logs *l, uint32_t log) {
-    struct kept_node k = {l->logs[log].shown, log};
+    struct kept_node k = {l->logs.at[log].shown, log};
     if (!l->refused.status) rebuild(l, &k, log);
-    return l->logs[log].shown = k.node;
+    return l->logs.at[log].shown = k.node;
 }
 
 /* A copy of a set or a table may have another order. Then this log is replayed. */
 static void test_copy(struct input_logs *l, void *copy, struct input_log *log) {
     struct outcome o = {0};
-    look_at(l, copy, &l->trials[log->trial], &o);
+    look_at(l, copy, &l->trials.at[log->trial], &o);
     log->copy = o.state == log->state && o.order == log->order ? COPY_EQUAL : COPY_DIFFERENT;
-    if (input_logs_differ(l, o.state, log->state)) refuse_copies(l, &l->trials[log->trial]);
+    if (input_logs_differ(l, o.state, log->state)) refuse_copies(l, &l->trials.at[log->trial]);
 }
 
 /* Replaces the node by a copy of one at the end of that log, if that is quicker than a replay, and as good. */
 static void try_copy(struct input_logs *l, struct kept_node *k, uint32_t number) {
-    struct input_log *log = &l->logs[number];
+    struct input_log *log = &l->logs.at[number];
     if (l->replays || l->replayed < COPY_AFTER || log->length < COPY_LENGTH || log->copy == COPY_DIFFERENT) return;
-    if (!log->shown && l->states[log->state].canonical > COPY_BYTES_MAX) return;
+    if (!log->shown && l->states.at[log->state].canonical > COPY_BYTES_MAX) return;
     void *original = shown_node(l, number);
     if (l->refused.status) return;
     discard(l, k);
@@ -273,10 +270,10 @@ static struct outcome run_on(struct input_logs *l, struct kept_node *k, uint32_t
     if (!l->refused.status) rebuild(l, k, log);
     if (!l->refused.status) o.effects = give(l, k->node, t, sample);
     if (l->refused.status) return o;
-    const struct effect *last = l->out.count ? &l->out.effects[l->out.count - 1] : NULL;
+    const struct effect *last = l->out.effects.count ? &l->out.effects.at[l->out.effects.count - 1] : NULL;
     if (last && last->kind == FX_RAISE)
         o.state =
-            state_of(l, l->states[t->from].node, OWN_RAISED, bytes_of(l->out.arena.data + last->offset, last->size));
+            state_of(l, l->states.at[t->from].node, OWN_RAISED, bytes_of(l->out.arena.data + last->offset, last->size));
     else
         look_at(l, k->node, t, &o);
     return o;
@@ -284,11 +281,11 @@ static struct outcome run_on(struct input_logs *l, struct kept_node *k, uint32_t
 
 /* Runs a trial after that log of its state. Most inputs change nothing, and then the node serves for the next one. */
 static struct outcome run(struct input_logs *l, uint32_t log, const struct trial *t, struct sample sample) {
-    struct kept_node *k = &l->kept[l->states[t->from].node - 1][sample.number || sample.only];
+    struct kept_node *k = &l->kept[l->states.at[t->from].node - 1][sample.number || sample.only];
     if (!k->node || k->log != log) try_copy(l, k, log);
     struct outcome o = run_on(l, k, log, t, sample);
-    if (o.state != t->from || o.order != l->logs[log].order) k->log = UINT32_MAX;
-    l->reordered = l->reordered || (o.state == t->from && o.order != l->logs[log].order);
+    if (o.state != t->from || o.order != l->logs.at[log].order) k->log = UINT32_MAX;
+    l->reordered = l->reordered || (o.state == t->from && o.order != l->logs.at[log].order);
     return o;
 }
 
@@ -314,35 +311,35 @@ static void refuse_length(struct input_logs *l, uint32_t trial) {
         "reaches yet another new state, after %u of them in a row, so it seems that the search would never end. "
         "%s. If it does end, raise `inputs`",
         l->length_max,
-        l->trials[trial].input.kind == EVENT_TIMER
+        l->trials.at[trial].input.kind == EVENT_TIMER
             ? "Bound what its timeouts count, such as a term, or run a campaign"
             : "Let a repeated message change nothing, or set duplicates to 0 or 1; and bound what is counted");
-    refuse(l, &l->trials[trial], why);
+    refuse(l, &l->trials.at[trial], why);
 }
 
 /* Returns whether the trial has led to a new log, which is then the last. */
 static bool extend_log(struct input_logs *l, uint32_t log, uint32_t trial, struct outcome o) {
-    size_t known = l->log_count;
-    uint32_t length = l->logs[log].length + 1;
-    if (length - 1 > l->length_max && !l->states[o.state].log_count) /* the start is no input */
+    size_t known = l->logs.count;
+    uint32_t length = l->logs.at[log].length + 1;
+    if (length - 1 > l->length_max && !l->states.at[o.state].log_count) /* the start is no input */
         refuse_length(l, trial);
     else if (!add_log(l, (struct input_log){o.state, length, log, trial, .order = o.order}))
         l->sampled = true;
-    return l->log_count > known;
+    return l->logs.count > known;
 }
 
 /* ---- trials ---- */
 
 static bool sets_timer(const struct outbox *out) {
-    for (size_t i = 0; i < out->count; i++)
-        if (out->effects[i].kind == FX_TIMER) return true;
+    for (size_t i = 0; i < out->effects.count; i++)
+        if (out->effects.at[i].kind == FX_TIMER) return true;
     return false;
 }
 
 static uint64_t hash_delays(const struct outbox *out) {
     uint64_t hash = 0;
-    for (size_t i = 0; i < out->count; i++)
-        if (out->effects[i].kind == FX_TIMER) hash = hash_fold(hash, out->effects[i].b);
+    for (size_t i = 0; i < out->effects.count; i++)
+        if (out->effects.at[i].kind == FX_TIMER) hash = hash_fold(hash, out->effects.at[i].b);
     return hash;
 }
 
@@ -364,19 +361,19 @@ static bool test_draws(struct input_logs *l, uint32_t log, const struct trial *t
 
 /* Stores the effects of the latest run in the trial. */
 static void keep_effects(struct input_logs *l, struct trial *t) {
-    t->effect = (uint32_t)l->done.count;
-    t->effect_count = (uint32_t)l->out.count;
-    l->done.effects = mem_grow(l->done.effects, &l->done.capacity, l->done.count + l->out.count, sizeof(struct effect));
-    for (size_t i = 0; i < l->out.count; i++) {
-        struct effect e = l->out.effects[i];
+    t->effect = (uint32_t)l->done.effects.count;
+    t->effect_count = (uint32_t)l->out.effects.count;
+    array_reserve(&l->done.effects, l->done.effects.count + l->out.effects.count);
+    for (size_t i = 0; i < l->out.effects.count; i++) {
+        struct effect e = l->out.effects.at[i];
         e.offset = keep(l, bytes_of(l->out.arena.data + e.offset, e.size)).at;
-        l->done.effects[l->done.count++] = e;
+        l->done.effects.at[l->done.effects.count++] = e;
     }
 }
 
 /* Returns the next outcome of the draws; 0: this was the last. */
 static uint32_t add_trial(struct input_logs *l, struct trial t) {
-    uint32_t log = l->states[t.from].log, number = (uint32_t)l->trial_count;
+    uint32_t log = l->states.at[t.from].log, number = (uint32_t)l->trials.count;
     struct outcome o = run(l, log, &t, FIRST_SAMPLE);
     if (l->refused.status) return 0;
     const struct script_search did = l->search;
@@ -384,9 +381,9 @@ static uint32_t add_trial(struct input_logs *l, struct trial t) {
     t.effects = o.effects;
     t.draws = did.wide || did.draws.count;
     keep_effects(l, &t);
-    bool raised = l->states[o.state].phase == OWN_RAISED;
+    bool raised = l->states.at[o.state].phase == OWN_RAISED;
     if (did.wide && !raised && !sets_timer(&l->out)) refuse(l, &t, TOO_MANY);
-    struct kept_node *kept = l->kept[l->states[t.from].node - 1];
+    struct kept_node *kept = l->kept[l->states.at[t.from].node - 1];
     bool alike = true;
     for (uint32_t sample = 1; alike && !raised && sample < (did.wide ? DRAW_SAMPLES : 2); sample++)
         alike = agrees(&t, run(l, log, &t, (struct sample){sample}));
@@ -398,37 +395,36 @@ static uint32_t add_trial(struct input_logs *l, struct trial t) {
     if (!alike) refuse(l, &t, did.wide ? TOO_MANY : DIFFERS);
     l->wide = l->wide || did.wide;
     l->undrawn = l->undrawn || did.draws.missed;
-    struct own_state *s = &l->states[t.from];
+    struct own_state *s = &l->states.at[t.from];
     t.earlier = s->last_trial;
     s->last_trial = number + 1;
-    l->trials = mem_grow(l->trials, &l->trial_capacity, l->trial_count + 1, sizeof *l->trials);
-    l->trials[l->trial_count++] = t;
-    for (uint32_t at = l->logs[log].other; at; at = l->logs[at].other) add_check(l, at, number);
+    array_push(&l->trials, t);
+    for (uint32_t at = l->logs.at[log].other; at; at = l->logs.at[at].other) add_check(l, at, number);
     bool extends = extend_log(l, log, number, o) && !raised;
     for (size_t i = 0; i < 2; i++)
-        if (extends && !kept[i].is_copy) kept[i].log = (uint32_t)l->log_count - 1;
+        if (extends && !kept[i].is_copy) kept[i].log = (uint32_t)l->logs.count - 1;
     return did.draws.next;
 }
 
 static void add_trials(struct input_logs *l, struct trial t) {
-    size_t first = l->trial_count;
+    size_t first = l->trials.count;
     do t.draw = add_trial(l, t);
     while (t.draw);
     if (l->refused.status) return;
-    struct trial *all = &l->trials[first];
+    struct trial *all = &l->trials.at[first];
     bool alike = true;
-    all->count = (uint32_t)(l->trial_count - first);
+    all->count = (uint32_t)(l->trials.count - first);
     for (uint32_t i = 0; i < all->count; i++) {
         alike = alike && all[i].to == all->to && all[i].effects == all->effects;
         if (all[i].draw >= all->outcomes) all->outcomes = all[i].draw + 1;
     }
     if (alike) all->outcomes = 1;
-    while (l->check_count && !l->refused.status) {
-        struct check c = l->checks[--l->check_count];
-        struct outcome o = run(l, c.log, &l->trials[c.trial], FIRST_SAMPLE);
-        l->unseen = !l->refused.status && !agrees(&l->trials[c.trial], o);
-        if (l->unseen) compare_copy(l, c.log, &l->trials[c.trial]);
-        if (l->unseen) refuse(l, &l->trials[c.trial], DIFFERS);
+    while (l->checks.count && !l->refused.status) {
+        struct check c = l->checks.at[--l->checks.count];
+        struct outcome o = run(l, c.log, &l->trials.at[c.trial], FIRST_SAMPLE);
+        l->unseen = !l->refused.status && !agrees(&l->trials.at[c.trial], o);
+        if (l->unseen) compare_copy(l, c.log, &l->trials.at[c.trial]);
+        if (l->unseen) refuse(l, &l->trials.at[c.trial], DIFFERS);
         if (!l->refused.status) extend_log(l, c.log, c.trial, o);
     }
 }
@@ -444,12 +440,12 @@ uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct even
     uint64_t hash =
         hash_bytes(data.data, data.size, hash_fold(hash_fold(state, input.kind), input.what + input.ticket));
     for (struct probe p = lookup_probe(&l->trials_by, hash); lookup_next(&p);) {
-        const struct trial *t = &l->trials[p.place];
+        const struct trial *t = &l->trials.at[p.place];
         if (t->from == state && t->input.kind == input.kind && t->input.what == input.what &&
             t->input.ticket == input.ticket && t->input.client == input.client && is_kept(l, t->input.data, data))
             return p.place;
     }
-    uint32_t first = (uint32_t)l->trial_count;
+    uint32_t first = (uint32_t)l->trials.count;
     input.data = keep(l, data);
     add_trials(l, (struct trial){.input = input, .from = state});
     if (!l->refused.status) lookup_add(&l->trials_by, hash, first);
@@ -457,32 +453,32 @@ uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct even
 }
 
 uint64_t input_logs_node(struct input_logs *l, uint32_t state, uint32_t order) {
-    uint32_t log = l->states[state].log;
-    while (order--) log = l->logs[log].other;
+    uint32_t log = l->states.at[state].log;
+    while (order--) log = l->logs.at[log].other;
     void *node = shown_node(l, log);
     return l->refused.status ? 0 : script_own(node);
 }
 
 void *input_logs_twin(struct input_logs *l, uint32_t state) {
     struct kept_node k = {0};
-    rebuild(l, &k, l->states[state].log);
+    rebuild(l, &k, l->states.at[state].log);
     return k.node;
 }
 
 static struct bytes canonical_of(const struct input_logs *l, uint32_t state) {
-    return input_logs_bytes(l, (struct span){l->states[state].saved.at, l->states[state].canonical});
+    return input_logs_bytes(l, (struct span){l->states.at[state].saved.at, l->states.at[state].canonical});
 }
 
 void input_logs_check_nodes(struct input_logs *l) {
-    for (size_t i = 0; i < l->log_count && !l->refused.status; i++) {
-        if (!l->logs[i].shown) continue;
+    for (size_t i = 0; i < l->logs.count && !l->refused.status; i++) {
+        if (!l->logs.at[i].shown) continue;
         struct outcome o = {0};
-        look_at(l, l->logs[i].shown, &l->trials[l->logs[i].trial], &o);
-        if (input_logs_differ(l, o.state, l->logs[i].state))
+        look_at(l, l->logs.at[i].shown, &l->trials.at[l->logs.at[i].trial], &o);
+        if (input_logs_differ(l, o.state, l->logs.at[i].state))
             error_set(&l->refused, QRT_EINVAL,
                       "%s cannot be explored: a function of its specification or the constraint changes n%u; it may "
                       "only read the nodes",
-                      l->protocol->name, l->states[l->logs[i].state].node);
+                      l->protocol->name, l->states.at[l->logs.at[i].state].node);
     }
 }
 

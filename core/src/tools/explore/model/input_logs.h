@@ -19,6 +19,7 @@
  *  5. If one of these fails, `refused` says why, and no more code of the user runs. */
 #pragma once
 
+#include "base/array.h"
 #include "base/lookup.h"
 #include "protocol/script/script.h"
 #include "tools/explore/model/nodes.h"
@@ -71,17 +72,17 @@ struct trial {
     bool only_on_copies; /* it ran on a copy, and no replay of a log has repeated it yet */
 };
 
+struct check {
+    uint32_t log, trial;
+};
+
 struct input_logs {
     const struct protocol *protocol;
     uint16_t members[EXPLORE_NODES_MAX], member_count;
-    struct own_state *states;
-    struct input_log *logs;
-    struct trial *trials;
-    struct check {
-        uint32_t log, trial;
-    } *checks; /* what invariant 2 still asks for */
-    size_t state_count, state_capacity, log_count, log_capacity, trial_count, trial_capacity, check_count,
-        check_capacity;
+    ARRAY(struct own_state) states;
+    ARRAY(struct input_log) logs;
+    ARRAY(struct trial) trials;
+    ARRAY(struct check) checks; /* what invariant 2 still asks for */
     struct lookup states_by, trials_by;
     struct state_cache cache;
     struct kept_node {

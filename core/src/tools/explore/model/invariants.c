@@ -1,7 +1,6 @@
 /* See invariants.h. */
 #include "tools/explore/model/invariants.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/hash.h"
@@ -22,7 +21,7 @@ struct question {
 static void add_nodes(struct input_logs *l, const struct combination *states, struct question *q) {
     for (size_t i = 0; i < l->member_count; i++, q->count++) {
         if (!states->of[i]) continue;
-        uint32_t orders = l->states[states->of[i] - 1].log_count;
+        uint32_t orders = l->states.at[states->of[i] - 1].log_count;
         q->nodes[q->count] = input_logs_node(l, states->of[i] - 1, q->orders ? (uint32_t)(q->orders % orders) : 0);
         if (q->orders) q->orders /= orders;
     }
@@ -73,11 +72,10 @@ static bool has_nodes(const struct combination *states) {
 static struct judged_state *entry_of(struct invariants *v, const struct combination *states) {
     uint64_t hash = hash_bytes(states, sizeof *states, 0);
     for (struct probe p = lookup_probe(&v->judged_by, hash); lookup_next(&p);)
-        if (!memcmp(&v->judged[p.place].states, states, sizeof *states)) return &v->judged[p.place];
-    v->judged = mem_grow(v->judged, &v->capacity, v->count + 1, sizeof *v->judged);
-    lookup_add(&v->judged_by, hash, v->count);
-    v->judged[v->count] = (struct judged_state){*states};
-    return &v->judged[v->count++];
+        if (!memcmp(&v->judged.at[p.place].states, states, sizeof *states)) return &v->judged.at[p.place];
+    lookup_add(&v->judged_by, hash, v->judged.count);
+    array_push(&v->judged, (struct judged_state){*states});
+    return array_last(&v->judged);
 }
 
 enum claim_answer invariants_admit(struct invariants *v, const struct combination *states, bool may_fail) {
@@ -139,14 +137,14 @@ static uint32_t change_of(const struct invariants *v, const struct combination *
 }
 
 static bool changes_a_value(const struct input_logs *l, const struct judged_step *step) {
-    return input_logs_differ(l, step->before.of[l->states[step->after - 1].node - 1] - 1, step->after - 1);
+    return input_logs_differ(l, step->before.of[l->states.at[step->after - 1].node - 1] - 1, step->after - 1);
 }
 
 /* Takes back the violations that the step is not to blame for: see 7 and 8 in cluster/verdict/specified.h. */
 static void excuse_step(struct invariants *v, const struct judged_step *step, const struct combination *after) {
     struct input_logs *l = v->logs;
     struct question q = {0};
-    size_t at = l->states[step->after - 1].node - 1u;
+    size_t at = l->states.at[step->after - 1].node - 1u;
     add_nodes(l, after, &q);
     add_nodes(l, after, &q);
     uint64_t need_change = ask(v, &q, v->violated, 0, true);
@@ -165,16 +163,15 @@ bool invariants_step_violated(struct invariants *v, const struct combination *be
     v->violated = 0;
     if (!step.after) return false;
     for (struct probe p = lookup_probe(&v->steps_by, hash); lookup_next(&p);)
-        if (!memcmp(&v->steps[p.place], &step, sizeof step)) return false;
+        if (!memcmp(&v->steps.at[p.place], &step, sizeof step)) return false;
     add_nodes(v->logs, before, &q);
     add_nodes(v->logs, after, &q);
     const struct claims_heard heard = v->heard;
     ask(v, &q, steps_of(v), steps_of(v), false);
     if (v->violated && !v->logs->refused.status) excuse_step(v, &step, after);
     if (!changes_a_value(v->logs, &step)) v->heard = heard;
-    v->steps = mem_grow(v->steps, &v->step_capacity, v->step_count + 1, sizeof *v->steps);
-    if (!v->violated) lookup_add(&v->steps_by, hash, v->step_count);
-    v->steps[v->step_count++] = step;
+    if (!v->violated) lookup_add(&v->steps_by, hash, v->steps.count);
+    array_push(&v->steps, step);
     return v->by_step = v->violated;
 }
 
@@ -183,7 +180,7 @@ bool invariants_step_violated(struct invariants *v, const struct combination *be
 static uint64_t orders_of(const struct input_logs *l, const struct combination *states) {
     uint64_t orders = 1;
     for (size_t i = 0; i < l->member_count; i++)
-        if (states->of[i]) orders *= l->states[states->of[i] - 1].log_count;
+        if (states->of[i]) orders *= l->states.at[states->of[i] - 1].log_count;
     return orders;
 }
 
@@ -197,35 +194,35 @@ static bool state_differs(struct invariants *v, const struct judged_state *s, ui
 
 /* The nodes that the step leaves alone have the same orders after it. */
 static bool step_differs(struct invariants *v, size_t i, uint64_t orders) {
-    const struct judged_step *step = &v->steps[i];
+    const struct judged_step *step = &v->steps.at[i];
     struct question q = {.orders = orders};
     size_t count = v->logs->member_count;
     add_nodes(v->logs, &step->before, &q);
     memcpy(q.nodes + count, q.nodes, count * sizeof *q.nodes);
-    q.nodes[count + v->logs->states[step->after - 1].node - 1] =
+    q.nodes[count + v->logs->states.at[step->after - 1].node - 1] =
         input_logs_node(v->logs, step->after - 1, (uint32_t)q.orders);
     q.count += count;
-    return ask(v, &q, steps_of(v), 0, true) != (v->by_step && i + 1 == v->step_count ? v->violated : 0);
+    return ask(v, &q, steps_of(v), 0, true) != (v->by_step && i + 1 == v->steps.count ? v->violated : 0);
 }
 
 bool invariants_need_order(struct invariants *v, bool (*goes_on)(void *context), void *context) {
     uint64_t left = SHOWN_MAX;
     bool differs = v->logs->reordered && steps_of(v);
-    for (size_t i = 0; i < v->count + v->step_count && !differs; i++) {
-        const struct judged_step *step = i < v->count ? NULL : &v->steps[i - v->count];
-        uint64_t others = step ? orders_of(v->logs, &step->before) * v->logs->states[step->after - 1].log_count - 1
-                               : orders_of(v->logs, &v->judged[i].states) - 1;
-        if (!step && v->judged[i].others_shown == others) continue;
-        bool counts = step ? v->by_step && i + 1 == v->count + v->step_count : v->judged[i].counts;
+    for (size_t i = 0; i < v->judged.count + v->steps.count && !differs; i++) {
+        const struct judged_step *step = i < v->judged.count ? NULL : &v->steps.at[i - v->judged.count];
+        uint64_t others = step ? orders_of(v->logs, &step->before) * v->logs->states.at[step->after - 1].log_count - 1
+                               : orders_of(v->logs, &v->judged.at[i].states) - 1;
+        if (!step && v->judged.at[i].others_shown == others) continue;
+        bool counts = step ? v->by_step && i + 1 == v->judged.count + v->steps.count : v->judged.at[i].counts;
         bool all = others <= left || others <= SAMPLES || counts;
         v->sampled = v->sampled || !all;
         left -= others <= left ? others : 0;
         for (uint64_t k = 0; k < (all ? others : SAMPLES) && !differs; k++) {
             uint64_t orders = 1 + (all ? k : hash_fold(i, k) % others);
             if (!goes_on(context)) return false;
-            differs = step ? step_differs(v, i - v->count, orders) : state_differs(v, &v->judged[i], orders);
+            differs = step ? step_differs(v, i - v->judged.count, orders) : state_differs(v, &v->judged.at[i], orders);
         }
-        if (!step) v->judged[i].others_shown = others;
+        if (!step) v->judged.at[i].others_shown = others;
     }
     return differs;
 }
@@ -257,14 +254,14 @@ void invariants_verdicts(const struct invariants *v, uint64_t listed, uint64_t c
 }
 
 uint64_t invariants_memory(const struct invariants *v) {
-    return v->capacity * sizeof *v->judged + v->step_capacity * sizeof *v->steps +
+    return array_bytes(&v->judged) + array_bytes(&v->steps) +
            (v->judged_by.size + v->steps_by.size) * sizeof *v->judged_by.slots;
 }
 
 void invariants_free(struct invariants *v) {
     for (size_t i = 0; i < CLAIMS_MAX; i++) buffer_free(&v->why[i]);
-    free(v->judged);
-    free(v->steps);
+    array_free(&v->judged);
+    array_free(&v->steps);
     lookup_free(&v->judged_by);
     lookup_free(&v->steps_by);
 }

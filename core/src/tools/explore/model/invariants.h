@@ -8,6 +8,7 @@
  * state. It also does so for claims of steps, if a step changes nothing but an order. */
 #pragma once
 
+#include "base/array.h"
 #include "check/verdicts.h"
 #include "protocol/specification.h"
 #include "tools/explore/model/input_logs.h"
@@ -18,25 +19,28 @@ struct combination {
     uint32_t of[EXPLORE_NODES_MAX]; /* by id - 1: the number of a state + 1; 0: it is down, or Byzantine */
 };
 
+struct judged_state {
+    struct combination states;
+    bool judged;           /* the claims of states were asked, and no claim is violated */
+    bool constrained;      /* the constraint was asked */
+    uint8_t admitted;      /* its enum claim_answer */
+    bool counts;           /* a verdict or a `sometimes` rests on this state */
+    uint64_t others_shown; /* how many other orders it had when invariants_need_order last saw it */
+    uint64_t asked, unmet; /* claims */
+};
+
+struct judged_step {
+    struct combination before;
+    uint32_t after; /* the state that replaces one of them, + 1 */
+};
+
 struct invariants {
     const struct specification *of; /* NULL: nothing is claimed */
     uint64_t wanted;                /* the claims that this search judges, besides `sometimes` */
     struct input_logs *logs;
-    const struct wanted *constraint; /* NULL: no constraint */
-    struct judged_state {
-        struct combination states;
-        bool judged;           /* the claims of states were asked, and no claim is violated */
-        bool constrained;      /* the constraint was asked */
-        uint8_t admitted;      /* its enum claim_answer */
-        bool counts;           /* a verdict or a `sometimes` rests on this state */
-        uint64_t others_shown; /* how many other orders it had when invariants_need_order last saw it */
-        uint64_t asked, unmet; /* claims */
-    } *judged;                 /* in the order of the search */
-    struct judged_step {
-        struct combination before;
-        uint32_t after; /* the state that replaces one of them, + 1 */
-    } *steps;
-    size_t count, capacity, step_count, step_capacity;
+    const struct wanted *constraint;   /* NULL: no constraint */
+    ARRAY(struct judged_state) judged; /* in the order of the search */
+    ARRAY(struct judged_step) steps;
     struct lookup judged_by, steps_by;
     uint64_t evidence[CLAIMS_MAX]; /* how often each was asked; of a CLAIM_WHEN: how often it was true */
     uint64_t violated;

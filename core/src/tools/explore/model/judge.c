@@ -36,19 +36,18 @@ void judges_init(struct judges *j, const struct check_config *config) {
     j->before = mem_zero(2 * count + 1, sizeof *j->before);
     j->after = j->before + count;
     checkers_free(c);
-    j->accounts = mem_grow(NULL, &j->account_capacity, 1, sizeof *j->accounts);
-    j->accounts[j->account_count++] = (struct account){.print = fingerprint_of("", 0)};
-    lookup_add(&j->accounts_by, j->accounts[0].print.low, 0);
+    array_push(&j->accounts, (struct account){.print = fingerprint_of("", 0)});
+    lookup_add(&j->accounts_by, j->accounts.at[0].print.low, 0);
 }
 
 void judges_free(struct judges *j) {
-    free(j->events);
-    free(j->numbers);
-    free(j->lists);
-    free(j->accounts);
-    free(j->made);
+    array_free(&j->events);
+    array_free(&j->numbers);
+    array_free(&j->lists);
+    array_free(&j->accounts);
+    array_free(&j->made);
     free(j->unknown);
-    free(j->counted);
+    array_free(&j->counted);
     free(j->before);
     buffer_free(&j->saved);
     lookup_free(&j->events_by);
@@ -57,30 +56,28 @@ void judges_free(struct judges *j) {
 }
 
 uint64_t judges_memory(const struct judges *j) {
-    return (j->list_capacity + j->number_capacity) * sizeof(uint32_t) + j->account_capacity * sizeof *j->accounts +
-           j->made_capacity * sizeof *j->made + (j->made_by.size + j->accounts_by.size) * sizeof *j->made_by.slots;
+    return (j->lists.capacity + j->numbers.capacity) * sizeof(uint32_t) + array_bytes(&j->accounts) +
+           array_bytes(&j->made) + (j->made_by.size + j->accounts_by.size) * sizeof *j->made_by.slots;
 }
 
 static uint32_t event_of(struct judges *j, const qrt_event *e) {
     uint64_t hash = hash_bytes(e, sizeof *e, 0);
     for (struct probe p = lookup_probe(&j->events_by, hash); lookup_next(&p);)
-        if (!memcmp(&j->events[p.place], e, sizeof *e)) return p.place;
-    j->events = mem_grow(j->events, &j->event_capacity, j->event_count + 1, sizeof *j->events);
-    lookup_add(&j->events_by, hash, j->event_count);
-    j->events[j->event_count] = *e;
-    return (uint32_t)j->event_count++;
+        if (!memcmp(&j->events.at[p.place], e, sizeof *e)) return p.place;
+    lookup_add(&j->events_by, hash, j->events.count);
+    return (uint32_t)array_push(&j->events, *e);
 }
 
 /* Feeds the events of that account to the sink, and returns their number. */
 static size_t feed(const struct judges *j, const struct account *a, struct trace_sink sink) {
-    size_t fed = a->before ? feed(j, &j->accounts[a->before], sink) : 0;
-    for (uint32_t i = 0; i < a->count; i++) sink.event(sink.context, &j->events[j->lists[a->at + i]], fed++);
+    size_t fed = a->before ? feed(j, &j->accounts.at[a->before], sink) : 0;
+    for (uint32_t i = 0; i < a->count; i++) sink.event(sink.context, &j->events.at[j->lists.at[a->at + i]], fed++);
     return fed;
 }
 
 struct checkers *judges_checkers(const struct judges *j, uint32_t account) {
     struct checkers *c = checkers_new(&j->config);
-    feed(j, &j->accounts[account], checkers_sink(c));
+    feed(j, &j->accounts.at[account], checkers_sink(c));
     checkers_end(c, j->due ? DEBTS_DUE : DEBTS_WAIVED, 0);
     return c;
 }
@@ -89,25 +86,25 @@ struct checkers *judges_checkers(const struct judges *j, uint32_t account) {
 static struct checkers *judge_after(struct judges *j, uint32_t account, uint32_t event) {
     struct checkers *c = checkers_new(&j->config);
     struct trace_sink sink = checkers_sink(c);
-    size_t fed = feed(j, &j->accounts[account], sink), n = j->property_count;
+    size_t fed = feed(j, &j->accounts.at[account], sink), n = j->property_count;
     checkers_evidence(c, j->before);
-    sink.event(sink.context, &j->events[event], fed);
+    sink.event(sink.context, &j->events.at[event], fed);
     checkers_evidence(c, j->after);
-    j->counted = mem_reach(j->counted, &j->counted_count, &j->counted_capacity, (event + 1u) * n, sizeof *j->counted);
-    for (size_t i = 0; i < n; i++) j->counted[event * n + i] |= j->after[i] > j->before[i];
+    array_reach(&j->counted, (event + 1u) * n);
+    for (size_t i = 0; i < n; i++) j->counted.at[event * n + i] |= j->after[i] > j->before[i];
     checkers_end(c, j->due ? DEBTS_DUE : DEBTS_WAIVED, 0);
     return c;
 }
 
 uint64_t judges_evidence(const struct judges *j, size_t property) {
     uint64_t events = 0;
-    for (size_t i = property; i < j->counted_count; i += j->property_count) events += j->counted[i];
+    for (size_t i = property; i < j->counted.count; i += j->property_count) events += j->counted.at[i];
     return events;
 }
 
 /* The sort key of an event in an account. Events of a set are also sorted by their number. */
 static uint64_t rank(const struct judges *j, uint32_t event) {
-    const qrt_event *e = &j->events[event];
+    const qrt_event *e = &j->events.at[event];
     switch (e->kind) {
     case QRT_KIND_STATE: return event;
     case QRT_KIND_PROPOSE: return UINT64_C(1) << 32 | event;
@@ -120,10 +117,10 @@ static uint64_t rank(const struct judges *j, uint32_t event) {
  * decision of that node since its last start. Returns the new length. */
 static size_t arrange(const struct judges *j, uint32_t *list, size_t count) {
     uint32_t last = list[count - 1];
-    const qrt_event *e = &j->events[last];
+    const qrt_event *e = &j->events.at[last];
     size_t at = count - 1;
     while (at && rank(j, list[at - 1]) > rank(j, last)) at--;
-    const qrt_event *before = at ? &j->events[list[at - 1]] : NULL;
+    const qrt_event *before = at ? &j->events.at[list[at - 1]] : NULL;
     bool decided = before && before->kind == QRT_KIND_DECIDE && before->node == e->node;
     bool known = at && list[at - 1] == last && e->kind != QRT_KIND_DECIDE;
     if (known || (e->kind == QRT_KIND_START && !decided)) return count - 1;
@@ -143,11 +140,11 @@ static void note_unknown(struct judges *j, const struct checkers *c) {
 
 /* A sorted list is stored whole. Otherwise only the last event is stored, with a link to the account before it. */
 static uint32_t account_of(struct judges *j, uint32_t from, uint32_t event) {
-    uint32_t copied = j->saves ? 0 : j->accounts[from].count;
-    struct account a = {.before = j->saves ? from : 0, .at = (uint32_t)j->list_count, .count = copied + 1};
-    j->lists = mem_grow(j->lists, &j->list_capacity, j->list_count + a.count, sizeof *j->lists);
-    uint32_t *list = j->lists + a.at;
-    memcpy(list, j->lists + j->accounts[from].at, copied * sizeof *list);
+    uint32_t copied = j->saves ? 0 : j->accounts.at[from].count;
+    struct account a = {.before = j->saves ? from : 0, .at = (uint32_t)j->lists.count, .count = copied + 1};
+    array_reserve(&j->lists, j->lists.count + a.count);
+    uint32_t *list = j->lists.at + a.at;
+    memcpy(list, j->lists.at + j->accounts.at[from].at, copied * sizeof *list);
     list[copied] = event;
     struct checkers *c = judge_after(j, from, event);
     a.violated = checkers_violated(c);
@@ -166,12 +163,12 @@ static uint32_t account_of(struct judges *j, uint32_t from, uint32_t event) {
     checkers_free(c);
     a.print = fingerprint_of(j->saved.data, j->saved.size);
     for (struct probe p = lookup_probe(&j->accounts_by, a.print.low); lookup_next(&p);)
-        if (fingerprint_same(j->accounts[p.place].print, a.print)) return p.place;
-    j->accounts = mem_grow(j->accounts, &j->account_capacity, j->account_count + 1, sizeof *j->accounts);
-    lookup_add(&j->accounts_by, a.print.low, j->account_count);
-    j->accounts[j->account_count] = a;
-    j->list_count += a.count;
-    return (uint32_t)j->account_count++;
+        if (fingerprint_same(j->accounts.at[p.place].print, a.print)) return p.place;
+    array_reserve(&j->accounts, j->accounts.count + 1);
+    lookup_add(&j->accounts_by, a.print.low, j->accounts.count);
+    j->accounts.at[j->accounts.count] = a;
+    j->lists.count += a.count;
+    return (uint32_t)j->accounts.count++;
 }
 
 /* Clears the fields that the checker of consensus does not read. False: it does not read the event at all. */
@@ -191,7 +188,7 @@ static uint64_t entry_hash(uint32_t account, uint32_t event) {
 /* The account after that event; UINT32_MAX: it was never entered there. */
 static uint32_t made_of(const struct judges *j, uint32_t account, uint32_t event) {
     for (struct probe p = lookup_probe(&j->made_by, entry_hash(account, event)); lookup_next(&p);)
-        if (j->made[p.place].from == account && j->made[p.place].event == event) return j->made[p.place].to;
+        if (j->made.at[p.place].from == account && j->made.at[p.place].event == event) return j->made.at[p.place].to;
     return UINT32_MAX;
 }
 
@@ -203,21 +200,20 @@ static __attribute__((noinline)) uint32_t enter_uncached(struct judges *j, uint3
         j->missed = true;
         return account;
     }
-    j->numbers = mem_reach(j->numbers, &j->number_count, &j->number_capacity, at + 1, sizeof *j->numbers);
+    array_reach(&j->numbers, at + 1);
     bool idle = rule_is_mark(&told) || (j->config.no_lemmas && told.kind == QRT_KIND_BALLOT);
-    j->numbers[at] = !idle && (j->saves || narrow(&told)) ? event_of(j, &told) + 1 : UNREAD;
-    if (j->numbers[at] == UNREAD) return account;
-    uint32_t event = j->numbers[at] - 1, to = made_of(j, account, event);
+    j->numbers.at[at] = !idle && (j->saves || narrow(&told)) ? event_of(j, &told) + 1 : UNREAD;
+    if (j->numbers.at[at] == UNREAD) return account;
+    uint32_t event = j->numbers.at[at] - 1, to = made_of(j, account, event);
     if (to != UINT32_MAX) return to;
     to = account_of(j, account, event);
-    j->made = mem_grow(j->made, &j->made_capacity, j->made_count + 1, sizeof *j->made);
-    lookup_add(&j->made_by, entry_hash(account, event), j->made_count);
-    j->made[j->made_count++] = (struct entry_made){account, event, to};
+    lookup_add(&j->made_by, entry_hash(account, event), j->made.count);
+    array_push(&j->made, (struct entry_made){account, event, to});
     return to;
 }
 
 uint32_t judges_enter(struct judges *j, uint32_t account, const qrt_event *all, size_t at) {
-    uint32_t number = at < j->number_count ? j->numbers[at] : 0;
+    uint32_t number = at < j->numbers.count ? j->numbers.at[at] : 0;
     if (number == UNREAD) return account;
     uint32_t to = number ? made_of(j, account, number - 1) : UINT32_MAX;
     return to != UINT32_MAX ? to : enter_uncached(j, account, all, at);

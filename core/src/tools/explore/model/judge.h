@@ -2,6 +2,7 @@
  * one account. Each account is judged once, by the checkers of check/, which see its events and nothing else. */
 #pragma once
 
+#include "base/array.h"
 #include "base/lookup.h"
 #include "check/check.h"
 
@@ -29,14 +30,11 @@ struct entry_made {
 
 struct judges {
     struct check_config config;
-    qrt_event *events;
-    uint32_t *numbers; /* of each of the caller's events: 1 + its number in `events`; 0: not known yet */
-    size_t number_count, number_capacity;
-    uint32_t *lists;
-    struct account *accounts;
-    struct entry_made *made;
-    size_t event_count, event_capacity, list_count, list_capacity, account_count, account_capacity, made_count,
-        made_capacity;
+    ARRAY(qrt_event) events;
+    ARRAY(uint32_t) numbers; /* of each of the caller's events: 1 + its number in `events`; 0: not known yet */
+    ARRAY(uint32_t) lists;
+    ARRAY(struct account) accounts;
+    ARRAY(struct entry_made) made;
     struct lookup events_by, accounts_by, made_by;
     uint64_t kinds; /* bit k: nodes can violate a property by events of the kind k */
     bool saves;     /* the checkers can save their state */
@@ -46,8 +44,7 @@ struct judges {
     /* By property, in the checkers' order: why it could not be judged in some account; "": it always could. */
     char (*unknown)[PROPERTY_TEXT_MAX];
     size_t property_count;
-    bool *counted; /* by event and then by property: the event was evidence for the property, in some account */
-    size_t counted_count, counted_capacity;
+    ARRAY(bool) counted; /* by event and then by property: the event was evidence for the property, in some account */
     uint64_t *before, *after; /* by property: its evidence around the event that is being judged */
     bool frozen, missed;      /* a frozen copy makes no account: it sets `missed`, and answers with the old one */
 };

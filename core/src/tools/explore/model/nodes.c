@@ -1,7 +1,6 @@
 /* See nodes.h. */
 #include "tools/explore/model/nodes.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -15,17 +14,17 @@
 #define LONG_WAIT_NS INT64_C(100000000000000) /* longer than any timeout */
 
 void nodes_free(struct nodes *n) {
-    for (size_t i = 0; i < n->place_count; i++) {
-        n->protocol->destroy(n->places[i].live);
-        if (!n->places[i].shares_disk) n->protocol->destroy(n->places[i].disk);
-        lookup_free(&n->places[i].reactions_by);
+    for (size_t i = 0; i < n->places.count; i++) {
+        n->protocol->destroy(n->places.at[i].live);
+        if (!n->places.at[i].shares_disk) n->protocol->destroy(n->places.at[i].disk);
+        lookup_free(&n->places.at[i].reactions_by);
     }
-    free(n->places);
-    free(n->parcels);
-    free(n->reactions);
-    free(n->sent);
-    free(n->events);
-    free(n->cuts);
+    array_free(&n->places);
+    array_free(&n->parcels);
+    array_free(&n->reactions);
+    array_free(&n->sent);
+    array_free(&n->events);
+    array_free(&n->cuts);
     lookup_free(&n->places_by);
     lookup_free(&n->parcels_by);
     lookup_free(&n->disks_by);
@@ -37,10 +36,9 @@ void nodes_free(struct nodes *n) {
 
 uint64_t nodes_memory(const struct nodes *n) {
     uint64_t each = n->protocol && n->protocol->untimed->state_bytes ? n->protocol->untimed->state_bytes : STATE_BYTES;
-    return (n->place_count + n->disks_by.count) * each + n->place_capacity * sizeof *n->places +
-           n->reaction_capacity * sizeof *n->reactions + n->reaction_count * INDEX_BYTES + n->bytes.capacity +
-           n->event_capacity * sizeof *n->events + n->sent_capacity * sizeof *n->sent +
-           n->cut_capacity * sizeof *n->cuts;
+    return (n->places.count + n->disks_by.count) * each + array_bytes(&n->places) + array_bytes(&n->reactions) +
+           n->reactions.count * INDEX_BYTES + n->bytes.capacity + array_bytes(&n->events) + array_bytes(&n->sent) +
+           array_bytes(&n->cuts);
 }
 
 /* Stores the bytes, and returns their offset in n->bytes. */
@@ -55,14 +53,13 @@ static uint32_t parcel_of(struct nodes *n, const struct effect *e) {
     const uint8_t *frame = effect_bytes(e, n->out.arena.data);
     uint64_t hash = hash_bytes(frame, e->size, 0);
     for (struct probe p = lookup_probe(&n->parcels_by, hash); lookup_next(&p);) {
-        const struct parcel *known = &n->parcels[p.place];
+        const struct parcel *known = &n->parcels.at[p.place];
         if (known->size == e->size && !memcmp(n->bytes.data + known->at, frame, e->size)) return p.place;
     }
-    n->parcels = mem_grow(n->parcels, &n->parcel_capacity, n->parcel_count + 1, sizeof *n->parcels);
-    lookup_add(&n->parcels_by, hash, n->parcel_count);
+    lookup_add(&n->parcels_by, hash, n->parcels.count);
     n->met.own_message = n->met.own_message || e->peer == n->config.node;
-    n->parcels[n->parcel_count] = (struct parcel){e->term, keep(n, frame, e->size), e->size, n->config.node, e->peer};
-    return (uint32_t)n->parcel_count++;
+    return (uint32_t)array_push(&n->parcels,
+                                (struct parcel){e->term, keep(n, frame, e->size), e->size, n->config.node, e->peer});
 }
 
 static const uint8_t *disk_bytes(const struct nodes *n, const struct place *p) {
@@ -73,7 +70,7 @@ static const uint8_t *disk_bytes(const struct nodes *n, const struct place *p) {
 static void share_disk(struct nodes *n, struct place *p) {
     uint64_t hash = hash_bytes(disk_bytes(n, p), p->disk_size, p->node);
     for (struct probe at = lookup_probe(&n->disks_by, hash); lookup_next(&at);) {
-        const struct place *known = &n->places[at.place];
+        const struct place *known = &n->places.at[at.place];
         if (known->node != p->node || known->disk_size != p->disk_size) continue;
         if (memcmp(disk_bytes(n, known), disk_bytes(n, p), p->disk_size)) continue;
         n->protocol->destroy(p->disk);
@@ -82,7 +79,7 @@ static void share_disk(struct nodes *n, struct place *p) {
         return;
     }
     p->shares_disk = false;
-    lookup_add(&n->disks_by, hash, n->place_count);
+    lookup_add(&n->disks_by, hash, n->places.count);
 }
 
 /* Returns the number of that place, and adds it if it is new. Takes ownership of p->live and p->disk. */
@@ -101,7 +98,7 @@ static uint32_t place_of(struct nodes *n, struct place *p) {
     p->disk_size = (uint32_t)(n->scratch.size - before_disk);
     uint64_t hash = hash_bytes(n->scratch.data, p->size, 0);
     for (struct probe at = lookup_probe(&n->places_by, hash); lookup_next(&at);) {
-        const struct place *known = &n->places[at.place];
+        const struct place *known = &n->places.at[at.place];
         if (known->size != p->size || memcmp(n->bytes.data + known->at, n->scratch.data, p->size)) continue;
         n->protocol->destroy(p->live);
         n->protocol->destroy(p->disk);
@@ -115,24 +112,21 @@ static uint32_t place_of(struct nodes *n, struct place *p) {
     p->at = keep(n, n->scratch.data, p->size);
     p->reactions_by = (struct lookup){0};
     share_disk(n, p);
-    n->places = mem_grow(n->places, &n->place_capacity, n->place_count + 1, sizeof *n->places);
-    lookup_add(&n->places_by, hash, n->place_count);
-    n->places[n->place_count] = *p;
-    return (uint32_t)n->place_count++;
+    lookup_add(&n->places_by, hash, n->places.count);
+    return (uint32_t)array_push(&n->places, *p);
 }
 
 /* ---- a step ---- */
 
 static void note(struct nodes *n, const struct effect *e) {
-    n->events = mem_grow(n->events, &n->event_capacity, n->event_count + 1, sizeof *n->events);
-    n->events[n->event_count++] = (qrt_event){.node = n->config.node,
-                                              .kind = (uint8_t)e->a,
-                                              .detail = (uint8_t)e->b,
-                                              .peer = e->peer,
-                                              .term = e->term,
-                                              .index = e->index,
-                                              .link = e->c,
-                                              .value = e->d};
+    array_push(&n->events, (qrt_event){.node = n->config.node,
+                                       .kind = (uint8_t)e->a,
+                                       .detail = (uint8_t)e->b,
+                                       .peer = e->peer,
+                                       .term = e->term,
+                                       .index = e->index,
+                                       .link = e->c,
+                                       .value = e->d});
 }
 
 static void write_record(struct nodes *n, struct place *p, const struct effect *e) {
@@ -184,8 +178,7 @@ static void follow_role(struct place *p, const struct effect *note) {
 /* flushes: those that a message waits for. */
 static void act(struct nodes *n, struct place *p, const struct effect *e, uint32_t flushes) {
     if (e->kind == FX_SEND) {
-        n->sent = mem_grow(n->sent, &n->sent_capacity, n->sent_count + 1, sizeof *n->sent);
-        n->sent[n->sent_count++] = parcel_of(n, e) | (waits_for_disk(e) ? flushes << WAITS_SHIFT : 0);
+        array_push(&n->sent, parcel_of(n, e) | (waits_for_disk(e) ? flushes << WAITS_SHIFT : 0));
         n->met.at_once = n->met.at_once || !waits_for_disk(e);
     } else if (e->kind == FX_TIMER) {
         uint32_t bit = UINT32_C(1) << e->a & n->protocol->untimed->timers;
@@ -201,8 +194,7 @@ static void act(struct nodes *n, struct place *p, const struct effect *e, uint32
 /* A crash before a message equals the loss of that message, but a crash before a note is a case of its own. */
 static void add_cut(struct nodes *n, const struct effect *e, uint8_t crash, size_t index) {
     if (!is_noted(n, e) || n->now.input.crash || n->clients) return;
-    n->cuts = mem_grow(n->cuts, &n->cut_capacity, n->cut_count + 1, sizeof *n->cuts);
-    n->cuts[n->cut_count++] = (struct cut){(uint16_t)(index + 1), crash};
+    array_push(&n->cuts, (struct cut){(uint16_t)(index + 1), crash});
 }
 
 /* An answer waits for all records of its step, and for earlier ones. */
@@ -225,20 +217,20 @@ static bool is_broadcast(const struct effect *e) {
 /* As in node/driver.c, a message that does not wait for the disk releases the broadcasts before it. */
 static void note_broadcasts(struct nodes *n, size_t from, size_t to) {
     for (size_t i = from; i < to; i++)
-        if (is_broadcast(&n->out.effects[i])) note(n, &n->out.effects[i]);
+        if (is_broadcast(&n->out.effects.at[i])) note(n, &n->out.effects.at[i]);
 }
 
 /* With split writes, the effects that a crash counts are those after the step's last record. */
 static size_t first_counted(const struct nodes *n) {
-    size_t i = n->protocol->model->splits_writes ? n->out.count : 0;
-    while (i && n->out.effects[i - 1].kind != FX_PERSIST) i--;
+    size_t i = n->protocol->model->splits_writes ? n->out.effects.count : 0;
+    while (i && n->out.effects.at[i - 1].kind != FX_PERSIST) i--;
     return i;
 }
 
 /* Returns how many records have become durable. No machine runs, so nothing is applied. */
 static size_t carry_out(struct nodes *n, struct place *p) {
-    const struct effect *all = n->out.effects;
-    size_t count = n->out.count, durable = 0;
+    const struct effect *all = n->out.effects.at;
+    size_t count = n->out.effects.count, durable = 0;
     size_t first = is_durable(n, p) ? count : 0, lost = first; /* the first record, and the first that is not durable */
     size_t released = 0;                                       /* the broadcasts before this effect are noted */
     uint8_t flushes = p->flushes;
@@ -303,7 +295,7 @@ static void propose(struct nodes *n, struct place *p, struct input input) {
 }
 
 static void receive(struct nodes *n, struct place *p, uint32_t which) {
-    const struct parcel *parcel = &n->parcels[which];
+    const struct parcel *parcel = &n->parcels.at[which];
     const struct protocol_untimed *untimed = n->protocol->untimed;
     struct message m;
     buffer_clear(&n->scratch); /* the frames' own memory may move while the step sends */
@@ -384,8 +376,8 @@ static void begin(struct nodes *n, uint16_t node) {
     p.how = QRT_START_FORMAT;
     p.down = true;
     if (!nodes_starts(n)) start(n, &p);
-    n->begun_sent = n->sent_count;
-    n->begun = n->event_count;
+    n->begun_sent = n->sent.count;
+    n->begun = n->events.count;
     place_of(n, &p);
 }
 
@@ -403,24 +395,23 @@ __attribute__((noinline)) const struct reaction *nodes_compute(struct nodes *n, 
         *r = (struct reaction){.input = input, .from = place, .to = place};
         return r;
     }
-    struct place p = n->places[place];
+    struct place p = n->places.at[place];
     p.live = n->protocol->clone(p.live);
     p.disk = n->protocol->clone(p.disk);
     *r = (struct reaction){.input = input,
                            .from = place,
-                           .sent = (uint32_t)n->sent_count,
-                           .event = (uint32_t)n->event_count,
-                           .cut = (uint32_t)n->cut_count};
+                           .sent = (uint32_t)n->sent.count,
+                           .event = (uint32_t)n->events.count,
+                           .cut = (uint32_t)n->cuts.count};
     n->config.node = n->out.node = p.node;
     r->draws = (struct draws){.wanted = input.draw, .fixed = n->fixed_coins && !place_is_unborn(&p) ? p.node : 0};
     take(n, &p, input);
     r->input = input;
-    r->sent_count = (uint32_t)n->sent_count - r->sent;
-    r->event_count = (uint32_t)n->event_count - r->event;
-    r->cut_count = (uint32_t)n->cut_count - r->cut;
+    r->sent_count = (uint32_t)n->sent.count - r->sent;
+    r->event_count = (uint32_t)n->events.count - r->event;
+    r->cut_count = (uint32_t)n->cuts.count - r->cut;
     r->to = place_of(n, &p);
-    n->reactions = mem_grow(n->reactions, &n->reaction_capacity, n->reaction_count + 1, sizeof *n->reactions);
-    lookup_add(&n->places[place].reactions_by, input_hash(&input), n->reaction_count);
-    n->reactions[n->reaction_count] = *r;
-    return &n->reactions[n->reaction_count++];
+    lookup_add(&n->places.at[place].reactions_by, input_hash(&input), n->reactions.count);
+    array_push(&n->reactions, *r);
+    return array_last(&n->reactions);
 }

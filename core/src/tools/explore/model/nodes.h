@@ -8,6 +8,7 @@
  * the order of node/driver.c. docs/reference/searches.md says what a step, a write and a crash mean. */
 #pragma once
 
+#include "base/array.h"
 #include "base/lookup.h"
 #include "protocol/untimed.h"
 
@@ -105,22 +106,22 @@ struct reaction {
 
 struct register_clients;
 
+struct cut { /* a crash before a note that checkers read, as in struct input */
+    uint16_t effects;
+    uint8_t crash;
+};
+
 struct nodes {
     const struct protocol *protocol;
     struct protocol_config config;
     const struct bytes *proposals;
     struct register_clients *clients; /* not NULL: the proposals are their operations */
-    struct place *places;
-    struct parcel *parcels;
-    struct reaction *reactions;
-    uint32_t *sent;
-    qrt_event *events;
-    struct cut { /* a crash before a note that checkers read, as in struct input */
-        uint16_t effects;
-        uint8_t crash;
-    } *cuts;
-    size_t place_count, place_capacity, parcel_count, parcel_capacity, reaction_count, reaction_capacity, sent_count,
-        sent_capacity, event_count, event_capacity, cut_count, cut_capacity;
+    ARRAY(struct place) places;
+    ARRAY(struct parcel) parcels;
+    ARRAY(struct reaction) reactions;
+    ARRAY(uint32_t) sent;
+    ARRAY(qrt_event) events;
+    ARRAY(struct cut) cuts;
     size_t begun, begun_sent; /* how many of `events` and `sent` come from the first starts of a built-in protocol */
     struct lookup places_by, disks_by, parcels_by;
     struct buffer bytes, scratch;
@@ -161,10 +162,10 @@ static inline uint64_t input_hash(const struct input *i) {
 }
 /* Valid until the next call. */
 static inline const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input input) {
-    for (struct probe at = lookup_probe(&n->places[place].reactions_by, input_hash(&input)); lookup_next(&at);) {
-        const struct input *known = &n->reactions[at.place].input;
+    for (struct probe at = lookup_probe(&n->places.at[place].reactions_by, input_hash(&input)); lookup_next(&at);) {
+        const struct input *known = &n->reactions.at[at.place].input;
         if (input_head(known) == input_head(&input) && known->what == input.what && known->effects == input.effects)
-            return &n->reactions[at.place];
+            return &n->reactions.at[at.place];
     }
     return nodes_compute(n, place, input);
 }
@@ -210,7 +211,7 @@ static inline bool nodes_retry(const struct nodes *n) {
     return n->retries && n->protocol->user && !n->clients;
 }
 static inline uint8_t nodes_kind(const struct nodes *n, uint32_t message) {
-    return n->bytes.data[n->parcels[message].at + 9];
+    return n->bytes.data[n->parcels.at[message].at + 9];
 }
 /* An estimate of the memory in use, in bytes. */
 uint64_t nodes_memory(const struct nodes *n);

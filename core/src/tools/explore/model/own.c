@@ -70,11 +70,11 @@ static qrt_status check_beginning(const struct wanted *w) {
         struct event e = {.kind = EVENT_START, .as.start.how = QRT_START_FORMAT};
         uint32_t first = input_logs_step(l, input_logs_begin(l, node, NULL), &e);
         if (l->refused.status) break;
-        const struct trial *t = &l->trials[first];
-        if (l->states[t->to].phase == OWN_RAISED) return QRT_OK;
+        const struct trial *t = &l->trials.at[first];
+        if (l->states.at[t->to].phase == OWN_RAISED) return QRT_OK;
         acts = acts || t->outcomes > 1; /* there are several first states to judge */
         for (uint32_t i = 0; i < t->effect_count; i++) {
-            uint8_t kind = l->done.effects[t->effect + i].kind;
+            uint8_t kind = l->done.effects.at[t->effect + i].kind;
             acts = acts || kind == FX_SEND || (kind == FX_TIMER && (w->bounds.timeouts || w->goals.settles)) ||
                    (kind == FX_PERSIST && w->bounds.crashes);
         }
@@ -83,7 +83,8 @@ static qrt_status check_beginning(const struct wanted *w) {
                            .as.propose = {.token = 1, .data = w->proposals[0], .asker.number = 1}};
         first = input_logs_step(l, t->to, &e);
         if (l->refused.status) break;
-        const struct effect *answer = l->trials[first].effect_count ? &l->done.effects[l->trials[first].effect] : NULL;
+        const struct effect *answer =
+            l->trials.at[first].effect_count ? &l->done.effects.at[l->trials.at[first].effect] : NULL;
         no_handler = no_handler && answer && answer->kind == FX_REPLY && (int64_t)answer->b == QRT_EUNSUPPORTED;
     }
     if (l->refused.status) return (*w->e = l->refused).status;
@@ -201,22 +202,21 @@ void own_check_nodes(struct own *o) {
 
 uint64_t own_memory(const struct own *o) {
     const struct input_logs *l = &o->proxies.logs;
-    return invariants_memory(&o->invariants) + l->bytes.capacity + l->state_capacity * sizeof *l->states +
-           l->log_capacity * sizeof *l->logs + l->trial_capacity * sizeof *l->trials +
-           l->done.capacity * sizeof *l->done.effects + state_cache_memory(&l->cache) +
+    return invariants_memory(&o->invariants) + l->bytes.capacity + array_bytes(&l->states) + array_bytes(&l->logs) +
+           array_bytes(&l->trials) + array_bytes(&l->done.effects) + state_cache_memory(&l->cache) +
            (l->states_by.size + l->trials_by.size) * sizeof *l->trials_by.slots;
 }
 
 /* ---- properties ---- */
 
 static bool is_shown(const struct own *o, const struct place *p) {
-    return o->proxies.logs.states[proxy_state(p)].phase == OWN_RUNS && !node_list_has(o->user.byzantine, p->node);
+    return o->proxies.logs.states.at[proxy_state(p)].phase == OWN_RUNS && !node_list_has(o->user.byzantine, p->node);
 }
 
 static struct combination combination_of(const struct own *o, const struct nodes *n, const uint32_t *places) {
     struct combination states = {0};
     for (uint16_t i = 0; i < o->proxies.logs.member_count; i++)
-        if (is_shown(o, &n->places[places[i]])) states.of[i] = proxy_state(&n->places[places[i]]) + 1;
+        if (is_shown(o, &n->places.at[places[i]])) states.of[i] = proxy_state(&n->places.at[places[i]]) + 1;
     return states;
 }
 
@@ -226,7 +226,7 @@ uint64_t own_node(struct own *o, const struct place *p) {
 
 uint16_t own_raised(const struct own *o, const struct nodes *n, const uint32_t *places) {
     for (uint16_t node = 1; node <= o->proxies.logs.member_count; node++)
-        if (o->proxies.logs.states[proxy_state(&n->places[places[node - 1]])].phase == OWN_RAISED) return node;
+        if (o->proxies.logs.states.at[proxy_state(&n->places.at[places[node - 1]])].phase == OWN_RAISED) return node;
     return 0;
 }
 
@@ -235,7 +235,7 @@ bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places) 
     uint16_t raised = own_raised(o, n, places);
     buffer_clear(&o->why);
     if (raised) {
-        struct bytes error = input_logs_bytes(l, l->states[proxy_state(&n->places[places[raised - 1]])].saved);
+        struct bytes error = input_logs_bytes(l, l->states.at[proxy_state(&n->places.at[places[raised - 1]])].saved);
         buffer_printf(&o->why, "n%u: %.*s", raised, (int)error.size, (const char *)error.data);
         o->why.size = strcspn(buffer_text(&o->why), "\n");
     }
@@ -248,12 +248,12 @@ bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places) 
 static bool add_restarted(struct own *o, const struct nodes *n, const uint32_t *places, struct combination *states) {
     struct input_logs *l = &o->proxies.logs;
     for (uint16_t i = 0; i < l->member_count; i++) {
-        const struct place *p = &n->places[places[i]];
+        const struct place *p = &n->places.at[places[i]];
         if (!p->down || node_list_has(o->user.byzantine, p->node)) continue;
         uint32_t first =
             input_logs_step(l, proxy_state(p), &(struct event){.kind = EVENT_START, .as.start.how = p->how});
-        if (l->refused.status || l->states[l->trials[first].to].phase == OWN_RAISED) return false;
-        states->of[i] = l->trials[first].to + 1;
+        if (l->refused.status || l->states.at[l->trials.at[first].to].phase == OWN_RAISED) return false;
+        states->of[i] = l->trials.at[first].to + 1;
     }
     return true;
 }
@@ -268,7 +268,7 @@ bool own_admits(struct own *o, const struct nodes *n, const uint32_t *places) {
 
 bool own_step_violates(struct own *o, const struct nodes *n, const uint32_t *before, const uint32_t *after) {
     for (uint16_t i = 0; i < o->proxies.logs.member_count; i++)
-        if (place_is_unborn(&n->places[before[i]])) return false;
+        if (place_is_unborn(&n->places.at[before[i]])) return false;
     struct combination first = combination_of(o, n, before);
     o->last = combination_of(o, n, after);
     return invariants_step_violated(&o->invariants, &first, &o->last);
@@ -295,7 +295,8 @@ void own_verdicts(const struct own *o, bool complete, uint64_t cut, struct verdi
     const struct specification *s = o->invariants.of;
     struct buffer why = {0};
     unicode_show_lines(&why, bytes_of(o->why.data, o->why.size));
-    struct property p = {NO_EXCEPTION, .evidence = {o->proxies.logs.trial_count, "different step(s)"}, .judge = BY_RUN};
+    struct property p = {NO_EXCEPTION, .evidence = {o->proxies.logs.trials.count, "different step(s)"},
+                         .judge = BY_RUN};
     if (why.size || o->pass == PASS_FIRST) findings_put(v, p, why.size ? buffer_text(&why) : NULL, NULL);
     buffer_free(&why);
     if (!s) return;

@@ -45,7 +45,7 @@ static void check_answer(struct proxy *s, uint32_t operation, const struct effec
     const char *wrong = register_misanswers(s->all->clients, operation, reply);
     if (wrong)
         error_set(&l->refused, QRT_EUNSUPPORTED, "%s cannot be explored: n%u: %s", l->protocol->name,
-                  l->states[s->state].node, wrong);
+                  l->states.at[s->state].node, wrong);
 }
 
 /* The search knows a proposal by its number + 1, and the user's node by its ticket. With `eventually`, a proposal may
@@ -64,7 +64,7 @@ static void translate_reply(struct proxy *s, struct effect *reply) {
 static void copy_effects(struct proxy *s, const struct trial *t, struct outbox *out) {
     const struct input_logs *l = &s->all->logs;
     for (uint32_t i = 0; i < t->effect_count && input_reaches(*s->all->input, false, i); i++) {
-        struct effect e = l->done.effects[t->effect + i];
+        struct effect e = l->done.effects.at[t->effect + i];
         if (e.kind == FX_RAISE) return;
         if (e.kind == FX_REPLY) translate_reply(s, &e);
         struct effect *copy = outbox_add(out, e.kind);
@@ -86,12 +86,12 @@ static const struct trial *draw(struct proxy *s, const struct trial *t) {
 /* A search of progress judges nothing else, so an exception would pass for a node that waits, or for one that does
  * not. */
 static void refuse_exception(struct input_logs *l, const struct trial *t) {
-    struct bytes error = input_logs_bytes(l, l->states[t->to].saved);
-    if (l->states[t->to].phase == OWN_RAISED)
+    struct bytes error = input_logs_bytes(l, l->states.at[t->to].saved);
+    if (l->states.at[t->to].phase == OWN_RAISED)
         error_set(&l->refused, QRT_EUNSUPPORTED,
                   "eventually cannot be checked for %s: a handler fails; search with timeouts instead of eventually to "
                   "see the steps. n%u: %.*s",
-                  l->protocol->name, l->states[t->to].node, (int)error.size, (const char *)error.data);
+                  l->protocol->name, l->states.at[t->to].node, (int)error.size, (const char *)error.data);
 }
 
 static bool proxy_waits(const void *state) {
@@ -102,7 +102,7 @@ static bool proxy_waits(const void *state) {
 static bool answer_alike(const struct input_logs *l, const struct trial *a, const struct trial *b) {
     bool alike = a->effect_count == b->effect_count;
     for (uint32_t i = 0; alike && i < a->effect_count; i++) {
-        const struct effect *x = &l->done.effects[a->effect + i], *y = &l->done.effects[b->effect + i];
+        const struct effect *x = &l->done.effects.at[a->effect + i], *y = &l->done.effects.at[b->effect + i];
         alike = x->kind == y->kind && (x->kind != FX_REPLY || x->b == y->b);
     }
     return alike;
@@ -113,12 +113,12 @@ static void check_retry(struct input_logs *l, uint32_t state, struct event propo
     proposal.as.propose.token += UINT64_C(1) << 48;
     proposal.as.propose.asker.number += 1u << 16;
     uint32_t fresh = input_logs_step(l, state, &proposal);
-    if (l->refused.status || answer_alike(l, &l->trials[trial], &l->trials[fresh])) return;
+    if (l->refused.status || answer_alike(l, &l->trials.at[trial], &l->trials.at[fresh])) return;
     error_set(
         &l->refused, QRT_EUNSUPPORTED,
         "eventually cannot be checked for %s: n%u remembers the ticket or the sequence number of a proposal that it "
         "has refused, so retries would have no end of states; forget them with the refusal",
-        l->protocol->name, l->states[state].node);
+        l->protocol->name, l->states.at[state].node);
 }
 
 /* Returns the first trial. Only retries and clients need to know which proposal has a ticket. */
@@ -137,10 +137,10 @@ static void order_timers(struct proxy *s, const struct trial *t) {
     const struct input_logs *l = &s->all->logs;
     const struct fault_model *m = l->protocol->model;
     uint32_t set = 0;
-    if (m->late_timers || (m->tolerates_pause && !model_spares(m, l->states[t->from].node))) return;
+    if (m->late_timers || (m->tolerates_pause && !model_spares(m, l->states.at[t->from].node))) return;
     if (t->input.kind == EVENT_TIMER) timer_order_forget(&s->timers, t->input.what);
     for (uint32_t i = 0; i < t->effect_count; i++) {
-        const struct effect *e = &l->done.effects[t->effect + i];
+        const struct effect *e = &l->done.effects.at[t->effect + i];
         if (e->kind != FX_TIMER) continue;
         set |= UINT32_C(1) << e->a;
         if (t->draws || (int64_t)e->b == INT64_MAX)
@@ -154,12 +154,12 @@ static void order_timers(struct proxy *s, const struct trial *t) {
 static void proxy_step(void *state, const struct event *e, struct outbox *out) {
     struct proxy *s = state;
     struct input_logs *l = &s->all->logs;
-    if (e->kind == EVENT_RECORD) s->state = input_logs_begin(l, l->states[s->state].node, &e->as.record.data);
+    if (e->kind == EVENT_RECORD) s->state = input_logs_begin(l, l->states.at[s->state].node, &e->as.record.data);
     if (e->kind == EVENT_RECORD || e->kind == EVENT_STORED) return;
-    if (l->refused.status || l->states[s->state].phase == OWN_RAISED) return;
+    if (l->refused.status || l->states.at[s->state].phase == OWN_RAISED) return;
     uint32_t first = e->kind == EVENT_PROPOSE ? propose(s, *e) : input_logs_step(l, s->state, e);
     if (l->refused.status) return;
-    const struct trial *t = draw(s, &l->trials[first]);
+    const struct trial *t = draw(s, &l->trials.at[first]);
     copy_effects(s, t, out);
     order_timers(s, t);
     if (s->all->unjudged) refuse_exception(l, t);

@@ -97,7 +97,7 @@ qrt_status register_read(struct wanted *w) {
 void register_free(struct register_clients *c) {
     if (!c) return;
     for (size_t i = 0; i < EXPLORE_PROPOSALS_MAX; i++) buffer_free(&c->operations[i].encoded);
-    free(c->judged);
+    array_free(&c->judged);
     lookup_free(&c->judged_by);
     buffer_free(&c->why);
     free(c);
@@ -232,12 +232,11 @@ bool register_violated(struct register_clients *c, const struct register_history
     if (!ended_in(h)) return false;
     uint64_t hash = hash_bytes(h, sizeof *h, 0);
     for (struct probe p = lookup_probe(&c->judged_by, hash); lookup_next(&p);)
-        if (!memcmp(&c->judged[p.place], h, sizeof *h)) return false;
+        if (!memcmp(&c->judged.at[p.place], h, sizeof *h)) return false;
     struct writing w = {.clients = c, .of = h};
     if (is_linearizable(&w)) {
-        c->judged = mem_grow(c->judged, &c->judged_capacity, c->judged_count + 1, sizeof *c->judged);
-        lookup_add(&c->judged_by, hash, c->judged_count);
-        c->judged[c->judged_count++] = *h;
+        lookup_add(&c->judged_by, hash, c->judged.count);
+        array_push(&c->judged, *h);
     } else {
         buffer_printf(&c->why, "a single copy of the register cannot answer, in this order,%s",
                       buffer_text(&w.text) + 1);

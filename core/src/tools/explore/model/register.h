@@ -8,6 +8,7 @@
  * An operation that is refused, fails or is lost in a crash stays open, and its client makes no further operation. */
 #pragma once
 
+#include "base/array.h"
 #include "machine/command.h"
 #include "tools/explore/model/nodes.h"
 
@@ -31,8 +32,7 @@ struct register_operation {
 struct register_clients {
     struct register_operation operations[EXPLORE_PROPOSALS_MAX]; /* client by client */
     uint32_t count;
-    struct register_history *judged; /* the linearizable histories that have an answer */
-    size_t judged_count, judged_capacity;
+    ARRAY(struct register_history) judged; /* the linearizable histories that have an answer */
     struct lookup judged_by;
     struct buffer why; /* the last history, if it is not linearizable */
 };

@@ -3,6 +3,7 @@
  * the set of visited states, it keeps only fingerprints. Zero-initialise, then use. */
 #pragma once
 
+#include "base/array.h"
 #include "base/lookup.h"
 #include "tools/explore/model/judge.h"
 
@@ -15,8 +16,7 @@ struct cached_state {
 };
 
 struct state_cache {
-    struct cached_state *entries;
-    size_t count, capacity;
+    ARRAY(struct cached_state) entries;
     struct lookup entries_by;
 };
 

@@ -2,7 +2,6 @@
 #include "tools/explore/model/symmetric.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/unicode.h"
 #include "tools/explore/model/own.h"
@@ -54,7 +53,7 @@ static const char *handler_of(const struct nodes *n, struct input input) {
 /* Cuts long messages, so that the advice at the end of the error stays. */
 static void say_step(const struct nodes *n, uint32_t reaction, struct buffer *out) {
     scoped_buffer step = {};
-    nodes_say(n, n->reactions[reaction].from, n->reactions[reaction].input, &step);
+    nodes_say(n, n->reactions.at[reaction].from, n->reactions.at[reaction].input, &step);
     unicode_brief(out, bytes_of(step.data, step.size), 70, 0);
 }
 
@@ -73,7 +72,7 @@ static void say_asymmetry(const struct wanted *w, const struct system *s, struct
     const struct asymmetry *why = &s->symmetry.why;
     const char *name = why->kind == ASYMMETRY_START ? "on_start" : "constraint";
     if (why->kind == ASYMMETRY_PROPERTY) return say_property(w, out);
-    if (why->kind == ASYMMETRY_STEP) name = handler_of(&s->nodes, s->nodes.reactions[why->reaction].input);
+    if (why->kind == ASYMMETRY_STEP) name = handler_of(&s->nodes, s->nodes.reactions.at[why->reaction].input);
     buffer_printf(out, "%s%s", why->kind == ASYMMETRY_CONSTRAINT ? "the " : "", name);
     say_line(w, name, out);
     buffer_printf(out, why->kind == ASYMMETRY_CONSTRAINT ? " gives another answer" : " acts differently");

@@ -23,7 +23,7 @@ uint32_t symmetry_image(const struct symmetry *y, const struct images *of, uint3
 /* A thing has only one image under a renaming. */
 static void set_image(struct symmetry *y, struct images *of, uint32_t thing, uint32_t renaming, uint32_t to) {
     size_t at = (size_t)thing * y->count + renaming;
-    of->at = mem_reach(of->at, &of->count, &of->capacity, at + 1, sizeof *of->at);
+    array_reach(of, at + 1);
     if (of->at[at] && of->at[at] != to + 1) y->broken = true;
     of->at[at] = to + 1;
 }
@@ -33,7 +33,8 @@ static void set_image(struct symmetry *y, struct images *of, uint32_t thing, uin
 /* How many of these messages have the same sender and receiver as `p`. */
 static uint32_t count_on_link(const struct nodes *n, const uint32_t *sent, uint32_t count, struct parcel p) {
     uint32_t found = 0;
-    for (uint32_t i = 0; i < count; i++) found += n->parcels[sent[i]].from == p.from && n->parcels[sent[i]].to == p.to;
+    for (uint32_t i = 0; i < count; i++)
+        found += n->parcels.at[sent[i]].from == p.from && n->parcels.at[sent[i]].to == p.to;
     return found;
 }
 
@@ -43,7 +44,7 @@ static void pair_messages(struct system *s, uint32_t renaming, const uint32_t *s
     struct symmetry *y = &s->symmetry;
     const struct nodes *n = &s->nodes;
     for (uint32_t i = 0; i < count && !y->broken; i++) {
-        struct parcel p = n->parcels[sent[i]];
+        struct parcel p = n->parcels.at[sent[i]];
         uint32_t earlier = count_on_link(n, sent, i, p), k = 0;
         p.from = (uint16_t)(y->names[renaming][p.from - 1] + 1);
         p.to = (uint16_t)(y->names[renaming][p.to - 1] + 1);
@@ -67,7 +68,7 @@ static struct input renamed_input(const struct system *s, uint32_t renaming, str
 
 /* Whether two reactions agree in everything that decides which steps the system offers. */
 static bool look_alike(const struct nodes *n, const struct reaction *a, const struct reaction *b) {
-    const struct place *p = &n->places[a->to], *q = &n->places[b->to];
+    const struct place *p = &n->places.at[a->to], *q = &n->places.at[b->to];
     return a->sent_count == b->sent_count && a->event_count == b->event_count && a->written == b->written &&
            a->cut_count == b->cut_count && a->early == b->early && a->refused == b->refused &&
            a->ignored == b->ignored && p->timers == q->timers && p->later == q->later &&
@@ -81,19 +82,19 @@ static bool look_alike(const struct nodes *n, const struct reaction *a, const st
 static void test_reaction(struct system *s, uint32_t number, uint32_t renaming) {
     struct symmetry *y = &s->symmetry;
     struct nodes *n = &s->nodes;
-    const struct reaction r = n->reactions[number];
+    const struct reaction r = n->reactions.at[number];
     const struct reaction *renamed =
         nodes_step(n, image(y, &y->places, r.from, renaming), renamed_input(s, renaming, r.input));
-    y->why = (struct asymmetry){ASYMMETRY_STEP, renaming, number, (uint32_t)(renamed - n->reactions)};
+    y->why = (struct asymmetry){ASYMMETRY_STEP, renaming, number, (uint32_t)(renamed - n->reactions.at)};
     if (!look_alike(n, &r, renamed)) y->broken = true;
-    set_image(y, &y->reactions, number, renaming, (uint32_t)(renamed - n->reactions));
+    set_image(y, &y->reactions, number, renaming, (uint32_t)(renamed - n->reactions.at));
     set_image(y, &y->places, r.to, renaming, renamed->to);
-    if (r.sent_count) pair_messages(s, renaming, n->sent + r.sent, n->sent + renamed->sent, r.sent_count);
+    if (r.sent_count) pair_messages(s, renaming, n->sent.at + r.sent, n->sent.at + renamed->sent, r.sent_count);
 }
 
 void symmetry_test(struct system *s) {
     struct symmetry *y = &s->symmetry;
-    for (; y->count > 1 && y->tested < s->nodes.reaction_count && !y->broken; y->tested++)
+    for (; y->count > 1 && y->tested < s->nodes.reactions.count && !y->broken; y->tested++)
         for (uint32_t renaming = 1; renaming < y->count && !y->broken; renaming++)
             test_reaction(s, (uint32_t)y->tested, renaming);
 }
@@ -102,13 +103,13 @@ void symmetry_test(struct system *s) {
 
 void symmetry_note(struct system *s, uint32_t from, uint32_t reaction, uint32_t to) {
     struct symmetry *y = &s->symmetry;
-    if (y->count < 2 || (to < y->origin_count && y->origins[to].known)) return;
+    if (y->count < 2 || (to < y->origins.count && y->origins.at[to].known)) return;
     if (s->nodes.frozen) {
         s->nodes.missed = true;
         return;
     }
-    y->origins = mem_reach(y->origins, &y->origin_count, &y->origin_capacity, (size_t)to + 1, sizeof *y->origins);
-    y->origins[to] = (struct origin){from, reaction, true};
+    array_reach(&y->origins, (size_t)to + 1);
+    y->origins.at[to] = (struct origin){from, reaction, true};
 }
 
 static void break_at(struct symmetry *y, uint32_t renaming, uint32_t reaction) {
@@ -126,12 +127,13 @@ static uint32_t account_image(struct system *s, uint32_t account, uint32_t renam
         s->nodes.missed = true;
         return account;
     }
-    struct origin origin = y->origins[account];
+    struct origin origin = y->origins.at[account];
     uint32_t from = account_image(s, origin.account, renaming);
     uint32_t reaction = image(y, &y->reactions, origin.reaction, renaming);
-    uint32_t to = system_judge(s, from, &s->nodes.reactions[reaction]);
-    const struct account *renamed = &s->judges.accounts[to];
-    if (renamed->violated || renamed->owes != s->judges.accounts[account].owes) break_at(y, renaming, origin.reaction);
+    uint32_t to = system_judge(s, from, &s->nodes.reactions.at[reaction]);
+    const struct account *renamed = &s->judges.accounts.at[to];
+    if (renamed->violated || renamed->owes != s->judges.accounts.at[account].owes)
+        break_at(y, renaming, origin.reaction);
     symmetry_note(s, from, reaction, to);
     set_image(y, &y->accounts, account, renaming, to);
     return to;
@@ -140,9 +142,9 @@ static uint32_t account_image(struct system *s, uint32_t account, uint32_t renam
 void symmetry_test_account(struct system *s, uint32_t from, uint32_t reaction, uint32_t to) {
     struct symmetry *y = &s->symmetry;
     symmetry_test(s);
-    for (uint32_t renaming = 1; renaming < y->count && !y->broken && !s->judges.accounts[to].violated; renaming++) {
+    for (uint32_t renaming = 1; renaming < y->count && !y->broken && !s->judges.accounts.at[to].violated; renaming++) {
         if (s->nodes.missed || s->judges.missed) return;
-        const struct reaction *renamed = &s->nodes.reactions[image(y, &y->reactions, reaction, renaming)];
+        const struct reaction *renamed = &s->nodes.reactions.at[image(y, &y->reactions, reaction, renaming)];
         uint32_t reached = system_judge(s, account_image(s, from, renaming), renamed);
         if (reached == account_image(s, to, renaming)) continue;
         if (s->nodes.frozen)
@@ -182,7 +184,7 @@ const uint32_t *symmetry_least(struct system *s, struct words *state) {
     const struct symmetry *y = &s->symmetry;
     size_t count = state->count, nodes = s->node_count;
     if (y->count < 2 || y->broken || s->nodes.missed || system_account(s, state->at)->violated) return state->at;
-    state->at = mem_grow(state->at, &state->capacity, 3 * count, sizeof *state->at);
+    array_reserve(state, 3 * count);
     uint32_t *least = state->at, *other = state->at + count;
     for (uint32_t renaming = 1; renaming < y->count; renaming++) {
         symmetry_places(s, renaming, state->at, other);
@@ -220,7 +222,7 @@ static void list_renamings(struct system *s, uint32_t fixed) {
     for (uint16_t node = 0; node < s->node_count; node++) {
         uint32_t alike = 0, before = y->count;
         for (uint16_t other = 0; other < node && !(fixed >> node & 1); other++)
-            if (!(fixed >> other & 1) && role(s->nodes.places[other].live) == role(s->nodes.places[node].live))
+            if (!(fixed >> other & 1) && role(s->nodes.places.at[other].live) == role(s->nodes.places.at[node].live))
                 alike |= 1u << other;
         add_renamings(y, node, alike);
         if (alike && y->count == before) fixed |= 1u << node;
@@ -236,26 +238,26 @@ void symmetry_begin(struct system *s, uint32_t fixed, uint32_t account) {
     for (uint32_t renaming = 1; renaming < y->count && !y->broken; renaming++) {
         y->why = (struct asymmetry){ASYMMETRY_START, renaming};
         for (uint16_t i = 0; i < s->node_count; i++) {
-            if (s->nodes.places[i].timers != s->nodes.places[y->names[renaming][i]].timers) y->broken = true;
+            if (s->nodes.places.at[i].timers != s->nodes.places.at[y->names[renaming][i]].timers) y->broken = true;
             set_image(y, &y->places, i, renaming, y->names[renaming][i]);
         }
         set_image(y, &y->accounts, account, renaming, account);
-        pair_messages(s, renaming, s->nodes.sent, s->nodes.sent, (uint32_t)s->nodes.begun_sent);
+        pair_messages(s, renaming, s->nodes.sent.at, s->nodes.sent.at, (uint32_t)s->nodes.begun_sent);
     }
     symmetry_test(s);
 }
 
 void symmetry_free(struct symmetry *y) {
     free(y->names);
-    free(y->places.at);
-    free(y->parcels.at);
-    free(y->reactions.at);
-    free(y->accounts.at);
-    free(y->origins);
+    array_free(&y->places);
+    array_free(&y->parcels);
+    array_free(&y->reactions);
+    array_free(&y->accounts);
+    array_free(&y->origins);
     *y = (struct symmetry){.broken = y->broken};
 }
 
 uint64_t symmetry_memory(const struct symmetry *y) {
     size_t images = y->places.capacity + y->parcels.capacity + y->reactions.capacity + y->accounts.capacity;
-    return images * sizeof(uint32_t) + y->origin_capacity * sizeof *y->origins;
+    return images * sizeof(uint32_t) + array_bytes(&y->origins);
 }

@@ -15,6 +15,7 @@
  * one order. */
 #pragma once
 
+#include "base/array.h"
 #include "tools/explore/model/nodes.h"
 
 #define RENAMINGS_MAX 120u /* those of 5 nodes; further nodes keep their names */
@@ -22,9 +23,8 @@
 struct system;
 struct words;
 
-struct images {   /* of places, parcels, reactions or accounts */
-    uint32_t *at; /* of each thing, under each renaming: the image + 1; 0: not known yet */
-    size_t count, capacity;
+struct images {      /* of places, parcels, reactions or accounts */
+    ARRAY(uint32_t); /* of each thing, under each renaming: the image + 1; 0: not known yet */
 };
 
 struct origin { /* the first step that led to an account */
@@ -37,9 +37,8 @@ struct symmetry {
         [EXPLORE_NODES_MAX]; /* of each renaming: the new name of each node, both from 0. The first is the identity */
     uint32_t count;          /* renamings; below 2: there is no symmetry */
     struct images places, parcels, reactions, accounts;
-    struct origin *origins; /* by account */
-    size_t origin_count, origin_capacity;
-    size_t tested; /* reactions */
+    ARRAY(struct origin) origins; /* by account */
+    size_t tested;                /* reactions */
     bool broken;
     struct asymmetry {
         enum { ASYMMETRY_START, ASYMMETRY_STEP, ASYMMETRY_PROPERTY, ASYMMETRY_CONSTRAINT } kind;

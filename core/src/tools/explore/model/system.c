@@ -15,7 +15,7 @@ static union spent spent_in(const struct system *s, const uint32_t *state) {
 }
 
 static const struct place *place_in(const struct system *s, const uint32_t *state, uint16_t node) {
-    return &s->nodes.places[state[node - 1]];
+    return &s->nodes.places.at[state[node - 1]];
 }
 
 static uint8_t retries_of(const struct system *s, const uint32_t *state, uint32_t proposal) {
@@ -109,7 +109,7 @@ static bool is_first_copy(const struct system *s, const uint32_t *state, size_t 
 static void list_arrivals(const struct system *s, const uint32_t *state, size_t count, struct actions *a) {
     for (size_t i = system_header(s); i < count; i++) {
         if (state[i] >> WAITS_SHIFT || system_holds_link(s, state[i]) || !is_first_copy(s, state, i)) continue;
-        uint16_t to = s->nodes.parcels[state[i]].to;
+        uint16_t to = s->nodes.parcels.at[state[i]].to;
         struct input input = {.kind = INPUT_MESSAGE, .what = state[i]};
         if (s->bounds.copies) actions_add(a, to, input);
         input.stays = true;
@@ -118,7 +118,7 @@ static void list_arrivals(const struct system *s, const uint32_t *state, size_t 
 }
 
 static void add_arrival(const struct system *s, uint32_t message, bool duplicates, struct actions *a) {
-    uint16_t to = s->nodes.parcels[message].to;
+    uint16_t to = s->nodes.parcels.at[message].to;
     actions_add(a, to, (struct input){.kind = INPUT_MESSAGE, .what = message});
     if (duplicates || system_is_many(s, message))
         actions_add(a, to, (struct input){.kind = INPUT_MESSAGE, .stays = true, .what = message});
@@ -130,7 +130,7 @@ static void list_tracked(const struct system *s, const uint32_t *state, size_t c
     for (size_t first = system_header(s), i = first; i < count; i++) {
         uint32_t message = state[i];
         if (message >> WAITS_SHIFT || (s->overtakes && !system_holds_link(s, message))) continue;
-        const struct parcel *p = &s->nodes.parcels[message];
+        const struct parcel *p = &s->nodes.parcels.at[message];
         bool lossy = links_lose && !parcel_is_own(p), orphan = place_in(s, state, p->from)->down;
         bool gapless = s->bounds.fifo && !lossy; /* a sender's crash loses only the newest messages of a link */
         if (orphan && gapless && ends_rank(s, state, count, i))
@@ -219,8 +219,8 @@ static void list_torn_steps(struct system *s, const uint32_t *state, size_t coun
         for (torn.input.crash = r->early || user ? 1 : 2; torn.input.crash <= last; torn.input.crash++)
             actions_add(a, torn.node, torn.input);
         for (uint32_t k = 0; k < r->cut_count && torn.input.kind != INPUT_RESTART; k++) {
-            torn.input.crash = s->nodes.cuts[r->cut + k].crash;
-            torn.input.effects = s->nodes.cuts[r->cut + k].effects;
+            torn.input.crash = s->nodes.cuts.at[r->cut + k].crash;
+            torn.input.effects = s->nodes.cuts.at[r->cut + k].effects;
             actions_add(a, torn.node, torn.input);
         }
     }
@@ -307,7 +307,7 @@ static void check_state(const struct system *s, const uint32_t *state, size_t co
     size_t first = system_header(s);
     CHECK(count >= first);
     for (uint16_t node = 1; node <= s->node_count; node++) CHECK(place_in(s, state, node)->node == node);
-    CHECK(system_tally(s, state)->account < s->judges.account_count);
+    CHECK(system_tally(s, state)->account < s->judges.accounts.count);
     union spent spent = spent_in(s, state);
     CHECK(spent.crashes <= s->bounds.crashes);
     CHECK(spent.timeouts <= s->bounds.timeouts);
@@ -385,7 +385,7 @@ bool system_has_message(const struct system *s, const uint32_t *state, size_t co
 
 static bool is_ignored(struct system *s, const uint32_t *state, uint32_t message) {
     if (!system_forgets(s)) return false;
-    uint32_t place = state[s->nodes.parcels[message].to - 1];
+    uint32_t place = state[s->nodes.parcels.at[message].to - 1];
     return nodes_step(&s->nodes, place, (struct input){.kind = INPUT_MESSAGE, .what = message})->ignored;
 }
 
@@ -400,7 +400,8 @@ static bool merges(const struct system *s, uint32_t message) {
 static bool is_idle(const struct system *s, const uint32_t *state, size_t count, const struct reaction *r) {
     bool idle = r->from == r->to && !r->retried && !(s->bounds.fifo && r->sent_count);
     for (uint32_t i = 0; idle && i < r->sent_count; i++)
-        idle = merges(s, s->nodes.sent[r->sent + i]) && system_has_message(s, state, count, s->nodes.sent[r->sent + i]);
+        idle = merges(s, s->nodes.sent.at[r->sent + i]) &&
+               system_has_message(s, state, count, s->nodes.sent.at[r->sent + i]);
     return idle;
 }
 
@@ -421,7 +422,7 @@ static void release(struct system *s, uint16_t node, struct words *to) {
     to->count = system_header(s);
     for (size_t i = to->count; i < count; i++) {
         uint32_t message = to->at[i];
-        bool waits = message >> WAITS_SHIFT && s->nodes.parcels[parcel_in(message)].from == node;
+        bool waits = message >> WAITS_SHIFT && s->nodes.parcels.at[parcel_in(message)].from == node;
         system_send(s, to, waits ? message - (UINT32_C(1) << WAITS_SHIFT) : message);
     }
 }
@@ -441,7 +442,7 @@ static void remove_messages(struct system *s, const struct action *a, bool gone,
         uint32_t message = to->at[i];
         if (gone && message == a->input.what && (!a->input.newest || ends_rank(s, to->at, to->count, i)))
             gone = false;
-        else if (s->nodes.parcels[parcel_in(message)].to != a->node || !is_ignored(s, to->at, message))
+        else if (s->nodes.parcels.at[parcel_in(message)].to != a->node || !is_ignored(s, to->at, message))
             to->at[kept++] = message;
     }
     CHECK(!gone); /* it was in flight */
@@ -451,7 +452,7 @@ static void remove_messages(struct system *s, const struct action *a, bool gone,
 static void lose_own_messages(const struct system *s, uint16_t node, struct words *to) {
     size_t kept = system_header(s);
     for (size_t i = kept; i < to->count; i++) {
-        const struct parcel *p = &s->nodes.parcels[parcel_in(to->at[i])];
+        const struct parcel *p = &s->nodes.parcels.at[parcel_in(to->at[i])];
         if (!parcel_is_own(p) || p->to != node) to->at[kept++] = to->at[i];
     }
     to->count = kept;
@@ -469,7 +470,7 @@ static void overtake(const struct system *s, uint32_t message, struct words *to)
 
 uint32_t system_judge(struct system *s, uint32_t account, const struct reaction *r) {
     for (uint32_t i = 0; i < r->event_count && (!s->nodes.eventually || s->nodes.debts); i++)
-        account = judges_enter(&s->judges, account, s->nodes.events, r->event + i);
+        account = judges_enter(&s->judges, account, s->nodes.events.at, r->event + i);
     return account;
 }
 
@@ -485,14 +486,14 @@ static bool apply_reaction(struct system *s, const uint32_t *state, size_t count
                            const struct reaction *computed, struct words *to) {
     const struct reaction r = *computed;
     if (costs_timeout(s, &r) && !has_timeouts(s, state)) return false;
-    uint32_t number = (uint32_t)(computed - s->nodes.reactions);
+    uint32_t number = (uint32_t)(computed - s->nodes.reactions.at);
     bool arrives = a->input.kind == INPUT_MESSAGE || a->input.kind == INPUT_LOSS;
     bool queued = arrives && system_queues(s, a->input.what);
     bool gone = arrives && (queued || !system_keeps_messages(s)) && !a->input.stays;
     bool idle = !(gone && (queued || nodes_tracked(&s->nodes))) && is_idle(s, state, count, &r);
     idle = idle && !(s->nodes.clients && a->input.kind == INPUT_PROPOSE);
     if (idle && (a->input.kind == INPUT_CRASH || r.refused)) return false;
-    if (s->bounds.rounds && s->nodes.places[r.to].round > s->bounds.rounds) return false;
+    if (s->bounds.rounds && s->nodes.places.at[r.to].round > s->bounds.rounds) return false;
     uint32_t before = system_tally(s, state)->account;
     uint32_t account = system_judge(s, before, &r);
     symmetry_note(s, before, number, account);
@@ -508,8 +509,8 @@ static bool apply_reaction(struct system *s, const uint32_t *state, size_t count
     if (arrives && s->overtakes && !a->input.newest) overtake(s, a->input.what, to);
     remove_messages(s, a, gone, to);
     if (a->input.kind == INPUT_FLUSH) release(s, a->node, to);
-    for (uint32_t i = 0; i < r.sent_count; i++) system_send(s, to, s->nodes.sent[r.sent + i]);
-    if (s->nodes.met.own_message && s->nodes.places[r.to].down) lose_own_messages(s, a->node, to);
+    for (uint32_t i = 0; i < r.sent_count; i++) system_send(s, to, s->nodes.sent.at[r.sent + i]);
+    if (s->nodes.met.own_message && s->nodes.places.at[r.to].down) lose_own_messages(s, a->node, to);
     return true;
 }
 
@@ -585,10 +586,10 @@ void system_begin(struct system *s, struct words *first) {
     s->retry_words = nodes_retry(&s->nodes) ? EXPLORE_PROPOSALS_MAX / sizeof(uint32_t) : 0;
     for (uint16_t node = 1; node <= s->node_count && s->bounds.proposals; node++)
         if (is_proposer(s, node)) s->proposers[s->proposer_count++] = node;
-    for (size_t i = 0; i < s->nodes.begun; i++) account = judges_enter(&s->judges, account, s->nodes.events, i);
+    for (size_t i = 0; i < s->nodes.begun; i++) account = judges_enter(&s->judges, account, s->nodes.events.at, i);
     for (uint16_t i = 0; i < s->node_count; i++) words_put(first, i);
     words_put(first, account);
     while (first->count < system_header(s)) words_put(first, 0);
-    for (size_t i = 0; i < s->nodes.begun_sent; i++) system_send(s, first, s->nodes.sent[i]);
+    for (size_t i = 0; i < s->nodes.begun_sent; i++) system_send(s, first, s->nodes.sent.at[i]);
     begin_symmetry(s, account);
 }

@@ -34,6 +34,7 @@
  *     system_queues them. */
 #pragma once
 
+#include "base/array.h"
 #include "tools/explore/model/judge.h"
 #include "tools/explore/model/nodes.h"
 #include "tools/explore/model/register.h"
@@ -91,13 +92,11 @@ struct step {       /* of a path */
 };
 
 struct words {
-    uint32_t *at;
-    size_t count, capacity;
+    ARRAY(uint32_t);
 };
 
 struct actions {
-    struct action *at;
-    size_t count, capacity;
+    ARRAY(struct action);
 };
 
 struct system {
@@ -117,19 +116,17 @@ struct system {
 };
 
 static inline void words_put(struct words *w, uint32_t word) {
-    w->at = mem_grow(w->at, &w->capacity, w->count + 1, sizeof *w->at);
-    w->at[w->count++] = word;
+    array_push(w, word);
 }
 
 static inline void words_set(struct words *w, const uint32_t *words, size_t count) {
-    w->at = mem_grow(w->at, &w->capacity, count, sizeof *w->at);
+    array_reserve(w, count);
     w->count = count;
     memcpy(w->at, words, count * sizeof *words);
 }
 
 static inline __attribute__((always_inline)) void actions_add(struct actions *a, uint16_t node, struct input input) {
-    a->at = mem_grow(a->at, &a->capacity, a->count + 1, sizeof *a->at);
-    a->at[a->count++] = (struct action){node, input};
+    array_push(a, (struct action){node, input});
 }
 
 /* How many words of a state come before its messages. */
@@ -147,7 +144,7 @@ static inline struct state_tally *system_edit_tally(const struct system *s, uint
 }
 
 static inline const struct account *system_account(const struct system *s, const uint32_t *state) {
-    return &s->judges.accounts[system_tally(s, state)->account];
+    return &s->judges.accounts.at[system_tally(s, state)->account];
 }
 
 /* What the node does in that step. Valid until the next call. */
@@ -166,7 +163,7 @@ static inline bool system_pauses(const struct system *s) {
 
 /* The node whose pause delays the message: its sender while it waits for a write, and then its receiver. */
 static inline uint16_t system_waits_at(const struct system *s, uint32_t message) {
-    const struct parcel *p = &s->nodes.parcels[parcel_in(message)];
+    const struct parcel *p = &s->nodes.parcels.at[parcel_in(message)];
     return message >> WAITS_SHIFT ? p->from : p->to;
 }
 
@@ -185,24 +182,24 @@ static inline const struct register_history *system_history(const struct system 
 }
 
 static inline bool system_queues(const struct system *s, uint32_t message) {
-    return s->nodes.queues && parcel_is_own(&s->nodes.parcels[parcel_in(message)]);
+    return s->nodes.queues && parcel_is_own(&s->nodes.parcels.at[parcel_in(message)]);
 }
 
 /* The messages of a state are sorted by this number. */
 static inline uint32_t system_rank(const struct system *s, uint32_t message) {
     if (!s->bounds.fifo && !system_queues(s, message)) return message;
-    const struct parcel *p = &s->nodes.parcels[parcel_in(message)];
+    const struct parcel *p = &s->nodes.parcels.at[parcel_in(message)];
     return UINT32_C(3) << WAITS_SHIFT | (uint32_t)p->from << 16 | (uint32_t)p->to << 2 | message >> WAITS_SHIFT;
 }
 
 /* Whether a later message may arrive only after this one, although others are overtaken. */
 static inline bool system_holds_link(const struct system *s, uint32_t message) {
-    return (s->overtakes || s->nodes.queues) && parcel_is_own(&s->nodes.parcels[parcel_in(message)]);
+    return (s->overtakes || s->nodes.queues) && parcel_is_own(&s->nodes.parcels.at[parcel_in(message)]);
 }
 
 static inline bool system_is_unborn(const struct system *s, const uint32_t *state) {
     for (uint16_t i = 0; i < nodes_starts(&s->nodes); i++)
-        if (place_is_unborn(&s->nodes.places[state[i]])) return true;
+        if (place_is_unborn(&s->nodes.places.at[state[i]])) return true;
     return false;
 }
 
@@ -213,7 +210,7 @@ static inline bool system_counts_copies(const struct system *s) {
 
 /* Whether the message stands for one or more copies. */
 static inline bool system_is_many(const struct system *s, uint32_t message) {
-    return s->generous && s->nodes.parcels[parcel_in(message)].endless;
+    return s->generous && s->nodes.parcels.at[parcel_in(message)].endless;
 }
 
 /* Whether states forget the messages that their receivers ignore for ever. A node that loses its disk may react to them

@@ -5,6 +5,7 @@
  * A state is never skipped for one of a deeper level. So each run keeps its length. Zero-initialise, then use. */
 #pragma once
 
+#include "base/array.h"
 #include "tools/explore/model/system.h"
 
 struct cover_entry {  /* of a state */
@@ -17,8 +18,7 @@ struct cover_entry {  /* of a state */
 };
 
 struct cover {
-    struct cover_entry *entries; /* numbered as in seen.h */
-    size_t count, capacity;
+    ARRAY(struct cover_entry) entries; /* numbered as in seen.h */
     struct words words;
     struct words groups; /* of the states with one header: the number + 1 of the latest */
     struct lookup groups_by;

@@ -12,6 +12,7 @@
  * the places before the one that needs it. Zero-initialise, then use. */
 #pragma once
 
+#include "base/array.h"
 #include "tools/explore/model/system.h"
 
 struct fates { /* of 64 messages at one place, a bit for each */
@@ -19,8 +20,7 @@ struct fates { /* of 64 messages at one place, a bit for each */
 };
 
 struct inbox { /* of a place */
-    struct fates *fates;
-    size_t count, capacity;
+    ARRAY(struct fates) fates;
     uint32_t gone_count;
     bool reached; /* in this walk */
 };
@@ -32,10 +32,9 @@ struct passage { /* from one place to another: a step, or a renaming of the node
 };
 
 struct forgetting {
-    struct inbox *inboxes; /* by place */
-    struct passage *passages;
-    bool *taken; /* by reaction: it is among the passages */
-    size_t inbox_count, inbox_capacity, passage_count, passage_capacity, taken_count, taken_capacity;
+    ARRAY(struct inbox) inboxes; /* by place */
+    ARRAY(struct passage) passages;
+    ARRAY(bool) taken; /* by reaction: it is among the passages */
     uint64_t fate_bytes;
     bool refuted; /* a proof of this walk has failed */
 };

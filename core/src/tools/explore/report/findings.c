@@ -37,7 +37,7 @@ void findings_of_debts(struct verdicts *v, const struct judges *j, uint32_t acco
     struct verdicts all = {0};
     findings_of_checkers(&all, j, account);
     for (size_t i = 0; i < all.count; i++) {
-        struct property p = all.all[i];
+        struct property p = all.at[i];
         if (!p.at_end) continue;
         p.evidence =
             (struct evidence){judges_evidence(j, i) || p.evidence.judged ? states : 0, "state(s) of fair runs"};
@@ -49,12 +49,12 @@ void findings_of_debts(struct verdicts *v, const struct judges *j, uint32_t acco
 
 void findings_incomplete(struct verdicts *v) {
     for (size_t i = 0; i < v->count; i++)
-        if (v->all[i].verdict == VERDICT_OK) v->all[i].verdict = VERDICT_UNKNOWN;
+        if (v->at[i].verdict == VERDICT_OK) v->at[i].verdict = VERDICT_UNKNOWN;
 }
 
 void findings_doubt(struct verdicts *v, const char *why) {
     for (size_t i = 0; i < v->count; i++)
-        if (v->all[i].verdict == VERDICT_OK) property_set(&v->all[i], VERDICT_UNKNOWN, why);
+        if (v->at[i].verdict == VERDICT_OK) property_set(&v->at[i], VERDICT_UNKNOWN, why);
 }
 
 void findings_report(const struct verdicts *v, json_t *report) {

@@ -2,7 +2,6 @@
 #include "tools/explore/report/found.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/text.h"
 #include "check/unjudged.h"
@@ -70,7 +69,7 @@ static struct verdicts verdicts_of(const struct wanted *w, const struct search *
         own_verdicts(w->own, s->end == SEARCH_COMPLETE, stall->cut_unmet, &v);
     eventually_verdicts(w, s, stall, &v);
     if (c) {
-        struct property p = {"linearizability", .evidence = {c->judged_count, "different outcome(s)"},
+        struct property p = {"linearizability", .evidence = {c->judged.count, "different outcome(s)"},
                              .judge = BY_CALLER};
         findings_put(&v, p, c->why.size ? buffer_text(&c->why) : NULL, NULL);
     }
@@ -91,8 +90,8 @@ static struct verdicts verdicts_of(const struct wanted *w, const struct search *
 static void warn_of_unjudged(const struct search *s, json_t *root) {
     struct checkers *c = judges_checkers(&s->system.judges, s->last_account);
     uint64_t kinds = 0;
-    for (size_t i = 0; i < s->system.nodes.event_count; i++)
-        kinds |= UINT64_C(1) << s->system.nodes.events[i].kind % 64;
+    for (size_t i = 0; i < s->system.nodes.events.count; i++)
+        kinds |= UINT64_C(1) << s->system.nodes.events.at[i].kind % 64;
     impure_warn(protocol_impure(s->system.nodes.protocol), root);
     unjudged_warn(checkers_unjudged(c, kinds), root);
     checkers_free(c);
@@ -110,13 +109,13 @@ static unsigned cuts_of(const struct wanted *w, const struct search *s) {
 
 /* Whether the pass has left out the faults of links, apart from a given number of duplicates. */
 static bool spared_links(const struct wanted *w, const struct system *s) {
-    return w->own && w->eventually && !w->goals.debts && s->nodes.parcel_count;
+    return w->own && w->eventually && !w->goals.debts && s->nodes.parcels.count;
 }
 
 static bool fired_timers_late(const struct system *s) {
-    if (!system_timers_wait(s) || !s->nodes.parcel_count) return false;
-    for (size_t i = 0; i < s->nodes.reaction_count; i++)
-        if (s->nodes.reactions[i].input.kind == INPUT_TIMER) return true;
+    if (!system_timers_wait(s) || !s->nodes.parcels.count) return false;
+    for (size_t i = 0; i < s->nodes.reactions.count; i++)
+        if (s->nodes.reactions.at[i].input.kind == INPUT_TIMER) return true;
     return false;
 }
 
@@ -179,7 +178,7 @@ static void say_excess_crashes(const struct wanted *w, const struct search *s, c
     int allowed = model_down(m->crashes, (int)w->nodes), most = 0;
     unsigned down = 0;
     for (const struct step *step = run->path; step < run->path + run->count; step++) {
-        unsigned node = 1u << s->system.nodes.places[step->place].node;
+        unsigned node = 1u << s->system.nodes.places.at[step->place].node;
         if (step->input.kind == INPUT_RESTART) down &= ~node;
         if (step->input.kind == INPUT_CRASH || step->input.crash) down |= node;
         if (__builtin_popcount(down) > most) most = __builtin_popcount(down);
@@ -194,18 +193,18 @@ static void say_excess_crashes(const struct wanted *w, const struct search *s, c
 /* Whether a step loses a message between running nodes, or the run ends although such a message has not arrived. */
 static bool loses_message(struct search *s, const struct stall *run) {
     struct nodes *n = &s->system.nodes;
-    bool *open = mem_zero(n->parcel_count + 1, sizeof *open), lost = false;
+    bool *open = mem_zero(n->parcels.count + 1, sizeof *open), lost = false;
     unsigned down = 0;
     for (const struct step *step = run->path; step < run->path + run->count; step++) {
         const struct reaction *r = nodes_step(n, step->place, step->input);
-        const struct place *p = &n->places[r->to];
-        if (step->input.kind == INPUT_LOSS) lost = lost || !(down >> n->parcels[step->input.what].from & 1);
+        const struct place *p = &n->places.at[r->to];
+        if (step->input.kind == INPUT_LOSS) lost = lost || !(down >> n->parcels.at[step->input.what].from & 1);
         if (step->input.kind == INPUT_MESSAGE || step->input.kind == INPUT_LOSS) open[step->input.what] = false;
-        for (uint32_t i = 0; i < r->sent_count; i++) open[parcel_in(n->sent[r->sent + i])] = true;
+        for (uint32_t i = 0; i < r->sent_count; i++) open[parcel_in(n->sent.at[r->sent + i])] = true;
         down = (down & ~(1u << p->node)) | (unsigned)p->down << p->node;
     }
-    for (size_t i = 0; i < n->parcel_count && run->kind == STALL_UNSAFE && s->system.judges.due; i++) {
-        const struct parcel *p = &n->parcels[i];
+    for (size_t i = 0; i < n->parcels.count && run->kind == STALL_UNSAFE && s->system.judges.due; i++) {
+        const struct parcel *p = &n->parcels.at[i];
         bool runs = !(down >> p->from & 1) && !(down >> p->to & 1);
         lost = lost || (open[i] && runs && !parcel_is_own(p));
     }
@@ -219,13 +218,13 @@ static uint16_t paused_in(struct system *s, const struct stall *run) {
     uint16_t paused = 0;
     if (system_pauses(s)) system_begin(s, &state);
     for (const struct step *step = run->path; state.count && !paused && step < run->path + run->count; step++) {
-        struct action a = {s->nodes.places[step->place].node, step->input};
+        struct action a = {s->nodes.places.at[step->place].node, step->input};
         if (a.input.kind == INPUT_TIMER && state.count > system_header(s))
             paused = system_waits_at(s, state.at[system_header(s)]);
         if (system_take(s, state.at, state.count, &a, &after)) words_set(&state, after.at, after.count);
     }
-    free(state.at);
-    free(after.at);
+    array_free(&state);
+    array_free(&after);
     return paused;
 }
 

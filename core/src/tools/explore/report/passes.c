@@ -1,8 +1,6 @@
 /* See passes.h. */
 #include "tools/explore/report/passes.h"
 
-#include <string.h>
-
 #include "base/json.h"
 #include "base/text.h"
 #include "cluster/verdict/returned.h"

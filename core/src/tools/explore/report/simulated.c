@@ -119,7 +119,7 @@ static bool is_needed_again(const struct follower *f, uint32_t parcel) {
 /* A message's id is made of its sender and the number of that node's sends (node/host.h). */
 static void count_sends(struct follower *f, const uint32_t *parcels, size_t count) {
     for (size_t i = 0; i < count; i++) {
-        uint16_t from = f->nodes->parcels[parcel_in(parcels[i])].from;
+        uint16_t from = f->nodes->parcels.at[parcel_in(parcels[i])].from;
         f->ids[parcel_in(parcels[i])] = (uint64_t)from << 40 | ++f->sends[from];
     }
 }
@@ -133,7 +133,7 @@ static void lose_before(struct follower *f, const struct parcel *p, uint64_t id)
 /* The simulator's nodes must have sent the same bytes as those of the search. But after a retry, their tickets and
  * sequence numbers differ, and messages may carry these. Then the order of the sends identifies a message. */
 static void pass_message(struct follower *f, struct input input) {
-    const struct parcel *p = &f->nodes->parcels[input.what];
+    const struct parcel *p = &f->nodes->parcels.at[input.what];
     struct sought s = {bytes_of(f->nodes->bytes.data + p->at, p->size)};
     f->cluster->class->under_way(f->cluster->runtime, compare, &s);
     bool queued = f->queues && parcel_is_own(p);
@@ -159,7 +159,7 @@ static void ask(struct follower *f, struct directive d, uint32_t operation) {
         if (!request) error_set(&f->error, QRT_EFAILED, "the client of step %zu sent no request there", f->taken + 1);
         if (request) direct(f, (struct directive){.verb = FAULT_DELIVER, .message = request});
         if (left == 1) break;
-        set_paused(f, d.node, place_is_writing(&f->nodes->places[f->path[f->taken].place]));
+        set_paused(f, d.node, place_is_writing(&f->nodes->places.at[f->path[f->taken].place]));
         wait_for(f, STEP_NS);
         set_paused(f, d.node, false);
     }
@@ -194,7 +194,7 @@ static void restart(struct follower *f, uint16_t node, const struct reaction *r)
 }
 
 static void direct_crash(struct follower *f, const struct step *step) {
-    const struct place *p = &f->nodes->places[step->place];
+    const struct place *p = &f->nodes->places.at[step->place];
     uint8_t disk = p->damaged || step->input.disk == DISK_UNREADABLE ? QRT_DISK_DAMAGED : QRT_DISK_LOST;
     if (step->input.disk == DISK_WIPED) disk = QRT_DISK_WIPED;
     f->damages = f->damages || disk == QRT_DISK_DAMAGED;
@@ -208,7 +208,7 @@ static void crash(struct follower *f, const struct step *step, const struct reac
     direct_crash(f, step);
     if (!nodes_restart_at_once(f->nodes)) return;
     wait_for(f, STEP_NS);
-    restart(f, f->nodes->places[step->place].node, r);
+    restart(f, f->nodes->places.at[step->place].node, r);
 }
 
 static bool splits_writes(const struct follower *f) {
@@ -221,13 +221,13 @@ static unsigned kept_in_stall(struct input input) {
 }
 
 static void queue_records(struct follower *f, const struct reaction *r) {
-    const struct place *p = &f->nodes->places[r->to];
+    const struct place *p = &f->nodes->places.at[r->to];
     if (p->flushes) f->queued[p->node][p->flushes - 1] += p->stalled ? kept_in_stall(r->input) : r->written;
 }
 
 /* Lets these records become durable, unless they wait for a flush. */
 static void await_stall(struct follower *f, const struct step *step) {
-    if (!kept_in_stall(step->input) || f->nodes->places[step->place].flushes) return;
+    if (!kept_in_stall(step->input) || f->nodes->places.at[step->place].flushes) return;
     await_writes(f, kept_in_stall(step->input));
     wait_for(f, 1000);
 }
@@ -256,7 +256,7 @@ static void compare_name(void *timer, const char *field, const char *value) {
 
 /* A user's node numbers its timers as it first uses them, and a search numbers those of all nodes. */
 static uint32_t timer_of(const struct follower *f, const struct step *step) {
-    const struct place *p = &f->nodes->places[step->place];
+    const struct place *p = &f->nodes->places.at[step->place];
     if (!f->own) return step->input.what;
     struct named_timer t = {f->nodes->protocol->untimed->timer_name(p->live, step->input.what), 0};
     f->cluster->class->inspect(f->cluster->runtime, p->node, compare_name, &t);
@@ -264,7 +264,7 @@ static uint32_t timer_of(const struct follower *f, const struct step *step) {
 }
 
 static void take(struct follower *f, const struct step *step) {
-    uint16_t node = f->nodes->places[step->place].node;
+    uint16_t node = f->nodes->places.at[step->place].node;
     struct input input = step->input;
     const struct reaction r = *nodes_step(f->nodes, step->place, input);
     uint32_t outcomes = r.before_restart ? r.before_restart : r.draws.count; /* of the step itself */
@@ -287,10 +287,10 @@ static void take(struct follower *f, const struct step *step) {
     if (input.crash == CRASH_WHEN_DURABLE) direct_crash(f, step);
     if (!input.effects && (input.crash || input.kind == INPUT_CRASH)) crash(f, step, &r);
     await_stall(f, step);
-    set_paused(f, node, place_is_writing(&f->nodes->places[r.to]));
+    set_paused(f, node, place_is_writing(&f->nodes->places.at[r.to]));
     queue_records(f, &r);
     f->places[node] = r.to;
-    if (r.sent_count) count_sends(f, f->nodes->sent + r.sent, r.sent_count);
+    if (r.sent_count) count_sends(f, f->nodes->sent.at + r.sent, r.sent_count);
     f->retried = f->retried || r.retried;
 }
 
@@ -331,7 +331,7 @@ static void describe_options(const struct wanted *w, struct run_spec *spec) {
     void *const options[] = {w->options, &cluster};
     scoped_buffer text = {};
     struct error ignored;
-    option_read(&cluster_option_table, &cluster, spec->options.all, spec->options.count, &ignored);
+    option_read(&cluster_option_table, &cluster, spec->options.at, spec->options.count, &ignored);
     for (const struct option_spec *s = tables[0].specs; s && s->name; s++) {
         if (option_used(tables, options, 2, s->name, &ignored) != OPTION_USED) continue;
         buffer_clear(&text);
@@ -353,7 +353,7 @@ static void plan_starts(struct follower *f) {
     hold.target = FAULT_NODE;
     for (size_t i = 0; i < nodes_starts(f->nodes); i++) {
         const struct reaction *r = nodes_step(f->nodes, f->path[i].place, f->path[i].input);
-        hold.node = f->nodes->places[r->to].node;
+        hold.node = f->nodes->places.at[r->to].node;
         hold.draw = (int32_t)r->draws.drawn;
         if (r->draws.count) plan_add(&f->spec.plan, &hold);
     }
@@ -361,17 +361,17 @@ static void plan_starts(struct follower *f) {
 
 static void take_starts(struct follower *f) {
     wait_for(f, 0);
-    count_sends(f, f->nodes->sent, f->nodes->begun_sent);
+    count_sends(f, f->nodes->sent.at, f->nodes->begun_sent);
     for (; f->taken < nodes_starts(f->nodes); f->taken++) {
         const struct reaction *r = nodes_step(f->nodes, f->path[f->taken].place, f->path[f->taken].input);
-        const struct place *p = &f->nodes->places[r->to];
-        if (r->sent_count) count_sends(f, f->nodes->sent + r->sent, r->sent_count);
+        const struct place *p = &f->nodes->places.at[r->to];
+        if (r->sent_count) count_sends(f, f->nodes->sent.at + r->sent, r->sent_count);
         set_paused(f, p->node, place_is_writing(p) || p->down);
         queue_records(f, r);
         f->places[p->node] = r->to;
     }
     for (const struct step *step = f->path; step < f->path + f->taken; step++) {
-        uint16_t node = f->nodes->places[step->place].node;
+        uint16_t node = f->nodes->places.at[step->place].node;
         if (!step->input.crash && !kept_in_stall(step->input)) continue;
         wait_for(f, STEP_NS); /* so that the next durable writes are those of this node */
         set_paused(f, node, false);
@@ -393,7 +393,7 @@ static void take_steps(struct follower *f, const struct wanted *w) {
     wait_for(f, STEP_NS);
     /* Decisions that the search has seen may still wait for these. */
     for (uint16_t node = 1; node <= nodes_starts(f->nodes) && f->stall == STALL_UNSAFE; node++) {
-        const struct place *p = &f->nodes->places[f->places[node]];
+        const struct place *p = &f->nodes->places.at[f->places[node]];
         for (unsigned left = p->flushes; left; left--) flush(f, node);
         set_paused(f, node, p->stalled);
     }
@@ -406,7 +406,7 @@ static void write_plan(struct follower *f, const struct wanted *w) {
     struct runner *r = start(f);
     if (!r) return;
     f->cluster = r->cluster;
-    f->ids = mem_zero(f->nodes->parcel_count + 1, sizeof *f->ids);
+    f->ids = mem_zero(f->nodes->parcels.count + 1, sizeof *f->ids);
     take_starts(f);
     take_steps(f, w);
     if (f->rests && checkers_owed(f->cluster->checkers)) lose_rest(f);
@@ -427,7 +427,7 @@ static void write_plan(struct follower *f, const struct wanted *w) {
 
 /* What the search has found must be violated before the hold ends. */
 static void judge(struct follower *f, const struct run_result *result, const struct verdicts *found) {
-    int64_t end = f->spec.plan.directives[f->spec.plan.count - 1].at;
+    int64_t end = f->spec.plan.directives.at[f->spec.plan.directives.count - 1].at;
     VERDICTS_EACH(p, found) {
         const struct property *there = verdicts_find(&result->verdicts, p->name);
         if (p->verdict != VERDICT_VIOLATED || (f->raised && !strcmp(p->name, NO_EXCEPTION))) continue;

@@ -63,7 +63,7 @@ static void say_write(struct input input, struct buffer *out) {
 }
 
 void nodes_say(const struct nodes *n, uint32_t place, struct input input, struct buffer *out) {
-    const struct place *p = &n->places[place];
+    const struct place *p = &n->places.at[place];
     const struct protocol_untimed *untimed = n->protocol->untimed;
     buffer_printf(out, "n%u ", p->node);
     switch ((enum input_kind)input.kind) {
@@ -73,7 +73,7 @@ void nodes_say(const struct nodes *n, uint32_t place, struct input input, struct
                       input.kind == INPUT_LOSS ? "never receives"
                       : p->down                ? "is down, and misses"
                                                : "receives");
-        say_message(n, &n->parcels[input.what], out);
+        say_message(n, &n->parcels.at[input.what], out);
         if (input.stays) buffer_printf(out, "; a copy stays under way");
         break;
     case INPUT_TIMER: step_say_timer(untimed->timer_name ? untimed->timer_name(p->live, input.what) : NULL, out); break;
@@ -106,7 +106,7 @@ static void list_answers(const struct nodes *n, const struct reaction *r, struct
 /* Shows the list a user's node in that place. listed: the last step of the list has led there. */
 static void list_node(const struct nodes *n, const struct place *p, bool listed, struct step_list *l) {
     struct input_logs *logs = &((struct proxies *)(uintptr_t)protocol_class(n->protocol))->logs;
-    if (logs->refused.status || logs->states[proxy_state(p)].phase != OWN_RUNS) return;
+    if (logs->refused.status || logs->states.at[proxy_state(p)].phase != OWN_RUNS) return;
     void *node = input_logs_twin(logs, proxy_state(p));
     if (!node) return;
     if (listed)
@@ -120,18 +120,18 @@ static void list_step(struct nodes *n, const struct step *step, struct step_list
     const struct reaction *r = nodes_step(n, step->place, step->input);
     struct buffer says = {0};
     /* A first start is worth a line only if it could have gone another way. */
-    if (place_is_unborn(&n->places[step->place]) && !step->input.write && !step->input.crash && r->draws.count <= 1)
-        return list_node(n, &n->places[r->to], false, l);
+    if (place_is_unborn(&n->places.at[step->place]) && !step->input.write && !step->input.crash && r->draws.count <= 1)
+        return list_node(n, &n->places.at[r->to], false, l);
     nodes_say(n, step->place, step->input, &says);
     if (r->draws.count > 1) buffer_printf(&says, "; it draws outcome %u of %u", r->draws.drawn + 1, r->draws.count);
-    step_list_begin(l, n->places[step->place].node, buffer_text(&says));
+    step_list_begin(l, n->places.at[step->place].node, buffer_text(&says));
     buffer_free(&says);
-    if (n->protocol->user) list_node(n, &n->places[r->to], true, l);
+    if (n->protocol->user) list_node(n, &n->places.at[r->to], true, l);
     for (uint32_t i = 0; n->protocol->user && i < r->sent_count; i++) {
-        const struct parcel *sent = &n->parcels[parcel_in(n->sent[r->sent + i])];
+        const struct parcel *sent = &n->parcels.at[parcel_in(n->sent.at[r->sent + i])];
         step_list_send(l, sent->to, bytes_of(n->bytes.data + sent->at, sent->size), false);
     }
-    for (uint32_t i = 0; i < step->event_count; i++) step_list_event(l, &n->events[step->event + i]);
+    for (uint32_t i = 0; i < step->event_count; i++) step_list_event(l, &n->events.at[step->event + i]);
     list_answers(n, r, l);
 }
 

@@ -15,24 +15,24 @@ static void add(json_t *list, const char *text) {
 /* fired: whether any timer has. */
 static const char *timer_remedy(const struct system *s, bool fired) {
     bool unbounded = s->bounds.timeouts == BOUND_NONE;
-    if (system_timers_wait(s) && s->nodes.parcel_count && (unbounded || !fired)) return "; set `early_timeouts`";
+    if (system_timers_wait(s) && s->nodes.parcels.count && (unbounded || !fired)) return "; set `early_timeouts`";
     return unbounded || !fired ? "" : "; raise `timeouts`";
 }
 
 static void list_timers(const struct system *s, json_t *list) {
     const struct nodes *n = &s->nodes;
     uint32_t fired = 0;
-    for (size_t i = 0; i < n->reaction_count; i++)
-        if (n->reactions[i].input.kind == INPUT_TIMER) fired |= UINT32_C(1) << n->reactions[i].input.what;
-    for (size_t i = 0; i < n->place_count; i++) {
-        uint32_t silent = n->places[i].timers & ~fired;
+    for (size_t i = 0; i < n->reactions.count; i++)
+        if (n->reactions.at[i].input.kind == INPUT_TIMER) fired |= UINT32_C(1) << n->reactions.at[i].input.what;
+    for (size_t i = 0; i < n->places.count; i++) {
+        uint32_t silent = n->places.at[i].timers & ~fired;
         char text[PROPERTY_TEXT_MAX];
         if (!silent || n->eventually) continue;
         if (!s->bounds.timeouts) return add(list, "no timer fired; set `timeouts`");
         if (rest_holds_timers(s)) return add(list, "a timer never fired; set `early_timeouts`");
         if (n->protocol->untimed->timer_name)
             text_format(text, sizeof text, "the timer \"%s\" never fired%s",
-                        n->protocol->untimed->timer_name(n->places[i].live, (uint32_t)__builtin_ctz(silent)),
+                        n->protocol->untimed->timer_name(n->places.at[i].live, (uint32_t)__builtin_ctz(silent)),
                         timer_remedy(s, fired));
         else
             text_format(text, sizeof text, "one kind of timer never fired%s", timer_remedy(s, fired));
@@ -43,10 +43,10 @@ static void list_timers(const struct system *s, json_t *list) {
 static void list_proposals(const struct system *s, json_t *list) {
     const struct nodes *n = &s->nodes;
     bool taken = false;
-    for (size_t i = 0; i < n->reaction_count; i++)
-        taken = taken || (n->reactions[i].input.kind == INPUT_PROPOSE && !n->reactions[i].refused);
+    for (size_t i = 0; i < n->reactions.count; i++)
+        taken = taken || (n->reactions.at[i].input.kind == INPUT_PROPOSE && !n->reactions.at[i].refused);
     bool refused = false;
-    for (size_t i = 0; i < n->reaction_count; i++) refused = refused || n->reactions[i].refused;
+    for (size_t i = 0; i < n->reactions.count; i++) refused = refused || n->reactions.at[i].refused;
     if (n->clients && refused) add(list, "no client sent an operation again after it was refused or had failed");
     if (!s->bounds.proposals)
         add(list, "nothing was proposed; set `proposals`");
@@ -60,7 +60,7 @@ static void list_proposals(const struct system *s, json_t *list) {
 
 static bool writes_twice(const struct nodes *n) {
     bool several = false;
-    for (size_t i = 0; i < n->reaction_count; i++) several = several || n->reactions[i].written > 1;
+    for (size_t i = 0; i < n->reactions.count; i++) several = several || n->reactions.at[i].written > 1;
     return several && n->protocol->user;
 }
 
@@ -78,9 +78,10 @@ static void list_faults(const struct system *s, json_t *list) {
                   "model");
     if (s->late && n->protocol->model->splits_writes && writes_twice(n))
         add(list, "no input arrived between two writes of one handler that both became durable; a campaign tests that");
-    if (!n->parcel_count && s->node_count > 1) add(list, "no node sent a message");
-    if (n->parcel_count && s->bounds.fifo) add(list, "no message overtook another on its link; set `links` to \"any\"");
-    if (n->parcel_count && s->bounds.copies == 1) add(list, "no message arrived twice; raise `duplicates`");
+    if (!n->parcels.count && s->node_count > 1) add(list, "no node sent a message");
+    if (n->parcels.count && s->bounds.fifo)
+        add(list, "no message overtook another on its link; set `links` to \"any\"");
+    if (n->parcels.count && s->bounds.copies == 1) add(list, "no message arrived twice; raise `duplicates`");
 }
 
 json_t *untried_list(const struct wanted *w, const struct system *s, struct buffer *text) {

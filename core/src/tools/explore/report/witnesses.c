@@ -15,7 +15,8 @@ void witnesses_note(struct witnesses *all, const struct wanted *w, const struct 
         witnesses_free(all);
         *all = (struct witnesses){0};
     }
-    for (size_t i = 0; i < w->nodes; i++) hash = hash_fold(hash, own_node(w->own, &s->system.nodes.places[places[i]]));
+    for (size_t i = 0; i < w->nodes; i++)
+        hash = hash_fold(hash, own_node(w->own, &s->system.nodes.places.at[places[i]]));
     struct probe p = lookup_probe(&all->met, hash);
     if (lookup_next(&p)) return;
     lookup_add(&all->met, hash, all->states.count);
@@ -39,6 +40,6 @@ json_t *witnesses_value(const struct witnesses *all, const struct wanted *w, str
 }
 
 void witnesses_free(struct witnesses *all) {
-    free(all->states.at);
+    array_free(&all->states);
     lookup_free(&all->met);
 }

@@ -41,8 +41,7 @@ qrt_status grow_read(struct wanted *w) {
 static void add_stages(struct growth *g, const struct bounds *limits, uint32_t timeouts) {
     for (uint32_t requests = limits->proposals ? 1 : 0; requests <= limits->proposals; requests++) {
         for (uint32_t crashes = 0; crashes <= limits->crashes; crashes++) {
-            g->stages = mem_grow(g->stages, &g->capacity, g->count + 1, sizeof *g->stages);
-            g->stages[g->count++] = (struct stage){requests, timeouts, crashes, ALLOWANCE_FIRST};
+            array_push(&g->stages, (struct stage){requests, timeouts, crashes, ALLOWANCE_FIRST});
         }
     }
 }
@@ -56,7 +55,7 @@ static double price_of(const struct growth *g, const struct stage *stage) {
     uint32_t timeouts = stage->timeouts <= TIMEOUTS_DEFAULT ? stage->timeouts : TIMEOUTS_DEFAULT + 1;
     uint32_t halvings = timeouts + 2 * (stage->requests + stage->crashes);
     double price = (double)stage->allowance * (double)(UINT64_C(1) << halvings);
-    for (const struct stage *other = g->stages; other < stage; other++)
+    for (const struct stage *other = g->stages.at; other < stage; other++)
         if (other->phase == STAGE_OPEN && includes(stage, other)) price *= 4;
     return price;
 }
@@ -64,7 +63,7 @@ static double price_of(const struct growth *g, const struct stage *stage) {
 /* NULL: no stage is open. */
 static struct stage *next_stage(const struct growth *g) {
     struct stage *best = NULL;
-    for (struct stage *stage = g->stages; stage < g->stages + g->count; stage++)
+    for (struct stage *stage = g->stages.at; stage < g->stages.at + g->stages.count; stage++)
         if (stage->phase == STAGE_OPEN && (!best || price_of(g, stage) < price_of(g, best))) best = stage;
     return best;
 }
@@ -74,7 +73,7 @@ static void note_end(struct growth *g, struct stage *stage, const struct search 
     struct stage covered = *stage;
     if (stage->timeouts && !s->at_bound.timeouts) covered.timeouts = BOUND_NONE;
     stage->allowance *= ALLOWANCE_GROWTH;
-    for (struct stage *other = g->stages; other < g->stages + g->count; other++) {
+    for (struct stage *other = g->stages.at; other < g->stages.at + g->stages.count; other++) {
         if (s->end == SEARCH_COMPLETE && includes(&covered, other)) other->phase = STAGE_COMPLETE;
         if (s->end == SEARCH_MEMORY && includes(other, stage)) other->phase = STAGE_TOO_LARGE;
     }
@@ -115,7 +114,7 @@ void grow_run(struct growth *g, struct search *s, void (*review)(void *context))
     for (uint32_t i = 0; i < limits.timeouts && i <= TIMEOUTS_DEFAULT; i++) add_stages(g, &limits, i);
     add_stages(g, &limits, limits.timeouts);
     system_begin(&s->system, &first); /* chooses the renamings, which must hold for all requests */
-    free(first.at);
+    array_free(&first);
     for (struct stage *stage = next_stage(g); stage; stage = is_over(s) ? NULL : next_stage(g)) {
         take_turn(s, stage);
         review(s->context);
@@ -129,7 +128,7 @@ void grow_run(struct growth *g, struct search *s, void (*review)(void *context))
         if (s->count >= largest.count) copy_figures(&largest, s);
     }
     if (s->end == SEARCH_VIOLATED) return;
-    const struct stage *last = &g->stages[g->count - 1];
+    const struct stage *last = &g->stages.at[g->stages.count - 1];
     set_bounds(s, last);
     if (!largest.count) return;
     copy_figures(s, &largest);
@@ -151,14 +150,14 @@ void grow_doubt(const struct growth *g, const struct wanted *w, unsigned cut, st
 }
 
 static bool is_largest_complete(const struct growth *g, const struct stage *stage) {
-    for (const struct stage *other = stage + 1; other < g->stages + g->count; other++)
+    for (const struct stage *other = stage + 1; other < g->stages.at + g->stages.count; other++)
         if (other->phase == STAGE_COMPLETE && includes(other, stage)) return false;
     return stage->phase == STAGE_COMPLETE;
 }
 
 void grow_report(const struct growth *g, const char *noun, json_t *report, struct buffer *text) {
     json_t *list = json_array();
-    for (const struct stage *stage = g->stages; stage < g->stages + g->count; stage++) {
+    for (const struct stage *stage = g->stages.at; stage < g->stages.at + g->stages.count; stage++) {
         if (!is_largest_complete(g, stage)) continue;
         bool any = stage->timeouts == BOUND_NONE;
         json_t *timeouts = any ? json_string("any") : json_integer(stage->timeouts);

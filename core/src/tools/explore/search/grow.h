@@ -7,6 +7,7 @@
  * largest completed stage, and a counterexample is shortest only within its stage. */
 #pragma once
 
+#include "base/array.h"
 #include "tools/explore/report/findings.h"
 #include "tools/explore/wanted.h"
 
@@ -16,9 +17,8 @@ struct stage {
     enum { STAGE_OPEN, STAGE_COMPLETE, STAGE_TOO_LARGE } phase;
 };
 
-struct growth {           /* zero-initialise */
-    struct stage *stages; /* ascending: the last one has the limits */
-    size_t count, capacity;
+struct growth {                            /* zero-initialise */
+    ARRAY(struct stage) stages;            /* ascending: the last one has the limits */
     bool open_evidence, complete_evidence; /* search.has_evidence after a turn that has left its stage so */
 };
 

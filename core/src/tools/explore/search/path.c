@@ -3,23 +3,24 @@
 
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/check.h"
+
+struct traced {
+    struct step step;
+    bool needed; /* an eager step is needed only if a later step receives its message */
+};
 
 struct tracing {
     struct search *search;
     struct words state, to;
     struct actions actions, eager;
-    struct traced {
-        struct step step;
-        bool needed; /* an eager step is needed only if a later step receives its message */
-    } *steps;
-    size_t count, capacity;
+    ARRAY(struct traced) steps;
 };
 
 static void add_step(struct tracing *t, const struct action *a, bool needed) {
     const struct reaction *r = system_reaction(&t->search->system, t->state.at, a);
-    t->steps = mem_grow(t->steps, &t->capacity, t->count + 1, sizeof *t->steps);
-    t->steps[t->count++] = (struct traced){{r->from, a->input, r->event, r->event_count}, needed};
+    array_push(&t->steps, (struct traced){{r->from, a->input, r->event, r->event_count}, needed});
 }
 
 static bool leads_to(struct tracing *t, const struct action *a, struct fingerprint wanted) {
@@ -42,29 +43,29 @@ static void advance(struct tracing *t, struct fingerprint wanted) {
 static bool sends(struct nodes *n, const struct step *step, uint32_t message) {
     const struct reaction *r = nodes_step(n, step->place, step->input);
     for (uint32_t i = 0; i < r->sent_count; i++)
-        if (parcel_in(n->sent[r->sent + i]) == message) return true;
+        if (parcel_in(n->sent.at[r->sent + i]) == message) return true;
     return false;
 }
 
 /* The first step whose message can arrive in the i-th. A crash loses what its node has sent to itself. */
 static size_t first_sender(const struct tracing *t, size_t i) {
     const struct nodes *n = &t->search->system.nodes;
-    const struct parcel *p = &n->parcels[t->steps[i].step.input.what];
+    const struct parcel *p = &n->parcels.at[t->steps.at[i].step.input.what];
     for (; parcel_is_own(p) && i; i--) {
-        const struct step *step = &t->steps[i - 1].step;
-        if (step->input.kind == INPUT_RESTART && n->places[step->place].node == p->to) return i - 1;
+        const struct step *step = &t->steps.at[i - 1].step;
+        if (step->input.kind == INPUT_RESTART && n->places.at[step->place].node == p->to) return i - 1;
     }
     return 0;
 }
 
 static void mark_senders(struct tracing *t) {
-    for (size_t i = t->count; i--;) {
-        struct input input = t->steps[i].step.input;
-        if (!t->steps[i].needed || input.kind != INPUT_MESSAGE) continue;
+    for (size_t i = t->steps.count; i--;) {
+        struct input input = t->steps.at[i].step.input;
+        if (!t->steps.at[i].needed || input.kind != INPUT_MESSAGE) continue;
         size_t sender = first_sender(t, i);
-        while (sender < i && !sends(&t->search->system.nodes, &t->steps[sender].step, input.what)) sender++;
+        while (sender < i && !sends(&t->search->system.nodes, &t->steps.at[sender].step, input.what)) sender++;
         CHECK(sender < i); /* no reduction invents a message */
-        t->steps[sender].needed = true;
+        t->steps.at[sender].needed = true;
     }
 }
 
@@ -85,10 +86,10 @@ static bool end_of_link(const struct tracing *t, bool newest, uint32_t *message)
  * False: a step's message is not in flight. */
 static bool retrace(struct tracing *t, const struct traced *steps, size_t count) {
     struct system *s = &t->search->system;
-    t->state.count = t->count = 0;
+    t->state.count = t->steps.count = 0;
     system_begin(s, &t->state);
     for (size_t i = 0; i < count;) {
-        struct action a = {s->nodes.places[steps[i].step.place].node, steps[i].step.input};
+        struct action a = {s->nodes.places.at[steps[i].step.place].node, steps[i].step.input};
         uint32_t next = a.input.what;
         if ((a.input.kind == INPUT_MESSAGE || a.input.newest) && !end_of_link(t, a.input.newest, &next)) return false;
         bool overtakes = next != a.input.what;
@@ -103,10 +104,10 @@ static bool retrace(struct tracing *t, const struct traced *steps, size_t count)
 
 /* Makes a run of the steps of system.overtakes. A copy stays in flight only if a later step needs it. */
 static void spell_out_losses(struct tracing *t) {
-    struct traced *steps = t->steps;
-    size_t count = t->count;
-    t->steps = NULL;
-    t->capacity = 0;
+    struct traced *steps = t->steps.at;
+    size_t count = t->steps.count;
+    t->steps.at = NULL;
+    t->steps.capacity = 0;
     for (size_t i = 0; i < count; i++) {
         if (!steps[i].step.input.stays) continue;
         steps[i].step.input.stays = false;
@@ -128,16 +129,16 @@ struct step *path_to_state(struct search *s, uint32_t state, const struct finger
         spell_out_losses(&t);
     else if (s->reductions)
         mark_senders(&t);
-    struct step *path = mem_zero(t.count + 1, sizeof *path);
+    struct step *path = mem_zero(t.steps.count + 1, sizeof *path);
     *count = 0;
-    for (size_t i = 0; i < t.count; i++)
-        if (t.steps[i].needed) path[(*count)++] = t.steps[i].step;
-    free(backwards.at);
-    free(t.state.at);
-    free(t.to.at);
-    free(t.actions.at);
-    free(t.eager.at);
-    free(t.steps);
+    for (size_t i = 0; i < t.steps.count; i++)
+        if (t.steps.at[i].needed) path[(*count)++] = t.steps.at[i].step;
+    array_free(&backwards);
+    array_free(&t.state);
+    array_free(&t.to);
+    array_free(&t.actions);
+    array_free(&t.eager);
+    array_free(&t.steps);
     return path;
 }
 
@@ -157,15 +158,16 @@ bool path_keeps_queues(struct nodes *n, const struct step *path, size_t count) {
         struct words queue = {0};
         size_t next = 0;
         for (const struct step *step = path; keeps && step < path + count; step++) {
-            if (n->places[step->place].node != node) continue;
+            if (n->places.at[step->place].node != node) continue;
             const struct reaction *r = nodes_step(n, step->place, step->input);
-            if (step->input.kind == INPUT_MESSAGE && parcel_is_own(&n->parcels[step->input.what]))
+            if (step->input.kind == INPUT_MESSAGE && parcel_is_own(&n->parcels.at[step->input.what]))
                 keeps = next < queue.count && queue.at[next++] == step->input.what;
             for (uint32_t i = r->sent; i < r->sent + r->sent_count; i++)
-                if (parcel_is_own(&n->parcels[parcel_in(n->sent[i])])) words_put(&queue, parcel_in(n->sent[i]));
-            if (n->places[r->to].down) next = queue.count;
+                if (parcel_is_own(&n->parcels.at[parcel_in(n->sent.at[i])]))
+                    words_put(&queue, parcel_in(n->sent.at[i]));
+            if (n->places.at[r->to].down) next = queue.count;
         }
-        free(queue.at);
+        array_free(&queue);
     }
     return keeps;
 }
@@ -173,7 +175,7 @@ bool path_keeps_queues(struct nodes *n, const struct step *path, size_t count) {
 void path_follow(struct system *s, const struct step *path, size_t count, struct words *before, struct words *after) {
     system_begin(s, after);
     for (size_t i = 0; i < count; i++) {
-        struct action a = {s->nodes.places[path[i].place].node, path[i].input};
+        struct action a = {s->nodes.places.at[path[i].place].node, path[i].input};
         words_set(before, after->at, after->count);
         CHECK(before->at[a.node - 1] == path[i].place);
         system_take(s, before->at, before->count, &a, after);

@@ -14,6 +14,7 @@
  * Pools are numbered as `seen` numbers their fingerprints. Zero-initialise, then use. */
 #pragma once
 
+#include "base/array.h"
 #include "tools/explore/search/frontier.h"
 
 struct pool {
@@ -23,8 +24,7 @@ struct pool {
 };
 
 struct pools {
-    struct pool *at;
-    size_t count, capacity;
+    ARRAY(struct pool);
     struct words grown; /* their numbers */
     uint64_t words;     /* of all their states */
 };

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "base/interrupt.h"
 #include "base/pool.h"
@@ -37,8 +38,7 @@ struct share { /* the work on one block; one thread has it at a time */
     uint32_t first; /* the number of its first state */
     uint32_t undone;
     uint64_t steps, bytes; /* of all its successors, known or not; bytes: what they could take in the frontier */
-    struct successor *successors;
-    size_t count, capacity;
+    ARRAY(struct successor) successors;
     struct words words, from, to;
     struct actions actions, eager;
 };
@@ -78,10 +78,9 @@ struct fingerprint search_print(const struct search *s, struct system *system, s
 static void keep(const struct search *s, struct share *h, struct tried *t, struct fingerprint print, bool violated) {
     struct words *w = &h->words;
     seen_expect(&s->seen, print);
-    h->successors = mem_grow(h->successors, &h->capacity, h->count + 1, sizeof *h->successors);
-    h->successors[h->count++] =
-        (struct successor){print, (uint32_t)w->count, (uint32_t)h->to.count, t->steps++, violated};
-    w->at = mem_grow(w->at, &w->capacity, w->count + h->to.count, sizeof *w->at);
+    array_push(&h->successors,
+               (struct successor){print, (uint32_t)w->count, (uint32_t)h->to.count, t->steps++, violated});
+    array_reserve(w, w->count + h->to.count);
     memcpy(w->at + w->count, h->to.at, h->to.count * sizeof *w->at);
     w->count += h->to.count;
 }
@@ -120,28 +119,28 @@ static void sift(const struct walk *w, const struct search *s, struct share *h, 
         if (!t->done || t->sifted) continue;
         size_t first = count;
         for (uint32_t i = 0; i < t->steps; i++) {
-            struct successor next = h->successors[t->first + i];
+            struct successor next = h->successors.at[t->first + i];
             h->bytes += frontier_bytes_max(next.count);
             if (is_known(w, s, h->words.at + next.at, &next)) continue;
             memmove(h->words.at + words, h->words.at + next.at, next.count * sizeof *h->words.at);
             next.at = (uint32_t)words;
             words += next.count;
-            h->successors[count++] = next;
+            h->successors.at[count++] = next;
         }
         *t = (struct tried){t->bytes, (uint32_t)first, (uint32_t)(count - first), t->steps, true, true};
         h->steps += t->steps;
     }
-    h->count = count;
+    h->successors.count = count;
     h->words.count = words;
 }
 
 static void try_state(const struct search *s, struct system *system, struct share *h, struct tried *t) {
     const uint8_t *next = frontier_read(t->bytes, &h->from);
     if (t + 1 < h->states + h->block->count) t[1].bytes = next;
-    t->first = (uint32_t)h->count;
+    t->first = (uint32_t)h->successors.count;
     t->steps = 0;
     if (s->space) try_space(s, h, t);
-    bool covered = s->reductions && s->reductions->cover.entries[h->first + (t - h->states)].skipped;
+    bool covered = s->reductions && s->reductions->cover.entries.at[h->first + (t - h->states)].skipped;
     t->done = s->space || !h->from.count || covered || try_system(s, system, h, t);
     h->undone -= t->done;
 }
@@ -150,7 +149,7 @@ static void try_state(const struct search *s, struct system *system, struct shar
 static void try_block(const struct walk *w, const struct search *s, struct system *system, struct share *h) {
     struct tried *end = h->states + h->block->count;
     for (struct tried *from = h->states, *t = from; from < end && h->undone; from = t) {
-        size_t count = h->count, words = h->words.count;
+        size_t count = h->successors.count, words = h->words.count;
         for (; t < end && t < from + SIFT_STATES; t++)
             if (!t->done) try_state(s, system, h, t);
         sift(w, s, h, from, t, count, words);
@@ -251,7 +250,7 @@ static uint64_t kept_with(const struct walk *w, uint64_t states) {
 }
 
 uint64_t search_effort(const struct search *s) {
-    return s->all_steps + (uint64_t)s->system.nodes.reaction_count * REACTION_STEPS;
+    return s->all_steps + (uint64_t)s->system.nodes.reactions.count * REACTION_STEPS;
 }
 
 bool search_is_late(const struct search *s) {
@@ -277,7 +276,7 @@ static void enter_successors(struct walk *w, struct share *h, const struct tried
     uint32_t steps = t->steps;
     if (s->step_violates) frontier_read(t->bytes, &h->from);
     for (uint32_t i = 0; i < t->count && s->end == SEARCH_COMPLETE; i++) {
-        const struct successor *next = &h->successors[t->first + i];
+        const struct successor *next = &h->successors.at[t->first + i];
         if (s->step_violates) judge_step(w, h->from.at, h->words.at + next->at, next->print);
         if (s->end == SEARCH_COMPLETE) enter(w, h->words.at + next->at, next);
         if (s->end != SEARCH_COMPLETE) steps = next->step + 1;
@@ -288,7 +287,7 @@ static void enter_successors(struct walk *w, struct share *h, const struct tried
 
 static void enter_block(struct walk *w, struct share *h) {
     struct search *s = w->search;
-    for (size_t i = 0; i < h->count; i++) seen_expect(&s->seen, h->successors[i].print);
+    for (size_t i = 0; i < h->successors.count; i++) seen_expect(&s->seen, h->successors.at[i].print);
     look(w, h->steps, h->bytes);
     for (uint32_t i = 0; i < h->block->count && s->end == SEARCH_COMPLETE; i++, w->entered++)
         enter_successors(w, h, &h->states[i]);
@@ -317,7 +316,7 @@ static void run_task(void *context, uint64_t number) {
 /* While the table of states may move, the threads do without it. */
 static void freeze(struct walk *w) {
     uint64_t more = 0;
-    for (size_t i = 0; i < w->waiting_count; i++) more += w->waiting[i].count;
+    for (size_t i = 0; i < w->waiting_count; i++) more += w->waiting[i].successors.count;
     w->frozen = *w->search;
     if (!seen_has_room(&w->search->seen, more)) w->frozen.seen = (struct seen){0};
 }
@@ -331,7 +330,7 @@ static void run_round(struct walk *w, size_t blocks) {
         h->first = w->handed;
         w->handed += h->block->count;
         h->undone = h->block->count;
-        h->count = h->words.count = 0;
+        h->successors.count = h->words.count = 0;
         h->steps = h->bytes = 0;
         memset(h->states, 0, sizeof h->states);
         h->states[0].bytes = h->block->bytes;
@@ -352,8 +351,8 @@ static void run_round(struct walk *w, size_t blocks) {
 /* Expands the states of one depth. */
 static void run_level(struct walk *w) {
     struct reductions *r = w->search->reductions;
-    CHECK(!r || r->cover.count == w->search->seen.count);
-    if (r) r->cover.level = r->cover.count;
+    CHECK(!r || r->cover.entries.count == w->search->seen.count);
+    if (r) r->cover.level = r->cover.entries.count;
     w->untried = w->frontier.first;
     for (size_t left = w->frontier.blocks, blocks; left && w->search->end == SEARCH_COMPLETE; left -= blocks) {
         blocks = left < w->round ? left : w->round;
@@ -388,7 +387,7 @@ static void walk_begin(struct walk *w, struct search *s) {
     s->count = s->seen.count - w->unborn;
     pools_flush(&w->pools, &w->frontier);
     frontier_close(&w->frontier);
-    free(first.at);
+    array_free(&first);
 }
 
 static void walk_free(struct walk *w) {
@@ -396,12 +395,12 @@ static void walk_free(struct walk *w) {
     frontier_free(&w->frontier);
     pools_free(&w->pools);
     for (size_t i = 0; i < share_count(w); i++) {
-        free(w->shares[i].successors);
-        free(w->shares[i].words.at);
-        free(w->shares[i].from.at);
-        free(w->shares[i].to.at);
-        free(w->shares[i].actions.at);
-        free(w->shares[i].eager.at);
+        array_free(&w->shares[i].successors);
+        array_free(&w->shares[i].words);
+        array_free(&w->shares[i].from);
+        array_free(&w->shares[i].to);
+        array_free(&w->shares[i].actions);
+        array_free(&w->shares[i].eager);
     }
     os_aligned_free(w->shares);
 }

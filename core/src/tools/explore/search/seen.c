@@ -25,7 +25,7 @@ static void grow(struct seen *t) {
     free(t->index);
     t->index = mem_zero(slots, sizeof *t->index);
     t->mask = (uint32_t)(slots - 1);
-    t->pages = mem_grow(t->pages, &t->page_capacity, slots / SEEN_PAGE, sizeof(struct seen_page *));
+    array_reserve(&t->pages, slots / SEEN_PAGE);
     for (uint32_t i = 0; i < t->count; i++) {
         if (i + AHEAD < t->count) seen_expect(t, seen_print(t, i + AHEAD));
         put(t, seen_print(t, i), i);
@@ -36,9 +36,9 @@ uint32_t seen_add(struct seen *t, struct fingerprint print, uint32_t before) {
     uint32_t state = t->count, page = state / SEEN_PAGE;
     CHECK(state < SEEN_MAX);
     if (state == (t->mask + 1) / 4 * 3) grow(t);
-    if (state % SEEN_PAGE == 0) t->pages[page] = mem_alloc(sizeof(struct seen_page));
-    t->pages[page]->prints[state % SEEN_PAGE] = print;
-    t->pages[page]->befores[state % SEEN_PAGE] = before;
+    if (state % SEEN_PAGE == 0) t->pages.at[page] = mem_alloc(sizeof(struct seen_page));
+    t->pages.at[page]->prints[state % SEEN_PAGE] = print;
+    t->pages.at[page]->befores[state % SEEN_PAGE] = before;
     put(t, print, state);
     return t->count++;
 }
@@ -57,8 +57,8 @@ double seen_collision(uint64_t count) {
 }
 
 void seen_free(struct seen *t) {
-    for (uint32_t page = 0; page * SEEN_PAGE < t->count; page++) free(t->pages[page]);
-    free(t->pages);
+    for (uint32_t page = 0; page * SEEN_PAGE < t->count; page++) free(t->pages.at[page]);
+    array_free(&t->pages);
     free(t->index);
     *t = (struct seen){0};
 }

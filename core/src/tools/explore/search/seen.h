@@ -11,6 +11,7 @@
  * long as seen_has_room for them. They may then miss a new state. */
 #pragma once
 
+#include "base/array.h"
 #include "tools/explore/model/judge.h"
 
 #define SEEN_PAGE 1024u
@@ -23,8 +24,7 @@ struct seen_page {
 };
 
 struct seen {
-    struct seen_page **pages;
-    size_t page_capacity;
+    ARRAY(struct seen_page *) pages;
     uint32_t *index;
     uint32_t mask, count; /* slots - 1; states */
 };
@@ -40,11 +40,11 @@ double seen_collision(uint64_t count);
 void seen_free(struct seen *t);
 
 static inline struct fingerprint seen_print(const struct seen *t, uint32_t state) {
-    return t->pages[state / SEEN_PAGE]->prints[state % SEEN_PAGE];
+    return t->pages.at[state / SEEN_PAGE]->prints[state % SEEN_PAGE];
 }
 
 static inline uint32_t seen_before(const struct seen *t, uint32_t state) {
-    return t->pages[state / SEEN_PAGE]->befores[state % SEEN_PAGE];
+    return t->pages.at[state / SEEN_PAGE]->befores[state % SEEN_PAGE];
 }
 
 /* Fetches the slot into the cache, for a seen_find that comes soon. */

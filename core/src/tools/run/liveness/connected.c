@@ -116,7 +116,7 @@ static bool has_cuts(struct runner *r, uint64_t nodes) {
 
 static size_t faults_from(const struct plan *p, int64_t time) {
     size_t count = 0;
-    for (const struct directive *d = p->directives; d && d < p->directives + p->count; d++)
+    for (const struct directive *d = p->directives.at; d && d < p->directives.at + p->directives.count; d++)
         count += d->at >= time && d->verb != FAULT_PROPOSE;
     return count;
 }
@@ -125,7 +125,7 @@ static size_t faults_from(const struct plan *p, int64_t time) {
 static uint64_t voters_after(const struct runner *r, const struct protocol_status *led) {
     const struct plan *p = &r->spec.plan;
     uint64_t voters = voters_in(r, led);
-    for (const struct directive *d = p->directives; d && d < p->directives + p->count; d++)
+    for (const struct directive *d = p->directives.at; d && d < p->directives.at + p->directives.count; d++)
         for (uint16_t i = 1; d->at >= r->lasting->begins && i <= r->result.nodes; i++) {
             if (!d->group_of[i]) continue;
             if (d->verb == FAULT_PROMOTE) voters |= led->learning & lasting_bit(i);
