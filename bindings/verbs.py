@@ -147,11 +147,7 @@ def lua_type(field: dict[str, Any]) -> str:
 
 def can_end(verb: dict[str, Any]) -> bool:
     """Whether the core takes `for` or `on` with this verb."""
-    try:
-        q.Plan([{"at": 0, "do": verb["verb"], "on": "send"}])
-    except q.UsageError as error:
-        return "has no field 'on'" not in str(error)
-    return True
+    return bool(verb["ends"] or verb["aims"])
 
 
 def python_name(field: dict[str, Any]) -> str:

@@ -110,7 +110,9 @@ QRT_API const char *qrt_last_error(const void *handle);
 /* The status of the same call, for functions that return NULL on error. QRT_OK if nothing failed. */
 QRT_API qrt_status qrt_last_status(const void *handle);
 /* A field of the same error, for a binding that adds to its message. "": it has no such field. Lives as the message.
- *   "subject"  "fault": a single fault has a wrong argument; "page": this build lacks the page of `quorate play`
+ *   "subject"  "fault": a single fault has a wrong argument; "page": this build lacks the page of `quorate play`;
+ *              "handle": it is closed; "changed-node": a specification has changed a node; "damage": of a store's file
+ *   "warning"  of qrt_last_warning instead; "fault": it says that a fault does nothing
  *   "meant"    of QRT_EOPTION or a fault: the name that the message suggests
  *   "option"   the name of an unknown option, unless another protocol has it
  *   "advice"   the end of the message about that option, which a better hint may replace */

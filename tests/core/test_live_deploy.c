@@ -16,6 +16,7 @@
 #include "deploy/deploy.h"
 #include "deploy/live/node.h"
 #include "deploy/live/view.h"
+#include "deploy/replicas.h"
 #include "machine/command.h"
 #include "runtime/live/net/guard.h"
 #include "support/patience.h"
@@ -490,6 +491,7 @@ static void test_views_cross(void **state) {
                                       "{\"why_down\": 7}",
                                       "{\"suspects\": [0]}",
                                       "{\"suspects\": [1000]}",
+                                      "{\"conditions\": {\"unsaved\": 1}}",
                                       "{\"suspects\": 3}"};
     (void)state;
     v.status = (struct protocol_status){.role = QRT_ROLE_LEADER, .term = 9, .leader = 3, .last = 12};
@@ -518,6 +520,62 @@ static void test_views_cross(void **state) {
         if (view_read(o, &read)) fail_msg("%s was taken for a view", bad[i]);
         json_decref(o);
     }
+}
+
+static struct node_view view_sent(const char *json) {
+    struct node_view read;
+    json_auto_t *o = json_loads(json, 0, NULL);
+    assert_true(view_read(o, &read));
+    return read;
+}
+
+static void test_conditions_travel_as_values(void **) {
+    static const char raised[] = "ValueError: the total differs from net deposits";
+    struct node_view v = {.up = true}, read;
+    condition_set(&v.conditions, NODE_UNSAVED, raised);
+    condition_set(&v.conditions, NODE_REPLAYED, "total");
+    conditions_say(&v.conditions, v.said);
+    json_auto_t *o = view_write(&v, 1);
+    for (int of_0_12 = 0; of_0_12 < 2; of_0_12++) {
+        if (of_0_12) json_object_del(o, "conditions"); /* so each release finds its phrases in our words */
+        assert_true(view_read(o, &read));
+        assert_int_equal(read.conditions.held, v.conditions.held);
+        assert_string_equal(view_condition(&read, NODE_REPLAYED), "total");
+        assert_memory_equal(view_condition(&read, NODE_UNSAVED), raised, strlen(raised));
+    }
+    read = view_sent("{\"up\": true, \"differs\": \"its data differs from n2\", \"conditions\": {\"later\": \"\"}}");
+    assert_int_equal(read.conditions.held, 0);
+    assert_string_equal(read.said, "its data differs from n2");
+}
+
+/* A client of 0.12.0 searches our words as we search those of its nodes. */
+static void test_the_words_of_0_12_give_the_same_conditions(void **) {
+    for (int kind = 0; kind < 8; kind++) {
+        struct replicas_verdict verdict = {kind & 1 ? REPLICAS_SPLIT : REPLICAS_PEER, 2, 7, .log = kind & 2};
+        struct node_view v = {.up = true}, read;
+        replicas_text(&verdict, kind & 4 ? "Till" : NULL, v.said, sizeof v.said);
+        json_auto_t *o = view_write(&v, 1);
+        json_object_del(o, "conditions");
+        assert_true(view_read(o, &read));
+        assert_int_equal(view_condition(&read, NODE_DIVERGED) != NULL, verdict.step == REPLICAS_SPLIT);
+    }
+    struct node_view v = {.up = true};
+    condition_set(&v.conditions, NODE_CONTRADICTED, "");
+    conditions_say(&v.conditions, v.said);
+    assert_non_null(strstr(v.said, "the majority has contradicted its data"));
+    v = view_sent("{\"up\": true, \"differs\": \"the majority has contradicted its data, so it does not serve\", "
+                  "\"unapplied\": \"the cluster file is not applied: line 3\"}");
+    assert_true(view_condition(&v, NODE_CONTRADICTED) && v.file_refused);
+}
+
+static void test_a_condition_holds_although_its_detail_has_no_room(void **) {
+    struct node_conditions c = {};
+    char detail[600] = "", words[CONDITIONS_TEXT_MAX];
+    memset(detail, 'x', sizeof detail - 1);
+    for (enum node_condition i = 0; i < NODE_CONDITIONS; i++) condition_set(&c, i, detail);
+    for (enum node_condition i = 0; i < NODE_CONDITIONS; i++) assert_non_null(condition_detail(&c, i));
+    conditions_say(&c, words);
+    assert_non_null(strstr(words, "see its log"));
 }
 
 static void send_raw(void *socket, struct envelope head, const void *body, size_t size) {
@@ -883,6 +941,9 @@ int main(void) {
         slow(cmocka_unit_test_setup_teardown(test_slow_disks_are_named, set_up, tear_down)),
         slow(cmocka_unit_test_setup_teardown(test_long_reasons, set_up, tear_down)),
         cmocka_unit_test(test_views_cross),
+        cmocka_unit_test(test_conditions_travel_as_values),
+        cmocka_unit_test(test_the_words_of_0_12_give_the_same_conditions),
+        cmocka_unit_test(test_a_condition_holds_although_its_detail_has_no_room),
         slow(cmocka_unit_test_setup_teardown(test_reload_closes_only_who_went, set_up, tear_down)),
         slow(cmocka_unit_test_setup_teardown(test_reload_closes_the_silent, set_up, tear_down)),
         slow(cmocka_unit_test_setup_teardown(test_reload_with_another_key, set_up, tear_down)),

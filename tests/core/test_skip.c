@@ -412,7 +412,8 @@ static void test_a_loaded_snapshot_with_a_skipped_command_ends_the_node(void **s
         b.may_end = true;
         decide(&b, command);
         assert_true(b.host.dying);
-        assert_non_null(strstr(b.why, snapshots == 1 ? "start it again" : SKIP_SPOILED));
+        assert_non_null(strstr(b.why, snapshots == 1 ? "start it again" : "--lost-data"));
+        assert_int_equal(b.host.spoiled, snapshots != 1);
         b.may_end = false;
         if (snapshots == 1) restart(&b), check(&b);
         end(&b);

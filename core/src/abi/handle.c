@@ -78,6 +78,11 @@ static const void *this_thread(void) {
     return &told;
 }
 
+static const struct error *closed(struct error *e, const char *noun) {
+    error_about(e, ERROR_OF_HANDLE, error_set(e, QRT_ECLOSED, "the %s is closed", noun));
+    return e;
+}
+
 /* Sets the thread's error to the reason why the handle cannot be entered. state: the handle's state as observed. */
 static qrt_status refuse(const struct handle *h, enum handle_kind kind, int state) {
     const char *noun = noun_of(kind);
@@ -90,7 +95,7 @@ static qrt_status refuse(const struct handle *h, enum handle_kind kind, int stat
         status = last_error_format(QRT_EFORKED,
                                    "the %s was made before fork(2) by another process; make one in this process", noun);
     else if (state == STATE_CLOSED || state == STATE_ENDING)
-        status = last_error_format(QRT_ECLOSED, "the %s is closed", noun);
+        status = last_error_set(closed(&(struct error){}, noun));
     else
         status = last_error_format(
             QRT_EBUSY, "the %s is in use: by another thread, or by the call whose callback this is; one call at a time",
@@ -312,8 +317,14 @@ QRT_API const char *qrt_last_error(const void *handle) {
 }
 
 QRT_API const char *qrt_last_error_field(const void *handle, const char *name) {
-    static const char *const subjects[] = {"", [ERROR_OF_FAULT] = "fault", [ERROR_OF_PAGE] = "page"};
+    static const char *const subjects[] = {"",
+                                           [ERROR_OF_FAULT] = "fault",
+                                           [ERROR_OF_PAGE] = "page",
+                                           [ERROR_OF_HANDLE] = "handle",
+                                           [ERROR_OF_CHANGED_NODE] = "changed-node",
+                                           [ERROR_OF_DAMAGE] = "damage"};
     const struct error *e = last_error_of(handle);
+    if (name && !strcmp(name, "warning")) return subjects[warning_subject()];
     if (!e->status || !name) return "";
     if (!strcmp(name, "subject")) return subjects[e->fields.subject];
     if (!strcmp(name, "meant")) return e->fields.meant;

@@ -71,12 +71,21 @@ const char *version_text(void) {
 static _Thread_local struct error warning; /* its status says whether a warning is set */
 
 void warning_set(const char *format, ...) {
+    warning.fields.subject = ERROR_OF_ANYTHING;
     va_list args;
     va_start(args, format);
     text_fit_list(warning.text, sizeof warning.text, format, args);
     va_end(args);
     unicode_clean(warning.text, sizeof warning.text);
     warning.status = QRT_MORE;
+}
+
+void warning_about(enum error_subject subject) {
+    warning.fields.subject = subject;
+}
+
+enum error_subject warning_subject(void) {
+    return warning.fields.subject;
 }
 
 const char *warning_take(void) {
@@ -94,6 +103,11 @@ qrt_status error_set(struct error *e, qrt_status status, const char *format, ...
     text_fit_list(e->text, sizeof e->text, format, args);
     va_end(args);
     unicode_clean(e->text, sizeof e->text); /* users' names and texts are in it */
+    return status;
+}
+
+qrt_status error_about(struct error *e, enum error_subject subject, qrt_status status) {
+    if (e) e->fields.subject = subject;
     return status;
 }
 

@@ -68,7 +68,8 @@ qrt_status cluster_checkpoint(struct cluster *c, int64_t until, int64_t slice_ns
                          cluster_full(c, full, sizeof full) ? ": " : "", full);
     for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
         struct node_view v = cluster_view(c, i);
-        if (view_unsaved(&v)) return error_set(e, QRT_ESCRIPT, "n%u: %s", v.node, strstr(v.differs, VIEW_UNSAVED));
+        const char *why = view_condition(&v, NODE_UNSAVED);
+        if (why) return error_set(e, QRT_ESCRIPT, "n%u: it takes no snapshot: %s", v.node, why);
     }
     *index = s.least;
     return QRT_OK;

@@ -95,7 +95,6 @@ qrt_status deploy_wait(const char *path, const char *key, int64_t patience, stru
 qrt_status deploy_backup(struct cluster *c, const char *path, uint64_t *progress, int64_t slice_ns, struct error *e);
 
 /* live/run.c */
-#define UNAPPLIED_FILE "the cluster file is not applied: "                 /* then the error in it */
 enum deploy_code { DEPLOY_FINE = 0, DEPLOY_USAGE = 2, DEPLOY_FAILED = 4 }; /* the program's exit codes */
 /* Prints the error to standard error. Returns the exit code: for success, for wrong usage, or for a failure of a disk
  * or an address. */

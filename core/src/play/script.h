@@ -14,6 +14,7 @@ struct exporter {
     json_t *file; /* of the replay with which it begins; else NULL */
     /* Sets of the kinds of message and of the timers: those that the steps name, and all that the code has shown. */
     json_t *named[NAME_SORTS], *known[NAME_SORTS];
+    size_t *cluster_at;  /* where the line that makes the cluster begins in `out` */
     const char *excused; /* the kind of caveat that does not fail a regression test; NULL: all do */
 };
 

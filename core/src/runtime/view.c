@@ -31,7 +31,10 @@ bool view_version_text(const struct node_view *v, char *out, size_t size) {
 
 bool view_warning_text(const struct node_view *v, char *out, size_t size) {
     char text[4][ERROR_TEXT_MAX] = {"", "", "", ""};
-    const char *const all[] = {text[0], text[1], text[2], text[3], v->unserved, v->differs, v->unapplied};
+    char conditions[CONDITIONS_TEXT_MAX];
+    conditions_say(&v->conditions, conditions);
+    const char *const all[] = {text[0],     text[1], text[2], text[3], v->unserved, *v->said ? v->said : conditions,
+                               v->unapplied};
     size_t used = 0;
     if (*v->damage) snprintf(text[0], sizeof text[0], "damaged: %s", v->damage);
     view_full_text(v, text[1], sizeof text[1]);
@@ -46,17 +49,8 @@ bool view_warning_text(const struct node_view *v, char *out, size_t size) {
     return *out != 0;
 }
 
-/* Released nodes report this only in the words of replicas_text. */
-bool view_diverged(const struct node_view *v) {
-    return v->up && strstr(v->differs, " differs from n") && !strstr(v->differs, "that node stops");
-}
-
-bool view_contradicted(const struct node_view *v) {
-    return v->up && strstr(v->differs, VIEW_CONTRADICTED);
-}
-
-bool view_unsaved(const struct node_view *v) {
-    return v->up && strstr(v->differs, VIEW_UNSAVED);
+const char *view_condition(const struct node_view *v, enum node_condition which) {
+    return v->up ? condition_detail(&v->conditions, which) : NULL;
 }
 
 static void view_capture(const struct capture *c, struct node_view *v) {

@@ -124,7 +124,8 @@ qrt_status head_whose(struct reader *fields, struct bytes file, const char magic
         return error_set(e, QRT_ECORRUPT, "%s ends at offset %u, inside its header", name, file.size);
     memcpy(&check, file.data + HEAD_CHECK_AT, 8);
     if (memcmp(file.data, magic, 8) != 0 || check != hash_bytes(file.data, HEAD_CHECK_AT, 0))
-        return error_set(e, QRT_ECORRUPT, "the header of %s (offset 0) is damaged", name);
+        return error_about(e, ERROR_OF_DAMAGE,
+                           error_set(e, QRT_ECORRUPT, "the header of %s (offset 0) is damaged", name));
     struct reader r = {file.data + 8, file.data + HEAD_CHECK_AT, false};
     uint32_t version = read_u32(&r);
     id->cluster_id = read_u64(&r);

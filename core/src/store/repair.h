@@ -12,8 +12,8 @@ struct repair {
     size_t count;
     const struct checkpoint_file *checkpoints;
     size_t checkpoint_count;
-    bool whole;      /* the whole log is unusable: its base checkpoint is damaged, or earlier files are missing */
-    const char *why; /* the damage that opening found */
+    bool whole; /* the whole log is unusable: its base checkpoint is damaged, or earlier files are missing */
+    const struct error *why; /* the damage that opening found */
 };
 
 /* Makes the folder openable again. Before any other change, it marks the root as ROOT_DAMAGED. After a crash, another

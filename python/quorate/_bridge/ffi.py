@@ -190,7 +190,7 @@ def error_of(status: int, pointer: Any = ffi.NULL) -> QuorateError:
     handle.
     """
     message = text_at(lib.qrt_last_error(pointer)) or text_at(lib.qrt_strerror(status))
-    if status == lib.QRT_ECLOSED and pointer in _ended_by_with and message.endswith(" is closed"):
+    if pointer in _ended_by_with and text_at(lib.qrt_last_error_field(pointer, b"subject")) == "handle":
         message += _WITH_ENDED
     error = error_from(status, message)
     if isinstance(error, UsageError):
@@ -249,17 +249,19 @@ def warn(text: str = "") -> None:
     """Issues a warning at the user's own line: `text`, or the core's pending warning, if any. The core warns
     of values that are valid but unlikely, such as 1000 for a time in seconds.
     """
+    warning = UserWarning(text)
     if not text:
         if (pending := lib.qrt_last_warning()) == ffi.NULL:
             return
-        text = text_at(pending)
+        warning = UserWarning(text_at(pending))
+        vars(warning)["_subject"] = text_at(lib.qrt_last_error_field(ffi.NULL, b"warning"))
     import sys
     import warnings
 
     level, frame = 1, sys._getframe()
     while frame.f_back and frame.f_globals.get("__name__", "").partition(".")[0] == "quorate":
         level, frame = level + 1, frame.f_back
-    warnings.warn(text, stacklevel=level)
+    warnings.warn(warning, stacklevel=level)
 
 
 def advise(text: str = "") -> None:

@@ -236,7 +236,7 @@ def _place(function: Any) -> dict[str, str]:
 def _with_values(text: str, values: Mapping[int, Any]) -> str:
     """Shows decided values instead of their hashes."""
     known = {f"{number >> 32:08x}": f"{value!r:.60}" for number, value in values.items()}
-    return re.sub(r"(?<=value )[0-9a-f]{8}\b", lambda found: known.get(found[0], found[0]), text)
+    return re.sub(r"\b[0-9a-f]{8}\b", lambda found: known.get(found[0], found[0]), text)
 
 
 def _is_plain(value: object) -> bool:

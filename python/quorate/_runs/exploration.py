@@ -403,6 +403,7 @@ class Searched(Scripts):
         self._steps, self._every = 0, _COMPARE_EVERY if self._shared.size < _LARGE else _COMPARE_LARGE_EVERY
         if self._shared.size < _LARGE and self._shared.seems_written():
             self._every = 1
+        self.has_refused_change = False
         self.errors: dict[str, BaseException] = {}  # by the beginning of the core's text for each
 
     def raised(self, method: str, error: BaseException) -> bytes:
@@ -422,6 +423,7 @@ class Searched(Scripts):
         self._steps += 1
         due = self._steps < _COMPARE_FIRST or self._steps % self._every == 0
         if due and (why := self.changed()):
+            self.has_refused_change = True
             raise TypeError(why)
         key = self._keys.of(node)
         if not self._keys.rules_out_pops(key) and self._handle not in popping:
@@ -469,11 +471,11 @@ class OwnWatcher(Watcher):
             spec |= {"symmetric": symmetric, "lines": lines}
         try:
             result = super().search({**spec, "code": code_of(self._nodes.kind, ())}, result_of)
-        except UnsupportedError as error:  # the core may have seen the effect of a change first
-            if self._nodes.changed() in str(error):
+        except UnsupportedError:  # the core may have seen the effect of a change first
+            if self._nodes.has_refused_change or not self._nodes.changed():
                 raise
         except ArgumentError as error:  # the core blames the specification if equal states act differently
-            if "may only read the nodes" in str(error) and (ignored := self._ignored_cache()):
+            if error._subject == "changed-node" and (ignored := self._ignored_cache()):
                 raise ArgumentError(
                     f"{self._nodes.kind.__name__} cannot be explored, because equal states act differently: "
                     f"{ignored}. If they do not, a function of the specification changes a node"

@@ -77,10 +77,8 @@ def _plan_in(folder: Path, plan: Any) -> Any:
 
 def _with_line_number(path: str, text: str) -> str:
     """Adds a line of the file to an error message: the line of the first key that the message names."""
-    text = re.sub(r"^(workload|sweep): ", "", text)
-    # After a prefix such as "delay=5ms: ".
-    about = text.partition(": ")[2] if "=" in text.partition(": ")[0] else text
-    for word in re.findall(r"\w+", f"{about} {text}"):
+    words = re.findall(r"(\w+)([:=]?)", text)
+    for word, _ in sorted(words, key=lambda found: bool(found[1])):  # a prefix such as "delay=5ms: " is last
         for number, line in enumerate(file_text(path).splitlines(), 1):
             if re.search(rf"(^|[\s,{{.\"']){word}[\"']?\s*=", line.partition("#")[0]):
                 return f"{path}, line {number}: {text}"

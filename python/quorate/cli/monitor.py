@@ -137,7 +137,7 @@ def fault(remote: q.Remote, arguments: argparse.Namespace) -> Answer:
         else:
             remote.apply(q.Plan.load(arguments.plan))
     for doubt in doubts:
-        if "does nothing" in str(doubt.message):
+        if getattr(doubt.message, "_subject", "") == "fault":
             raise OperatingError(str(doubt.message))
         tell(f"quorate: {doubt.message}")
     return {"ok": True}, "told", 0

@@ -60,7 +60,9 @@ def test_a_submission_cannot_write_a_caveat(tmp_path):
 
 
 @pytest.mark.slow
-def test_a_grade_of_an_earlier_release_keeps_its_caveat():
+def test_only_the_listed_hints_of_a_grade_are_caveats():
     grade = q.grade(Rounds, seeds=4, events=300)
     assert "timer-not-outlasted" in kinds(grade)
-    assert dataclasses.replace(grade, timeout_hints=None).caveats == grade.caveats
+    earlier = dataclasses.replace(grade, timeout_hints=None)  # as 0.7.0 has saved it
+    assert "timer-not-outlasted" not in kinds(earlier)
+    assert (earlier.hints, earlier.points) == (grade.hints, grade.points)

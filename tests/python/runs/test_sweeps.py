@@ -322,7 +322,7 @@ def test_the_shell_reads_a_file(tmp_path):
         "ovre = {delay = ['1ms']}": "'ovre'",
         "seeds = 'x'": "seeds",
         "seeds = 2\n[over]\ndelay = ['1ms', 'soon']\n": "sweep.toml, line 3: delay=soon: ",
-        "seeds = 2\nmeasure = ['okk']\n[workload]\nrate = ''": "sweep.toml, line 4: 'rate'",
+        "seeds = 2\nmeasure = ['okk']\n[workload]\nrate = ''": "sweep.toml, line 4: workload: 'rate'",
     }
     for text, said in wrong_files.items():
         file.write_text(text)

@@ -322,10 +322,11 @@ static void say_as_declared(struct cluster *c, const struct presence *s, char *o
 static void add_contradicted(struct cluster *c, char *out, size_t size) {
     for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
         struct node_view v = cluster_view(c, i);
-        if (!view_contradicted(&v)) continue;
+        if (!view_condition(&v, NODE_CONTRADICTED)) continue;
         size_t at = strlen(out);
         text_format(out + at, size - at,
-                    "; n%u does not lead, because " VIEW_CONTRADICTED ", and other nodes may lack its entries: start "
+                    "; n%u does not lead, because the majority has contradicted its data, and other nodes may lack its "
+                    "entries: start "
                     "the nodes that are down",
                     v.node);
         return;

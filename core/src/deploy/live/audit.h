@@ -15,9 +15,6 @@
 
 #include "deploy/live/node.h"
 
-/* In the order of the status. */
-enum notice { NOTICE_REPLAY, NOTICE_RENAMED, NOTICE_PEER, NOTICE_UNSAVED, NOTICE_UNCOMPARED, NOTICES };
-
 enum replay { REPLAY_SETTLED, REPLAY_AWAITED, REPLAY_DIFFERS };
 
 struct audit {
@@ -26,8 +23,8 @@ struct audit {
     struct digest stored;
     bool of_majority; /* the stored digest is that of the peers which have contradicted this node */
     enum replay replay;
-    uint16_t differs_from; /* the place of the peer of NOTICE_PEER */
-    char notices[NOTICES][ERROR_TEXT_MAX];
+    uint16_t differs_from;                         /* the place of the peer of NODE_OTHER_VALUES */
+    char notices[NODE_CONDITIONS][ERROR_TEXT_MAX]; /* the details of those that it has found; "": not found */
 };
 
 void audit_begin(struct audit *a, struct live *l, const char *folder); /* folder: kept */
@@ -38,5 +35,5 @@ void audit_log_replay(struct audit *copy, const struct own_digests *own);
 void audit_look(struct audit *a, const struct own_digests *own, uint64_t applied, uint64_t saved);
 void audit_compare(struct audit *a, const struct own_digests *own, const struct digests *peers, uint16_t last);
 void audit_show(const struct audit *a, struct node_view *v);
-/* Why a snapshot could lose what a replay of the log would keep; NULL: it cannot. */
-const char *audit_objection(const struct audit *a, uint64_t saved);
+/* Why a snapshot could lose what a replay of the log would keep; NULL: it cannot. room: for the words. */
+const char *audit_objection(const struct audit *a, uint64_t saved, char room[ERROR_TEXT_MAX]);

@@ -129,6 +129,7 @@ struct deploy {
     struct vouchers *vouchers;         /* vouchers.h */
     char voucher_key[DEPLOY_KEY_TEXT]; /* the public key that admits a voucher's holder; constant */
     char unapplied[UNAPPLIED_MAX];     /* what the cluster file says in vain, for the status */
+    bool file_refused;                 /* it has an error */
     struct copy copy;
     char injected[INJECTED_MAX]; /* injected.c: the active faults, as text */
     bool more;                   /* a plan has more faults to come */

@@ -16,8 +16,7 @@
 /* The main thread. */
 void skips_say(const struct live *l, json_t *o);
 void skips_hear(struct live *l, uint16_t node, const json_t *o);
-void skips_tick(struct live *l);                   /* often, while the node takes part */
-void skips_ended(struct live *l, const char *why); /* the node has ended with that error */
+void skips_tick(struct live *l); /* often, while the node takes part */
 void skips_show(const struct live *l, struct node_view *v);
 
 /* The node's thread. */

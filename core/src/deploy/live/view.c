@@ -75,9 +75,10 @@ static const struct field fields[] = {
     FIELD("why_down", why_down, WORDS),
     FIELD("damage", damage, WORDS),
     FIELD("unserved", unserved, WORDS),
-    FIELD("differs", differs, WORDS),
+    FIELD("differs", said, WORDS),
     FIELD("injected", injected, WORDS),
     FIELD("unapplied", unapplied, WORDS),
+    FIELD("file_refused", file_refused, FLAG),
     FIELD("machine", machine, WORDS),
 };
 #undef FIELD
@@ -114,6 +115,13 @@ static json_t *write_levels(const struct node_view *v, uint16_t nodes) {
     return list;
 }
 
+static json_t *write_conditions(const struct node_conditions *c) {
+    json_t *o = json_object();
+    for (enum node_condition i = 0; i < NODE_CONDITIONS; i++)
+        if (condition_detail(c, i)) json_object_set_new(o, condition_name(i), words_value(condition_detail(c, i)));
+    return o;
+}
+
 json_t *view_write(const struct node_view *v, uint16_t nodes) {
     json_t *o = json_object(), *suspects = json_array(), *sample = json_array();
     for (size_t i = 0; i < FIELDS; i++) {
@@ -131,6 +139,7 @@ json_t *view_write(const struct node_view *v, uint16_t nodes) {
     json_object_set_new(o, "sample", sample);
     json_object_set_new(o, "heard", write_heard(v, nodes));
     json_object_set_new(o, "suspicion", write_levels(v, nodes));
+    json_object_set_new(o, "conditions", write_conditions(&v->conditions));
     return o;
 }
 
@@ -198,7 +207,6 @@ static bool read_heard(const json_t *list, struct node_view *v) {
     return !list || json_is_array(list);
 }
 
-/* Nodes of 0.11.0 send no levels. */
 static bool read_levels(const json_t *list, struct node_view *v) {
     for (size_t i = 0; i < json_array_size(list) && i < FAULT_NODES_MAX; i++) {
         double level = json_number_value(json_array_get(list, i));
@@ -207,6 +215,40 @@ static bool read_levels(const json_t *list, struct node_view *v) {
         v->heard[i + 1].rated = json_is_number(json_array_get(list, i));
     }
     return true;
+}
+
+/* The one place that searches our own sentences: a node of 0.12.0 sends no "conditions". Its clients search the same
+ * phrases in ours. Delete this with the release after 0.13. */
+static void read_words_of_0_12(struct node_view *v) {
+    static const char unsaved[] = "it takes no snapshot: ", file_refused[] = "the cluster file is not applied: ";
+    static const char *const with_fields[NODE_CONDITIONS] = {[NODE_REPLAYED] = "the replay of the log has changed ",
+                                                             [NODE_RENAMED] =
+                                                                 "loading a snapshot may have undone writes to "};
+    const char *reason = strstr(v->said, unsaved); /* it has a user's words */
+    scoped_char *ours = mem_format("%.*s", (int)(reason ? reason - v->said : CONDITIONS_TEXT_MAX), v->said);
+    if (reason) condition_set(&v->conditions, NODE_UNSAVED, reason + strlen(unsaved));
+    if (strstr(ours, " differs from n") && !strstr(ours, "that node stops"))
+        condition_set(&v->conditions, NODE_DIVERGED, v->said);
+    if (strstr(ours, "the majority has contradicted its data")) condition_set(&v->conditions, NODE_CONTRADICTED, "");
+    for (enum node_condition i = NODE_REPLAYED; i <= NODE_RENAMED; i++) {
+        const char *at = strstr(v->said, with_fields[i]);
+        if (!at) continue;
+        at += strlen(with_fields[i]);
+        const char *end = strstr(at, " (");
+        scoped_char *names = mem_format("%.*s", (int)(end ? end - at : CONDITIONS_TEXT_MAX), at);
+        condition_set(&v->conditions, i, names);
+    }
+    v->file_refused = !strncmp(v->unapplied, file_refused, strlen(file_refused));
+}
+
+static bool read_conditions(const json_t *o, struct node_view *v) {
+    if (!o) read_words_of_0_12(v);
+    for (enum node_condition i = 0; i < NODE_CONDITIONS; i++) {
+        const json_t *detail = json_object_get(o, condition_name(i));
+        if (detail && !json_is_string(detail)) return false;
+        if (detail) condition_set(&v->conditions, i, json_string_value(detail));
+    }
+    return !o || json_is_object(o);
 }
 
 bool view_read(const json_t *o, struct node_view *v) {
@@ -218,5 +260,5 @@ bool view_read(const json_t *o, struct node_view *v) {
     }
     read_sample(json_object_get(o, "sample"), &v->sample);
     return sound && read_suspects(json_object_get(o, "suspects"), v) && read_heard(json_object_get(o, "heard"), v) &&
-           read_levels(json_object_get(o, "suspicion"), v);
+           read_levels(json_object_get(o, "suspicion"), v) && read_conditions(json_object_get(o, "conditions"), v);
 }

@@ -68,9 +68,9 @@ static bool is_back(struct waiting *w, uint16_t place, const struct node_view *v
     bool full = view_full_text(v, disk, sizeof disk);
     if (missing)
         text_format(w->why, sizeof w->why, "n%u %s%s%s", v->node, missing, *v->why_down ? ": " : "", v->why_down);
-    else if (view_diverged(v) || view_contradicted(v))
-        text_format(w->why, sizeof w->why, "n%u: %s", v->node, v->differs);
-    else if (!strncmp(v->unapplied, UNAPPLIED_FILE, strlen(UNAPPLIED_FILE)))
+    else if (view_condition(v, NODE_DIVERGED) || view_condition(v, NODE_CONTRADICTED))
+        text_format(w->why, sizeof w->why, "n%u: %s", v->node, v->said);
+    else if (v->file_refused)
         text_format(w->why, sizeof w->why, "n%u would not start again: %s", v->node, v->unapplied);
     else if (!logless && s->applied < w->target)
         text_format(w->why, sizeof w->why, "n%u has applied %llu of %llu entr(ies)%s%s", v->node,

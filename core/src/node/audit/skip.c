@@ -183,8 +183,10 @@ bool skipping_decided(struct host *h, struct instance *in, const struct entry *e
     }
     if (command > s->base_index) return undo(h, in, entry->index - 1);
     char why[160];
-    snprintf(why, sizeof why, "this node has executed the command at index %" PRIu64 ", %s", command,
-             service_withdraw(h, in, command) ? "which the cluster skipped: start it again" : SKIP_SPOILED);
+    h->spoiled = !service_withdraw(h, in, command);
+    snprintf(why, sizeof why,
+             "this node has executed the command at index %" PRIu64 ", which the cluster skipped: start it %s", command,
+             h->spoiled ? "on an empty directory with --lost-data" : "again");
     driver_raise(h, why);
     return false;
 }

@@ -26,9 +26,6 @@
 #include "base/array.h"
 #include "node/host.h"
 
-/* Ends the error of a node whose disk keeps a snapshot with a skipped command. The runtime must not start it again. */
-#define SKIP_SPOILED "which the cluster skipped: start it on an empty directory with --lost-data"
-
 struct skip {
     uint64_t command, entry; /* indices; entry is 0 if only a snapshot's mark has told of the skip */
     bool obeyed;             /* it was not executed here */

@@ -122,6 +122,7 @@ static void add_node_fault(const struct fault_log *log, const struct fault_recor
         if (r->verb == FAULT_FILL && out->own_disks)
             text_format(v->effect, sizeof v->effect, "%s refused %llu call(s)", count > 1 ? "the disks" : "the disk",
                         (unsigned long long)r->messages);
+        v->refused_nothing = r->verb == FAULT_FILL && out->own_disks && !r->messages;
         if (r->slows_disk) SAY(v, " disk");
         if (r->verb == FAULT_SLOW) say_delay(v, &r->delay);
         if (r->verb == FAULT_SKEW) say_skew(v, r);

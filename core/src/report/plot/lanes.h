@@ -14,6 +14,8 @@
 #include "base/array.h"
 #include "report/plot/plot.h"
 
+#define MARK_INSTALLS "installs a checkpoint" /* the name of a kind of mark */
+
 enum { PIECE_TEXTS = 3, PIECE_TEXT_MAX = 128 };
 
 enum suspicion { SUSPECTS_DOWN, SUSPECTS_ALIVE, SUSPECTS_UNHEALTHY, SUSPICIONS }; /* what the peer is */

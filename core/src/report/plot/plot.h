@@ -104,6 +104,7 @@ struct interval {
     uint8_t remark;                 /* the length of the end of `says` that a short label leaves out */
     uint64_t apart[SIM_NODE_WORDS]; /* of a partition: the nodes of each side that is no majority */
     uint8_t sides[INTERVAL_SIDES];  /* likewise, by node: equal numbers for the nodes of a side; all 0: not known */
+    bool refused_nothing;           /* of a full disk of a program */
     bool of_client;                 /* it hits only the links of a client */
 };
 

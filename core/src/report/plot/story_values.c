@@ -65,7 +65,7 @@ static void keep_leads(struct lane *l, const struct protocol_face *f, bool alone
             pieces_add(&l->leads, *p);
     }
     for (size_t i = 0; i < l->marks.count; i++)
-        if (l->marks.at[i].kind->shape != SHAPE_CIRCLE || strstr(l->marks.at[i].kind->name, "checkpoint"))
+        if (l->marks.at[i].kind->shape != SHAPE_CIRCLE || !strcmp(l->marks.at[i].kind->name, MARK_INSTALLS))
             l->marks.at[kept++] = l->marks.at[i];
     l->marks.count = kept;
     l->states.count = 0;

@@ -2,17 +2,17 @@
  * learns of the failure only after a pause, because it asks for the snapshot again at once. */
 #include <string.h>
 
-#include "base/unicode.h"
 #include "runtime/live/live.h"
 #include "runtime/live/log.h"
 
 #define RETRY_NS INT64_C(10000000000)
 
 void unsaved_show(const struct live_node *n, struct node_view *v) {
+    v->conditions.held = v->conditions.used = 0;
+    if (!n->unsaved.why.status) return;
     const char *why = n->unsaved.why.text;
-    *v->differs = 0;
-    if (n->unsaved.why.status)
-        text_fit(v->differs, sizeof v->differs, VIEW_UNSAVED "%.*s", (int)strcspn(why, "\n"), why);
+    scoped_char *first_line = mem_format("%.*s", (int)strcspn(why, "\n"), why);
+    condition_set(&v->conditions, NODE_UNSAVED, first_line);
 }
 
 int64_t unsaved_look(struct live_node *n) {

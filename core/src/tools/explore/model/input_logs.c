@@ -9,9 +9,9 @@
 #include "base/hash.h"
 #include "base/text.h"
 
-#define DIFFERS                                                                                                      \
-    "acts differently when the same inputs come again. A search needs handlers that depend on the node's own state " \
-    "alone: no variables that nodes share, no real time, no order of a set, and no randomness but self.random"
+static const char DIFFERS[] =
+    "acts differently when the same inputs come again. A search needs handlers that depend on the node's own state "
+    "alone: no variables that nodes share, no real time, no order of a set, and no randomness but self.random";
 #define TOO_MANY                                                                                                      \
     "draws a random number with too many outcomes to try them all. One step may have 256 combinations of draws from " \
     "a list or a range, such as randrange(2); random() and getrandbits() may only set the delay of a timer"
@@ -54,7 +54,7 @@ void input_logs_free(struct input_logs *l) {
 /* "Echo cannot be explored: when n2 receives ["ping", "a"] from n1, it ...". The first reason is kept. */
 static void refuse(struct input_logs *l, const struct trial *t, const char *why) {
     if (l->refused.status) return;
-    l->erratic = !strcmp(why, DIFFERS);
+    l->erratic = why == DIFFERS;
     scoped_buffer does = {};
     struct bytes data = input_logs_bytes(l, t->input.data);
     if (t->input.kind == EVENT_START) buffer_printf(&does, "starts");
@@ -475,10 +475,13 @@ void input_logs_check_nodes(struct input_logs *l) {
         struct outcome o = {0};
         look_at(l, l->logs.at[i].shown, &l->trials.at[l->logs.at[i].trial], &o);
         if (input_logs_differ(l, o.state, l->logs.at[i].state))
-            error_set(&l->refused, QRT_EINVAL,
-                      "%s cannot be explored: a function of its specification or the constraint changes n%u; it may "
-                      "only read the nodes",
-                      l->protocol->name, l->states.at[l->logs.at[i].state].node);
+            error_about(
+                &l->refused, ERROR_OF_CHANGED_NODE,
+                error_set(
+                    &l->refused, QRT_EINVAL,
+                    "%s cannot be explored: a function of its specification or the constraint changes n%u; it may "
+                    "only read the nodes",
+                    l->protocol->name, l->states.at[l->logs.at[i].state].node));
     }
 }
 
