@@ -52,7 +52,7 @@ MAKEFLAGS += --no-print-directory
 STAGE := bash .ci/stage
 PACKAGES = PYTHON="$(PYTHON)" bash .ci/install-packages
 
-.PHONY: demo build quick test test-all test-long test-c test-python test-lua coverage play site lessons bench hostile lint \
+.PHONY: demo build test test-all test-long test-c test-python test-lua coverage play site lessons bench hostile lint \
   format sanitize tsan fuzz wheel wheels test-wine test-source rock clean system python libraries c browser-tools always \
   bench-build bench-peers bench-bugs lite test-lite
 
@@ -202,7 +202,6 @@ run_tests = QUORATE_BUILD="$(call absolute,$(DEV))" $(BIN)/python tests/run.py $
 
 test test-c test-python test-lua: export QUORATE_QUICK = 1
 test-long: export QUORATE_LONG = 1
-quick: test
 
 test test-all test-long: build
 	@$(run_tests) "C and Lua" "$(ctest)" Python "$(pytest)"

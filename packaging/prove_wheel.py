@@ -21,7 +21,7 @@ ROOT = Path(__file__).resolve().parents[1]
 HASHES = {  # as Linux prints them; a test compares them with the development build
     "readme": "88c699a5fd0efca0",
     "demo": "ead61a87dac13bc0",
-    "campaign": "9207e298045c1454",
+    "campaign": "9653383f835e7994",
     "own": "b563f0d087da42df",
 }
 STATIC = ("libzmq", "libsodium", "libjansson", "liblua")

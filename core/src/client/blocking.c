@@ -113,7 +113,6 @@ enum blocking_turn blocking_hear(struct blocking *b, struct blocking_place p, st
     struct coordination c = asked(p.request);
     if (status == COORDINATION_WOKEN) return BLOCKING_ASKS;
     if (status == COORDINATION_PARKED) return on_parked(b, p, &c, reply);
-    reply_explain_old_leader(reply);
     if (status == QRT_ETOOLARGE && c.kind == COORDINATION_BOUND)
         say(reply, status, "nothing was written, because a lock has at most 10,000 bound keys: take a second lock");
     if (status == QRT_ETOOLARGE && c.kind == COORDINATION_DELETE_PREFIX)

@@ -58,9 +58,3 @@ bool reply_is_new(struct answered *last, const struct message *m) {
     *last = (struct answered){r->number, r->index, m->from};
     return true;
 }
-
-void reply_explain_old_leader(struct wire_client_reply *r) {
-    if ((int32_t)r->status != QRT_EINVAL) return;
-    r->status = (uint32_t)(int32_t)QRT_EUNSUPPORTED;
-    r->data = bytes_text("the leader runs an earlier release, which does not know this call: upgrade it");
-}

@@ -19,5 +19,3 @@ struct answered { /* the last answer that was counted: its request, its index an
 /* Whether the reply counts as a further answer; if so, it becomes the last. Some protocols answer a write from every
  * node, which counts once. */
 bool reply_is_new(struct answered *last, const struct message *m);
-/* A leader answers QRT_EINVAL to a request of a later release. This replaces such an answer by a refusal that says so. */
-void reply_explain_old_leader(struct wire_client_reply *r);

@@ -34,7 +34,7 @@ static bool client_scan_restart(struct client_scan *s, struct wire_client_reply 
     if (++s->restarts < SCAN_ATTEMPTS) return true;
     r->status = (uint32_t)QRT_EFAILED;
     r->data = bytes_text("the scan did not get all its pages from one state: the store kept changing, and the node "
-                         "kept no state for it. The node serves too many large scans, or runs an earlier release. "
+                         "kept no state for it. The node serves too many large scans. "
                          "Try again, scan less, or use the read mode stale");
     return false;
 }

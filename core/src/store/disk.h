@@ -50,8 +50,6 @@ struct disk_class {
     qrt_status (*list)(struct disk *d, disk_list_fn *each, void *context, struct error *e);
     /* Creates the file, or truncates it if it exists. */
     qrt_status (*create)(struct disk *d, const char *name, uint64_t preallocate, struct error *e);
-    /* Creates an empty file durably, in no simulated time. NULL: `create` and `sync_folder` do that. */
-    qrt_status (*touch)(struct disk *d, const char *name, struct error *e);
     /* Starts to create the file on a background thread, and returns. The next `create` with this name and length takes
      * the file over, and waits if it is not complete. Until then, only `remove` may touch it. One file at a time: a
      * second request is ignored. Errors are reported by `create`. NULL: this disk has no such thread. */

@@ -62,23 +62,15 @@ qrt_status store_open_repaired(struct store **out, struct disk *disk, struct sto
 qrt_status store_open_unchanged(struct store **out, struct disk *disk, struct store_identity identity, struct error *e);
 /* Describes what the last repair found, or returns "" if there was no repair. The store owns the text. */
 const char *store_damage(const struct store *s);
-/* What a store knows of its own past. It is outside the log, so damage of the log does not take it. */
-struct store_past {
-    bool lost_data;       /* it has been wiped or damaged at some time */
-    bool members_changed; /* store_note_change was called since it began */
-};
-struct store_past store_past(const struct store *s);
-/* Records that a log of this store holds a change of members. Release 0.11.0 needs that after a downgrade, or it may
- * elect a leader among former voters. The record is durable when the call returns, unless the disk
- * has no room even for an empty file. Any other error stops the store. */
-qrt_status store_note_change(struct store *s, struct error *e);
+/* Whether it has been wiped or damaged at some time. That is outside the log, so damage of the log does not take it. */
+bool store_lost_data(const struct store *s);
 /* Appends the names of the damaged checkpoints that opening has passed over. Other files hold the same data. */
 void store_passed_over(const struct store *s, struct buffer *names);
 /* A store without a disk, that keeps nothing: what is flushed is at once "durable" (benchmarks). */
 struct store *store_memory_new(void);
 /* The same for a replay: recovery calls `give`, which hands out what some other store had recovered. */
 struct store *store_given_new(void (*give)(void *context, const struct store_visitor *visitor), void *context,
-                              struct store_past past);
+                              bool lost_data);
 qrt_status store_recover(struct store *s, const struct store_visitor *visitor, struct error *e);
 /* Like store_recover, but repeatable: inspects the content before a node starts from it. */
 qrt_status store_visit(struct store *s, const struct store_visitor *visitor, struct error *e);

@@ -103,10 +103,7 @@ def choose_faults(text: str | None, protocol: str = "raft") -> tuple[str, ...]:
         raise RangeError(f"a soak takes at least one fault; it has {', '.join(room)}")
     for name in chosen:
         if name == "mistakes":
-            raise RangeError(
-                "mistakes have a soak of their own: quorate soak --faults mistakes, or in Python "
-                "quorate.accidents.accidents()"
-            )
+            raise RangeError("mistakes have a soak of their own: quorate soak --faults mistakes")
         if name not in FAULTS:
             raise RangeError(f"the soak has no fault {name!r}; it has {', '.join(FAULTS)}")
         if name not in room:

@@ -5,7 +5,6 @@
 #include "deploy/live/node.h"
 
 /* The main thread. */
-void lock_gate_say(json_t *o);                       /* adds to the message to peers */
 void lock_gate_begin(struct live *l, uint64_t life); /* before the node starts */
 
 /* The node's thread, before the host gets the message. False: it was refused. */

@@ -2,8 +2,8 @@
  * Nodes restart with the new code one by one, and keep executing commands on the old version's state. Once every member
  * runs the new code, the leader proposes the entry (ENTRY_MACHINE) at which each node migrates its state.
  *
- * Such an entry also says, once in each cluster, that all members have exact snapshots. A node of 0.11.0 writes format 1
- * until then, and directories up to 0.4.0 have it. Restoring format 1 sorts dicts. So at that entry every node converts
+ * Such an entry also says, once in each cluster, that all members have exact snapshots. Directories up to 0.11.0 may have
+ * format 1. Restoring format 1 sorts dicts. So at that entry every node converts
  * its state to format 1 and back, which makes their orders equal, unless no member has ever taken a snapshot. */
 #pragma once
 

@@ -62,7 +62,6 @@ static void reset_member(struct raft *r, uint16_t member_index, uint16_t node) {
 
 void raft_config_note(struct raft *r) {
     configuration_note(&r->config, &r->members, r->out, r->term);
-    if (r->members.count > r->quorum.nodes) r->out->effects.at[r->out->effects.count - 1].flags = FX_MEMBERS_CHANGED;
 }
 
 static void use_last(struct raft *r) {

@@ -77,7 +77,7 @@ void raft_on_recover_timer(struct raft *r) {
     if (r->recovering) ask(r);
 }
 
-/* A follower answers too: it may know a later term, and a member of 0.11.0 waits for a quorum of answers. */
+/* A follower answers too, because it may know a later term. */
 void raft_on_recover_request(struct raft *r, const struct message *m, int member_index) {
     if (r->recovering) return;
     struct raft_peer *p = &r->peers[member_index];

@@ -206,8 +206,7 @@ bool capture_read_start(const struct capture_record *r, struct capture_start *ou
     out->cluster_id = read_u64(&at);
     uint64_t bits = read_u64(&at);
     out->bursts = bits & CAPTURE_BURSTS;
-    out->past.lost_data = bits & CAPTURE_LOST_DATA;
-    out->past.members_changed = bits & CAPTURE_MEMBERS_CHANGED;
+    out->lost_data = bits & CAPTURE_LOST_DATA;
     out->entropy = reader_left(&at) ? read_u64(&at) : 0;
     return !at.failed && !reader_left(&at) && incarnation < UINT32_MAX && bits <= CAPTURE_START_BITS;
 }

@@ -78,11 +78,11 @@ struct capture_start {
     uint32_t incarnation;
     uint64_t sends, proposals, armed, cluster_id;
     bool bursts;
-    struct store_past past;
+    bool lost_data;
     uint64_t entropy; /* written only if it is not 0 */
 };
 /* The bits of one word of a start. */
-enum { CAPTURE_BURSTS = 1, CAPTURE_LOST_DATA = 2, CAPTURE_MEMBERS_CHANGED = 4, CAPTURE_START_BITS = 7 };
+enum { CAPTURE_BURSTS = 1, CAPTURE_LOST_DATA = 2, CAPTURE_START_BITS = 7 }; /* up to 0.12.0, the bit 4 may be set */
 
 struct capture_head { /* at the beginning of a segment */
     char magic[8];

@@ -329,7 +329,7 @@ static void on_start(struct replay *r, struct replay_node *n) {
     if (!n->begun || new_host) node_init(r, n, &start);
     struct host *h = &n->host;
     store_free(&h->store);
-    if (!h->config.inline_store) h->store = store_given_new(give, r, start.past);
+    if (!h->config.inline_store) h->store = store_given_new(give, r, start.lost_data);
     h->incarnation = start.incarnation;
     h->sends = start.sends;
     h->counts.proposals = start.proposals;

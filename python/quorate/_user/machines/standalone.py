@@ -23,8 +23,6 @@ from quorate._user.machines.inventory import Kind, inventory, line
 from quorate._user.objects.state_bytes import glance
 
 _PROBED = 2048  # bytes of unwritten fields that are compared after each command
-# A node of release 0.11.0 expects these in a snapshot.
-_READ_BY_PEERS: dict[str, Any] = {"variables": {}, "noted": {}, "memos": [], "defaults": [None, {}]}
 
 
 def _glance(value: Any) -> bytes:
@@ -108,7 +106,8 @@ class Standalone(Fields):
             return 0
 
     def _remarks(self, alone: list[str]) -> dict[str, Any]:
-        more = {"written": sorted(self._written), "known": sorted(self._first)} | _READ_BY_PEERS
+        # A node of 0.12.0 reads "variables".
+        more = {"written": sorted(self._written), "known": sorted(self._first), "variables": {}}
         return {"=": dict.fromkeys(alone) | {"+": more}} if self._is_kept else {}
 
     @without_collector()
