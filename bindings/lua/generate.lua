@@ -73,7 +73,7 @@ local LENGTHS = { -- of arrays that a function fills, or reads without a size_t;
    ["qrt_detector_observe_many.done"] = "",
    ["qrt_detector_evaluate_many.suspicions"] = "count", ["qrt_detector_evaluate_many.suspected"] = "count",
    ["qrt_jump_many.out"] = "count", ["qrt_rendezvous_many.out"] = "key_count",
-   ["qrt_maglev_names.table"] = "size", ["qrt_maglev_weighted.table"] = "size",
+   ["qrt_maglev_names.table"] = "size", ["qrt_maglev_weighted.table"] = "(size <= QRT_MAGLEV_MAX ? size : 0)",
    ["qrt_ring_lookup_many.slots"] = "count", ["qrt_ring_replicas.slots"] = "count",
    ["qrt_ring_measure.shares"] = "qrt_ring_slots(r)",
    ["qrt_times_to_ns.ns"] = "count", ["qrt_seconds_to_ns.ns"] = "count", ["qrt_cluster_transact.ticket"] = "",

@@ -1598,6 +1598,7 @@ QRT_API const char *qrt_ring_moves_svg(qrt_ring *before, qrt_ring *after, const 
 
 /* Jump hash: buckets with numbers. */
 QRT_API qrt_status qrt_jump_many(const uint64_t *keys, size_t count, uint32_t buckets, uint32_t *out);
+enum { QRT_MAGLEV_MAX = 16777216 }; /* entries of a table; a larger size is refused before the table is touched */
 /* Maglev: fills a table of `size` entries (a prime) from the offsets and skips of the backends, or from their names. */
 QRT_API qrt_status qrt_maglev_fill(const uint32_t *offsets, const uint32_t *skips, size_t count, uint32_t *table,
                                    uint32_t size);

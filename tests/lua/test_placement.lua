@@ -110,6 +110,7 @@ function TestPlacement:test_maglev_and_rendezvous()
    for _, n in pairs(count) do lu.assertTrue(n == 336 or n == 337) end
    lu.assertEquals(#q.maglev(names), 65537)
    lu.assertErrorMsgContains("prime", q.maglev, names, 1000)
+   lu.assertErrorMsgContains("16777216 entries", q.maglev, names, 2147483647)
    local keys = {}
    for i = 1, 500 do keys[i] = i end
    local before, after = q.rendezvous_many(names, keys), q.rendezvous_many({ "a", "b" }, keys)

@@ -278,8 +278,6 @@ QRT_API qrt_status qrt_maglev_fill(const uint32_t *offsets, const uint32_t *skip
     return maglev_fill(offsets, skips, NULL, count, table, size, &e) ? last_error_set(&e) : QRT_OK;
 }
 
-#define MAGLEV_ENTRIES_MAX 100000000
-
 /* Returns a hash that occurs twice, or 0. */
 static uint64_t hash_twin(const uint64_t *hashes, size_t count) {
     uint64_t *sorted = mem_copy(hashes, count * sizeof *hashes), twin = 0;
@@ -313,11 +311,11 @@ QRT_API qrt_status qrt_maglev_names(const char *const *names, size_t count, uint
 
 QRT_API qrt_status qrt_maglev_weighted(const char *const *names, const double *weights, size_t count, uint32_t *table,
                                        uint32_t size) {
-    if ((count && !names) || !table) return last_error_null("names and table");
-    if (count > RING_NODES_MAX || !size || size > MAGLEV_ENTRIES_MAX)
+    if (count > RING_NODES_MAX || !size || size > QRT_MAGLEV_MAX)
         return last_error_format(QRT_ERANGE,
                                  "a Maglev table has at least one entry and at most %d backends and %d entries",
-                                 RING_NODES_MAX, MAGLEV_ENTRIES_MAX);
+                                 RING_NODES_MAX, QRT_MAGLEV_MAX);
+    if ((count && !names) || !table) return last_error_null("names and table");
     uint64_t *hashes = names_hash(names, count);
     if (!hashes) return QRT_EINVAL;
     uint32_t *offsets = mem_alloc(count * sizeof *offsets), *skips = mem_alloc(count * sizeof *skips);

@@ -6,8 +6,6 @@
 
 #include "base/status.h"
 
-enum { MAGLEV_TABLE_MAX = 1 << 24 };
-
 /* Fills table[size] with backends 0..count-1. Backend i prefers the entries (offsets[i] + j skips[i]) mod size, j = 0,
  * 1, ...; in turn each takes its most preferred free entry, so that the numbers of entries differ by at most one. A
  * backend with half of the largest weight takes every other turn. weights: above 0; NULL: all 1. size is a prime (every

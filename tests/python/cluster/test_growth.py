@@ -263,9 +263,10 @@ def test_other_calls_refuse_an_oversized_list(make):
         q.Cluster().load(rate=make())
 
 
-def test_an_oversized_maglev_table_is_refused():
-    with pytest.raises(q.RangeError, match="100000000 entries"):
-        q.maglev(["a"], 100_000_007)
+@pytest.mark.parametrize("size", [16_777_259, 100_000_007, 2**31 - 1, 2**61 - 1])
+def test_an_oversized_maglev_table_is_refused(size):
+    with pytest.raises(q.RangeError, match="16777216 entries"):
+        q.maglev(["a"], size)
 
 
 @pytest.mark.parametrize("command", ["replay", "view", "shrink"])
