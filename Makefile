@@ -141,7 +141,7 @@ page_sources := $(shell find bindings/play core/src core/include -type f -not -n
 # What the commands need, so that the first look does not wait for tests. A page that is older than its sources would
 # give other hashes than the library: it goes, and is built again when it is needed.
 python: $(configured)
-	@$(STAGE) "the core, the Python extension and the Lua module" $(compile) _quorate quorate-node quorate_lua
+	@$(STAGE) "the core, the Python extension and the Lua module" $(compile) _quorate package_node quorate-node quorate_lua
 	@$(CMAKE) --install $(DEV) --component python --prefix python >/dev/null
 	@$(CMAKE) --install $(DEV) --component lua --prefix $(VENV) >/dev/null
 	@$(BIN)/python -m compileall -q python/quorate
@@ -349,6 +349,6 @@ rock: system
 	JOBS=$(JOBS) packaging/prove-rock $(BUILD)/rocks
 
 clean:
-	rm -rf $(BUILD) dist $(VENV) python/quorate/_quorate*.so python/quorate/quorate-node
+	rm -rf $(BUILD) dist $(VENV) python/quorate/{*.so,quorate-node,include}
 
 , := ,

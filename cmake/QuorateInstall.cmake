@@ -11,7 +11,7 @@ configure_package_config_file(
   cmake/quorate-config.cmake.in ${CMAKE_CURRENT_BINARY_DIR}/quorate-config.cmake
   INSTALL_DESTINATION ${package_folder} NO_SET_AND_CHECK_MACRO)
 write_basic_package_version_file(
-  ${CMAKE_CURRENT_BINARY_DIR}/quorate-config-version.cmake COMPATIBILITY SameMajorVersion)
+  ${CMAKE_CURRENT_BINARY_DIR}/quorate-config-version.cmake COMPATIBILITY SameMinorVersion)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/quorate-config.cmake
               ${CMAKE_CURRENT_BINARY_DIR}/quorate-config-version.cmake
         COMPONENT core DESTINATION ${package_folder})

@@ -35,28 +35,31 @@ class Source(NamedTuple):
 
 SOURCES = {
     "jansson": Source(
-        "2.14",
-        "https://github.com/akheron/jansson/archive/v{}.tar.gz",
+        "2.15.1",
+        "https://github.com/akheron/jansson/releases/download/v{0}/jansson-{0}.tar.gz",
         "j/jansson/jansson_{}.orig.tar.gz",
-        ("c739578bf6b764aa0752db9a2fdadcfe921c78f1228c7ec0bb47fa804c55d17b",),
+        (
+            "0c7114dc0b2d22a670724a1f95922029d7077c19dbf79a584cb8084d2f267f2f",
+            "12ee844d80157043c099e6ec41e2f5f40516b2043ab8d2b3eca6594920714f49",
+        ),
     ),
     "libsodium": Source(
-        "1.0.18",
-        "https://github.com/jedisct1/libsodium/archive/{}.tar.gz",
+        "1.0.22",
+        "https://github.com/jedisct1/libsodium/archive/{}-RELEASE.tar.gz",
         "libs/libsodium/libsodium_{}.orig.tar.gz",
-        ("d59323c6b712a1519a5daf710b68f5e7fde57040845ffec53850911f10a5d4f4",),
+        ("5838bb0c3da6148c24ebe531d1ed1297de9a87aea77d426bcd99f289e681631c",),
     ),
     "libzmq": Source(
-        "4.3.4",
+        "4.3.5",
         "https://github.com/zeromq/libzmq/archive/v{}.tar.gz",
         "z/zeromq3/zeromq3_{}.orig.tar.gz",
-        ("0ff5a531c9ffaf0dfdc7dc78d13d1383088f454896d252934c429b2554d10559",),
+        ("6c972d1e6a91a0ecd79c3236f04cf0126f2f4dfbbad407d72b4606a7ba93f9c6",),
     ),
     "lua": Source(
-        "5.4.7",
+        "5.4.9",
         "https://www.lua.org/ftp/lua-{}.tar.gz",
         "l/lua5.4/lua5.4_{}.orig.tar.gz",
-        ("9fbf5e28ef86c69858f6d3d34eccc32e911c1a28b4120ff3e84aaa70cfbf1e30",),
+        ("2335b6c582a52654f94612bf10d2f4672805d05329aa6568b1d8cd9e5c6fb8e6",),
     ),
     "xxhash": Source(
         "0.8.3",
@@ -65,12 +68,12 @@ SOURCES = {
         ("aae608dfe8213dfd05d909a57718ef82f30722c392344583d3f39050c7f29a80",),
     ),
     "zlib": Source(
-        "1.3.1",
+        "1.3.2",
         "https://github.com/madler/zlib/releases/download/v{0}/zlib-{0}.tar.gz",
         "z/zlib/zlib_1.3.dfsg+really{}.orig.tar.gz",
         (
-            "9a93b2b7dfdac77ceba5a558a580e74667dd6fede4585b91eefb60f03b72df23",
-            "60dd315c07f616887caa029408308a018ace66e3d142726a97db164b3b8f69fb",
+            "bb329a0a2cd0274d05519d61c667c062e06990d72e125ee2dfa8de64f0119d16",
+            "7b6903eb019983987b7112eccf90f1703f1c6c0e0cede36564bf611d19ca579d",
         ),
     ),
 }

@@ -1,12 +1,11 @@
 set(json_inline inline)
 set(json_have_long_long 1)
-set(json_have_localeconv 1)
 set(json_have_atomic_builtins 1)
 set(json_have_sync_builtins 1)
 configure_file(${source}/src/jansson_config.h.in ${source}/src/jansson_config.h @ONLY)
-file(CONFIGURE OUTPUT ${source}/src/jansson_private_config.h CONTENT "") # the definitions follow below
 
 file(GLOB files ${source}/src/*.c)
+list(FILTER files EXCLUDE REGEX "/dtoa\\.c$") # without it, numbers are printed as by Debian's jansson
 quorate_library(jansson ${source}/src ${files})
 target_compile_definitions(library_jansson PRIVATE HAVE_STDINT_H=1 HAVE_SYS_TYPES_H=1)
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL wasm32) # threads, and a random seed for its hash tables

@@ -25,6 +25,7 @@
  *  - A returned string belongs to the handle and lives until the handle's next call, unless its comment says otherwise.
  *    "Thread-local": it lives until this thread calls such a function again. NULL means an error.
  *  - Structured results are JSON text. The comments list their fields; ".." stands for more of the same.
+ *    docs/reference/c-api.md says which of them are stable.
  *  - Times are nanoseconds (int64_t, names end in _ns); in JSON they are seconds.
  *  - Nodes have the ids 1..n, clients 1..m. 0 means no node. The logs of programs and servers call node 1 "n0".
  */
@@ -126,7 +127,8 @@ QRT_API const char *qrt_status_name(qrt_status s); /* "no-leader"; static */
 /* --- The library ------------------------------------------------------------------------------ */
 
 QRT_API const char *qrt_version(void); /* "0.1.0"; static */
-/* Changes when a program that was compiled against an older header no longer works. */
+/* QRT_VERSION_NUMBER / 1000 of the library: 12 for 0.12.x. A program that loads the library at run time compares the two,
+ * because before 1.0 each minor release may change the ABI. */
 QRT_API uint32_t qrt_abi_version(void);
 
 /* What this build offers. Static, or thread-local.

@@ -16,26 +16,23 @@ _PACKAGE = Path(__file__).parents[1]
 
 def interpreter() -> tuple[str, dict[str, str]]:
     """The program, and the environment in which it finds the module."""
-    for own in (_PACKAGE / "quorate-lua", _PACKAGE / "quorate-lua.exe"):
-        if own.exists():
-            environment = dict(os.environ)
-            _search_first(environment, "LUA_PATH", "5.4", _patterns(_PACKAGE / "lua"))
-            return str(own), environment
-    environment = dict(os.environ)
-    for version in VERSIONS:  # where `make build` and `cmake --install` put the files
-        share, lib = (Path(sys.prefix, place, "lua", version) for place in ("share", "lib"))
-        _search_first(environment, "LUA_PATH", version, _patterns(share))
-        _search_first(environment, "LUA_CPATH", version, f"{lib}/?.so")
-    return _of_the_system(environment), environment
+    environment = os.environ | search_paths()
+    own = (path for path in (_PACKAGE / "quorate-lua", _PACKAGE / "quorate-lua.exe") if path.exists())
+    return str(next(own, None) or _of_the_system(environment)), environment
 
 
-def _patterns(folder: Path) -> str:
-    return f"{folder}/?.lua;{folder}/?/init.lua"
-
-
-def _search_first(environment: dict[str, str], name: str, version: str, patterns: str) -> None:
-    only = f"{name}_{version.replace('.', '_')}"  # Lua reads the variable with its version first
-    environment[only] = f"{patterns};{environment.get(only, environment.get(name, ';'))};"
+def search_paths() -> dict[str, str]:
+    """The environment variables with which Lua finds the module first, and then all that it finds now."""
+    if (_PACKAGE / "lua").exists():
+        places = {"5.4": (_PACKAGE / "lua", _PACKAGE / "lua")}
+    else:  # where `make build` and `cmake --install` put the files
+        places = {v: (Path(sys.prefix, "share/lua", v), Path(sys.prefix, "lib/lua", v)) for v in VERSIONS}
+    found = {}
+    for version, (files, modules) in places.items():
+        for name, patterns in ("LUA_PATH", f"{files}/?.lua;{files}/?/init.lua"), ("LUA_CPATH", f"{modules}/?.so"):
+            only = f"{name}_{version.replace('.', '_')}"  # Lua reads the variable with its version first
+            found[only] = f"{patterns};{os.environ.get(only, os.environ.get(name, ';'))};"
+    return found
 
 
 def _of_the_system(environment: dict[str, str]) -> str:
