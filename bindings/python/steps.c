@@ -1,5 +1,5 @@
 /* The callbacks for the steps of a user's node, and for its specification. Each converts its arguments, and calls its function in
- * python/quorate/_user/protocols/scripts.py. A callback that cffi writes takes longer than a small handler, and cffi has no
+ * python/quorate/_user/hosting/scripts.py. A callback that cffi writes takes longer than a small handler, and cffi has no
  * public way for actions.c to read a pointer. The GIL guards all variables. */
 #include "binding.h"
 

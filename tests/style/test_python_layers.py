@@ -14,6 +14,7 @@ APPLICATIONS = (
     "_marking _soak demo prove _pytest_item testing _pytest_marked strategies pytest_plugin aio cli __main__"
 )
 ORDER = [*BINDING.split(), *TEACHING.split(), *APPLICATIONS.split(), "_moved", "__init__"]
+USER = ["calls", "objects", "sharing", "source", "machines", "protocols", "properties", "hosting"]  # in _user
 TYPES = "python/quorate/types.py"  # generated; it only names types
 
 # This list may only get shorter.
@@ -23,7 +24,7 @@ UPWARDS = {
     "_bridge/convert.py imports _cluster.topology",
     "_bridge/convert.py imports _results.catalogue",
     "_results/history.py imports _cluster.event_loop",
-    "_user/source/recall.py imports _marking.repeat",
+    "_user/hosting/recall.py imports _marking.repeat",
     "_runs/grading.py imports _marking.marks",
 }
 
@@ -43,10 +44,15 @@ def imported(node):
             yield from imported(child)
 
 
+def floor(parts):
+    inside = parts[0] == "_user" and parts[1] != "__init__"
+    return ORDER.index(parts[0]), USER.index(parts[1]) if inside else 0
+
+
 def upwards(path, text):
-    here = ORDER.index(path.split("/")[0].removesuffix(".py"))
+    here = floor(path.removesuffix(".py").split("/"))
     ours = [name.partition(".")[2] for name in imported(ast.parse(text)) if name.startswith("quorate.")]
-    return {f"{path} imports {name}" for name in ours if ORDER.index(name.split(".")[0]) > here}
+    return {f"{path} imports {name}" for name in ours if floor(name.split(".")) > here}
 
 
 def test_imports_follow_the_layers():
@@ -59,4 +65,6 @@ def test_imports_follow_the_layers():
 
 def test_an_import_upwards_is_found():
     assert upwards("_runs/x.py", "def f():\n from quorate import cli") == {"_runs/x.py imports cli"}
+    assert upwards("_user/objects/x.py", "from quorate._user.protocols.node import Node")
+    assert not upwards("_user/protocols/x.py", "from quorate._user.objects import state")
     assert not upwards("_runs/x.py", "if TYPE_CHECKING:\n import quorate.cli\nimport quorate.errors")

@@ -29,7 +29,8 @@ def search_paths() -> dict[str, str]:
         places = {v: (Path(sys.prefix, "share/lua", v), Path(sys.prefix, "lib/lua", v)) for v in VERSIONS}
     found = {}
     for version, (files, modules) in places.items():
-        for name, patterns in ("LUA_PATH", f"{files}/?.lua;{files}/?/init.lua"), ("LUA_CPATH", f"{modules}/?.so"):
+        ours = {"LUA_PATH": f"{files}/?.lua;{files}/?/init.lua", "LUA_CPATH": f"{modules}/?.so"}
+        for name, patterns in ours.items():
             only = f"{name}_{version.replace('.', '_')}"  # Lua reads the variable with its version first
             found[only] = f"{patterns};{os.environ.get(only, os.environ.get(name, ';'))};"
     return found

@@ -20,15 +20,15 @@ from quorate._marking.guards import FileGuard, Stopped, forbid
 from quorate._runs.seed_run import PropertyFunction
 from quorate._runs.user_runs import OwnRuns
 from quorate._system import relative_path
+from quorate._user.hosting.locate import class_in
+from quorate._user.objects.shared_code import Shared
 from quorate._user.properties.specification import _declared
 from quorate._user.protocols import requests
 from quorate._user.protocols.derived import as_written, derive
 from quorate._user.protocols.durable import durable_of
 from quorate._user.protocols.node import Node
-from quorate._user.sharing.shared_code import Shared
 from quorate._user.source.code_hash import hash_of_sources, read_source
 from quorate._user.source.imports import files_of, imports_in
-from quorate._user.source.locate import class_in
 from quorate._user.source.project import Home, execute, home_of_file
 from quorate.errors import ArgumentError, QuorateError
 

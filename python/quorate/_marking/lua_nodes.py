@@ -22,7 +22,7 @@ from quorate import plain
 from quorate._bridge.ffi import encode, ffi, lib
 from quorate._bridge.lua import interpreter
 from quorate._marking.guards import Stopped
-from quorate._user.objects.attributes import copy_node
+from quorate._user.protocols.attributes import copy_node
 from quorate._user.protocols.node import Node
 from quorate._user.protocols.requests import written
 from quorate.errors import ArgumentError, NotFoundError

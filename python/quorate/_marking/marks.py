@@ -34,8 +34,8 @@ from quorate._runs.campaigns import Campaign, list_plan
 from quorate._runs.grading import Grade, grade_of
 from quorate._runs.seed_run import PropertyFunction
 from quorate._system import relative_path
+from quorate._user.hosting.record import place_of
 from quorate._user.protocols.node import Node
-from quorate._user.source.record import place_of
 from quorate.errors import ArgumentError, FailedError, StorageError, UnsupportedError
 
 PathName = str | os.PathLike[str]

@@ -12,11 +12,11 @@ from typing import Any
 
 from quorate._marking import hand_ins, notebooks
 from quorate._marking.exam import CLAIMED, DECLARED, SERVED, apart
+from quorate._user.hosting.locate import file_name, found_at, warn_of_other_version
+from quorate._user.hosting.record import Place
 from quorate._user.properties.specification import regrouped
 from quorate._user.protocols.node import Node
 from quorate._user.source.code_hash import hash_of_bytes
-from quorate._user.source.locate import file_name, found_at, warn_of_other_version
-from quorate._user.source.record import Place
 from quorate.errors import NotFoundError, ParseError
 
 

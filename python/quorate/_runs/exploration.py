@@ -26,19 +26,19 @@ from quorate._results.run_report import note_outcome
 from quorate._runs.campaigns import Violation
 from quorate._runs.seed_run import name_of
 from quorate._user.calls.callbacks import Callbacks, explain, reading_frames
+from quorate._user.hosting.record import code_of
+from quorate._user.hosting.scripts import Scripts, node_of, popping, tell
 from quorate._user.objects import caches
-from quorate._user.objects.attributes import form_of
 from quorate._user.objects.canonical import Form
+from quorate._user.objects.lines import lines_of
 from quorate._user.objects.state import attributes
 from quorate._user.objects.state_bytes import Keys
 from quorate._user.properties.returns import answer_of, place_of
 from quorate._user.properties.specification import changed
+from quorate._user.protocols.attributes import form_of
 from quorate._user.protocols.figure import Figure
 from quorate._user.protocols.node import Node
-from quorate._user.protocols.scripts import Scripts, node_of, popping, tell
 from quorate._user.sharing.shared_watch import Memory, SearchWatch
-from quorate._user.source.lines import lines_of
-from quorate._user.source.record import code_of
 from quorate.errors import ArgumentError, UnsupportedError, WrongTypeError
 
 if TYPE_CHECKING:

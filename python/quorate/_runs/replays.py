@@ -14,7 +14,7 @@ from quorate._bridge.progress import Progress
 from quorate._cluster.cluster import Cluster
 from quorate._runs.campaigns import Run, own_runs, property_list
 from quorate._runs.captures import CaptureReplay, capture_steps, is_capture
-from quorate._user.source.recall import recalled
+from quorate._user.hosting.recall import recalled
 from quorate._user.source.saved_settings import applied
 from quorate._user.source.unguarded import preserved
 from quorate.errors import ArgumentError

@@ -13,10 +13,10 @@ from quorate._cluster.cluster import Cluster
 from quorate._results.display import Result
 from quorate._results.trace import Trace
 from quorate._user.calls.callbacks import explain
+from quorate._user.hosting.scripts import Scripts
 from quorate._user.machines.machine import Machines
 from quorate._user.properties.returns import answer_of
 from quorate._user.protocols.node import Node, note_numbers
-from quorate._user.protocols.scripts import Scripts
 from quorate.errors import ArgumentError, NotFoundError, UsageError
 
 PropertyFunction = Callable[["SeedRun"], Any]

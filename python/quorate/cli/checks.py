@@ -308,7 +308,7 @@ def twice_arguments(sub: Parser) -> None:
 
 def twice(arguments: argparse.Namespace) -> int:
     """Compares two runs of a seed."""
-    from quorate._user.source.locate import class_of
+    from quorate._user.hosting.locate import class_of
 
     result = q.twice(class_of(arguments.file), arguments.seed)
     data = {"same": result.same, "hashes": result.hashes, "event": result.event, "lines": result.lines}

@@ -20,7 +20,7 @@ from quorate._bridge.lua import interpreter
 from quorate._play.server import ON_END, serve
 from quorate._play.session import Answer, ask, page_of
 from quorate._system import split_place
-from quorate._user.source.locate import class_of
+from quorate._user.hosting.locate import class_of
 from quorate.cli.output import EXIT, NOT_DONE, show, tell
 from quorate.cli.run_commands import refuse_program
 from quorate.errors import ArgumentError, FailedError, UnsupportedError

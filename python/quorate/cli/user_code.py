@@ -9,7 +9,7 @@ from quorate._runs.campaigns import own_runs
 from quorate._runs.seed_run import PropertyFunction
 from quorate._runs.user_runs import OwnRuns
 from quorate._system import split_place
-from quorate._user.source.locate import class_of, loaded
+from quorate._user.hosting.locate import class_of, loaded
 from quorate._user.source.unguarded import needing
 from quorate.cli.flags import names_code
 from quorate.errors import ArgumentError, NotFoundError

@@ -20,7 +20,7 @@ from quorate._runs import workers
 from quorate._soak.growth import growth
 from quorate._soak.operator import accidents
 from quorate._user.calls import watchdog
-from quorate._user.source import locate
+from quorate._user.hosting import locate
 from quorate.cli import main
 from quorate.cli.families import NODE_COMMANDS
 from quorate.cli.output import typed

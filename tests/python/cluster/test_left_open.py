@@ -11,7 +11,7 @@ class Idle(q.Node):
     def on_start(self):
         pass
 
-sys.kept = q.Cluster(Idle), sys.modules["quorate._user.protocols.scripts"]
+sys.kept = q.Cluster(Idle), sys.modules["quorate._user.hosting.scripts"]
 """
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from checkout import ROOT
-from quorate._user.source.locate import loaded
+from quorate._user.hosting.locate import loaded
 from quorate.cli import main
 
 pytestmark = pytest.mark.usefixtures("recording")

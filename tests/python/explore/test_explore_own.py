@@ -13,8 +13,8 @@ import pytest
 import quorate as q
 from checkout import ROOT
 from quorate._bridge import progress
+from quorate._user.hosting.locate import class_of, loaded
 from quorate._user.objects.canonical import Form
-from quorate._user.source.locate import class_of, loaded
 from quorate.cli import main
 from quorate.museum.paxos import FirstValue, Synod
 

@@ -2,7 +2,7 @@
 
 import pytest
 import quorate as q
-from quorate._user.protocols.scripts import popping
+from quorate._user.hosting.scripts import popping
 
 
 class Slots(set):

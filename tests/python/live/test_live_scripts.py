@@ -15,8 +15,8 @@ import quorate as q
 from live_processes import own_things, pids, state
 from live_protocols import Notebook
 from live_support import PatientCluster, eventually
-from quorate._user.calls import live_node as livenode
-from quorate._user.source.locate import class_of
+from quorate._user.hosting.locate import class_of
+from quorate._user.source import launch as livenode
 from sizes import cases
 
 try:

@@ -14,7 +14,7 @@ from hand_ins import ANSWERS, NODE, PROPOSE, SMALL, examined, write
 from lua_support import lua_environment
 from quorate._marking.exam import read_exam
 from quorate._marking.marks import Marking
-from quorate._user.source.locate import load_file
+from quorate._user.hosting.locate import load_file
 
 ONE = SMALL + "seeds = 1\n"
 SPREAD = "seeds, workload = 2, {'clients': 4, 'think': '300ms'}\n"

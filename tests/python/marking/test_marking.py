@@ -20,8 +20,8 @@ from program_support import virtual
 from quorate._marking import hand_ins, processes
 from quorate._marking.exam import read_exam
 from quorate._marking.usage import Usage
+from quorate._user.hosting.locate import load_file
 from quorate._user.protocols.unheard import unheard
-from quorate._user.source.locate import load_file
 from quorate.cli import main
 
 SHORT = {"seeds": 2, "events": 200}

@@ -19,7 +19,7 @@ from quorate._marking import cells, uploads
 from quorate._marking.exam import apart
 from quorate._marking.hand_ins import is_program
 from quorate._marking.uploads import Uploads
-from quorate._user.source.locate import load_file
+from quorate._user.hosting.locate import load_file
 from quorate.cli import main
 
 USES = "import helper\n" + ANSWERS

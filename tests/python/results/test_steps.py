@@ -197,7 +197,7 @@ def test_a_bare_assertion_names_its_line():
 def test_campaigns_and_plain_runs_read_no_fields(monkeypatch):
     reads = []
     monkeypatch.setattr(
-        "quorate._user.protocols.scripts.described", lambda node, compares: reads.append(compares)
+        "quorate._user.hosting.scripts.described", lambda node, compares: reads.append(compares)
     )
     run = q.campaign(Hasty, 2, nodes=3, events=200).violations[0].run
     q.Cluster(Counts).run(1)

@@ -10,7 +10,7 @@ import re
 
 import pytest
 import quorate as q
-from quorate._user.source.locate import class_of
+from quorate._user.hosting.locate import class_of
 
 
 class Phase(enum.Enum):

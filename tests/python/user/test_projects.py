@@ -14,11 +14,11 @@ from unittest.mock import patch
 import pytest
 import quorate as q
 from hand_ins import write
+from quorate._user.hosting.locate import class_of, loaded
+from quorate._user.hosting.record import place_of
 from quorate._user.source.code_hash import hash_of_bytes
-from quorate._user.source.locate import class_of, loaded
 from quorate._user.source.parcel import parcel_of
 from quorate._user.source.project import home_of_file
-from quorate._user.source.record import place_of
 from quorate.cli import main
 from verdict_support import finds_nothing
 

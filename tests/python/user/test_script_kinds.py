@@ -9,8 +9,8 @@ import pytest
 import quorate as q
 from checkout import ROOT
 from live_support import PatientCluster
+from quorate._user.hosting.locate import loaded
 from quorate._user.protocols.byzantine import mixed
-from quorate._user.source.locate import loaded
 from verdict_support import finds_nothing
 
 EXAMPLES = ROOT / "examples"

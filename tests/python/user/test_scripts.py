@@ -246,7 +246,7 @@ def test_limits_and_mistakes_in_a_handler():
 
 
 def _nodes_of(kind):
-    from quorate._user.protocols.scripts import Scripts, node_of
+    from quorate._user.hosting.scripts import Scripts, node_of
 
     return [node_of(Scripts(kind).create(1, 3))]
 

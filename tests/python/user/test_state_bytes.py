@@ -13,8 +13,8 @@ from object_graphs import Box, Frozen, Pair, Role, Slotted
 from quorate._runs import exploration
 from quorate._user.objects import state_bytes
 from quorate._user.objects.canonical import Form
+from quorate._user.objects.shared_code import Shared
 from quorate._user.objects.state_bytes import Keys, glance
-from quorate._user.sharing.shared_code import Shared
 
 SHARED = Shared([graphs.draw])
 key = Keys(SHARED).of

@@ -1,1 +1,1 @@
-"""Running a user's code for the core: errors, time limits, real clocks, and live nodes."""
+"""Running a user's code for the core: errors, time limits and real clocks."""

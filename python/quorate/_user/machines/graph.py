@@ -33,10 +33,11 @@ from types import BuiltinMethodType, CellType, FunctionType, MethodType
 from typing import Any, NamedTuple, get_origin
 
 from quorate._user.machines import by_name
-from quorate._user.machines.names import Names, is_code
+from quorate._user.machines.names import Names
 from quorate._user.objects import state
+from quorate._user.objects.class_data import is_code
+from quorate._user.objects.shared_code import Shared
 from quorate._user.objects.state import NotStateError, Parts
-from quorate._user.sharing.shared_code import Shared
 
 _MAKERS = """builtins.bytearray builtins.complex builtins.range builtins.slice array._array_reconstructor
     datetime.date datetime.datetime datetime.time datetime.timedelta datetime.timezone decimal.Decimal

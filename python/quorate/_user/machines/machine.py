@@ -36,7 +36,6 @@ from typing import TYPE_CHECKING, Any
 from quorate._bridge.ffi import bytes_at, encode, ffi, lib, text_at
 from quorate._user.calls import watchdog
 from quorate._user.calls.callbacks import Callbacks, explain
-from quorate._user.calls.live_node import Launch
 from quorate._user.machines.exact import MARK, Fields, Scope, pickled, transient_names
 from quorate._user.machines.graph import Code, LateError, without_collector
 from quorate._user.machines.old_variables import OldVariables
@@ -46,6 +45,7 @@ from quorate._user.machines.variables import Variables, roots_of
 from quorate._user.objects.class_data import copy_class_data
 from quorate._user.objects.state import SCALARS
 from quorate._user.sharing.shared_watch import SharedWatch
+from quorate._user.source.launch import Launch
 from quorate._user.source.project import note_import
 from quorate.errors import WrongTypeError
 

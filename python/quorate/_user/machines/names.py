@@ -11,33 +11,20 @@ mark is now at another position, the lambdas have changed places.
 from __future__ import annotations
 
 import enum
-import inspect
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from functools import cached_property
-from types import CodeType, FunctionType, MappingProxyType, MethodType, ModuleType
+from types import CodeType, FunctionType, MappingProxyType, ModuleType
 from typing import Any
 from zlib import crc32
 
 from quorate._user.objects import state
-from quorate._user.sharing.shared_code import Shared, codes
+from quorate._user.objects.class_data import is_code
+from quorate._user.objects.shared_code import Shared, codes
 
 _MOST = 4  # names that a snapshot has for one object
-
-
-def is_code(value: Any) -> bool:
-    """Whether a constant has no data, so that its name says all: code, an enum, or a bare marker."""
-    if type(value) in state.CONTAINERS or type(value) is MethodType:
-        return False
-    if isinstance(value, (*state.HOLDERS, state.CACHE)) or state.public_name(value):
-        return True
-    with suppress(state.NotStateError):
-        parts = state.parts_of(value)
-        if isinstance(parts, str) or (parts.make is state.blank and parts[1:3] == ((type(value),), ({},))):
-            return True
-    return inspect.isroutine(value) or type(value).__name__ == "ufunc"
 
 
 def _definition(value: Any) -> tuple[str, str]:

@@ -16,9 +16,9 @@ from typing import Any
 
 from quorate._user.machines.graph import Code, hashed_by_value
 from quorate._user.machines.variables import Variables, value_at
+from quorate._user.objects.shared_code import mentions
 from quorate._user.objects.state import HOLDERS, NotStateError, Parts, blank, fill_object, parts_of
 from quorate._user.sharing.places import ABSENT, Place
-from quorate._user.sharing.shared_code import mentions
 
 
 def saved_variables(saved: dict[str, Any]) -> dict[str, list[Any]]:

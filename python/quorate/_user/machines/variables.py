@@ -20,10 +20,10 @@ from quorate._user.calls.impure import is_global_random
 from quorate._user.machines.graph import Code, hashed_by_value, is_any_lock
 from quorate._user.machines.inventory import Kind, line
 from quorate._user.objects.contents import contents, is_bookkeeping
+from quorate._user.objects.shared_code import Key
 from quorate._user.objects.state import CONTAINERS, HOLDERS, NotStateError, parts_of, public_name
 from quorate._user.objects.state_bytes import glance
 from quorate._user.sharing.places import ABSENT, Place, place_of
-from quorate._user.sharing.shared_code import Key
 from quorate._user.sharing.shared_watch import SharedWatch, is_cache, is_frozen
 
 _GUARDED = 4096  # bytes, or marks, that are compared around each command

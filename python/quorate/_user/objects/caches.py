@@ -18,8 +18,8 @@ from quorate._bridge.ffi import advise
 from quorate._user.calls.interpreter import silenced
 from quorate._user.objects.canonical import Form
 from quorate._user.objects.contents import can_change, contents
+from quorate._user.objects.shared_code import Shared
 from quorate._user.objects.state import CACHE
-from quorate._user.sharing.shared_code import Shared
 
 # During a fork or a rollback: the names of the caches that have lost an entry. Other copies keep no entries.
 _lost: ContextVar[set[str] | None] = ContextVar("lost", default=None)

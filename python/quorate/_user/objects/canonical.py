@@ -15,6 +15,8 @@ from typing import Any
 
 from quorate._bridge.ffi import state_copy
 from quorate._user.objects.contents import is_bookkeeping
+from quorate._user.objects.randomness import NodeRandom
+from quorate._user.objects.shared_code import Shared
 from quorate._user.objects.state import (
     SCALARS,
     NotStateError,
@@ -26,8 +28,6 @@ from quorate._user.objects.state import (
     native_base,
     slots_of,
 )
-from quorate._user.protocols.randomness import NodeRandom
-from quorate._user.sharing.shared_code import Shared
 
 NOTHING_SHARED = Shared([])
 _CODE = (type, enum.Enum)

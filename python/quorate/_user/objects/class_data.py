@@ -3,13 +3,28 @@
 from __future__ import annotations
 
 import functools
+import inspect
 from contextlib import suppress
+from types import MethodType
 from typing import Any
 
-from quorate._user.machines.names import is_code
+from quorate._user.objects import state
 from quorate._user.objects.canonical import NOTHING_SHARED, copied
+from quorate._user.objects.shared_code import Shared
 from quorate._user.objects.state import HOLDERS, NotStateError, Parts
-from quorate._user.sharing.shared_code import Shared
+
+
+def is_code(value: Any) -> bool:
+    """Whether a constant has no data, so that its name says all: code, an enum, or a bare marker."""
+    if type(value) in state.CONTAINERS or type(value) is MethodType:
+        return False
+    if isinstance(value, (*state.HOLDERS, state.CACHE)) or state.public_name(value):
+        return True
+    with suppress(state.NotStateError):
+        parts = state.parts_of(value)
+        if isinstance(parts, str) or (parts.make is state.blank and parts[1:3] == ((type(value),), ({},))):
+            return True
+    return inspect.isroutine(value) or type(value).__name__ == "ufunc"
 
 
 @functools.lru_cache(maxsize=64)

@@ -17,10 +17,10 @@ from typing import Any, NamedTuple
 
 from quorate._bridge.ffi import state_bytes
 from quorate._user.objects.canonical import NOTHING_SHARED, frozen_contents
+from quorate._user.objects.node_base import NodeBase
+from quorate._user.objects.randomness import NodeRandom
+from quorate._user.objects.shared_code import Shared
 from quorate._user.objects.state import CONTAINERS, NotStateError, Parts, blank, native_base, slots_of
-from quorate._user.protocols.node import Node
-from quorate._user.protocols.randomness import NodeRandom
-from quorate._user.sharing.shared_code import Shared
 
 _LAYOUTS_KEPT = 256
 _POPPED = b"\xf0"  # TAG_POPPED of state.c
@@ -47,7 +47,7 @@ def _layout(kind: type, number: int, ignored: tuple[str, ...]) -> Layout | None:
     """`ignored`: slots of a node."""
     if kind is NodeRandom:
         return Layout(number, None, (), False)
-    is_node = issubclass(kind, Node)
+    is_node = issubclass(kind, NodeBase)
     base = object if is_node else native_base(kind)
     if base not in _BASES:
         return None

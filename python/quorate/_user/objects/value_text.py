@@ -15,8 +15,8 @@ from itertools import islice
 from types import FunctionType, MethodType
 from typing import Any
 
+from quorate._user.objects.randomness import NodeRandom
 from quorate._user.objects.state import CONTAINERS, SCALARS, attributes, public_name
-from quorate._user.protocols.randomness import NodeRandom
 
 _BASES = {*SCALARS, *CONTAINERS, collections.deque, collections.OrderedDict, collections.defaultdict}
 _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+(?=>)")

@@ -15,8 +15,8 @@ from types import FunctionType, MethodType
 from typing import Any, TypeGuard
 
 from quorate._user.calls.callbacks import is_library
+from quorate._user.objects.shared_code import codes
 from quorate._user.objects.state import CACHE
-from quorate._user.sharing.shared_code import codes
 
 _COMPARES = ("COMPARE_OP", "IS_OP", "CONTAINS_OP", "UNARY_NOT")
 _WRAPPERS = (partial, MethodType, staticmethod, classmethod, CACHE)

@@ -31,11 +31,11 @@ from typing import Any, NamedTuple
 from quorate._bridge.ffi import lib, to_ns, warn
 from quorate._user.calls.callbacks import explain, is_library, reading_frames
 from quorate._user.calls.watchdog import EndlessLoop
+from quorate._user.objects.lines import line_of_attribute
 from quorate._user.objects.state_bytes import glance
 from quorate._user.properties.returns import answer_of, none_of, place_of
 from quorate._user.protocols.derived import as_written, derive, given_to
 from quorate._user.protocols.node import Node
-from quorate._user.source.lines import line_of_attribute
 from quorate.errors import ArgumentError, OptionError, UsageError, WrongTypeError
 
 # A class or an exam may use these names for data without functions, such as a count of steps.

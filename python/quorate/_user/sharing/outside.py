@@ -13,7 +13,7 @@ from collections.abc import Iterable
 from types import BuiltinFunctionType, FunctionType, ModuleType
 from typing import Any
 
-from quorate._user.sharing.shared_code import Shared, mentions
+from quorate._user.objects.shared_code import Shared, mentions
 from quorate._user.sharing.shared_watch import JUDGES
 
 _HARMLESS = """abc array attr attrs base64 binascii bisect blake2 collections contextlib

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
+from quorate._user.objects.shared_code import Key, Shared, path_of
 from quorate._user.objects.state import HOLDERS
-from quorate._user.sharing.shared_code import Key, Shared, path_of
 from quorate._user.sharing.shared_watch import JUDGES
 
 ABSENT = object()

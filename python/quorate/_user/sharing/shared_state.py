@@ -17,13 +17,15 @@ import re
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from types import CellType, FunctionType, GetSetDescriptorType, MemberDescriptorType, ModuleType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from quorate._user.objects.canonical import NOTHING_SHARED, Form, copied
+from quorate._user.objects.shared_code import Key, assign, is_dispatch, path_of
 from quorate._user.objects.state import CACHE, HOLDERS, NotStateError, Parts, parts_of
-from quorate._user.protocols.node import Node
-from quorate._user.sharing.shared_code import Key, assign, is_dispatch, path_of
 from quorate._user.sharing.shared_watch import JUDGES, SharedWatch, is_cache
+
+if TYPE_CHECKING:
+    from quorate._user.protocols.node import Node
 
 _STEPS_FOLLOWED = 500  # of a run, after each of which the variables are compared
 _VALUES_COMPARED = 10**6  # at most, in all these steps

@@ -19,9 +19,9 @@ from quorate._bridge.ffi import state_bytes, warn
 from quorate._user.calls.impure import is_global_random
 from quorate._user.objects.caches import Results
 from quorate._user.objects.contents import contents
+from quorate._user.objects.lines import line_of_attribute
+from quorate._user.objects.shared_code import Key, Shared, assign, path_of, source_of
 from quorate._user.objects.state import CACHE, HOLDERS, SCALARS
-from quorate._user.sharing.shared_code import Key, Shared, assign, path_of, source_of
-from quorate._user.source.lines import line_of_attribute
 from quorate.errors import ArgumentError
 
 # Attributes of a class that no node runs.

@@ -19,8 +19,8 @@ from types import ModuleType
 from typing import Any, Literal
 
 from quorate._user.objects.contents import contents
-from quorate._user.protocols.node import Node
-from quorate._user.sharing.shared_code import Shared
+from quorate._user.objects.node_base import NodeBase
+from quorate._user.objects.shared_code import Shared
 from quorate._user.source.code_hash import hash_of_bytes, sources_of
 from quorate._user.source.pickling import is_importable, pickled
 from quorate._user.source.project import Home, home_of, is_users, load, member, was_loaded
@@ -122,8 +122,8 @@ def parcel_of(what: object, copy: Literal["nothing", "scripts", "all"] = "script
         if copy == "nothing":
             raise
         code, copied = pickled(what, {"__main__"})[1], {"__main__"}
-    protocols = {one.__module__ for one in code if isinstance(one, type) and issubclass(one, Node)}
-    protocols -= {Node.__module__}
+    kinds = (one for one in code if isinstance(one, type) and issubclass(one, NodeBase))
+    protocols = {one.__module__ for one in kinds if NodeBase not in (one, *one.__bases__)}  # not Node
     code = [one for one in code if module_of(one) in protocols or is_users(module_of(one))]
     shared = Shared(code)
     reached = [*code, *(holder for holder, _ in shared.holders.values())]

@@ -17,8 +17,8 @@ from types import FunctionType, ModuleType
 from typing import Any
 
 from quorate._bridge.ffi import lib
+from quorate._user.objects.shared_code import Shared
 from quorate._user.objects.state import attributes
-from quorate._user.sharing.shared_code import Shared
 from quorate._user.source.code_hash import hash_of_bytes
 from quorate._user.source.project import home_in_runs, home_of, member, was_loaded
 from quorate._user.source.settings import (

@@ -16,8 +16,8 @@ from types import FunctionType, ModuleType, SimpleNamespace
 from typing import Any
 
 from quorate._user.objects.contents import contents, is_bookkeeping
+from quorate._user.objects.shared_code import Shared, path_of
 from quorate._user.objects.state import attributes, native_base
-from quorate._user.sharing.shared_code import Shared, path_of
 from quorate._user.source.project import is_users, member
 from quorate._user.source.syntax import hash_of_functions
 

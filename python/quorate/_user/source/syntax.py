@@ -17,7 +17,7 @@ from importlib.util import decode_source
 from types import CodeType, FunctionType
 from typing import Any
 
-from quorate._user.sharing.shared_code import codes
+from quorate._user.objects.shared_code import codes
 from quorate._user.source.code_hash import hash_of_bytes, kept_source
 
 Start = tuple[str, int]  # a function's name and first line

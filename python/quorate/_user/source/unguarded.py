@@ -18,7 +18,7 @@ from types import CodeType, FrameType, ModuleType
 
 from quorate._bridge.ffi import RUNS, before_run, made
 from quorate._bridge.files import save_file
-from quorate._user.sharing.shared_code import Shared, mentions
+from quorate._user.objects.shared_code import Shared, mentions
 
 # Such scripts, and those that are loading. Another process must get their code by value, as that of
 # ``__main__``: an import would run them again, and might start further processes.

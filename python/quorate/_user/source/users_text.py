@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from types import FrameType, ModuleType
 
-from quorate._user.sharing.shared_code import codes
+from quorate._user.objects.shared_code import codes
 from quorate._user.source.code_hash import kept_source, read_source
 from quorate._user.source.project import is_users
 

@@ -29,19 +29,19 @@ from quorate._bridge.ffi import (
 )
 from quorate._user.calls import impure, watchdog
 from quorate._user.calls.callbacks import Callbacks, explain
-from quorate._user.calls.live_node import Launch
-from quorate._user.objects.attributes import copy_node, described, form_of, plain_state, save
 from quorate._user.objects.canonical import Form
 from quorate._user.objects.class_data import copy_class_data
+from quorate._user.objects.randomness import NodeRandom
+from quorate._user.objects.shared_code import Shared
 from quorate._user.objects.state import attributes
 from quorate._user.objects.value_text import text_of
 from quorate._user.properties.specification import Specification, refuse_misspelt
 from quorate._user.protocols import durable, figure, requests
+from quorate._user.protocols.attributes import copy_node, described, form_of, plain_state, save
 from quorate._user.protocols.byzantine import classes_of
 from quorate._user.protocols.node import OPERATIONS, Node, how_text
-from quorate._user.protocols.randomness import NodeRandom
-from quorate._user.sharing.shared_code import Shared
 from quorate._user.sharing.shared_watch import JUDGES, Memory, SharedWatch
+from quorate._user.source.launch import Launch
 from quorate.errors import WrongTypeError
 
 _HANDLERS = ("on_start", "on_message", "on_timer", "on_propose")

@@ -15,6 +15,7 @@ from typing import Any
 
 from quorate._bridge.ffi import checked_path
 from quorate._system import split_place
+from quorate._user.hosting.record import Place
 from quorate._user.protocols.node import Node
 from quorate._user.source.project import (
     Home,
@@ -31,7 +32,6 @@ from quorate._user.source.project import (
     other_version,
     was_loaded,
 )
-from quorate._user.source.record import Place
 from quorate._user.source.unguarded import needing
 from quorate.errors import ArgumentError, NotFoundError
 

@@ -10,12 +10,12 @@ from quorate import plain
 from quorate._bridge.ffi import MESSAGE_MAX, plain_encode
 from quorate._user.objects import caches
 from quorate._user.objects.canonical import Form, copied, data_of_class
+from quorate._user.objects.randomness import NodeRandom
+from quorate._user.objects.shared_code import Shared
 from quorate._user.objects.state import CACHE, NotStateError, Parts, attributes, fill_object
 from quorate._user.objects.state_bytes import glance
 from quorate._user.objects.value_text import text_of
 from quorate._user.protocols.node import Node
-from quorate._user.protocols.randomness import NodeRandom
-from quorate._user.sharing.shared_code import Shared
 
 _LIBRARY = {"__made_as__", "_scripts", "_x"}  # the library's own, which are not part of a node's state
 _PARTS_MAX = 1000  # a larger dict in self.state is shown as one value, and not key by key

@@ -8,13 +8,11 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from quorate._user.protocols.node import Node
 
-
-def lines_of(kind: type[Node], functions: Mapping[str, Any]) -> dict[str, str]:
+def lines_of(kind: type, functions: Mapping[str, Any]) -> dict[str, str]:
     """Texts such as "vote.py, line 3", by name: for the class's handlers, its attribute `symmetric`, and
     these functions. What is in no file is left out."""
-    handlers = {name: getattr(kind, name) for name in dir(Node) if name.startswith("on_")}
+    handlers = {name: getattr(kind, name) for name in dir(kind) if name.startswith("on_")}
     codes = {name: getattr(one, "__code__", None) for name, one in {**handlers, **functions}.items()}
     lines = {name: _line(code.co_filename, code.co_firstlineno) for name, code in codes.items() if code}
     return lines | line_of_attribute(kind, "symmetric")

@@ -6,9 +6,9 @@ import sys
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
+from quorate._user.objects.shared_code import Shared
 from quorate._user.properties.specification import KINDS, claims_of
 from quorate._user.protocols.derived import as_written, given_to
-from quorate._user.sharing.shared_code import Shared
 from quorate._user.source.code_hash import hash_of_bytes
 from quorate._user.source.project import home_in_runs
 from quorate._user.source.saved_settings import to_save

@@ -8,11 +8,11 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from quorate._bridge.ffi import c_text, lib, library_text, to_ns, warn
+from quorate._user.hosting.locate import found_at, tell_of_copies
+from quorate._user.hosting.record import Place, met, places_of, reached_by
 from quorate._user.properties.specification import KINDS, regrouped, specified
 from quorate._user.protocols.byzantine import mixed
 from quorate._user.source.code_hash import hash_of_bytes, read_source
-from quorate._user.source.locate import found_at, tell_of_copies
-from quorate._user.source.record import Place, met, places_of, reached_by
 from quorate._user.source.saved_settings import Change, present
 from quorate._user.source.unguarded import needing
 from quorate.errors import ArgumentError, ParseError

@@ -10,11 +10,11 @@ from functools import lru_cache
 from types import CodeType
 from typing import Any
 
+from quorate._user.objects.shared_code import Shared
 from quorate._user.properties.compiled import unwrapped
 from quorate._user.properties.specification import claims_of
 from quorate._user.protocols.figure import Figure, unused_methods
 from quorate._user.protocols.node import Node
-from quorate._user.sharing.shared_code import Shared
 
 _HANDLERS = ("on_message", "on_timer", "on_propose", "on_opinion")
 _SENDS = {"send": 1, "send_all": 0}  # the place of the message among the arguments

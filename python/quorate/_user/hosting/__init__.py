@@ -1,0 +1,1 @@
+"""Runs a whole protocol for the core, and finds the code of a saved run again."""
