@@ -38,7 +38,7 @@
 
 /* The version of this header; qrt_version has the library's. The build takes its version from here. */
 #define QRT_VERSION_MAJOR 0
-#define QRT_VERSION_MINOR 12
+#define QRT_VERSION_MINOR 13
 #define QRT_VERSION_PATCH 0
 /* To compare: 2000 is 0.2.0, and 1002003 is 1.2.3. */
 #define QRT_VERSION_NUMBER (QRT_VERSION_MAJOR * 1000000 + QRT_VERSION_MINOR * 1000 + QRT_VERSION_PATCH)
@@ -127,7 +127,7 @@ QRT_API const char *qrt_status_name(qrt_status s); /* "no-leader"; static */
 /* --- The library ------------------------------------------------------------------------------ */
 
 QRT_API const char *qrt_version(void); /* "0.1.0"; static */
-/* QRT_VERSION_NUMBER / 1000 of the library: 12 for 0.12.x. A program that loads the library at run time compares the two,
+/* QRT_VERSION_NUMBER / 1000 of the library: 13 for 0.13.x. A program that loads the library at run time compares the two,
  * because before 1.0 each minor release may change the ABI. */
 QRT_API uint32_t qrt_abi_version(void);
 
