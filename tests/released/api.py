@@ -5,6 +5,7 @@ exits with 1. With --record, it writes those of the build to the file. A new par
 break.
 
   prototypes, values  the types of C functions; the numbers of C constants
+  structs             the members of C structs
   positional          the parameters that a Python call may give by position, in their order
   imports             the submodules and their names that the manual, examples or entry points use
   lua_documented      the Lua modules that they require, and the annotated fields, found in real objects
@@ -184,7 +185,7 @@ def lua_documented(root, text, olds):
 
 
 def declared(header):
-    """The types of functions, without the names of their parameters; and the values of constants."""
+    """The types of functions, without the names of their parameters; constants; and structs."""
     code = re.sub(r"/\*.*?\*/", " ", header, flags=re.S)
     prototypes, values = (
         {},
@@ -204,18 +205,18 @@ def declared(header):
                 values[name] = (
                     str(int(value) + after) if re.fullmatch(r"-?\d+", value) else f"{value} + {after}"
                 )
-    return prototypes, values
+    bodies = re.findall(r"\bstruct (qrt_\w+) \{(.*?)\}", code, re.S)
+    structs = {name: " ".join(body.split()) for name, body in bodies}
+    return {"prototypes": prototypes, "values": values, "structs": structs}
 
 
 def surface(header, olds):
     text, root = Path(header).read_text(encoding="utf-8"), Path(header).resolve().parents[2]
-    prototypes, values = declared(text)
     docs, top = shown(root), {name: getattr(q, name) for name in q.__all__}
     return {
         "c": sorted(set(re.findall(r"\b(qrt_\w+)\(", text))),
         "constants": sorted(set(re.findall(r"\bQRT_[A-Z0-9_]+\b", text))),
-        "prototypes": prototypes,
-        "values": values,
+        **declared(text),
         "python": described(top),
         "positional": {name: " ".join(given) for name, given in described(top, True).items() if given},
         "imports": imports(docs, olds),
