@@ -90,7 +90,7 @@ public_data() {
     for name in etcd-raft hashing histories maelstrom transactions; do
         [[ -d ${QUORATE_DATA:-}/$name ]] || skip "QUORATE_DATA has no folder $name: see CONTRIBUTING.md"
     done
-    packages etcd-server redis-server
+    packages etcd-server redis-server luajit
 }
 
 # other_python VERSION ARGUMENT...: runs pytest on that Python of conda-forge, with the package of the checkout.

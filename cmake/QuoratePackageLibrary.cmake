@@ -3,7 +3,10 @@
 
 add_library(package_library SHARED)
 target_link_libraries(package_library PRIVATE quorate_objects)
-target_link_options(package_library PRIVATE -Wl,-Bsymbolic $<$<NOT:$<BOOL:${QUORATE_SANITIZE}>>:-Wl,-z,defs>)
+target_link_options(package_library PRIVATE -Wl,-Bsymbolic)
+if(NOT QUORATE_SANITIZE)
+  target_link_options(package_library PRIVATE -Wl,-z,defs)
+endif()
 quorate_export_only(package_library ${versioned_exports})
 # A wheel cannot hold links, so only the symbols have a version. Without a soname, a program that links this file by its
 # path finds it again.
@@ -13,7 +16,10 @@ install(FILES core/include/quorate.h DESTINATION quorate/include COMPONENT pytho
 
 # As DT_RPATH, which comes before LD_LIBRARY_PATH: that may name the directory of another libquorate.so.
 add_library(beside_library INTERFACE)
-target_link_libraries(beside_library INTERFACE package_library -Wl,--disable-new-dtags)
+target_link_directories(beside_library INTERFACE $<TARGET_FILE_DIR:package_library>)
+target_link_libraries(beside_library INTERFACE -lquorate -Wl,--disable-new-dtags) # by its name, not by its path in the build
+set_target_properties(beside_library PROPERTIES INTERFACE_LINK_DEPENDS $<TARGET_FILE:package_library>)
+add_dependencies(beside_library package_library)
 
 # The bindings have their own copies of the few helpers that they use. No memory of these crosses the ABI.
 set(helpers memory lookup order hash text unicode status file os/posix os/linux)

@@ -197,10 +197,24 @@ def live_runs(here: Installation) -> None:
     here.quorate("demo", "--transport", "tcp")
     (package,) = here.folder.glob("venv/lib/python3*/site-packages/quorate")
     files = [file for file in package.rglob("*") if file.is_file() and file.read_bytes()[:4] == b"\x7fELF"]
-    require(len(files) >= 3, f"the extension and two programs are not among {files}")
+    cores = [file.name for file in files if b"vote-before-sync" in file.read_bytes()]
+    require(len(files) == 5 and cores == ["libquorate.so"], f"the core is in {cores}, of {files}")
     for file in files:
         needed = subprocess.run(["ldd", file], capture_output=True, text=True).stdout
         require(not any(name in needed for name in (*STATIC, "not found")), f"{file.name} needs {needed}")
+
+
+def other_languages(here: Installation) -> None:
+    """A C program and the system's Lua use the wheel's library, and the node program in bin needs none."""
+    paths = here.data("paths")
+    example = ROOT / "examples/first_cluster.c"
+    here.run("cc", example, f"-I{paths['QUORATE_INCLUDE']}", paths["QUORATE_LIBRARY"], "-o", "first")
+    here.run(here.folder / "first")
+    if shutil.which("lua5.4"):
+        script = here.write("processes.lua", LIVE_LUA.replace("timeout", 'transport = "ipc", timeout'))
+        printed = here.run("env", *(f"{name}={path}" for name, path in paths.items()), "lua5.4", script)[0]
+        require("live: ok" in printed, printed)
+    here.run(shutil.copy(here.programs / "quorate-node", here.folder), "--version")
 
 
 def live_refuses(here: Installation) -> None:
@@ -219,7 +233,8 @@ def main(wheel: str, keep: str | None = None) -> None:
         here.install(Path(wheel).resolve())
         for check in (first_steps, page, tutorial, failing_run, own_code, live_threads):
             check(here)
-        (live_runs if sys.platform == "linux" else live_refuses)(here)
+        for check in (live_runs, other_languages) if sys.platform == "linux" else (live_refuses,):
+            check(here)
     print(f"{Path(wheel).name} installs, and prints the hashes of Linux")
 
 

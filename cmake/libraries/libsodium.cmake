@@ -3,8 +3,9 @@ set(headers ${source}/src/libsodium/include)
 configure_file(${source}/builds/msvc/version.h ${headers}/sodium/version.h COPYONLY)
 
 file(GLOB_RECURSE files ${source}/src/libsodium/*.c)
+list(FILTER files EXCLUDE REGEX "/crypto_(ipcrypt|kdf|kem|kx|secretstream|shorthash|sign|xof)/|/(scryptsalsa208sha256|aes256gcm)/")
 if(NOT QUORATE_LIVE) # Only libzmq needs ciphers. Pages need SHA-256 and base64.
-  list(FILTER files EXCLUDE REGEX "/crypto_(aead|auth|box|kdf|kx|secretbox|secretstream|shorthash|sign)/")
+  list(FILTER files EXCLUDE REGEX "/crypto_(auth|box|secretbox)/")
 endif()
 quorate_library(libsodium ${headers} ${files})
 target_include_directories(library_libsodium PRIVATE ${headers}/sodium)

@@ -11,9 +11,12 @@ import sys
 from pathlib import Path
 
 import pytest
+import quorate as q
 
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build" / "dev"))
+HEADER = (ROOT / "core/include/quorate.h").read_text("utf-8")
+ABI = ".".join(re.findall(r"#define QRT_VERSION_M(?:AJ|IN)OR (\d+)", HEADER))
 
 PROGRAM = """
 #include <quorate.h>
@@ -23,7 +26,7 @@ int main(void) { return qrt_abi_version() > 0 ? buffer_append : 1; }
 PROJECT = """
 cmake_minimum_required(VERSION 4.4)
 project(user LANGUAGES C)
-find_package(quorate 0.1 REQUIRED)
+find_package(quorate @ABI@ REQUIRED)
 add_executable(user main.c)
 target_link_libraries(user PRIVATE quorate::TARGET)
 """
@@ -89,18 +92,51 @@ def test_find_package_finds_the_library(target: str, library: str, prefix: Path,
     """find_package(quorate) gives quorate::quorate and quorate::static."""
     found(prefix, library)
     (tmp_path / "main.c").write_text(PROGRAM)
-    (tmp_path / "CMakeLists.txt").write_text(PROJECT.replace("TARGET", target))
+    (tmp_path / "CMakeLists.txt").write_text(PROJECT.replace("TARGET", target).replace("@ABI@", ABI))
     run("cmake", "-S", tmp_path, "-B", tmp_path / "b", f"-DCMAKE_PREFIX_PATH={prefix}")
     run("cmake", "--build", tmp_path / "b")
     run(tmp_path / "b" / "user")
 
 
+@pytest.mark.slow
+def test_find_package_refuses_another_minor_release(prefix: Path, tmp_path: Path) -> None:
+    (tmp_path / "CMakeLists.txt").write_text(PROJECT.replace("@ABI@", "0.11").replace("LANGUAGES C", "NONE"))
+    with pytest.raises(AssertionError, match=r'compatible\s+with\s+requested\s+version\s+"0.11"'):
+        run("cmake", "-S", tmp_path, "-B", tmp_path / "b", f"-DCMAKE_PREFIX_PATH={prefix}")
+
+
 def test_library_exports_its_interface_alone(prefix: Path) -> None:
-    """Only qrt_ names are visible, and the library carries its SOVERSION."""
+    """Only qrt_ names are visible. They and the soname have the version of the minor release."""
     library = next(path for path in prefix.rglob("libquorate.so"))
-    exported = {line.split()[-1] for line in run("nm", "-D", "--defined-only", library).splitlines()}
-    assert exported and all(name.startswith("qrt_") for name in exported), exported
-    assert re.search(r"SONAME.*libquorate\.so\.0\b", run("readelf", "-d", library))
+    for one in (library, q.get_library()):
+        exported = {line.split()[-1] for line in run("nm", "-D", "--defined-only", one).splitlines()}
+        versioned = {name for name in exported if re.fullmatch(rf"qrt_\w+@@QUORATE_{ABI}", name)}
+        assert versioned and exported - versioned == {f"QUORATE_{ABI}"}
+    assert f"soname: [libquorate.so.{ABI}]" in run("readelf", "-d", library)
+
+
+def test_the_package_has_the_core_once() -> None:
+    package = Path(q.get_library()).parent
+    programs = [path for path in package.iterdir() if path.is_file() and path.read_bytes()[:4] == b"\x7fELF"]
+    assert [path.name for path in programs if b"vote-before-sync" in path.read_bytes()] == ["libquorate.so"]
+    assert (Path(q.get_include()) / "quorate.h").read_text("utf-8") == HEADER
+
+
+@pytest.mark.slow
+def test_another_library_does_not_replace_the_core(tmp_path: Path) -> None:
+    """Not from the search path, and not if the process has loaded that of another release."""
+    (tmp_path / "other.c").write_text('const char *qrt_version(void) { return "another"; }')
+    (tmp_path / "map").write_text("QUORATE_0.1 { global: qrt_*; };")
+    other, script = tmp_path / "libquorate.so", f"-Wl,--version-script={tmp_path}/map"
+    run("cc", "-shared", "-fPIC", tmp_path / "other.c", script, "-Wl,-soname,libquorate.so.0.1", "-o", other)
+    asks = [sys.executable, "-c", "import quorate; print(quorate.version())"]
+    assert run(*asks, LD_LIBRARY_PATH=str(tmp_path)).strip() == q.version()
+    assert run(*asks, LD_PRELOAD=str(other)).strip() == q.version()
+
+
+def test_the_paths_can_be_evaluated_twice() -> None:
+    paths = f'"{sys.executable}" -m quorate paths'
+    assert run("sh", "-c", f'eval "$({paths})"; {paths}') == run("sh", "-c", paths)
 
 
 def test_lua_finds_the_module(prefix: Path) -> None:

@@ -14,40 +14,32 @@ pytestmark = pytest.mark.slow
 
 C_LIBRARY = ROOT / "docs/guides/c-library.md"
 SANS_IO = ROOT / "docs/guides/sans-io.md"
-BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev")).resolve()
 
 
-@pytest.fixture
-def library(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Lets pkg-config find the built library, as if it were installed."""
-    if not (shutil.which("pkg-config") and (BUILD / "libquorate.so").exists()):
-        pytest.skip("no pkg-config, or the library is not built")
-    lib = tmp_path / "lib"  # Go refuses a directory of libraries with other objects in it
-    lib.mkdir()
-    for file in BUILD.glob("libquorate.so*"):
-        (lib / file.name).symlink_to(file)
-    (tmp_path / "quorate.pc").write_text(
-        f"libdir={lib}\nName: quorate\nDescription: this build\nVersion: 0\n"
-        f'Libs: -L"{lib}" -lquorate\nCflags: -I"{ROOT}/core/include"\n'
-    )
-    monkeypatch.setenv("PKG_CONFIG_PATH", str(tmp_path))
-    monkeypatch.chdir(tmp_path)
+def in_the_shell(step: int, folder: Path) -> str:
+    """What that block of commands prints, after the guide's first one."""
+    setup, *steps = blocks(C_LIBRARY, "sh")
+    environment = os.environ | {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"}
+    return subprocess.check_output(["sh", "-ec", setup + steps[step]], cwd=folder, env=environment, text=True)
 
 
-def test_the_protocol_in_c_has_a_bug_and_a_fix(library: None) -> None:
-    [program], [commands] = blocks(C_LIBRARY, "c"), blocks(C_LIBRARY, "sh")
-    Path("chief.c").write_text(program)
-    assert blocks(C_LIBRARY, "text")[0] in subprocess.check_output(["sh", "-c", commands], text=True)
+@pytest.mark.skipif(sys.platform != "linux", reason="only the package for Linux has the library")
+def test_the_protocol_in_c_has_a_bug_and_a_fix(tmp_path: Path) -> None:
+    [program] = blocks(C_LIBRARY, "c")
+    (tmp_path / "chief.c").write_text(program)
+    assert blocks(C_LIBRARY, "text")[0] in in_the_shell(0, tmp_path)
     fix = "qrt_ctx_persist(x, data, 1);"
-    Path("chief.c").write_text(program.replace(f"/* {fix} */", fix))
-    assert subprocess.check_output(["sh", "-c", commands], text=True).startswith("complete")
+    (tmp_path / "chief.c").write_text(program.replace(f"/* {fix} */", fix))
+    assert in_the_shell(0, tmp_path).startswith("complete")
 
 
-@pytest.mark.skipif(not shutil.which("go"), reason="this machine has no go")
-def test_go_calls_the_library(library: None, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("LD_LIBRARY_PATH", str(BUILD))
-    Path("main.go").write_text(*blocks(C_LIBRARY, "go"))
-    assert subprocess.check_output(["go", "run", "main.go"], text=True) == blocks(C_LIBRARY, "text")[1]
+@pytest.mark.skipif(sys.platform != "linux", reason="only the package for Linux has the library")
+@pytest.mark.parametrize(("step", "program", "language"), [(1, "go", "go"), (2, "luajit", "Lua")])
+def test_another_language_calls_the_library(step: int, program: str, language: str, tmp_path: Path) -> None:
+    if not shutil.which(program):
+        pytest.skip(f"this machine has no {program}")
+    (tmp_path / f"main.{language.lower()}").write_text(*blocks(C_LIBRARY, language))
+    assert in_the_shell(step, tmp_path) == blocks(C_LIBRARY, "text")[step]
 
 
 def test_the_wrapped_library_diverges_until_it_persists_each_edit(tmp_path: Path) -> None:
