@@ -9,7 +9,7 @@ if(NOT QUORATE_LIVE) # Only libzmq needs ciphers. Pages need SHA-256 and base64.
 endif()
 quorate_library(libsodium ${headers} ${files})
 target_include_directories(library_libsodium PRIVATE ${headers}/sodium)
-target_compile_options(library_libsodium PRIVATE -fno-strict-aliasing -fno-strict-overflow)
+target_compile_options(library_libsodium PRIVATE $<$<CONFIG:Release>:-O2> -fno-strict-aliasing -fno-strict-overflow)
 target_compile_definitions(
   library_libsodium PUBLIC SODIUM_STATIC PRIVATE CONFIGURED=1 _GNU_SOURCE HAVE_C_VARARRAYS=1 HAVE_INLINE_ASM=1)
 if(CMAKE_SIZEOF_VOID_P EQUAL 8)
