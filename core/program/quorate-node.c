@@ -91,9 +91,8 @@ static bool refuses_file(const char *path) {
 
 static int keygen(const char *path, const char *name) {
     struct error e = {0};
-    struct buffer made = {0};
+    scoped_buffer made = {};
     if (!deploy_keygen(path, name, &made, &e)) puts(buffer_text(&made));
-    buffer_free(&made);
     return deploy_ended(&e);
 }
 
@@ -124,13 +123,12 @@ static int check_one(const char *path) {
 
 static int check(const char *const *paths, size_t count) {
     struct error e = {0};
-    struct buffer out = {0};
+    scoped_buffer out = {};
     int code = DEPLOY_FINE;
     for (size_t i = 0; i < count && code == DEPLOY_FINE; i++) code = check_one(paths[i]);
     if (code != DEPLOY_FINE) return code;
     (void)!deploy_compare(paths, count, &out, &e);
     fputs(buffer_text(&out), stdout);
-    buffer_free(&out);
     return deploy_ended(&e);
 }
 
@@ -179,7 +177,7 @@ static bool agreed(void) {
 
 static int rebuild(const char *path, const char *const *folders, size_t count, bool yes) {
     struct error e = {0};
-    struct buffer report = {0};
+    scoped_buffer report = {};
     struct deploy_file *f = mem_zero(1, sizeof *f);
     struct rebuild *r = deploy_file_read(f, path, true, &e) ? NULL : rebuild_read(f, folders, count, &report, &e);
     if (r) fputs(buffer_text(&report), stdout);
@@ -190,14 +188,13 @@ static int rebuild(const char *path, const char *const *folders, size_t count, b
                f->config.data, f->config.node_count);
     int code = r && !goes ? DEPLOY_USAGE : deploy_ended(&e);
     rebuild_free(r);
-    buffer_free(&report);
     free(f);
     return code;
 }
 
 static int rebuild_data(const char *data, const char *to, bool yes) {
     struct error e = {0};
-    struct buffer report = {0};
+    scoped_buffer report = {};
     struct rebuild_live *r = rebuild_live_read(data, to, &report, &e);
     if (r) fputs(buffer_text(&report), stdout);
     bool goes = r && (yes || agreed());
@@ -205,7 +202,6 @@ static int rebuild_data(const char *data, const char *to, bool yes) {
         printf("Open the cluster with data=\"%s\", and its other options as before.\n", to);
     int code = r && !goes ? DEPLOY_USAGE : deploy_ended(&e);
     rebuild_live_free(r);
-    buffer_free(&report);
     return code;
 }
 
@@ -271,20 +267,19 @@ static void show_members(const struct buffer *list) {
 }
 
 static void show_change(const char *path, const struct asked *a) {
-    struct buffer quoted = {0};
+    scoped_buffer quoted = {};
     bool plain = !path[strspn(path, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./")];
     script_quote(&quoted, path);
     if (a->what == DEPLOY_ADD)
         printf("n%u is a member, and votes once it has all data. Start it on its host, with %s and keys/n%u.key:\n"
                "  quorate node --config %s --id %u\n",
                a->node, path, a->node, plain ? path : buffer_text(&quoted), a->node);
-    buffer_free(&quoted);
     if (a->what == DEPLOY_REMOVE) printf("n%u is no longer a member: stop its process on its host\n", a->node);
 }
 
 static int member(const char *path, struct asked *a) {
     struct error e = {0};
-    struct buffer list = {0};
+    scoped_buffer list = {};
     int64_t patience = (int64_t)(a->timeout * 1e9);
     if (!deploy_member(path, a->key, a->what, a->target, patience, &a->node, &list, &e)) {
         if (a->json)
@@ -296,7 +291,6 @@ static int member(const char *path, struct asked *a) {
     }
     const char *doubt = warning_take();
     if (!e.status && doubt) fprintf(stderr, "quorate-node: %s\n", doubt);
-    buffer_free(&list);
     return client_ended(&e);
 }
 
@@ -344,7 +338,7 @@ static void say_text(const struct buffer *json) {
 static int await_members(int argc, char **argv) {
     struct asked a = {.timeout = 60};
     struct error e = {0};
-    struct buffer found = {0};
+    scoped_buffer found = {};
     for (int i = 3; i < argc; i++)
         if (!take_option(&a, argc, argv, &i))
             return misuse("is not an option of wait, or lacks a valid value; a timeout must be above 0", argv[i]);
@@ -354,13 +348,12 @@ static int await_members(int argc, char **argv) {
         else
             say_text(&found);
     }
-    buffer_free(&found);
     return client_ended(&e);
 }
 
 static int backup(const char *path, const char *to, const char *key) {
     struct error e = {0};
-    struct buffer held = {0};
+    scoped_buffer held = {};
     struct deploy_file *f = mem_zero(1, sizeof *f);
     struct cluster *c = NULL;
     uint64_t progress = 0;
@@ -373,14 +366,13 @@ static int backup(const char *path, const char *to, const char *key) {
     }
     if (!status && !backup_tell(to, &held, &e)) say_text(&held);
     cluster_free(c);
-    buffer_free(&held);
     free(f);
     return client_ended(&e);
 }
 
 static int restore(const char *path, const char *from) {
     struct error e = {0};
-    struct buffer held = {0};
+    scoped_buffer held = {};
     struct deploy_file *f = mem_zero(1, sizeof *f);
     if (!deploy_file_read(f, path, true, &e) && !backup_restore(f, from, &held, &e)) {
         say_text(&held);
@@ -389,7 +381,6 @@ static int restore(const char *path, const char *from) {
             "the node there\n",
             f->config.data, f->config.node_count);
     }
-    buffer_free(&held);
     free(f);
     return deploy_ended(&e);
 }

@@ -14,8 +14,8 @@
         size_t count, capacity; \
     }
 
-/* A local array that is freed when its block ends, as scoped_buffer is. */
-#define scoped_array(type) [[gnu::cleanup(mem_free_first)]] ARRAY(type)
+/* Before the type of a local variable, which is an ARRAY or begins with one: it is freed when its block ends. */
+#define scoped_array [[gnu::cleanup(mem_free_first)]]
 
 #define array_last(a) (&(a)->at[(a)->count - 1])
 #define array_bytes(a) ((a)->capacity * sizeof *(a)->at) /* that it has allocated */

@@ -198,7 +198,7 @@ static void judge_total(struct broadcasts *b, struct judge *j, const qrt_event *
 
 /* Marks all direct and indirect causes of a message as passed. Each is visited once in a life. */
 static void causes_pass(struct broadcasts *b, unsigned node, uint32_t id) {
-    scoped_array(uint32_t) stack = {};
+    scoped_array ARRAY(uint32_t) stack = {};
     uint32_t life = b->members[node - 1].crashes;
     for (uint32_t next = id; next; next = stack.count ? stack.at[--stack.count] : 0) {
         const struct past *past = &message_at(b, next)->past;

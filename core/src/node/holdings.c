@@ -51,7 +51,7 @@ static bool command_for(const struct machine_class *m, struct bytes key, struct 
 }
 
 static qrt_status tell_value(const struct instance *i, struct bytes key, struct buffer *out) {
-    struct buffer command = {0};
+    scoped_buffer command = {};
     struct error e = {0};
     struct entry entry;
     int64_t number = 0; /* of an instance */
@@ -70,7 +70,6 @@ static qrt_status tell_value(const struct instance *i, struct bytes key, struct 
     bool asked = command_for(i->machine, key, &command);
     qrt_status s =
         asked ? i->machine->query(i->machine_state, bytes_of(command.data, command.size), out, &e) : QRT_EUNSUPPORTED;
-    buffer_free(&command);
     if (!s || !asked) return s;
     buffer_clear(out); /* the answer is the error's text instead */
     put(out, e.text, strlen(e.text));
@@ -100,10 +99,9 @@ static qrt_status tell_slots(const struct host *h, struct bytes asked, struct bu
 /* The fingerprint of a user's machine is the hash of its snapshot, which may fail. */
 static qrt_status tell_fingerprint(const struct instance *i, struct buffer *out) {
     const struct machine_class *m = i->machine;
-    struct buffer snapshot = {0};
+    scoped_buffer snapshot = {};
     qrt_status s = m->image ? m->snapshot(i->machine_state, &snapshot, NULL) : QRT_OK;
     uint64_t hash = m->image ? snapshot_hash(bytes_of(snapshot.data, snapshot.size)) : m->fingerprint(i->machine_state);
-    buffer_free(&snapshot);
     if (!s) put(out, &hash, sizeof hash);
     return s;
 }

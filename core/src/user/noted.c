@@ -49,14 +49,13 @@ void noted_word(struct bytes value, bool encoded, struct buffer *out) {
 
 static void generation_add(struct noted_generation *g, uint64_t hash, struct bytes value, bool encoded) {
     struct noted_value v = {hash, .encoded = encoded, .worded = value.size > NOTED_BYTES};
-    struct buffer words = {0};
+    scoped_buffer words = {};
     if (v.worded) {
         noted_word(value, encoded, &words);
         value = bytes_of(words.data, unicode_cut(bytes_of(words.data, words.size), NOTED_BYTES));
     }
     v.size = (uint8_t)value.size;
     if (v.size) memcpy(v.data, value.data, v.size);
-    buffer_free(&words);
     lookup_add(&g->places, hash, g->count);
     array_push(g, v);
 }

@@ -27,7 +27,7 @@ json_t *rpc_parse(struct bytes text) {
     json_error_t e;
     json_t *value = text.size ? text_to_json(text.data, text.size, FLAGS, &e) : NULL;
     if (value || !text.size || json_error_code(&e) != json_error_numeric_overflow) return value;
-    struct buffer copy = {0}, marked = {0};
+    scoped_buffer copy = {}, marked = {};
     buffer_append(&copy, text.data, text.size);
     for (const char *at = buffer_text(&copy); *at;) {
         size_t size = token_size(at);
@@ -35,8 +35,6 @@ json_t *rpc_parse(struct bytes text) {
         at += size;
     }
     value = text_to_json(marked.data, marked.size, FLAGS, &e);
-    buffer_free(&copy);
-    buffer_free(&marked);
     return value;
 }
 

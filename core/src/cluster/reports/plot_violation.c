@@ -32,13 +32,12 @@ static void explain_order(struct cluster *c, const struct trace *t, struct expla
 }
 
 static void add_violating(struct plot_violation *out, const struct explanation *x, const struct explain_point *p) {
-    struct buffer says = {0};
+    scoped_buffer says = {};
     if (!p->node || !*p->says) return;
     terms_print(p->says, &p->says_terms, x->term, x->leader, &says);
     out->events[out->count].time = p->time;
     out->events[out->count].node = p->node;
     text_fit(out->events[out->count].says, sizeof out->events->says, "%s", buffer_text(&says));
-    buffer_free(&says);
     unicode_clean(out->events[out->count++].says, sizeof out->events->says);
 }
 
@@ -55,11 +54,10 @@ bool cluster_violation(struct cluster *c, const struct trace *t, struct plot_vio
         explain_order(c, t, &x);
     if (!x.property) return false;
     *out = (struct plot_violation){0};
-    struct buffer why = {0};
+    scoped_buffer why = {};
     terms_print(x.sentence, &x.sentence_terms, x.term, x.leader, &why);
     text_fit(out->says, sizeof out->says, "%s is violated: %.*s", x.property, (int)strcspn(buffer_text(&why), "\n"),
              buffer_text(&why));
-    buffer_free(&why);
     unicode_clean(out->says, sizeof out->says);
     add_violating(out, &x, x.against.time <= x.event.time ? &x.against : &x.event);
     add_violating(out, &x, x.against.time <= x.event.time ? &x.event : &x.against);

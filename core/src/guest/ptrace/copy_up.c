@@ -80,7 +80,7 @@ static bool reopen(const struct file_call *c, struct host_reader r) {
 }
 
 void readers_reopen(struct tracer *p, struct thread *t) {
-    struct buffer found = {0};
+    scoped_buffer found = {};
     t->process->has_host_readers = false;
     find_readers(p, t, &found);
     const struct host_reader *all = (const void *)found.data;
@@ -89,7 +89,6 @@ void readers_reopen(struct tracer *p, struct thread *t) {
         if (!followed || all[i].file->reopened) meet_limit(p, all[i].file); /* two may have shared their offset */
         all[i].file->reopened = true;
     }
-    buffer_free(&found);
 }
 
 static bool maps_host_file(pid_t id, const struct inode *file) {

@@ -222,7 +222,7 @@ static bool begins_with_nil(struct bytes json) {
 }
 
 qrt_status history_parse_columns(struct history *h, struct bytes text, struct columns *unread, struct error *e) {
-    struct buffer room = {0}, json = {0}, lines = {0};
+    scoped_buffer room = {}, json = {}, lines = {};
     struct table_initials initials = {0};
     size_t first = h->count;
     bool table = false;
@@ -246,9 +246,6 @@ qrt_status history_parse_columns(struct history *h, struct bytes text, struct co
     }
     if (status == QRT_OK && table) initials_mark(h, first, &initials.lines);
     if (status == QRT_OK) h->dropped.count += dropped_read(source);
-    buffer_free(&room);
-    buffer_free(&json);
-    buffer_free(&lines);
     buffer_free(&initials.lines);
     return status;
 }

@@ -138,7 +138,7 @@ static struct piece join_pieces(struct sheet_of_lanes *s, uint16_t node, const s
 
 /* One row for the pieces of that kind, in which those that touch are one bar. */
 static void put_joined(struct sheet_of_lanes *s, uint16_t node, const struct pieces *list, const struct piece_kind *k) {
-    struct pieces same = {0}, joined = {0};
+    scoped_array struct pieces same = {}, joined = {};
     for (size_t i = 0; i < list->count; i++)
         if (list->at[i].kind == k) pieces_add(&same, list->at[i]);
     for (size_t first = 0, next = 0; first < same.count; first = next) {
@@ -152,8 +152,6 @@ static void put_joined(struct sheet_of_lanes *s, uint16_t node, const struct pie
         pieces_add(&joined, join_pieces(s, node, &same.at[first], next - first));
     }
     if (joined.count) put_pieces(s, node, &joined, NULL, 0);
-    array_free(&same);
-    array_free(&joined);
 }
 
 /* Lays out pieces of one kind under a name, and empties the list. */
@@ -169,7 +167,7 @@ static void put_strip(struct sheet_of_lanes *s, const char *name, struct pieces 
 }
 
 static void put_faults(struct sheet_of_lanes *s, const struct intervals *faults) {
-    struct pieces list = {0};
+    scoped_array struct pieces list = {};
     const char *kinds[FAULT_KINDS_MAX];
     size_t count = 0;
     for (const struct interval *v = faults->at; v < faults->at + faults->count && count < FAULT_KINDS_MAX; v++) {
@@ -189,7 +187,6 @@ static void put_faults(struct sheet_of_lanes *s, const struct intervals *faults)
         }
         put_strip(s, kinds[i], &list, 2);
     }
-    array_free(&list);
 }
 
 /* Whether a proposal was answered with the value of another. */
@@ -203,7 +200,7 @@ static void put_operations(struct sheet_of_lanes *s) {
     const struct protocol *protocol = s->source->cast.protocol;
     bool transacts = face_of(protocol)->transacts || protocol_class_transacts(protocol);
     const char *proposal = transacts ? "transaction" : protocol->elects ? "elect" : "propose";
-    struct pieces list = {0};
+    scoped_array struct pieces list = {};
     for (const struct history_operation *op = h->operations; op < h->operations + h->count; op++) {
         struct span span = series_span(op, false);
         struct piece p = piece_of(s->axis, span.start, op->outcome == HISTORY_PENDING ? ONGOING : span.end,
@@ -220,12 +217,11 @@ static void put_operations(struct sheet_of_lanes *s) {
         pieces_add(&list, p);
     }
     put_strip(s, "calls", &list, 3);
-    array_free(&list);
 }
 
 /* Returns the number of shards that have had a leader and are left out. */
 static size_t put_shards(struct sheet_of_lanes *s, const struct intervals *leaders) {
-    struct pieces list = {0};
+    scoped_array struct pieces list = {};
     uint16_t last = 0;
     for (size_t i = 0; i < leaders->count; i++)
         if (leaders->at[i].group > last) last = leaders->at[i].group;
@@ -239,7 +235,6 @@ static size_t put_shards(struct sheet_of_lanes *s, const struct intervals *leade
         }
         put_strip(s, lane_text(s->words, "shard %u", shard), &list, 2);
     }
-    array_free(&list);
     return last > NODES_CHOSEN ? last - NODES_CHOSEN : 0;
 }
 

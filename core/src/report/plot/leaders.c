@@ -38,12 +38,11 @@ static void on_landmark(struct leads *leads, const qrt_event *e, struct interval
 }
 
 void leaders_of(const qrt_event *landmarks, size_t count, struct intervals *out) {
-    struct leads leads = {0};
+    scoped_array struct leads leads = {};
     size_t kept = 0;
     for (size_t i = 0; i < count; i++) on_landmark(&leads, &landmarks[i], out);
     /* A leader that resumes may step down at the same instant. */
     for (size_t i = 0; i < out->count; i++)
         if (out->at[i].end > out->at[i].start) out->at[kept++] = out->at[i];
     out->count = kept;
-    array_free(&leads);
 }

@@ -234,7 +234,7 @@ static json_t *function_value(const struct history *h, const struct axis *a, uin
 json_t *plot_summary(const struct history *h) {
     struct axis a = {.untimed = series_untimed(h)};
     struct span all = {INT64_MAX, INT64_MIN};
-    struct intervals faults = {0};
+    scoped_array struct intervals faults = {};
     int64_t *numbers = mem_alloc(h->count * sizeof *numbers);
     json_int_t clients = 0;
     json_t *functions = json_array();
@@ -252,7 +252,6 @@ json_t *plot_summary(const struct history *h) {
     }
     faults_of_nemesis(h, &faults);
     free(numbers);
-    free(faults.at);
     return json_pack("{s:I, s:I, s:I, s:o, s:I, s:o}", "operations", (json_int_t)h->count, "dropped",
                      (json_int_t)h->dropped.count, "clients", clients, "seconds",
                      h->count && !a.untimed ? json_real((double)latency_of(all) / 1e9) : json_null(), "faults",

@@ -33,7 +33,7 @@ static size_t character_start(const char *text, size_t at) {
 
 /* A hash stands for the middle of a long content, so that different messages keep different names. */
 static void say_content(struct bytes frame, char out[FAULT_LIKE_MAX]) {
-    struct buffer whole = {0};
+    scoped_buffer whole = {};
     struct message m;
     *out = 0;
     if (!wire_decode_unsealed(frame, &m)) return;
@@ -47,7 +47,6 @@ static void say_content(struct bytes frame, char out[FAULT_LIKE_MAX]) {
     else
         text_format(out, FAULT_LIKE_MAX, "%.*s ..%08x.. %s", (int)character_start(text, HEAD_BYTES), text,
                     (unsigned)hash_bytes(text, whole.size, 0), text + character_start(text, whole.size - TAIL_BYTES));
-    buffer_free(&whole);
 }
 
 struct content_words {

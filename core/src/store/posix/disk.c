@@ -242,7 +242,7 @@ static qrt_status posix_list(struct disk *d, disk_list_fn *each, void *context, 
         if (fd >= 0) close(fd);
         return posix_fail(p, "listing", "", number, e);
     }
-    scoped_array(struct listing) found = {};
+    scoped_array ARRAY(struct listing) found = {};
     for (struct dirent *entry; (entry = readdir(stream));) {
         struct stat about;
         if (strlen(entry->d_name) >= NAME_MAX_SIZE || strcmp(entry->d_name, LOCK_NAME) == 0) continue;

@@ -64,7 +64,7 @@ static struct cluster *configure(json_t *root, const char *bug, struct error *e)
 /* ---- the replay ---- */
 
 struct capture_replay *capture_replay_new(const char *folder, const char *bug, struct error *e) {
-    struct buffer about = {0};
+    scoped_buffer about = {};
     struct capture_replay *r = mem_zero(1, sizeof *r);
     json_t *root = NULL;
     if (strlen(folder) >= OPTION_TEXT_MAX)
@@ -81,7 +81,6 @@ struct capture_replay *capture_replay_new(const char *folder, const char *bug, s
         r->of_nodes = r->replay->tells = !r->with_clients && !captured_history_there(&r->clients);
     }
     json_decref(root);
-    buffer_free(&about);
     if (r->replay) return r;
     capture_replay_free(r);
     return NULL;

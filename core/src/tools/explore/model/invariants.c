@@ -246,10 +246,9 @@ static const char *why_unknown(const struct invariants *v, size_t i, uint64_t cu
 void invariants_verdicts(const struct invariants *v, uint64_t listed, uint64_t cut, struct verdicts *out) {
     for (uint64_t left = listed | v->violated | v->by_identity; left; left &= left - 1) {
         size_t i = (size_t)__builtin_ctzll(left);
-        struct buffer why = buffer_copy(&v->why[i]);
+        scoped_buffer why = buffer_copy(&v->why[i]);
         struct property p = {v->of->claims[i].name, .judge = BY_CLAIM, .evidence = evidence_of(v, i)};
         findings_put(out, p, v->violated & claim_bit(i) ? buffer_text(&why) : NULL, why_unknown(v, i, cut));
-        buffer_free(&why);
     }
 }
 

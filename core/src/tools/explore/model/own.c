@@ -293,12 +293,11 @@ struct claims_heard own_heard(const struct own *o) {
 /* Each pass lists its own claims, and what it has found violated. A first pass that is the last lists all. */
 void own_verdicts(const struct own *o, bool complete, uint64_t cut, struct verdicts *v) {
     const struct specification *s = o->invariants.of;
-    struct buffer why = {0};
+    scoped_buffer why = {};
     unicode_show_lines(&why, bytes_of(o->why.data, o->why.size));
     struct property p = {NO_EXCEPTION, .evidence = {o->proxies.logs.trials.count, "different step(s)"},
                          .judge = BY_RUN};
     if (why.size || o->pass == PASS_FIRST) findings_put(v, p, why.size ? buffer_text(&why) : NULL, NULL);
-    buffer_free(&why);
     if (!s) return;
     uint64_t listed = o->pass == PASS_FIRST ? claims_of_safety(s) : 0;
     if (o->pass == PASS_PROGRESS || (o->pass == PASS_FIRST && !complete)) listed |= claims_of_progress(s);

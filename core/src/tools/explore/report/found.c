@@ -214,7 +214,7 @@ static bool loses_message(struct search *s, const struct stall *run) {
 
 /* The node that a timer of the run has first overtaken; 0: the run needs no pause. */
 static uint16_t paused_in(struct system *s, const struct stall *run) {
-    struct words state = {0}, after = {0};
+    scoped_array struct words state = {}, after = {};
     uint16_t paused = 0;
     if (system_pauses(s)) system_begin(s, &state);
     for (const struct step *step = run->path; state.count && !paused && step < run->path + run->count; step++) {
@@ -223,8 +223,6 @@ static uint16_t paused_in(struct system *s, const struct stall *run) {
             paused = system_waits_at(s, state.at[system_header(s)]);
         if (system_take(s, state.at, state.count, &a, &after)) words_set(&state, after.at, after.count);
     }
-    array_free(&state);
-    array_free(&after);
     return paused;
 }
 
@@ -270,7 +268,7 @@ static bool put_run(const struct wanted *w, struct search *s, const struct stall
 
 struct pass found_in_pass(const struct wanted *w, struct search *s, const struct stall *stall,
                           const struct growth *growth, double seconds) {
-    struct buffer text = {0};
+    scoped_buffer text = {};
     struct pass p = {verdicts_of(w, s, stall), extent_of(w, s, stall), json_object()};
     json_t *root = p.report;
     bool ended = s->end == SEARCH_COMPLETE;
@@ -304,7 +302,6 @@ struct pass found_in_pass(const struct wanted *w, struct search *s, const struct
         p.impossible = !put_run(w, s, stall, &p.verdicts, root, &text);
     }
     put_text(root, "text", buffer_text(&text));
-    buffer_free(&text);
     p.finished = ended && !w->bounds.grows && (!s->cut || verdicts_worst(&p.verdicts) == VERDICT_OK);
     p.owes = p.finished && !w->eventually && rest_leaves_debts(s);
     return p;

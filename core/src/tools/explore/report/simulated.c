@@ -484,11 +484,10 @@ static void write_run(struct follower *f, const struct wanted *w, unsigned seed)
 
 json_t *simulated_run(const struct wanted *w, struct nodes *n, const struct stall *run) {
     struct follower f = follower_of(w, n, run);
-    struct buffer file = {0};
+    scoped_buffer file = {};
     write_run(&f, w, 1);
     spec_print(&f.spec, 0, NULL, &file);
     json_t *value = f.error.status ? words_value(f.error.text) : text_to_json(file.data, file.size, 0, NULL);
-    buffer_free(&file);
     spec_free(&f.spec);
     return value;
 }

@@ -110,11 +110,10 @@ static void copy_figures(struct search *to, const struct search *from) {
 void grow_run(struct growth *g, struct search *s, void (*review)(void *context)) {
     const struct bounds limits = s->system.bounds;
     struct search largest = {0};
-    struct words first = {0};
+    scoped_array struct words first = {};
     for (uint32_t i = 0; i < limits.timeouts && i <= TIMEOUTS_DEFAULT; i++) add_stages(g, &limits, i);
     add_stages(g, &limits, limits.timeouts);
     system_begin(&s->system, &first); /* chooses the renamings, which must hold for all requests */
-    array_free(&first);
     for (struct stage *stage = next_stage(g); stage; stage = is_over(s) ? NULL : next_stage(g)) {
         take_turn(s, stage);
         review(s->context);

@@ -120,7 +120,7 @@ static void spell_out_losses(struct tracing *t) {
 
 struct step *path_to_state(struct search *s, uint32_t state, const struct fingerprint *after, size_t *count) {
     struct tracing t = {.search = s};
-    struct words backwards = {0};
+    scoped_array struct words backwards = {};
     for (uint32_t i = state; i; i = seen_before(&s->seen, i)) words_put(&backwards, i);
     system_begin(&s->system, &t.state);
     for (size_t i = backwards.count; i--;) advance(&t, seen_print(&s->seen, backwards.at[i]));
@@ -133,7 +133,6 @@ struct step *path_to_state(struct search *s, uint32_t state, const struct finger
     *count = 0;
     for (size_t i = 0; i < t.steps.count; i++)
         if (t.steps.at[i].needed) path[(*count)++] = t.steps.at[i].step;
-    array_free(&backwards);
     array_free(&t.state);
     array_free(&t.to);
     array_free(&t.actions);
@@ -155,7 +154,7 @@ size_t path_losses(const struct step *path, size_t count) {
 bool path_keeps_queues(struct nodes *n, const struct step *path, size_t count) {
     bool keeps = true;
     for (uint16_t node = 1; keeps && !n->queues && n->met.own_message && node <= n->config.member_count; node++) {
-        struct words queue = {0};
+        scoped_array struct words queue = {};
         size_t next = 0;
         for (const struct step *step = path; keeps && step < path + count; step++) {
             if (n->places.at[step->place].node != node) continue;
@@ -167,7 +166,6 @@ bool path_keeps_queues(struct nodes *n, const struct step *path, size_t count) {
                     words_put(&queue, parcel_in(n->sent.at[i]));
             if (n->places.at[r->to].down) next = queue.count;
         }
-        array_free(&queue);
     }
     return keeps;
 }

@@ -33,7 +33,7 @@ bool rest_violates(struct system *s, const uint32_t *state, size_t count) {
  * send its message, and bring its node back to its place. This removes all others, round by round.
  * It sees only the reactions of single nodes, so it may take a finite exchange for an endless one. */
 static bool messages_may_go_on(const struct nodes *n) {
-    struct words left = {0};
+    scoped_array struct words left = {};
     for (uint32_t i = 0; i < n->reactions.count; i++)
         if (n->reactions.at[i].input.kind == INPUT_MESSAGE) words_put(&left, i);
     for (size_t before = 0; left.count && left.count != before;) {
@@ -52,7 +52,6 @@ static bool messages_may_go_on(const struct nodes *n) {
         free(sent);
         free(entered);
     }
-    free(left.at);
     return left.count;
 }
 

@@ -370,7 +370,7 @@ static size_t share_count(const struct walk *w) {
 /* Rounds do not overlap for a user's protocol, whose steps take long and are computed only when they are needed. Nor do
  * they for pools, which move when they grow. */
 static void walk_begin(struct walk *w, struct search *s) {
-    struct words first = {0};
+    scoped_array struct words first = {};
     *w = (struct walk){.search = s, .overlaps = !s->pooled && !nodes_starts(&s->system.nodes)};
     thread_pool_init(&w->threads, s->step_violates ? 1 : s->system.bounds.jobs, run_task, w);
     w->round = w->overlaps ? BLOCKS_AHEAD : w->threads.jobs == 1 ? 1 : w->threads.jobs * BLOCKS_PER_JOB;
@@ -387,7 +387,6 @@ static void walk_begin(struct walk *w, struct search *s) {
     s->count = s->seen.count - w->unborn;
     pools_flush(&w->pools, &w->frontier);
     frontier_close(&w->frontier);
-    array_free(&first);
 }
 
 static void walk_free(struct walk *w) {

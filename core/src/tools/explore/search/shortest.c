@@ -7,13 +7,11 @@
 
 /* The verdicts are those of the state that was checked last. */
 static bool check_again(struct search *s, const struct step *path, size_t count) {
-    struct words before = {0}, after = {0};
+    scoped_array struct words before = {}, after = {};
     path_follow(&s->system, path, count, &before, &after);
     s->last_account = system_tally(&s->system, after.at)->account;
     bool by_step = s->step_violates && s->step_violates(s->context, &s->system.nodes, before.at, after.at);
     bool violated = by_step || search_violates(s, after.at, after.count);
-    free(before.at);
-    free(after.at);
     return violated;
 }
 

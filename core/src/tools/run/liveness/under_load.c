@@ -9,10 +9,9 @@ void liveness_probe(struct runner *r) {
     struct error e;
     qrt_status s = QRT_OK;
     if (workload_is_own(&r->spec.workload)) {
-        struct buffer command = {0};
+        scoped_buffer command = {};
         own_command_probe(&r->spec.workload, r->probes++, &command);
         s = cluster_propose(c, 0, bytes_of(command.data, command.size), &r->probe, &e);
-        buffer_free(&command);
     } else if (!protocol_operations(c->config.protocol)) {
         s = cluster_propose(c, r->asked, bytes_text("progress"), &r->probe, &e);
     } else {
