@@ -11,7 +11,8 @@ quorate_library(libsodium ${headers} ${files})
 target_include_directories(library_libsodium PRIVATE ${headers}/sodium)
 target_compile_options(library_libsodium PRIVATE $<$<CONFIG:Release>:-O2> -fno-strict-aliasing -fno-strict-overflow)
 target_compile_definitions(
-  library_libsodium PUBLIC SODIUM_STATIC PRIVATE CONFIGURED=1 _GNU_SOURCE HAVE_C_VARARRAYS=1 HAVE_INLINE_ASM=1)
+  library_libsodium PUBLIC SODIUM_STATIC PRIVATE CONFIGURED=1 _GNU_SOURCE HAVE_C_VARARRAYS=1 HAVE_INLINE_ASM=1
+                                                HAVE_GCC_MEMORY_FENCES=1)
 if(CMAKE_SIZEOF_VOID_P EQUAL 8)
   target_compile_definitions(library_libsodium PRIVATE HAVE_TI_MODE=1)
 endif()
@@ -21,6 +22,7 @@ endif()
 if(CMAKE_SYSTEM_NAME STREQUAL Linux) # keys in guarded pages
   target_compile_definitions(
     library_libsodium PRIVATE HAVE_PTHREAD=1 HAVE_SYS_MMAN_H=1 HAVE_MMAP=1 HAVE_MLOCK=1 HAVE_MADVISE=1 HAVE_MPROTECT=1
+                              HAVE_SYSCONF=1 # else it takes pages for 64 KiB, and aborts in its guarded allocation
                               HAVE_EXPLICIT_BZERO=1 HAVE_GETPID=1 HAVE_SYS_RANDOM_H=1 HAVE_GETRANDOM=1)
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
     target_compile_definitions(library_libsodium PRIVATE HAVE_CPUID=1 HAVE_EMMINTRIN_H=1)

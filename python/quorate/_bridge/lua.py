@@ -32,7 +32,8 @@ def search_paths() -> dict[str, str]:
         ours = {"LUA_PATH": f"{files}/?.lua;{files}/?/init.lua", "LUA_CPATH": f"{modules}/?.so"}
         for name, patterns in ours.items():
             only = f"{name}_{version.replace('.', '_')}"  # Lua reads the variable with its version first
-            found[only] = f"{patterns};{os.environ.get(only, os.environ.get(name, ';'))}"
+            others = os.environ.get(only, os.environ.get(name, ";")).removeprefix(f"{patterns};")
+            found[only] = f"{patterns};{others}"
     return found
 
 
