@@ -48,8 +48,8 @@ static void append_timed(struct buffer *operations, struct timed t) {
     buffer_append(operations, &op, sizeof op);
 }
 
-struct history history_with_proposals(struct cluster *c, struct buffer *room) {
-    struct history h = *cluster_history(c);
+struct history history_with_proposals(struct cluster *c, const struct history *clients, struct buffer *room) {
+    struct history h = *clients;
     const struct timed *told = (const void *)c->timed.data;
     for (size_t i = 0; i < c->timed.size / sizeof *told; i++) append_timed(room, told[i]);
     for (uint64_t i = 1; i <= c->proposals.last && !proposal_times_full(c); i = ledger_next(&c->proposals, i)) {

@@ -8,5 +8,5 @@
 /* Call it once, when a proposal's result is returned: its ticket is forgotten later. */
 void proposal_times_add(struct cluster *c, const struct proposal *p, const struct ticket *t, struct bytes answer);
 bool proposal_times_full(const struct cluster *c);
-/* The cluster's proposals, followed by its history. It borrows from the cluster and from `room`. */
-struct history history_with_proposals(struct cluster *c, struct buffer *room);
+/* The cluster's proposals, followed by what its clients did. It borrows from all three. */
+struct history history_with_proposals(struct cluster *c, const struct history *clients, struct buffer *room);

@@ -36,7 +36,7 @@ static int64_t last_answer(const struct history *h) {
 bool outage_note(struct cluster *c, char *text, size_t size) {
     if (cluster_workload(c) || proposal_times_full(c)) return false;
     struct buffer room = {0};
-    struct history h = history_with_proposals(c, &room);
+    struct history h = history_with_proposals(c, cluster_history(c), &room);
     int64_t answered = last_answer(&h), first = INT64_MAX, last = 0, first_end = INT64_MAX, last_end = 0;
     int64_t due = INT64_MAX; /* before `first` if a client has waited for a session */
     size_t count = 0;
