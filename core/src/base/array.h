@@ -37,7 +37,7 @@
 #define array_reach(a, need) ((void)((a)->at = mem_reach((a)->at, &(a)->count, &(a)->capacity, need, sizeof *(a)->at)))
 
 /* Gives `to` a shallow copy of the elements, and does not free what it had. After a struct was copied as a whole, both
- * may be the same array. */
+ * may be the same array. The conditional makes the compiler compare the types of the elements. */
 #define array_copy(to, from)                               \
     ((void)((to)->at = mem_copy(1 ? (from)->at : (to)->at, \
                                 ((to)->count = (to)->capacity = (from)->count) * sizeof *(to)->at)))
