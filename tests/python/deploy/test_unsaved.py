@@ -69,12 +69,12 @@ def test_a_node_keeps_its_log_and_names_the_data(tmp_path, case):
 
 def test_the_words_of_an_exception_do_not_make_a_node_diverge(tmp_path):
     words = "the total differs from net deposits"
-    fails = f"def snapshot(self): raise ValueError({words!r})\n    def restore(self, data): pass"
+    fails = f"def snapshot(self): raise ValueError({words!r})\n def restore(self, data): pass"
     with started(tmp_path, python("self.n = 0", "self.n += 1", "self.n", body=fails), options=OFTEN) as nodes:
         nodes.call(*range(25))
-        eventually(lambda: words in said_here(nodes, "health")[2])
+        assert eventually(lambda: words in said_here(nodes, "health")[2])
         assert "diverged" not in said_here(nodes, "health")[2]
-        assert said_here(nodes, "wait")[0] == 0
+        assert "diverged" not in nodes.tool("wait")
 
 
 @each(
