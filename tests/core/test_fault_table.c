@@ -166,7 +166,7 @@ static struct tally send_messages(struct faults *f, const struct verb *v) {
         struct fault_fate fate;
         faults_message(f, 4, 1, i, 64, &fate);
         t.changed +=
-            fate.drop || fate.duplicate || fate.corrupt || fate.reorder || fate.lie || fate.extra_ns || fate.wire_ns;
+            fate.drop || fate.copies || fate.corrupt || fate.reorder || fate.lie || fate.extra_ns || fate.wire_ns;
         t.dropped += fate.drop != 0;
         t.unusable += fate.drop || fate.corrupt;
         t.late += !fate.reorder && (fate.extra_ns || fate.wire_ns);

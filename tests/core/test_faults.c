@@ -42,19 +42,24 @@ static void apply(struct faults *f, const char *json, int64_t now) {
     plan_free(&p);
 }
 
-/* Takes everything due at `now` and plays the runtime: `leader` leads, and every target is hit. */
+/* Plays the runtime for an action: `leader` leads, and every target is hit. */
+static void act(struct faults *f, struct fault_action a, int64_t now, uint16_t nodes, uint16_t leader) {
+    uint16_t who[FAULT_NODES_MAX];
+    if (a.directive.target == FAULT_LEADER) a.directive.target = FAULT_NODE, a.directive.node = leader;
+    uint16_t count = a.applied ? 0 : fault_targets(&a.directive, a.random, nodes, (struct fault_members){}, NULL, who);
+    for (uint16_t i = 0; i < count; i++) {
+        bool is_down = a.directive.verb == FAULT_CRASH && faults_release(f, FAULT_CRASH, who[i]) != NEVER;
+        faults_hit(f, &a, who[i], is_down ? NODE_DOWN : NODE_RUNS, now);
+    }
+}
+
+/* Takes everything due at `now`. */
 static size_t take_all(struct faults *f, int64_t now, uint16_t nodes, uint16_t leader) {
     struct fault_action a;
     size_t count = 0;
-    for (; faults_take(f, now, &a); count++) {
-        if (a.applied) continue;
-        if (a.directive.verb == FAULT_PARTITION) {
-            faults_partition(f, &a, leader);
-            continue;
-        }
-        uint16_t who[FAULT_NODES_MAX], hit = fault_targets(&a.directive, a.random, nodes, leader, NULL, who);
-        for (uint16_t i = 0; i < hit; i++) faults_hit(f, &a, who[i]);
-    }
+    faults_set_roles(f, &(struct fault_roles){{leader}});
+    for (int64_t due; (due = faults_next(f)) <= now && due != NEVER;)
+        if (faults_take(f, due, &a)) act(f, a, due, nodes, leader), count++;
     return count;
 }
 
@@ -66,6 +71,7 @@ static void expect(struct faults *f, int64_t time, uint8_t verb, uint32_t id, ui
     if (a.directive.verb != verb || a.directive.id != id || a.number != number)
         fail_msg("at %lld: %s of directive %u, firing %u", (long long)time, fault_verb_name(a.directive.verb),
                  (unsigned)a.directive.id, (unsigned)a.number);
+    act(f, a, time, 3, 0);
 }
 
 /* An engine without a plan has nothing to say. */
@@ -75,13 +81,14 @@ static void test_faults_without_plan(void **state) {
     struct fault_fate fate;
     assert_true(faults_calm(f) && faults_next(f) == NEVER);
     faults_message(f, 1, 2, 3, 100, &fate);
-    assert_true(!fate.drop && !fate.duplicate && !fate.corrupt && !fate.reorder && !fate.extra_ns);
-    assert_true(!faults_cut(f, 1, 2) && !faults_offset(f, 1) && !faults_slowness(f, 1, 0) && faults_drift(f, 1) == 0);
+    assert_true(!fate.drop && !fate.copies && !fate.corrupt && !fate.reorder && !fate.extra_ns);
+    assert_true(!faults_cut(f, 1, 2) && !faults_skew(f, 1).offset && !faults_slowness(f, 1, 0) &&
+                faults_skew(f, 1).drift_ppm == 0);
     faults_free(f);
     faults_free(NULL);
 }
 
-/* at, after, every and during fire, repeat and end when they say, in (time, id) order. */
+/* at, after, every and during fire, repeat and end when they say, in the order of time and then of the plan. */
 static void test_faults_timing(void **state) {
     (void)state;
     struct faults *f = engine("[{\"at\": 1, \"do\": \"crash\", \"node\": 1},"
@@ -107,7 +114,7 @@ static void test_faults_timing(void **state) {
     faults_free(f);
 }
 
-/* A plan added later counts its times from then. Directives whose ids are taken get new ones. */
+/* A plan added later counts its times from then. Its directives keep their ids. */
 static void test_faults_add_counts_from_now(void **state) {
     (void)state;
     struct faults *f = engine("[{\"at\": 1, \"do\": \"heal\"}, {\"at\": 9, \"do\": \"heal\"}]", 1, 3);
@@ -118,7 +125,7 @@ static void test_faults_add_counts_from_now(void **state) {
     faults_add(f, &p, 5 * S);
     plan_free(&p);
     expect(f, 6 * S, FAULT_HEAL, 1, 0);
-    expect(f, 7 * S, FAULT_HEAL, 0x80000000u, 0);
+    expect(f, 7 * S, FAULT_HEAL, 2, 0);
     expect(f, 8 * S, FAULT_HEAL, 7, 0);
     expect(f, 9 * S, FAULT_HEAL, 2, 0);
     faults_free(f);
@@ -203,28 +210,28 @@ static void test_fault_targets(void **state) {
     (void)state;
     for (uint16_t n = 1; n <= 7; n++)
         for (uint64_t random = 0; random < 200; random++) {
+            struct fault_members members = {.removed = random % 3 ? 0 : (random_mix(random) & ((1u << n) - 2))};
             bool suits[8] = {0};
-            uint16_t who[8], again[8], suited = 0, leader = (uint16_t)(1 + random % n);
-            for (uint16_t i = 1; i <= n; i++)
-                suited = (uint16_t)(suited + (suits[i] = i == leader || random_mix(random + i) % 2));
-            uint16_t wanted[] = {[FAULT_LEADER] = 1,
-                                 [FAULT_FOLLOWER] = suited > 1,
-                                 [FAULT_RANDOM] = 1,
-                                 [FAULT_ALL] = suited,
-                                 [FAULT_MAJORITY] = (uint16_t)(n / 2 + 1),
-                                 [FAULT_MINORITY] = (uint16_t)((n - 1) / 2)};
-            for (uint8_t target = FAULT_LEADER; target <= FAULT_MINORITY; target++) {
+            uint16_t who[8], again[8], suited = 0, all = 0, present = 0;
+            for (uint16_t i = 1; i <= n; i++) {
+                all += suits[i] = random_mix(random + i) % 4;
+                present += !members_have(members.removed, i);
+                suited += suits[i] && !members_have(members.removed, i);
+            }
+            uint16_t wanted[] = {[FAULT_RANDOM] = 1,
+                                 [FAULT_MAJORITY] = (uint16_t)(present / 2 + 1),
+                                 [FAULT_MINORITY] = (uint16_t)((present - 1) / 2)};
+            for (uint8_t target = FAULT_RANDOM; target <= FAULT_MINORITY; target++) {
                 struct directive d = {.verb = random % 2 ? FAULT_CRASH : FAULT_FILL, .target = target};
-                uint16_t count = fault_targets(&d, random_mix(random), n, leader, suits, who), hit = 0;
-                assert_int_equal(fault_targets(&d, random_mix(random), n, leader, suits, again), count);
+                uint16_t count = fault_targets(&d, random_mix(random), n, members, suits, who), hit = 0;
+                assert_int_equal(fault_targets(&d, random_mix(random), n, members, suits, again), count);
                 assert_memory_equal(who, again, count * sizeof *who);
-                assert_int_equal(count, wanted[target] < suited ? wanted[target] : suited);
+                assert_int_equal(count, target == FAULT_ALL ? all : wanted[target] < suited ? wanted[target] : suited);
                 for (uint16_t i = 0; i < count; i++) {
                     assert_true(who[i] >= 1 && who[i] <= n && suits[who[i]] && !(hit >> who[i] & 1));
+                    assert_true(target == FAULT_ALL || !members_have(members.removed, who[i]));
                     hit |= (uint16_t)(1u << who[i]);
                 }
-                if (target == FAULT_LEADER) assert_int_equal(who[0], leader);
-                if (target == FAULT_FOLLOWER) assert_false(hit >> leader & 1);
             }
         }
 }
@@ -400,9 +407,10 @@ static void test_heal_ends_what_stands(void **state) {
                               "{\"at\": 2, \"do\": \"heal\"}]",
                               1, 5);
     take_all(f, 1 * S, 5, 0);
-    assert_true(!faults_calm(f) && faults_offset(f, 2) == S && faults_drift(f, 2) == 50 && faults_offset(f, 1) == 0);
+    assert_true(!faults_calm(f) && faults_skew(f, 2).offset == S && faults_skew(f, 2).drift_ppm == 50 &&
+                faults_skew(f, 1).offset == 0);
     take_all(f, 2 * S, 5, 0);
-    assert_true(faults_calm(f) && faults_offset(f, 2) == S);
+    assert_true(faults_calm(f) && faults_skew(f, 2).offset == S);
     assert_int_equal(take_all(f, 9 * S, 5, 0), 0);
     faults_free(f);
 }
@@ -455,9 +463,9 @@ static void test_skews_stack(void **state) {
                               "{\"during\": [2, 3], \"do\": \"skew\", \"node\": \"all\", \"offset\": \"-2s\"}]",
                               1, 3);
     take_all(f, 2 * S, 3, 0);
-    assert_true(faults_offset(f, 1) == -2 * S && faults_offset(f, 3) == -2 * S);
+    assert_true(faults_skew(f, 1).offset == -2 * S && faults_skew(f, 3).offset == -2 * S);
     take_all(f, 3 * S, 3, 0);
-    assert_true(faults_offset(f, 1) == S && faults_offset(f, 3) == 0);
+    assert_true(faults_skew(f, 1).offset == S && faults_skew(f, 3).offset == 0);
     faults_free(f);
 }
 
@@ -497,9 +505,9 @@ static void test_link_selectors(void **state) {
 }
 
 static bool same_fate(const struct fault_fate *a, const struct fault_fate *b) {
-    return a->drop == b->drop && a->duplicate == b->duplicate && a->corrupt == b->corrupt && a->reorder == b->reorder &&
+    return a->drop == b->drop && a->copies == b->copies && a->corrupt == b->corrupt && a->reorder == b->reorder &&
            a->lie == b->lie && a->corrupt_bit == b->corrupt_bit && a->extra_ns == b->extra_ns &&
-           a->duplicate_ns == b->duplicate_ns;
+           a->copy_ns[0] == b->copy_ns[0];
 }
 
 static struct plan stormy(void) {
@@ -516,7 +524,7 @@ static struct plan stormy(void) {
 /* What the verdict says about the kinds of faults other than `verb`; a loss hides nothing here. */
 static struct fault_fate without(struct fault_fate f, uint8_t verb) {
     if (verb == FAULT_LOSS) f.drop = 0;
-    if (verb == FAULT_DUPLICATE) f.duplicate = false, f.duplicate_ns = 0;
+    if (verb == FAULT_DUPLICATE) f.copies = 0, f.copy_ns[0] = 0;
     if (verb == FAULT_CORRUPT) f.corrupt = false, f.corrupt_bit = 0;
     if (verb == FAULT_LIE) f.lie = 0;
     if (verb == FAULT_REORDER || verb == FAULT_DELAY) f.reorder = false, f.extra_ns = 0;
@@ -626,10 +634,10 @@ static void test_verdict_rates(void **state) {
             struct fault_fate fate;
             faults_message(f, 1, 2, (uint64_t)s, 4, &fate);
             counts[0] += fate.drop == QRT_DROP_LOSS;
-            counts[1] += fate.duplicate;
+            counts[1] += fate.copies;
             counts[2] += fate.corrupt;
             counts[3] += fate.reorder;
-            both += fate.drop && fate.duplicate;
+            both += fate.drop && fate.copies;
             assert_true(!fate.corrupt || fate.corrupt_bit < 32);
             if (fate.corrupt) bits_seen |= 1u << fate.corrupt_bit;
         }
@@ -788,7 +796,7 @@ static void test_faults_clone_and_fingerprint(void **state) {
         faults_free(a);
         take_all(b, 20 * S, 5, 1);
         assert_true(faults_next(b) == NEVER && faults_calm(b)); /* a drawn plan leaves no fault active */
-        assert_int_equal(faults_offset(b, 1), 0);
+        assert_int_equal(faults_skew(b, 1).offset, 0);
         faults_free(b);
         faults_free(late);
         plan_free(&p);
@@ -798,20 +806,17 @@ static void test_faults_clone_and_fingerprint(void **state) {
 struct cast { /* nodes without a runtime */
     struct faults *faults;
     struct target_view view;
+    int64_t now;
 };
 
 static void hit(void *cast, const struct fault_action *a, uint16_t node) {
     struct cast *c = cast;
     struct node_seen *n = &c->view.seen.node[node];
     uint8_t verb = a->directive.verb;
-    faults_hit(c->faults, a, node);
+    faults_hit(c->faults, a, node, !n->up ? NODE_DOWN : n->paused ? NODE_PAUSED : NODE_RUNS, c->now);
     if (verb == FAULT_CRASH || verb == FAULT_RESTART) n->up = verb == FAULT_RESTART;
     if (verb == FAULT_PAUSE || verb == FAULT_RESUME) n->paused = verb == FAULT_PAUSE;
     if (verb == FAULT_CRASH && a->directive.effect < 0) n->paused = false;
-}
-
-static void partition(void *cast, const struct fault_action *a, uint16_t named) {
-    faults_partition(((struct cast *)cast)->faults, a, named);
 }
 
 static struct face_row row_of(void *cast, uint16_t node) {
@@ -819,7 +824,7 @@ static struct face_row row_of(void *cast, uint16_t node) {
     return leads ? (struct face_row){.role = "leader"} : (struct face_row){.role = "follower"};
 }
 
-static const struct director_means means = {hit, partition};
+static const struct director_means means = {hit};
 
 /* Every node that a drawn plan takes down comes back, at the latest when the plan ends. */
 static void test_drawn_plan_restarts_everyone(void **state) {
@@ -840,7 +845,7 @@ static void test_drawn_plan_restarts_everyone(void **state) {
         while (faults_next(f) != NEVER) {
             int64_t now = faults_next(f);
             assert_true(now >= last && now <= 20 * S);
-            last = now;
+            c.now = last = now;
             while (faults_take(f, now, &a)) {
                 if (!a.applied) director_act(&a, &c.view, &means, &c);
             }

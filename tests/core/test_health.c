@@ -18,7 +18,7 @@ static void next_is(struct faults *f, int64_t seconds, uint8_t verb, uint16_t no
     assert_true(faults_take(f, seconds * SECOND, &a));
     if (a.directive.verb != verb || a.directive.node != node)
         fail_msg("at %d: %s n%u", (int)seconds, fault_verb_name(a.directive.verb), a.directive.node);
-    if (!a.applied) faults_hit(f, &a, node);
+    if (!a.applied) faults_hit(f, &a, node, NODE_RUNS, seconds * SECOND);
 }
 
 static int64_t strain(const struct faults *f, uint8_t verb, uint16_t node, int64_t seconds) {

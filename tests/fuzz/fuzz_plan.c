@@ -13,11 +13,12 @@ static void carry_out(const struct plan *p) {
     struct fault_action action;
     struct fault_fate fate;
     for (int steps = 0; steps < 200 && faults_next(f) != INT64_MAX; steps++) {
-        if (!faults_take(f, faults_next(f), &action)) continue;
+        int64_t now = faults_next(f);
+        faults_set_roles(f, &(struct fault_roles){{1, 2}});
+        if (!faults_take(f, now, &action)) continue;
         uint16_t who[NODES];
-        uint16_t count = fault_targets(&action.directive, action.random, NODES, 1, NULL, who);
-        for (uint16_t i = 0; i < count && !action.applied; i++) faults_hit(f, &action, who[i]);
-        if (action.directive.verb == FAULT_PARTITION) faults_partition(f, &action, 1);
+        uint16_t count = fault_targets(&action.directive, action.random, NODES, (struct fault_members){}, NULL, who);
+        for (uint16_t i = 0; i < count && !action.applied; i++) faults_hit(f, &action, who[i], steps % 3, now);
         faults_message(f, 1, 2, (uint64_t)steps, 64, &fate);
         CHECK(!fate.corrupt || fate.corrupt_bit < 512);
     }

@@ -10,7 +10,9 @@
 
 struct alarm {
     uint16_t group; /* the owner identifies it by group and id */
+    bool waited;    /* it rings without further delay: see clock_delays */
     uint32_t id, slot;
+    int64_t behind; /* how late the timer was whose handler has set it */
     int64_t due;    /* ALARM_NEVER: not set */
     int64_t queued; /* time of its valid heap entry; ALARM_NEVER: no entry */
     uint64_t order; /* the rest of that entry's key */
@@ -37,19 +39,21 @@ struct alarm *alarms_add(struct alarms *t, uint16_t group, uint32_t id, uint32_t
 /* Takes the next alarm that is due and sets *due, or returns NULL. The heap must hold only entries of these alarms, and
  * each alarm's slot must be its index. */
 struct alarm *alarms_take(struct alarms *t, struct heap *h, int64_t now, int64_t *due);
+/* Queues the alarms that are due to ring now, in the order of their deadlines. They keep these. */
+void alarms_queue_overdue(struct alarms *t, struct heap *h, int64_t now);
 void alarms_unset(struct alarms *t); /* no alarm fires until it is set again */
 void alarms_clone(struct alarms *to, const struct alarms *from);
 void alarms_free(struct alarms *t);
 
-static inline void alarm_queue(struct heap *h, struct alarm *a) {
-    a->queued = a->due;
+static inline void alarm_queue(struct heap *h, struct alarm *a, int64_t time) {
+    a->queued = time;
     a->order = h->sequence << HEAP_SLOT_BITS | a->slot;
-    heap_push(h, a->due, a->slot);
+    heap_push(h, time, a->slot);
 }
 
 static inline void alarm_set(struct heap *h, struct alarm *a, int64_t due) {
     a->due = due;
-    if (due < a->queued) alarm_queue(h, a);
+    if (due < a->queued) alarm_queue(h, a, due);
 }
 
 /* Call when an entry of the alarm's slot is popped. Returns false if the entry is stale, or the alarm was cleared or
@@ -59,7 +63,7 @@ static inline bool alarm_rings(struct heap *h, struct alarm *a, uint64_t order, 
     a->queued = ALARM_NEVER;
     if (a->due == ALARM_NEVER) return false;
     if (a->due > now) {
-        alarm_queue(h, a);
+        alarm_queue(h, a, a->due);
         return false;
     }
     a->due = ALARM_NEVER;

@@ -37,6 +37,13 @@ void heap_clone(struct heap *to, const struct heap *from) {
     memcpy(to->keys, from->keys, from->count * sizeof *to->keys);
 }
 
+void heap_hasten(struct heap *h, size_t at, int64_t time) {
+    struct heap_key key = {time, h->keys[at].order};
+    for (size_t parent; at > 0 && heap_before(key, h->keys[parent = (at - 1) / 4]); at = parent)
+        h->keys[at] = h->keys[parent];
+    h->keys[at] = key;
+}
+
 void heap_remove(struct heap *h, size_t at) {
     struct heap_key key = h->keys[--h->count];
     if (at == h->count) return;

@@ -30,6 +30,8 @@ void heap_free(struct heap *h);
 void heap_clone(struct heap *to, const struct heap *from);
 void heap_reserve(struct heap *h, size_t capacity);
 void heap_remove(struct heap *h, size_t at); /* removes the key at that index */
+/* Gives that key an earlier time. Only keys at lower indexes move. */
+void heap_hasten(struct heap *h, size_t at, int64_t time);
 
 static inline uint32_t heap_slot(struct heap_key k) {
     return (uint32_t)(k.order & HEAP_SLOT_MAX);

@@ -336,6 +336,8 @@ void print_end(struct buffer *out, const struct directive *d, unsigned id) {
         buffer_printf(out, "\"c%u\"", id - QRT_CLIENT);
     else if (id_is_role(id))
         print_text(out, role_name(&d->words, id).text);
+    else if (!id)
+        buffer_printf(out, "\"any\"");
     else
         buffer_printf(out, "%u", id);
 }
@@ -388,8 +390,9 @@ static bool field_says(const struct field *f, const struct directive *d) {
     switch (f->type) {
     case FIELD_NODE: return d->node || (f->choices && d->target >= f->low);
     case FIELD_NODES: return d->node || d->group_count;
-    case FIELD_ID:
-    case FIELD_END: return *(const uint16_t *)place;
+    case FIELD_ID: return *(const uint16_t *)place;
+    case FIELD_END: /* a cut needs a link, also if that is all links */
+        return *(const uint16_t *)place || (verb_scope(d->verb) == SCOPE_REACH && !d->from && !d->to);
     case FIELD_GROUPS: return !d->shape;
     case FIELD_CHOICE: return *(const uint8_t *)place >= f->low;
     case FIELD_WHOLE: return *(const int32_t *)place >= 0;

@@ -2,14 +2,9 @@
 #include "fault/engine.h"
 
 void links_insert(struct faults *f, const struct directive *d, size_t record) {
-    bool by_chance = verb_of(d->verb)->by_chance;
     if (!directive_harms(d)) return;
-    array_reserve(&f->links, f->links.count + 1);
-    uint64_t key = (uint64_t)d->id << 32;
-    size_t i = f->links.count++;
-    for (; i > 0 && f->links.at[i - 1].key > key; i--) f->links.at[i] = f->links.at[i - 1];
-    f->links.at[i] = (struct link){key,   d->delay, d->probability, d->rate,   d->from,
-                                   d->to, d->verb,  d->both,        by_chance, .record = record};
+    array_push(&f->links, (struct link){d->key, d->id, d->delay, d->probability, d->rate, d->from, d->to, d->verb,
+                                        d->both, verb_of(d->verb)->by_chance, .record = record});
 }
 
 static bool link_matches(const struct faults *f, const struct link *l, uint16_t from, uint16_t to) {
@@ -49,8 +44,8 @@ static inline bool link_act(const struct faults *f, const struct link *l, const 
         break;
     case FAULT_DUPLICATE:
         if (f->single_requests && (p->from > QRT_CLIENT || p->to > QRT_CLIENT)) return false;
-        fate->duplicate = true;
-        fate->duplicate_ns = later(fate->duplicate_ns, l, p);
+        if (fate->copies == FAULT_COPIES_MAX) return false;
+        fate->copy_ns[fate->copies++] = later(0, l, p);
         break;
     case FAULT_BANDWIDTH:
         wire = wire_time(p->frame_size, l->rate);
@@ -68,12 +63,12 @@ static inline bool link_act(const struct faults *f, const struct link *l, const 
     return true;
 }
 
-/* The key is (seed, directive, link), the position the message's sequence number: see 1. in engine.h. */
+/* The key is (directive, link), the position the message's sequence number: see 1. in engine.h. */
 static void link_judge(const struct faults *f, struct link *l, struct passage p, uint64_t sequence,
                        struct fault_fate *fate) {
     l->hit = l->dropped = false;
     if (!link_matches(f, l, p.from, p.to)) return;
-    p.bits = random_keyed(f->seed, l->key | (uint64_t)p.from << 16 | p.to, sequence);
+    p.bits = random_keyed(l->key, (uint64_t)l->id << 32 | (uint64_t)p.from << 16 | p.to, sequence);
     if (l->by_chance && random_unit_of(p.bits) >= l->probability) return;
     p.delay_bits = draw_bits(p.bits, DRAW_DELAY, 0);
     uint8_t earlier = fate->drop;
@@ -83,16 +78,17 @@ static void link_judge(const struct faults *f, struct link *l, struct passage p,
     if (earlier) fate->drop = earlier;
 }
 
+void faults_judge(struct faults *f, uint16_t from, uint16_t to, uint64_t sequence, uint32_t frame_size,
+                  struct fault_fate *fate) {
+    struct passage p = {from, to, frame_size};
+    *fate = (struct fault_fate){0};
+    for (size_t i = 0; i < f->links.count; i++) link_judge(f, &f->links.at[i], p, sequence, fate);
+}
+
 void faults_message(struct faults *f, uint16_t from, uint16_t to, uint64_t sequence, uint32_t frame_size,
                     struct fault_fate *fate) {
-    *fate = (struct fault_fate){0};
-    if (f->calm) return;
-    if (faults_drop(f, from, to)) {
-        fate->drop = QRT_DROP_PARTITION;
-        return;
-    }
-    struct passage p = {from, to, frame_size};
-    for (size_t i = 0; i < f->links.count; i++) link_judge(f, &f->links.at[i], p, sequence, fate);
+    if (faults_drop(f, from, to)) return (void)(*fate = (struct fault_fate){QRT_DROP_PARTITION});
+    faults_judge(f, from, to, sequence, frame_size, fate);
     for (size_t i = 0; i < f->links.count; i++) /* nothing else happens to a lost message */
         if (fate->drop ? f->links.at[i].dropped : f->links.at[i].hit) fault_log_message(f, f->links.at[i].record);
 }

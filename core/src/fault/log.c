@@ -5,14 +5,14 @@
 #include "base/unicode.h"
 #include "fault/engine.h"
 
-size_t fault_log_add(struct faults *f, const struct directive *d, uint64_t random) {
+size_t fault_log_add(struct faults *f, const struct directive *d) {
     struct fault_log *log = &f->log;
     if (log->records.count == FAULT_LOG_MAX) return FAULT_LOG_MAX;
     array_reserve(&log->records, log->records.count + 1);
     struct fault_record *r = &log->records.at[log->records.count];
     *r = (struct fault_record){.since = f->now,
                                .until = INT64_MAX,
-                               .random = random,
+                               .sides = log->sides.count,
                                .delay = d->delay,
                                .probability = d->probability,
                                .rate = d->rate,
@@ -26,14 +26,14 @@ size_t fault_log_add(struct faults *f, const struct directive *d, uint64_t rando
                                .from = d->from,
                                .to = d->to,
                                .verb = d->verb,
-                               .target = d->target,
                                .shape = d->shape,
                                .one_way = d->one_way,
                                .both = d->both,
                                .slows_disk = d->slows_disk,
                                .single = d->message != 0,
-                               .skews = d->offset_ns || d->drift_ppm < 0 || d->drift_ppm > 0};
-    memcpy(r->group_of, d->group_of, sizeof r->group_of);
+                               .harms = directive_harms(d)};
+    for (uint16_t i = 0; (d->verb == FAULT_PARTITION || d->verb == FAULT_SCENE) && i <= f->nodes; i++)
+        array_push(&log->sides, d->group_of[i]);
     return log->records.count++;
 }
 
@@ -43,12 +43,11 @@ static void note_surplus(struct fault_record *r, const struct moment *m, const s
     if (aim_moment(r->kind).bit == QRT_KIND_SEND) r->surplus = m->surplus;
 }
 
-/* The trace has crashes and pauses. The log has them only to say whose moment it was. */
-size_t fault_log_firing(struct faults *f, const struct moment *m, const struct directive *d, uint64_t random) {
-    bool aimed = d->moment_count && d->given;
-    if (is_for_runtime(d->verb) && verb_scope(d->verb) != SCOPE_MESSAGE && !aimed) return FAULT_LOG_MAX;
-    size_t record = fault_log_add(f, d, random);
-    if (!aimed || record == FAULT_LOG_MAX) return record;
+size_t fault_log_firing(struct faults *f, const struct moment *m, const struct directive *d, uint16_t node) {
+    size_t record = fault_log_add(f, d);
+    if (record == FAULT_LOG_MAX) return record;
+    f->log.records.at[record].node = node;
+    if (!d->moment_count || !d->given) return record;
     f->log.records.at[record].by = m->by;
     memcpy(f->log.records.at[record].kind, d->on[m->number % d->moment_count], FAULT_MOMENT_MAX);
     note_surplus(&f->log.records.at[record], m, d);
@@ -59,20 +58,6 @@ void fault_log_count_firing(struct faults *f, const struct directive *d) {
     if (d->outcome) f->log.outcomes.at[d->outcome - 1].firings++;
 }
 
-/* Notes the effect of a firing that the engine has carried out itself. */
-void fault_log_applied(struct faults *f, const struct directive *d, const struct condition *c, uint64_t random) {
-    if (!d->outcome) return;
-    if (verb_scope(d->verb) == SCOPE_HOST) {
-        uint16_t who[SIM_NODES_MAX], count = fault_targets(d, random, f->nodes, 0, NULL, who);
-        if (!count) faults_note(f, d, MISS_NO_NODE);
-        while (count--) faults_note(f, d, d->eio ? MISS_NO_CALL : d->cannot);
-        return;
-    }
-    bool absent = (d->from > f->nodes && d->from < QRT_CLIENT) || (d->to > f->nodes && d->to < QRT_CLIENT);
-    bool cuts_nothing = (d->verb == FAULT_PARTITION || d->verb == FAULT_CUT) && !c->cuts && !directive_cuts_clients(d);
-    faults_note(f, d, absent || cuts_nothing || (d->from && d->from == d->to) ? MISS_NO_LINK : d->cannot);
-}
-
 void fault_log_message(struct faults *f, size_t record) {
     if (record == FAULT_LOG_MAX) return;
     f->log.records.at[record].messages++;
@@ -80,7 +65,7 @@ void fault_log_message(struct faults *f, size_t record) {
 }
 
 void faults_log_stop(struct faults *f, const struct directive *d, uint16_t node, const char *signal) {
-    size_t record = fault_log_add(f, d, 0);
+    size_t record = fault_log_add(f, d);
     if (record == FAULT_LOG_MAX) return;
     f->log.records.at[record].node = node;
     f->log.records.at[record].grace = d->grace;
@@ -98,25 +83,23 @@ void faults_log_stopped(struct faults *f, uint16_t node, const char *ending) {
 
 void faults_log_exit(struct faults *f, uint16_t node, int code, int64_t now) {
     f->now = now;
-    size_t record = fault_log_add(f, &(struct directive){.verb = FAULT_CRASH, .node = node, .eio = FAILING_SYNCS}, 0);
+    size_t record = fault_log_add(f, &(struct directive){.verb = FAULT_CRASH, .node = node, .eio = FAILING_SYNCS});
     if (record != FAULT_LOG_MAX) f->log.records.at[record].exit_code = code;
 }
 
 void faults_log_point(struct faults *f, uint16_t node, const char *point, int64_t now) {
     f->now = now;
-    size_t record = fault_log_add(f, &(struct directive){.verb = FAULT_CRASH, .node = node}, 0);
+    size_t record = fault_log_add(f, &(struct directive){.verb = FAULT_CRASH, .node = node});
     if (record != FAULT_LOG_MAX)
         text_fit(f->log.records.at[record].ending, sizeof f->log.records.at->ending, "%s", point);
 }
 
-_Static_assert(SCENE_NODES_MAX <= FAULT_LOG_NODES, "a record has the whole group of a scene");
-
 void faults_log_scene(struct faults *f, uint16_t focus, uint64_t group, int64_t now) {
     struct directive d = {.verb = FAULT_SCENE, .node = focus};
     if (f->scene_record) f->log.records.at[f->scene_record - 1].until = now;
-    for (uint16_t node = 1; node <= FAULT_LOG_NODES; node++) d.group_of[node] = node != focus && group >> node & 1;
+    for (uint16_t node = 1; node <= SCENE_NODES_MAX; node++) d.group_of[node] = node != focus && group >> node & 1;
     f->now = now;
-    size_t record = focus ? fault_log_add(f, &d, 0) : FAULT_LOG_MAX;
+    size_t record = focus ? fault_log_add(f, &d) : FAULT_LOG_MAX;
     f->scene_record = record == FAULT_LOG_MAX ? 0 : record + 1;
 }
 
@@ -126,7 +109,7 @@ void faults_log_hold(struct faults *f, bool begins, int64_t now) {
     bool lasts = last && f->log.records.at[last - 1].until == INT64_MAX;
     if (lasts && !begins) f->log.records.at[last - 1].until = now;
     if (lasts || !begins) return;
-    size_t record = fault_log_add(f, &(struct directive){.verb = FAULT_HOLD}, 0);
+    size_t record = fault_log_add(f, &(struct directive){.verb = FAULT_HOLD});
     if (record != FAULT_LOG_MAX) f->log.records.at[record].since = now;
 }
 

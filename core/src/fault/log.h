@@ -8,7 +8,6 @@
 #include "fault/outcome.h"
 
 #define FAULT_LOG_MAX 65536 /* records; later firings are not logged */
-#define FAULT_LOG_NODES 31  /* the groups of a partition are logged for this many nodes */
 #define FAULT_ENDING_MAX 84
 
 struct scene_tally { /* messages of a scene */
@@ -18,9 +17,9 @@ struct scene_tally { /* messages of a scene */
     uint32_t overdue;  /* they arrived before a timer that was due */
 };
 
-struct fault_record {     /* one firing; most fields are those of its directive */
+struct fault_record {     /* one condition; most fields are those of its directive */
     int64_t since, until; /* until INT64_MAX: the engine has not removed it */
-    uint64_t random;      /* for fault_targets and fault_sides */
+    size_t sides;         /* of a partition or a scene: the place in fault_log.sides of its group_of[0..nodes] */
     uint32_t surplus;     /* a crash with `nth`: the matching messages that the node still sent after the n-th */
     struct distribution delay;
     double probability;
@@ -32,31 +31,33 @@ struct fault_record {     /* one firing; most fields are those of its directive 
     uint64_t messages; /* that it has hit; of eio or a full disk, a program's calls */
     int exit_code;     /* of a crash with eio: the node has exited after such an error */
     uint32_t outcome;
-    uint16_t by;            /* of an aimed fault: the node that had the moment, which is then in `kind` */
-    uint16_t nodes, leader; /* of the cluster at that time; leader: only for a shape that names a node */
+    uint16_t by;    /* of an aimed fault: the node that had the moment, which is then in `kind` */
+    uint16_t nodes; /* of the cluster at that time */
     uint16_t node, from, to;
-    uint8_t verb, target, shape, eio;
-    bool one_way, both, slows_disk, skews;                  /* skews: it has an offset or a drift */
+    uint8_t verb, shape, eio;
+    bool one_way, both, slows_disk, harms;                  /* harms: see directive_harms */
     bool single;                                            /* it hit one message */
     char kind[FAULT_MOMENT_MAX], release[FAULT_MOMENT_MAX]; /* of a message that a trap has caught */
     struct client_groups clients;
     struct scene_tally scene;
-    uint8_t group_of[FAULT_LOG_NODES + 1];
 };
 
 struct fault_log { /* in the order of the firings */
     ARRAY(struct fault_record) records;
+    ARRAY(uint8_t) sides;
     struct fault_outcomes outcomes;
 };
 
 static inline struct fault_log fault_log_copy(const struct fault_log *from) {
     struct fault_log copy = *from;
     array_copy(&copy.records, &from->records);
+    array_copy(&copy.sides, &from->sides);
     array_copy(&copy.outcomes, &from->outcomes);
     return copy;
 }
 
 static inline void fault_log_free(struct fault_log *log) {
     array_free(&log->records);
+    array_free(&log->sides);
     array_free(&log->outcomes);
 }

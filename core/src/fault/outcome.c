@@ -16,14 +16,14 @@ bool directive_harms(const struct directive *d) {
     return v->undo || (v->scope < SCOPE_LINK && d->verb != FAULT_RESTART && d->verb != FAULT_RESUME);
 }
 
-uint32_t outcomes_add(struct fault_outcomes *o, const struct directive *d, uint32_t id) {
+uint32_t outcomes_add(struct fault_outcomes *o, const struct directive *d) {
     if (!d->given || o->count == FAULT_DIRECTIVES_MAX) return 0;
     struct directive named = *d;
     directive_peer_to_role(&named);
     array_reserve(o, o->count + 1);
     o->at[o->count] = (struct fault_outcome){
         .cancelled = INT64_MAX,
-        .id = id,
+        .id = d->id,
         .passes = d->passes,
         .verb = d->verb,
         .target = d->target,

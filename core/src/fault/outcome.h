@@ -37,7 +37,7 @@ struct fault_outcome {
     uint64_t effects;  /* the nodes or single messages that it hit; of a fault of links, how often it came into force */
     int64_t cancelled; /* when; INT64_MAX: it was not */
     uint8_t miss;      /* enum fault_miss: the latest */
-    /* What names the directive. `at` is its first time in the run. */
+    /* What names the directive. `at` is its first time in the run; INT64_MAX: it waits for the one before it. */
     uint32_t id, passes;
     uint8_t verb, target, shape, cannot;
     bool harms, repeats, by_chance, both_ways;
@@ -55,9 +55,9 @@ struct fault_outcomes {
 
 /* Whether it does more than to end other faults, as a restart or a loss of 0 does. */
 bool directive_harms(const struct directive *d);
-/* Begins the record, and returns the value for d->outcome. id: the directive's id in its plan. Only the first
+/* Begins the record, and returns the value for d->outcome. Only the first
  * FAULT_DIRECTIVES_MAX directives of a run get a record. */
-uint32_t outcomes_add(struct fault_outcomes *o, const struct directive *d, uint32_t id);
+uint32_t outcomes_add(struct fault_outcomes *o, const struct directive *d);
 /* Counts an effect (MISS_NONE), or notes why there was no effect. The end of a fault has another verb, and is ignored. */
 void outcomes_note(struct fault_outcomes *o, const struct directive *d, enum fault_miss miss);
 void outcomes_cancel(struct fault_outcomes *o, int64_t now);

@@ -1,6 +1,8 @@
 /* Plans as plain data: keeping them. Reading and writing JSON is in plan_json.c, drawing in plan_draw.c. */
 #include "fault/plan.h"
 
+#include <string.h>
+
 #include "base/check.h"
 
 void plan_free(struct plan *p) {
@@ -23,30 +25,29 @@ void plan_add(struct plan *p, const struct directive *d) {
     if (added->id > p->last_id) p->last_id = added->id;
 }
 
-bool plan_draws(const struct plan *p) {
-    for (size_t i = 0; i < p->directives.count; i++) {
-        const struct directive *d = &p->directives.at[i];
-        bool sides = d->shape == FAULT_HALVES || d->shape == FAULT_RING || d->shape == FAULT_BRIDGE ||
-                     (d->shape == FAULT_ONE && !d->node);
-        bool times = d->gap.kind || (d->message && d->delay.kind > DIST_CONSTANT);
-        if (directive_is_drawn(d) || d->node >= ID_OF_WORD || sides || times) return true;
-    }
-    return false;
-}
-
 bool directive_is_drawn(const struct directive *d) {
     return d->target == FAULT_FOLLOWER || d->target == FAULT_RANDOM || d->target == FAULT_MAJORITY ||
            d->target == FAULT_MINORITY;
 }
 
+bool directives_are_twins(const struct directive *first, const struct directive *second) {
+    return first->timing == FAULT_AFTER && second->moment_count && !second->at && first->verb == second->verb &&
+           first->node != second->node && !memcmp(first->on, second->on, sizeof first->on);
+}
+
+bool plan_awaits(const struct plan *p, size_t place, bool before) {
+    if (!place || place == p->directives.count || p->directives.at[place].timing != FAULT_AFTER) return false;
+    const struct directive *d = &p->directives.at[place], *first = d - 1;
+    return before || (first->moment_count && !directives_are_twins(first, d));
+}
+
 void plan_absolute(struct plan *p) {
-    int64_t previous = 0;
+    bool awaits = false;
     for (size_t i = 0; i < p->directives.count; i++) {
         struct directive *d = &p->directives.at[i];
-        if (d->timing == FAULT_AFTER) {
-            d->timing = FAULT_AT;
-            d->at = time_add(previous, d->at);
-        }
-        previous = d->at;
+        bool is_known = d->timing == FAULT_AFTER && !awaits;
+        awaits = plan_awaits(p, i + 1, awaits);
+        if (is_known) d->timing = FAULT_AT;
+        if (is_known && i) d->at = time_add(d[-1].at, d->at);
     }
 }

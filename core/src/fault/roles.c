@@ -109,29 +109,22 @@ void directive_peer_to_role(struct directive *d) {
     if (d->verb != FAULT_PARTITION) d->target = FAULT_NODE;
 }
 
-/* The most eligible nodes that a target takes. */
-static uint16_t target_count(uint8_t target, uint16_t nodes) {
-    if (target == FAULT_MAJORITY) return (uint16_t)(nodes / 2 + 1);
-    return (uint16_t)(target == FAULT_MINORITY ? (nodes - 1) / 2 : 1);
-}
-
-uint16_t fault_targets(const struct directive *d, uint64_t random, uint16_t nodes, uint16_t leader, const bool *suits,
-                       uint16_t *out) {
+uint16_t fault_targets(const struct directive *d, uint64_t random, uint16_t nodes, struct fault_members members,
+                       const bool *suits, uint16_t *out) {
     uint16_t candidates = 0, taken = 0;
-    CHECK(nodes >= 1 && nodes <= SIM_NODES_MAX);
-    if (d->target == FAULT_NODE || d->target == FAULT_LEADER) {
-        out[0] = d->target == FAULT_NODE ? d->node : leader;
-        return out[0] >= 1 && out[0] <= nodes;
-    }
+    if (d->target == FAULT_NODE) return (*out = d->node) && d->node <= nodes;
     for (uint16_t i = 1; i <= nodes; i++)
-        if ((!suits || suits[i]) && !(d->target == FAULT_FOLLOWER && i == leader)) out[candidates++] = i;
+        if ((!suits || suits[i]) && (d->target == FAULT_ALL || !members_have(members.removed, i)))
+            out[candidates++] = i;
     if (d->target == FAULT_ALL) return candidates;
-    for (; taken < target_count(d->target, nodes) && taken < candidates; taken++) { /* Fisher and Yates */
-        uint64_t left = (uint64_t)(candidates - taken);
-        uint64_t pick = taken + random_scale(random_keyed(random, taken, 0), left);
+    int present = nodes - __builtin_popcountll(members.removed);
+    int wanted = d->target == FAULT_MAJORITY ? present / 2 + 1 : d->target == FAULT_MINORITY ? (present - 1) / 2 : 1;
+    int voters = d->target == FAULT_MINORITY ? (present - __builtin_popcountll(members.learners) - 1) / 2 : wanted;
+    for (uint16_t i = 0; taken < wanted && i < candidates; i++) { /* Fisher and Yates */
+        uint64_t pick = i + random_scale(random_keyed(random, i, 0), (uint64_t)(candidates - i));
         uint16_t picked = out[pick];
-        out[pick] = out[taken];
-        out[taken] = picked;
+        out[pick] = out[i];
+        if (members_have(members.learners, picked) || voters-- > 0) out[taken++] = picked;
     }
     return taken;
 }

@@ -7,8 +7,16 @@
 
 #define ROLES_MAX (ID_OF_LAST - ID_OF_LEADER + 1)
 
+struct fault_members { /* bit i - 1: node i */
+    uint64_t removed, learners;
+};
+static inline bool members_have(uint64_t set, uint16_t node) {
+    return node <= 64 && set >> (node - 1) & 1;
+}
 struct fault_roles {
     uint16_t nodes[ROLES_MAX]; /* by id - ID_OF_LEADER; 0: no node has the role */
+    uint16_t candidate;
+    struct fault_members members;
 };
 struct role_name {
     char text[NAME_TEXT_MAX];
@@ -32,11 +40,10 @@ bool directive_needs_leader(const struct directive *d); /* it has roles, or its 
 bool directive_replace_synonym(struct directive *d, uint16_t id);
 /* Replaces each role by its node. False: no node has one of them. */
 bool directive_cast(struct directive *d, const struct fault_roles *roles);
-/* Writes the nodes that a directive hits to `out`, in order, and returns how many. leader 0: there is no leader.
- * suits[id] says which nodes are eligible (NULL: all). A named node or the leader is hit even if it is not eligible.
- * out has room for `nodes`. */
-uint16_t fault_targets(const struct directive *d, uint64_t random, uint16_t nodes, uint16_t leader, const bool *suits,
-                       uint16_t *out);
+/* Writes the nodes that a directive hits to `out`, which has room for `nodes`, and returns how many. suits[id] says
+ * which nodes are eligible (NULL: all). A named node is hit even if it is not. A minority has one of the voters too. */
+uint16_t fault_targets(const struct directive *d, uint64_t random, uint16_t nodes, struct fault_members members,
+                       const bool *suits, uint16_t *out);
 
 /* With `on`, the node "peer" is read and written like a role. These turn that role into directive.peer, and back. */
 void directive_peer_from_role(struct directive *d);

@@ -34,9 +34,9 @@ qrt_status trap_check(const struct reading *r, const struct directive *d) {
     return *d->release ? check_release(r, d) : QRT_OK;
 }
 
-void traps_add(struct traps *t, const struct directive *d, uint64_t seed) {
+void traps_add(struct traps *t, const struct directive *d) {
     struct trap *trap = array_add(t);
-    *trap = (struct trap){.directive = *d, .key = random_keyed(seed, d->id, 0)};
+    *trap = (struct trap){.directive = *d, .key = random_keyed(d->key, d->id, 0)};
     for (size_t i = 0; i < d->moment_count; i++) trap->kinds[i] = aim_moment(d->on[i]);
 }
 

@@ -43,7 +43,7 @@ struct trap_catch {
 
 /* Refuses a trap whose fields make no sense together. */
 qrt_status trap_check(const struct reading *r, const struct directive *d);
-void traps_add(struct traps *t, const struct directive *d, uint64_t seed);
+void traps_add(struct traps *t, const struct directive *d);
 /* Finds the next trap that catches the message. *at starts at 0. False: there is no further one. */
 bool traps_catch(struct traps *t, const struct sent_message *m, int64_t now, size_t *at, struct trap_catch *out);
 /* False: traps_catch would do nothing. It does not read m->kind. */

@@ -208,7 +208,7 @@ static const struct verb verbs[] = {
     {FAULT_SKEW, FAULT_HEAL, 0, "skew", "skew",
      "Sets a node's wall clock wrong and makes both its clocks drift.",
      {NEEDS(STEADY), TAKES(OFFSET, "0.0"), TAKES(DRIFT, "0.0")}, SCOPE_HOST, ASSUMES_NO_SKEW, .replaces = true},
-    {FAULT_SLOW, FAULT_HEAL, 0, "slow", "slow", "Delays every step of a node, or every sync of its disk.",
+    {FAULT_SLOW, FAULT_HEAL, 0, "slow", "slow", "Delays a node's messages and timers, or every sync of its disk.",
      {NEEDS(STEADY), NEEDS(PACE), NAMED(OF_DISK, "false")},
      SCOPE_HOST, ASSUMES_SYNCHRONY, .replaces = true},
     {FAULT_LIE, FAULT_HEAL, 0, "lie", "lie",

@@ -1,11 +1,13 @@
 #include "node/clock.h"
 
-void clock_set(struct node_clock *c, int64_t now, int64_t offset, double drift_ppm) {
-    c->offset = offset;
-    if (drift_ppm == c->drift_ppm) return;
+void clock_set(struct node_clock *c, int64_t now, int64_t offset, int64_t since, double drift_ppm) {
+    if (offset == c->skewed_by && since == c->skewed_at && drift_ppm == c->drift_ppm) return;
     c->mono_base = clock_mono(c, now);
     c->mono_at = now;
     c->drift_ppm = drift_ppm;
+    c->skewed_by = offset;
+    c->skewed_at = since;
+    c->offset = now - c->mono_base + offset + (int64_t)((double)(now - since) * drift_ppm / 1e6);
 }
 
 int64_t clock_due(const struct node_clock *c, int64_t now, int64_t delay) {
@@ -14,6 +16,28 @@ int64_t clock_due(const struct node_clock *c, int64_t now, int64_t delay) {
      * for ever. */
     if (c->drift_ppm != 0) delay = (int64_t)((double)delay / (1 + c->drift_ppm / 1e6)) + 2;
     return now + (delay > 0 ? delay : 0);
+}
+
+bool clock_delays(struct node_clock *c, struct alarm *a, struct heap *heap, int64_t due, int64_t now,
+                  int64_t slowness) {
+    int64_t rings = due + slowness - a->behind, behind = a->behind + now - due;
+    if (a->waited || (rings <= now && c->late_before <= now)) {
+        c->behind = behind < slowness ? behind : slowness;
+        return false;
+    }
+    if (rings >= c->late_before) c->late_before = rings + 1;
+    c->slowness = slowness;
+    a->due = due;
+    a->waited = true;
+    alarm_queue(heap, a, c->late_before - 1);
+    return true;
+}
+
+void clock_ease(struct node_clock *c, struct alarms *timers, struct heap *heap, int64_t now, int64_t slowness) {
+    if (c->late_before <= now || slowness >= c->slowness) return;
+    c->late_before = 0;
+    for (size_t i = 0; i < timers->count; i++) timers->at[i].waited = false;
+    alarms_queue_overdue(timers, heap, now);
 }
 
 void clock_move_timers(const struct node_clock *c, const struct node_clock *before, int64_t now, struct alarms *timers,

@@ -97,11 +97,16 @@ uint16_t seen_winner(const struct cluster_seen *s) {
     return n->up && !n->paused && unaware ? latest.leader : 0;
 }
 
-bool seen_removed(const struct cluster_seen *s, uint16_t node) {
+const struct protocol_status *seen_newest(const struct cluster_seen *s) {
     uint16_t leader = seen_leader(s);
     const struct protocol_status *best = &s->node[leader ? leader : 1].status;
     for (uint16_t i = 2; !leader && i <= s->nodes; i++)
         if (s->node[i].status.commit > best->commit) best = &s->node[i].status;
+    return best;
+}
+
+bool seen_removed(const struct cluster_seen *s, uint16_t node) {
+    const struct protocol_status *best = seen_newest(s);
     return !s->groups && best->voters && node <= 64 && !((best->voting | best->learning) >> (node - 1) & 1);
 }
 

@@ -85,6 +85,8 @@ uint16_t seen_candidate(const struct cluster_seen *s);
 uint16_t seen_winner(const struct cluster_seen *s);
 /* Whether the node is no member any more, according to the leader or else the node that has committed most. */
 bool seen_removed(const struct cluster_seen *s, uint16_t node);
+const struct protocol_status *
+seen_newest(const struct cluster_seen *s); /* the leader's, or that of the highest commit */
 /* The leader, if it has committed an entry and no change is under way; else 0. */
 uint16_t seen_settled(const struct cluster_seen *s);
 /* A lower bound on the number of voters, from all nodes' views. It allows for voters that a change under way

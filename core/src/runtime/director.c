@@ -44,11 +44,6 @@ enum fault_miss director_act(const struct fault_action *a, const struct target_v
     const struct cluster_seen *seen = &view->seen;
     enum verb_scope scope = verb_scope(d->verb);
     uint16_t who[SIM_NODES_MAX];
-    if (d->verb == FAULT_PARTITION) {
-        uint16_t named = d->shape == FAULT_RUNNER ? seen_candidate(seen) : targets_leader(view);
-        means->partition(context, a, named);
-        return named ? MISS_NONE : d->shape == FAULT_RUNNER ? MISS_NO_NODE : MISS_NO_LEADER;
-    }
     if (d->verb == FAULT_MOVE) { /* a move takes time, so a client carries it out */
         struct client_job job = {.kind = JOB_MOVE, .slot = (uint16_t)d->slot, .shard = (uint16_t)d->shard};
         if (!seen->groups) return MISS_REFUSED; /* only a run file can ask for that */

@@ -8,10 +8,8 @@
 #include "runtime/targets.h"
 
 struct director_means {
-    /* Both also tell the fault engine: `hit` calls faults_hit before it acts, and `partition` calls
-     * faults_partition. */
+    /* It calls faults_hit before it acts. */
     void (*hit)(void *context, const struct fault_action *a, uint16_t node);
-    void (*partition)(void *context, const struct fault_action *a, uint16_t named);
     /* Asks the leader for a change of the cluster (enum change). */
     void (*change)(void *context, const struct directive *d, uint16_t leader, const struct wish *w);
     /* Loses or delays one message, or takes one step of a given order. NULL in real time, where a message arrives

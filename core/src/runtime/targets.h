@@ -37,7 +37,7 @@ uint16_t targets_leader(const struct target_view *v); /* 0: no node leads */
  * and suit the directive, in order. The second gives those that a directive of SCOPE_NODE hits. */
 uint16_t targets_of_role(const struct target_view *v, const struct directive *d, const char *role, uint16_t *who);
 uint16_t targets_hit(const struct target_view *v, const struct directive *d, uint64_t random, uint16_t *who);
-/* A node for each role of the directive. */
+/* A node for each role of the directive, and who the members are. */
 struct fault_roles targets_cast(const struct target_view *v, const struct faults *f, const struct directive *d,
                                 uint64_t random);
 /* Whether the verb would stop a node that never fails. Only that node's number makes it a target. */

@@ -42,6 +42,7 @@ const char *directive_breaks(const struct directive *d, const struct fault_model
     if (assumes & ASSUMES_NO_CORRUPTION && !m->tolerates_corruption) return "no message is damaged";
     if (assumes & ASSUMES_NO_LIE && !strcmp(m->liars, "0")) return "no node is Byzantine";
     if (assumes & ASSUMES_SYNCHRONY && m->synchrony) return bounded;
+    if (d->verb == FAULT_SLOW && !d->slows_disk && !m->tolerates_pause && !m->late_timers) return "timers fire on time";
     return assumes & ASSUMES_NO_SKEW ? skew_breaks(d, m) : NULL;
 }
 

@@ -33,7 +33,7 @@ static bool lacks_faults(const struct cluster *c) {
     bool lacks = !log.outcomes.count;
     for (size_t i = 0; lacks && i < log.records.count; i++) {
         const struct fault_record *r = &log.records.at[i];
-        lacks = !fault_verb_undo(r->verb) || (r->eio && !r->messages) || (r->shape == FAULT_SOLO && !r->leader);
+        lacks = !fault_verb_undo(r->verb) || (r->eio && !r->messages);
     }
     fault_log_free(&log);
     return lacks;

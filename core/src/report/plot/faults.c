@@ -50,54 +50,6 @@ void faults_of_nodes(const qrt_event *landmarks, size_t count, struct intervals 
 
 /* ---- the log ---- */
 
-static struct directive directive_of(const struct fault_record *r) {
-    return (struct directive){.verb = r->verb, .target = r->target, .shape = r->shape, .node = r->node};
-}
-
-static uint16_t targets_of(const struct fault_record *r, uint16_t who[SIM_NODES_MAX]) {
-    struct directive d = directive_of(r);
-    return fault_targets(&d, r->random, r->nodes, 0, NULL, who);
-}
-
-static bool hits(const struct fault_record *r, uint16_t node) {
-    uint16_t who[SIM_NODES_MAX], count = targets_of(r, who);
-    while (count && who[count - 1] != node) count--;
-    return count != 0;
-}
-
-/* A loss of 0 and the like only end an earlier fault. */
-static bool harms(const struct fault_record *r) {
-    if (r->verb == FAULT_SKEW) return r->skews;
-    if (r->verb == FAULT_DELAY || r->verb == FAULT_SLOW) return r->delay.kind != DIST_CONSTANT || r->delay.a;
-    const struct verb *v = verb_of(r->verb);
-    return r->single || (v->by_chance ? r->probability > 0 : v->undo != 0);
-}
-
-/* Whether a reconnection opens these links; 0 stands for any node. */
-static bool opens(const struct fault_record *r, uint16_t from, uint16_t to) {
-    if ((!r->from || r->from == from) && (!r->to || r->to == to)) return true;
-    return !r->one_way && (!r->from || r->from == to) && (!r->to || r->to == from);
-}
-
-/* Whether a later firing ends a condition that the engine keeps. node: the one that the condition is about, or 0. */
-static bool ends(const struct fault_record *later, const struct fault_record *r, uint16_t node) {
-    if (later->verb == FAULT_RECONNECT && r->verb == FAULT_CUT)
-        return opens(later, r->from, r->to) && (r->one_way || opens(later, r->to, r->from));
-    if (later->verb == FAULT_RECONNECT && r->verb == FAULT_PARTITION)
-        return opens(later, node, 0) && opens(later, 0, node);
-    if (later->verb == FAULT_FREE || later->verb == FAULT_RELIEVE)
-        return later->verb == fault_verb_undo(r->verb) && hits(later, node);
-    return verb_of(r->verb)->replaces && later->verb == r->verb && hits(later, node);
-}
-
-static int64_t end_of(const struct fault_log *log, const struct fault_record *r, uint16_t node) {
-    if (r->single) return r->since;
-    for (const struct fault_record *later = r + 1;
-         later < log->records.at + log->records.count && later->since < r->until; later++)
-        if (later->until >= r->until && ends(later, r, node)) return later->since;
-    return r->until;
-}
-
 static void say_delay(struct interval *v, const struct distribution *d) {
     SAY(v, " %s%s", d->kind == DIST_CONSTANT ? "" : "about ",
         cell_seconds((double)distribution_draw(d, MEDIAN_BITS) / 1e9).text);
@@ -113,28 +65,17 @@ static void say_skew(struct interval *v, const struct fault_record *r) {
                     cell_real(r->drift_ppm).text);
 }
 
-static void add_node_fault(const struct fault_log *log, const struct fault_record *r, size_t of_nodes,
-                           struct intervals *out) {
-    uint16_t who[SIM_NODES_MAX], count = targets_of(r, who);
-    for (uint16_t i = 0; i < count; i++) {
-        struct interval *v = intervals_add(out, r->since, fault_verb_name(r->verb), who[i]);
-        v->end = end_of(log, r, who[i]);
-        if (r->verb == FAULT_FILL && out->own_disks)
-            text_format(v->effect, sizeof v->effect, "%s refused %llu call(s)", count > 1 ? "the disks" : "the disk",
-                        (unsigned long long)r->messages);
-        v->refused_nothing = r->verb == FAULT_FILL && out->own_disks && !r->messages;
-        if (r->slows_disk) SAY(v, " disk");
-        if (r->verb == FAULT_SLOW) say_delay(v, &r->delay);
-        if (r->verb == FAULT_SKEW) say_skew(v, r);
-        if (r->eio)
-            SAY(v, ", EIO from %s",
-                r->eio == FAILING_WRITES  ? "writes"
-                : r->eio == FAILING_SYNCS ? "syncs"
-                                          : "writes and syncs");
-        for (const struct interval *c = out->at; r->verb == FAULT_LEAK && c < out->at + of_nodes; c++)
-            if (c->nodes[0] == who[i] && c->start > v->start && c->start < v->end && !strcmp(c->kind, "crash"))
-                v->end = c->start;
-    }
+static void add_node_fault(const struct fault_record *r, struct intervals *out) {
+    static const char *const calls[] = {NULL, "writes", "syncs", "writes and syncs"}; /* enum failing_calls */
+    struct interval *v = intervals_add(out, r->since, fault_verb_name(r->verb), r->node);
+    v->end = r->until;
+    if (r->verb == FAULT_FILL && out->own_disks)
+        text_format(v->effect, sizeof v->effect, "the disk refused %llu call(s)", (unsigned long long)r->messages);
+    v->refused_nothing = r->verb == FAULT_FILL && out->own_disks && !r->messages;
+    if (r->slows_disk) SAY(v, " disk");
+    if (r->verb == FAULT_SLOW) say_delay(v, &r->delay);
+    if (r->verb == FAULT_SKEW) say_skew(v, r);
+    if (r->eio) SAY(v, ", EIO from %s", calls[r->eio]);
 }
 
 static struct words end_words(const struct intervals *list, uint16_t id) {
@@ -149,12 +90,12 @@ static void say_arrival(struct interval *v, const struct fault_record *r) {
     if (r->delay.a) SAY(v, ", %s later", cell_seconds((double)r->delay.a / 1e9).text);
 }
 
-static void add_link_fault(const struct fault_log *log, const struct fault_record *r, struct intervals *out) {
+static void add_link_fault(const struct fault_record *r, struct intervals *out) {
     struct interval *v = intervals_add(out, r->since, fault_verb_name(r->verb), 0);
     struct words from = end_words(out, r->from), to = end_words(out, r->to);
     bool both = r->verb == FAULT_CUT ? !r->one_way : r->both;
     bool caught = r->single && *r->kind; /* any other kind is the trigger */
-    v->end = end_of(log, r, 0);
+    v->end = r->single ? r->since : r->until;
     if (caught)
         SAY(v, " %s", r->kind);
     else if (r->verb == FAULT_DELAY || r->verb == FAULT_POSTPONE)
@@ -203,19 +144,14 @@ static void say_sides(struct interval *v, const char *names, const uint8_t *grou
     if (bridge) SAY(v, ", bridge %s", rpc_node_name(names, bridge).text);
 }
 
-static void add_partition(const struct fault_log *log, const struct fault_record *r, struct intervals *out) {
-    uint8_t group_of[SIM_NODES_MAX + 1] = {0};
-    struct directive d = directive_of(r);
-    if ((r->shape == FAULT_SOLO || r->shape == FAULT_RUNNER) && !r->leader) return; /* it found no node to isolate */
+static void add_partition(const struct fault_record *r, const uint8_t *group_of, struct intervals *out) {
     struct interval *v = intervals_add(out, r->since, "partition", 0);
     if (r->shape == FAULT_RING)
         SAY(v, " in a ring");
-    else if (r->shape != FAULT_GROUPS)
-        say_sides(v, out->names, group_of, r, fault_sides(&d, r->random, r->leader, r->nodes, group_of));
-    else if (r->nodes <= FAULT_LOG_NODES)
-        say_sides(v, out->names, r->group_of, r, 0);
+    else
+        say_sides(v, out->names, group_of, r, r->shape == FAULT_BRIDGE ? r->node : 0);
     if (r->one_way) SAY(v, ", one way");
-    v->end = end_of(log, r, v->node_count == 1 ? v->nodes[0] : 0);
+    v->end = r->until;
 }
 
 static void say_effect(struct interval *v, const struct fault_record *r, const char *names) {
@@ -261,11 +197,11 @@ static void say_count(struct interval *v, uint32_t count, const char *what) {
         text_fit(v->effect + at, sizeof v->effect - at, at ? ", %u %s" : "%u message(s) %s", (unsigned)count, what);
 }
 
-static void add_scene(const struct fault_record *r, struct intervals *out) {
+static void add_scene(const struct fault_record *r, const uint8_t *group_of, struct intervals *out) {
     struct interval *v = intervals_add(out, r->since, "scene", r->node);
     const char *before = " with";
-    for (uint16_t node = 1; node <= FAULT_LOG_NODES; node++) {
-        if (!r->group_of[node]) continue;
+    for (uint16_t node = 1; node <= r->nodes; node++) {
+        if (!group_of[node]) continue;
         SAY(v, "%s %s", before, rpc_node_name(out->names, node).text);
         before = "";
     }
@@ -282,20 +218,20 @@ void faults_of_log(const struct fault_log *log, struct intervals *out) {
     size_t of_nodes = out->count, at = 0;
     for (size_t i = 0; i < log->records.count; i++) {
         const struct fault_record *r = &log->records.at[i];
-        if (r->verb == FAULT_SCENE) add_scene(r, out);
+        if (r->verb == FAULT_SCENE) add_scene(r, log->sides.at + r->sides, out);
         if (r->verb == FAULT_HOLD) intervals_add(out, r->since, "hold", 0)->end = r->until;
-        if (!harms(r)) continue;
+        if (!r->harms || (!r->single && !fault_verb_undo(r->verb))) continue;
         size_t before = out->count;
         if (r->grace)
             add_stop(r, of_nodes, out);
         else if (verb_of(r->verb)->stops)
             add_moment(r, &at, of_nodes, out);
         else if (r->verb == FAULT_PARTITION)
-            add_partition(log, r, out);
+            add_partition(r, log->sides.at + r->sides, out);
         else if (verb_scope(r->verb) == SCOPE_HOST)
-            add_node_fault(log, r, of_nodes, out);
+            add_node_fault(r, out);
         else
-            add_link_fault(log, r, out);
+            add_link_fault(r, out);
         if (out->count > before) say_effect(&out->at[before], r, out->names);
     }
 }

@@ -118,7 +118,7 @@ struct intervals {
 struct interval *intervals_add(struct intervals *list, int64_t start, const char *kind, uint16_t node);
 
 void faults_of_nodes(const qrt_event *landmarks, size_t count, struct intervals *out);
-/* Call it after faults_of_nodes, because a crash ends a leak. */
+/* Call it after faults_of_nodes: it says what caused their crashes. */
 void faults_of_log(const struct fault_log *log, struct intervals *out);
 /* Says how far a node had got when a message triggered its crash. Call it after faults_of_log. */
 void faults_of_triggers(const struct trace *t, struct intervals *out);

@@ -35,6 +35,7 @@ struct actor {
     uint64_t delayed_bytes;
     uint32_t delayed_free;
     ARRAY(struct link) links;
+    struct trips trips;
     struct runtime_counts counts;
     uint64_t drops[8]; /* by qrt_drop */
     uint64_t departed; /* frames given to ZeroMQ, or delayed for later */
@@ -53,7 +54,8 @@ void actor_send(struct actor *a, uint16_t from, uint16_t to, const uint8_t *fram
  * The bytes must not change afterwards: libzmq holds references too, and releases them on its own threads. */
 void actor_send_large(struct actor *a, uint16_t from, uint16_t to, struct blob *large);
 void actor_drop(struct actor *a, uint16_t from, uint16_t to, uint8_t why, uint64_t id);
-void actor_depart(struct actor *a); /* sends the delayed frames whose time has come */
+void actor_hasten(struct actor *a, struct order *); /* see trips_hasten; also for ORDER_CALL */
+void actor_depart(struct actor *a);                 /* sends the delayed frames whose time has come */
 /* Calls `each` with up to LIVE_BURST arrivals, and returns their count. An arrival that its sender had no right to send
  * is rejected and traced. This serves hostings in which all arrivals come through the inbox (hosting.h). */
 size_t actor_receive(struct actor *a, void (*each)(void *self, const struct arrival *arrival), void *self);

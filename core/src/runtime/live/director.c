@@ -22,12 +22,17 @@ struct moment { /* the fault's event, which must precede the nodes' events */
     int64_t time;
 };
 
-static bool would_change(struct shown *shown, uint8_t verb) {
+static enum node_state state_of(struct shown *shown) {
     robust_lock(&shown->mutex);
-    bool up = shown->view.up, paused = shown->view.paused;
+    enum node_state state = !shown->view.up ? NODE_DOWN : shown->view.paused ? NODE_PAUSED : NODE_RUNS;
     os_unlock(&shown->mutex);
-    if (verb == FAULT_RESTART) return !up;
-    return verb == FAULT_RESUME ? paused : up && !(verb == FAULT_PAUSE && paused);
+    return state;
+}
+
+static bool would_change(enum node_state state, uint8_t verb) {
+    if (verb == FAULT_RESTART) return state == NODE_DOWN;
+    if (verb == FAULT_RESUME) return state == NODE_PAUSED;
+    return verb == FAULT_PAUSE ? state == NODE_RUNS : state != NODE_DOWN;
 }
 
 static void hit(void *moment, const struct fault_action *a, uint16_t node) {
@@ -37,8 +42,8 @@ static void hit(void *moment, const struct fault_action *a, uint16_t node) {
                       .guarded = a->directive.guarded,
                       .effect = a->directive.effect,
                       .time = m->time};
-    live_fault_hit(m->live, a, node); /* so that the matching restart or resume finds this node */
-    bool changes = would_change(m->live->nodes[node].shown, a->directive.verb);
+    enum node_state was = state_of(m->live->nodes[node].shown);
+    bool changes = live_fault_hit(m->live, a, node, was, m->time) || would_change(was, a->directive.verb);
     if (o.kind == ORDER_CHANGE) {
         o.detail = 0;
         buffer_append(&o.data, &(struct wish){.what = CHANGE_CHECKPOINT}, sizeof(struct wish));
@@ -47,10 +52,6 @@ static void hit(void *moment, const struct fault_action *a, uint16_t node) {
     bool refused = o.kind == ORDER_CHANGE && o.status;
     live_fault_note(m->live, &a->directive, refused ? MISS_REFUSED : changes ? MISS_NONE : MISS_UNCHANGED);
     buffer_free(&o.data);
-}
-
-static void partition(void *moment, const struct fault_action *a, uint16_t named) {
-    live_fault_partition(((struct moment *)moment)->live, a, named);
 }
 
 struct asked {
@@ -110,7 +111,7 @@ static void client(void *moment, const struct directive *d, const struct client_
     live_fault_note(m->live, d, MISS_NONE);
 }
 
-static const struct director_means means = {hit, partition, change, NULL, client};
+static const struct director_means means = {hit, change, NULL, client};
 
 int64_t director_tell(struct live *l, const qrt_event *e) {
     struct journal *j = &l->director.journal;
@@ -129,15 +130,15 @@ static int64_t record(struct live *l, const struct fault_action *a) {
 }
 
 static void refresh(struct live *l, int64_t time) {
-    for (uint16_t i = 1; i <= live_there(l); i++) {
-        struct order o = {.kind = ORDER_CLOCK, .time = time};
-        os_lock(&l->fault_mutex);
-        o.offset = faults_offset(l->faults, i);
-        o.drift = faults_drift(l->faults, i);
-        atomic_store_explicit(&l->calm, faults_calm(l->faults), memory_order_release);
-        os_unlock(&l->fault_mutex);
-        l->hosting->order(l, i, &o);
-    }
+    os_lock(&l->fault_mutex);
+    atomic_store_explicit(&l->calm, faults_calm(l->faults), memory_order_release);
+    bool eased = l->director.easings != faults_easings(l->faults);
+    l->director.easings = faults_easings(l->faults);
+    os_unlock(&l->fault_mutex);
+    for (uint16_t i = 1; i <= live_there(l); i++)
+        l->hosting->order(l, i, &(struct order){.kind = ORDER_CLOCK, .time = time});
+    if (eased && l->clients.actor.running)
+        order_wait(&l->clients.actor, &(struct order){.kind = ORDER_CALL, .call = actor_hasten});
 }
 
 void director_do(struct live *l, const struct directive *d, int64_t time) {
@@ -186,8 +187,11 @@ static bool tick(struct live *l, int64_t until, int most) {
     struct fault_action a;
     int64_t time = -1, due;
     int done = 0;
+    bool stale = false; /* the nodes' clocks and disks may lag behind the engine */
     for (; done < most && !atomic_load(&l->director.quit) && live_fault_take(l, until, &a, &due); done++) {
         if (left_out(l, &a, due)) continue;
+        if (stale && !a.applied) refresh(l, time);
+        stale = a.applied;
         time = carry_out(l, &a);
         note_late(l, &a, live_now(l) - due);
     }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "fault/faults.h"
+#include "node/clock.h"
 #include "runtime/live/journal.h"
 #include "runtime/repair.h"
 #include "runtime/runtime.h"
@@ -17,6 +18,7 @@ struct director {
     struct runtime_counts counts;
     struct error *refusal;     /* receives the refusal of a change that is requested at once; else NULL */
     struct repairer *repairer; /* NULL: nothing is repaired */
+    uint64_t easings;          /* faults_easings when the clients were last told */
     int64_t repairs_at;        /* the repairer's next check */
 };
 
@@ -33,8 +35,8 @@ void director_repair(struct live *l); /* repair.c: runs the repairer if it is du
 
 void live_fault_add(struct live *l, const struct plan *plan, int64_t now);
 bool live_fault_take(struct live *l, int64_t until, struct fault_action *a, int64_t *due);
-void live_fault_hit(struct live *l, const struct fault_action *a, uint16_t node);
-void live_fault_partition(struct live *l, const struct fault_action *a, uint16_t leader);
-void live_fault_note(struct live *l, const struct directive *d, enum fault_miss miss); /* copies need no notes */
-void live_fault_grow(struct live *l, uint16_t nodes);                                  /* sets the number of nodes */
+bool live_fault_hit(struct live *l, const struct fault_action *a, uint16_t node, enum node_state was, int64_t now);
+void live_fault_note(struct live *l, const struct directive *d, enum fault_miss miss);   /* copies need no notes */
+void live_fault_grow(struct live *l, uint16_t nodes);                                    /* sets the number of nodes */
+void live_fault_clock(struct live *l, uint16_t node, struct node_clock *c, int64_t now); /* sets it to its skew */
 void live_fault_replay(struct live *l, struct bytes log); /* replays the original engine's calls on a copy */

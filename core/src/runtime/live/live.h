@@ -61,8 +61,7 @@ struct live {
 
     os_mutex fault_mutex;
     struct faults *faults;
-    struct buffer fault_log;        /* the engine's calls, for its copies in the nodes' processes */
-    struct fault_action fault_last; /* in a copy: the last action replayed */
+    struct buffer fault_log; /* the engine's calls, for its copies in the nodes' processes */
     atomic_bool calm;
 
     struct log *log;              /* log.h */

@@ -60,6 +60,7 @@ struct live_node {
     struct buffer looped;                 /* frames that it has sent to itself, each after its size */
     struct load *load;                    /* the load that it generates (load.h); NULL: never requested */
     struct node_clock *clock, own_clock;
+    int64_t resumed; /* what was sent before this time has arrived in its pause, so no partition drops it */
     uint64_t slow_flushes;
     int64_t late, late_at; /* as in its view */
     struct logged logged;

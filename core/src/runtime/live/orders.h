@@ -12,7 +12,7 @@ enum order_kind {
     ORDER_RESTART = 3,
     ORDER_PAUSE = 4,
     ORDER_RESUME = 5,
-    ORDER_CLOCK = 6,     /* offset, drift; to a process, data: new calls of the fault engine */
+    ORDER_CLOCK = 6,     /* the faults have changed; to a process, data: new calls of the fault engine */
     ORDER_INSPECT = 7,   /* out: names and values, each ending in a zero byte */
     ORDER_PROPOSE = 8,   /* ticket, data, detail: ENTRY_REPAIR, or 0; waits while the node is paused */
     ORDER_CLIENT = 9,    /* client, workload, operations */
@@ -35,7 +35,6 @@ struct order {
     int32_t effect;
     int64_t time; /* of the event that caused it; its effects are later */
     int64_t offset;
-    double drift;
     uint64_t number; /* between processes: the answer repeats it; 0: no answer is wanted */
     uint64_t ticket, operations;
     const struct client_job *job;

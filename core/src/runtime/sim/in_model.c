@@ -34,11 +34,10 @@ void in_model_overdue(struct sim *s, uint16_t node) {
     if (!s->in_model || m->late_timers || !n->host.up || n->life.paused) return;
     bool pauses = m->tolerates_pause && !model_spares(m, node) && !n->flush_busy && n->rings_at != s->now;
     for (size_t i = 0; i < n->alarms.count; i++) {
-        struct alarm *a = &n->alarms.at[i];
-        if (a->due >= s->now) continue;
+        if (n->alarms.at[i].due >= s->now) continue;
         if (pauses) return pause_node(s, n, true);
         n->rings_at = s->now;
-        alarm_set(&s->heap, a, s->now);
+        return alarms_queue_overdue(&n->alarms, &s->heap, s->now);
     }
 }
 
@@ -83,12 +82,13 @@ static void admit_message(struct sim *s, const struct queued_event *at) {
     }
 }
 
-/* After a pause, timers fire in the order of their first use. The order of their deadlines is allowed too. */
+/* Timers fire in the order of their deadlines. */
 static enum admission admit_timer(struct sim *s, const struct directive *d) {
     const struct alarm *wanted = sim_timer_meant(s, d);
     if (!wanted || wanted->due > s->now) return STEP_REFUSED;
     wake_for_step(s, d->node);
-    for (const struct alarm *a = s->nodes[d->node].alarms.at; a < wanted; a++)
+    const struct alarms *all = &s->nodes[d->node].alarms;
+    for (const struct alarm *a = all->at; a < all->at + all->count; a++)
         if (a->due < wanted->due && !s->config.protocol->model->late_timers) return STEP_FOLLOWS;
     return STEP_ADMITTED;
 }

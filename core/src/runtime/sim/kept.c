@@ -1,8 +1,6 @@
 /* What happens to a message that a trap catches (fault/traps.h). It is lost; or it, or a copy of it, comes late:
  *
- *   sent --> kept, until its receiver has the moment `release`, or a heal --> queued, for the trap's delay --> arrives
- *
- * A late message has passed its link, so a partition that begins meanwhile does not drop it. */
+ *   sent --> kept, until its receiver has the moment `release`, or a heal --> queued, for the trap's delay --> arrives */
 #include <string.h>
 
 #include "runtime/sim/sim.h"
@@ -79,6 +77,7 @@ void sim_trap(struct sim *s, const struct sent_message *m) {
     if (m->from == m->to || !faults_have_traps(s->faults)) return;
     while ((place = place_of(s, m)) < s->heap.count && faults_catch(s->faults, m, s->now, &next, &c))
         carry_out(s, m, &c, place);
+    if (next) sim_faults_schedule(s); /* a step may have waited for a trap */
 }
 
 /* A request that a partition drops gets no answer, not even an old one. */

@@ -72,6 +72,7 @@ put_frame(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint3
     struct queued_event *at = queued_event_at(s, event_id);
     at->type = QUEUED_FRAME;
     at->intact = intact;
+    at->arrived = false;
     at->stage = STAGE_COMES;
     at->from = from;
     at->to = to;
@@ -103,8 +104,8 @@ static void put(void *sim, const struct passage *p, const uint8_t *changed, bool
 static void note_fate(struct sim *s, const struct fault_fate *fate) {
     if (fate->extra_ns || fate->wire_ns)
         effective_note(&s->counts, fate->reorder ? EFFECTIVE_REORDER : EFFECTIVE_DELAY);
-    if (fate->duplicate) effective_note(&s->counts, EFFECTIVE_DUPLICATE);
-    if (fate->duplicate) s->doubled_before = s->now + 1;
+    if (fate->copies) effective_note(&s->counts, EFFECTIVE_DUPLICATE);
+    if (fate->copies) s->doubled_before = s->now + 1;
     if (fate->corrupt) effective_note(&s->counts, EFFECTIVE_CORRUPT);
 }
 
@@ -114,7 +115,19 @@ static void send_troubled(struct sim *s, uint16_t from, uint16_t to, const uint8
     uint8_t why = link_judge(l, s->faults, &p, &time);
     if (why) return sim_drop(s, from, to, why, wire_id(frame));
     note_fate(s, &p.fate);
-    link_carry(&p, time, put, s);
+    link_carry(&p, time, put, s, &s->heap, &s->trips);
+}
+
+static struct link *find_link(void *sim, uint16_t from, uint16_t to) {
+    return sim_link(sim, from, to);
+}
+
+void sim_links_hasten(struct sim *s) {
+    if (!trips_hasten(&s->trips, &s->heap, s->faults, s->now, find_link, s)) return;
+    int64_t last = s->now;
+    for (const struct heap_key *key = s->heap.keys; key < s->heap.keys + s->heap.count; key++)
+        if (key->time > last && queued_event_at(s, heap_slot(*key))->type == QUEUED_FRAME) last = key->time;
+    if (last < s->counts.last_arrival) s->counts.last_arrival = last;
 }
 
 /* Adds the network's delay to the time at which the frame leaves. False: a burst of losses has dropped it. */
@@ -198,13 +211,18 @@ void sim_wait(struct sim_node *n, uint32_t event_id, bool first) {
     *array_insert(&n->waiting, at) = event_id;
 }
 
+/* A partition judges a message when it arrives. */
+static inline bool is_cut_off(struct sim *s, const struct queued_event *at) {
+    return __builtin_expect(!faults_calm(s->faults), 0) && !at->arrived && at->stage != STAGE_SERVED &&
+           faults_drop(s->faults, at->from, at->to);
+}
+
 void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, bool held) {
     uint16_t from = at->from, to = at->to;
     if (__builtin_expect(s->servers != NULL, 0) && sim_servers_deliver(s, at))
         return queued_event_release(s, at, event_id);
     if (to > QRT_CLIENT) {
-        if (__builtin_expect(!faults_calm(s->faults), 0) && at->stage < STAGE_SERVED &&
-            faults_drop(s->faults, from, to)) {
+        if (is_cut_off(s, at)) {
             sim_drop(s, from, to, QRT_DROP_PARTITION, wire_id(queued_event_frame(at)));
             return queued_event_release(s, at, event_id);
         }
@@ -217,7 +235,9 @@ void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, bool
         return;
     }
     struct sim_node *n = &s->nodes[to];
-    if ((n->life.paused && n->host.up) || held) {
+    bool cut_off = !held && n->host.up && is_cut_off(s, at);
+    if ((n->life.paused && n->host.up && !cut_off) || held) {
+        at->arrived |= !held;
         if (held && s->in_model && from == to) return in_model_own_message(s, event_id);
         at->route = 0;
         sim_wait(n, event_id, sim_interrupts(s, at, event_id));
@@ -225,8 +245,7 @@ void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, bool
     }
     if (!n->host.up) {
         sim_drop(s, from, to, QRT_DROP_DOWN, wire_id(queued_event_frame(at)));
-    } else if (__builtin_expect(!faults_calm(s->faults), 0) && at->stage < STAGE_SERVED && from != to &&
-               faults_drop(s->faults, from, to)) {
+    } else if (cut_off) {
         sim_drop(s, from, to, QRT_DROP_PARTITION, wire_id(queued_event_frame(at)));
     } else if (__builtin_expect(s->costly, 0) && sim_works(s, n, at, event_id)) {
         return;

@@ -48,12 +48,13 @@ enum queued_event_type {
     QUEUED_SCENE = 6,
     QUEUED_OVERDUE = 7 /* see in_model.h */
 };
-/* The stage of a frame that costs its receiver time: see work.c. A late frame has passed its link: see kept.c. */
+/* The stage of a frame that costs its receiver time: see work.c. A trap has caught a late frame: see kept.c. */
 enum queued_event_stage { STAGE_COMES = 0, STAGE_LANDED = 1, STAGE_SERVED = 2, STAGE_LATE = 3 };
 
 struct queued_event { /* 192 bytes: three cache lines, of which a small frame touches two */
     uint8_t type;
-    bool intact; /* QUEUED_FRAME: no fault changed it, so its seal need not be checked */
+    bool intact : 1;  /* QUEUED_FRAME: no fault changed it, so its seal need not be checked */
+    bool arrived : 1; /* QUEUED_FRAME: it has reached its paused receiver, so no partition drops it */
     uint16_t from, to;
     uint8_t stage; /* QUEUED_FRAME: enum queued_event_stage */
     uint8_t route; /* of a frame that waits in a scene: scenes/parts.h */
@@ -168,6 +169,7 @@ struct sim {
     ARRAY(struct link) links;  /* see sim_link */
     uint16_t dense;            /* links between ids below it are a matrix: QRT_CLIENT; 0: only links in use are kept */
     struct lookup link_places; /* an index of the links in use */
+    struct trips trips;
     struct distribution delay; /* of every link; kind 0: the network decides */
     struct repairer *repairer; /* NULL: nothing is repaired */
     struct history history;
@@ -252,9 +254,12 @@ HOT void sim_port_send(void *runtime, struct host *h, uint16_t to, const uint8_t
 HOT void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, bool held);
 void sim_wait(struct sim_node *n, uint32_t event_id, bool first);
 bool sim_step_watched(struct sim *s);
-/* Calls `step` within a tick of the faults, as a watched step of its own. The tick carries out what it triggers. */
-void sim_order_watched(struct sim *s, const struct directive *d, void (*step)(struct sim *, const struct directive *));
-void sim_watch_peer(struct sim *s, uint16_t peer); /* in a watched step; the first one counts */
+/* Calls `step` within a tick of the faults, as a step of its own for triggers. The tick carries out what it triggers. A
+ * directive of a scene or a repair is part of that one's step instead. */
+void sim_dictate(struct sim *s, const struct directive *d, void (*step)(struct sim *, const struct directive *, void *),
+                 void *context);
+void sim_unwatched(struct sim *s, void (*call)(struct sim *)); /* what it does is no part of the current step */
+void sim_watch_peer(struct sim *s, uint16_t peer);             /* in a watched step; the first one counts */
 /* Whether a message is of that kind, by any name that a trigger accepts. Appends its usual kind to `usual`, if given. */
 bool sim_message_is(const struct sim *s, const struct queued_event *at, const char *kind, struct buffer *usual);
 /* A server has answered. m: what its client makes of that; NULL: it counts as a success. */
@@ -309,6 +314,8 @@ bool sim_interrupts(struct sim *s, struct queued_event *at, uint32_t event_id);
 void sim_work_ends(struct sim_node *n); /* when its incarnation ends */
 struct node_busy sim_busy(const struct sim *s, uint16_t node);
 uint64_t sim_work_fingerprint(const struct sim *s, uint16_t node);
+struct alarm *sim_find_alarm(struct sim *s, struct alarms *t, uint16_t owner, uint16_t group,
+                             uint32_t id); /* or adds it */
 void sim_alarm(struct sim *s, struct alarms *t, uint16_t owner, uint16_t group, uint32_t id, int64_t due);
 extern const struct host_port sim_port, sim_heard_port; /* sim_heard_port also keeps the sent frames */
 void sim_hear(struct sim *s, const uint8_t *frame, uint32_t size);
@@ -334,7 +341,8 @@ void sim_node_wake(struct sim *s, struct sim_node *n); /* its waiting messages a
 void sim_node_resume(struct sim *s, uint16_t node);
 HOT void sim_node_flushed(struct sim *s, uint16_t node, uint64_t order);
 void sim_fault_tick(struct sim *s);
-void sim_faults_changed(struct sim *s);                    /* reschedules the fault entry, refreshes clocks */
+void sim_faults_schedule(struct sim *s);                   /* the fault entry */
+void sim_faults_changed(struct sim *s);                    /* that too, after it has refreshed nodes and links */
 void sim_act(struct sim *s, const struct fault_action *a); /* on nodes, as a plan would */
 void sim_repair(struct sim *s);                            /* runs the repairer, and schedules its next run */
 void sim_client_deliver(struct sim *s, uint16_t id, struct bytes frame);
@@ -346,6 +354,7 @@ static inline uint64_t sim_cluster_id(const struct sim *s) {
 }
 struct link *sim_link(struct sim *s, uint16_t from, uint16_t to);
 void sim_links_begin(struct sim *s);
+void sim_links_hasten(struct sim *s); /* see trips_hasten */
 /* As sim_send, but with this delay in place of the link's own. */
 void sim_send_in(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size, int64_t delay);
 void sim_links_grow(struct sim *s); /* room for one more client's links */

@@ -21,8 +21,6 @@ static bool order_send(struct process *p, struct order *o, bool answered) {
                                .guarded = o->guarded,
                                .effect = o->effect,
                                .time = o->time,
-                               .offset = o->offset,
-                               .drift = o->drift,
                                .ticket = o->ticket};
     struct buffer data = o->data; /* the answer's data replaces it */
     o->data = (struct buffer){0};
@@ -85,7 +83,7 @@ static void crash(struct process *p, struct order *o) {
     ask(p, o);
 }
 
-/* Sends the clock's settings, and the fault engine's new calls. */
+/* Sends the fault engine's new calls. */
 static void set_clock(struct live *l, uint16_t node, struct order *o) {
     struct process *p = process_of(l, node);
     pthread_mutex_lock(&l->fault_mutex);
@@ -96,7 +94,7 @@ static void set_clock(struct live *l, uint16_t node, struct order *o) {
     if (alive)
         order_await(p, o);
     else
-        clock_set(&p->share->clock, live_now(l), o->offset, o->drift);
+        live_fault_clock(l, node, &p->share->clock, live_now(l));
     buffer_free(&o->data);
 }
 
@@ -117,10 +115,6 @@ static qrt_status want_process(struct keeper *k, uint16_t node, struct error *e)
 static qrt_status introduce(struct live *l, uint16_t node, int64_t time, struct error *e) {
     struct order clock = {.kind = ORDER_CLOCK, .time = time};
     const struct share *s = process_share(l, node);
-    pthread_mutex_lock(&l->fault_mutex);
-    clock.offset = faults_offset(l->faults, node);
-    clock.drift = faults_drift(l->faults, node);
-    pthread_mutex_unlock(&l->fault_mutex);
     set_clock(l, node, &clock);
     if (!clock.status) return QRT_OK;
     if (s->death) return error_set(e, s->death, "node %u cannot start: %s", node, s->death_text);

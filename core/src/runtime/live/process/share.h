@@ -61,8 +61,7 @@ struct ipc_message {
     uint8_t kind, detail, guarded;
     uint16_t leader;
     int32_t effect, status;
-    int64_t time, offset;
-    double drift;
+    int64_t time;
     uint64_t number, ticket, term, index;
 };
 
