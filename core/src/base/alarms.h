@@ -12,7 +12,7 @@ struct alarm {
     uint16_t group; /* the owner identifies it by group and id */
     bool waited;    /* it rings without further delay: see clock_delays */
     uint32_t id, slot;
-    int64_t behind; /* how late the timer was whose handler has set it */
+    int64_t lag;    /* how late the timer was whose handler has set it */
     int64_t due;    /* ALARM_NEVER: not set */
     int64_t queued; /* time of its valid heap entry; ALARM_NEVER: no entry */
     uint64_t order; /* the rest of that entry's key */

@@ -57,10 +57,6 @@ static bool separates(const struct directive *d, const struct condition *c, uint
     return (d->group_of[from] != d->group_of[to] || !d->group_of[from]) && (!d->one_way || d->group_of[from] == 1);
 }
 
-static bool isolates(const struct directive *d) {
-    return d->shape == FAULT_ONE || names_node(d);
-}
-
 /* Whether it cuts one node off from the clients too: see faults_spare_clients. */
 static bool isolates_from_clients(const struct faults *f, const struct directive *d) {
     return f->first_spared > QRT_CLIENT && isolates(d);

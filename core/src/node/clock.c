@@ -20,9 +20,9 @@ int64_t clock_due(const struct node_clock *c, int64_t now, int64_t delay) {
 
 bool clock_delays(struct node_clock *c, struct alarm *a, struct heap *heap, int64_t due, int64_t now,
                   int64_t slowness) {
-    int64_t rings = due + slowness - a->behind, behind = a->behind + now - due;
+    int64_t rings = due + slowness - a->lag, lag = a->lag + now - due;
     if (a->waited || (rings <= now && c->late_before <= now)) {
-        c->behind = behind < slowness ? behind : slowness;
+        c->lag = lag < slowness ? lag : slowness;
         return false;
     }
     if (rings >= c->late_before) c->late_before = rings + 1;

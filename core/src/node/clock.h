@@ -13,7 +13,7 @@ struct node_clock {
     /* Of a slow node's timers: see clock_delays. */
     int64_t slowness;    /* by which the last one was delayed */
     int64_t late_before; /* all that were delayed ring before this time */
-    int64_t behind;      /* how late the one is whose handler runs; else 0 */
+    int64_t lag;         /* how late the one is whose handler runs; else 0 */
 };
 
 #define CLOCK_WALL_EPOCH 1700000000000000000 /* where every wall clock begins, ns since 1970 */
@@ -40,17 +40,17 @@ void clock_set(struct node_clock *c, int64_t now, int64_t offset, int64_t since,
 /* When a timer that the node sets now will fire. The node counts by its own clock, so a fast clock fires early.
  * INT64_MAX: never. */
 int64_t clock_due(const struct node_clock *c, int64_t now, int64_t delay);
-/* A slow node lives behind the others by its slowness. So a timer is late by that much, unless the handler that has set
+/* A slow node lags behind the others by its slowness. So a timer is late by that much, unless the handler that has set
  * it was already. No timer overtakes one with an earlier deadline.
  *
- * Call it for a timer that rings. True: it is queued again. Else run its handler, and then set c->behind to 0. */
+ * Call it for a timer that rings. True: it is queued again. Else run its handler, and then set c->lag to 0. */
 bool clock_delays(struct node_clock *c, struct alarm *a, struct heap *heap, int64_t due, int64_t now, int64_t slowness);
 /* If the node is now less slow, its late timers ring again, to get their new times. */
 void clock_ease(struct node_clock *c, struct alarms *timers, struct heap *heap, int64_t now, int64_t slowness);
 static inline void clock_set_timer(const struct node_clock *c, struct alarm *a, struct heap *heap, int64_t now,
                                    int64_t delay) {
     a->waited = false;
-    a->behind = c->behind;
+    a->lag = c->lag;
     alarm_set(heap, a, clock_due(c, now, delay));
 }
 /* After the clock's rate has changed from that of `before`: moves the running timers, so that each keeps its deadline by

@@ -74,7 +74,8 @@ static void hasten(struct trip *t, struct link *l, struct faults *f, int64_t now
         t->wire = fate.wire_ns;
     }
     if (t->wire) l->free = latest(l->free, t->left);
-    int64_t time = latest(now, t->left + t->latency + fate.extra_ns + faults_slowness(f, t->to, now));
+    /* What waits at a node that resumes in this instant is still ahead. */
+    int64_t time = latest(now + 1, t->left + t->latency + fate.extra_ns + faults_slowness(f, t->to, now));
     if (t->in_order) time = latest(time, latest(t->floor, l->slowed));
     t->gain = latest(t->time - time, 0);
     t->time -= t->gain;
@@ -86,20 +87,39 @@ static int find_trip(const void *sequence, const void *trip) {
     return (*(const uint64_t *)sequence >= t->end) - (*(const uint64_t *)sequence < t->first);
 }
 
+static const struct trip *trip_of(const struct trips *t, uint64_t order) {
+    return t->count ? bsearch(&(uint64_t){order >> HEAP_SLOT_BITS}, t->at, t->count, sizeof *t->at, find_trip) : NULL;
+}
+
+int64_t trips_gain(const struct trips *t, uint64_t order) {
+    const struct trip *trip = trip_of(t, order);
+    return trip ? trip->gain : 0;
+}
+
+void trips_follow(struct trips *t, uint64_t order, const struct heap *queue) {
+    const struct trip *trip = trip_of(t, order);
+    if (!trip) return;
+    struct trip follower = {queue->sequence, queue->sequence + 1, .follows = order, .time = trip->time};
+    array_push(t, follower);
+}
+
 bool trips_hasten(struct trips *t, struct heap *queue, struct faults *f, int64_t now, link_find *find, void *context) {
     if (t->easings == faults_easings(f)) return false;
     t->easings = faults_easings(f);
     forget_arrived(t, now);
-    for (size_t i = 0; i < t->count; i++) {
-        struct link *l = find(context, t->at[i].from, t->at[i].to);
+    for (struct trip *trip = t->at; trip && trip < t->at + t->count; trip++) {
+        if (!trip->size) continue;
+        struct link *l = find(context, trip->from, trip->to);
         if (l->last == l->slowed) l->last = 0;
         l->slowed = l->free = 0;
     }
-    for (size_t i = 0; i < t->count; i++) hasten(&t->at[i], find(context, t->at[i].from, t->at[i].to), f, now);
-    for (size_t i = 0; t->count && i < queue->count; i++) {
-        uint64_t sequence = queue->keys[i].order >> HEAP_SLOT_BITS;
-        const struct trip *trip = bsearch(&sequence, t->at, t->count, sizeof *t->at, find_trip);
-        if (trip) heap_hasten(queue, i, queue->keys[i].time - trip->gain);
+    for (struct trip *trip = t->at; trip && trip < t->at + t->count; trip++) {
+        if (trip->size)
+            hasten(trip, find(context, trip->from, trip->to), f, now);
+        else
+            trip->time -= trip->gain = trips_gain(t, trip->follows);
     }
+    for (size_t i = 0; t->count && i < queue->count; i++)
+        heap_hasten(queue, i, queue->keys[i].time - trips_gain(t, queue->keys[i].order));
     return t->count;
 }

@@ -25,6 +25,7 @@ struct trip {
     int64_t latency;     /* the link's own */
     int64_t floor;       /* when the message before it arrives, if that has no trip */
     int64_t time, gain;  /* its arrival, and how far that has last moved */
+    uint64_t follows;    /* see trips_follow; its size is 0 */
     uint32_t size;
     uint16_t from, to;
     bool in_order;
@@ -60,3 +61,6 @@ void link_carry(struct passage *p, int64_t time, link_put *put, void *context, c
  * False: no fault has, or there are no trips. */
 typedef struct link *link_find(void *context, uint16_t from, uint16_t to);
 bool trips_hasten(struct trips *t, struct heap *queue, struct faults *f, int64_t now, link_find *find, void *context);
+/* `order` is that of a message's key in the queue. */
+int64_t trips_gain(const struct trips *t, uint64_t order); /* how far trips_hasten has just moved it */
+void trips_follow(struct trips *t, uint64_t order, const struct heap *queue); /* the next entry will move as that one */

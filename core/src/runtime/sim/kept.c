@@ -5,11 +5,16 @@
 
 #include "runtime/sim/sim.h"
 
-/* The message's place in the heap; the heap's count if it is not there, as when its link has dropped it. */
+/* The message's place in the heap; the heap's count if it is not there, as when its link has dropped it. A
+ * fault of that link may have damaged its id, or made copies of it. */
 static size_t place_of(const struct sim *s, const struct sent_message *m) {
     for (size_t i = s->heap.count; i-- > 0;) {
         const struct queued_event *at = queued_event_at(s, heap_slot(s->heap.keys[i]));
-        if (at->type == QUEUED_FRAME && at->stage == STAGE_COMES && wire_id(queued_event_frame(at)) == m->id) return i;
+        if (at->type != QUEUED_FRAME || at->stage != STAGE_COMES) continue;
+        bool is_troubled = m->id == s->troubled.id;
+        if (is_troubled ? s->heap.keys[i].order >> HEAP_SLOT_BITS == s->troubled.sequence
+                        : wire_id(queued_event_frame(at)) == m->id)
+            return i;
     }
     return s->heap.count;
 }
@@ -22,6 +27,7 @@ static struct aim_moment release_of(struct sim *s, const char *word, const struc
 
 static void send_on(struct sim *s, const struct kept *k, int64_t time) {
     if (time < k->due) time = k->due;
+    if (time == k->due || !k->awaits) trips_follow(&s->trips, k->order, &s->heap);
     sim_schedule(s, time, k->event_id);
     if (!k->copy) sim_note_arrival(s, time);
 }
@@ -38,12 +44,17 @@ static void keep(struct sim *s, const struct kept *k) {
 }
 
 static void make_late(struct sim *s, const struct sent_message *m, const struct trap_catch *c, uint32_t event_id,
-                      int64_t due) {
+                      struct heap_key key) {
     queued_event_at(s, event_id)->stage = STAGE_LATE;
     const struct directive *d = c->directive;
-    struct kept k = {
-        .delay = c->delay, .due = due, .event_id = event_id, .to = m->to, .copy = d->verb == FAULT_DUPLICATE};
-    if (!*d->release) return send_on(s, &k, time_add(due, c->delay));
+    struct kept k = {.delay = c->delay,
+                     .due = key.time,
+                     .order = key.order,
+                     .event_id = event_id,
+                     .to = m->to,
+                     .copy = d->verb == FAULT_DUPLICATE};
+    if (!*d->release) return send_on(s, &k, time_add(k.due, c->delay));
+    k.awaits = true;
     k.release = release_of(s, d->release, m);
     if (!strcmp(d->release, RELEASE_AGAIN)) k.answerer = m->from;
     keep(s, &k);
@@ -60,12 +71,12 @@ static void carry_out(struct sim *s, const struct sent_message *m, const struct 
     if (d->verb == FAULT_DUPLICATE) {
         s->counts.duplicated++;
         effective_note(&s->counts, EFFECTIVE_DUPLICATE);
-        return make_late(s, m, c, queued_event_copy(s, heap_slot(key)), key.time);
+        return make_late(s, m, c, queued_event_copy(s, heap_slot(key)), key);
     }
     heap_remove(&s->heap, place);
     if (d->verb == FAULT_POSTPONE) {
         sim_note_postponed(s);
-        return make_late(s, m, c, heap_slot(key), key.time);
+        return make_late(s, m, c, heap_slot(key), key);
     }
     sim_drop(s, m->from, m->to, QRT_DROP_LOSS, m->id);
     queued_event_release(s, queued_event_at(s, heap_slot(key)), heap_slot(key));

@@ -115,6 +115,7 @@ static void send_troubled(struct sim *s, uint16_t from, uint16_t to, const uint8
     uint8_t why = link_judge(l, s->faults, &p, &time);
     if (why) return sim_drop(s, from, to, why, wire_id(frame));
     note_fate(s, &p.fate);
+    s->troubled = (struct troubled){wire_id(frame), s->heap.sequence};
     link_carry(&p, time, put, s, &s->heap, &s->trips);
 }
 
@@ -124,6 +125,7 @@ static struct link *find_link(void *sim, uint16_t from, uint16_t to) {
 
 void sim_links_hasten(struct sim *s) {
     if (!trips_hasten(&s->trips, &s->heap, s->faults, s->now, find_link, s)) return;
+    for (size_t i = 0; i < s->kept.count; i++) s->kept.at[i].due -= trips_gain(&s->trips, s->kept.at[i].order);
     int64_t last = s->now;
     for (const struct heap_key *key = s->heap.keys; key < s->heap.keys + s->heap.count; key++)
         if (key->time > last && queued_event_at(s, heap_slot(*key))->type == QUEUED_FRAME) last = key->time;

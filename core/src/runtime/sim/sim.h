@@ -117,12 +117,13 @@ struct heard { /* the frames sent since event `from`: see messages.c */
 
 struct kept { /* a message that waits for a moment of its receiver: see kept.c */
     struct aim_moment release;
-    int64_t delay; /* after that moment */
-    int64_t due;   /* when it would have arrived */
+    int64_t delay;  /* after that moment */
+    int64_t due;    /* when it would have arrived */
+    uint64_t order; /* of its key in the heap, before it was caught */
     uint32_t event_id;
     uint16_t to;
     uint16_t answerer; /* its sender, if its release is RELEASE_AGAIN; else 0 */
-    bool copy;
+    bool copy, awaits; /* awaits: it has a release */
 };
 
 struct sim {
@@ -170,6 +171,9 @@ struct sim {
     uint16_t dense;            /* links between ids below it are a matrix: QRT_CLIENT; 0: only links in use are kept */
     struct lookup link_places; /* an index of the links in use */
     struct trips trips;
+    struct troubled { /* the last message that met a link's faults, and the heap's sequence for it */
+        uint64_t id, sequence;
+    } troubled;
     struct distribution delay; /* of every link; kind 0: the network decides */
     struct repairer *repairer; /* NULL: nothing is repaired */
     struct history history;
