@@ -35,7 +35,7 @@ static void test_each_part_fails_by_itself(void **state) {
     assert_true(links.directives.count == 6 && links.directives.at[5].from == 3 && links.directives.at[5].to == 4);
     assert_true(links.directives.at[0].verb == FAULT_LOSS && links.directives.at[0].until == 60 * S);
     assert_true(disks.directives.count == 3 && disks.directives.at[0].disk == QRT_DISK_WIPED &&
-                disks.directives.at[0].guarded);
+                !disks.directives.at[0].guarded);
     plan_free(&nodes);
     plan_free(&links);
     plan_free(&disks);
@@ -56,6 +56,7 @@ static double share_up(const char *json) {
         int64_t now = faults_next(f);
         assert_true(faults_take(f, now, &a));
         assert_int_equal(a.directive.verb, i % 2 ? FAULT_RESTART : FAULT_CRASH);
+        faults_hit(f, &a, 1, i % 2 ? NODE_DOWN : NODE_RUNS, now);
         if (i % 2 == 0) up += now - last;
         last = now;
     }

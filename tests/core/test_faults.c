@@ -816,7 +816,7 @@ static void hit(void *cast, const struct fault_action *a, uint16_t node) {
     faults_hit(c->faults, a, node, !n->up ? NODE_DOWN : n->paused ? NODE_PAUSED : NODE_RUNS, c->now);
     if (verb == FAULT_CRASH || verb == FAULT_RESTART) n->up = verb == FAULT_RESTART;
     if (verb == FAULT_PAUSE || verb == FAULT_RESUME) n->paused = verb == FAULT_PAUSE;
-    if (verb == FAULT_CRASH && a->directive.effect < 0) n->paused = false;
+    if (verb == FAULT_CRASH) n->paused = false;
 }
 
 static struct face_row row_of(void *cast, uint16_t node) {

@@ -116,7 +116,7 @@ static void test_sim_links_are_cut_and_reconnected(void **unused) {
     assert_true(c->class->link(c->runtime, 4, 5).cut && !c->class->link(c->runtime, 5, 4).cut);
     scenario_fault(c, "{\"do\": \"heal\"}");
     for (uint16_t i = 2; i <= 5; i++) assert_false(are_cut(c, 1, i) || are_cut(c, i, i % 5 + 1));
-    assert_true(scenario_fingerprint(c) != calm); /* the five faults have used up ids */
+    assert_true(scenario_fingerprint(c) == calm);
     scenario_plan(c, "[{\"at\": 0.1, \"for\": 0.1, \"do\": \"cut\", \"link\": [1, 2]}]");
     scenario_run(c, 150 * MS);
     assert_true(are_cut(c, 1, 2));

@@ -78,9 +78,9 @@ static const struct field fields[] = {
      .help = "The added delay in seconds, or a distribution: {\"uniform\": [a, b]}, {\"normal\": [mean, deviation]}, "
              "{\"exponential\": mean}, {\"pareto\": [scale, shape]}, {\"weibull\": [scale, shape]} or {\"lognormal\": "
              "[median, deviation]}."},
-    [PACE] = {"delay", FIELD_SPAN, AT(delay), 0, DAY_NS, .help = "The delay of each step, in seconds."},
+    [PACE] = {"delay", FIELD_SPAN, AT(delay), 0, DAY_NS, .help = "The delay of each message and timer, in seconds."},
     [OF_DISK] = {"disk", FIELD_FLAG, AT(slows_disk),
-     .help = "If true, only the node's disk is slow: the delay is added to each sync instead of each step."},
+     .help = "If true, only the node's disk is slow: the delay is added to each sync instead."},
     [SPREAD] = {"spread", FIELD_SPREAD, AT(delay), 0, DAY_NS,
      .help = "The maximum extra delay of an affected message, in seconds, or a distribution of that delay."},
     [RATE] = {"rate", FIELD_COUNT, AT(rate), 1, RATE_MAX, .unit = "B/s", .help = "The bandwidth, in bytes per second."},

@@ -25,7 +25,7 @@ LINK_FAULTS = {
     "most lost": (lambda c: c.loss(0.99), "links lose or corrupt 99 % of the messages"),
     "delay": (lambda c: c.delay("10s"), "is longer than election_timeout (150 ms)"),
     "bandwidth": (lambda c: c.bandwidth(10), "is longer than election_timeout (150 ms)"),
-    "slow nodes": (lambda c: c.slow("all", "10s"), "is longer than election_timeout (150 ms)"),
+    "slow nodes": (lambda c: c.slow("all", "1s"), "is longer than election_timeout (150 ms)"),
 }
 
 

@@ -51,7 +51,7 @@ def test_campaigns_pass_with_snapshots_and_caches(protocol):
         count_events(run.cluster.history(), counts)
         return True
 
-    seeds = sized(6, 2000)
+    seeds = sized(8, 2000)
     found = q.campaign(
         protocol,
         seeds,

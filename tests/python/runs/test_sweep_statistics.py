@@ -125,7 +125,7 @@ def test_a_sweep_that_checks_nothing_is_unknown():
 def test_two_sweeps_are_legible_in_one_column():
     figure = pytest.importorskip("matplotlib.figure").Figure(figsize=(3.3, 2.5), layout="constrained")
     ax = figure.subplots()
-    plan = q.Plan().loss(0.2, at=0).crash(2, at=1)
+    plan = q.Plan().loss(0.5, at=0).crash(2, at=1)
     common = {"nodes": 2, "seeds": 2, "time": 1.5, "plan": plan, "statistic": "mean"}
     axes = {"timeout": {"detector_timeout": [0.05, 0.055, 0.1]}, "phi": {"detector_threshold": [1, 2, 8]}}
     for detector, over in axes.items():

@@ -78,7 +78,6 @@ def test_a_message_waits_for_its_moment_also_in_a_fork(c, moment, cause):
     c.postpone(on="send:answer", release=moment)
     assert answers(c, "a") == "" and len(c.under_way()) == 1
     assert f"postpone answer from n2 to n1, released on {moment}" in str(c.faults())
-    c.isolate(1)
     for one in (c.fork(), c):
         cause(one)
         assert answers(one) == "a"
