@@ -233,3 +233,44 @@ def test_the_largest_cluster_of_scenes_lists_its_last_node():
 def test_a_scene_needs_a_custom_protocol():
     with pytest.raises(q.QuorateError, match="'scene' needs a custom protocol"):
         q.Cluster("raft", nodes=3, plan=scenes(1))
+
+
+def numbered(model, breaches):
+    """Its nodes note each message that is not the next one of its link."""
+
+    class Numbered(q.Node):
+        judged_by = ""
+        fault_model = model
+
+        def on_start(self):
+            self.sent, self.heard = 0, {}
+            self.set_timer("greet", self.random.uniform(0.1, 0.3))
+
+        def on_timer(self, name):
+            self.sent += 1
+            self.send_all(self.sent)
+            self.persist(self.sent)
+            self.set_timer("greet", self.random.uniform(0.1, 0.3))
+
+        def on_message(self, sender, number):
+            if number != self.heard.get(sender, 0) + 1:
+                breaches.append((sender, self.id, number))
+            self.heard[sender] = number
+
+    return Numbered
+
+
+def played(protocol, plan, seed=1):
+    c = q.Cluster(protocol, nodes=3, seed=seed, plan=plan, delay="50us", delay_kind="constant")
+    c.run(8)
+    return c
+
+
+@pytest.mark.filterwarnings("ignore:breaches")
+def test_a_crash_leaves_no_gap_in_a_reliable_fifo_link():
+    breaches, crashes = [], 0
+    protocol = numbered({"links": "reliable fifo", "crashes": "1", "crash_recovers": False}, breaches)
+    for habits in (10, 18, 22, 24, 32, 1_000_008):
+        with played(protocol, scenes(habits, 30), seed=habits) as c:
+            crashes += not all(node.up for node in c.status().nodes)
+    assert crashes and not breaches
