@@ -274,3 +274,25 @@ def test_a_crash_leaves_no_gap_in_a_reliable_fifo_link():
         with played(protocol, scenes(habits, 30), seed=habits) as c:
             crashes += not all(node.up for node in c.status().nodes)
     assert crashes and not breaches
+
+
+@pytest.mark.filterwarnings("ignore:breaches")
+@pytest.mark.parametrize("fault", ["crash", "pause"])
+@pytest.mark.parametrize("habits", [2, 17])
+def test_a_scene_does_not_end_a_fault_of_the_plan(fault, habits):
+    with played(numbered({}, []), scenes(habits, 30).at(0.5, fault, 3)) as c:
+        assert c.node(3).paused or not c.node(3).up
+        assert not [
+            event
+            for event in c.tell(0)
+            if event["node"] == 3 and event["kind"] in ("start", "resume") and event["time"] > 0.5
+        ]
+
+
+@pytest.mark.filterwarnings("ignore:breaches")
+@pytest.mark.parametrize("habits", [1, 2, 1_000_001])
+def test_messages_keep_their_order_at_a_node_that_the_plan_has_paused(habits):
+    breaches = []
+    protocol = numbered({"links": "reliable fifo", "crashes": "0", "pause": False}, breaches)
+    with played(protocol, scenes(habits, 30).at(0.2, "pause", 3, for_=1)):
+        assert not breaches
