@@ -178,7 +178,7 @@ def outcome(kind, verb, target, timing, way):
     try:
         perform = in_real_time if kind == "live" else simulated
         acted, rows, printed = perform(kind, way, before, directive_of(verb, target, timing))
-    except (q.UsageError, q.NoLeaderError, q.NotLeaderError):  # a live leader may step down
+    except q.UsageError, q.NoLeaderError, q.NotLeaderError:  # a live leader may step down
         return "refused"
     if not rows or acted != any(row["effects"] for row in rows):
         return f"the nodes observed {'a' if acted else 'no'} change: {[row['effect'] for row in rows]}"

@@ -2,6 +2,7 @@
 
 import pytest
 import quorate as q
+from quorate._user.machines.machine import Machines
 from quorate._user.properties.specification import Specification
 from quorate.textbook import SwimWithoutIncarnations
 
@@ -76,3 +77,22 @@ def test_a_claim_that_changes_a_node_late_is_shrunk():
     assert small["shrunk"]["kept"] == "rewinds" and small["shrunk"]["steps"] <= 60
     with q.replay(small) as c:
         assert "changes n1" in c.check()["rewinds"].text
+
+
+class Count(q.StateMachine):
+    state = 0
+
+    def apply(self, index, command):
+        self.state += 1
+        return str(self.state)
+
+
+@pytest.mark.slow
+def test_few_trials_call_a_machine_that_the_failure_does_not_need(monkeypatch):
+    found = q.campaign("raft", range(13, 14), bug="vote-before-sync", events=2000, machine=Count)
+    made, create = [], Machines.create
+    monkeypatch.setattr(Machines, "create", lambda machines: made.append(1) or create(machines))
+    small = q.shrink(found.violations[0].run, machine=Count)
+    assert 0 < len(made) < small["shrunk"]["tries"]  # a trial with the machine makes one for each node
+    with q.replay(small, machine=Count) as c:
+        assert c.hash == small["hash"] and c.check()["durability"].verdict == "violated"
