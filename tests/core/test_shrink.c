@@ -179,6 +179,28 @@ static void test_shrink_keeps_times_of_after(void **state) {
     plan_free(&best);
 }
 
+static struct plan parsed(const char *json) {
+    struct plan p = {0};
+    struct error e = {0};
+    if (plan_parse(&p, bytes_text(json), 3, &e)) fail_msg("%s", e.text);
+    return p;
+}
+
+/* A step that follows a trigger needs that trigger, and keeps its distance from it. */
+static void test_shrink_keeps_after_with_its_trigger(void **state) {
+    (void)state;
+    struct plan p =
+        parsed("[{\"at\": 5, \"do\": \"heal\"}, {\"at\": 1, \"do\": \"crash\", \"on\": \"leader\"},"
+               "{\"after\": 2, \"do\": \"heal\"}, {\"after\": 1, \"do\": \"heal\"}, {\"after\": 1, \"do\": \"heal\"}]");
+    uint32_t tries;
+    struct plan best = shrunk(&p, fails_with_three, 4 | 4 << 8 | 4 << 16, &tries);
+    const struct directive *d = best.directives.at;
+    assert_int_equal(best.directives.count, 2);
+    assert_true(d[0].id == 2 && d[0].at == S && d[1].timing == FAULT_AFTER && d[1].at == 3 * S);
+    plan_free(&p);
+    plan_free(&best);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_shrink_finds_the_needed_directives),
@@ -186,6 +208,7 @@ int main(void) {
         cmocka_unit_test(test_shrink_simplifies_fields),
         cmocka_unit_test(test_shrink_always_ends),
         cmocka_unit_test(test_shrink_keeps_times_of_after),
+        cmocka_unit_test(test_shrink_keeps_after_with_its_trigger),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -64,3 +64,49 @@ def test_one_crash_is_left_after_few_runs_and_a_terminal_sees_them(tmp_path, mon
     (crash,) = small["plan"]["directives"]
     assert crash["do"] == "crash" and crash["at"] <= 0.1 and crash["for"] < 0.002
     assert small["shrunk"]["tries"] <= 35
+
+
+class Clock(q.Node):
+    """Takes a role after 3 s. It fails if its wall clock jumps later."""
+
+    judged_by = ""
+
+    def on_start(self):
+        self.ticks = 0
+        self.set_timer("tick", 0.5)
+
+    def on_timer(self, name):
+        self.ticks += 1
+        if self.ticks == 6 and self.id == 1:
+            self.become("leader")
+        if self.ticks == 6:
+            self.offset = self.wall - self.now
+        assert self.ticks <= 6 or self.wall - self.now < self.offset + 30
+        self.set_timer("tick", 0.5)
+
+    def on_propose(self, value, ticket):
+        self.reply(ticket)
+
+
+def jump_after_trigger(**arguments):
+    plan = q.Plan().isolate(on="restore").after(0.1, "loss", 0.1)
+    plan = (
+        plan.isolate(at=0, on="leader")
+        .after(0.2, "heal")
+        .after(0.1, "skew", 2, offset="60s")
+        .after(4, "heal")
+    )
+    return q.campaign(Clock, seeds=1, nodes=3, events=100, plan=plan, **arguments).violations[0].run
+
+
+def test_late_steps_go_also_behind_a_trigger_and_with_one_that_never_fired():
+    small = q.shrink(jump_after_trigger(), seconds=1e-9)
+    steps = [(step["do"], step.get("after")) for step in small["plan"]["directives"]]
+    assert steps[:3] == [("partition", None), ("heal", 0.2), ("skew", 0.1)]
+
+
+@pytest.mark.slow
+def test_a_skew_behind_a_trigger_gets_its_time_in_a_list_of_steps():
+    small = q.shrink(jump_after_trigger())
+    (skew,) = [step for step in small["plan"]["directives"] if step["do"] == "skew"]
+    assert small["shrunk"]["steps"] and skew["at"] == pytest.approx(3.3, abs=0.01)

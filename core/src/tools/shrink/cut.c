@@ -3,10 +3,10 @@
 
 #include "client/rpc/clients.h"
 #include "cluster/guest/rpc.h"
+#include "tools/shrink/plan.h"
 #include "tools/shrink/simplify.h"
 
 #define LIMIT_UNIT_NS (QRT_SECOND / 20) /* a new time limit is a multiple of it */
-#define NO_FIRING (-1)
 
 /* The plan of programs counts its times from when they are ready. */
 static int64_t plan_origin(const struct runner *r) {
@@ -15,8 +15,7 @@ static int64_t plan_origin(const struct runner *r) {
     return workload.plan_began;
 }
 
-/* When a directive has last fired, up to that time of the run. If the trace no longer says it, that time. */
-static int64_t last_firing(const struct runner *r, const struct directive *d, int64_t time) {
+int64_t last_firing(const struct runner *r, const struct directive *d, int64_t time) {
     const struct trace *t = cluster_trace(r->cluster);
     for (uint64_t i = t->count; i-- > trace_first(t);) {
         const qrt_event *e = trace_at(t, i);
@@ -28,15 +27,16 @@ static int64_t last_firing(const struct runner *r, const struct directive *d, in
 bool cut_faults(struct run_spec *spec, const struct runner *r, int64_t time) {
     int64_t end = time - plan_origin(r), shown = time + spec->election_timeout;
     struct plan early = {0};
+    struct sieve sieve = {&early};
     bool cut = false;
     plan_absolute(&spec->plan);
     for (size_t i = 0; i < spec->plan.directives.count; i++) {
         struct directive d = spec->plan.directives.at[i];
-        bool late = d.at > end || (d.moment_count && last_firing(r, &d, time) == NO_FIRING);
+        bool late = d.moment_count || follows_trigger(&d) ? last_firing(r, &d, time) == NO_FIRING : d.at > end;
         bool goes_on = (d.timing == FAULT_EVERY || d.count > 1 || d.moment_count > 1) && d.until > end;
         cut = cut || late || goes_on;
         if (goes_on) d.until = end;
-        if (!late) plan_add(&early, &d);
+        sieve_offer(&sieve, &d, !late);
     }
     plan_free(&spec->plan);
     spec->plan = early;

@@ -37,6 +37,16 @@ struct shrink {
     uint32_t tries;
 };
 
+void sieve_offer(struct sieve *s, const struct directive *d, bool stays) {
+    if (!follows_trigger(d)) *s = (struct sieve){s->to};
+    s->gap = time_add(s->gap, d->at);
+    s->orphaned |= !stays && (d->moment_count || !follows_trigger(d));
+    if (!stays || s->orphaned) return;
+    plan_add(s->to, d);
+    array_last(&s->to->directives)->at = s->gap;
+    s->gap = 0;
+}
+
 /* Rules: each makes a directive plainer, or says that it cannot. */
 
 static bool rule_once(struct directive *d) {
@@ -90,7 +100,7 @@ static bool rule_half_count(struct directive *d) {
 
 /* For an aimed directive that repeats: the first quarter of its wait goes. */
 static bool rule_wait_later(struct directive *d) {
-    if (d->count < 2 || d->until == INT64_MAX || d->until - d->at < ROUND_NS) return false;
+    if (follows_trigger(d) || d->count < 2 || d->until == INT64_MAX || d->until - d->at < ROUND_NS) return false;
     d->at += (d->until - d->at) / 4;
     return true;
 }
@@ -162,7 +172,7 @@ static bool rule_round_time(struct directive *d) {
     int64_t at = (d->at + ROUND_NS / 2) / ROUND_NS * ROUND_NS, moved = at - d->at;
     if (!moved) return false;
     d->at = at;
-    if (directive_has_until(d)) d->until += moved;
+    if (directive_has_until(d) && !follows_trigger(d)) d->until += moved;
     return true;
 }
 
@@ -198,8 +208,9 @@ static bool (*const rules[])(struct directive *d) = {
 static void try_without_chunk(struct shrink *s) {
     size_t from = s->chunk * s->best.directives.count / s->granularity,
            to = (s->chunk + 1) * s->best.directives.count / s->granularity;
+    struct sieve sieve = {&s->tried};
     for (size_t i = 0; i < s->best.directives.count; i++)
-        if (i < from || i >= to) plan_add(&s->tried, &s->best.directives.at[i]);
+        sieve_offer(&sieve, &s->best.directives.at[i], i < from || i >= to);
 }
 
 /* The next rule that changes something; false when all are through. */

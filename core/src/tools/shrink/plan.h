@@ -9,6 +9,20 @@
 
 #include "fault/plan.h"
 
+/* After plan_absolute, a FAULT_AFTER step remains only after a trigger, and its `at` counts from the step before it. */
+static inline bool follows_trigger(const struct directive *d) {
+    return d->timing == FAULT_AFTER;
+}
+
+/* Copies some steps of a plan that is absolute. It is offered all of them, in their order. The steps that follow a
+ * trigger keep their distance from it, and are left out with it. */
+struct sieve {
+    struct plan *to;
+    int64_t gap;   /* of the steps that were left out since the last one that stays */
+    bool orphaned; /* their trigger was left out */
+};
+void sieve_offer(struct sieve *s, const struct directive *d, bool stays);
+
 struct shrink;
 
 struct shrink *shrink_new(const struct plan *plan); /* a plan that is known to fail; copied */

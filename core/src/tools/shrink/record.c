@@ -6,6 +6,8 @@
 #include "base/text.h"
 #include "machine/command.h"
 #include "runtime/sim/matcher.h"
+#include "tools/shrink/cut.h"
+#include "tools/shrink/plan.h"
 #include "tools/shrink/schedule.h"
 
 /* The other options act through the network, or on clients and detectors, which a schedule does not have. */
@@ -164,8 +166,8 @@ static void record_events(struct recorder *r, const struct trace *t, int64_t unt
     }
 }
 
-static void keep_setting(struct run_spec *spec, const struct run_spec *of, int64_t until) {
-    spec_clone(spec, of);
+static void keep_setting(struct run_spec *spec, const struct runner *run, int64_t until) {
+    spec_clone(spec, &run->spec);
     spec->workload.clients = 0;
     spec->hash = spec->events_min = 0;
     spec->whole_plan = false;
@@ -176,8 +178,13 @@ static void keep_setting(struct run_spec *spec, const struct run_spec *of, int64
     spec->plan = (struct plan){.last_id = faults.last_id};
     plan_add(&spec->plan, &(struct directive){.verb = FAULT_HOLD, .timing = FAULT_AT, .draw = -1, .in_model = true});
     for (size_t i = 0; i < faults.directives.count; i++) {
-        const struct directive *d = &faults.directives.at[i];
-        if ((d->verb == FAULT_SKEW || d->slows_disk) && d->at <= until) plan_add(&spec->plan, d);
+        struct directive *d = &faults.directives.at[i];
+        if (d->verb != FAULT_SKEW && !d->slows_disk) continue;
+        if (follows_trigger(d)) { /* a schedule has no triggers */
+            d->at = last_firing(run, d, until);
+            d->timing = FAULT_AT;
+        }
+        if (d->at != NO_FIRING && d->at <= until) plan_add(&spec->plan, d);
     }
     plan_free(&faults);
 }
@@ -185,7 +192,7 @@ static void keep_setting(struct run_spec *spec, const struct run_spec *of, int64
 void schedule_record(struct schedule *s, const struct runner *run, int64_t until) {
     const struct trace *t = cluster_trace(run->cluster);
     struct recorder r = {.schedule = s, .model = run->own->model, .values = json_object()};
-    keep_setting(&s->spec, &run->spec, until);
+    keep_setting(&s->spec, run, until);
     if (sim_overhear(run->cluster->runtime, t->count, keep_frame, &r) && !trace_first(t)) record_events(&r, t, until);
     for (size_t i = 0; i < r.frames.count; i++) buffer_free(&r.frames.at[i].bytes);
     array_free(&r.frames);

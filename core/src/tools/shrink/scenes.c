@@ -64,7 +64,7 @@ static void disturb(struct plan *p, struct random *r) {
     int64_t least = d > p->directives.at ? d[-1].id + 1 : 1;
     int64_t most = d + 1 < p->directives.at + p->directives.count ? (int64_t)d[1].id - 1 : least + 9;
     if (random_chance(r, 0.5)) d->scene = any_scene(p, r)->scene;
-    if (least <= most) d->id = (uint32_t)random_between(r, least, most); /* ids order the scenes */
+    if (least <= most) d->id = (uint32_t)random_between(r, least, most); /* it stays unique */
 }
 
 /* A new search among short plans, with habits that have already found the bug. */
