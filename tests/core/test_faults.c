@@ -48,7 +48,7 @@ static void act(struct faults *f, struct fault_action a, int64_t now, uint16_t n
     if (a.directive.target == FAULT_LEADER) a.directive.target = FAULT_NODE, a.directive.node = leader;
     uint16_t count = a.applied ? 0 : fault_targets(&a.directive, a.random, nodes, (struct fault_members){}, NULL, who);
     for (uint16_t i = 0; i < count; i++) {
-        bool is_down = a.directive.verb == FAULT_CRASH && faults_release(f, FAULT_CRASH, who[i]) != NEVER;
+        bool is_down = a.directive.verb == FAULT_CRASH && faults_release(f, FAULT_CRASH, who[i]);
         faults_hit(f, &a, who[i], is_down ? NODE_DOWN : NODE_RUNS, now);
     }
 }

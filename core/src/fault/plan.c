@@ -38,7 +38,8 @@ bool directives_are_twins(const struct directive *first, const struct directive 
 bool plan_awaits(const struct plan *p, size_t place, bool before) {
     if (!place || place == p->directives.count || p->directives.at[place].timing != FAULT_AFTER) return false;
     const struct directive *d = &p->directives.at[place], *first = d - 1;
-    return before || (first->moment_count && !directives_are_twins(first, d));
+    return before || (first->verb == FAULT_SCENE && first->timing != FAULT_EVERY) ||
+           (first->moment_count && !directives_are_twins(first, d));
 }
 
 void plan_absolute(struct plan *p) {

@@ -61,7 +61,8 @@ static bool describe(struct live *l, const struct node_view *v, struct buffer *o
     own.disk = atomic_load(&h->disk);
     pthread_mutex_lock(&l->fault_mutex);
     bool more = faults_coming(l->faults);
-    if (struck && (!v->up || v->paused)) add(l, &own, struck, faults_release(l->faults, own.verb, h->self), out);
+    int64_t end = faults_release(l->faults, own.verb, h->self);
+    if (struck && (!v->up || v->paused)) add(l, &own, struck, end ? end : INT64_MAX, out);
     for (size_t at = 0; faults_standing(l->faults, h->self, &at, &s);) add(l, s.directive, s.since, s.end, out);
     pthread_mutex_unlock(&l->fault_mutex);
     if (more)
