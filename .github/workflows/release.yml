@@ -32,7 +32,7 @@ jobs:
           - .ci/platforms lite
           - .ci/platforms wheels wine
           - .ci/soak stalls verdicts
-          - .ci/soak laws machines campaigns overload own_nodes
+          - .ci/soak laws faults machines campaigns overload own_nodes
           - .ci/soak address threads browser
     steps:
       - name: Install git and make

@@ -1,0 +1,376 @@
+"""Compares the simulator with the model of the manual's faults, under generated plans.
+
+python -m tests.python.runs.fault_plans FIRST_SEED COUNT
+"""
+
+import random
+import re
+import sys
+import warnings
+from collections import Counter
+from functools import cache
+from math import inf
+from typing import NamedTuple
+
+import quorate as q
+
+from .fault_model import (
+    RANDOM,
+    ROLES,
+    TIMERS,
+    DisagreementError,
+    Event,
+    Row,
+    UndecidedError,
+    judge,
+    link_delay,
+    ns,
+    period,
+    sides_of,
+)
+
+HANDLERS = ("start", *TIMERS, "ping", "back")
+OWN_NOTE = 255  # the detail of a note with a custom name, in the trace
+
+
+class Pinger(q.Node):
+    """Pings at each tick, changes its role at each tock, and notes each call of a handler."""
+
+    judged_by = ""
+
+    def on_start(self):
+        self.colour = ""
+        wall = self.tell("start")
+        for name in TIMERS:
+            self.set_timer(name, period(self.id, name) / 1e9)
+        if self.how != "format":
+            self.send_all(("back", wall))
+
+    def on_timer(self, name):
+        wall = self.tell(name)
+        self.set_timer(name, period(self.id, name) / 1e9)
+        if name == "tick":
+            self.send_all(("ping", wall))
+        else:
+            self.colour = ROLES[self.colour == ROLES[0]]
+            self.become(self.colour)
+
+    def on_message(self, sender, message):
+        self.tell(message[0], sender, message[1])
+
+    def tell(self, what, peer=0, wall=None):
+        wall = wall or ns(self.wall)
+        self.note("called", peer=peer, index=HANDLERS.index(what), value=wall)
+        return wall
+
+
+class Case(NamedTuple):
+    """Each of `parts` is a time, whether it is a call, and its steps. A step is a verb with its arguments."""
+
+    seed: int
+    nodes: int
+    parts: list
+    seconds: float = 0.999  # not at a step
+
+    def __str__(self):
+        lines, now = [f"c = cluster(nodes={self.nodes}, seed={self.seed})"], 0
+        for time, is_call, steps in self.parts:
+            calls = [f".{verb}({', '.join(f'{k}={v!r}' for k, v in given.items())})" for verb, given in steps]
+            lines += [f"c.run({time - now:g})"] if time > now else []
+            lines.append(f"c{calls[0]}" if is_call else f"c.apply(q.Plan(){''.join(calls)})")
+            now = time
+        return "\n".join([*lines, f"c.run({self.seconds - now:g})"])
+
+
+# --- The simulator
+
+
+@cache
+def network(nodes):
+    ids = range(1, nodes + 1)
+    trips = [[2 * link_delay(a, b) / 1e9 * (a != b) for b in ids] for a in ids]
+    return q.Topology({f"r{one}": [one] for one in ids}, trips, unit="s")
+
+
+def cluster(nodes, seed):
+    return q.Cluster(Pinger, nodes=nodes, seed=seed, network=network(nodes), delay_kind="constant")
+
+
+def row_of(row):
+    whom = tuple(row["nodes"])
+    if row["fault"] == "partition":
+        sides = [re.findall(r"n(\d+)", side) for side in row["says"].partition(",")[0].split("|")]
+        whom = sides_of(map(int, side) for side in sides if side)
+    return Row(row["fault"], whom, ns(row["start"]), inf if row["ongoing"] else ns(row["end"]))
+
+
+def play(case, unrelated=False):
+    """The calls of handlers, and the rows of `faults()`."""
+    with warnings.catch_warnings(action="ignore", category=UserWarning), cluster(case.nodes, case.seed) as c:
+        if unrelated:
+            c.fill_disk("random")  # the class never writes
+        now = 0
+        for time, is_call, steps in case.parts:
+            if time > now:
+                c.run(time - now)
+            now, plan = time, c if is_call else q.Plan()
+            for verb, given in steps:
+                plan = getattr(plan, verb)(**given)
+            if not is_call:
+                c.apply(plan)
+        c.run(case.seconds - now)
+        columns = map(c.trace.column, ("detail", "time", "node", "index", "peer", "value"))
+        events = [
+            Event(time, node, HANDLERS[what], peer, wall)
+            for detail, time, node, what, peer, wall in zip(*columns, strict=True)
+            if detail == OWN_NOTE
+        ]
+        return events, [row_of(row) for row in c.faults() if row["fault"] != "fill"]
+
+
+@cache
+def message_size():
+    """The manual does not give the size of a frame. At a million bytes a second, a byte takes 1 µs."""
+    events, _ = play(Case(1, 2, [(0, True, [("bandwidth", {"rate": 10**6})])], 0.1))
+    arrival = next(event.time for event in events if event.peer == 1)
+    return (arrival - period(1, "tick") - link_delay(1, 2)) // 1000
+
+
+def compare(case):
+    """Raises DisagreementError, or UndecidedError."""
+    events, rows = play(case)
+    judge(case, message_size(), events, rows)
+    steps = [given for _, _, steps in case.parts for _, given in steps]
+    chooses = any("shape" in given or given.get("node") in RANDOM + ROLES for given in steps)
+    if chooses and case.seed % 3 == 0:  # a second run doubles the cost
+        other_events, other_rows = play(case, unrelated=True)
+        if other_rows != rows or other_events != events:
+            raise DisagreementError(0, f"an unrelated fault changes the run: {set(rows) ^ set(other_rows)}")
+
+
+def disagreement(case):
+    try:
+        compare(case)
+    except DisagreementError as error:
+        return error
+    except UndecidedError, q.QuorateError:  # a simpler step may be malformed
+        pass
+    return None
+
+
+def simpler(case):
+    for i, (time, is_call, steps) in enumerate(case.parts):
+        for j, (verb, given) in enumerate(steps):
+            plain = [
+                [(verb, {k: v for k, v in given.items() if k != key})]
+                for key in ("for_", "nth", "count")
+                if key in given
+            ]
+            for instead in ([], *plain):
+                less = [*steps[:j], *instead, *steps[j + 1 :]]
+                yield case._replace(
+                    parts=[*case.parts[:i], *[(time, is_call, less)] * bool(less), *case.parts[i + 1 :]]
+                )
+
+
+def shrink(case):
+    while smaller := next(filter(disagreement, simpler(case)), None):
+        case = smaller
+    return case
+
+
+def explained(case):
+    case = shrink(case)
+    return f"{case}\n# {disagreement(case)}"
+
+
+# --- The generator
+
+VERBS = {
+    "stops": "crash crash crash restart pause pause pause resume",
+    "restarts": "crash crash crash crash restart isolate",
+    "backlogs": "pause pause isolate cut delay",
+    "exhaustion": "leak hog hog relieve relieve resume crash",
+    "clocks": "slow slow slow skew skew pause",
+    "cuts": "partition partition isolate cut cut reconnect reconnect heal",
+    "speed": "delay delay delay bandwidth bandwidth slow heal",
+    "messages": "loss corrupt duplicate duplicate duplicate reorder lose postpone heal",
+    "control": "cancel hold heal crash",
+}
+LASTING = (
+    "crash pause slow skew hog leak partition isolate cut loss corrupt delay bandwidth reorder duplicate"
+)
+TRIGGERS = "send send:ping send:back receive receive:ping receive:back timer start note:red note:blue"
+
+
+class Generator:
+    """Each case takes few families of faults, nodes and instants, so that its faults meet."""
+
+    def __init__(self, seed):
+        self.random = random.Random(seed)
+        self.pick, self.seed = self.random.choice, seed
+        self.nodes = self.pick((3, 3, 3, 4, 5))
+        self.ids = range(1, self.nodes + 1)
+        self.favourite = self.pick(self.ids)
+        self.verbs = " ".join(self.random.sample(list(VERBS.values()), self.pick((1, 1, 1, 2, 3, 9)))).split()
+        self.grid = self.pick((0.01, 0.05, 0.1))
+        self.trigger_share = self.pick((0, 0.3, 0.5))
+        self.triggers = self.pick((TRIGGERS, "start send:back receive:back")).split()
+
+    def chance(self, probability):
+        return self.random.random() < probability
+
+    def time(self, low, high):
+        return round(
+            self.grid * self.random.randint(low and max(1, round(low / self.grid)), round(high / self.grid)),
+            2,
+        )
+
+    def span(self):
+        """A delay, which is odd like the class's periods."""
+        return self.random.randrange(10**6, self.pick((20, 100, 400)) * 10**6) / 1e9
+
+    def node(self, *words):
+        if words and self.chance(0.4):
+            return self.pick(words)
+        return self.favourite if self.chance(0.7) else self.pick(self.ids)
+
+    def link(self):
+        a = self.node()
+        b = self.pick([one for one in self.ids if one != a][:2])
+        return self.pick(((a, b), (b, a), (a, "any"), ("any", a)))
+
+    def case(self):
+        times = sorted(self.time(0, 0.6) * self.chance(0.6) for _ in range(self.pick((1, 1, 2, 3, 4))))
+        parts = []
+        for i, time in enumerate(times, 1):
+            is_call = self.chance(0.4) and len(times) > 1
+            # A later call would end a hold, and cancel the rest of its plan.
+            verbs = [verb for verb in self.verbs if verb != "hold" or i == len(times)]
+            size = 1 if is_call else self.random.randint(2, 8 if len(times) < 3 else 4)
+            parts.append((time, is_call, [self.step(self.pick(verbs), not j, is_call) for j in range(size)]))
+        return Case(self.seed, self.nodes, parts)
+
+    def step(self, verb, is_first, is_call):
+        given = self.arguments(verb)
+        if verb in ("lose", "postpone") or (verb == "duplicate" and self.chance(0.3)):
+            given.pop("probability", None)
+            given |= {"on": self.pick(("send", "send:ping", "send:back"))} | self.repeats()
+        elif verb in ("crash", "pause", "isolate", "cut", "partition") and self.chance(self.trigger_share):
+            given = self.triggered(verb, given)
+        lasts = verb in LASTING.split() and not (verb == "duplicate" and "on" in given)
+        how = self.pick(("at", "at", "at", "after", "after", "every", "during"))
+        if how == "during" and lasts and "on" not in given:
+            begin = self.time(0, 0.6)
+            return verb, given | {"during": (begin, round(begin + self.time(0.01, 0.4), 2))}
+        if how == "every" and "on" not in given and given.get("shape") != "ring":
+            given["every"] = self.time(0.1, 0.4)
+            given |= {"start": self.time(0, 0.4)} if self.chance(0.5) else {}
+            given |= {"until": round(self.time(0.4, 0.9) + 0.005, 3)} if self.chance(0.4) else {}
+        elif how == "after" and not is_first:
+            given["after"] = self.time(0, 0.2) * self.chance(0.7)
+        elif is_call and given.get("node") in ROLES:  # a call for now fails if no node has the role
+            given["at"] = self.time(0.01, 0.7)
+        elif not self.chance(0.5 if is_call or "on" in given else 0.05):
+            given["at"] = self.time(0, 0.7)
+        if lasts and (
+            self.chance(0.3 if verb == "hog" else 0.7)
+            or "count" in given
+            or isinstance(given.get("on"), list)
+        ):
+            at_once = verb == "crash" and "on" in given and self.chance(0.3)
+            given["for_"] = (
+                0 if at_once else min(self.time(0.01, 0.4), round(given.get("every", 1) - 0.05, 2))
+            )
+        return verb, given
+
+    def repeats(self):
+        return {key: self.pick((2, 3, 5)) for key in ("nth", "count") if self.chance(0.4)}
+
+    def triggered(self, verb, given):
+        on = self.pick(self.triggers)
+        if "node" in given and verb != "partition":
+            given = {"node": self.node()} if self.chance(0.2) else {}
+            if not given and on.startswith(("send", "receive")) and self.chance(0.2):
+                return {"node": "peer", "on": on}
+        if "shape" in given:
+            given = {"shape": "halves"}
+        given |= {"on": on} | self.repeats() | ({"by": self.node()} if self.chance(0.4) else {})
+        if "count" not in given and self.chance(0.2):
+            given["on"] = [on, self.pick(self.triggers)]
+        return given | ({"until": 0.805} if self.chance(0.1) else {})
+
+    def arguments(self, verb):
+        match verb:
+            case "crash" | "pause":
+                return {"node": self.node("all", "all", "all", "all", *RANDOM, *ROLES)}
+            case "restart" | "resume":
+                return {"node": self.node("all", "all", "all", *RANDOM)}
+            case "slow" if self.chance(0.2):
+                return {"node": self.pick(ROLES), "delay": self.pick((0.020000003, 0.090000007))}
+            case "slow":
+                return {"node": self.node("all", *RANDOM), "delay": self.span() * self.chance(0.9)}
+            case "skew":
+                offset, drift = self.pick((0.005, -0.08, 3)), self.pick((0, 200, 100_000, -50_000))
+                return {"node": self.node("all", *RANDOM), "offset": offset, "drift": drift}
+            case "leak":
+                return {"node": self.node("random"), "within": self.span()}
+            case "hog":  # the manual does not say how a hog grows, so it grows for the shortest time
+                return {"node": self.node("random"), "within": 0.001}
+            case "relieve":
+                return {"node": self.node("all")}
+            case "isolate":
+                return {"node": self.node("random", *ROLES)}
+            case "partition":
+                return self.partition()
+            case "cut" | "reconnect":
+                return {"link": self.link() if self.chance(0.95) else ("any", "any")} | self.flag("one_way")
+            case "heal" | "cancel" | "hold":
+                return {}
+        given = {"link": self.link()} | self.flag("both") if self.chance(0.6) else {}
+        if verb in ("loss", "corrupt", "duplicate", "reorder"):
+            given["probability"] = int(self.chance(0.85))
+        if verb in ("duplicate", "reorder"):
+            given["spread"] = {"constant": self.span()}
+        if verb in ("delay", "postpone"):
+            given["delay"] = self.span() * (verb == "postpone" or self.chance(0.9))
+        if verb == "bandwidth":
+            given["rate"] = self.pick((100, 250, 500, 2000))
+        return given
+
+    def flag(self, name):
+        return {name: True} if self.chance(0.3) else {}
+
+    def partition(self):
+        shape = self.pick(("groups", "groups", "halves", "one", "bridge", "ring"))
+        if shape in ("one", "bridge"):
+            return {"shape": shape} | ({"node": self.node()} if self.chance(0.3) else {})
+        if shape == "halves" or (shape == "ring" and self.nodes > 3):
+            return {"shape": shape}
+        order = self.random.sample(self.ids, self.nodes - self.chance(0.3))
+        middle = self.random.randrange(1, len(order))
+        return {"groups": [order[:middle], order[middle:]]} | self.flag("one_way")
+
+
+def generate(seed):
+    return Generator(seed).case()
+
+
+def main(first, plans):
+    tally = Counter()
+    for seed in range(first, first + plans):
+        try:
+            compare(generate(seed))
+            tally["agree"] += 1
+        except UndecidedError:
+            tally["agree as far as the manual decides"] += 1
+        except DisagreementError as error:
+            tally["disagree"] += 1
+            found = explained(generate(seed)) if tally["disagree"] <= 10 else error  # shrinking is slow
+            print(f"FAILED: seed {seed}\n{found}\n", flush=True)
+    print(f"seeds {first} to {first + plans - 1}:", ", ".join(f"{n} {what}" for what, n in tally.items()))
+    return bool(tally["disagree"])
+
+
+if __name__ == "__main__":
+    sys.exit(main(*map(int, sys.argv[1:])))
