@@ -165,6 +165,7 @@ class Model:
         self.unmatched = Counter(row[:3] for row in rows)
         self.serial = count()
         self.unseen_arrival = None
+        self.restarted = []
         self.held = False
         self.unfinished = 0  # triggered faults that have yet to hit
 
@@ -292,7 +293,12 @@ class Model:
         for name in TIMERS:
             self.set_timer(node, name, 0)
         if not first:
-            self.watch(node, self.send_all(node, "back"), {"start", "send", "send:back"})
+            self.restarted.append((node, self.send_all(node, "back")))
+
+    def watch_restarts(self):
+        restarted, self.restarted = self.restarted, []
+        for node, peer in restarted:
+            self.watch(node, peer, {"start", "send", "send:back"})
 
     # --- Clocks and timers
 
@@ -424,6 +430,8 @@ class Model:
                 if one.arrives == inf and self.latest("hog", link[1]):
                     continue
                 if one.arrives == inf:  # the hog may have let it arrive by now
+                    if any(ns(time) == self.now for time, _, _ in self.case.parts):
+                        raise UndecidedError("how much a hog delays")
                     one.arrives = max(self.now, one.left + self.latency(link, faults))
                 earliest = max(previous if one.ordered else soon, one.left + self.latency(link, faults))
                 if link[1] in hogged and earliest + one.extra < one.arrives:
@@ -448,15 +456,16 @@ class Model:
             if "after" not in step.given or step is steps[0]:
                 self.schedule(step, 0)
 
-    def schedule(self, step, wait):
+    def schedule(self, step, wait, triggered=False):
         """Also the steps `after` it, unless they wait for its trigger."""
         wait += step.begin
         if "on" not in step.given:
             self.plan(wait, step.place, self.come, step)
             if step.follower:
-                self.schedule(step.follower, wait)
+                self.schedule(step.follower, wait, triggered)
         else:
-            self.plan(wait, -1, self.come, step)  # it waits from the start of that instant
+            # It waits from the start of its instant, unless a trigger has only just led to it.
+            self.plan(wait, step.place if triggered and not wait else -1, self.come, step)
 
     def plan(self, wait, place, action, *arguments):
         """The end of a fault has the place of its step, and was planned before the step's next occurrence."""
@@ -523,7 +532,7 @@ class Model:
         step.firings += 1
         step.waiting = step.firings < len(step.triggers)
         if step.firings == 1 and step.follower:
-            self.schedule(step.follower, 0)
+            self.schedule(step.follower, 0, triggered=True)
 
     def fire(self, step, target):
         if target in ROLES and step.verb not in ("crash", "pause"):
@@ -576,7 +585,7 @@ class Model:
         self.faults.append(Fault(kind, step, step.firings, self.now, row=row, **where))
         return self.faults[-1]
 
-    def end(self, is_hit):
+    def end(self, is_hit, watched=True):
         """Ends faults node by node, because each restart can trigger another fault."""
         ended = [one for one in self.faults if is_hit(one)]
         for node in sorted({one.node for one in ended}):
@@ -588,6 +597,8 @@ class Model:
                     self.end_hold()
             if node:
                 self.settle(self.nodes[node])
+            if watched:
+                self.watch_restarts()
 
     def end_hold(self):
         self.held = False
@@ -628,7 +639,8 @@ class Model:
             starts = [one.node for one in self.events[self.handled :] if one.what == "start"]
             chosen.sort(key=lambda node: starts.index(node) if node in starts else 0)
         for node in chosen:
-            self.end(lambda one, node=node: one.kind == kind and one.node == node)
+            self.end(lambda one, node=node: one.kind == kind and one.node == node, watched=False)
+        self.watch_restarts()  # one step restarts all its nodes first
 
     def hit_nodes(self, step, target):
         kind, among = step.verb, list(self.nodes)
@@ -677,8 +689,9 @@ class Model:
 
     def reconnect(self, links):
         for one in self.faults:
-            if one.kind in CUTS:
+            if one.kind in CUTS and one.links & links:
                 one.links -= links
+                one.node = 0  # which is isolated no longer
         self.end(lambda one: one.kind in CUTS and not one.links)
 
     def partition(self, step, target):
