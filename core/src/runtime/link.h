@@ -18,6 +18,11 @@ struct link {
     uint64_t heard;    /* while faults aim: the aim_label under which the last message that arrived was sent */
 };
 
+/* Whether a message would wait for a trip. It then needs one too, even if the fault has just ended. */
+static inline bool link_is_backed_up(const struct link *l, int64_t time) {
+    return time < l->slowed;
+}
+
 struct trip {
     uint64_t first, end; /* the queue's sequence numbers of the message and its copies */
     uint64_t sequence;   /* on its link */

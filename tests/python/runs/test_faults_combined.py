@@ -312,7 +312,9 @@ def test_a_campaign_lasts_until_a_step_after_a_trigger():
     assert [step["idle_runs"] for step in q.campaign("raft", 5, plan=plan, jobs=1).directives] == [0, 0]
 
 
-@pytest.mark.parametrize("other", [q.Plan().loss(0.5, link=(3, 1)), q.Plan().skew("random", drift=0, offset=1)], ids=str)
+@pytest.mark.parametrize(
+    "other", [q.Plan().loss(0.5, link=(3, 1)), q.Plan().skew("random", drift=0, offset=1)], ids=str
+)
 def test_another_plan_does_not_change_which_messages_are_lost(other):
     def heard(*plans):
         c = q.Cluster(Ping, nodes=3, seed=1)
@@ -379,7 +381,10 @@ def test_a_slow_node_keeps_the_rate_and_the_order_of_its_timers():
     assert [time for _, time in c.state(1)] == pytest.approx([0.11 + i / 100 for i in range(90)])
     c.propose_later("x", 1)
     c.run(1)
-    assert [(name, round(time, 6)) for name, time in c.state(1) if name != "tick"] == [("first", 1.305), ("second", 1.305)]
+    assert [(name, round(time, 6)) for name, time in c.state(1) if name != "tick"] == [
+        ("first", 1.305),
+        ("second", 1.305),
+    ]
 
 
 def test_a_late_timer_fires_when_the_slowness_ends():
@@ -401,3 +406,13 @@ def test_a_healed_cluster_commits_at_once(runtime, fault):
         c.heal()
         c.client().put("x", "3", timeout=30)
         assert c.check().verdict == "ok"
+
+
+def test_a_message_of_the_instant_in_which_a_delay_ends_does_not_keep_the_backlog():
+    c = played(q.Plan().delay(60, during=(0.2, 0.3)).at(0.3, "heal").at(0.3, "expire", 1, "tick"), 1)
+    assert len(pings(c, 1, 2, 0.195, 0.905)) >= 70
+
+
+def test_a_pause_of_a_crashed_node_does_not_stretch_a_later_one():
+    c = played(q.Plan().during(1, 3, "crash", 2).during(2, 10, "pause", 2).during(4, 5, "pause", 2), 6)
+    assert spans(c, "pause", 2) == [(4, 5)]

@@ -147,7 +147,7 @@ static bool cross_network(struct sim *s, uint16_t from, uint16_t to, const uint8
 /* time: when the frame arrives if no fault touches it. */
 static inline __attribute__((always_inline)) void carry(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame,
                                                         uint32_t size, struct link *l, int64_t leaves, int64_t time) {
-    if (__builtin_expect(!faults_calm(s->faults), 0) && from != to) {
+    if (__builtin_expect(!faults_calm(s->faults) || link_is_backed_up(l, time), 0) && from != to) {
         send_troubled(s, from, to, frame, size, l, leaves, time);
         return;
     }
