@@ -144,7 +144,7 @@ static const struct field fields[] = {
 #define ENDS NAMED(BOTH, "false"), END(FROM), END(TO)
 static const struct verb verbs[] = {
     {FAULT_CRASH, FAULT_RESTART, 0, "crash", "crash",
-     "Kills a node. If it is already down, only the files of a program or server may change. "
+     "Kills a node. If it is already down, `disk` affects only a program or server. "
      "With `on`, the node first finishes the step that triggered the crash, with all its sends; to crash it before a "
      "send, choose an earlier trigger, or give `effect` without `on`. Any node's step counts, unless `by` names one.",
      {NEEDS(NODE), TAKES(DISK, "\"unsynced\""), TAKES(EFFECT, NULL), NAMED(GUARDED, "false"), NAMED(GRACE, NULL)},

@@ -196,8 +196,8 @@ class Plan(PlanFaults, Hinted, Finalized):
         """Returns the plan with an added fault that repeats.
 
         Args:
-            period: The time between repetitions, in seconds, or a distribution such as
-                ``{"exponential": 10}``.
+            period: The time between repetitions, in seconds, or a distribution of the time from the end of
+                one to the next, such as ``{"exponential": 10}``.
             verb: The kind of fault, such as "crash". :func:`~quorate.verbs` lists all kinds.
             *given: The positional arguments of the fault, as for the cluster's method of the same name.
             start: The time at which the repetitions begin, in seconds. With None, the first fault comes after

@@ -542,7 +542,7 @@ class Model:
         if step.verb not in ("crash", "pause", "hold"):
             self.end(lambda one: one.step is step and one.kind != "crash")
         if step.duration:
-            self.plan(step.duration, step.place, self.undo, step, step.firings)
+            self.plan(step.duration, step.place, self.expire, step, step.firings)
         match step.verb:
             case "crash" | "pause" | "slow" | "skew" | "hog" | "leak":
                 self.hit_nodes(step, target)
@@ -609,6 +609,14 @@ class Model:
 
     def undo(self, step, firing):
         self.end(lambda one: one.step is step and one.firing == firing)
+
+    def expire(self, step, firing):
+        """A restart can make an earlier step of the plan due, which then comes before the next restart."""
+        held = [one for one in self.faults if one.step is step and one.firing == firing]
+        if step.verb != "crash" or len(held) < 2:
+            return self.undo(step, firing)
+        self.plan(0, step.place, self.expire, step, firing)
+        return self.end(lambda one: one is min(held, key=attrgetter("node")))
 
     def settle(self, node):
         """A node is down, or paused, while some fault holds it."""

@@ -416,3 +416,21 @@ def test_a_message_of_the_instant_in_which_a_delay_ends_does_not_keep_the_backlo
 def test_a_pause_of_a_crashed_node_does_not_stretch_a_later_one():
     c = played(q.Plan().during(1, 3, "crash", 2).during(2, 10, "pause", 2).during(4, 5, "pause", 2), 6)
     assert spans(c, "pause", 2) == [(4, 5)]
+
+
+def test_a_slow_disk_and_a_slow_node_add_up():
+    c = q.Cluster("raft", nodes=1, seed=1)
+    c.wait_leader()
+    client = c.client()
+
+    def milliseconds():
+        began = c.now
+        client.put("x", "1")
+        return round((c.now - began) * 1000)
+
+    usual = milliseconds()
+    c.slow(1, "5ms")
+    c.slow(1, "20ms", disk=True)
+    assert milliseconds() - usual == pytest.approx(25, abs=1)
+    c.slow(1, 0)
+    assert milliseconds() == pytest.approx(usual, abs=1) and not any(f["ongoing"] for f in c.faults())
