@@ -246,6 +246,11 @@ def test_a_partition_ends_in_the_table_when_all_its_links_are_reconnected():
     assert not any(f["ongoing"] for f in c.faults())
 
 
+def test_a_cut_does_not_give_a_partition_its_reconnected_link_back():
+    c = played(q.Plan().partition([1], [2, 3]).reconnect((1, 2)).cut((1, 2)).reconnect((1, 3), at=1), 2)
+    assert [f["fault"] for f in c.faults() if f["ongoing"]] == ["cut"]
+
+
 def test_a_random_plan_wipes_every_disk_that_it_fails():
     c = q.Cluster("raft", nodes=2, seed=1)
     c.apply(q.Plan.random(mttf=2, mttr=1, of="disks"))
