@@ -23,6 +23,7 @@ RANDOM = ("random", "minority", "majority")
 ROLES = ("red", "blue")
 TIMERS = ("tick", "tock")
 MOST_GUESSES = 400
+HOG_AT_PEAK = 100_000_000
 
 
 def ns(seconds):
@@ -254,8 +255,8 @@ class Model:
     # --- The class
 
     def handle_next(self, timers):
-        if any(self.latest("hog", node.id) for _, node, _ in timers):
-            raise UndecidedError("how much a hog delays")
+        for _, node, _ in timers:
+            self.doubt_hogs(node.id)
         due = self.due()
         behind = {one.link[1] for one in due if one.waits}
         expected = [(Event(self.now, one.link[1], one.kind, one.link[0], one.wall), one) for one in due]
@@ -313,7 +314,17 @@ class Model:
 
     def slowness(self, node):
         slow = self.latest("slow", node)
-        return ns(slow.step.given["delay"]) if slow else 0
+        hogged = any(peak <= self.now for _, peak in self.hogs(node))
+        return (ns(slow.step.given["delay"]) if slow else 0) + hogged * HOG_AT_PEAK
+
+    def hogs(self, node):
+        """When each began, and when it has its peak."""
+        found = [one for one in self.faults if one.kind == "hog" and one.node == node]
+        return [(one.began, one.began + ns(one.step.given["within"])) for one in found]
+
+    def doubt_hogs(self, node):
+        if any(began < self.now < peak for began, peak in self.hogs(node)):
+            raise UndecidedError("how much a growing hog delays")
 
     def set_timer(self, node, name, credit):
         node.timers[name] = Timer(self.now + period(node.id, name) / node.rate, credit)
@@ -349,6 +360,7 @@ class Model:
         return found
 
     def latency(self, link, faults):
+        self.doubt_hogs(link[1])
         added = sum(ns(one["delay"]) for one in faults.get("delay", ()))
         added += sum(ns(one["spread"]["constant"]) for one in faults.get("reorder", ()))
         return link_delay(*link) + added + self.slowness(link[1])
@@ -376,22 +388,10 @@ class Model:
             message.ordered = False
         else:
             message.arrives = max([message.arrives, *(one.arrives for one in earlier if one.ordered)])
-        if self.latest("hog", link[1]):
-            message.arrives = inf
         sent = [later(message, ns(one["spread"]["constant"])) for one in faults.get("duplicate", ())]
         message.doomed = "corrupt" in faults
         for one in (*sent, *self.trap(message)):
             insort(self.messages, one, key=attrgetter("arrives"))
-        self.doubt_hogs()
-
-    def doubt_hogs(self):
-        """A hog delays messages by an unknown time. That does not show while their receiver is paused."""
-        for one in self.messages:
-            if one.arrives == inf:
-                state = self.nodes[one.link[1]].rows
-                plain = "pause" in state if self.latest("hog", one.link[1]) else not state
-                if not plain or self.is_cut(one.link) or self.on(one.link) or not one.ordered:
-                    raise UndecidedError("how much a hog delays")
 
     def trap(self, message):
         """What the steps with `on` make of a message."""
@@ -416,7 +416,6 @@ class Model:
 
     def retime_messages(self):
         """Messages in flight arrive as early as the remaining faults allow, in their order."""
-        hogged = {one.node for one in self.faults if one.kind == "hog" and one.began < self.now}
         moving = [one for one in self.messages if one.arrives > self.now]
         for link in {one.link for one in moving}:
             faults, on_link = self.on(link), [one for one in moving if one.link == link]
@@ -427,15 +426,7 @@ class Model:
             previous = soon = self.now + 1  # behind the messages that have waited for this instant
             for one in on_link:
                 one.left = left.get(one.left, one.left)
-                if one.arrives == inf and self.latest("hog", link[1]):
-                    continue
-                if one.arrives == inf:  # the hog may have let it arrive by now
-                    if any(ns(time) == self.now for time, _, _ in self.case.parts):
-                        raise UndecidedError("how much a hog delays")
-                    one.arrives = max(self.now, one.left + self.latency(link, faults))
                 earliest = max(previous if one.ordered else soon, one.left + self.latency(link, faults))
-                if link[1] in hogged and earliest + one.extra < one.arrives:
-                    raise UndecidedError("how much a hog delays")
                 one.arrives = min(one.arrives, earliest + one.extra)
                 previous = one.arrives if one.ordered else previous
         self.messages.sort(key=attrgetter("arrives"))
@@ -475,7 +466,6 @@ class Model:
         while self.agenda and self.agenda[0][0] <= self.now:
             *_, action, arguments = heapq.heappop(self.agenda)
             action(*arguments)
-        self.doubt_hogs()
         self.retime_messages()
         for node in self.nodes.values():
             for timer in node.timers.values():

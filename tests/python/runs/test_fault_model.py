@@ -46,7 +46,7 @@ def test_the_model_notices_a_slightly_different_fault(verb, said, done):
 
 
 def test_a_hog_makes_a_node_later_and_later_until_it_is_relieved():
-    """The manual does not say by how much, so the model leaves this out."""
+    """The manual does not say how it grows, so the model leaves this out."""
     steps = [("hog", {"node": 2, "within": 2}), ("relieve", {"node": 2, "at": 3})]
     events, _ = play(Case(1, 2, [(0, False, steps)], 4))
     pings = [one for one in events if one.peer == 1]
