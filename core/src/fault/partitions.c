@@ -87,7 +87,7 @@ static bool is_isolated(const struct faults *f, const struct directive *d, uint1
  * isolation prefers a node that is not isolated yet. */
 bool partition_resolve(struct faults *f, struct condition *c) {
     struct directive *d = &f->items.at[c->item].d;
-    uint16_t ids[SIM_NODES_MAX];
+    uint16_t ids[SIM_NODES_MAX] = {};
     memset(d->group_of + 1, 2, SIM_NODES_MAX);
     for (uint16_t node = 1; node <= f->nodes; node++)
         d->group_of[node] = members_have(f->roles.members.removed, node) ? 2 : 1;

@@ -176,7 +176,8 @@ class Model:
         for node in self.nodes.values():
             self.start(node, first=True)
         for time, _, steps in self.case.parts:
-            self.run_until(ns(time))
+            if ns(time) > self.now:
+                self.run_until(ns(time))
             self.apply(steps)
             self.take_steps()
         self.run_until(ns(self.case.seconds))
@@ -298,8 +299,8 @@ class Model:
 
     def watch_restarts(self):
         restarted, self.restarted = self.restarted, []
-        for node, peer in restarted:
-            self.watch(node, peer, {"start", "send", "send:back"})
+        while restarted:
+            self.watch(*restarted.pop(0), {"start", "send", "send:back"}, len(restarted))
 
     # --- Clocks and timers
 
@@ -462,10 +463,13 @@ class Model:
         """The end of a fault has the place of its step, and was planned before the step's next occurrence."""
         heapq.heappush(self.agenda, (self.now + wait, place, next(self.serial), action, arguments))
 
-    def take_steps(self):
-        while self.agenda and self.agenda[0][0] <= self.now:
+    def take_steps_before(self, place):
+        while self.agenda and self.agenda[0][:2] < (self.now, place):
             *_, action, arguments = heapq.heappop(self.agenda)
             action(*arguments)
+
+    def take_steps(self):
+        self.take_steps_before(inf)
         self.retime_messages()
         for node in self.nodes.values():
             for timer in node.timers.values():
@@ -492,8 +496,8 @@ class Model:
         step.seen += messages if step.triggers[step.firings].startswith("send") else 1
         return step.seen >= step.given.get("nth", 1)
 
-    def watch(self, node, peer, triggers):
-        """Fires the faults that wait for the handler that has just finished."""
+    def watch(self, node, peer, triggers, unwatched=0):
+        """Fires the faults that wait for a handler. `unwatched` more have finished since."""
         fired = [
             step
             for step in self.steps
@@ -506,15 +510,18 @@ class Model:
             raise UndecidedError("whether a message arrived before a triggered fault of the same instant")
         if fired and self.unfinished:
             raise UndecidedError("the order of two triggered faults, if a restart between them is a trigger")
-        self.unfinished += len(fired)
+        self.unfinished += len(fired) + unwatched
         for step in fired:
             self.count_trigger(step)
         for step in fired:
+            if "start" not in triggers:  # the step after an earlier one of these
+                self.take_steps_before(step.place)
             self.undo(step, step.firings - 1)
             self.fire(step, peer if step.given.get("node") == "peer" else step.given.get("node", node.id))
             self.unfinished -= 1
             if step.duration == 0:
                 self.undo(step, step.firings)
+        self.unfinished -= unwatched
         if fired and "start" not in triggers:
             self.take_steps()
 

@@ -1,14 +1,13 @@
-"""Faults must do what the manual says: to the nodes that they name, from and until the times that they name."""
+"""Faults do what the manual says, also where they meet and where they end."""
 
 import pytest
-
 import quorate as q
 
 pytestmark = pytest.mark.filterwarnings("ignore")
 
 
 class Ping(q.Node):
-    """Pings all peers every 10 ms. `state` has (sender, sent, received) for each ping since the node's start."""
+    """Pings all peers every 10 ms. `state` has (sender, sent, received) for each that it has got."""
 
     judged_by = ""
 
