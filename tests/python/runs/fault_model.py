@@ -168,6 +168,7 @@ class Model:
         self.unseen_arrival = None
         self.restarted = []
         self.held = False
+        self.released = []  # by the end of a hold; they arrive after the steps of this instant
         self.unfinished = 0  # triggered faults that have yet to hit
 
     # --- Time
@@ -470,6 +471,9 @@ class Model:
 
     def take_steps(self):
         self.take_steps_before(inf)
+        while self.released:
+            one = self.released.pop()
+            one.doomed |= self.is_cut(one.link)
         self.retime_messages()
         for node in self.nodes.values():
             for timer in node.timers.values():
@@ -602,7 +606,9 @@ class Model:
         for node in self.nodes.values():
             self.release_timers(node)
         for one in self.messages:
-            one.waits |= one.arrives < self.now and "crash" not in self.nodes[one.link[1]].rows
+            if not one.waits and one.arrives < self.now and "crash" not in self.nodes[one.link[1]].rows:
+                one.waits = True
+                self.released.append(one)
 
     def undo(self, step, firing):
         self.end(lambda one: one.step is step and one.firing == firing)
