@@ -31,8 +31,11 @@ bool directive_is_drawn(const struct directive *d) {
 }
 
 bool directives_are_twins(const struct directive *first, const struct directive *second) {
-    return first->timing == FAULT_AFTER && second->moment_count && !second->at && first->verb == second->verb &&
-           first->node != second->node && !memcmp(first->on, second->on, sizeof first->on);
+    bool alike = first->verb == second->verb && first->by == second->by && first->hold == second->hold &&
+                 first->count == second->count && first->passes == second->passes && first->until == second->until &&
+                 !memcmp(first->on, second->on, sizeof first->on);
+    return first->timing == FAULT_AFTER && second->moment_count && !second->at && alike && first->node &&
+           second->node && first->node != second->node;
 }
 
 bool plan_awaits(const struct plan *p, size_t place, bool before) {
