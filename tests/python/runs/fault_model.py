@@ -269,16 +269,16 @@ class Model:
         node = self.nodes[event.node]
         if message:
             self.messages.remove(message)
-            self.watch(node, event.peer, {"receive", f"receive:{event.what}"})
+            self.watch([(node, event.peer)], {"receive", f"receive:{event.what}"})
             return
         timer = node.timers[event.what]
         late = timer.credit + self.now - round(timer.deadline)
         self.set_timer(node, event.what, min(late, self.slowness(node.id)))
         if event.what == "tick":
-            self.watch(node, self.send_all(node, "ping"), {"timer", "send", "send:ping"})
+            self.watch([(node, self.send_all(node, "ping"))], {"timer", "send", "send:ping"})
         else:
             node.role = ROLES[node.role == ROLES[0]]
-            self.watch(node, 0, {"timer", f"note:{node.role}"})
+            self.watch([(node, 0)], {"timer", f"note:{node.role}"})
 
     def own(self, node, what):
         return Event(self.now, node.id, what, 0, self.wall(node))
@@ -300,8 +300,7 @@ class Model:
 
     def watch_restarts(self):
         restarted, self.restarted = self.restarted, []
-        while restarted:
-            self.watch(*restarted.pop(0), {"start", "send", "send:back"}, len(restarted))
+        self.watch(restarted, {"start", "send", "send:back"})
 
     # --- Clocks and timers
 
@@ -500,32 +499,29 @@ class Model:
         step.seen += messages if step.triggers[step.firings].startswith("send") else 1
         return step.seen >= step.given.get("nth", 1)
 
-    def watch(self, node, peer, triggers, unwatched=0):
-        """Fires the faults that wait for a handler. `unwatched` more have finished since."""
-        fired = [
-            step
-            for step in self.steps
-            if step.waiting
-            and step.verb not in TRAPS
-            and step.given.get("by", node.id) == node.id
-            and self.is_triggered(step, triggers, len(self.nodes) - 1)
-        ]
+    def watch(self, handlers, triggers):
+        """Fires the faults that wait for handlers that have just finished. Each is a node and its peer."""
+        fired = []
+        for (node, peer), step in product(handlers, self.steps):
+            aims = step.waiting and step.verb not in TRAPS and step.given.get("by", node.id) == node.id
+            if aims and self.is_triggered(step, triggers, len(self.nodes) - 1):
+                self.count_trigger(step)
+                target = step.given.get("node", node.id)
+                fired.append((step.place, step.firings, step, peer if target == "peer" else target))
         if fired and self.unseen_arrival == self.now:
             raise UndecidedError("whether a message arrived before a triggered fault of the same instant")
         if fired and self.unfinished:
             raise UndecidedError("the order of two triggered faults, if a restart between them is a trigger")
-        self.unfinished += len(fired) + unwatched
-        for step in fired:
-            self.count_trigger(step)
-        for step in fired:
+        self.unfinished += len(fired)
+        for place, firing, step, target in sorted(fired):
             if "start" not in triggers:  # the step after an earlier one of these
-                self.take_steps_before(step.place)
-            self.undo(step, step.firings - 1)
-            self.fire(step, peer if step.given.get("node") == "peer" else step.given.get("node", node.id))
+                self.take_steps_before(place)
+            self.undo(step, firing - 1)
+            step.firings = firing
+            self.fire(step, target)
             self.unfinished -= 1
             if step.duration == 0:
-                self.undo(step, step.firings)
-        self.unfinished -= unwatched
+                self.undo(step, firing)
         if fired and "start" not in triggers:
             self.take_steps()
 
@@ -639,7 +635,9 @@ class Model:
             node.rows[kind] = self.open_row(kind, (node.id,))
         if kind == "crash":
             node.role = ""
-            if "pause" in node.rows and not self.held:
+            if (
+                "pause" in node.rows and node.rows["pause"][2] < self.now and not self.held
+            ):  # or none waits yet
                 self.messages = [one for one in self.messages if not (one.waits and one.link[1] == node.id)]
             self.end(lambda one: one.node == node.id and one.kind in ("pause", "leak"))
 
