@@ -456,8 +456,8 @@ class Model:
             if step.follower:
                 self.schedule(step.follower, wait, triggered)
         else:
-            # It waits from the start of its instant, unless a trigger has only just led to it.
-            self.plan(wait, step.place if triggered and not wait else -1, self.come, step)
+            # It waits from the start of its instant, unless it counts from another trigger.
+            self.plan(wait, step.place if triggered else -1, self.come, step)
 
     def plan(self, wait, place, action, *arguments):
         """The end of a fault has the place of its step, and was planned before the step's next occurrence."""

@@ -241,12 +241,12 @@ def goals(c):
 @pytest.mark.parametrize(("kind", "verdict"), [(Beats, "ok"), (Deaf, "violated")])
 def test_goals_wait_for_the_messages_that_a_fault_holds(kind, verdict):
     with q.Cluster(kind, nodes=2) as c:
-        c.delay(8, for_=0.6)
+        c.postpone(on="send", delay=8, count=1000, until=8)
         c.run(8)
         assert goals(c) == ["unknown"] * 2
         c.run(c.check().settles_in)
         assert goals(c) == [verdict] * 2
-    plan = {"directives": [{"at": 0, "for": 1, "do": "delay", "link": [1, 2], "delay": 60}]}
+    plan = {"directives": [{"on": "send", "do": "postpone", "link": [1, 2], "delay": 60}]}
     result = q.campaign(kind, 1, nodes=2, events=50, plan=plan)
     assert result.ok if verdict == "ok" else result.properties["informed"] == result.properties["heard"] == 1
 

@@ -12,7 +12,7 @@ from sizes import LONG_FORM, sized
 
 PROTOCOLS = [p["name"] for p in q.protocols() if p["name"] != "heartbeat"]  # no seed of that one fails
 # Seeds beyond the fault model at which only a property of the run's end is violated.
-AT_THE_END = {"raft": (57, "progress"), "versions": (29, "convergence")}
+AT_THE_END = {"raft": (57, "progress"), "versions": (85, "convergence")}
 
 
 def failures(protocol, folder, **more):

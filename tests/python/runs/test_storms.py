@@ -30,7 +30,7 @@ def has_luck(run):
 
 @pytest.mark.slow
 def test_a_storm_finds_a_forgotten_vote():
-    (found,) = q.campaign(ForgetsItsVote, range(12, 400), nodes=3, fail_fast=True).violations
+    (found,) = q.campaign(ForgetsItsVote, range(74, 400), nodes=3, fail_fast=True).violations
     assert "agreement" in found.properties
     assert any(d.get("for") == 0 for d in found.run["plan"]["directives"])
     with q.replay(found.run, protocol=ForgetsItsVote) as c:
