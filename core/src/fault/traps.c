@@ -35,7 +35,10 @@ qrt_status trap_check(const struct reading *r, const struct directive *d) {
 }
 
 void traps_add(struct traps *t, const struct directive *d) {
-    struct trap *trap = array_add(t);
+    size_t place = t->count; /* they catch in the order of their plans, also one that begins to wait late */
+    while (place && t->at[place - 1].directive.rank > d->rank) place--;
+    if (place < t->count) waitlist_clear(&t->index);
+    struct trap *trap = array_insert(t, place);
     *trap = (struct trap){.directive = *d, .key = random_keyed(d->key, d->id, 0)};
     for (size_t i = 0; i < d->moment_count; i++) trap->kinds[i] = aim_moment(d->on[i]);
 }
