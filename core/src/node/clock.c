@@ -1,5 +1,7 @@
 #include "node/clock.h"
 
+#include "node/detectors.h"
+
 void clock_set(struct node_clock *c, int64_t now, int64_t offset, int64_t since, double drift_ppm) {
     if (offset == c->skewed_by && since == c->skewed_at && drift_ppm == c->drift_ppm) return;
     c->mono_base = clock_mono(c, now);
@@ -21,20 +23,22 @@ int64_t clock_due(const struct node_clock *c, int64_t now, int64_t delay) {
 bool clock_delays(struct node_clock *c, struct alarm *a, struct heap *heap, int64_t due, int64_t now,
                   int64_t slowness) {
     int64_t rings = due + slowness - a->lag, lag = a->lag + now - due;
-    if (a->waited || (rings <= now && c->late_before <= now)) {
+    bool in_order = a->group != DETECTORS_GROUP; /* no timer of the protocol may hold up a heartbeat */
+    if (a->waited || (rings <= now && (!in_order || c->late_before <= now))) {
         c->lag = lag < slowness ? lag : slowness;
         return false;
     }
-    if (rings >= c->late_before) c->late_before = rings + 1;
+    if (in_order && rings >= c->late_before) c->late_before = rings + 1;
     c->slowness = slowness;
     a->due = due;
     a->waited = true;
-    alarm_queue(heap, a, c->late_before - 1);
+    alarm_queue(heap, a, in_order ? c->late_before - 1 : rings);
     return true;
 }
 
 void clock_ease(struct node_clock *c, struct alarms *timers, struct heap *heap, int64_t now, int64_t slowness) {
-    if (c->late_before <= now || slowness >= c->slowness) return;
+    if (slowness >= c->slowness) return;
+    c->slowness = slowness;
     c->late_before = 0;
     for (size_t i = 0; i < timers->count; i++) timers->at[i].waited = false;
     alarms_queue_overdue(timers, heap, now);

@@ -20,7 +20,7 @@ BENCH = runpy.run_path(str(ROOT / "bench/experiments/availability.py"))
 @pytest.mark.parametrize("mttf", BENCH["RATES"])
 def test_availability_is_what_the_formula_says(nodes, mttf):
     """Availability matches the formula once the time of elections is discounted."""
-    time, elections = BENCH["measured"](nodes, mttf, BENCH["MTTR"], failures=round(12000 / mttf))
+    time, elections = BENCH["measured"](nodes, mttf, BENCH["MTTR"], failures=round(60000 / mttf))
     wanted = BENCH["formula"](nodes, mttf, BENCH["MTTR"])
     assert elections > 0
     assert time + elections == pytest.approx(wanted, rel=0.01)

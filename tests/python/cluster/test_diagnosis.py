@@ -19,7 +19,7 @@ BENCH = runpy.run_path(str(ROOT / "bench/experiments/diagnosis.py"))
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", BENCH["KINDS"], ids=lambda kind: kind.__name__)
 def test_the_culprit_is_named(kind):
-    runs = sized(25, 100)
+    runs = sized(100, 400)
     right, wrong = BENCH["tried"](runs, lambda r: [kind], 3)
     assert right >= 0.99 * runs, wrong
 

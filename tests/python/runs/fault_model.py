@@ -809,6 +809,6 @@ def judge(case, size, events, rows):
         while guesses and guesses[-1] + 1 == model.options[len(guesses) - 1]:
             guesses.pop()
         if not guesses:
-            break
+            raise furthest
         guesses[-1] += 1
-    raise furthest
+    raise UndecidedError("which of very many choices without a row were made")

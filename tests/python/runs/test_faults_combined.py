@@ -438,3 +438,13 @@ def test_a_slow_disk_and_a_slow_node_add_up():
     assert milliseconds() - usual == pytest.approx(25, abs=1)
     c.slow(1, 0)
     assert milliseconds() == pytest.approx(usual, abs=1) and not any(f["ongoing"] for f in c.faults())
+
+
+def test_the_election_timer_of_a_slow_node_does_not_hold_up_its_heartbeats():
+    c = q.Cluster("raft", nodes=4, seed=0, election_timeout="1s", detector="phi")
+    c.run(2)
+    c.slow("follower", "280ms")
+    c.run(0.5)
+    for _ in range(40):
+        c.run(0.05)
+        assert "dead" not in [finding.what for finding in c.diagnose()]
