@@ -215,8 +215,8 @@ static void test_fault_targets(void **state) {
             uint16_t who[8], again[8], suited = 0, all = 0, present = 0;
             for (uint16_t i = 1; i <= n; i++) {
                 all += suits[i] = random_mix(random + i) % 4;
-                present += !members_have(members.removed, i);
-                suited += suits[i] && !members_have(members.removed, i);
+                if (!members_have(members.removed, i)) present++;
+                if (suits[i] && !members_have(members.removed, i)) suited++;
             }
             uint16_t wanted[] = {[FAULT_RANDOM] = 1,
                                  [FAULT_MAJORITY] = (uint16_t)(present / 2 + 1),
