@@ -18,7 +18,8 @@ static void carry_out(const struct plan *p) {
         if (!faults_take(f, now, &action)) continue;
         uint16_t who[NODES];
         uint16_t count = fault_targets(&action.directive, action.random, NODES, (struct fault_members){}, NULL, who);
-        for (uint16_t i = 0; i < count && !action.applied; i++) faults_hit(f, &action, who[i], steps % 3, now);
+        for (uint16_t i = 0; i < count && !action.applied; i++)
+            faults_hit(f, &action, who[i], (enum node_state)(steps % 3), now);
         faults_message(f, 1, 2, (uint64_t)steps, 64, &fate);
         CHECK(!fate.corrupt || fate.corrupt_bit < 512);
     }
