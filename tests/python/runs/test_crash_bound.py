@@ -68,7 +68,8 @@ def crashes(protocol, seeds=range(6, 26), back="start", **arguments):
     ],
 )
 def test_the_bound_counts_the_nodes_that_are_down_at_a_time(model, nodes, most):
-    runs = crashes(with_model(**model), range(1 if most == nodes else 6, 26 if nodes == 3 else 31), nodes=nodes)
+    seeds = range(1 if most == nodes else 6, 26 if nodes == 3 else 31)
+    runs = crashes(with_model(**model), seeds, nodes=nodes)
     assert max(down for _, down, _ in runs) == most
     assert {scenes for scenes, _, crashed in runs if len(crashed) == nodes} == {False, True}
 
