@@ -125,12 +125,12 @@ def test_a_sweep_that_checks_nothing_is_unknown():
 def test_two_sweeps_are_legible_in_one_column():
     figure = pytest.importorskip("matplotlib.figure").Figure(figsize=(3.3, 2.5), layout="constrained")
     ax = figure.subplots()
-    plan = q.Plan().loss(0.5, at=0).crash(2, at=1)
-    common = {"nodes": 2, "seeds": 2, "time": 1.5, "plan": plan, "statistic": "mean"}
+    common = {"nodes": 2, "seeds": 2, "time": 1.5, "statistic": "mean"}
     axes = {"timeout": {"detector_timeout": [0.05, 0.055, 0.1]}, "phi": {"detector_threshold": [1, 2, 8]}}
     for detector, over in axes.items():
         measure = ["detection_time", "false_suspicions"]
-        result = q.sweep("heartbeat", detector=detector, over=over, measure=measure, **common)
+        plan = q.Plan().loss(0.5 if detector == "phi" else 0.2, at=0).crash(2, at=1)
+        result = q.sweep("heartbeat", detector=detector, over=over, measure=measure, plan=plan, **common)
         result.plot("false_suspicions", ax=ax, against="detection_time", label=detector)
     figure.draw_without_rendering()
     # In one run of the lowest threshold, the node is already suspected when it crashes.
