@@ -60,10 +60,10 @@ class Event(NamedTuple):
 
 
 class Row(NamedTuple):
-    """A row of `faults()`. `whom` has nodes, or the sides of a partition. `end` is inf while it lasts."""
+    """A row of `faults()`. `hit` has nodes, or the sides of a partition. `end` is inf while it lasts."""
 
     fault: str
-    whom: tuple
+    hit: tuple
     start: int
     end: float
 
@@ -569,16 +569,16 @@ class Model:
 
     # --- What steps do
 
-    def open_row(self, fault, whom):
-        if not self.unmatched[fault, whom, self.now]:
-            self.disagree(f"faults() lacks {fault} {whom}")
-        self.unmatched[fault, whom, self.now] -= 1
-        self.rows.append([fault, whom, self.now, inf])
+    def open_row(self, fault, hit):
+        if not self.unmatched[fault, hit, self.now]:
+            self.disagree(f"faults() lacks {fault} {hit}")
+        self.unmatched[fault, hit, self.now] -= 1
+        self.rows.append([fault, hit, self.now, inf])
         return self.rows[-1]
 
-    def add(self, step, kind, whom=None, **where):
-        """A fault without `whom` has no row of its own."""
-        row = None if whom is None else self.open_row(kind, whom)
+    def add(self, step, kind, hit=None, **where):
+        """A fault without `hit` has no row of its own."""
+        row = None if hit is None else self.open_row(kind, hit)
         self.faults.append(Fault(kind, step, step.firings, self.now, row=row, **where))
         return self.faults[-1]
 

@@ -97,11 +97,11 @@ def cluster(nodes, seed):
 
 
 def row_of(row):
-    whom = tuple(row["nodes"])
+    hit = tuple(row["nodes"])
     if row["fault"] == "partition":
         sides = [re.findall(r"n(\d+)", side) for side in row["says"].partition(",")[0].split("|")]
-        whom = sides_of(map(int, side) for side in sides if side)
-    return Row(row["fault"], whom, ns(row["start"]), inf if row["ongoing"] else ns(row["end"]))
+        hit = sides_of(map(int, side) for side in sides if side)
+    return Row(row["fault"], hit, ns(row["start"]), inf if row["ongoing"] else ns(row["end"]))
 
 
 def play(case, unrelated=False):
