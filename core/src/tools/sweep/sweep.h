@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "base/status.h"
-#include "cluster/reports/measure.h"
+#include "cluster/figures/measure.h"
 
 #define SWEEP_COLUMNS_MAX 64
 

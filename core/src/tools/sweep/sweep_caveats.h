@@ -1,7 +1,7 @@
 /* What the numbers of a run hide. A sweep names the worst run of each kind below its table. */
 #pragma once
 
-#include "cluster/reports/measure.h"
+#include "cluster/figures/measure.h"
 
 enum {
     CAVEAT_RAISED,

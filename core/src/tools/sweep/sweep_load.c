@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "cluster/reports/measure.h"
+#include "cluster/figures/measure.h"
 #include "fault/verbs.h"
 #include "tools/sweep/sweep_state.h"
 

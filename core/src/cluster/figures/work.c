@@ -1,6 +1,6 @@
-#include "cluster/reports/work.h"
+#include "cluster/figures/work.h"
 
-#include "cluster/reports/measure.h"
+#include "cluster/figures/measure.h"
 #include "cluster/reports/values.h"
 
 #define BOTTLENECK 0.9 /* a resource that is busy for this share of the time makes messages wait for many others */

@@ -3,7 +3,7 @@
 
 #include "base/array.h"
 #include "base/percentile.h"
-#include "cluster/reports/outages.h"
+#include "cluster/figures/outages.h"
 
 struct served {
     struct endings endings;

@@ -1,5 +1,5 @@
 /* See outages.h. */
-#include "cluster/reports/outages.h"
+#include "cluster/figures/outages.h"
 
 static int64_t most(int64_t a, int64_t b) {
     return a > b ? a : b;

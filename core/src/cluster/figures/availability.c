@@ -3,7 +3,7 @@
 #include <jansson.h>
 #include <string.h>
 
-#include "cluster/reports/availability.h"
+#include "cluster/figures/availability.h"
 #include "cluster/reports/values.h"
 
 #define PREDICTS_FROM 5 /* failures; fewer give no rate that is worth printing */

@@ -1,4 +1,4 @@
-#include "cluster/reports/measure.h"
+#include "cluster/figures/measure.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "cluster/reports/tally.h"
+#include "cluster/figures/tally.h"
 
 #include <stdlib.h>
 
