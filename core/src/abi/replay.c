@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "abi/cluster.h"
+#include "cluster/figures/leaders.h"
 #include "cluster/reports/check.h"
 #include "cluster/reports/plot_violation.h"
 #include "report/plot/plot.h"
@@ -100,6 +101,8 @@ QRT_API const char *qrt_replay_plot(qrt_replay *r) {
                                      "of the faults, only crashes are shown: a capture has no record of the others"};
     struct cluster *k = r->replay->cluster;
     struct plot_violation violation;
+    scoped_array struct intervals leaders = leads_shown(k, source.trace);
+    source.leaders = &leaders;
     source.cast = (struct plot_cast){k->config.protocol, k->protocol_options, (uint16_t)k->config.options.nodes};
     if (cluster_violation(k, source.trace, &violation)) source.cast.violation = &violation;
     return handle_text(&r->handle, abi_plot(&source, 0, 0, &r->plot, &r->handle.error));

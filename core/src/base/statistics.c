@@ -7,6 +7,7 @@
 #define EXACT_MAX 1000 /* values for which an interval is computed exactly; beyond, from the normal distribution */
 #define OUTSIDE 0.025  /* the probability outside each end of an interval */
 #define DEVIATIONS 1.959963984540054 /* the same, in standard deviations */
+#define TINY (-100)                  /* the logarithm of a chance that adds nothing */
 #define HALF_PI 1.5707963267948966
 #define NO_ESTIMATE __builtin_nan("")
 
@@ -16,27 +17,31 @@ static int nan_last(const void *a, const void *b) {
     return (x > y) - (x < y);
 }
 
-/* How many of n sorted values lie outside the median's 95 % confidence interval, at each end. This is the 2.5 %
- * quantile of the heads in n coin tosses, which holds for every distribution. 0: n is too small. */
-static size_t values_outside(size_t n) {
-    if (n > EXACT_MAX) return (size_t)(((double)n - DEVIATIONS * real_sqrt((double)n)) / 2);
-    double chance = 1, sum = 0;
-    for (size_t i = 0; i < n; i++) chance /= 2;
+/* The rank, from 1, of the lower end of a percentile's 95 % confidence interval among n sorted values. This is the 2.5 %
+ * quantile of the binomial distribution, and holds for every distribution of the values. 0: n is too small. */
+static size_t lower_rank(size_t n, double share) {
+    double chance = (double)n * real_log(1 - share), sum = 0; /* the logarithm: it may be tiny */
     size_t k = 0;
-    while ((sum += chance) <= OUTSIDE) {
-        chance *= (double)(n - k) / (double)(k + 1);
-        k++;
-    }
+    for (; k < n && (sum += chance < TINY ? 0 : real_exp(chance)) <= OUTSIDE; k++)
+        chance += real_log((double)(n - k) / (double)(k + 1) * share / (1 - share));
     return k;
 }
 
-struct estimate estimate_median(double *values, size_t count) {
+struct estimate estimate_percentile(double *values, size_t count, double share) {
     struct estimate e = {NO_ESTIMATE, NO_ESTIMATE, NO_ESTIMATE};
-    size_t outside = values_outside(count);
+    if (!count) return e;
+    size_t below = lower_rank(count, share), above = lower_rank(count, 1 - share);
+    double place = share * (double)(count - 1), part = place - (double)(size_t)place;
     sort_stable(values, count, sizeof *values, nan_last);
-    if (count) e.value = (values[(count - 1) / 2] + values[count / 2]) / 2;
-    if (outside) e.low = values[outside - 1], e.high = values[count - outside];
+    const double *at = values + (size_t)place;
+    e.value = part > 0 && at[0] != at[1] ? (1 - part) * at[0] + part * at[1] : at[0];
+    if (below) e.low = values[below - 1];
+    if (above) e.high = values[count - above];
     return e;
+}
+
+struct estimate estimate_median(double *values, size_t count) {
+    return estimate_percentile(values, count, 0.5);
 }
 
 static double cosine_of(double angle) {

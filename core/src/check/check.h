@@ -99,9 +99,8 @@ struct agreement_measure {
 /* Measured availability, and what independent failures would predict. Times are in ns; shares are of the time since
  * the start. */
 struct uptime_measure {
-    double quorum; /* enough members were up */
-    double led;    /* a leader was up; in a chain, all of its servers were */
-    double served; /* both */
+    double quorum;  /* enough members were up */
+    double chained; /* all servers of a chain were, and it had a head */
     uint64_t failures;
     int64_t mttf, mttr; /* means over the members; -1: no member failed, or came back */
     /* mean time from a failure until a detector suspects the node, or an election replaces it as leader; -1: no
@@ -109,6 +108,7 @@ struct uptime_measure {
     int64_t detect;
     /* the probability of a quorum if members failed independently, each up for the same share; -1: too many members */
     double predicted;
+    bool outlasts_elections; /* some members that can commit cannot elect, so the order of failures matters */
 };
 
 /* Some properties demand that something happens in the end, such as a delivery. Until it has, the nodes owe it. Events

@@ -20,7 +20,9 @@
 #include <stdlib.h>
 
 #include "base/array.h"
+#include "base/lookup.h"
 #include "base/memory.h"
+#include "base/random.h"
 #include "check/checker.h"
 #include "check/log_tree.h"
 #include "check/own_logs.h"
@@ -58,13 +60,21 @@ struct loss { /* measured */
     int64_t window_first, window_last, widest_ns;
 };
 
+struct lost_entry {
+    uint64_t epoch; /* in which it was acknowledged */
+    struct log_place place;
+};
+
 struct group {
     struct log_tree tree;
     ARRAY(struct member) members;    /* by node id */
     ARRAY(struct acknowledged) acks; /* [i - 1]: index i */
     struct reigns reigns;
     struct loss loss;
-    uint64_t known_from; /* below this index, part of an acknowledged log is not known */
+    ARRAY(struct lost_entry) lost;
+    struct lookup lost_places;  /* by index */
+    struct acknowledged newest; /* the latest commit of the latest epoch */
+    uint64_t known_from;        /* below this index, part of an acknowledged log is not known */
 };
 
 struct primary {
@@ -160,6 +170,8 @@ static void lose(struct step *s, uint64_t index, const struct acknowledged *mine
         l->window_entries = 0;
         l->window_first = l->window_last = mine->time;
     }
+    lookup_add(&s->group->lost_places, random_mix(index), s->group->lost.count);
+    array_push(&s->group->lost, (struct lost_entry){mine->epoch, {index, mine->record}});
     l->entries++;
     l->window_entries++;
     if (mine->time < l->window_first) l->window_first = mine->time;
@@ -237,12 +249,28 @@ static void unknown_before(struct step *s, uint64_t index) {
     if (index > 1 && g->acks.at[index - 2].promised) unknown_log(s, index - 1);
 }
 
+/* A deposed primary still answers alone. What its successor lacks is lost at once, and never enters `acks`. */
+static void acknowledge_late(struct step *s, struct log_place at) {
+    struct group *g = s->group;
+    const qrt_event *e = s->event;
+    struct log_place tip = g->members.at[g->newest.node].tip;
+    while (at.index > 0 && at.record != LOG_TREE_UNKNOWN && !log_tree_at(&g->tree, at)->applied) {
+        log_tree_edit(&g->tree, at)->applied = true;
+        if (log_tree_holds(&g->tree, tip, at) != LOG_HOLDS_YES)
+            lose(s, at.index, &(struct acknowledged){e->term, e->time, at.record, e->node}, g->newest.epoch,
+                 g->newest.node);
+        at = (struct log_place){at.index - 1, log_tree_at(&g->tree, at)->parent};
+    }
+}
+
 static void acknowledge(struct step *s, bool promised) {
     struct group *g = s->group;
     struct log_place at;
     if (!s->event->index || !place_named(s, s->event->index, s->event->value, &at)) return;
-    if (!acks_reach(s, at.index)) return;
     judge_count(s->judge, promised ? NO_ACKNOWLEDGED_LOST : LOST_WINDOW);
+    if (!promised && s->event->term < g->newest.epoch) return acknowledge_late(s, at);
+    if (s->event->term >= g->newest.epoch) g->newest = (struct acknowledged){s->event->term, .node = s->event->node};
+    if (!acks_reach(s, at.index)) return;
     while (at.index > 0 && acknowledge_one(s, at, promised)) {
         uint32_t parent = log_tree_at(&g->tree, at)->parent;
         if (parent == LOG_TREE_UNKNOWN) {
@@ -346,6 +374,8 @@ static void group_free(struct group *g) {
     log_tree_free(&g->tree);
     array_free(&g->members);
     array_free(&g->acks);
+    array_free(&g->lost);
+    lookup_free(&g->lost_places);
     array_free(&g->reigns);
 }
 
@@ -361,6 +391,8 @@ static void group_clone(struct group *g, const struct group *from, struct primar
     if (from->tree.budget) log_tree_clone(&g->tree, &from->tree, &c->budget);
     array_copy(&g->members, &from->members);
     array_copy(&g->acks, &from->acks);
+    array_copy(&g->lost, &from->lost);
+    lookup_clone(&g->lost_places, &from->lost_places);
     reigns_clone(&g->reigns, &from->reigns);
 }
 
@@ -385,6 +417,18 @@ struct primary_losses primary_losses_of(const struct checkers *checkers) {
         sum.switch_overs += c->groups.at[i].loss.switch_overs;
     }
     return sum;
+}
+
+/* A later primary may have brought the entry back. */
+bool primary_has_lost(const struct checkers *checkers, uint64_t index, uint64_t epoch, uint64_t mask) {
+    const struct group *g = ((const struct primary *)checkers_state(checkers, &primary_checker))->groups.at;
+    const struct acknowledged *now = index && index <= g->acks.count ? &g->acks.at[index - 1] : NULL;
+    for (struct probe p = lookup_probe(&g->lost_places, random_mix(index)); lookup_next(&p);) {
+        const struct lost_entry *l = &g->lost.at[p.place];
+        if (l->place.index == index && (l->epoch & mask) == epoch)
+            return !now || !now->present || now->record != l->place.record;
+    }
+    return false;
 }
 
 const struct checker primary_checker = {

@@ -74,7 +74,6 @@ static void pass(struct uptime *u, int64_t now) {
     u->up_ns += time * u->up;
     if (u->quorum) u->quorum_ns += time;
     if (u->led) u->led_ns += time;
-    if (u->led && u->quorum) u->served_ns += time;
 }
 
 static void notice(struct uptime *u, struct uptime_node *n, int64_t now) {
@@ -152,12 +151,14 @@ void uptime_event(struct uptime *u, const qrt_event *e) {
 }
 
 /* The probability of both kinds of quorum if each member is up for that share of the time, independently. */
-static double predicted(const struct uptime *u, double share) {
+static double predicted(const struct uptime *u, double share, bool *outlasts_elections) {
     uint16_t n = u->config->member_count;
     double total = 0;
     if (n < 1 || n > SUBSETS_MOST || u->config->groups) return -1; /* groups share nodes */
     for (uint64_t set = 0; set < UINT64_C(1) << n; set++) {
-        if (!holds_quorum(u, (uint64_t[2]){set, 0}, false)) continue;
+        bool elects = holds_quorum(u, (uint64_t[2]){set, 0}, false);
+        *outlasts_elections |= !elects && holds_quorum(u, (uint64_t[2]){set, 0}, true);
+        if (!elects) continue;
         double chance = 1;
         for (uint16_t i = 0; i < n; i++) chance *= set >> i & 1 ? share : 1 - share;
         total += chance;
@@ -175,10 +176,9 @@ void uptime_measure(const struct uptime *u, int64_t now, struct uptime_measure *
     double all = last.now > last.begin ? (double)(last.now - last.begin) : 1;
     *m = (struct uptime_measure){.failures = last.failures,
                                  .quorum = (double)last.quorum_ns / all,
-                                 .led = (double)last.led_ns / all,
-                                 .served = (double)last.served_ns / all,
+                                 .chained = (double)last.led_ns / all,
                                  .mttf = mean(last.up_ns, last.failures),
                                  .mttr = mean(last.down_ns, last.repairs),
-                                 .detect = mean(last.unseen_ns, last.noticed),
-                                 .predicted = predicted(u, (double)last.up_ns / all / u->config->member_count)};
+                                 .detect = mean(last.unseen_ns, last.noticed)};
+    m->predicted = predicted(u, (double)last.up_ns / all / u->config->member_count, &m->outlasts_elections);
 }

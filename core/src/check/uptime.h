@@ -7,12 +7,12 @@
 #include "check/check.h"
 
 struct uptime {
-    const struct check_config *config;         /* members, and their quorum */
-    uint64_t kinds;                            /* of the events that it needs */
-    int64_t begin;                             /* time of the first event; -1: no event yet */
-    int64_t now, quorum_ns, led_ns, served_ns; /* served: with both a leader and a quorum */
-    int64_t up_ns;                             /* of all members together */
-    int64_t down_ns, unseen_ns;                /* sums of the times from failure to repair, and to detection */
+    const struct check_config *config; /* members, and their quorum */
+    uint64_t kinds;                    /* of the events that it needs */
+    int64_t begin;                     /* time of the first event; -1: no event yet */
+    int64_t now, quorum_ns, led_ns;
+    int64_t up_ns;              /* of all members together */
+    int64_t down_ns, unseen_ns; /* sums of the times from failure to repair, and to detection */
     uint64_t failures, repairs, noticed;
     uint16_t up, nodes; /* nodes: the highest id so far */
     bool quorum, led;   /* in every group */

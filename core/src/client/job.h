@@ -17,10 +17,19 @@ struct client_job { /* plain data */
     enum job_kind kind;
     struct workload workload; /* JOB_LOAD */
     uint64_t operations;      /* JOB_LOAD: this client's share; 0: until it is stopped */
-    bool waits;               /* JOB_LOAD: this client is one of the waiters */
-    uint16_t slot, shard;     /* JOB_MOVE */
-    int64_t retry_ns;         /* JOB_SWEEP: the time after which other clients resend */
+    uint32_t load;            /* JOB_LOAD: its number in the history */
+    uint32_t clients;         /* JOB_LOAD: how many the load has at first */
+    /* JOB_LOAD: until this time, the load begins only when each group has a settled leader, or a fault has begun. */
+    int64_t begins_by;
+    bool waits;           /* JOB_LOAD: this client is one of the waiters */
+    uint16_t slot, shard; /* JOB_MOVE */
+    int64_t retry_ns;     /* JOB_SWEEP: the time after which other clients resend */
 };
+
+/* Whether the client gets its requests from a dispatcher (runtime/dispatcher.h). */
+static inline bool job_is_pooled(const struct client_job *job) {
+    return job->kind == JOB_LOAD && job->workload.rate > 0 && !job->waits;
+}
 
 /* Whether the client can ever be done, so that another client may take its id. Accepts NULL. */
 static inline bool job_ends(const struct client_job *job) {

@@ -105,7 +105,10 @@ void operation_send(struct client *c, struct client_io *io) {
     if (c->operation.kind == CLIENT_CACHED && operation_looks_up(c, io)) return;
     if (c->txn_client && is_sharded(c) && !c->operation.copies.sent)
         txn_client_next(c->txn_client, &c->routes, request_of(c));
-    if (is_sharded(c)) group_enter(c);
+    if (is_sharded(c)) {
+        group_enter(c);
+        recording_group(c, io);
+    }
     uint8_t kind = runs_txn_client(c) ? CLIENT_WRITE : c->operation.kind;
     if (kind == CLIENT_WRITE && !c->seat.session && !c->operation.copies.sent && needs_sessions(c)) {
         c->phase = PHASE_OPENING;

@@ -58,6 +58,20 @@ void fault_log_count_firing(struct faults *f, const struct directive *d) {
     if (d->outcome) f->log.outcomes.at[d->outcome - 1].firings++;
 }
 
+void fault_log_reaches(struct faults *f) {
+    bool certain = false;
+    for (size_t i = 0; i < f->links.count; i++) certain |= f->links.at[i].probability >= 1;
+    array_reach(&f->reaches, f->nodes + 1u);
+    for (uint16_t from = 1; from <= f->nodes; from++) {
+        struct fault_reach now = {f->now, .node = from};
+        memcpy(now.misses, f->of[from].cuts, sizeof now.misses);
+        for (uint16_t i = 0; certain && i < f->nodes; i++)
+            now.misses[i / 64] |= (uint64_t)(faults_link(f, from, i + 1, f->now).loss >= 1) << i % 64;
+        if (!memcmp(now.misses, f->reaches.at[from].misses, sizeof now.misses)) continue;
+        array_push(&f->log.reaches, f->reaches.at[from] = now);
+    }
+}
+
 void fault_log_message(struct faults *f, size_t record) {
     if (record == FAULT_LOG_MAX) return;
     f->log.records.at[record].messages++;

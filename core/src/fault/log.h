@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 #include "fault/outcome.h"
+#include "fault/plan.h"
 
 #define FAULT_LOG_MAX 65536 /* records; later firings are not logged */
 #define FAULT_ENDING_MAX 84
@@ -42,9 +43,16 @@ struct fault_record {     /* one condition; most fields are those of its directi
     struct scene_tally scene;
 };
 
+struct fault_reach { /* from this time on, no message of the node reaches those others: bit i - 1 is node i */
+    int64_t since;
+    uint64_t misses[FAULT_NODES_MAX / 64];
+    uint16_t node;
+};
+
 struct fault_log { /* in the order of the firings */
     ARRAY(struct fault_record) records;
     ARRAY(uint8_t) sides;
+    ARRAY(struct fault_reach) reaches; /* only of clusters of up to FAULT_NODES_MAX nodes */
     struct fault_outcomes outcomes;
 };
 
@@ -52,6 +60,7 @@ static inline struct fault_log fault_log_copy(const struct fault_log *from) {
     struct fault_log copy = *from;
     array_copy(&copy.records, &from->records);
     array_copy(&copy.sides, &from->sides);
+    array_copy(&copy.reaches, &from->reaches);
     array_copy(&copy.outcomes, &from->outcomes);
     return copy;
 }
@@ -59,5 +68,6 @@ static inline struct fault_log fault_log_copy(const struct fault_log *from) {
 static inline void fault_log_free(struct fault_log *log) {
     array_free(&log->records);
     array_free(&log->sides);
+    array_free(&log->reaches);
     array_free(&log->outcomes);
 }

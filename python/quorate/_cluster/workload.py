@@ -21,9 +21,10 @@ class Workload:
     """The load that concurrent clients put on a cluster (docs/guides/workloads.md).
 
     Args:
-        clients: The number of concurrent clients.
-        operations: The total number of operations, divided evenly among the clients. 0 means that they run
-            until ``stop_load()``. The default of 2,000 does not apply in a sweep, or with a `duration`.
+        clients: The number of concurrent clients. The default of 8 does not apply with a `rate`: the load then
+            takes as many as it needs, up to 1,000.
+        operations: The total number of operations. 0 means that the clients run until ``stop_load()``. The
+            default of 2,000 does not apply in a sweep, or with a `duration`.
         mix: The weight of each operation, such as ``{"get": 5, "put": 3, "cas": 2}``. None uses the state
             machine's default weights.
         keys: The number of different keys. None means 5.
@@ -38,16 +39,16 @@ class Workload:
             distributed. None means no pause.
         machine: The name of the state machine whose operations the clients send. None means the cluster's
             machine. With "values", they send proposals.
-        rate: The number of operations that all clients together start per second. If a client is busy, its
-            operation starts late, but the latency counts from the planned start. The latencies therefore
-            include outages in full. None sets no fixed rate.
+        rate: The mean number of requests per second, which are due at random (Poisson) times. Latency and
+            `timeout` count from those times. None lets each client send when it has its answer.
         read: The consistency of reads: "linearizable", "leased", "follower", "stale", "cached", or a dict
             with a weight for each mode. None means "linearizable".
         retry_after: The time without an answer after which a client asks the next node, in seconds. None uses
             the cluster's option `client_retry` if you set it, and otherwise 0.2 or a quarter of `timeout`,
             whichever is less. Before that limit, a simulated client resends after four of its round trips,
             but at least 12.5 ms, and then at random times. Its first wait is the whole limit if a second
-            copy may take effect too, as that of a proposal may.
+            copy may take effect too, as that of a proposal may. A range, such as "100ms..10s", backs off:
+            each wait is random, from the lower end up to a limit that doubles until the upper end.
         transactions: The transactions to run instead of `mix`, with or without shards. "bank" transfers
             amounts between accounts and reads all accounts. "list-append" reads lists and appends to them.
             `keys` is the number of accounts or lists. "prefixes" adds transactions, scans and prefix deletes
@@ -63,7 +64,7 @@ class Workload:
             lock, and write with its fencing token. Clients that watch a key (see `waiters`) take no locks.
     """
 
-    clients: int = 8
+    clients: int = Standard(8)
     operations: int | None = Standard(2000)
     mix: Mapping[str, float] | None = None
     keys: int | None = None
@@ -75,7 +76,7 @@ class Workload:
     machine: str | None = None
     rate: float | None = None
     read: str | Mapping[str, float] | None = None
-    retry_after: Seconds | None = None
+    retry_after: Seconds | tuple[Seconds, Seconds] | None = None
     transactions: str | None = None
     commands: Sequence[str] | None = None
     queries: Sequence[str] | None = None

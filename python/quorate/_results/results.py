@@ -190,7 +190,7 @@ class CheckResult(Report, Checked, kind="check"):
 
 @dataclass(frozen=True)
 class LoadReport(Report, kind="load"):
-    """The results of a workload's clients (docs/reference/sweeps.md defines the outcomes).
+    """The results of one load (docs/reference/sweeps.md defines the outcomes).
 
     Attributes:
         clients: The number of clients.
@@ -205,7 +205,7 @@ class LoadReport(Report, kind="load"):
         timed_out: The number of operations that got no answer in time and had no effect.
         latency: The percentiles of the latency, in seconds.
         by_operation: The number of operations of each kind, such as "put".
-        availability: The availability of the cluster, as in :class:`~quorate.CheckResult`.
+        availability: The uptime of the nodes in the whole run, as in :class:`~quorate.CheckResult`.
         goodput: The number of successful operations per second.
         throughput: The number of answers that the clients received per second.
         resent: The number of requests that were sent again because no answer came in time.
@@ -213,12 +213,12 @@ class LoadReport(Report, kind="load"):
             that it was `busy`, and whether it is a `bottleneck`.
         transactions: Counts of transactions, under the keys `begun`, `committed`, `first_try` and
             `conflicts`.
-        backlog: With a fixed `rate`, the fraction of the latest workload's scheduled operations that never
-            started, because the clients could not keep up. It is reported only above 1 %.
+        backlog: With a `rate`, the fraction of the requests that are due, and still wait for a client. It is
+            reported only above 1 %.
         chosen: In a protocol that decides one of several proposed values, such as Paxos, the number of
             proposals whose value won.
-        session_wait: How long the latest workload's clients waited for their sessions, in seconds. A
-            simulation reports it if no operation failed, and the wait exceeds all latencies by 100 ms.
+        session_wait: The longest wait of a client for its session, in seconds. A simulation reports it if no
+            operation failed, and the wait exceeds all latencies by 100 ms.
     """
 
     clients: int

@@ -137,7 +137,7 @@ def _violated(result: SweepResult) -> Any:
 
 
 def _values(result: SweepResult, name: str) -> Any:
-    return result.mean(name) if result.statistic == "mean" else result.median(name)
+    return result._grid(name, result.statistic, 0)
 
 
 def draw_points(result: SweepResult, ax: Any, name: str, against: str | None, called: str | None) -> None:

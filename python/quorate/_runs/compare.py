@@ -13,7 +13,7 @@ from quorate._bridge.ffi import ffi, lib, library_text, warn
 from quorate._bridge.json import spec_bytes
 from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
-from quorate._cluster.workload import Workload
+from quorate._cluster.workload import Standard, Workload
 from quorate._results.display import Result, report_html, report_text
 from quorate._runs.campaigns import list_plan
 from quorate._user.machines.machine import Machines
@@ -41,7 +41,7 @@ _ROWS = {
     "latency p50, s": "p50",
     "latency p99, s": "p99",
     "unavailable, s": "unavailable",
-    "available, of the time": "availability.time",
+    "available, of the time": "clients.availability",
     "as nodes predict": "availability.predicted",
     "messages": "messages",
     "bytes": "bytes",
@@ -92,7 +92,7 @@ def compare(
     *,
     nodes: int = 5,
     seed: int = 1,
-    clients: int = 4,
+    clients: int = Standard(4),
     operations: int = 400,
     plan: Plan | str | Mapping[str, Any] | None = None,
     workload: Workload | Mapping[str, Any] | None = None,
@@ -109,7 +109,7 @@ def compare(
         protocols: The names of the built-in protocols to compare.
         nodes: The number of nodes.
         seed: The seed of each run.
-        clients: The number of concurrent clients.
+        clients: The number of concurrent clients. The default does not apply to a workload with a `rate`.
         operations: The total number of client operations in each run.
         plan: The fault plan of each run. None injects no faults.
         workload: Fields of a :class:`~quorate.Workload` that override the default load.
@@ -129,7 +129,9 @@ def compare(
         error = OptionError(f"compare has no option {lasting!r}: {instead}")
         error._option = lasting
         raise error
-    spec: dict[str, Any] = {"nodes": nodes, "seed": seed, "clients": clients, "operations": operations}
+    spec: dict[str, Any] = {"nodes": nodes, "seed": seed, "operations": operations}
+    if not isinstance(clients, Standard):
+        spec["clients"] = clients
     if plan is not None:
         spec["plan"] = list_plan(plan)
     if workload is not None:

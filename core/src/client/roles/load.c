@@ -1,12 +1,9 @@
 /* The role of a client that draws single operations from a workload. */
 #include <string.h>
 
-#include "base/real.h"
 #include "client/preference.h"
 #include "client/roles/role.h"
 #include "protocol/message.h"
-
-#define PERIOD_MAX (INT64_C(1) << 55) /* ns: a year */
 
 void role_load_begin(struct role_state *s) {
     const struct workload *w = &s->job.workload;
@@ -16,8 +13,7 @@ void role_load_begin(struct role_state *s) {
     s->adapts = w->adapts && !w->waiters && !w->ttl_ns; /* their requests wait at the nodes on purpose */
     s->resends = w->retry;
     s->sessionless = !strcmp(w->machine, "values");
-    s->period_ns = w->rate > 0 ? real_to_ns((double)w->clients / w->rate) : 0;
-    if (s->period_ns > PERIOD_MAX) s->period_ns = PERIOD_MAX;
+    s->backoff_ns = w->backoff_ns;
 }
 
 static void draw_preferred(struct role_state *s, struct workload_draw *draw) {

@@ -29,7 +29,7 @@ struct role_state {
     int64_t timeout_ns; /* of an operation */
     int64_t retry_ns;   /* silence after which the client asks another node */
     int64_t think_ns;   /* the mean pause between operations */
-    int64_t period_ns;  /* between the scheduled starts of two operations; 0: there is no schedule */
+    int64_t backoff_ns; /* see struct workload */
     bool adapts;        /* it may ask sooner, after a few of its round trips */
     bool resends;       /* false: only after a refusal, never after silence */
     bool sessionless;   /* the client opens no session before its first operation; with shards, never */

@@ -85,7 +85,7 @@ enum obstacle reach_obstacle(struct cluster *c, const struct reach *r, char *out
     if (found == OBSTACLE_PARTITION) text_format(out, size, "the network is partitioned");
     if (found == OBSTACLE_ALL_LOST) text_format(out, size, "links lose or corrupt every message");
     if (found == OBSTACLE_MANY_LOST)
-        text_format(out, size, "links lose or corrupt %.3g %% of the messages", 100 * s.loss);
+        text_format(out, size, "links lose or corrupt %s of the messages", text_percent(s.loss, 3).text);
     if (found == OBSTACLE_DELAY)
         text_format(out, size, "a round trip takes %.6g ms, which is longer than %s (%.6g ms)",
                     (double)(s.delay_ns / 100000) / 10, option ? option : "timeout", (double)timeout / 1e6);

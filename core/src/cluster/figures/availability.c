@@ -3,7 +3,9 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "cluster/figures/availability.h"
+#include "cluster/figures/leaders.h"
 #include "cluster/reports/values.h"
 
 #define PREDICTS_FROM 5 /* failures; fewer give no rate that is worth printing */
@@ -26,6 +28,21 @@ static size_t add(char *text, size_t size, size_t at, const char *before, double
     return value < 0 ? at : at + text_format(text + at, size - at, "%s%.4g%s", before, value, after);
 }
 
+static size_t add_share(char *text, size_t size, size_t at, const char *before, double share, const char *after) {
+    return share < 0 ? at
+                     : at + text_format(text + at, size - at, "%s%s%s", before, text_percent(share, 4).text, after);
+}
+
+/* The share of the run with a leader in every group. A very long run is known only up to its last landmark. */
+static double share_led(struct cluster *c) {
+    size_t count;
+    qrt_event *landmarks = trace_landmarks(cluster_trace(c), &count);
+    scoped_array struct leads leads = leads_of(c, landmarks, count);
+    int64_t end = count == LANDMARKS_MAX ? landmarks[count - 1].time : cluster_now(c);
+    free(landmarks);
+    return end > 0 ? 1 - (double)leadership_of(c, &leads, end).without / (double)end : 0;
+}
+
 json_t *availability_value(struct cluster *c, char *text, size_t size) {
     const struct protocol *p = c->config.protocol;
     struct uptime_measure m;
@@ -36,9 +53,11 @@ json_t *availability_value(struct cluster *c, char *text, size_t size) {
     double operations = served_share(&c->tally.all);
     /* Without a quorum rule, available means that there is a leader, or a chain without a gap. */
     bool votes = protocol_votes(p);
-    double time = !votes ? m.led : cluster_has_leaders(c) ? m.served : m.quorum;
-    if (!votes && !cluster_has_leaders(c)) time = -1;
-    double fail_over = votes ? m.quorum - time : -1, predicted = votes ? m.predicted : -1;
+    double time = votes ? m.quorum : -1;
+    if (cluster_has_leaders(c)) time = protocol_overseers(p) ? m.chained : share_led(c);
+    double fail_over = !votes ? -1 : m.quorum > time ? m.quorum - time : 0;
+    bool by_order = runtime_witnesses(&c->config) || (m.outlasts_elections && cluster_has_leaders(c));
+    double predicted = votes && !by_order ? m.predicted : -1;
     size_t at = 0;
     if (m.failures && (votes || time > 0)) { /* nodes that never had a leader may need none */
         char what[60];
@@ -48,12 +67,12 @@ json_t *availability_value(struct cluster *c, char *text, size_t size) {
                     : protocol_overseers(p) ? "whole chain"
                                             : "leader",
                     votes && cluster_has_leaders(c) ? " with a leader" : "");
-        at = add(text, size, 0, what, 100 * time, " % of the time");
-        if (fail_over > 0) at = add(text, size, at, "; elections took ", 100 * fail_over, " %");
-        at = add(text, size, at, "; ", 100 * operations, " % of operations succeeded");
-        double shown = m.failures < PREDICTS_FROM ? -1 : 100 * predicted;
-        at = add(text, size, at, "\npredicted availability, if nodes failed independently: ", shown,
-                 " %, from their uptime in this run");
+        at = add_share(text, size, 0, what, time, " of the time");
+        if (fail_over > 0) at = add_share(text, size, at, "; elections took ", fail_over, "");
+        at = add_share(text, size, at, "; ", operations, " of operations succeeded");
+        text_format(what, sizeof what, "\nif nodes failed independently, a %s would be up ", quorum);
+        at = add_share(text, size, at, what, m.failures < PREDICTS_FROM ? -1 : predicted,
+                       " of the time, by their uptime in this run");
     }
     if (at || m.detect >= 0) {
         if (at && m.detect >= 0) at += text_format(text + at, size - at, "\n");

@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "base/percentile.h"
+#include "cluster/figures/harm.h"
+#include "cluster/figures/leaders.h"
 #include "cluster/guest/rpc.h"
 #include "cluster/reports/values.h"
 
@@ -36,6 +38,8 @@ const char *const measure_names[MEASURES] = {"leaderless",
                                              "max",
                                              "unavailable",
                                              "goodput",
+                                             "stale_reads",
+                                             "lost_writes",
                                              "valid",
                                              "messages_per_operation",
                                              "stable_p50",
@@ -44,18 +48,6 @@ const char *const measure_names[MEASURES] = {"leaderless",
 /* ---- events ---- */
 
 _Static_assert(SHARDS_MAX == 64, "each group has one bit of a word");
-
-/* A node counts as a leader if it leads, is up and is not paused, as in qrt_cluster_leader. */
-static uint64_t led_by(const struct census *t, uint16_t node) {
-    return t->gone[node] ? 0 : t->leads[node];
-}
-
-/* A group has got its first leader, or lost its last one. A leader that resumes has not failed over. */
-static void time_failover(struct census *t, const qrt_event *e, int group) {
-    int64_t *lost = &t->lost[group];
-    if (*lost >= 0 && e->kind == QRT_KIND_ROLE && e->time - *lost > t->failover) t->failover = e->time - *lost;
-    *lost = t->gone[e->node] ? e->time : -1;
-}
 
 /* T_D of detect/meter.h, for the slowest node that has run since the crash. Suspicions of other nodes are false. */
 static void time_detection(struct census *t, const qrt_event *e) {
@@ -76,29 +68,21 @@ static bool is_unnoticed(const struct census *t, uint16_t node) {
     return false;
 }
 
+static void on_role(struct census *t, const qrt_event *e) {
+    uint64_t group = UINT64_C(1) << e->group % 64;
+    bool leads = e->detail == QRT_ROLE_LEADER;
+    if (leads || t->leads[e->node] & group) array_push(&t->landmarks, *e);
+    t->leads[e->node] = leads ? t->leads[e->node] | group : t->leads[e->node] & ~group;
+    t->elections += leads;
+}
+
 static void on_change(struct census *t, const qrt_event *e) {
-    uint64_t before = led_by(t, e->node), group = UINT64_C(1) << e->group % 64;
-    if (e->kind == QRT_KIND_ROLE) {
-        t->leads[e->node] = e->detail == QRT_ROLE_LEADER ? t->leads[e->node] | group : t->leads[e->node] & ~group;
-        t->elections += e->detail == QRT_ROLE_LEADER;
-    } else {
-        if (e->node > t->nodes) t->nodes = e->node;
-        if (e->kind == QRT_KIND_START && is_unnoticed(t, e->node)) t->missed = true;
-        t->gone[e->node] = e->kind == QRT_KIND_CRASH || e->kind == QRT_KIND_PAUSE;
-        if (e->kind == QRT_KIND_CRASH) t->leads[e->node] = 0;
-        t->down[e->node] = e->kind == QRT_KIND_CRASH;
-        t->changed[e->node] = e->time;
-    }
-    uint64_t now = led_by(t, e->node);
-    for (uint64_t changed = now ^ before; changed; changed &= changed - 1) {
-        int i = __builtin_ctzll(changed);
-        t->lasted[t->led] += e->time - t->since;
-        t->since = e->time;
-        if (now >> i & 1 && !t->leaders[i]++) t->led++;
-        if (before >> i & 1 && !--t->leaders[i]) t->led--;
-        if (t->leaders[i] == (now >> i & 1)) time_failover(t, e, i);
-        if (t->first[t->led] < 0) t->first[t->led] = e->time;
-    }
+    array_push(&t->landmarks, *e);
+    if (e->node > t->nodes) t->nodes = e->node;
+    if (e->kind == QRT_KIND_START && is_unnoticed(t, e->node)) t->missed = true;
+    t->gone[e->node] = e->kind == QRT_KIND_CRASH || e->kind == QRT_KIND_PAUSE;
+    t->down[e->node] = e->kind == QRT_KIND_CRASH;
+    t->changed[e->node] = e->time;
 }
 
 static void on_event(void *context, const qrt_event *e, uint64_t number) {
@@ -109,7 +93,8 @@ static void on_event(void *context, const qrt_event *e, uint64_t number) {
     case QRT_KIND_SEND: t->messages += is_between_nodes(e); break;
     case QRT_KIND_PERSIST: t->writes++; break;
     case QRT_KIND_OPINION: time_detection(t, e); break;
-    case QRT_KIND_ROLE:
+    case QRT_KIND_ROLE: on_role(t, e); break;
+    case QRT_KIND_MEMBERS: array_push(&t->landmarks, *e); break;
     case QRT_KIND_START:
     case QRT_KIND_CRASH:
     case QRT_KIND_PAUSE:
@@ -118,19 +103,16 @@ static void on_event(void *context, const qrt_event *e, uint64_t number) {
     }
 }
 
-static void census_init(struct census *t) {
-    *t = (struct census){.failover = -1, .detection = -1};
-    for (size_t i = 0; i < SHARDS_MAX; i++) t->lost[i] = -1;
-    for (size_t i = 0; i <= SHARDS_MAX; i++) t->first[i] = -1;
+void census_end(struct census *t) {
+    array_free(&t->landmarks);
+    *t = (struct census){0};
 }
 
 struct trace_sink census_wrap(void *context, struct trace_sink next) {
     struct census *t = context;
-    uint64_t own = KIND(SEND) | KIND(PERSIST) | KIND(ROLE) | KIND(START) | KIND(CRASH) | KIND(PAUSE) | KIND(RESUME) |
-                   KIND(OPINION);
-    census_init(t);
+    t->detection = -1;
     t->next = next;
-    return (struct trace_sink){own | next.kinds, on_event, t};
+    return (struct trace_sink){LANDMARK_KINDS | KIND(SEND) | KIND(PERSIST) | KIND(OPINION) | next.kinds, on_event, t};
 }
 
 /* ---- clients ---- */
@@ -139,9 +121,9 @@ static double defined(double x) {
     return x < 0 ? NONE : x;
 }
 
-void measure_clients(struct cluster *c, struct history_tally *t, uint8_t function, double values[MEASURES]) {
+double measure_clients(const struct history *h, int64_t now, struct history_tally *t, uint8_t function,
+                       double values[MEASURES]) {
     static const double shares[] = {0.5, 0.99, 0.999, 1};
-    const struct history *h = cluster_history(c);
     const struct served *s = function ? &t->of[function] : &t->all;
     const size_t *ended = s->endings.of;
     tally_look(t, h);
@@ -153,23 +135,20 @@ void measure_clients(struct cluster *c, struct history_tally *t, uint8_t functio
     values[MEASURE_TIMED_OUT] = (double)ended[ENDING_TIMED_OUT];
     values[MEASURE_UNKNOWN] = (double)endings_unknown(&s->endings);
     values[MEASURE_PENDING] = (double)ended[ENDING_PENDING];
-    struct downtime down = tally_downtime(t, function, h, cluster_now(c));
-    values[MEASURE_AVAILABILITY] = down.observed > 0 ? 1 - (double)down.total / (double)down.observed : NONE;
+    struct service service = tally_service(t, function, h, now);
+    values[MEASURE_AVAILABILITY] = defined(service.availability);
     for (size_t i = 0; i < 4; i++)
         values[MEASURE_P50 + i] = s->latencies.count ? (double)ranked_percentile(&s->latencies, shares[i]) / 1e9 : NONE;
-    values[MEASURE_UNAVAILABLE] = down.observed > 0 ? (double)down.longest / 1e9 : NONE;
-    values[MEASURE_GOODPUT] = defined(tally_rate(t, ended[ENDING_OK], h, cluster_now(c)));
+    values[MEASURE_UNAVAILABLE] = defined(service.unavailable);
+    values[MEASURE_GOODPUT] = service.seconds > 0 ? (double)ended[ENDING_OK] / service.seconds : NONE;
+    return service.seconds;
 }
 
-/* Clients start at different times, so each may be one operation short. */
-double measure_backlog(struct cluster *c) {
-    const struct workload *w = &c->workload;
-    const struct history *h = cluster_history(c);
-    int64_t ns = cluster_now(c) - c->tally.load.since;
-    double due = w->rate * (double)(w->duration_ns && w->duration_ns < ns ? w->duration_ns : ns) / 1e9;
-    if (w->operations && (double)w->operations < due) due = (double)w->operations;
-    double waiting = due - (double)(h->count + h->dropped.count + h->unsent.count - c->tally.load.before);
-    return waiting > w->clients + NOTABLE * due ? waiting / due : 0;
+double measure_backlog(const struct history *h) {
+    if (!h->latest.waiting) return 0;
+    uint64_t due = h->dropped.count + h->count - array_last(&h->loads)->first + h->latest.waiting;
+    double share = (double)h->latest.waiting / (double)due;
+    return share > NOTABLE ? share : 0;
 }
 
 /* ---- all ---- */
@@ -184,12 +163,6 @@ void measure_hosts(struct cluster *c, double values[MEASURES]) {
 }
 
 /* A wait that still lasts, and has outlasted all that ended, is the longest: it never ended. */
-static double longest_failover(const struct census *t, int64_t now) {
-    for (size_t i = 0; i < SHARDS_MAX; i++)
-        if (t->lost[i] >= 0 && now - t->lost[i] > t->failover) return ENDLESS;
-    return defined((double)t->failover / 1e9);
-}
-
 static double longest_detection(const struct census *t, int64_t now, bool watched) {
     for (uint16_t i = 1; watched && i <= t->nodes; i++)
         if (now - t->changed[i] > t->detection && is_unnoticed(t, i)) return ENDLESS;
@@ -197,13 +170,13 @@ static double longest_detection(const struct census *t, int64_t now, bool watche
 }
 
 static void measure_nodes(struct cluster *c, const struct census *t, double values[MEASURES]) {
-    uint16_t groups = c->config.shards.count ? c->config.shards.count : 1;
-    int64_t without = t->led < groups ? cluster_now(c) - t->since : 0; /* while some group has no leader */
-    for (uint16_t i = 0; i < groups; i++) without += t->lasted[i];
+    scoped_array struct leads leads = leads_of(c, t->landmarks.at, t->landmarks.count);
+    struct leadership led = leadership_of(c, &leads, cluster_now(c));
+    bool has_leaders = cluster_has_leaders(c) || leader_is_expected(c) || t->elections;
     measure_hosts(c, values);
-    values[MEASURE_LEADERLESS] = cluster_has_leaders(c) || t->elections ? (double)without / 1e9 : NONE;
-    values[MEASURE_FIRST_LEADER] = t->first[groups] < 0 ? NONE : (double)t->first[groups] / 1e9;
-    values[MEASURE_FAILOVER_TIME] = longest_failover(t, cluster_now(c));
+    values[MEASURE_LEADERLESS] = has_leaders ? (double)led.without / 1e9 : NONE;
+    values[MEASURE_FIRST_LEADER] = defined((double)led.first / 1e9);
+    values[MEASURE_FAILOVER_TIME] = led.failover == ONGOING ? ENDLESS : defined((double)led.failover / 1e9);
     values[MEASURE_DETECTION_TIME] = longest_detection(t, cluster_now(c), c->config.watch.on);
     values[MEASURE_FALSE_SUSPICIONS] = c->config.watch.on ? (double)t->false_suspicions : NONE;
     values[MEASURE_ELECTIONS] = (double)t->elections;
@@ -237,25 +210,35 @@ static bool shows_outages(const struct column *columns, size_t count) {
     return false;
 }
 
-double measure_columns(struct cluster *c, const struct census *t, int64_t from, const struct column *columns,
+double measure_columns(struct cluster *c, const struct census *t, int64_t warmup_ns, const struct column *columns,
                        size_t count, double *values) {
+    const struct history *h = cluster_history(c);
     double all[MEASURES];
-    struct history_tally tally = {.from = from, .steady = from && c->endless, .load = c->tally.load};
+    int64_t from = load_window(h, cluster_now(c)).from + warmup_ns;
+    struct history_tally tally = {
+        {(uint32_t)h->loads.count, from, c->tally.scope.pause, shows_outages(columns, count)}};
+    struct stale_reads stale = {from};
     bool judged = false;
-    tally.no_outages = !shows_outages(columns, count);
+    int function = -1; /* whose measures `all` has */
     measure_nodes(c, t, all);
     for (size_t i = 0; i < count; i++) {
-        if (columns[i].measure == MEASURES) continue;
-        if (columns[i].measure >= MEASURE_VALID) {
+        uint8_t measure = columns[i].measure;
+        if (measure == MEASURES) continue;
+        if (measure >= MEASURE_VALID) {
             if (!judged) measure_workload(c, all);
             judged = true;
-        } else if (columns[i].measure >= MEASURE_OF_CLIENTS) {
-            measure_clients(c, &tally, columns[i].function, all);
+        } else if (measure >= MEASURE_STALE_READS) {
+            int64_t harm = measure == MEASURE_STALE_READS ? harm_stale_reads(c, &stale) : harm_lost_writes(c);
+            all[measure] = defined((double)harm);
+        } else if (measure >= MEASURE_OF_CLIENTS && function != columns[i].function) {
+            function = columns[i].function;
+            measure_clients(h, cluster_now(c), &tally, columns[i].function, all);
         }
-        values[i] = all[columns[i].measure];
+        values[i] = all[measure];
     }
     double served = served_share(&tally.all);
     tally_free(&tally);
+    stale_reads_free(&stale);
     return served;
 }
 
@@ -273,7 +256,7 @@ qrt_status column_named(const char *name, struct column *column, struct error *e
     while (column->measure < MEASURES && strcmp(measure, measure_names[column->measure])) column->measure++;
     if (column->measure == MEASURES) return no_measure(measure, e);
     if (!dot) return QRT_OK;
-    if (column->measure < MEASURE_OF_CLIENTS || column->measure >= MEASURE_VALID)
+    if (column->measure < MEASURE_OF_CLIENTS || column->measure >= MEASURE_STALE_READS)
         return error_set(e, QRT_EINVAL, "'%s' is not measured by kind of operation: write it alone", measure);
     column->function = history_function_find(bytes_of(name, (size_t)(dot - name)));
     if (column->function) return QRT_OK;
@@ -290,7 +273,7 @@ const struct census *census_recorded(struct cluster *c, struct error *e) {
                   (unsigned long long)trace_first(t));
         return NULL;
     }
-    if (!c->census) census_init(c->census = mem_alloc(sizeof *c->census));
+    if (!c->census) census_wrap(c->census = mem_zero(1, sizeof *c->census), (struct trace_sink){0});
     for (uint64_t i = c->census->recorded; i < t->count; i++) on_event(c->census, trace_at(t, i), i);
     c->census->recorded = t->count;
     return c->census;
@@ -306,14 +289,17 @@ const char *report_measures(struct cluster *c, struct error *e) {
     char name[64];
     if (!census) return NULL;
     measure_nodes(c, census, values);
-    measure_clients(c, &c->tally, 0, values);
-    json_t *root = json_object();
     measure_workload(c, values);
+    values[MEASURE_STALE_READS] = defined((double)harm_stale_reads(c, &c->stale));
+    values[MEASURE_LOST_WRITES] = defined((double)harm_lost_writes(c));
+    const struct history *h = cluster_history(c);
+    measure_clients(h, cluster_now(c), &c->tally, 0, values);
+    json_t *root = json_object();
     for (size_t i = 0; i < (cluster_workload(c) ? MEASURES : MEASURE_VALID); i++)
         json_object_set_new(root, measure_names[i], measure_value(values[i]));
     for (uint8_t function = 1; history_function_name(function); function++) {
         if (!endings_all(&c->tally.of[function].endings)) continue;
-        measure_clients(c, &c->tally, function, values);
+        measure_clients(h, cluster_now(c), &c->tally, function, values);
         for (size_t i = MEASURE_P50; i <= MEASURE_MAX; i++) {
             text_format(name, sizeof name, "%s.%s", history_function_name(function), measure_names[i]);
             json_object_set_new(root, name, measure_value(values[i]));

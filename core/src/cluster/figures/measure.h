@@ -35,6 +35,8 @@ enum measure {
     MEASURE_MAX,
     MEASURE_UNAVAILABLE,
     MEASURE_GOODPUT,
+    MEASURE_STALE_READS, /* this and the rest: not by kind of operation */
+    MEASURE_LOST_WRITES,
     MEASURE_VALID, /* this and the rest: of a named workload */
     MEASURE_MESSAGES_PER_OPERATION,
     MEASURE_STABLE_P50,
@@ -46,7 +48,7 @@ enum measure {
 extern const char *const measure_names[MEASURES];
 
 static inline bool measure_ignores_warmup(uint8_t measure) {
-    return measure < MEASURE_OF_CLIENTS || (measure >= MEASURE_VALID && measure < MEASURES);
+    return measure < MEASURE_OF_CLIENTS || (measure >= MEASURE_LOST_WRITES && measure < MEASURES);
 }
 
 /* Whether NaN means that the run had nothing to measure, such as no crash. Then infinity stands for "never". For the
@@ -54,31 +56,27 @@ static inline bool measure_ignores_warmup(uint8_t measure) {
 static inline bool measure_may_not_apply(uint8_t measure) {
     return measure == MEASURE_LEADERLESS || measure == MEASURE_FAILOVER_TIME || measure == MEASURE_DETECTION_TIME ||
            measure == MEASURE_FALSE_SUSPICIONS || measure == MEASURE_AVAILABILITY || measure == MEASURE_UNAVAILABLE ||
-           measure == MEASURE_VALID;
+           measure == MEASURE_STALE_READS || measure == MEASURE_LOST_WRITES || measure == MEASURE_VALID;
 }
 
 struct census { /* from the first event on */
     struct trace_sink next;
-    uint64_t leads[SIM_NODES_MAX + 1];  /* by node; bit i % 64: it leads group i */
+    ARRAY(qrt_event) landmarks;         /* those that say who leads (leaders.h) */
+    uint64_t leads[SIM_NODES_MAX + 1];  /* by node; bit i % 64: it has that role in group i */
     bool gone[SIM_NODES_MAX + 1];       /* down, or paused */
-    uint16_t leaders[SHARDS_MAX];       /* by group % 64: leaders that are up and not paused */
     uint16_t nodes;                     /* the highest that has started */
-    uint16_t led;                       /* how many groups have a leader */
-    int64_t since;                      /* when that last changed */
-    int64_t lasted[SHARDS_MAX + 1];     /* by number of groups with a leader: the time until `since` with that many */
-    int64_t first[SHARDS_MAX + 1];      /* and when there first were that many; -1: never */
-    int64_t lost[SHARDS_MAX];           /* by group % 64: when its only leader crashed or was paused; -1: it has not */
     int64_t changed[SIM_NODES_MAX + 1]; /* by node: its last start, crash, pause or resumption */
     bool down[SIM_NODES_MAX + 1];
     bool suspected[SIM_NODES_MAX + 1]; /* by node: the latest opinion of it is a suspicion */
     bool missed;                       /* a node restarted before its crash was noticed */
-    int64_t failover, detection;       /* the longest so far; -1: not measured yet */
+    int64_t detection;                 /* the longest so far; -1: not measured yet */
     uint64_t elections, messages, writes, false_suspicions;
     uint64_t recorded; /* events that census_recorded has read */
 };
 
-/* A cluster's struct cluster_extras.wrap, with a struct census as context. */
+/* A cluster's struct cluster_extras.wrap, with a zeroed struct census as context. */
 struct trace_sink census_wrap(void *context, struct trace_sink next);
+void census_end(struct census *t); /* frees its parts, and zeroes it */
 /* The cluster's own census, after it has read the new events of the trace. NULL: the trace was not recorded whole. */
 const struct census *census_recorded(struct cluster *c, struct error *e);
 
@@ -92,17 +90,18 @@ struct column {
 };
 qrt_status column_named(const char *name, struct column *column, struct error *e);
 /* Fills in each column that has a measure. An undefined value, such as the latency if no operation succeeded, is
- * NaN; see measure_may_not_apply. Operations that ended before `from` do not count. Returns served_share of
+ * NaN; see measure_may_not_apply. Operations that ended within the warmup do not count. Returns served_share of
  * the others, or -1 if no column measures clients. */
-double measure_columns(struct cluster *c, const struct census *t, int64_t from, const struct column *columns,
+double measure_columns(struct cluster *c, const struct census *t, int64_t warmup_ns, const struct column *columns,
                        size_t count, double *values);
 /* As JSON; an undefined or infinite value is null. */
 const char *report_measures(struct cluster *c, struct error *e);
 
-/* The share of the latest load's operations that were due but never began; 0 if they are few. */
-double measure_backlog(struct cluster *c);
+/* The share of the latest load's requests that are due and have no client; 0 if they are few. */
+double measure_backlog(const struct history *h);
 
 /* Parts of the measures, for which no census is needed. Each fills in its own values. */
 void measure_hosts(struct cluster *c, double values[MEASURES]); /* bytes and syncs */
-/* Of the operations with that function; 0: of all. */
-void measure_clients(struct cluster *c, struct history_tally *t, uint8_t function, double values[MEASURES]);
+/* Of the operations with that function; 0: of all. Returns the seconds of the window; negative: it is empty. */
+double measure_clients(const struct history *h, int64_t now, struct history_tally *t, uint8_t function,
+                       double values[MEASURES]);

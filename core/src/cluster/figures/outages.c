@@ -1,90 +1,185 @@
 /* See outages.h. */
 #include "cluster/figures/outages.h"
 
+#include "base/order.h"
+
 static int64_t most(int64_t a, int64_t b) {
     return a > b ? a : b;
 }
 
-static int64_t fewest(int64_t a, int64_t b) {
-    return a < b ? a : b;
+/* ---- gaps ---- */
+
+static struct gaps *gaps_of(struct outages *o, unsigned group) {
+    array_reach(&o->shards, group + 1u);
+    return o->shards.at[group].of;
 }
 
-/* When the first such operation after the last success was invoked; INT64_MAX: not yet. */
-static int64_t first_request(struct gaps *g, const struct history *h, uint8_t function) {
-    for (; g->next < h->count; g->next++) {
-        const struct history_operation *op = &h->operations[g->next];
-        if (op->invoke_order < g->order || op->invoke_ns < g->served) continue;
-        if (!function || op->function == function) return op->invoke_ns;
-    }
-    return INT64_MAX;
-}
-
-/* The start of the present gap, if an operation is open at that time. Without a new request, it is an older one. */
-static int64_t gap_start(struct gaps *g, const struct history *h, uint8_t function, int64_t time) {
-    if (g->open) return g->since;
-    int64_t request = first_request(g, h, function);
-    return request <= time ? request : g->served;
-}
-
-static void end_gap(struct gaps *g, struct period p, int64_t from) {
-    g->open = false;
-    g->served = p.to;
-    p.from = most(p.from, from);
-    g->longest = most(g->longest, p.to - p.from);
-    if (p.to - p.from <= OUTAGE_LEAST_NS) return;
-    array_push(&g->kept, p);
-}
-
-/* Follows the clients up to the oldest open operation, or to d.time. A client asks for a session only when its load begins or its operation
- * ends, so one that is seen to wait has waited since then. */
-static void follow(struct outages *o, struct demand d, int64_t pause) {
-    struct gaps *all = &o->of[0];
-    int64_t asked = fewest(d.oldest, d.time), busy = most(most(o->seen, o->load), fewest(d.waiting, asked));
-    if (!all->open && all->served <= o->load && d.waiting > o->load) { /* the load's first sessions */
-        all->open = true;
-        all->since = o->load;
-        if (busy < asked) end_gap(all, (struct period){o->load, busy}, o->from);
-    }
-    o->seen = most(busy, asked);
-    if (asked - busy <= pause) return;
-    o->unobserved += most(asked, o->from) - most(busy, o->from);
-    for (struct gaps *g = o->of; g <= o->of + HISTORY_LAST; g++) {
-        if (g->open) end_gap(g, (struct period){g->since, busy}, o->from);
-        g->served = asked; /* no gap reaches back into that time */
-    }
-}
-
-static void count_end(struct outages *o, const struct history *h, const struct history_operation *op,
-                      uint8_t function) {
-    struct gaps *g = &o->of[function];
-    int64_t ended = history_ended(op); /* a request of that instant comes later, unless it is this one */
-    g->since = gap_start(g, h, function, most(ended - 1, op->invoke_ns));
+static void open_gap(struct gaps *g, int64_t time) {
+    if (!g->open) g->since = time;
     g->open = true;
-    if (ending_of(op) != ENDING_OK) return;
-    end_gap(g, (struct period){g->since, op->return_ns}, o->from);
-    if (op->return_order >= g->order) g->order = op->return_order + 1;
 }
 
-void outages_end(struct outages *o, const struct history *h, const struct history_operation *op, struct demand d) {
-    bool recovers = ending_of(op) == ENDING_OK && (o->of[0].open || o->of[op->function].open);
-    follow(o, d, o->by_hand && recovers ? 0 : o->pause);
-    o->seen = most(o->seen, d.time);
-    count_end(o, h, op, 0);
-    count_end(o, h, op, op->function);
+static void end_gap(const struct outages *o, struct gaps *g, int64_t time) {
+    struct period p = {most(g->since, o->from), time};
+    g->open = false;
+    g->since = time;
+    g->longest = most(g->longest, p.to - p.from);
+    if (p.to - p.from > OUTAGE_LEAST_NS) array_push(&g->kept, p);
 }
 
-void outages_begin_load(struct outages *o, struct demand d) {
-    follow(o, d, 0);
-    o->load = d.time;
+static void end_all_gaps(struct outages *o, int64_t time) {
+    for (size_t i = 0; i < o->shards.count; i++)
+        for (struct gaps *g = o->shards.at[i].of; g <= o->shards.at[i].of + HISTORY_LAST; g++)
+            if (g->open) end_gap(o, g, time);
+}
+
+/* ---- the time that is observed ---- */
+
+static void observe(struct outages *o, int64_t until) {
+    o->observed += most(until, o->from) - most(o->since, o->from);
+    o->since = until;
+}
+
+/* after_pause: an idle time before it counts. */
+static void begin_demand(struct outages *o, int64_t time, bool after_pause) {
+    if (o->busy++) return;
+    if (o->begun && after_pause)
+        observe(o, time);
+    else
+        end_all_gaps(o, o->since);
+    o->since = time;
+    o->begun = true;
+}
+
+static void end_demand(struct outages *o, int64_t time) {
+    if (!--o->busy) observe(o, time);
+}
+
+/* ---- events ---- */
+
+/* Only of an operation that has ended. A client that gave up at once has not waited. */
+static int64_t end_of(const struct history_operation *op) {
+    return history_ended(op) == INT64_MAX ? op->invoke_ns : history_ended(op);
+}
+
+static void take_invocation(struct outages *o, const struct history_operation *op) {
+    struct gaps *g = gaps_of(o, op->group);
+    bool recovers = ending_of(op) == ENDING_OK && (g->open || g[op->function].open);
+    begin_demand(o, op->invoke_ns, o->pause ? op->invoke_ns - o->since <= o->pause : !recovers);
+    open_gap(g, op->invoke_ns);
+    open_gap(&g[op->function], op->invoke_ns);
+}
+
+/* Without a new request since the last success, the operation is an older one, and its gap reaches back to that. */
+static void take_end(struct outages *o, const struct history_operation *op) {
+    struct gaps *g = gaps_of(o, op->group);
+    g->open = g[op->function].open = true;
+    if (ending_of(op) == ENDING_OK) {
+        end_gap(o, g, op->return_ns);
+        end_gap(o, &g[op->function], op->return_ns);
+    }
+    end_demand(o, end_of(op));
+}
+
+static void take_mark(struct outages *o, enum load_mark mark, int64_t time) {
+    if (mark == LOAD_BEGINS) begin_demand(o, time, false);
+    if (mark == LOAD_ASKS) open_gap(gaps_of(o, 0), time);
+    if (mark == LOAD_SERVED && gaps_of(o, 0)->open) end_gap(o, gaps_of(o, 0), time);
+    if (mark == LOAD_ENDS) end_demand(o, time);
+}
+
+struct happening { /* the end of an operation, or a mark of a load */
+    int64_t time;
+    size_t operation; /* SIZE_MAX: it is a mark */
+    enum load_mark mark;
+};
+
+struct happenings {
+    ARRAY(struct happening);
+};
+
+static int by_time(const void *a, const void *b) {
+    const struct happening *x = a, *y = b;
+    return (x->time > y->time) - (x->time < y->time);
+}
+
+/* Moves the operations that have ended before that time from o->open to the list, and adds the marks of loads. */
+static void list_happenings(struct outages *o, const struct history *h, int64_t before, struct happenings *out) {
+    size_t left = 0;
+    for (size_t i = o->invoked; i < h->count && h->operations[i].invoke_ns < before; i++)
+        if (!h->operations[i].watches) array_push(&o->open, i);
+    for (size_t i = 0; i < o->open.count; i++) {
+        const struct history_operation *op = &h->operations[o->open.at[i]];
+        if (op->outcome != HISTORY_PENDING && end_of(op) < before)
+            array_push(out, (struct happening){end_of(op), o->open.at[i]});
+        else
+            o->open.at[left++] = o->open.at[i];
+    }
+    o->open.count = left;
+    for (size_t i = o->ended_loads; i < h->loads.count; i++) {
+        const int64_t *at = h->loads.at[i].at;
+        for (enum load_mark mark = LOAD_BEGINS; mark < LOAD_MARKS; mark++)
+            if (at[mark] >= o->read && at[mark] < before) array_push(out, (struct happening){at[mark], SIZE_MAX, mark});
+        o->ended_loads += i == o->ended_loads && at[LOAD_ENDS] < before;
+    }
+    sort_stable(out->at, out->count, sizeof *out->at, by_time);
+}
+
+/* Reads the invocations before that time, and at least `count`. */
+static void take_invocations(struct outages *o, const struct history *h, int64_t before, size_t count) {
+    for (; o->invoked < h->count && (o->invoked < count || h->operations[o->invoked].invoke_ns < before); o->invoked++)
+        if (!h->operations[o->invoked].watches) take_invocation(o, &h->operations[o->invoked]);
+}
+
+/* A request follows all else of its instant, except its own end. */
+static void read_before(struct outages *o, const struct history *h, int64_t before) {
+    scoped_array struct happenings all = {};
+    list_happenings(o, h, before, &all);
+    for (size_t i = 0; i < all.count; i++) {
+        const struct happening *x = &all.at[i];
+        take_invocations(o, h, x->time, x->operation == SIZE_MAX ? 0 : x->operation + 1);
+        if (x->operation == SIZE_MAX)
+            take_mark(o, x->mark, x->time);
+        else
+            take_end(o, &h->operations[x->operation]);
+    }
+    take_invocations(o, h, before, 0);
+    o->read = before;
+}
+
+/* A pending operation may yet turn to another shard, and its outcome says whether the pause before it counts. */
+void outages_read(struct outages *o, const struct history *h) {
+    size_t i = o->invoked;
+    if (i == h->count) return;
+    while (i + 1 < h->count && (h->operations[i].outcome != HISTORY_PENDING || h->operations[i].watches)) i++;
+    if (h->operations[i].invoke_ns > o->read) read_before(o, h, h->operations[i].invoke_ns);
+}
+
+void outages_until(struct outages *to, const struct outages *from, const struct history *h, int64_t now) {
+    outages_clone(to, from);
+    read_before(to, h, INT64_MAX);
+    for (size_t i = 0; i < to->open.count; i++) {
+        const struct history_operation *op = &h->operations[to->open.at[i]];
+        gaps_of(to, op->group)->open = gaps_of(to, op->group)[op->function].open = true;
+    }
+    if (to->busy) observe(to, now);
+    end_all_gaps(to, to->since);
 }
 
 void outages_clone(struct outages *to, const struct outages *from) {
     *to = *from;
-    for (struct gaps *g = to->of; g <= to->of + HISTORY_LAST; g++) array_copy(&g->kept, &g->kept);
+    array_copy(&to->open, &from->open);
+    array_copy(&to->shards, &from->shards);
+    for (size_t i = 0; i < to->shards.count; i++)
+        for (struct gaps *g = to->shards.at[i].of; g <= to->shards.at[i].of + HISTORY_LAST; g++)
+            array_copy(&g->kept, &g->kept);
 }
 
 void outages_free(struct outages *o) {
-    for (struct gaps *g = o->of; g <= o->of + HISTORY_LAST; g++) array_free(&g->kept);
+    for (size_t i = 0; i < o->shards.count; i++)
+        for (struct gaps *g = o->shards.at[i].of; g <= o->shards.at[i].of + HISTORY_LAST; g++) array_free(&g->kept);
+    array_free(&o->shards);
+    array_free(&o->open);
 }
 
 /* ---- the sum ---- */
@@ -95,39 +190,21 @@ static const struct period *next_outage(const struct gaps *g, size_t *at, int64_
     return *at < g->kept.count ? &g->kept.at[*at] : NULL;
 }
 
-/* Adds the union of two lists of outages. */
-static void add_union(struct downtime *sum, const struct gaps *own, const struct gaps *all, struct outage_query q) {
+/* The union of two lists of outages. */
+struct downtime outages_sum(const struct outages *o, struct outage_query q) {
+    if (q.group >= o->shards.count) return (struct downtime){0};
+    const struct gaps *all = o->shards.at[q.group].of, *own = &all[q.function];
+    struct downtime sum = {0, own->longest};
     struct period joined = {0, 0};
     for (size_t i = 0, k = 0;;) {
         const struct period *a = next_outage(own, &i, q.usual), *b = next_outage(all, &k, q.overall);
-        if (!a && !b) return;
+        if (!a && !b) return sum;
         bool takes_own = a && (!b || a->from <= b->from);
         struct period p = takes_own ? *a : *b;
         ++*(takes_own ? &i : &k);
         if (p.from >= joined.to) joined = (struct period){p.from, p.from};
-        sum->total += most(p.to - joined.to, 0);
+        sum.total += most(p.to - joined.to, 0);
         joined.to = most(joined.to, p.to);
-        sum->longest = most(sum->longest, joined.to - joined.from);
+        sum.longest = most(sum.longest, joined.to - joined.from);
     }
-}
-
-static void end_present_gap(struct outages *o, const struct history *h, uint8_t function, bool pending) {
-    struct gaps *g = &o->of[function];
-    if (g->open || pending) end_gap(g, (struct period){gap_start(g, h, function, o->seen), o->seen}, o->from);
-}
-
-struct downtime outages_measure(const struct outages *o, const struct history *h, struct outage_query q,
-                                struct demand now) {
-    struct outages last;
-    bool asks = now.oldest != INT64_MAX;
-    outages_clone(&last, o);
-    if (!asks) now.time = most(o->seen, now.waiting); /* what comes next is not known */
-    follow(&last, now, last.pause);
-    last.seen = most(last.seen, now.time);
-    end_present_gap(&last, h, 0, asks);
-    if (q.function) end_present_gap(&last, h, q.function, q.pending);
-    struct downtime sum = {last.seen - last.from - last.unobserved, 0, last.of[q.function].longest};
-    add_union(&sum, &last.of[q.function], &last.of[0], q);
-    outages_free(&last);
-    return sum;
 }

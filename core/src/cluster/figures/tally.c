@@ -1,97 +1,74 @@
 #include "cluster/figures/tally.h"
 
-#include <stdlib.h>
+#include "base/hash.h"
 
-#include "base/order.h"
-
-#define PAUSES 20       /* a client that rests so many times longer than its mean pause has ended its load */
 #define SLOWER 3        /* a gap is an outage if it takes so many times the median answer */
 #define ANSWERS_LEAST 5 /* of one function, so that their median is not that of an outage's victims */
-
-/* Operations are counted in the order of their ends, which gives the gaps. Pending ones come last. */
-static int by_end(const void *a, const void *b, void *context) {
-    const struct history_operation *operations = context;
-    int64_t x = history_ended(&operations[*(const size_t *)a]), y = history_ended(&operations[*(const size_t *)b]);
-    uint64_t first = operations[*(const size_t *)a].return_order, second = operations[*(const size_t *)b].return_order;
-    return x != y ? (x > y) - (x < y) : (first > second) - (first < second);
-}
 
 static int64_t later_of(int64_t a, int64_t b) {
     return a > b ? a : b;
 }
 
-static int64_t earlier_of(int64_t a, int64_t b) {
-    return a < b ? a : b;
-}
-
-/* INT64_MAX: it has ended at an unknown time, so it does not count as open. */
-static int64_t open_since(const struct history_operation *op) {
-    return op->outcome != HISTORY_PENDING && history_ended(op) == INT64_MAX ? INT64_MAX : op->invoke_ns;
-}
-
-static struct demand demand_now(const struct history_tally *t, const struct history *h, int64_t now) {
-    struct demand d = {now, INT64_MAX, h->waiting_ns};
-    for (size_t i = 0; i < t->open.count; i++)
-        d.oldest = earlier_of(d.oldest, open_since(&h->operations[t->open.at[i]]));
-    return d;
+static bool finds_outages(const struct history_tally *t) {
+    return t->scope.outages || !t->scope.load;
 }
 
 static void served_end(struct served *s, const struct history_operation *op, const struct history_tally *t) {
     s->endings.of[ENDING_PENDING]--;
-    if (history_ended(op) < t->from) return;
+    if (history_ended(op) < t->scope.from) return;
     endings_add(&s->endings, op);
-    if (ending_of(op) != ENDING_OK) return;
-    if (!t->no_outages) ranked_add(&s->answers, op->return_ns - op->invoke_ns);
+    if (ending_of(op) != ENDING_OK || op->watches) return;
+    if (finds_outages(t)) ranked_add(&s->answers, op->return_ns - op->invoke_ns);
     ranked_add(&s->latencies, history_latency(op));
+}
+
+/* Notes that the key is in the shard that its latest operation has asked. A transaction stands for one key there. */
+static void count_key(struct history_tally *t, const struct history *h, size_t number) {
+    const struct history_operation *op = &h->operations[number];
+    if (!op->group || !finds_outages(t) || op->watches || (!op->key.size && op->outcome == HISTORY_PENDING)) return;
+    struct key_home home = {op->key.size ? hash_bytes(op->key.data, op->key.size, 0) : op->group, number, op->group};
+    for (struct probe p = lookup_probe(&t->home_places, home.hash); lookup_next(&p);) {
+        struct key_home *known = &t->homes.at[p.place];
+        if (known->hash != home.hash) continue;
+        if (known->operation > number) return;
+        t->keys[known->group]--;
+        t->keys[home.group]++;
+        *known = home;
+        return;
+    }
+    lookup_add(&t->home_places, home.hash, t->homes.count);
+    array_push(&t->homes, home);
+    t->keys[home.group]++;
 }
 
 /* Begins again with what the history knows of its dropped operations. */
 static void count_dropped(struct history_tally *t, const struct history *h) {
-    const struct history_dropped *d = &h->dropped;
     tally_free(t);
-    t->outages.from = h->count ? h->operations[0].invoke_ns : h->waiting_ns;
-    t->dropped = d->count;
-    t->dropped_open = d->endings.of[ENDING_PENDING];
-    t->all.endings = d->endings;
+    t->dropped = h->dropped.count;
+    t->dropped_open = h->dropped.endings.of[ENDING_PENDING];
+    t->all.endings = t->scope.load ? h->latest.dropped.endings : h->dropped.endings;
 }
 
 static void count_begun(struct history_tally *t, const struct history *h) {
+    uint64_t first = t->scope.load ? h->loads.at[t->scope.load - 1].first : 0;
+    if (first > h->dropped.count + t->seen) t->seen = (size_t)(first - h->dropped.count);
     for (; t->seen < h->count; t->seen++) {
+        if (t->scope.load && h->operations[t->seen].load != t->scope.load) continue;
         array_push(&t->open, t->seen);
         t->all.endings.of[ENDING_PENDING]++;
         t->of[h->operations[t->seen].function].endings.of[ENDING_PENDING]++;
     }
 }
 
-/* history.waiting_ns as it was then, so that the time of a look changes nothing. */
-static int64_t waiting_at(struct history_tally *t, const struct history *h, int64_t ended) {
-    while (t->waits < h->waits.count && h->waits.at[t->waits].ended_ns <= ended) t->waits++;
-    return t->waits ? h->waits.at[t->waits - 1].waiting_ns : 0;
-}
-
-static void count_outages(struct history_tally *t, const struct history *h) {
-    sort_stable_with(t->open.at, t->open.count, sizeof *t->open.at, by_end, h->operations);
-    int64_t *due = mem_alloc((t->open.count + 1) * sizeof *due); /* the earliest, from each operation on */
-    due[t->open.count] = INT64_MAX;
-    for (size_t i = t->open.count; i-- > 0;) due[i] = earlier_of(due[i + 1], open_since(&h->operations[t->open.at[i]]));
-    for (size_t i = 0; i < t->open.count; i++) {
-        const struct history_operation *op = &h->operations[t->open.at[i]];
-        int64_t ended = history_ended(op);
-        if (op->outcome == HISTORY_PENDING || ended == INT64_MAX) continue;
-        outages_end(&t->outages, h, op, (struct demand){ended, due[i], waiting_at(t, h, ended)});
-    }
-    free(due);
-}
-
 static void count_ended(struct history_tally *t, const struct history *h) {
     size_t left = 0;
     for (size_t i = 0; i < t->open.count; i++) {
         const struct history_operation *op = &h->operations[t->open.at[i]];
+        count_key(t, h, t->open.at[i]);
         if (op->outcome == HISTORY_PENDING) {
             t->open.at[left++] = t->open.at[i];
             continue;
         }
-        if (history_ended(op) != INT64_MAX) t->last = later_of(t->last, history_ended(op));
         served_end(&t->all, op, t);
         served_end(&t->of[op->function], op, t);
     }
@@ -100,21 +77,16 @@ static void count_ended(struct history_tally *t, const struct history *h) {
 
 void tally_look(struct history_tally *t, const struct history *h) {
     if (t->dropped != h->dropped.count || t->dropped_open != h->dropped.endings.of[ENDING_PENDING]) count_dropped(t, h);
-    t->outages.from = later_of(t->outages.from, t->from);
-    t->outages.load = t->load.since;
-    t->outages.by_hand = !t->load.runs;
-    t->outages.pause = t->load.runs && t->load.pause < INT64_MAX / PAUSES ? PAUSES * t->load.pause : INT64_MAX;
     count_begun(t, h);
-    if (!t->no_outages) count_outages(t, h);
     count_ended(t, h);
-    for (; t->unsent < h->unsent.count; t->unsent++)
-        t->all.endings.of[ENDING_TIMED_OUT] += h->unsent.at[t->unsent] >= t->from;
-}
-
-void tally_begin_load(struct history_tally *t, const struct history *h, int64_t now, int64_t pause) {
-    tally_look(t, h);
-    outages_begin_load(&t->outages, demand_now(t, h, now));
-    t->load = (struct tally_load){now, h->count + h->dropped.count + h->unsent.count, pause, true};
+    for (; t->unsent < h->unsent.count; t->unsent++) {
+        struct history_unsent u = h->unsent.at[t->unsent];
+        t->all.endings.of[ENDING_TIMED_OUT] +=
+            u.time_ns >= t->scope.from && (!t->scope.load || u.load == t->scope.load);
+    }
+    t->outages.from = t->scope.from;
+    t->outages.pause = t->scope.pause;
+    if (finds_outages(t) && !t->dropped) outages_read(&t->outages, h);
 }
 
 static void served_clone(struct served *to, const struct served *from) {
@@ -125,6 +97,8 @@ static void served_clone(struct served *to, const struct served *from) {
 void tally_clone(struct history_tally *to, const struct history_tally *from) {
     *to = *from;
     array_copy(&to->open, &from->open);
+    array_copy(&to->homes, &from->homes);
+    lookup_clone(&to->home_places, &from->home_places);
     outages_clone(&to->outages, &from->outages);
     served_clone(&to->all, &from->all);
     for (size_t i = 0; i <= HISTORY_LAST; i++) served_clone(&to->of[i], &from->of[i]);
@@ -137,10 +111,12 @@ static void served_free(struct served *s) {
 
 void tally_free(struct history_tally *t) {
     array_free(&t->open);
+    array_free(&t->homes);
+    lookup_free(&t->home_places);
     outages_free(&t->outages);
     served_free(&t->all);
     for (size_t i = 0; i <= HISTORY_LAST; i++) served_free(&t->of[i]);
-    *t = (struct history_tally){.from = t->from, .steady = t->steady, .no_outages = t->no_outages, .load = t->load};
+    *t = (struct history_tally){t->scope};
 }
 
 double served_share(const struct served *s) {
@@ -148,20 +124,10 @@ double served_share(const struct served *s) {
     return ended ? (double)s->endings.of[ENDING_OK] / (double)ended : -1;
 }
 
-static int64_t tried_until(const struct history_tally *t, const struct history *h, int64_t now) {
-    return t->open.count ? now : t->last > h->waiting_ns ? t->last : h->waiting_ns;
-}
-
-/* If the first operations were never sent, clients have tried from the beginning. */
-static int64_t tried_since(const struct history_tally *t, const struct history *h) {
-    int64_t due = h->count ? h->operations[0].invoke_ns - h->operations[0].late_ns : 0; /* a backlog built up since */
-    if (h->dropped.count) due = h->dropped.first_ns;
-    return due < t->from || (h->unsent.count && h->unsent.at[0] <= due) ? t->from : due;
-}
-
-double tally_rate(const struct history_tally *t, uint64_t count, const struct history *h, int64_t now) {
-    int64_t ns = t->steady ? now - t->from : tried_until(t, h, now) - tried_since(t, h);
-    return ns > 0 ? (double)count * 1e9 / (double)ns : -1;
+struct period load_window(const struct history *h, int64_t now) {
+    if (!h->loads.count) return (struct period){0, now};
+    const int64_t *at = array_last(&h->loads)->at;
+    return (struct period){at[LOAD_BEGINS] < now ? at[LOAD_BEGINS] : now, at[LOAD_ENDS] < now ? at[LOAD_ENDS] : now};
 }
 
 /* The longest gap that is no outage; 0 without so many answers. */
@@ -169,14 +135,52 @@ static int64_t usual_gap(const struct served *s, size_t least) {
     return s->answers.count >= least ? SLOWER * ranked_percentile(&s->answers, 0.5) : 0;
 }
 
-struct downtime tally_downtime(const struct history_tally *t, uint8_t function, const struct history *h, int64_t now) {
-    const struct served *s = function ? &t->of[function] : &t->all;
-    struct outage_query q = {function, s->endings.of[ENDING_PENDING] > 0, .overall = usual_gap(&t->all, 1)};
-    if (t->no_outages) return (struct downtime){0};
-    if (!endings_all(&s->endings) && (t->all.latencies.count || h->waiting_ns <= t->from)) return (struct downtime){0};
+static struct outage_query query_of(const struct history_tally *t, uint8_t function) {
+    struct outage_query q = {.function = function, .overall = usual_gap(&t->all, 1)};
     for (size_t i = 1; i <= HISTORY_LAST; i++) q.overall = later_of(q.overall, usual_gap(&t->of[i], ANSWERS_LEAST));
-    q.usual = function && s->answers.count >= ANSWERS_LEAST ? usual_gap(s, 1) : q.overall;
-    struct downtime d = outages_measure(&t->outages, h, q, demand_now(t, h, now));
-    if (!s->answers.count) d.total = d.observed; /* however short the gaps were */
-    return d;
+    q.usual = function && t->of[function].answers.count >= ANSWERS_LEAST ? usual_gap(&t->of[function], 1) : q.overall;
+    return q;
+}
+
+static void add_outages(const struct history_tally *t, const struct outages *o, uint8_t function, struct service *out) {
+    struct outage_query q = query_of(t, function);
+    double down = 0;
+    int64_t longest = 0;
+    for (; q.group < o->shards.count; q.group++) {
+        struct downtime d = outages_sum(o, q);
+        down += (double)d.total * (t->homes.count ? (double)t->keys[q.group] / (double)t->homes.count : 1);
+        longest = later_of(longest, d.longest);
+    }
+    bool answered = (function ? &t->of[function] : &t->all)->answers.count; /* else the gaps may be ever so short */
+    out->availability = answered && down < (double)o->observed ? 1 - down / (double)o->observed : 0;
+    out->unavailable = (double)longest / 1e9;
+}
+
+/* Clients that wait for their first sessions have tried every operation. */
+static bool was_tried(const struct history_tally *t, const struct outages *o, uint8_t function) {
+    for (size_t i = 0; i < o->shards.count; i++) {
+        const struct gaps *g = o->shards.at[i].of;
+        if (g[function].longest || (g->longest && !t->all.answers.count)) return true;
+    }
+    return (function ? &t->of[function] : &t->all)->answers.count;
+}
+
+/* Of a load, or of a history that has dropped operations. */
+static int64_t window_length(const struct history_tally *t, const struct history *h, int64_t now) {
+    struct period p = load_window(h, now);
+    if (!t->scope.load) p.from = h->dropped.first_ns;
+    if (!t->scope.load && !t->open.count && h->count) p.to = history_ended(&h->operations[h->count - 1]);
+    return (p.to < now ? p.to : now) - later_of(p.from, t->scope.from);
+}
+
+struct service tally_service(const struct history_tally *t, uint8_t function, const struct history *h, int64_t now) {
+    struct service s = {-1, -1, -1};
+    struct outages last = {0};
+    bool reads = finds_outages(t) && !t->dropped;
+    if (reads) outages_until(&last, &t->outages, h, now);
+    int64_t ns = reads ? last.observed : window_length(t, h, now);
+    if (ns > 0) s.seconds = (double)ns / 1e9;
+    if (ns > 0 && reads && was_tried(t, &last, function)) add_outages(t, &last, function, &s);
+    outages_free(&last);
+    return s;
 }

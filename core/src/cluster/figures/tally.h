@@ -1,44 +1,55 @@
 /* Counts what the clients of a history saw. Each look reads only new and pending operations. */
 #pragma once
 
-#include "base/array.h"
+#include "base/lookup.h"
 #include "base/percentile.h"
 #include "cluster/figures/outages.h"
+#include "node/shard/layout.h"
 
 struct served {
     struct endings endings;
-    struct ranked latencies; /* of the successes, from when they were to begin */
+    struct ranked latencies; /* of the successes, from when they were due */
     struct ranked answers;   /* the same, from when they began */
 };
 
+struct key_home { /* of a key in a cluster with shards */
+    uint64_t hash;
+    size_t operation; /* its latest */
+    uint8_t group;    /* that this has asked */
+};
+
 struct history_tally {
-    int64_t from;                   /* operations that end earlier do not count; set it before the first look */
-    bool steady;                    /* a load began before `from`, and still runs */
-    bool no_outages;                /* the caller needs none; likewise set before the first look */
+    struct tally_scope { /* set before the first look */
+        uint32_t load;   /* only its operations count; 0: all do */
+        int64_t from;    /* operations that end earlier do not count */
+        int64_t pause;   /* see struct outages */
+        bool outages;    /* it finds them. A tally of no single load does so in any case */
+    } scope;
     size_t seen, unsent;            /* how many of the history's operations, and of its unsent ones, have been read */
-    size_t waits;                   /* likewise */
     uint64_t dropped, dropped_open; /* by the history; those of them that were pending then */
     ARRAY(size_t) open;             /* the operations that were pending at the last look */
     struct served all;              /* dropped operations count here, but have no latency */
     struct served of[HISTORY_LAST + 1]; /* by enum history_function */
-    int64_t last;                       /* when the last operation ended, in any way */
     struct outages outages;
-    struct tally_load { /* the latest load */
-        int64_t since;
-        uint64_t before; /* operations until then */
-        int64_t pause;   /* the mean time between two operations of a client; 0: it does not pause */
-        bool runs;       /* false: the operations are the user's own calls */
-    } load;
+    ARRAY(struct key_home) homes;
+    struct lookup home_places;
+    size_t keys[SHARDS_MAX + 1]; /* by group */
 };
 
 void tally_look(struct history_tally *t, const struct history *h); /* always at the same history */
-void tally_begin_load(struct history_tally *t, const struct history *h, int64_t now, int64_t pause);
 void tally_clone(struct history_tally *to, const struct history_tally *from);
-void tally_free(struct history_tally *t);
+void tally_free(struct history_tally *t); /* keeps its scope */
+
+/* The window of the latest load: from its beginning to its end, or to now. Without a load, the whole run. */
+struct period load_window(const struct history *h, int64_t now);
 
 /* These are as of the last look, and negative if they are undefined. s is part of t. */
 double served_share(const struct served *s); /* of the ended operations, those that are ok */
-/* The count, divided by the seconds in which clients tried. */
-double tally_rate(const struct history_tally *t, uint64_t count, const struct history *h, int64_t now);
-/* The outages of the operations with that function; 0: of all. `observed` is 0 if no such operation was tried. */
-struct downtime tally_downtime(const struct history_tally *t, uint8_t function, const struct history *h, int64_t now);
+
+struct service {
+    double seconds;      /* in which clients asked for service */
+    double availability; /* the share of them outside outages. A shard counts by its share of the keys */
+    double unavailable;  /* the longest outage of any shard, in seconds */
+};
+/* Of the operations with that function; 0: of all. */
+struct service tally_service(const struct history_tally *t, uint8_t function, const struct history *h, int64_t now);

@@ -4,7 +4,8 @@
 struct timed {
     int64_t made, answered;
     qrt_status status; /* QRT_MORE: it has not ended */
-    bool lost;         /* another value was chosen */
+    uint64_t term, index;
+    bool lost; /* another value was chosen */
 };
 
 static struct timed timed_of(const struct cluster *c, const struct proposal *p, const struct ticket *t,
@@ -13,10 +14,13 @@ static struct timed timed_of(const struct cluster *c, const struct proposal *p, 
     bool aborted = transacts && bytes_equal(answer, bytes_text("abort"));
     bool lost = face_of(c->config.protocol)->instances && t->done && !t->status && p->data &&
                 !bytes_equal(answer, blob_bytes(p->data));
-    return (struct timed){p->made, t->answered > p->made ? t->answered : p->made,
+    return (struct timed){p->made,
+                          t->answered > p->made ? t->answered : p->made,
                           !t->done  ? QRT_MORE
                           : aborted ? QRT_ECONFLICT
                                     : t->status,
+                          t->term,
+                          t->index,
                           lost};
 }
 
@@ -43,6 +47,8 @@ static void append_timed(struct buffer *operations, struct timed t) {
         .return_ns = open ? INT64_MAX : t.answered,
         .return_order = open ? UINT64_MAX : 0,
         .waited_ns = t.answered - t.made,
+        .log_index = t.index,
+        .log_term = t.term & HISTORY_TERM_MASK,
         .result = t.lost ? bytes_text("another value") : (struct bytes){0},
     };
     buffer_append(operations, &op, sizeof op);

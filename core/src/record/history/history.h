@@ -91,7 +91,14 @@ struct history_operation {
     uint32_t node;      /* that was asked; see HISTORY_NODE. 0: not known */
     const char *error;  /* the error that was its answer, in words; NULL: it got no such answer */
     uint64_t log_index; /* that its answer had; only a hint for the search of an order. 0: not known */
+    /* Only a run knows the rest, for its figures. */
+    uint32_t load;          /* its number, from 1; 0: a call of the user, or a named workload */
+    uint32_t log_term : 23; /* the low bits of that of its answer */
+    uint32_t watches : 1;   /* it waits for a change, so the time that it takes says nothing about the nodes */
+    uint32_t group : 8;     /* the shard that was last asked */
 };
+
+#define HISTORY_TERM_MASK 0x7fffffu
 
 /* Only for an operation that has returned. */
 static inline int64_t history_latency(const struct history_operation *op) {
@@ -138,17 +145,37 @@ struct history_dropped {
     int64_t first_ns;                     /* when the first was due */
 };
 
-struct history_wait {
-    int64_t ended_ns, waiting_ns;
+enum load_mark {
+    LOAD_BEGINS,
+    LOAD_ASKS,   /* its clients ask for sessions before their first operations */
+    LOAD_SERVED, /* the first of them gets one */
+    LOAD_ENDS,   /* its last client is done */
+    LOAD_MARKS
+};
+
+struct history_load {
+    int64_t at[LOAD_MARKS]; /* INT64_MAX: not yet, or never */
+    uint64_t first;         /* the number of operations before it */
+};
+
+struct history_unsent {
+    int64_t time_ns;
+    uint32_t load;
+};
+
+struct history_latest { /* what only the report of the latest load needs. Without a load, it is about all clients */
+    uint32_t clients;
+    uint64_t waiting;         /* requests that are due, and have no client yet */
+    uint64_t resent, answers; /* requests that were sent again after silence; answers, also those that came too late */
+    uint64_t restarted;       /* committed transactions whose first try had failed */
+    int64_t session_wait_ns;  /* the longest wait for a session between two operations */
+    struct history_dropped dropped;
 };
 
 struct history {
     struct history_operation *operations; /* in order of invocation */
     size_t count, capacity;
-    uint64_t order; /* next position */
-    /* Of a run: requests that clients sent again because no answer came, and answers that came, also those too late. */
-    uint64_t resent, answers;
-    uint64_t restarted;                  /* of a run: committed transactions whose first try had failed */
+    uint64_t order;                      /* next position */
     void *arena;                         /* owned text, see history.c */
     uint64_t text_size;                  /* of all text in it */
     struct bytes unread;                 /* the file's ignored columns, separated by commas */
@@ -157,11 +184,9 @@ struct history {
     ARRAY(struct nemesis_entry) nemesis; /* in the order of the file */
     /* Of a run: when operations of endless loads failed because their client got no session. Nothing was drawn for
      * them, so they are not among the operations. */
-    ARRAY(int64_t) unsent;
-    int64_t waiting_ns; /* of a run: when a client of a load was last seen to wait for a session */
-    int64_t ended_ns;   /* of a run: when an operation last ended */
-    /* Of a run: waiting_ns at the end of an operation, if a client has waited since the end before. */
-    ARRAY(struct history_wait) waits;
+    ARRAY(struct history_unsent) unsent;
+    ARRAY(struct history_load) loads; /* of a run; by their numbers, from 1 */
+    struct history_latest latest;
     struct history_dropped dropped;
     /* Of a run: the highest log index that a client was told, and whether a client has waited for a change. */
     uint64_t committed;
@@ -193,6 +218,7 @@ struct rolling history_rolling(struct bytes value); /* of a value, or of the one
 size_t history_invoke(struct history *h, const struct history_operation *op);
 void history_return(struct history *h, size_t number, enum history_outcome outcome, qrt_status status,
                     struct bytes result, int64_t time_ns);
+void history_add_load(struct history *h);
 void history_keep_error(struct history *h, struct history_operation *op, struct bytes text); /* copies it */
 /* Parsers append to h; after an error h is as it was. The format is recognised: events as EDN, as JSON, as Jepsen's log
  * lines and its history.txt (events.h says what each key means), and our own JSON. Errors name line and column. */

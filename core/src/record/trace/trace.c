@@ -77,9 +77,8 @@ static void forget_oldest(struct trace *t) {
 }
 
 static void keep_landmarks(struct trace *t, size_t count) {
-    const uint64_t kinds = KIND(START) | KIND(CRASH) | KIND(PAUSE) | KIND(RESUME) | KIND(ROLE);
     for (const qrt_event *e = t->block->events; count--; e++) {
-        if (__builtin_expect(!(kinds >> e->kind & 1), 1) || t->landmarks.count == LANDMARKS_MAX) continue;
+        if (__builtin_expect(!(LANDMARK_KINDS >> e->kind & 1), 1) || t->landmarks.count == LANDMARKS_MAX) continue;
         array_push(&t->landmarks, *e);
     }
 }

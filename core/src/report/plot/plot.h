@@ -3,7 +3,7 @@
  *
  *   history ---------------------series.c-----------------------------.
  *   landmarks of the trace --.                                        +--> plot.c: JSON --> svg.c, or matplotlib
- *   log of the fault engine -+--faults.c, leaders.c--> intervals --> strip.c
+ *   log of the fault engine -+--faults.c-------------> intervals --> strip.c
  *   entries of a nemesis ---------nemesis.c----------'
  *
  * A run with few operations is drawn as a lane for each node instead: see lanes.h.
@@ -49,6 +49,8 @@ struct plot_cast {                          /* what the lanes need to know about
     uint64_t firsts[PLOT_LOGS_MAX + 1];     /* by node: the first index that its log has now; 0: not known */
 };
 
+struct intervals;
+
 struct plot_source {
     const char *title; /* "": it has no title */
     const struct history *history;
@@ -61,6 +63,7 @@ struct plot_source {
     json_t *directives;              /* cluster/reports/directives.h; NULL: not known */
     const struct protocol *protocol; /* NULL: not known */
     const char *warning;             /* about the user's code; may be NULL */
+    const struct intervals *leaders; /* cluster/figures/leaders.h; NULL: not known */
     struct plot_cast cast;
 };
 
@@ -123,7 +126,6 @@ void faults_of_log(const struct fault_log *log, struct intervals *out);
 /* Says how far a node had got when a message triggered its crash. Call it after faults_of_log. */
 void faults_of_triggers(const struct trace *t, struct intervals *out);
 void faults_of_nemesis(const struct history *h, struct intervals *out);
-void leaders_of(const qrt_event *landmarks, size_t count, struct intervals *out);
 
 /* The times of an operation. end: for an unknown outcome, when the client gave up, or its start if that is not
  * known. */

@@ -104,7 +104,7 @@ static void throughput_add(json_t *plot, const struct history *h, const struct a
         failed[part] += has_failed(op);
     }
     for (size_t i = 0; i < h->unsent.count; i++) {
-        int part = part_of(a, h->unsent.at[i], steps);
+        int part = part_of(a, h->unsent.at[i].time_ns, steps);
         if (part < 0) continue;
         counts[ENDING_TIMED_OUT][part]++;
         totals[ENDING_TIMED_OUT]++;
@@ -154,7 +154,7 @@ static json_t *percentile_value(const int64_t *sorted, size_t count, double shar
 }
 
 static int step_of(const struct history_operation *op, const struct axis *a, int steps) {
-    return ending_of(op) == ENDING_OK ? part_of(a, series_span(op, a->untimed).start, steps) : -1;
+    return ending_of(op) == ENDING_OK && !op->watches ? part_of(a, series_span(op, a->untimed).start, steps) : -1;
 }
 
 /* Of the successes. A counting sort puts their latencies in the order of the steps. */

@@ -89,9 +89,7 @@ struct words cell_seconds(double seconds) {
 
 struct words cell_share(double share) {
     struct words w;
-    int digits = 3;
-    do text_format(w.text, sizeof w.text, "%.*g %%", digits++, 100 * share);
-    while (share < 1 && digits < 10 && !strcmp(w.text, "100 %"));
+    text_format(w.text, sizeof w.text, "%s", text_percent(share, 3).text);
     return w;
 }
 

@@ -5,7 +5,7 @@
 #include "runtime/live/hosting.h"
 #include "runtime/live/log.h"
 
-#define CLIENT_TIMERS 5 /* alarms per client; client/actor.h numbers its timers from 1 to 4 */
+#define CLIENT_TIMERS 5 /* alarms per client; DISPATCHER_TIMER, and those of client/actor.h */
 #define CONNECTION_HISTORY_BYTES (8u << 20)
 
 static uint16_t id_at(const struct live_clients *all, size_t place) {
@@ -35,9 +35,26 @@ static void send_request(struct actor *a, const struct client_place *p, struct l
     if (a->counts.duplicated != duplicated) client_doubled(c->client, e);
 }
 
-static struct alarm *alarm_of(struct live_clients *all, const struct live_client *c, const struct effect *e) {
+static struct alarm *alarm_of(struct live_clients *all, const struct live_client *c, uint64_t timer) {
     size_t first = (size_t)(c - all->clients.at) * CLIENT_TIMERS;
-    return &all->actor.alarms.at[first + (size_t)(e->a % CLIENT_TIMERS)];
+    return &all->actor.alarms.at[first + (size_t)(timer % CLIENT_TIMERS)];
+}
+
+static void dispatch_at(struct live_clients *all, const struct dispatcher *d, int64_t time) {
+    alarm_set(&all->actor.ringing, alarm_of(all, client_of(all, d->clients.at[0]), DISPATCHER_TIMER), time);
+}
+
+static void leave_load(struct live_clients *all, uint32_t load) {
+    os_lock(&all->mutex);
+    const struct dispatcher *d = dispatchers_leave(&all->dispatchers, load, &all->history, all->actor.time);
+    os_unlock(&all->mutex);
+    if (d) dispatch_at(all, d, all->actor.time);
+}
+
+static void end_request(struct live_clients *all, struct live_client *c) {
+    struct dispatcher *d = dispatcher_of(&all->dispatchers, c->load);
+    c->serves = false;
+    if (dispatcher_release(d, c->out.node)) dispatch_at(all, d, all->actor.time);
 }
 
 /* Frees the memory of a client that is done, because there may be thousands. */
@@ -55,18 +72,20 @@ static void carry_out(struct live_clients *all, struct live_client *c) {
     for (size_t i = 0; i < c->out.effects.count; i++) {
         struct effect *e = &c->out.effects.at[i];
         if (e->kind == FX_SEND) send_request(a, &p, c, e);
-        if (e->kind == FX_TIMER) alarm_set(&a->ringing, alarm_of(all, c, e), clients_due(&p, e));
+        if (e->kind == FX_TIMER) alarm_set(&a->ringing, alarm_of(all, c, e->a), clients_due(&p, e));
         if (e->kind == FX_NOTE) clients_note(&p, e);
     }
     outbox_clear(&c->out);
     all->in_flight -= c->in_flight;
     all->in_flight += c->in_flight = client_in_flight(c->client);
     if (clients_answer(c->client, &c->ticket, &answer)) live_answer(a->live, &answer);
+    if (c->serves && !client_is_working(c->client)) end_request(all, c);
     bool idle = client_idle(c->client);
     if (idle == c->idle) return;
     c->idle = idle;
     if (idle && (!c->manual || c->closed)) client_done(c);
-    if (c->of_load) atomic_fetch_add(&all->loads_busy, idle ? (size_t)-1 : 1);
+    if (c->load && idle) leave_load(all, c->load);
+    if (c->load) atomic_fetch_add(&all->loads_busy, idle ? (size_t)-1 : 1);
     if (!idle)
         atomic_fetch_add(&all->busy, 1);
     else if (atomic_fetch_sub(&all->busy, 1) == 1)
@@ -128,6 +147,39 @@ static void on_arrival(void *self, const struct arrival *arrival) {
     input_end(all, c);
 }
 
+static void add_client(struct live_clients *all, struct order *o);
+
+static bool is_ready_for_load(struct live_clients *all) {
+    return atomic_load(&all->faulted) ||
+           condition_holds(&(struct condition){CONDITION_SETTLED}, &(struct witness){live_look}, all->actor.live);
+}
+
+/* Gives out a burst of requests at most, so that a thread that lags still reads answers and orders. */
+static void dispatch(struct live_clients *all, uint32_t load, int64_t after) {
+    size_t requests = 0;
+    for (struct dispatcher *d; (d = dispatcher_of(&all->dispatchers, load));) {
+        if (requests == LIVE_BURST) return dispatch_at(all, d, all->actor.time);
+        bool ready = dispatcher_waits(d) && d->job.begins_by && is_ready_for_load(all);
+        int64_t now = input_begin(all, NULL, after).now;
+        struct dispatch next = dispatcher_next(d, &all->history, now, ready);
+        input_end(all, NULL);
+        if (next.what == DISPATCH_SLEEP) return dispatch_at(all, d, next.time);
+        if (next.what == DISPATCH_ADD) {
+            struct client_job job = d->job;
+            struct order add = {.job = &job};
+            add_client(all, &add);
+            if (!add.client) d->most = 0;
+            continue;
+        }
+        struct live_client *c = client_of(all, next.client);
+        struct client_io io = input_begin(all, c, 0);
+        requests += next.what == DISPATCH_REQUEST;
+        c->serves |= next.what == DISPATCH_REQUEST;
+        client_dispatch(c->client, &io, next);
+        input_end(all, c);
+    }
+}
+
 /* Most timers send a request again. While answers are waiting, fewer timers ring than answers were read. Otherwise a
  * slow thread with many clients would never catch up with the answers to its own resends. */
 static bool ring_timers(struct live_clients *all, size_t arrived) {
@@ -136,6 +188,10 @@ static bool ring_timers(struct live_clients *all, size_t arrived) {
     for (struct alarm *a; rung < most && (a = alarms_take(&all->actor.alarms, &all->actor.ringing, now, &due));
          rung++) {
         struct live_client *c = &all->clients.at[a->group];
+        if (a->id == DISPATCHER_TIMER) {
+            dispatch(all, c->load, 0);
+            continue;
+        }
         struct client_io io = input_begin(all, c, 0);
         client_timer(c->client, &io, a->id);
         input_end(all, c);
@@ -178,11 +234,13 @@ static void add_client(struct live_clients *all, struct order *o) {
     struct live_client *c = &all->clients.at[place];
     if (l->hosting->remote) client_meet(c->client, l->members); /* do not start at a removed node */
     c->manual = !job_ends(o->job);
-    c->of_load = o->job && o->job->kind == JOB_LOAD;
+    c->load = o->job ? o->job->load : 0;
     c->closed = false;
     struct client_io io = input_begin(all, c, o->time);
-    client_start(c->client, &io);
+    bool complete = c->load && dispatchers_join(&all->dispatchers, o->job, o->client, config.seed, &all->history);
+    if (!c->load) client_start(c->client, &io);
     input_end(all, c);
+    if (complete) dispatch(all, c->load, o->time);
 }
 
 void clients_close(struct actor *a, struct order *o) {
@@ -250,6 +308,7 @@ void clients_call(struct actor *a, struct order *o) {
 }
 
 static void stop(struct live_clients *all, const struct order *o) {
+    dispatchers_stop(&all->dispatchers);
     for (size_t i = 0; i < all->clients.count; i++) {
         struct live_client *c = &all->clients.at[i];
         if (c->manual) continue;
@@ -356,6 +415,7 @@ void clients_free(struct live_clients *all) {
         outbox_free(&all->clients.at[i].out);
     }
     array_free(&all->clients);
+    dispatchers_free(&all->dispatchers);
     memory_budget_end(&all->budget);
     capture_history_close(&all->capture, &all->history);
     history_free(&all->history);

@@ -5,6 +5,7 @@
 #include "client/job.h"
 #include "record/history/history.h"
 #include "runtime/clients.h"
+#include "runtime/dispatcher.h"
 #include "runtime/live/actor.h"
 #include "runtime/memory_budget.h"
 
@@ -15,13 +16,17 @@ struct live_client {
     struct outbox out;
     uint64_t sends, ticket;
     size_t in_flight; /* client_in_flight after its last input */
-    bool manual, of_load, idle, closed;
+    uint32_t load;    /* its number; 0: it belongs to no load */
+    bool manual, idle, closed;
+    bool serves; /* a request of its dispatcher */
 };
 
 struct live_clients {
     struct actor actor;
     ARRAY(struct live_client) clients;
     struct client_places places;
+    struct dispatchers dispatchers;
+    atomic_bool faulted; /* a fault has begun, so no load waits for leaders */
     size_t own; /* how many of the clients the cluster has started for itself: they come first, and have the last ids */
     int64_t epoch_us;          /* see client_config */
     uint64_t first;            /* request numbers start here */

@@ -125,6 +125,7 @@ int64_t director_tell(struct live *l, const qrt_event *e) {
 
 static int64_t record(struct live *l, const struct fault_action *a) {
     qrt_event e = director_event(a, 0);
+    atomic_store(&l->clients.faulted, true);
     l->director.counts.faults++;
     return director_tell(l, &e);
 }

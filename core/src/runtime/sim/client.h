@@ -20,4 +20,5 @@ void sim_clients_call(struct sim *s, struct client_call *call);
 bool sim_clients_prompt(struct sim *s, uint16_t node, uint64_t bits);
 void sim_client_make_ready(struct sim *s, uint16_t id); /* see client_make_ready */
 void sim_clients_wake(struct sim *s);                   /* the timers that a hold has kept back are due now */
+void sim_loads_begin(struct sim *s);                    /* those that wait for leaders, because a fault has begun */
 void sim_clients_stop(struct sim *s);

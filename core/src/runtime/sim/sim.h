@@ -24,6 +24,7 @@
 #include "protocol/untimed.h"
 #include "runtime/clients.h"
 #include "runtime/condition.h"
+#include "runtime/dispatcher.h"
 #include "runtime/effective.h"
 #include "runtime/life.h"
 #include "runtime/link.h"
@@ -73,6 +74,7 @@ struct queued_event { /* 192 bytes: three cache lines, of which a small frame to
 struct work {                              /* of a node whose messages cost time: see work.c */
     int64_t processor, sending, receiving; /* until when the processor and each direction of the card are busy */
     struct node_busy busy;                 /* includes work that is scheduled but not yet done */
+    struct node_busy before, after;        /* the latest load: the work that was done at its beginning and end */
     uint32_t serving;                      /* 1 + the id of the queued event being processed; 0: idle */
 };
 
@@ -106,7 +108,9 @@ struct sim_client {
     struct alarms alarms;
     uint64_t sends;
     uint64_t ticket; /* manual: of the current operation; 0: idle */
-    bool manual, of_load, idle, closed;
+    uint32_t load;   /* its number; 0: it belongs to no load */
+    bool manual, idle, closed;
+    bool serves;    /* a request of its dispatcher */
     bool triggered; /* it sends the requests of triggered proposals (request.c) */
 };
 
@@ -154,6 +158,7 @@ struct sim {
     struct sim_node *nodes;           /* [1..n] */
     ARRAY(struct sim_client) clients; /* [0..m) */
     struct client_places client_places;
+    struct dispatchers dispatchers;
     size_t clients_busy, loads_busy; /* loads_busy: those of them that belong to loads */
     struct rpc_clients *rpc; /* of a named workload (rpc.h); they take the place of all other clients. NULL: none */
     struct alarms rpc_alarms;
@@ -315,8 +320,9 @@ HOT bool sim_serves(struct sim *s);
 HOT bool sim_works(struct sim *s, struct sim_node *n, struct queued_event *at, uint32_t event_id);
 /* Stops processing a frame that is removed in flight. False: it was not being processed. */
 bool sim_interrupts(struct sim *s, struct queued_event *at, uint32_t event_id);
-void sim_work_ends(struct sim_node *n); /* when its incarnation ends */
-struct node_busy sim_busy(const struct sim *s, uint16_t node);
+void sim_work_ends(struct sim_node *n);                        /* when its incarnation ends */
+struct node_busy sim_busy(const struct sim *s, uint16_t node); /* during the latest load, or else since the start */
+void sim_work_mark(struct sim *s, uint32_t load, enum load_mark mark); /* the load begins or ends */
 uint64_t sim_work_fingerprint(const struct sim *s, uint16_t node);
 struct alarm *sim_find_alarm(struct sim *s, struct alarms *t, uint16_t owner, uint16_t group,
                              uint32_t id); /* or adds it */

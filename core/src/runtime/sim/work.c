@@ -148,10 +148,24 @@ static int64_t done(int64_t busy, int64_t until, int64_t now) {
     return busy - (until > now ? until - now : 0);
 }
 
-struct node_busy sim_busy(const struct sim *s, uint16_t node) {
-    const struct work *w = &s->nodes[node].work;
+static struct node_busy busy_so_far(const struct sim *s, const struct work *w) {
     return (struct node_busy){done(w->busy.processor, w->processor, s->now), done(w->busy.sending, w->sending, s->now),
                               done(w->busy.receiving, w->receiving, s->now)};
+}
+
+void sim_work_mark(struct sim *s, uint32_t load, enum load_mark mark) {
+    for (uint16_t i = 1; s->costly && load == s->history.loads.count && i <= s->config.options.nodes; i++) {
+        struct work *w = &s->nodes[i].work;
+        *(mark == LOAD_BEGINS ? &w->before : &w->after) = busy_so_far(s, w);
+    }
+}
+
+struct node_busy sim_busy(const struct sim *s, uint16_t node) {
+    const struct work *w = &s->nodes[node].work;
+    bool ended = s->history.loads.count && array_last(&s->history.loads)->at[LOAD_ENDS] != INT64_MAX;
+    struct node_busy last = ended ? w->after : busy_so_far(s, w);
+    return (struct node_busy){last.processor - w->before.processor, last.sending - w->before.sending,
+                              last.receiving - w->before.receiving};
 }
 
 uint64_t sim_work_fingerprint(const struct sim *s, uint16_t node) {

@@ -24,22 +24,24 @@ static void find_raised(struct cluster *c, struct caveat *found) {
 static void find_failures(double ok, struct caveat *found) {
     if (ok < 0 || 1 - ok < NOTABLE) return;
     found->weight = 1 - ok;
-    text_format(found->text, sizeof found->text, "up to %.0f %% of operations did not succeed, and latencies omit them",
-                100 * found->weight);
+    text_format(found->text, sizeof found->text, "up to %s of operations did not succeed, and latencies omit them",
+                text_percent(found->weight, 3).text);
 }
 
 static void find_backlog(struct cluster *c, struct caveat *found) {
-    found->weight = measure_backlog(c);
+    found->weight = measure_backlog(cluster_history(c));
     text_format(found->text, sizeof found->text,
-                "up to %.0f %% of operations were due but never began, and are not counted", 100 * found->weight);
+                "up to %s of requests were still waiting for a client, and are not counted",
+                text_percent(found->weight, 3).text);
 }
 
 static void find_cut_short(struct cluster *c, struct caveat *found) {
-    if (c->workload.duration_ns <= cluster_now(c)) return;
+    int64_t lasted = cluster_now(c) - load_window(cluster_history(c), cluster_now(c)).from;
+    if (c->workload.duration_ns <= lasted) return;
     found->weight = (double)c->workload.duration_ns / 1e9;
     text_format(found->text, sizeof found->text,
-                "the run ends at %.4g s, but the workload's duration is %.4g s: give more time",
-                (double)cluster_now(c) / 1e9, found->weight);
+                "the run ends after %.4g s, but the workload's duration is %.4g s: give more time",
+                (double)lasted / 1e9, found->weight);
 }
 
 static void find_absent(const struct history *h, uint8_t function, struct caveat *found) {
@@ -53,12 +55,6 @@ static void find_absent(const struct history *h, uint8_t function, struct caveat
         if (occurs[f])
             at += text_format(found->text + at, sizeof found->text - at, "%s %s", named++ ? "," : "",
                               history_function_name(f));
-}
-
-static void find_waits(const struct history *h, struct caveat *found) {
-    found->weight = h->waited;
-    text_format(found->text, sizeof found->text,
-                "a wait for a key counts as a slow get, or as a failed one: measure put.p99 or put.availability");
 }
 
 static void find_undecided(struct cluster *c, struct caveat *found) {
@@ -82,12 +78,8 @@ void caveats_find(struct cluster *c, double served, const struct column *columns
     find_impure(c, &found[CAVEAT_IMPURE]);
     find_undecided(c, &found[CAVEAT_UNDECIDED]);
     find_cut_short(c, &found[CAVEAT_CUT_SHORT]);
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < count; i++)
         if (columns[i].function) find_absent(cluster_history(c), columns[i].function, &found[CAVEAT_ABSENT]);
-        bool has_gets = !columns[i].function || columns[i].function == HISTORY_GET;
-        if (has_gets && shows(&columns[i], 1, MEASURE_AVAILABILITY, MEASURE_UNAVAILABLE))
-            find_waits(cluster_history(c), &found[CAVEAT_WAITS]);
-    }
     if (shows(columns, count, MEASURE_P50, MEASURE_MAX)) find_failures(served, &found[CAVEAT_FAILURES]);
     bool counts = shows(columns, count, MEASURE_OF_CLIENTS, MEASURE_PENDING) ||
                   shows(columns, count, MEASURE_P50, MEASURE_MAX) ||

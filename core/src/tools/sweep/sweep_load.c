@@ -88,7 +88,9 @@ static qrt_status load_all(struct sweep *s, struct sweep_saved *saved, const jso
     s->root = json_incref(json_object_get(saved->head, "sweep"));
     text_format(s->version, sizeof s->version, "%s", json_string_value(json_object_get(saved->head, "quorate")));
     s->unchecked = saved->unchecked;
-    s->by_means = !strcmp(text_at(saved->head, "statistic"), "mean");
+    const char *statistic = text_at(saved->head, "statistic");
+    bool known = !strcmp(statistic, "mean") || sweep_percentile(statistic) > 0;
+    text_format(s->statistic, sizeof s->statistic, "%s", known ? statistic : "median");
     qrt_status status = sweep_read_saved(s, axes, e);
     if (!status && !axes) status = refuse_unordered(s, saved, e);
     if (!status) status = load_rows(s, saved, e);
