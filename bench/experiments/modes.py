@@ -21,23 +21,22 @@ def run(mode: str, seed: int) -> tuple[float, float, int, float | None]:
         c.wait_leader()
         c.load(clients=16, operations=0, mix={"put": 1}, wait=False)
         c.run(1)
-        old, cut = c.wait_leader(), c.now
+        old = c.wait_leader()
         backup, *others = (node for node in c.nodes if node != old)
         c.apply(q.Plan().at(0, "partition", groups=[[old, backup], others], for_=0.5))
         c.wait_leader(other_than=old)
-        without = (c.now - cut) * 1e3
         c.run(1)
-        found = c.check()
+        found, measures = c.check(), c.measures()
         lost = (
-            re.match(r"(\d+) answered .* within ([\d.]+) s", found["lost-window"].text)
+            re.match(r"\d+ answered .* within ([\d.]+) s", found["lost-window"].text)
             if mode != "sync"
             else None
         )
         return (
             c.load_report().latency["p50"] * 1e3,
-            without,
-            int(lost[1]) if lost else 0,
-            lost and float(lost[2]) * 1e3,
+            measures["failover_time"] * 1e3,
+            int(measures["lost_writes"]),
+            lost and float(lost[1]) * 1e3,
         )
 
 

@@ -139,8 +139,7 @@ static void test_time_is_counted_from_events(void **state) {
     feed(c, 8 * S, 1, QRT_KIND_START, 0, 0);
     checkers_uptime(c, 10 * S, &m);
     assert_true(m.quorum > 0.8999 && m.quorum < 0.9001);
-    assert_true(m.led > 0.7999 && m.led < 0.8001);
-    assert_true(m.served > 0.6999 && m.served < 0.7001);
+    assert_true(m.chained > 0.7999 && m.chained < 0.8001);
     assert_true(m.failures == 2 && m.mttr == 4 * S && m.detect == 200 * MS);
     assert_true(m.mttf == (6 + 10 + 7) * S / 2);
     double up = 23.0 / 30, wanted = up * up * (3 - 2 * up);

@@ -52,7 +52,7 @@ static void add_figures(json_t *root, struct cluster *c, const struct history *h
     double values[MEASURES];
     if (t->scope.load != load) tally_free(t);
     t->scope.load = load;
-    double seconds = measure_clients(h, cluster_now(c), t, 0, values);
+    double seconds = measure_clients(c, h, t, 0, values);
     json_t *latency = json_object();
     put_int(root, "clients", client_count(c, h));
     endings_put(root, &t->all.endings);

@@ -121,7 +121,7 @@ static double defined(double x) {
     return x < 0 ? NONE : x;
 }
 
-double measure_clients(const struct history *h, int64_t now, struct history_tally *t, uint8_t function,
+double measure_clients(const struct cluster *c, const struct history *h, struct history_tally *t, uint8_t function,
                        double values[MEASURES]) {
     static const double shares[] = {0.5, 0.99, 0.999, 1};
     const struct served *s = function ? &t->of[function] : &t->all;
@@ -135,7 +135,7 @@ double measure_clients(const struct history *h, int64_t now, struct history_tall
     values[MEASURE_TIMED_OUT] = (double)ended[ENDING_TIMED_OUT];
     values[MEASURE_UNKNOWN] = (double)endings_unknown(&s->endings);
     values[MEASURE_PENDING] = (double)ended[ENDING_PENDING];
-    struct service service = tally_service(t, function, h, now);
+    struct service service = tally_service(t, function, h, &c->config, cluster_now(c));
     values[MEASURE_AVAILABILITY] = defined(service.availability);
     for (size_t i = 0; i < 4; i++)
         values[MEASURE_P50 + i] = s->latencies.count ? (double)ranked_percentile(&s->latencies, shares[i]) / 1e9 : NONE;
@@ -232,7 +232,7 @@ double measure_columns(struct cluster *c, const struct census *t, int64_t warmup
             all[measure] = defined((double)harm);
         } else if (measure >= MEASURE_OF_CLIENTS && function != columns[i].function) {
             function = columns[i].function;
-            measure_clients(h, cluster_now(c), &tally, columns[i].function, all);
+            measure_clients(c, h, &tally, columns[i].function, all);
         }
         values[i] = all[measure];
     }
@@ -293,13 +293,13 @@ const char *report_measures(struct cluster *c, struct error *e) {
     values[MEASURE_STALE_READS] = defined((double)harm_stale_reads(c, &c->stale));
     values[MEASURE_LOST_WRITES] = defined((double)harm_lost_writes(c));
     const struct history *h = cluster_history(c);
-    measure_clients(h, cluster_now(c), &c->tally, 0, values);
+    measure_clients(c, h, &c->tally, 0, values);
     json_t *root = json_object();
     for (size_t i = 0; i < (cluster_workload(c) ? MEASURES : MEASURE_VALID); i++)
         json_object_set_new(root, measure_names[i], measure_value(values[i]));
     for (uint8_t function = 1; history_function_name(function); function++) {
         if (!endings_all(&c->tally.of[function].endings)) continue;
-        measure_clients(h, cluster_now(c), &c->tally, function, values);
+        measure_clients(c, h, &c->tally, function, values);
         for (size_t i = MEASURE_P50; i <= MEASURE_MAX; i++) {
             text_format(name, sizeof name, "%s.%s", history_function_name(function), measure_names[i]);
             json_object_set_new(root, name, measure_value(values[i]));

@@ -103,5 +103,5 @@ double measure_backlog(const struct history *h);
 /* Parts of the measures, for which no census is needed. Each fills in its own values. */
 void measure_hosts(struct cluster *c, double values[MEASURES]); /* bytes and syncs */
 /* Of the operations with that function; 0: of all. Returns the seconds of the window; negative: it is empty. */
-double measure_clients(const struct history *h, int64_t now, struct history_tally *t, uint8_t function,
+double measure_clients(const struct cluster *c, const struct history *h, struct history_tally *t, uint8_t function,
                        double values[MEASURES]);

@@ -9,9 +9,13 @@ static int64_t most(int64_t a, int64_t b) {
 
 /* ---- gaps ---- */
 
-static struct gaps *gaps_of(struct outages *o, unsigned group) {
-    array_reach(&o->shards, group + 1u);
-    return o->shards.at[group].of;
+static struct gaps *gaps_of(struct outages *o, unsigned part) {
+    array_reach(&o->parts, part + 1u);
+    return o->parts.at[part].of;
+}
+
+static struct gaps *gaps_for(struct outages *o, const struct parts *parts, size_t operation) {
+    return gaps_of(o, parts->of.count ? parts->of.at[operation] : 0);
 }
 
 static void open_gap(struct gaps *g, int64_t time) {
@@ -28,8 +32,8 @@ static void end_gap(const struct outages *o, struct gaps *g, int64_t time) {
 }
 
 static void end_all_gaps(struct outages *o, int64_t time) {
-    for (size_t i = 0; i < o->shards.count; i++)
-        for (struct gaps *g = o->shards.at[i].of; g <= o->shards.at[i].of + HISTORY_LAST; g++)
+    for (size_t i = 0; i < o->parts.count; i++)
+        for (struct gaps *g = o->parts.at[i].of; g <= o->parts.at[i].of + HISTORY_LAST; g++)
             if (g->open) end_gap(o, g, time);
 }
 
@@ -62,8 +66,7 @@ static int64_t end_of(const struct history_operation *op) {
     return history_ended(op) == INT64_MAX ? op->invoke_ns : history_ended(op);
 }
 
-static void take_invocation(struct outages *o, const struct history_operation *op) {
-    struct gaps *g = gaps_of(o, op->group);
+static void take_invocation(struct outages *o, const struct history_operation *op, struct gaps *g) {
     bool recovers = ending_of(op) == ENDING_OK && (g->open || g[op->function].open);
     begin_demand(o, op->invoke_ns, o->pause ? op->invoke_ns - o->since <= o->pause : !recovers);
     open_gap(g, op->invoke_ns);
@@ -71,8 +74,7 @@ static void take_invocation(struct outages *o, const struct history_operation *o
 }
 
 /* Without a new request since the last success, the operation is an older one, and its gap reaches back to that. */
-static void take_end(struct outages *o, const struct history_operation *op) {
-    struct gaps *g = gaps_of(o, op->group);
+static void take_end(struct outages *o, const struct history_operation *op, struct gaps *g) {
     g->open = g[op->function].open = true;
     if (ending_of(op) == ENDING_OK) {
         end_gap(o, g, op->return_ns);
@@ -126,41 +128,44 @@ static void list_happenings(struct outages *o, const struct history *h, int64_t 
 }
 
 /* Reads the invocations before that time, and at least `count`. */
-static void take_invocations(struct outages *o, const struct history *h, int64_t before, size_t count) {
+static void take_invocations(struct outages *o, const struct history *h, const struct parts *parts, int64_t before,
+                             size_t count) {
     for (; o->invoked < h->count && (o->invoked < count || h->operations[o->invoked].invoke_ns < before); o->invoked++)
-        if (!h->operations[o->invoked].watches) take_invocation(o, &h->operations[o->invoked]);
+        if (!h->operations[o->invoked].watches)
+            take_invocation(o, &h->operations[o->invoked], gaps_for(o, parts, o->invoked));
 }
 
 /* A request follows all else of its instant, except its own end. */
-static void read_before(struct outages *o, const struct history *h, int64_t before) {
+static void read_before(struct outages *o, const struct history *h, const struct parts *parts, int64_t before) {
     scoped_array struct happenings all = {};
     list_happenings(o, h, before, &all);
     for (size_t i = 0; i < all.count; i++) {
         const struct happening *x = &all.at[i];
-        take_invocations(o, h, x->time, x->operation == SIZE_MAX ? 0 : x->operation + 1);
+        take_invocations(o, h, parts, x->time, x->operation == SIZE_MAX ? 0 : x->operation + 1);
         if (x->operation == SIZE_MAX)
             take_mark(o, x->mark, x->time);
         else
-            take_end(o, &h->operations[x->operation]);
+            take_end(o, &h->operations[x->operation], gaps_for(o, parts, x->operation));
     }
-    take_invocations(o, h, before, 0);
+    take_invocations(o, h, parts, before, 0);
     o->read = before;
 }
 
 /* A pending operation may yet turn to another shard, and its outcome says whether the pause before it counts. */
-void outages_read(struct outages *o, const struct history *h) {
+void outages_read(struct outages *o, const struct history *h, const struct parts *parts) {
     size_t i = o->invoked;
     if (i == h->count) return;
     while (i + 1 < h->count && (h->operations[i].outcome != HISTORY_PENDING || h->operations[i].watches)) i++;
-    if (h->operations[i].invoke_ns > o->read) read_before(o, h, h->operations[i].invoke_ns);
+    if (h->operations[i].invoke_ns > o->read) read_before(o, h, parts, h->operations[i].invoke_ns);
 }
 
-void outages_until(struct outages *to, const struct outages *from, const struct history *h, int64_t now) {
+void outages_until(struct outages *to, const struct outages *from, const struct history *h, const struct parts *parts,
+                   int64_t now) {
     outages_clone(to, from);
-    read_before(to, h, INT64_MAX);
+    read_before(to, h, parts, INT64_MAX);
     for (size_t i = 0; i < to->open.count; i++) {
-        const struct history_operation *op = &h->operations[to->open.at[i]];
-        gaps_of(to, op->group)->open = gaps_of(to, op->group)[op->function].open = true;
+        struct gaps *g = gaps_for(to, parts, to->open.at[i]);
+        g->open = g[h->operations[to->open.at[i]].function].open = true;
     }
     if (to->busy) observe(to, now);
     end_all_gaps(to, to->since);
@@ -169,16 +174,16 @@ void outages_until(struct outages *to, const struct outages *from, const struct 
 void outages_clone(struct outages *to, const struct outages *from) {
     *to = *from;
     array_copy(&to->open, &from->open);
-    array_copy(&to->shards, &from->shards);
-    for (size_t i = 0; i < to->shards.count; i++)
-        for (struct gaps *g = to->shards.at[i].of; g <= to->shards.at[i].of + HISTORY_LAST; g++)
+    array_copy(&to->parts, &from->parts);
+    for (size_t i = 0; i < to->parts.count; i++)
+        for (struct gaps *g = to->parts.at[i].of; g <= to->parts.at[i].of + HISTORY_LAST; g++)
             array_copy(&g->kept, &g->kept);
 }
 
 void outages_free(struct outages *o) {
-    for (size_t i = 0; i < o->shards.count; i++)
-        for (struct gaps *g = o->shards.at[i].of; g <= o->shards.at[i].of + HISTORY_LAST; g++) array_free(&g->kept);
-    array_free(&o->shards);
+    for (size_t i = 0; i < o->parts.count; i++)
+        for (struct gaps *g = o->parts.at[i].of; g <= o->parts.at[i].of + HISTORY_LAST; g++) array_free(&g->kept);
+    array_free(&o->parts);
     array_free(&o->open);
 }
 
@@ -192,8 +197,8 @@ static const struct period *next_outage(const struct gaps *g, size_t *at, int64_
 
 /* The union of two lists of outages. */
 struct downtime outages_sum(const struct outages *o, struct outage_query q) {
-    if (q.group >= o->shards.count) return (struct downtime){0};
-    const struct gaps *all = o->shards.at[q.group].of, *own = &all[q.function];
+    if (q.part >= o->parts.count) return (struct downtime){0};
+    const struct gaps *all = o->parts.at[q.part].of, *own = &all[q.function];
     struct downtime sum = {0, own->longest};
     struct period joined = {0, 0};
     for (size_t i = 0, k = 0;;) {

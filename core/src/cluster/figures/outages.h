@@ -2,7 +2,7 @@
  * `availability` and `unavailable`.
  *
  *  1. A gap begins with the first request after a success, and ends with the next success. It includes the clients'
- *     pauses between their failures, and their wait for the first session of a load. Each shard has its own gaps.
+ *     pauses between their failures, and their wait for the first session of a load. Each part has its own (parts.h).
  *  2. A gap is an outage if it is longer than an ordinary answer takes. The caller says how long that is.
  *  3. Time is observed while a load runs, or an operation is open. The idle time before a load is not: it ends a gap,
  *     and is neither an outage nor service. The pause before a call of the user is observed, unless an outage may have
@@ -12,8 +12,7 @@
  *  5. A wait for a change is no request for service. */
 #pragma once
 
-#include "base/array.h"
-#include "record/history/history.h"
+#include "cluster/figures/parts.h"
 
 #define OUTAGE_LEAST_NS 10000000 /* a shorter gap is never an outage */
 
@@ -32,7 +31,7 @@ struct gaps {
     bool open;
 };
 
-struct shard_gaps {
+struct part_gaps {
     struct gaps of[HISTORY_LAST + 1]; /* by enum history_function; 0: of all operations */
 };
 
@@ -47,13 +46,14 @@ struct outages {    /* begins as zero, but for the first two */
     int64_t since;      /* when `busy` last changed from or to 0 */
     int64_t observed;   /* until then */
     bool begun;
-    ARRAY(struct shard_gaps) shards; /* by group */
+    ARRAY(struct part_gaps) parts;
 };
 
 /* Reads the history as far as no pending operation can change the result. */
-void outages_read(struct outages *o, const struct history *h);
+void outages_read(struct outages *o, const struct history *h, const struct parts *parts);
 /* A copy that has read all the rest, and in which all gaps end now. */
-void outages_until(struct outages *to, const struct outages *from, const struct history *h, int64_t now);
+void outages_until(struct outages *to, const struct outages *from, const struct history *h, const struct parts *parts,
+                   int64_t now);
 void outages_clone(struct outages *to, const struct outages *from);
 void outages_free(struct outages *o);
 
@@ -61,7 +61,8 @@ struct downtime {
     int64_t total, longest; /* the longest gap may be too short for an outage */
 };
 struct outage_query {
-    uint8_t group, function; /* function 0: all operations */
-    int64_t usual, overall;  /* the longest gaps that are no outages: of that function, and of all operations */
+    size_t part;
+    uint8_t function;       /* 0: all operations */
+    int64_t usual, overall; /* the longest gaps that are no outages: of that function, and of all operations */
 };
 struct downtime outages_sum(const struct outages *o, struct outage_query q);

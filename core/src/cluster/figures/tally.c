@@ -1,7 +1,5 @@
 #include "cluster/figures/tally.h"
 
-#include "base/hash.h"
-
 #define SLOWER 3        /* a gap is an outage if it takes so many times the median answer */
 #define ANSWERS_LEAST 5 /* of one function, so that their median is not that of an outage's victims */
 
@@ -20,25 +18,6 @@ static void served_end(struct served *s, const struct history_operation *op, con
     if (ending_of(op) != ENDING_OK || op->watches) return;
     if (finds_outages(t)) ranked_add(&s->answers, op->return_ns - op->invoke_ns);
     ranked_add(&s->latencies, history_latency(op));
-}
-
-/* Notes that the key is in the shard that its latest operation has asked. A transaction stands for one key there. */
-static void count_key(struct history_tally *t, const struct history *h, size_t number) {
-    const struct history_operation *op = &h->operations[number];
-    if (!op->group || !finds_outages(t) || op->watches || (!op->key.size && op->outcome == HISTORY_PENDING)) return;
-    struct key_home home = {op->key.size ? hash_bytes(op->key.data, op->key.size, 0) : op->group, number, op->group};
-    for (struct probe p = lookup_probe(&t->home_places, home.hash); lookup_next(&p);) {
-        struct key_home *known = &t->homes.at[p.place];
-        if (known->hash != home.hash) continue;
-        if (known->operation > number) return;
-        t->keys[known->group]--;
-        t->keys[home.group]++;
-        *known = home;
-        return;
-    }
-    lookup_add(&t->home_places, home.hash, t->homes.count);
-    array_push(&t->homes, home);
-    t->keys[home.group]++;
 }
 
 /* Begins again with what the history knows of its dropped operations. */
@@ -64,7 +43,6 @@ static void count_ended(struct history_tally *t, const struct history *h) {
     size_t left = 0;
     for (size_t i = 0; i < t->open.count; i++) {
         const struct history_operation *op = &h->operations[t->open.at[i]];
-        count_key(t, h, t->open.at[i]);
         if (op->outcome == HISTORY_PENDING) {
             t->open.at[left++] = t->open.at[i];
             continue;
@@ -84,9 +62,6 @@ void tally_look(struct history_tally *t, const struct history *h) {
         t->all.endings.of[ENDING_TIMED_OUT] +=
             u.time_ns >= t->scope.from && (!t->scope.load || u.load == t->scope.load);
     }
-    t->outages.from = t->scope.from;
-    t->outages.pause = t->scope.pause;
-    if (finds_outages(t) && !t->dropped) outages_read(&t->outages, h);
 }
 
 static void served_clone(struct served *to, const struct served *from) {
@@ -97,8 +72,7 @@ static void served_clone(struct served *to, const struct served *from) {
 void tally_clone(struct history_tally *to, const struct history_tally *from) {
     *to = *from;
     array_copy(&to->open, &from->open);
-    array_copy(&to->homes, &from->homes);
-    lookup_clone(&to->home_places, &from->home_places);
+    parts_clone(&to->parts, &from->parts);
     outages_clone(&to->outages, &from->outages);
     served_clone(&to->all, &from->all);
     for (size_t i = 0; i <= HISTORY_LAST; i++) served_clone(&to->of[i], &from->of[i]);
@@ -111,8 +85,7 @@ static void served_free(struct served *s) {
 
 void tally_free(struct history_tally *t) {
     array_free(&t->open);
-    array_free(&t->homes);
-    lookup_free(&t->home_places);
+    parts_free(&t->parts);
     outages_free(&t->outages);
     served_free(&t->all);
     for (size_t i = 0; i <= HISTORY_LAST; i++) served_free(&t->of[i]);
@@ -146,9 +119,9 @@ static void add_outages(const struct history_tally *t, const struct outages *o, 
     struct outage_query q = query_of(t, function);
     double down = 0;
     int64_t longest = 0;
-    for (; q.group < o->shards.count; q.group++) {
+    for (; q.part < o->parts.count; q.part++) {
         struct downtime d = outages_sum(o, q);
-        down += (double)d.total * (t->homes.count ? (double)t->keys[q.group] / (double)t->homes.count : 1);
+        down += (double)d.total * parts_share(&t->parts, q.part);
         longest = later_of(longest, d.longest);
     }
     bool answered = (function ? &t->of[function] : &t->all)->answers.count; /* else the gaps may be ever so short */
@@ -158,8 +131,8 @@ static void add_outages(const struct history_tally *t, const struct outages *o, 
 
 /* Clients that wait for their first sessions have tried every operation. */
 static bool was_tried(const struct history_tally *t, const struct outages *o, uint8_t function) {
-    for (size_t i = 0; i < o->shards.count; i++) {
-        const struct gaps *g = o->shards.at[i].of;
+    for (size_t i = 0; i < o->parts.count; i++) {
+        const struct gaps *g = o->parts.at[i].of;
         if (g[function].longest || (g->longest && !t->all.answers.count)) return true;
     }
     return (function ? &t->of[function] : &t->all)->answers.count;
@@ -173,11 +146,18 @@ static int64_t window_length(const struct history_tally *t, const struct history
     return (p.to < now ? p.to : now) - later_of(p.from, t->scope.from);
 }
 
-struct service tally_service(const struct history_tally *t, uint8_t function, const struct history *h, int64_t now) {
+struct service tally_service(struct history_tally *t, uint8_t function, const struct history *h,
+                             const struct runtime_config *config, int64_t now) {
     struct service s = {-1, -1, -1};
     struct outages last = {0};
     bool reads = finds_outages(t) && !t->dropped;
-    if (reads) outages_until(&last, &t->outages, h, now);
+    if (reads) {
+        t->outages.from = t->scope.from;
+        t->outages.pause = t->scope.pause;
+        parts_look(&t->parts, h, config);
+        outages_read(&t->outages, h, &t->parts);
+        outages_until(&last, &t->outages, h, &t->parts, now);
+    }
     int64_t ns = reads ? last.observed : window_length(t, h, now);
     if (ns > 0) s.seconds = (double)ns / 1e9;
     if (ns > 0 && reads && was_tried(t, &last, function)) add_outages(t, &last, function, &s);

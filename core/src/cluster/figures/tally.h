@@ -1,21 +1,13 @@
 /* Counts what the clients of a history saw. Each look reads only new and pending operations. */
 #pragma once
 
-#include "base/lookup.h"
 #include "base/percentile.h"
 #include "cluster/figures/outages.h"
-#include "node/shard/layout.h"
 
 struct served {
     struct endings endings;
     struct ranked latencies; /* of the successes, from when they were due */
     struct ranked answers;   /* the same, from when they began */
-};
-
-struct key_home { /* of a key in a cluster with shards */
-    uint64_t hash;
-    size_t operation; /* its latest */
-    uint8_t group;    /* that this has asked */
 };
 
 struct history_tally {
@@ -31,9 +23,7 @@ struct history_tally {
     struct served all;              /* dropped operations count here, but have no latency */
     struct served of[HISTORY_LAST + 1]; /* by enum history_function */
     struct outages outages;
-    ARRAY(struct key_home) homes;
-    struct lookup home_places;
-    size_t keys[SHARDS_MAX + 1]; /* by group */
+    struct parts parts;
 };
 
 void tally_look(struct history_tally *t, const struct history *h); /* always at the same history */
@@ -48,8 +38,9 @@ double served_share(const struct served *s); /* of the ended operations, those t
 
 struct service {
     double seconds;      /* in which clients asked for service */
-    double availability; /* the share of them outside outages. A shard counts by its share of the keys */
-    double unavailable;  /* the longest outage of any shard, in seconds */
+    double availability; /* the share of them outside outages. A part counts by its share of the keys */
+    double unavailable;  /* the longest outage of any part, in seconds */
 };
 /* Of the operations with that function; 0: of all. */
-struct service tally_service(const struct history_tally *t, uint8_t function, const struct history *h, int64_t now);
+struct service tally_service(struct history_tally *t, uint8_t function, const struct history *h,
+                             const struct runtime_config *config, int64_t now);
