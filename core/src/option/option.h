@@ -9,11 +9,13 @@
 #include "base/memory.h"
 #include "base/status.h"
 
+#define DURATION_UNITS "ns, us, ms, s, min, h, d or y" /* a year has 365 days */
+
 enum option_type {
     OPTION_BOOL = 1,     /* bool; text true/false/1/0/yes/no/on/off */
     OPTION_INTEGER = 2,  /* int64_t */
     OPTION_REAL = 3,     /* double */
-    OPTION_DURATION = 4, /* int64_t nanoseconds; text in seconds, or with a unit ns, us, ms, s, min, h */
+    OPTION_DURATION = 4, /* int64_t nanoseconds; text in seconds, or with one of DURATION_UNITS */
     OPTION_SIZE = 5,     /* int64_t bytes; text in bytes, or with a unit B, KiB, MiB, GiB */
     OPTION_CHOICE = 6,   /* int32_t, the index into choices ("a|b|c") */
     OPTION_TEXT =

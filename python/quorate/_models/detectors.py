@@ -64,7 +64,7 @@ class Detector:
     Args:
         kind: The algorithm: "timeout", "polling", "phi", "phi-exponential", "nfd-s", "nfd-e", "bertier" or
             "threshold".
-        unit: The unit of the times that the methods take and return: "ns", "us", "ms", "s", "min" or "h".
+        unit: The unit of the times that the methods take and return, from "ns" to "y", such as "ms".
         **options: The options of the algorithm, which :func:`~quorate.detector_options` lists. `unit` does
             not apply to options, whose times are seconds or strings such as "150ms".
 
@@ -242,7 +242,7 @@ class Detector:
 
         Args:
             saved: The bytes that :meth:`save` returned.
-            unit: The unit of times that are plain numbers: "ns", "us", "ms", "s", "min" or "h".
+            unit: The unit of times that are plain numbers, from "ns" to "y", such as "ms".
 
         Raises:
             CorruptError: The bytes are damaged or incomplete.
@@ -410,7 +410,7 @@ class MixtureDetector(Detector):
         healthy: Samples of healthy peers. The detector then needs no failed component: it suspects a sample
             that the mixture finds less likely than nearly all of these.
         false_alarms: With `healthy`, the share of healthy samples that may be suspected. None means 0.01.
-        unit: The unit of times that are plain numbers: "ns", "us", "ms", "s", "min" or "h".
+        unit: The unit of times that are plain numbers, from "ns" to "y", such as "ms".
 
     Raises:
         RangeError: There are fewer than ``1 / false_alarms`` healthy samples.

@@ -57,7 +57,7 @@ def measure_network(times: Any, numbers: Any = None, *, unit: str = "s") -> Netw
         times: The times at which the heartbeats arrived.
         numbers: The sequence numbers of the heartbeats. Without them, the delays must vary by much less than
             the interval, and most heartbeats must arrive.
-        unit: The unit of times that are plain numbers: "ns", "us", "ms", "s", "min" or "h".
+        unit: The unit of times that are plain numbers, from "ns" to "y", such as "ms".
 
     Raises:
         RangeError: There are fewer than three heartbeats, their times do not show their numbers, or they

@@ -90,3 +90,11 @@ def test_a_chain_is_available_while_it_has_no_gap(crashed: tuple[int, ...], shar
         c.run(9)
         assert c.check().availability["time"] == pytest.approx(share, abs=0.004)
         assert "a whole chain was up" in c.check().details()
+
+
+def test_durations_take_days_and_years():
+    assert q.Plan.random(mttf="1y", mttr="1.5 d") == q.Plan.random(mttf=365 * 86400, mttr=36 * 3600)
+    with q.Cluster("heartbeat", nodes=3, seed=1, detector_interval="1h", record="none") as c:
+        c.apply(q.Plan.random(mttf="30d", mttr="4h"))
+        c.run("1y")
+        assert c.now == 365 * 86400 and 20 < c.status().counts["crashes"] < 55  # 36 are expected

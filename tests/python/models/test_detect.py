@@ -182,6 +182,7 @@ def test_a_unit_is_said():
         ("s", 1),
         ("min", 1 / 60),
         ("h", 1 / 3600),
+        ("d", 1 / 86400),
     ):
         d = q.PhiDetector(unit=unit)
         d.observe_many([t * scale for t in seconds])
@@ -192,7 +193,7 @@ def test_a_unit_is_said():
         quality = q.measure(q.TimeoutDetector(), np.array(seconds) * scale, **times)
         assert quality.detection == pytest.approx(2.5)
     assert q.measure_opinions([1000, 3000], [True, False], end=4000, begin=0, unit="ms").duration == 2.0
-    with pytest.raises(q.ArgumentError, match="a unit of time is ns, us, ms, s, min or h, not 'msec'"):
+    with pytest.raises(q.ArgumentError, match="a unit of time is ns, us, ms, s, min, h, d or y, not 'msec'"):
         q.PhiDetector(unit="msec")
 
 

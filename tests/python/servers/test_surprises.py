@@ -206,7 +206,7 @@ def test_a_check_below_the_environment_gets_a_line(service, tmp_path):
         ('[environment]\ncommand = "x"', "needs a 'command'.* is a variable of"),
         ('[environment]\ndiscovery.type = "x"', 'line 2: .* in quotes, "discovery.type"'),
         ("date = 2027-3-1", "put it in quotes"),
-        ('start_timeout = "2m"', "ns, us, ms, s, min or h"),
+        ('start_timeout = "2m"', "ns, us, ms, s, min, h, d or y"),
     ],
 )
 def test_a_refused_definition_names_the_remedy(text, says, tmp_path):
