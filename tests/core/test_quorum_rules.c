@@ -31,11 +31,11 @@ static void test_quorum_closed_forms(void **state) {
         struct quorum_report b = quorum_rule_report(&byzantine), m = quorum_rule_report(&majority);
         assert_int_equal(b.write, (2 * n + 2) / 3);
         assert_int_equal(b.crashes, n / 3);
-        assert_int_equal(b.liars, (n - 1) / 3);
+        assert_int_equal(quorum_rule_byzantine(&byzantine), (n - 1) / 3);
         assert_int_equal(m.write, n / 2 + 1);
         assert_int_equal(m.crashes, (n - 1) / 2);
         if (n % 3 == 1) assert_int_equal(b.write, 2 * ((n - 1) / 3) + 1);
-        if (n % 2 == 1) assert_int_equal(m.liars, 0);
+        if (n % 2 == 1) assert_int_equal(quorum_rule_byzantine(&majority), 0);
     }
 }
 
@@ -77,6 +77,7 @@ static void test_quorum_reports_are_true(void **state) {
                  {"all", 3},
                  {"weighted:3,1,1", 3},
                  {"weighted:1,1,1,1", 4},
+                 {"weighted:2,2,2,2", 4},
                  {"weighted:5,1,1,1,1", 5},
                  {"weighted:2,2,1,1,1/5", 5},
                  {"flexible:2,4", 5},
@@ -94,8 +95,8 @@ static void test_quorum_reports_are_true(void **state) {
         unsigned liars = shared - 1 < crashes ? shared - 1 : crashes;
         if (!shared || crashes != report.crashes)
             fail_msg("%s: shares %u, stands %u crashes, not %u", rules[i].text, shared, crashes, report.crashes);
-        if (rule.kind == QUORUM_WEIGHTED ? report.liars > liars : report.liars != liars)
-            fail_msg("%s: stands %u liars, not %u", rules[i].text, liars, report.liars);
+        if (quorum_rule_byzantine(&rule) != liars)
+            fail_msg("%s: stands %u liars, not %u", rules[i].text, liars, quorum_rule_byzantine(&rule));
         unsigned least[2] = {99, 99};
         for (unsigned set = 1; set < 1u << rule.nodes; set++)
             for (int phase = 0; phase < 2; phase++)

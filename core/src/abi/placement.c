@@ -358,7 +358,7 @@ QRT_API qrt_status qrt_quorum_rule(const char *rule, uint32_t nodes, uint32_t ne
     out->read = report.read;
     out->write = report.write;
     out->crashes = report.crashes;
-    out->liars = report.liars;
+    out->liars = quorum_rule_byzantine(&parsed);
     quorum_rule_describe(&parsed, out->text, sizeof out->text);
     return QRT_OK;
 }

@@ -236,10 +236,9 @@ enum quorum_result quorum_rule_vote(const struct quorum_rule *rule, enum quorum_
     return quorum_rule_met(rule, phase, possible) ? QUORUM_PENDING : QUORUM_LOST;
 }
 
-/* In the worst case, faults hit the heaviest nodes. Two quorums share a weight of at least 2T - W (T: threshold, W:
- * total weight). If the Byzantine nodes weigh less, the overlap includes an honest node. */
+/* In the worst case, faults hit the heaviest nodes. */
 static struct quorum_report report_weighted(const struct quorum_rule *rule) {
-    uint32_t sorted[QUORUM_NODES_MAX], total = weight_total(rule), shared = 2 * rule->threshold - total;
+    uint32_t sorted[QUORUM_NODES_MAX], total = weight_total(rule);
     weights_sort(rule, sorted);
     struct quorum_report report = {0};
     for (uint32_t gathered = 0; gathered < rule->threshold; gathered += sorted[report.read++]) {}
@@ -247,28 +246,58 @@ static struct quorum_report report_weighted(const struct quorum_rule *rule) {
     for (uint32_t taken = 0; report.crashes < rule->nodes; report.crashes++) {
         taken += sorted[report.crashes];
         if (total - taken < rule->threshold) break;
-        if (taken < shared) report.liars = (uint16_t)(report.crashes + 1);
     }
     return report;
 }
 
-/* One crash in each row breaks all rows, and one in each column breaks all columns. A read quorum may overlap a write
- * quorum in only one node (unless it is the whole grid), and that node may be Byzantine. */
+/* One crash in each row breaks all rows, and one in each column breaks all columns. */
 static struct quorum_report report_grid(const struct quorum_rule *rule) {
     uint16_t shorter = rule->rows < rule->columns ? rule->rows : rule->columns;
-    return (struct quorum_report){.read = rule->columns,
-                                  .write = (uint16_t)(rule->rows + rule->columns - 1),
-                                  .crashes = (uint16_t)(shorter - 1),
-                                  .liars = 0};
+    return (struct quorum_report){
+        .read = rule->columns, .write = (uint16_t)(rule->rows + rule->columns - 1), .crashes = (uint16_t)(shorter - 1)};
 }
 
 struct quorum_report quorum_rule_report(const struct quorum_rule *rule) {
     if (rule->kind == QUORUM_WEIGHTED) return report_weighted(rule);
     if (rule->kind == QUORUM_GRID) return report_grid(rule);
     uint16_t read = rule->size[QUORUM_READ], write = rule->size[QUORUM_WRITE];
-    uint16_t larger = read > write ? read : write, crashes = (uint16_t)(rule->nodes - larger);
-    uint16_t spare = (uint16_t)(read + write - rule->nodes - 1); /* shared nodes beyond the one that must be honest */
-    return (struct quorum_report){read, write, crashes, spare < crashes ? spare : crashes};
+    return (struct quorum_report){read, write, (uint16_t)(rule->nodes - (read > write ? read : write))};
+}
+
+/* Bit s of `sums`: some of the nodes so far weigh s together. Adds a node; `total` includes its weight. */
+static void sums_add(uint64_t *sums, uint32_t weight, uint32_t total) {
+    uint32_t words = weight / 64, bits = weight % 64;
+    for (uint32_t i = total / 64 + 1; i-- > words;)
+        sums[i] |= sums[i - words] << bits | (bits && i > words ? sums[i - words - 1] >> (64 - bits) : 0);
+}
+
+/* Two quorums share only Byzantine nodes if the honest nodes split into two parts, and each part is a quorum together
+ * with the Byzantine nodes. In the worst case, these are the heaviest nodes. */
+static uint16_t byzantine_weighted(const struct quorum_rule *rule, uint16_t crashes) {
+    uint32_t sorted[QUORUM_NODES_MAX], total = weight_total(rule), honest = 0;
+    uint64_t *sums = mem_zero(total / 64 + 1, sizeof *sums);
+    uint16_t faulty = rule->nodes;
+    weights_sort(rule, sorted);
+    sums[0] = 1;
+    while (--faulty) {
+        honest += sorted[faulty];
+        sums_add(sums, sorted[faulty], honest);
+        if (faulty > crashes) continue;
+        uint32_t part = rule->threshold - (total - honest); /* the least weight of a part */
+        while (part <= honest / 2 && !set_has(sums, part)) part++;
+        if (part > honest / 2) break;
+    }
+    free(sums);
+    return faulty;
+}
+
+/* In a grid, a read quorum may overlap a write quorum in only one node, and that node may be Byzantine. */
+uint16_t quorum_rule_byzantine(const struct quorum_rule *rule) {
+    struct quorum_report report = quorum_rule_report(rule);
+    if (rule->kind == QUORUM_WEIGHTED) return byzantine_weighted(rule, report.crashes);
+    if (rule->kind == QUORUM_GRID) return 0;
+    uint16_t spare = (uint16_t)(report.read + report.write - rule->nodes - 1); /* shared nodes beyond the honest one */
+    return spare < report.crashes ? spare : report.crashes;
 }
 
 void quorum_rule_describe(const struct quorum_rule *rule, char *text, size_t size) {
@@ -284,5 +313,6 @@ void quorum_rule_describe(const struct quorum_rule *rule, char *text, size_t siz
     else
         text_format(sets, sizeof sets, "any %u of %u node(s) to read, any %u to write", report.read, rule->nodes,
                     report.write);
-    text_format(text, size, "%s: tolerates %u crash(es) and %u Byzantine node(s)", sets, report.crashes, report.liars);
+    text_format(text, size, "%s: tolerates %u crash(es) and %u Byzantine node(s)", sets, report.crashes,
+                quorum_rule_byzantine(rule));
 }

@@ -2,6 +2,7 @@
 
 import array
 import hashlib
+import random
 import zlib
 
 import pytest
@@ -189,6 +190,28 @@ def test_quorum():
     assert grid.met([1, 2, 3], phase="read") and not grid.met([1, 2, 3]) and grid.met([1, 2, 3, 4])
     with pytest.raises(q.ArgumentError, match="share a voter"):
         q.quorum("flexible:2,4", 5, reads_meet=True)
+
+
+def byzantine_by_definition(weights: list[int], threshold: int) -> int:
+    """The most nodes, whichever they are, that leave a quorum and fill no overlap of two quorums."""
+    sets = range(2 ** len(weights))
+    quorums = {s for s in sets if sum(w for i, w in enumerate(weights) if s >> i & 1) >= threshold}
+    overlap = min((a & b).bit_count() for a in quorums for b in quorums)
+    blocking = min(s.bit_count() for s in sets if sets[-1] & ~s not in quorums)
+    return min(overlap, blocking) - 1
+
+
+def test_weights_tolerate_what_the_definition_says():
+    assert q.quorum("weighted:2,2,2,2", 4).liars == q.quorum("weighted:1,1,1,1", 4).liars == 1
+    r, found = random.Random(1), set()
+    for _ in range(300):
+        least = r.choice([1, 2, 5, 60, 64, 1000])
+        weights = [r.randint(least, least + r.choice([0, 1, least])) for _ in range(r.randint(1, 8))]
+        threshold = r.randint(sum(weights) // 2 + 1, sum(weights) * 3 // 4 + 1)
+        rule = q.quorum(f"weighted:{','.join(map(str, weights))}/{threshold}", len(weights))
+        assert rule.liars == byzantine_by_definition(weights, threshold), rule.rule
+        found.add(rule.liars)
+    assert found == {0, 1, 2}
 
 
 def test_maglev_and_rendezvous():
