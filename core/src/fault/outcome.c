@@ -16,6 +16,11 @@ bool directive_harms(const struct directive *d) {
     return v->undo || (v->scope < SCOPE_LINK && d->verb != FAULT_RESTART && d->verb != FAULT_RESUME);
 }
 
+bool directive_injects(const struct directive *d) {
+    if (d->verb == FAULT_SCENE || d->verb == FAULT_HOLD) return !d->end;
+    return (fault_verb_undo(d->verb) || fault_takes_messages(d->verb)) && directive_harms(d);
+}
+
 uint32_t outcomes_add(struct fault_outcomes *o, const struct directive *d) {
     if (!d->given || o->count == FAULT_DIRECTIVES_MAX) return 0;
     struct directive named = *d;

@@ -55,6 +55,8 @@ struct fault_outcomes {
 
 /* Whether it does more than to end other faults, as a restart or a loss of 0 does. */
 bool directive_harms(const struct directive *d);
+/* Whether it begins a fault. The end of a fault does not, and neither does a step such as a proposal. */
+bool directive_injects(const struct directive *d);
 /* Begins the record, and returns the value for d->outcome. Only the first
  * FAULT_DIRECTIVES_MAX directives of a run get a record. */
 uint32_t outcomes_add(struct fault_outcomes *o, const struct directive *d);

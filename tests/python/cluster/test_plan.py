@@ -162,3 +162,24 @@ def test_options_reach_the_core():
         options = c.status().options
         assert options["pre_vote"] == "false" and options["election_timeout"] == "200000000ns"
         assert options["delay"] == "1000000ns" and options["seed"] == str(2**64 - 1)
+
+
+@pytest.mark.parametrize(
+    ("plan", "faults"),
+    [
+        (q.Plan().crash(1, at=1, for_=1), 1),
+        (q.Plan().crash(1, at=1).restart(1, at=2), 1),
+        (q.Plan().isolate(1, at=1).heal(at=2), 1),
+        (q.Plan().loss(0.1, at=1, for_=1).pause(2, at=1, for_=1), 2),
+        (q.Plan().every(1, "cut", 1, 2, for_=0.2), 3),
+        (q.Plan().crash(on="commit", for_=1).at(1, "propose", node=1, value="x"), 1),
+        (q.Plan().lose(on="send", count=2), 2),
+        (q.Plan().at(1, "checkpoint", node=1), 0),
+    ],
+    ids=range(8),
+)
+def test_the_end_of_a_fault_is_not_counted(plan, faults):
+    with q.Cluster("raft", seed=1) as c:
+        c.apply(plan)
+        c.run(3.5)
+        assert c.status().counts["faults"] == c.check().counts["faults"] == len(c.faults()) == faults

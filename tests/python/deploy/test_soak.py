@@ -187,5 +187,5 @@ def test_what_a_soak_disturbs_is_disturbed(tmp_path: Path):
     assert done.kills == 0 and counts["duplicated"] > 0 and counts["reordered"] > 0
     plans = random.Random(2)
     drawn = "".join(trouble(plans, [1, 2, 3], faults).to_json() for _ in range(4))
-    assert counts["faults"] == 2 * drawn.count('"do"')  # each begins and ends
+    assert counts["faults"] == drawn.count('"do"')
     assert f"{counts['duplicated']} duplicated, {counts['reordered']} reordered" in str(done)

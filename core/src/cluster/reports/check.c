@@ -90,7 +90,9 @@ json_t *counts_value(const struct runtime_counts *n) {
     json_t *o = json_object();
 #define PUT(field) put_int(o, #field, n->field)
     PUT(delivered), PUT(dropped), PUT(duplicated), PUT(corrupted), PUT(lied), PUT(reordered), PUT(crashes);
-    PUT(restarts), PUT(pauses), PUT(wipes), PUT(raised), PUT(faults), PUT(late), PUT(left_out);
+    PUT(restarts), PUT(pauses), PUT(wipes), PUT(raised);
+    put_int(o, "faults", n->injected);
+    PUT(late), PUT(left_out);
 #undef PUT
     return o;
 }

@@ -126,6 +126,7 @@ int64_t director_tell(struct live *l, const qrt_event *e) {
 static int64_t record(struct live *l, const struct fault_action *a) {
     qrt_event e = director_event(a, 0);
     l->director.counts.faults++;
+    l->director.counts.injected += directive_injects(&a->directive);
     return director_tell(l, &e);
 }
 

@@ -66,6 +66,7 @@ static void carry_out(struct sim *s, const struct sent_message *m, const struct 
     qrt_event e = {s->now, m->from, 0, QRT_KIND_FAULT, d->verb, m->to, 0, d->id, c->number, m->id};
     trace_emit(&s->trace, &e);
     s->counts.faults++;
+    s->counts.injected++;
     s->harms++;
     faults_note(s->faults, d, MISS_NONE);
     if (d->verb == FAULT_DUPLICATE) {
