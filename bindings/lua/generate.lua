@@ -60,6 +60,8 @@ local JSON = set [[
 
 local MAY_BE_NULL = set "qrt_ring_node qrt_detector_kind" -- NULL is not an error
 
+local IN_NS = set "qrt_detector_measure" -- its times may have another unit than the detector's
+
 local SO_FAR = set [[
    qrt_cluster_transfer.leader qrt_cluster_checkpoint.index qrt_cluster_change.node qrt_backup.progress
 ]] -- passed from one slice to the next; initially 0
@@ -362,6 +364,11 @@ function Wrapper:sliced()
    return self.f.gives.type == "qrt_status" and #self.handles > 0 and not NOT_YET[self.f.name]
 end
 
+--- Whether its times are in the unit of its detector.
+function Wrapper:in_own_unit()
+   return self.f[1].type == "qrt_detector" and not IN_NS[self.f.name]
+end
+
 --- The next parameter that is a size, or a pointer to one.
 function Wrapper:size(i, stars)
    for k = i + 1, #self.f do
@@ -378,7 +385,7 @@ function Wrapper:list(p)
       self:read("size_t $size = FACE_ANY;", p)
    end
    self:argument(p)
-   if p.name == "times_ns" and self.f[1].type == "qrt_detector" then
+   if p.name == "times_ns" and self:in_own_unit() then
       self:read("const int64_t *$name = face_times(L, $at, &$size);", p)
    elseif header.structs[p.type] then
       p.reader = struct("read", p.type)
@@ -392,7 +399,7 @@ function Wrapper:list(p)
       p.element, p.inner = LISTS[p.type], p.type == "char" and "const *" or ""
       self:read('const $type *$inner$name = face_list(L, $at, "$what", FACE_$element, &$size);', p)
       self.doubtful = true
-      if p.name == "samples" then -- one number per dimension of the mixture
+      if p.name == "samples" and self.f[1].type ~= "qrt_detector" then -- one number per dimension of the mixture
          self:read("$size = face_rows(L, $size);", p)
       end
    else
@@ -513,7 +520,7 @@ function Wrapper:parameter(p, i)
       return self.sizes[p.name]
    elseif p.stars == 0 then
       self:argument(p)
-      local own = self.f[1].type == "qrt_detector" and p.name:match "_ns$" -- in the detector's unit
+      local own = self:in_own_unit() and p.name:match "_ns$"
       self:read("$type $name = " .. (own and "face_time(L, $at);" or scalar(self.f.name, p) .. ";"), p)
       return p.name
    elseif p.stars == 1 and (header.handles[p.type] or p.type == "qrt_ctx" or p.type == "void")

@@ -1723,6 +1723,24 @@ QRT_API qrt_status qrt_meter_run(qrt_meter *m, qrt_detector *d, const int64_t *t
                                  size_t count);
 QRT_API qrt_status qrt_meter_finish(qrt_meter *m, qrt_detector *d, int64_t end_ns); /* no more arrivals until the end */
 QRT_API qrt_status qrt_meter_read(qrt_meter *m, int64_t end_ns, qrt_quality *out);  /* may set qrt_last_warning */
+
+typedef struct qrt_measurement { /* as qrt_quality */
+    double detection, slowest, recurrence, duration, accuracy, rate;
+    uint64_t mistakes;
+    bool detected;
+    const char *advice; /* on an option of the detector that does not fit the arrivals; NULL: all of them fit */
+} qrt_measurement;
+/* Gives the arrivals to the detector, and measures its quality from begin_ns to end_ns (INT64_MIN: the first arrival,
+ * and the last). It refuses input that cannot show a quality, and the detector then stays as it was.
+ *   numbers     of the heartbeats, for nfd-s, nfd-e and bertier. NULL: the times must show them
+ *   samples     for a threshold; other kinds take NULL
+ *   crash_ns    when the peer crashed; INT64_MAX: it did not
+ *   crashes_ns  instead of crash_ns: hypothetical crashes, each of which cuts off the later arrivals. `detection` is then
+ *               the median, and `slowest` the maximum */
+QRT_API qrt_status qrt_detector_measure(qrt_detector *d, const int64_t *times_ns, const double *numbers,
+                                        const double *samples, size_t count, int64_t begin_ns, int64_t end_ns,
+                                        int64_t crash_ns, const int64_t *crashes_ns, size_t crash_count,
+                                        qrt_measurement *out);
 /* What NFD-S achieves with message loss and exponential delays (Chen, Toueg and Aguilera, theorem 5). */
 QRT_API qrt_status qrt_nfd_quality(double interval, double shift, double loss, double delay_mean, qrt_quality *out);
 
@@ -1790,8 +1808,8 @@ QRT_API const char *qrt_file_text(const char *path);
 /* Saves the bytes as a file, or leaves the earlier file as it was (docs/reference/limits.md, "Saving a file"). After
  * QRT_EIO, errno has the system's reason. */
 QRT_API qrt_status qrt_file_save(const char *path, const uint8_t *data, size_t size);
-/* Times in a unit ("ns", "us", "ms", "s", "min", "h") to nanoseconds, rounded. NaN and infinity are refused; the
- * error names the first. */
+/* Times in a unit ("ns", "us", "ms", "s", "min", "h", "d", "y") to nanoseconds, rounded. NaN and infinity are refused;
+ * the error names the first. */
 QRT_API qrt_status qrt_times_to_ns(const double *times, size_t count, const char *unit, int64_t *ns);
 QRT_API qrt_status qrt_seconds_to_ns(const double *seconds, size_t count, int64_t *ns); /* the same with "s" */
 QRT_API qrt_status qrt_duration_to_ns(const char *text, int64_t *ns);                   /* "150ms"; "1.5": seconds */

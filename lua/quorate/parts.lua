@@ -268,26 +268,21 @@ function Detector:window()
    return { count = count, mean = mean / 1e9, variance = variance / 1e18 }
 end
 
---- A meter of opinions from the first of `times` (ns) on, and the end of its time: as `given` says, in `unit`.
-local function meter_of(times, given, unit)
-   local function time(name, standard)
-      return given[name] == nil and standard or core.times_to_ns({ given[name] }, unit)[1]
-   end
-   local begin = time("begin", times[1] or 0)
-   return core.meter(begin, time("crash", math.maxinteger)), time("stop", times[#times] or begin)
+--- A time in ns, or `standard` for nil.
+local function time_or(time, unit, standard)
+   return time == nil and standard or core.times_to_ns({ time }, unit)[1]
+end
+
+local function measured(detector, times, given, numbers, crashes)
+   local unit = given.unit or unit_of(detector)
+   return detector:_measure(core.times_to_ns(times, unit), numbers, given.values,
+      time_or(given.begin, unit, math.mininteger), time_or(given.stop, unit, math.mininteger),
+      time_or(given.crash, unit, math.maxinteger), core.times_to_ns(crashes or {}, unit))
 end
 
 function Detector:measure(times, given)
    given = arguments.named(given, "measure", "begin", "crash", "stop", "unit", "values")
-   local unit = given.unit or unit_of(self)
-   local arrivals = core.times_to_ns(times, unit)
-   need(#arrivals > 0, "there are no arrivals to measure a detector on")
-   local meter <close>, stop = meter_of(arrivals, given, unit)
-   meter:_run(self, arrivals, given.values)
-   meter:_finish(self, stop)
-   local quality = meter:_read(stop)
-   quality.advice = core.last_warning() -- the numbers are correct, so nothing is printed
-   return quality
+   return measured(self, times, given, given.values)
 end
 
 function parts.detector_kinds()
@@ -304,37 +299,21 @@ function parts.measure_opinions(times, suspected, given)
    local moments = core.times_to_ns(times, unit)
    local opinions = type(suspected) == "table" and #suspected or "no"
    need(#moments == opinions, "%d times and %s opinions: there must be as many", #moments, opinions)
-   local meter <close>, stop = meter_of(moments, given, unit)
+   local begin = time_or(given.begin, unit, moments[1] or 0)
+   local meter <close> = core.meter(begin, time_or(given.crash, unit, math.maxinteger))
    for i, moment in ipairs(moments) do
       meter:_opinion(moment, suspected[i])
    end
-   return meter:_read(stop)
+   return meter:_read(time_or(given.stop, unit, moments[#moments] or begin))
 end
 
--- The detection time for each crash, assuming that no heartbeat arrives after it.
-local function noticed(detector, arrivals, crashes)
-   local twin <close>, fed, found = detector:copy(), 0, {}
-   for i, crash in ipairs(crashes) do
-      while arrivals[fed + 1] and arrivals[fed + 1] <= crash do
-         fed = fed + 1
-         twin:observe(arrivals[fed])
-      end
-      found[i] = math.max(0, (twin:deadline() or math.huge) - crash)
-   end
-   table.sort(found)
-   return found
-end
-
-function parts.compare_detectors(arrivals, detectors, crashes)
-   local result, moments = {}, table.move(crashes or {}, 1, #(crashes or {}), 1, {})
-   table.sort(moments)
+function parts.compare_detectors(arrivals, detectors, crashes, given)
+   given = arguments.named(given, "compare_detectors", "numbers")
+   local result = {}
    for name, detector in pairs(detectors) do
       is(detector, "userdata", "compare_detectors takes detectors by their names, not a")
       local fresh <close> = detector:copy()
-      local quality = fresh:measure(arrivals, { stop = arrivals[#arrivals] })
-      local found = noticed(detector, arrivals, moments)
-      quality.detection, quality.slowest = found[#found // 2 + 1], found[#found]
-      result[name] = quality
+      result[name] = measured(fresh, arrivals, given, given.numbers, crashes)
    end
    return result
 end

@@ -50,7 +50,7 @@
 ---@field detector_load fun(saved: string): quorate.Detector?, string?, string? from the text of `save`
 ---@field detector_kinds fun(): string[]
 ---@field detector_options fun(kind: any): table[]
----@field compare_detectors fun(times: number[], detectors: table, crashes: number[]?): table<string, quorate.Quality> named detectors on the same arrivals
+---@field compare_detectors fun(times: number[], detectors: table, crashes: number[]?, named: { numbers: number[]? }?): table<string, quorate.Quality> named detectors on the same arrivals
 ---@field measure_opinions fun(times: number[], suspected: boolean[], named: { begin: number?, stop: number?, crash: number?, unit: string? }?): quorate.Quality of a custom detector
 ---@field measure_network fun(times: number[], named: { numbers: number[]?, unit: string? }?): quorate.Network from arrivals of heartbeats sent at even intervals
 ---@field nfd_configure fun(network: table, named: { detection: number?, recurrence: number?, duration: number?, delay_mean: number? }?): table interval, shift and margin

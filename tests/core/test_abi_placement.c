@@ -271,6 +271,14 @@ static void test_abi_detectors(void **state) {
     assert_true(q.detected && q.accuracy == 1);
     qrt_meter_free(&m);
     qrt_detector_free(&copy);
+    const int64_t beats[] = {0, QRT_SECOND, 2 * QRT_SECOND}, crashes[] = {QRT_SECOND, QRT_SECOND / 2};
+    qrt_measurement found;
+    assert_int_equal(qrt_detector_new(&copy, "timeout", NULL, 0), QRT_OK); /* of 3 s */
+    assert_int_equal(qrt_detector_measure(copy, beats, NULL, NULL, 3, 0, beats[2], 0, crashes, 2, &found), QRT_EINVAL);
+    assert_int_equal(
+        qrt_detector_measure(copy, beats, NULL, NULL, 3, INT64_MIN, INT64_MIN, INT64_MAX, crashes, 2, &found), QRT_OK);
+    assert_true(found.detection == 2.75 && found.slowest == 3 && found.detected && !found.advice);
+    qrt_detector_free(&copy);
     qrt_detector_free(&d);
     assert_int_equal(qrt_detector_new(&d, "mixture", NULL, 0), QRT_EINVAL);
     qrt_mixture *mixture;

@@ -92,6 +92,7 @@ end
 function TestPlacement:test_quorum()
    local rule = q.quorum("byzantine", 7)
    lu.assertEquals({ rule.size, rule.crashes, rule.liars }, { 5, 2, 2 })
+   lu.assertEquals(q.quorum("weighted:2,2,2,2", 4).liars, 1)
    lu.assertErrorMsgContains("2 + 3 is not more than 5", q.quorum, "flexible:2,3", 5)
    lu.assertErrorMsgContains("share a voter", q.quorum, "flexible:2,4", 5, { reads_meet = true })
    local grid = q.quorum("flexible:2,4", 5)
@@ -197,6 +198,10 @@ function TestDetect:test_mixture_and_quality()
    local seen = q.detector("timeout", { timeout = 2 }):measure(times, { crash = 100, stop = 200 })
    lu.assertEquals({ seen.detected, seen.mistakes, seen.detection }, { true, 0, 2.0 })
    lu.assertNil(seen.recurrence)
+   local row = q.compare_detectors(times, { q.detector("timeout", { timeout = 2 }) }, { 20.9, 10.1 })[1]
+   lu.assertAlmostEquals(row.detection, (1.1 + 1.9) / 2, 1e-9)
+   lu.assertAlmostEquals(row.slowest, 1.9, 1e-9)
+   lu.assertErrorMsgContains("do not show the pings", q.compare_detectors, times, { q.detector "polling" })
    local own = q.measure_opinions({ 10, 12, 50, 51, 101.5 }, { true, false, true, false, true }, {
       begin = 0, crash = 100, stop = 200,
    })

@@ -5,6 +5,7 @@
 #include "detect/configure.h"
 #include "detect/meter.h"
 #include "detect/phi.h"
+#include "detect/trial.h"
 
 struct qrt_detector {
     struct handle handle;
@@ -429,6 +430,27 @@ QRT_API qrt_status qrt_meter_read(qrt_meter *m, int64_t end_ns, qrt_quality *out
     quality_give(&q, out);
     if (*m->meter.advice) warning_set("%s", m->meter.advice);
     return handle_leave(&m->handle, QRT_OK);
+}
+
+QRT_API qrt_status qrt_detector_measure(qrt_detector *d, const int64_t *times_ns, const double *numbers,
+                                        const double *samples, size_t count, int64_t begin_ns, int64_t end_ns,
+                                        int64_t crash_ns, const int64_t *crashes_ns, size_t crash_count,
+                                        qrt_measurement *out) {
+    if (!out || (count && !times_ns) || (crash_count && !crashes_ns))
+        return handle_null(d, "times_ns, crashes_ns and out");
+    ENTER(d);
+    struct detector_trial trial = {times_ns, numbers,  samples,    count,      begin_ns,
+                                   end_ns,   crash_ns, crashes_ns, crash_count};
+    struct detector_trial_result r;
+    qrt_status status = detector_measure(&d->detector, trial, &r, &d->handle.error);
+    if (status) return handle_leave(&d->handle, status);
+    buffer_clear(&d->saved);
+    buffer_printf(&d->saved, "%s", r.advice);
+    const struct meter_quality *q = &r.quality;
+    *out = (qrt_measurement){q->detection, r.slowest,   q->recurrence,
+                             q->duration,  q->accuracy, q->rate,
+                             q->mistakes,  q->detected, *r.advice ? buffer_text(&d->saved) : NULL};
+    return handle_leave(&d->handle, QRT_OK);
 }
 
 QRT_API qrt_status qrt_nfd_quality(double interval, double shift, double loss, double delay_mean, qrt_quality *out) {

@@ -79,7 +79,7 @@ static int64_t floor_ratio(int64_t a, int64_t b) { /* b > 0 */
  * tolerated. It is the heartbeat that is due nearest to that time. nfd-s knows the sender's clock, by which heartbeat i
  * left at origin + i interval. An arrival up to an eighth of an interval before that is put down to a sender's clock
  * that is slightly ahead. */
-static int64_t number_by_time(const struct detector *d, int64_t time) {
+int64_t detector_number_at(const struct detector *d, int64_t time) {
     int64_t interval = d->options.interval_ns, late;
     if (d->kind == DETECTOR_NFD_S) {
         int64_t number = floor_ratio(time - d->options.origin_ns + interval / 8, interval);
@@ -95,7 +95,7 @@ static int64_t number_by_time(const struct detector *d, int64_t time) {
 /* The sequence number of an arrival. Fails if the value is not a valid number. */
 static qrt_status number_of(const struct detector *d, int64_t time, double value, int64_t *number, struct error *e) {
     if (value != value) {
-        *number = number_by_time(d, time);
+        *number = detector_number_at(d, time);
         return QRT_OK;
     }
     if (!(value >= 0) || value > 1e12 || value != (double)(int64_t)value)

@@ -10,6 +10,8 @@
 
 #include "detect/detector.h"
 
+#define METER_ADVICE_MAX 200
+
 struct meter {
     bool begun, suspected, crashed;
     int64_t begin, now, crash; /* crash: DETECTOR_NEVER if the peer does not crash */
@@ -20,7 +22,7 @@ struct meter {
     uint64_t mistakes, ended;
     uint64_t arrivals;
     int64_t first_arrival, last_arrival;
-    char advice[200]; /* from meter_finish; see detector_advice */
+    char advice[METER_ADVICE_MAX]; /* from meter_finish; see detector_advice */
 };
 
 /* Undefined means are NaN: T_D without a detection, T_MR below two mistakes, T_M without one that ended.

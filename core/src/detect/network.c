@@ -8,17 +8,20 @@
 
 #include "base/memory.h"
 #include "base/order.h"
+#include "base/random.h"
 #include "base/real.h"
 #include "base/statistics.h"
 
 #define SECOND 1e9
-#define PHASES 64     /* that are tried for the schedule */
-#define FOCUS_MIN 0.6 /* of a schedule for many arrivals; a few fit a wrong one by chance, and need more */
+#define PHASES 64        /* that are tried for the schedule */
+#define SAMPLES_MAX 4096 /* of spans, for one median */
+#define FOCUS_MIN 0.6    /* of a schedule for many arrivals; a few fit a wrong one by chance, and need more */
 #define FOCUS_SURE 0.95
 #define EARLY_MAX 0.375 /* intervals before its usual time at which a heartbeat may arrive; delays have no such limit */
 #define OVERTAKEN_MAX 8 /* heartbeats that may overtake one without a number; beyond, it may as well be a duplicate */
-#define DRIFT_MAX 3     /* the spread around the schedule, in multiples of the spread between neighbours */
-#define DRIFT_LEAST 0.01 /* intervals; less may come from the resolution of the clock */
+#define STRAYS_APART 1000 /* arrivals for each one that is further than EARLY_MAX from its usual time */
+#define DRIFT_MAX 3       /* the spread around the schedule, in multiples of the spread between neighbours */
+#define DRIFT_LEAST 0.01  /* intervals; less may come from the resolution of the clock */
 
 struct arrival {
     double time, number; /* seconds from the first that was given */
@@ -42,12 +45,18 @@ static double floor_of(double x) {
 
 /* ---- the numbers ---- */
 
+/* The i-th of `samples` places among `all`. They are scattered, so that no periodic loss can bias them. */
+static size_t sampled(size_t i, size_t samples, size_t all) {
+    return samples < all ? (size_t)random_scale(random_mix(i), all) : i;
+}
+
 /* Refines a guess over ever longer spans: each is short enough that its intervals can be counted. */
 static double refine_interval(const struct arrival *a, size_t count, double interval, double *room) {
     for (size_t lag = 1; lag <= count / 2; lag += (lag + 1) / 2) {
-        size_t n = 0;
-        for (size_t i = lag; i < count; i++) {
-            double span = a[i].time - a[i - lag].time, intervals = floor_of(span / interval + .5);
+        size_t n = 0, samples = count - lag < SAMPLES_MAX ? count - lag : SAMPLES_MAX;
+        for (size_t k = 0; k < samples; k++) {
+            size_t i = sampled(k, samples, count - lag);
+            double span = a[i + lag].time - a[i].time, intervals = floor_of(span / interval + .5);
             if (intervals > 0) room[n++] = span / intervals;
         }
         if (n) interval = estimate_median(room, n).value;
@@ -114,9 +123,13 @@ static bool part_equal_numbers(struct arrival *a, size_t count, double interval,
 
 /* Takes the arrivals in the order of their times. The interval is about their median gap; if many heartbeats are lost,
  * it is about the lower quartile. */
-static qrt_status find_numbers(struct arrival *a, size_t count, double *room, struct error *e) {
-    for (size_t i = 1; i < count; i++) room[i - 1] = a[i].time - a[i - 1].time;
-    double median = estimate_median(room, count - 1).value, quartile = room[(count - 1) / 4];
+static qrt_status find_numbers(struct arrival *a, size_t count, double *room, struct schedule *found, struct error *e) {
+    size_t samples = count - 1 < SAMPLES_MAX ? count - 1 : SAMPLES_MAX;
+    for (size_t k = 0; k < samples; k++) {
+        size_t i = sampled(k, samples, count - 1);
+        room[k] = a[i + 1].time - a[i].time;
+    }
+    double median = estimate_median(room, samples).value, quartile = room[samples / 4];
     if (!(median > 0))
         return error_set(e, QRT_ERANGE,
                          "most arrivals have the same time, so the interval is unknown; are they in the given unit?");
@@ -126,6 +139,7 @@ static qrt_status find_numbers(struct arrival *a, size_t count, double *room, st
         if (shorter.focus > s.focus) s = shorter;
     }
     for (size_t i = 0; i < count; i++) a[i].number = floor_of(a[i].time / s.interval - s.phase + EARLY_MAX);
+    *found = s;
     bool fits = s.focus >= FOCUS_SURE || s.focus >= FOCUS_MIN + 1 / real_sqrt((double)count);
     if (fits && part_equal_numbers(a, count, s.interval, s.phase * s.interval)) return QRT_OK;
     return error_set(
@@ -133,6 +147,27 @@ static qrt_status find_numbers(struct arrival *a, size_t count, double *room, st
         "the times do not show which heartbeat each arrival is: the delays vary too much for the interval, "
         "most heartbeats are lost, some came twice, or the sender keeps no schedule; give their sequence "
         "numbers as `numbers`, or measure with a longer interval");
+}
+
+static struct arrival *arrivals_of(const int64_t *times, const double *numbers, size_t count) {
+    struct arrival *a = mem_alloc(count * sizeof *a);
+    for (size_t i = 0; i < count; i++)
+        a[i] = (struct arrival){(double)((__int128)times[i] - times[0]) / SECOND, numbers ? numbers[i] : 0};
+    return a;
+}
+
+/* A very late heartbeat looks like the next one, if that one is lost. So such delays must be very rare. */
+bool heartbeat_numbers(const int64_t *times, size_t count, double *numbers) {
+    struct arrival *a = arrivals_of(times, NULL, count);
+    struct schedule s = {};
+    size_t strays = 0;
+    bool found = !find_numbers(a, count, numbers, &s, &(struct error){0});
+    for (size_t i = 0; found && i < count; i++) {
+        numbers[i] = a[i].number;
+        strays += __builtin_fabs(a[i].time / s.interval - s.phase - a[i].number) > EARLY_MAX;
+    }
+    free(a);
+    return found && strays <= count / STRAYS_APART;
 }
 
 /* Sorts by number, and keeps the first copy of each heartbeat. Returns how many remain. */
@@ -198,12 +233,10 @@ qrt_status nfd_network_measure(const int64_t *times, const double *numbers, size
     if (count < 3)
         return error_set(e, QRT_ERANGE,
                          "measuring a network needs at least 3 arrivals, and better hundreds; there are %zu", count);
-    struct arrival *a = mem_alloc(count * sizeof *a);
+    struct arrival *a = arrivals_of(times, numbers, count);
     double *room = mem_alloc(count * sizeof *room);
-    for (size_t i = 0; i < count; i++)
-        a[i] = (struct arrival){(double)((__int128)times[i] - times[0]) / SECOND, numbers ? numbers[i] : 0};
     sort_stable(a, count, sizeof *a, by_time);
-    qrt_status status = numbers ? QRT_OK : find_numbers(a, count, room, e);
+    qrt_status status = numbers ? QRT_OK : find_numbers(a, count, room, &(struct schedule){}, e);
     if (!status) status = measure(a, drop_duplicates(a, count), room, out, e);
     free(room);
     free(a);

@@ -15,3 +15,6 @@ struct nfd_network { /* seconds */
  * not show one regular schedule, or not which heartbeat each of them is. */
 qrt_status nfd_network_measure(const int64_t *times, const double *numbers, size_t count, struct nfd_network *out,
                                struct error *e);
+/* The numbers of at least two heartbeats, up to a constant, from their arrivals in the order of time. False: the times
+ * leave them in doubt. */
+bool heartbeat_numbers(const int64_t *times, size_t count, double *numbers);

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
@@ -79,26 +78,50 @@ def measure(
         begin: The time at which the measurement begins. None means the first of the `times`.
         crash: The time at which the peer crashed. None means that it did not crash.
         unit: The unit of times that are plain numbers, such as "ms". None uses the detector's unit.
+
+    Raises:
+        UsageError: The detector polls, the crash is far from the last arrival, or the times leave missing
+            sequence numbers in doubt.
     """
-    unit = unit or detector.unit
     same_zones(times, end, begin, crash)
-    given = times_ns(times, unit)
-    if not given.count:
-        raise ArgumentError("there are no arrivals to measure a detector on")
-    numbers = None if values is None else InputArray(values, "d")
-    if numbers is not None and numbers.count != given.count:
-        raise ArgumentError(f"{given.count} times and {numbers.count} values: there must be as many")
-    start, stop = given.pointer[0] if begin is None else time_ns(begin, unit), time_ns(end, unit)
-    meter = _meter(start, crash, unit)
-    chosen = ffi.NULL if numbers is None else numbers.pointer
-    with detector._handle.held() as d:
-        meter.call(lib.qrt_meter_run, d, given.pointer, chosen, given.count)
-        meter.call(lib.qrt_meter_finish, d, stop)
-    warn()
-    quality = _read(meter, stop)
-    if (advice := lib.qrt_last_warning()) != ffi.NULL:  # the numbers are correct, so it is only printed
-        vars(quality)["_advice"] = text_at(advice)
+    found, advice = _measure(detector, times, unit, values, values, begin=begin, end=end, crash=crash)
+    quality = _quality(found)
+    if advice:  # the numbers are correct, so it is only printed
+        vars(quality)["_advice"] = advice
     return quality
+
+
+def _measure(
+    detector: Detector,
+    times: Any,
+    unit: str | None,
+    numbers: Any,
+    samples: Any = None,
+    *,
+    begin: Time | None = None,
+    end: Time | None = None,
+    crash: Time | None = None,
+    crashes: Iterable[Time] = (),
+) -> tuple[Any, str]:
+    """The core's measurement and its advice."""
+    of_times = unit or detector.unit
+    given = times_ns(times, of_times)
+    columns = [None if column is None else InputArray(column, "d") for column in (numbers, samples)]
+    for column in columns:
+        if column is not None and column.count != given.count:
+            noun = "numbers" if samples is None else "values"
+            raise ArgumentError(f"{given.count} times and {column.count} {noun}: there must be as many")
+    pointers = [ffi.NULL if column is None else column.pointer for column in columns]
+    window = [-NEVER - 1 if time is None else time_ns(time, of_times) for time in (begin, end)]
+    fails = NEVER if crash is None else time_ns(crash, of_times)
+    moments = [time_ns(time, of_times) for time in crashes]
+    place = ffi.new("qrt_measurement *")
+    with detector._handle.held():
+        arguments = (given.pointer, *pointers, given.count, *window, fails, moments, len(moments))
+        detector._handle.call(lib.qrt_detector_measure, *arguments, place)
+        advice = "" if place.advice == ffi.NULL else text_at(place.advice)
+    warn()
+    return place, advice
 
 
 def measure_opinions(
@@ -121,7 +144,7 @@ def measure_opinions(
         end: The time at which the measurement ends.
         begin: The time at which the measurement begins. None means the first of the `times`.
         crash: The time at which the peer crashed. None means that it did not crash.
-        unit: The unit of times that are plain numbers: "ns", "us", "ms", "s", "min" or "h".
+        unit: The unit of times that are plain numbers, from "ns" to "y", such as "ms".
     """
     same_zones(times, end, begin, crash)
     given = times_ns(times, unit)
@@ -130,10 +153,15 @@ def measure_opinions(
         raise ArgumentError(f"{given.count} times and {len(opinions)} opinions: there must be as many")
     if begin is None and not given.count:
         raise ArgumentError("there are no opinions to measure: pass begin=, the start of the measurement")
-    meter = _meter(given.pointer[0] if begin is None else time_ns(begin, unit), crash, unit)
+    start = given.pointer[0] if begin is None else time_ns(begin, unit)
+    fails = NEVER if crash is None else time_ns(crash, unit)
+    meter = Handle.make("meter", lib.qrt_meter_free, lib.qrt_meter_new, start, fails)
     for i, opinion in enumerate(opinions):
         meter.call(lib.qrt_meter_opinion, given.pointer[i], opinion)
-    return _read(meter, time_ns(end, unit))
+    place = ffi.new("qrt_quality *")
+    meter.call(lib.qrt_meter_read, time_ns(end, unit), place)
+    meter.close()
+    return _quality(place)
 
 
 _COLUMNS = ("name", "mistakes", "rate", "duration", "accuracy", "detection", "slowest")
@@ -146,17 +174,19 @@ def compare_detectors(
     crashes: Iterable[Time] = (),
     end: Time | None = None,
     unit: str | None = None,
+    numbers: Any = None,
 ) -> Table:
-    """Compares failure detectors on the same heartbeat arrivals.
+    """Compares failure detectors on the same heartbeat arrivals, as :func:`~quorate.measure` does.
 
     Args:
         arrivals: The times at which the heartbeats arrived.
         detectors: A list of detectors or of kinds such as "phi". To name the rows yourself, pass a dict with
             the names as keys. The call does not modify the detectors.
-        crashes: The times of hypothetical crashes of the peer. The detection time is computed for each crash.
+        crashes: The times of hypothetical crashes of the peer, between the first and the last arrival.
         end: The time at which the measurement ends. None means the last arrival.
         unit: The unit of times that are plain numbers, such as "ms". None uses each detector's unit, or
             seconds for a detector that is given by its kind.
+        numbers: The heartbeats' sequence numbers.
 
     Returns:
         One row for each detector. A row has the number, rate per second and duration of false suspicions, and
@@ -171,17 +201,10 @@ def compare_detectors(
     rows, notes, moments = [], [], list(crashes)
     same_zones(arrivals, end, moments)
     for name, detector in named.items():
-        of_times = unit or detector.unit
-        times = times_ns(arrivals, of_times)
-        if not times.count:
-            raise ArgumentError("there are no arrivals: detectors need some to be compared")
-        stop = times.pointer[times.count - 1] if end is None else time_ns(end, of_times)
-        quality = measure(detector.copy(), times, end=stop, unit="ns")
-        found = sorted(_detection_times(detector, times, sorted(time_ns(t, of_times) for t in moments)))
-        row = {field: getattr(quality, field) for field in _COLUMNS[1:5]}
-        row.update(detection=found[len(found) // 2] if found else None, slowest=found[-1] if found else None)
+        found, advice = _measure(detector.copy(), arrivals, unit, numbers, end=end, crashes=moments)
+        row = {field: getattr(found, field) for field in _COLUMNS[1:]}
         rows.append({"name": name, **{k: None if v != v else v for k, v in row.items()}})
-        notes += [f"{name}: {quality._advice}"] if quality._advice else []
+        notes += [f"{name}: {advice}"] if advice else []
     table = Table(rows, _COLUMNS)
     table._notes = tuple(notes)
     return table
@@ -201,30 +224,6 @@ def _numbered(detectors: list[Detector]) -> Iterator[tuple[int, Detector]]:
     for d in detectors:
         yield seen.get(d.kind, 0), d
         seen[d.kind] = seen.get(d.kind, 0) + 1
-
-
-def _detection_times(detector: Detector, times: InputArray, crashes: list[int]) -> Iterator[float]:
-    """For each crash, the seconds until it would be detected if no later heartbeat came."""
-    twin, fed, place = detector.copy(), 0, ffi.new("int64_t *")
-    for crash in crashes:
-        while fed < times.count and times.pointer[fed] <= crash:
-            twin._handle.call(lib.qrt_detector_observe, times.pointer[fed], math.nan)
-            fed += 1
-        lib.qrt_last_warning()  # drops it: `measure` has warned of these arrivals
-        twin._handle.call(lib.qrt_detector_deadline, place)
-        yield math.inf if place[0] == NEVER else max(0, place[0] - crash) / 1e9
-
-
-def _meter(start: int, crash: Time | None, unit: str) -> Handle:
-    fails = NEVER if crash is None else time_ns(crash, unit)
-    return Handle.make("meter", lib.qrt_meter_free, lib.qrt_meter_new, start, fails)
-
-
-def _read(meter: Handle, end: int) -> Quality:
-    place = ffi.new("qrt_quality *")
-    meter.call(lib.qrt_meter_read, end, place)
-    meter.close()
-    return _quality(place)
 
 
 def nfd_quality(interval: Seconds, shift: Seconds, loss: float, delay_mean: Seconds) -> Quality:

@@ -63,7 +63,7 @@ CALLS = {  # the function, what it usually gets, and another value of each param
     "measure": (
         lambda **options: q.measure(q.PhiDetector(), BEATS, **options),
         {"end": 100},
-        {"end": 120, "begin": 20, "crash": 95, "unit": "ms"},
+        {"end": 120, "begin": -20, "crash": 89, "unit": "ms"},
     ),
     "measure_opinions": (
         lambda **options: q.measure_opinions([1, 2, 3, 4], [0, 1, 0, 1], **options),
@@ -71,9 +71,9 @@ CALLS = {  # the function, what it usually gets, and another value of each param
         {"end": 12, "begin": 0, "crash": 3.5, "unit": "ms"},
     ),
     "compare_detectors": (
-        lambda **options: q.compare_detectors(BEATS, ["phi", "timeout"], **options),
-        {},
-        {"crashes": [30], "end": 100, "unit": "ms"},
+        lambda **options: q.compare_detectors(BEATS, ["phi", "nfd-e"], **options),
+        {"numbers": range(80)},
+        {"crashes": [30], "end": 100, "unit": "ms", "numbers": range(0, 160, 2)},
     ),
     "measure_network": (
         lambda **options: q.measure_network(ARRIVALS, **options),
