@@ -13,6 +13,30 @@ function TestHeartbeat:test_a_crashed_node_is_suspected()
    lu.assertStrContains(tostring(c:status()), "detector_interval is 1 s, detector_timeout is 3 s")
 end
 
+function TestHeartbeat:test_an_adaptive_detector_has_no_timeout()
+   local c <close> = q.cluster { protocol = "heartbeat", detector = "phi-exponential" }
+   lu.assertEquals({ c:status().detector_interval, c:status().detector_timeout }, { 0.02 })
+end
+
+function TestHeartbeat:test_the_mean_detection_time_is_the_timeout_less_half_an_interval()
+   local sum = 0
+   for seed = 0, 59 do
+      local c <close> = q.cluster { protocol = "heartbeat", seed = seed, detector_interval = 2.5, detector_timeout = 5 }
+      c:crash(3, { at = 20 })
+      c:run "26s"
+      sum = sum + c:measures().detection_time
+   end
+   lu.assertAlmostEquals(sum / 60, 3.75, 0.3)
+end
+
+function TestHeartbeat:test_a_fault_of_a_day_counts_once()
+   local c <close> = q.cluster { protocol = "heartbeat", detector_interval = "1h" }
+   c:crash(3, { at = "1d", for_ = "1d" })
+   c:run "3d"
+   lu.assertEquals({ c.now, c:status().counts.faults, c:faults()[1].duration }, { 3 * 86400, 1, 86400 })
+   lu.assertEquals(q.plan.random { mttf = "1y", mttr = "4h" }, q.plan.random { mttf = 365 * 86400, mttr = 4 * 3600 })
+end
+
 function TestHeartbeat:test_a_guess_leads_to_the_detector()
    lu.assertErrorMsgContains("detector_interval", function()
       assert(q.cluster { protocol = "raft", detector = "timeout", heartbeat = 1 })

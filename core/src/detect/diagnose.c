@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/text.h"
 
 #define CHANCE 1e-3               /* a silence less likely than this is not a run of random losses */
 #define WINDOW 64                 /* heartbeats that `lost` counts in */
@@ -55,18 +56,13 @@ static bool is_losing(const struct evidence *w, uint16_t i, uint16_t peer) {
     return h->lost >= LOST_LEAST + w->reports[peer].of[peer].lost && h->gaps >= GAPS_LEAST;
 }
 
-/* The delay that is common to all of a peer's heartbeats. If it is below about one interval, it may come from the
- * peer's own late timer. */
-static int64_t own_lateness(const struct evidence *w, uint16_t peer) {
-    int64_t least = INT64_MAX;
-    for (uint16_t i = 1; i <= w->nodes; i++)
-        if (i != peer && w->there & w->living & one(i) && w->reports[i].of[peer].late_us < least)
-            least = w->reports[i].of[peer].late_us;
-    return least * 1000 < w->interval + w->interval / 4 ? least : 0;
+/* A heartbeat that the peer's own timer sent late says nothing about the link. */
+static int64_t delay_ns(const struct evidence *w, uint16_t i, uint16_t peer) {
+    return ((int64_t)w->reports[i].of[peer].late_us - w->reports[peer].of[peer].late_us) * 1000;
 }
 
 static bool is_late(const struct evidence *w, uint16_t i, uint16_t peer) {
-    return (w->reports[i].of[peer].late_us - own_lateness(w, peer)) * 1000 > w->interval / 2;
+    return delay_ns(w, i, peer) > w->interval / 2;
 }
 
 /* ---- dead nodes ---- */
@@ -207,6 +203,26 @@ static bool is_failing(const struct evidence *w, uint16_t node) {
 
 /* ---- in words ---- */
 
+struct figure {
+    char text[48];
+};
+
+/* Rounds to significant digits, and writes no exponent. */
+static struct figure figure_of(double x, int digits, const char *unit) {
+    struct figure f;
+    text_format(f.text, sizeof f.text, "%.*g", digits, x);
+    x = text_real(f.text, NULL);
+    text_format(f.text, sizeof f.text, "%.15g%s", x < 1e-4 ? 0 : x, unit);
+    return f;
+}
+
+/* In seconds, if the milliseconds would need more digits. */
+static struct figure figure_of_ms(double ms, int digits) {
+    double limit = 1;
+    for (int i = 0; i < digits; i++) limit *= 10;
+    return ms + 0.5 < limit ? figure_of(ms, digits, " ms") : figure_of(ms / 1e3, digits, " s");
+}
+
 static void say_machine(const struct vitals *s, char *out, size_t size) {
     static const double units[METRICS] = {1e4, 1e4, 1e6, 1e3};
     static const char *const names[METRICS] = {" %", " %", "", " ms"};
@@ -214,8 +230,8 @@ static void say_machine(const struct vitals *s, char *out, size_t size) {
     *out = 0;
     for (int m = 0; m < METRICS; m++)
         if (s->of[m] >= 0)
-            used += text_format(out + used, size - used, "%s%s %.3g%s", used ? ", " : "", metric_names[m],
-                                (double)s->of[m] / units[m], names[m]);
+            used += text_format(out + used, size - used, "%s%s %s", used ? ", " : "", metric_names[m],
+                                figure_of((double)s->of[m] / units[m], 3, names[m]).text);
 }
 
 static void say_nodes(node_set nodes, char *out, size_t size) {
@@ -235,22 +251,22 @@ static double amount(const struct evidence *w, const struct finding *f) {
     for (uint16_t i = 1; i <= w->nodes; i++)
         for (uint16_t peer = 1; peer <= w->nodes; peer++) {
             if (!(f->to & one(i)) || !(f->from & one(peer)) || !(w->there & one(i))) continue;
-            const struct hearing *h = &w->reports[i].of[peer];
-            sum += f->what == TROUBLE_SLOW ? h->late_us / 1e3 : h->lost;
+            sum += f->what == TROUBLE_SLOW ? (double)delay_ns(w, i, peer) / 1e6 : w->reports[i].of[peer].lost;
             count++;
         }
     return count > 0 ? sum / count : 0;
 }
 
 static void say_links(const struct evidence *w, struct finding *f) {
-    char from[200], to[200], what[80], *out = f->text;
+    char from[200], to[200], what[96], *out = f->text;
     bool single = size_of(f->from) == 1 && size_of(f->to) == 1, slow = f->what == TROUBLE_SLOW;
     size_t size = sizeof f->text;
     say_nodes(f->from, from, sizeof from);
     say_nodes(f->to, to, sizeof to);
-    text_format(what, sizeof what,
-                slow ? "heartbeats arrive %.3g ms later than before" : "%.2g of 64 heartbeats are missing",
-                amount(w, f));
+    if (slow)
+        text_format(what, sizeof what, "heartbeats arrive %s later than before", figure_of_ms(amount(w, f), 3).text);
+    else
+        text_format(what, sizeof what, "%.2g of 64 heartbeats are missing", amount(w, f));
     if (f->what != TROUBLE_CUT && f->node)
         text_format(out, size, "n%u %s: %s, on every link %s it", f->node, slow ? "is slow" : "loses messages", what,
                     f->both                 ? "to and from"
@@ -283,8 +299,9 @@ static void say(const struct evidence *w, struct finding *f) {
     else if (f->what == TROUBLE_FULL)
         text_format(f->text, sizeof f->text, "n%u reports that its disk is full", f->node);
     else if (f->what == TROUBLE_SKEWED)
-        text_format(f->text, sizeof f->text, "the clock of n%u is wrong: %.4g ms %s the others'", f->node,
-                    (double)(clock < 0 ? -clock : clock) / 1e6, clock < 0 ? "behind" : "ahead of");
+        text_format(f->text, sizeof f->text, "the clock of n%u is wrong: %s %s the others'", f->node,
+                    figure_of_ms((double)(clock < 0 ? -clock : clock) / 1e6, 4).text,
+                    clock < 0 ? "behind" : "ahead of");
     else
         say_links(w, f);
 }

@@ -2,7 +2,10 @@
  * protocol. Their opinions reach every protocol as EVENT_OPINION, and the trace as QRT_KIND_OPINION.
  *
  * Heartbeats are sent every interval and carry their sender's state. A polling detector sends pings instead, and
- * observes the replies. A peer that was never heard is suspected as if it had fallen silent when this node started. */
+ * observes the replies. A peer that was never heard is suspected as if it had fallen silent when this node started.
+ *
+ * A node sends heartbeat 1 when it starts, and heartbeat 2 after a share of the interval that the seed decides. That is
+ * the phase of all later ones. So nodes do not beat in step, and no peer waits longer than an interval for a start. */
 #pragma once
 
 #include "detect/detector.h"
@@ -25,6 +28,15 @@ struct detectors_config {
 
 #define DETECTORS_LATEST 8 /* how many heartbeats have their delay kept */
 
+/* How late heartbeats are. An offset is a heartbeat's time, less its number times the interval. */
+struct lateness {
+    uint64_t count;
+    int64_t last;                     /* the time of the last heartbeat */
+    int64_t latest[DETECTORS_LATEST]; /* the last offsets, a ring */
+    int64_t timely;                   /* the offset of a timely heartbeat; it moves slowly to allow for clock drift */
+    int64_t lasting;                  /* by how much heartbeats have become late, if that is over half an interval */
+};
+
 struct watched { /* a monitored peer */
     uint16_t node;
     bool suspected;
@@ -33,11 +45,8 @@ struct watched { /* a monitored peer */
     int64_t heard;    /* when its last heartbeat arrived, even an overtaken one; at first, when the monitoring began */
     struct detector *detector;
     /* For diagnosis only: no detector and no protocol sees these. */
-    uint64_t came;    /* bit k: the heartbeat k numbers before the last one arrived */
-    int64_t arrived;  /* when the last one arrived */
-    int64_t earliest; /* the minimum of arrival - number x interval; it rises slowly to allow for clock drift */
-    int64_t latest[DETECTORS_LATEST]; /* arrival - number x interval of the last heartbeats, a ring */
-    uint64_t arrivals;
+    uint64_t came; /* bit k: the heartbeat k numbers before the last one arrived */
+    struct lateness arrivals;
     /* Used when nodes send samples of their metrics. */
     struct health health;
     uint64_t load; /* as its last heartbeat said */
@@ -47,9 +56,10 @@ struct watched { /* a monitored peer */
 struct detectors {
     struct watched *peers;
     uint16_t count;
-    uint64_t sent; /* number of this incarnation's last heartbeat */
-    uint64_t left; /* bit k: the heartbeat k numbers before that one was sent; for diagnosis alone */
-    int64_t begun; /* on the node's monotonic clock */
+    uint64_t sent;              /* number of this incarnation's last heartbeat */
+    uint64_t left;              /* bit k: the heartbeat k numbers before that one was sent; for diagnosis alone */
+    int64_t origin;             /* heartbeat n is due n intervals after this time of the node's monotonic clock */
+    struct lateness departures; /* for diagnosis alone */
     struct vitals own;
 };
 

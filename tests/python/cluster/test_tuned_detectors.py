@@ -10,8 +10,10 @@ from lua_support import run_lua
 
 
 def heard(c):
+    """When the heartbeats reached n1, and when its opinion changed. Heartbeat 1 has no phase yet."""
     rows = [row for row in c.tell() if row["node"] == 1]
-    return [[row["time"] for row in rows if row["kind"] == kind] for kind in ("receive", "opinion")]
+    arrivals, opinions = ([r["time"] for r in rows if r["kind"] == kind] for kind in ("receive", "opinion"))
+    return arrivals[1:], opinions
 
 
 @pytest.mark.parametrize(

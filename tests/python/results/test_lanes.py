@@ -104,14 +104,22 @@ def troubled(protocol, seed, **options):
 # ---- the textbook's pictures ----
 
 
+def about(time):
+    return pytest.approx(time, abs=0.005)
+
+
 def test_a_suspicion_is_false_while_its_peer_is_alive():
-    picture = lanes(watchers())
-    assert [(bar["says"], round(bar["start"], 2), round(bar["end"], 2)) for bar in suspicions(picture)] == [
-        ("n1 suspects n2, falsely", 5, 9),
-        ("n1 suspects n3", 14, 18),
-        ("n2 suspects n3", 14, 18),
+    c = watchers()
+    picture = lanes(c)
+    sends = [e for e in c.tell() if e["kind"] == "send"]
+    n2, n3 = (sorted({e["time"] for e in sends if e["node"] == node}) for node in (2, 3))
+    lost = [time for time in n2 if 2.5 < time < 8.5]
+    assert [(bar["says"], bar["start"], bar["end"]) for bar in suspicions(picture)] == [
+        ("n1 suspects n2, falsely", about(lost[0] + 2), about(lost[-1] + 1)),
+        ("n1 suspects n3", about(n3[-1] + 3), 18),
+        ("n2 suspects n3", about(n3[-1] + 3), 18),
     ]
-    assert [marks(picture, node).count("sends a heartbeat") for node in (1, 2, 3)] == [19, 19, 12]
+    assert [marks(picture, node).count("sends a heartbeat") for node in (1, 2, 3)] == [19, 19, len(n3)]
     assert said(picture, 3) == ["up", "down"]
 
 

@@ -25,13 +25,13 @@ def test_a_property_without_evidence_is_only_in_the_details(protocol):
 
 def test_a_run_that_checked_nothing_says_so_and_no_more():
     c = watchers()
-    c.crash(3, at=1.5)
+    c.crash(3)  # right after its first heartbeat
     c.run(9)
     result = c.check()
     assert re.fullmatch(
         r"unknown: nothing was checked\n  .*\n\n\d+ events in 9 s, trace hash \w+", str(result)
     )
-    assert result.details().splitlines()[6:] == ["mean time to detect a failure: 2.5 s"]
+    assert result.details().splitlines()[6:] == ["mean time to detect a failure: 3 s"]
     assert "unknown" in repr(result) and "nothing was checked" in result._repr_html_()
 
 
@@ -83,7 +83,7 @@ def test_ballots_print_as_sentences():
 
 
 def test_a_diagnosis_recalls_a_false_suspicion():
-    """The heartbeat of 2 s is the last that arrives before that of 9 s."""
+    """Six heartbeats are lost, so the timeout of 3 s ends 4 s before the next one arrives."""
     c = watchers()
     c.loss(1, (2, 1), at=2.5, for_=6)
     c.run(8)
@@ -92,7 +92,9 @@ def test_a_diagnosis_recalls_a_false_suspicion():
     c.run(10)
     found = c.diagnose()
     assert [finding.what for finding in found] == ["dead"]
-    assert re.search(r"false: n1 suspected n2 from 5\.00\d s to 9\.00\d s, but n2 was up$", str(found))
+    said = re.search(r"false: n1 suspected n2 from ([\d.]+) s to ([\d.]+) s, but n2 was up$", str(found))
+    assert said and 4.5 < float(said[1]) <= 5.5
+    assert float(said[2]) - float(said[1]) == pytest.approx(4, abs=0.005)
 
 
 def test_the_suspicion_of_a_node_that_restarts_was_not_false():
