@@ -399,7 +399,7 @@ function Wrapper:list(p)
       p.element, p.inner = LISTS[p.type], p.type == "char" and "const *" or ""
       self:read('const $type *$inner$name = face_list(L, $at, "$what", FACE_$element, &$size);', p)
       self.doubtful = true
-      if p.name == "samples" and self.f[1].type ~= "qrt_detector" then -- one number per dimension of the mixture
+      if p.name == "samples" and self.f.name ~= "qrt_detector_measure" then -- one number per dimension of the mixture
          self:read("$size = face_rows(L, $size);", p)
       end
    else
