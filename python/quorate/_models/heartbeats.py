@@ -54,7 +54,7 @@ def measure_network(times: Any, numbers: Any = None, *, unit: str = "s") -> Netw
     """Estimates a network's loss and delay variance from heartbeats that were sent at regular intervals.
 
     Args:
-        times: The times at which the heartbeats arrived.
+        times: The heartbeats' arrival times.
         numbers: The sequence numbers of the heartbeats. Without them, the delays must vary by much less than
             the interval, and most heartbeats must arrive.
         unit: The unit of times that are plain numbers, from "ns" to "y", such as "ms".

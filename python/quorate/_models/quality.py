@@ -72,11 +72,11 @@ def measure(
 
     Args:
         detector: The detector to measure.
-        times: The times at which the heartbeats arrived.
+        times: The heartbeats' arrival times.
         values: One sequence number or sample for each arrival, as for :meth:`quorate.Detector.observe`.
-        end: The time at which the measurement ends.
-        begin: The time at which the measurement begins. None means the first of the `times`.
-        crash: The time at which the peer crashed. None means that it did not crash.
+        end: The end of the measurement.
+        begin: The start of the measurement. None means the first of the `times`.
+        crash: The time of the peer's crash. None means no crash.
         unit: The unit of times that are plain numbers, such as "ms". None uses the detector's unit.
 
     Raises:
@@ -141,9 +141,9 @@ def measure_opinions(
         times: The times at which the detector's output changed.
         suspected: For each time, True if the detector suspects the peer from then on, and False if it trusts
             the peer.
-        end: The time at which the measurement ends.
-        begin: The time at which the measurement begins. None means the first of the `times`.
-        crash: The time at which the peer crashed. None means that it did not crash.
+        end: The end of the measurement.
+        begin: The start of the measurement. None means the first of the `times`.
+        crash: The time of the peer's crash. None means no crash.
         unit: The unit of times that are plain numbers, from "ns" to "y", such as "ms".
     """
     same_zones(times, end, begin, crash)
@@ -176,14 +176,14 @@ def compare_detectors(
     unit: str | None = None,
     numbers: Any = None,
 ) -> Table:
-    """Compares failure detectors on the same heartbeat arrivals, as :func:`~quorate.measure` does.
+    """Compares failure detectors on the same heartbeat arrivals.
 
     Args:
-        arrivals: The times at which the heartbeats arrived.
-        detectors: A list of detectors or of kinds such as "phi". To name the rows yourself, pass a dict with
-            the names as keys. The call does not modify the detectors.
+        arrivals: The heartbeats' arrival times.
+        detectors: Detectors, or kinds such as "phi". The keys of a dict name the rows. The call does not
+            modify the detectors.
         crashes: The times of hypothetical crashes of the peer, between the first and the last arrival.
-        end: The time at which the measurement ends. None means the last arrival.
+        end: The end of the measurement. None means the last arrival.
         unit: The unit of times that are plain numbers, such as "ms". None uses each detector's unit, or
             seconds for a detector that is given by its kind.
         numbers: The heartbeats' sequence numbers.
