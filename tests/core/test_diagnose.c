@@ -113,6 +113,19 @@ static void test_slowness_is_laid_to_the_fewest(void **state) {
     expect("the link from n2 to n1 loses messages: 20 of 64 heartbeats are missing\n");
 }
 
+/* Heartbeats come 15 ms late on all links from n3. Its own report tells whether its timer is the cause. */
+static void test_a_late_timer_is_no_slow_link(void **state) {
+    (void)state;
+    begin(3);
+    late(3, 1, 15);
+    late(3, 2, 15);
+    expect(""); /* it does not say */
+    late(3, 3, 14);
+    expect("");
+    late(3, 3, 1);
+    expect("n3 is slow: heartbeats arrive 14 ms later than before, on every link from it\n");
+}
+
 static void test_what_nodes_say_of_themselves(void **state) {
     (void)state;
     begin(4);
@@ -128,6 +141,7 @@ int main(void) {
         cmocka_unit_test(test_the_last_one_knows_who_is_gone),
         cmocka_unit_test(test_links_have_a_direction),
         cmocka_unit_test(test_slowness_is_laid_to_the_fewest),
+        cmocka_unit_test(test_a_late_timer_is_no_slow_link),
         cmocka_unit_test(test_what_nodes_say_of_themselves),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

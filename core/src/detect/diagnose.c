@@ -56,9 +56,19 @@ static bool is_losing(const struct evidence *w, uint16_t i, uint16_t peer) {
     return h->lost >= LOST_LEAST + w->reports[peer].of[peer].lost && h->gaps >= GAPS_LEAST;
 }
 
-/* A heartbeat that the peer's own timer sent late says nothing about the link. */
+/* How late the peer's own timer sends its heartbeats, in us. A peer may not say that: it gave no report, or it runs
+ * 0.12. Then a delay that all its heartbeats have in common counts as its timer's, up to about one interval. */
+static int64_t own_lateness(const struct evidence *w, uint16_t peer) {
+    if (w->reports[peer].of[peer].late_us) return w->reports[peer].of[peer].late_us;
+    int64_t least = INT32_MAX;
+    for (uint16_t i = 1; i <= w->nodes; i++)
+        if (i != peer && w->there & w->living & one(i) && w->reports[i].of[peer].late_us < least)
+            least = w->reports[i].of[peer].late_us;
+    return least * 1000 < w->interval + w->interval / 4 ? least : 0;
+}
+
 static int64_t delay_ns(const struct evidence *w, uint16_t i, uint16_t peer) {
-    return ((int64_t)w->reports[i].of[peer].late_us - w->reports[peer].of[peer].late_us) * 1000;
+    return (w->reports[i].of[peer].late_us - own_lateness(w, peer)) * 1000;
 }
 
 static bool is_late(const struct evidence *w, uint16_t i, uint16_t peer) {
