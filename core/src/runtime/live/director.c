@@ -127,6 +127,7 @@ static int64_t record(struct live *l, const struct fault_action *a) {
     qrt_event e = director_event(a, 0);
     atomic_store(&l->clients.faulted, true);
     l->director.counts.faults++;
+    l->director.counts.injected += directive_injects(&a->directive);
     return director_tell(l, &e);
 }
 
