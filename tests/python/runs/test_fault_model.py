@@ -7,8 +7,11 @@ import pytest
 import quorate as q
 from sizes import sized
 
-from .fault_model import EPOCH, MICROSECOND, DisagreementError, UndecidedError, judge, link_delay, ns
-from .fault_plans import Case, compare, explained, generate, message_size, play
+from .fault_model.case import EPOCH, MICROSECOND, Case, DisagreementError, UndecidedError, link_delay, ns
+from .fault_model.compare import compare, explained
+from .fault_model.generator import generate
+from .fault_model.rules.model import judge
+from .fault_model.simulator import message_size, play
 
 BATCH = 25
 

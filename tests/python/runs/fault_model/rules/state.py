@@ -1,0 +1,87 @@
+"""The parts of the model's state."""
+
+from dataclasses import dataclass, field
+from math import inf
+
+from ..case import ns
+
+LINK_FAULTS = ("loss", "corrupt", "delay", "bandwidth", "reorder", "duplicate")
+TRAPS = ("lose", "postpone", "duplicate")
+CUTS = ("partition", "cut")
+
+
+@dataclass(eq=False)
+class Step:
+    verb: str
+    given: dict
+    place: int
+    applied: int
+    follower: Step | None = None
+    firings: int = 0
+    seen: int = 0
+    waiting: bool = False
+    cancelled: bool = False
+
+    @property
+    def triggers(self):
+        on = self.given["on"]
+        return on if isinstance(on, list) else [on] * self.given.get("count", 1)
+
+    @property
+    def begin(self):
+        if "during" in self.given:
+            return ns(self.given["during"][0])
+        return next(
+            (ns(self.given[key]) for key in ("at", "after", "start", "every") if key in self.given), 0
+        )
+
+    @property
+    def duration(self):
+        if "during" in self.given:
+            return ns(self.given["during"][1]) - ns(self.given["during"][0])
+        return ns(self.given["for_"]) if "for_" in self.given else None
+
+    def end(self, began):
+        return inf if self.duration is None else began + self.duration
+
+
+@dataclass(eq=False)
+class Fault:
+    """One occurrence of a step, at one node or on a set of directed links."""
+
+    kind: str
+    step: Step
+    firing: int
+    began: int
+    node: int = 0
+    links: set = field(default_factory=set)
+    row: list | None = None
+
+
+@dataclass(eq=False)
+class Message:
+    link: tuple
+    kind: str
+    wall: int
+    left: int
+    arrives: int
+    ordered: bool = True
+    extra: int = 0  # of `postpone` and `duplicate`, which no end of a fault takes back
+    doomed: bool = False  # by `corrupt` or `lose`; it still takes its bandwidth
+    waits: bool = False
+
+
+@dataclass
+class Timer:
+    deadline: float
+    credit: int  # how late the handler was that set it
+    fires: int = 0
+
+
+@dataclass
+class Node:
+    id: int
+    role: str = ""
+    rate: float = 1.0
+    timers: dict = field(default_factory=dict)
+    rows: dict = field(default_factory=dict)  # has "crash" while the node is down, and "pause" likewise
