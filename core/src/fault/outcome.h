@@ -23,6 +23,7 @@ enum fault_miss {
     MISS_ARMED,     /* a crash still waits for its step */
     MISS_REFUSED,
     MISS_OVERDUE,
+    MISS_IN_SCENE,
     /* These are known before the run: cluster/advice/bind.h. */
     MISS_NO_DISK,
     MISS_NO_SUCH_MESSAGE,

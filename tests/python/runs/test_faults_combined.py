@@ -448,3 +448,92 @@ def test_the_election_timer_of_a_slow_node_does_not_hold_up_its_heartbeats():
     for _ in range(40):
         c.run(0.05)
         assert "dead" not in [finding.what for finding in c.diagnose()]
+
+
+def test_at_most_eight_duplicate_faults_copy_a_message():
+    plan = q.Plan()
+    for i in range(1, 11):
+        plan = plan.duplicate(1, spread={"constant": i / 1000}, for_=i / 10 + 0.005)
+    c = played(plan, 1.2)
+    arrivals = [len(pings(c, 1, 2, i / 10 - 0.005, i / 10 + 0.005)) for i in range(1, 12)]
+    assert arrivals == [9, 9, 9, 8, 7, 6, 5, 4, 3, 2, 1]
+
+
+def sharded(seed):
+    c = q.Cluster("raft", nodes=7, shards=3, replicas=3, seed=seed)
+    client = c.client()
+    for key in "abcdef":
+        client.put(key, key)
+    return c
+
+
+def serves_all_keys(c):
+    client = c.client()
+    return all(client.get(key) == key for key in "abcdef") and c.check().verdict == "ok"
+
+
+def test_overlapping_crashes_hold_a_node_of_several_shards():
+    c = sharded(1)
+    began = c.now
+    c.apply(q.Plan().during(1, 3, "crash", 2).during(2, 5, "crash", "all").during(4, 4.5, "crash", 3))
+    c.run(6)
+    assert spans(c, "crash", 2) == [pytest.approx((began + 1, began + 5), abs=1e-5)]
+    assert spans(c, "crash", 3) == [pytest.approx((began + 2, began + 5), abs=1e-5)]
+    assert serves_all_keys(c)
+
+
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_a_minority_of_a_sharded_cluster_counts_all_its_nodes(seed):
+    c = sharded(seed)
+    c.crash("minority", for_=1)
+    assert sum(not c.node(node).up for node in c.nodes) == 3
+    c.run(2)
+    assert [f["duration"] for f in c.faults()] == pytest.approx([1, 1, 1])
+    assert serves_all_keys(c)
+
+
+@pytest.mark.linux("live clusters")
+def test_a_live_node_stays_down_until_its_last_crash_ends():
+    """The skew is the plan's last step, so it tells that the short crash has ended."""
+    with q.Cluster("raft", nodes=3, seed=1, runtime="live") as c:
+        c.crash(2, for_="1h")
+        c.apply(q.Plan().crash(2, for_=0.01).skew(3, offset=1, at=0.02))
+        c.run_until(lambda c: any(f["fault"] == "skew" for f in c.faults()), timeout=60)
+        assert not c.node(2).up
+        c.restart(2)
+        c.run_until(lambda c: c.node(2).up, timeout=60)
+        assert [f["nodes"] for f in c.faults() if f["fault"] == "crash"] == [[2]]
+
+
+def test_a_wipe_of_a_crashed_node_is_reported_as_not_having_happened():
+    c = q.Cluster("raft", nodes=3, seed=1)
+    c.apply(q.Plan().during(1, 2, "crash", 2).during(1.5, 3, "crash", 2, disk="wiped"))
+    c.run(4)
+    assert [f["says"] for f in c.faults()] == ["crash n2"] and spans(c, "crash", 2) == [(1, 3)]
+    assert [step["happened"] for step in c.check().directives] == [True, False]
+
+
+@pytest.mark.parametrize("fault", ["skew", "slow"])
+def test_an_overridden_fault_is_shown_only_while_it_applies(fault):
+    plan = q.Plan().at(1, fault, 2, "5ms").during(2, 3, fault, 2, "7ms").during(3, 4, fault, 2, "9ms")
+    c = played(plan, 2.5)
+    assert spans(c, fault, 2) == [(1, 2), (2, None)]
+    c.run(2.5)
+    assert spans(c, fault, 2) == [(1, 2), (2, 3), (3, 4), (4, None)]
+    first, *_, last = c.faults()
+    assert (first["says"], first["effect"]) == (last["says"], last["effect"])
+
+
+def test_a_cancelled_scene_says_that_it_waited():
+    c = played(q.Plan().at(0, "scene", node=1, others=[2]).at(0, "scene", node=2, others=[3]).cancel(), 1)
+    assert c.check().directives[1]["effect"] == "it began to wait for an earlier scene at 0 s"
+
+
+def test_an_earlier_crash_does_not_change_the_times_of_a_random_plan():
+    def starts(plan):
+        c = played(plan, 0.01)
+        c.apply(q.Plan.random(mttf=0.2, mttr=0.05))
+        c.run(1)
+        return spans(c, "crash", 1)
+
+    assert starts(q.Plan().crash(1, for_=0.001))[1:] == starts(q.Plan()) != []
