@@ -16,7 +16,7 @@ from .fault_model.simulator import message_size, play
 BATCH = 25
 
 
-@pytest.mark.parametrize("first", range(0, sized(225, 2500), BATCH))
+@pytest.mark.parametrize("first", range(0, sized(200, 2500), BATCH))
 def test_the_simulator_agrees_with_the_model(first):
     undecided = 0
     for case in map(generate, range(first, first + BATCH)):
@@ -39,19 +39,20 @@ def test_the_simulator_agrees_with_the_model(first):
         ("partition", {"shape": "halves"}, {"shape": "one"}),
         ("partition", {"shape": "ring"}, {"shape": "ring", "for_": 0.2}),
         ("cut", {"link": (1, 2)}, {"link": (1, 2), "one_way": True}),
+        ("crash", {"node": 2, "at": 0.1, "for_": 0.1}, {"node": 2, "at": 0.1, "for_": 0.1, "disk": "wiped"}),
         ("pause", {"on": "timer"}, {"on": "timer", "nth": 2}),
     ],
 )
 def test_the_model_notices_a_slightly_different_fault(verb, said, done):
     said, done = (Case(1, 4, [(0, True, [(verb, given)])], 0.3) for given in (said, done))
     with pytest.raises(DisagreementError):
-        judge(said, message_size(), *play(done))
+        judge(said, message_size(), play(done))
 
 
 def test_a_hog_makes_a_node_later_and_later_until_it_is_relieved():
     """The manual does not say how it grows, so the model leaves this out."""
     steps = [("hog", {"node": 2, "within": 2}), ("relieve", {"node": 2, "at": 3})]
-    events, _ = play(Case(1, 2, [(0, False, steps)], 4))
+    events = play(Case(1, 2, [(0, False, steps)], 4)).events
     pings = [one for one in events if one.peer == 1]
     assert [one.wall for one in pings] == [one.wall for one in events if one[1:3] == (1, "tick")]
     assert not [one for one in events if one.node == 2 and ns(2) < one.time < ns(3)]

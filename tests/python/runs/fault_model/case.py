@@ -7,6 +7,7 @@ EPOCH = 1_700_000_000 * 10**9
 RANDOM = ("random", "minority", "majority")
 ROLES = ("red", "blue")
 TIMERS = ("tick", "tock")
+WORDS = tuple(f"say{letter}" for letter in "abcdefghijkl")  # kinds of messages, as long as "ping"
 
 
 def ns(seconds):
@@ -26,16 +27,30 @@ def sides_of(groups):
     return tuple(sorted(tuple(sorted(group)) for group in groups))
 
 
+def has_random_times(verb, given):
+    return verb == "random" or isinstance(given.get("every"), dict)
+
+
 class Case(NamedTuple):
-    """Each of `parts` is a time, whether it is a call, and its steps. A step is a verb with its arguments."""
+    """Each of `parts` is a time, whether it is a call, and its steps. A step is a verb with its arguments.
+
+    A step with random times, such as the verb "random" for `Plan.random`, is alone in its part.
+    """
 
     seed: int
     nodes: int
     parts: list
     seconds: float = 0.999  # not at a step
+    talks: bool = False  # whether n1 sends all WORDS to n2 at each tock
+
+    @property
+    def random_step(self):
+        """The verb and arguments of the step with random times, or None. A case has at most one."""
+        steps = (step for _, _, steps in self.parts for step in steps)
+        return next((one for one in steps if has_random_times(*one)), None)
 
     def __str__(self):
-        lines, now = [f"c = cluster(nodes={self.nodes}, seed={self.seed})"], 0
+        lines, now = [f"c = cluster(nodes={self.nodes}, seed={self.seed}, talks={self.talks})"], 0
         for time, is_call, steps in self.parts:
             calls = [f".{verb}({', '.join(f'{k}={v!r}' for k, v in given.items())})" for verb, given in steps]
             lines += [f"c.run({time - now:g})"] if time > now else []
@@ -52,16 +67,18 @@ class Event(NamedTuple):
     what: str
     peer: int
     wall: int
+    starts: int = 0  # in a start: how many earlier ones the node's disk has counted
 
     def __str__(self):
-        sender = f" from n{self.peer}" if self.peer else ""
+        detail = f" from n{self.peer}" if self.peer else ""
+        detail += f" number {self.starts + 1}" if self.what == "start" else ""
         return (
-            f"{self.what}{sender} at n{self.node} at {self.time / 1e9}, wall {(self.wall - EPOCH) / 1e9:.6f}"
+            f"{self.what}{detail} at n{self.node} at {self.time / 1e9}, wall {(self.wall - EPOCH) / 1e9:.6f}"
         )
 
     def agrees(self, other):
         near = abs(self.time - other.time) < MICROSECOND and abs(self.wall - other.wall) < MICROSECOND
-        return near and self[1:4] == other[1:4]
+        return near and self[1:4] == other[1:4] and self.starts == other.starts
 
 
 class Row(NamedTuple):
@@ -71,6 +88,23 @@ class Row(NamedTuple):
     hit: tuple
     start: int
     end: float
+
+
+class Outcome(NamedTuple):
+    """A row of `check().directives`."""
+
+    fault: bool
+    happened: bool
+    firings: int
+
+
+class Run(NamedTuple):
+    """What the simulator has done. `alone` has the rows of a run with only the case's random step."""
+
+    events: list
+    rows: list
+    outcomes: list
+    alone: list
 
 
 class DisagreementError(Exception):

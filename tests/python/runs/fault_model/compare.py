@@ -2,21 +2,23 @@
 
 import quorate as q
 
-from .case import RANDOM, ROLES, DisagreementError, UndecidedError
+from .case import RANDOM, ROLES, DisagreementError, UndecidedError, has_random_times
+from .rules.chance import judge_campaign
 from .rules.model import judge
-from .simulator import message_size, play
+from .simulator import message_size, play, play_campaign
 
 
 def compare(case):
     """Raises DisagreementError, or UndecidedError."""
-    events, rows = play(case)
-    judge(case, message_size(), events, rows)
+    run = play(case)
+    judge(case, message_size(), run)
     steps = [given for _, _, steps in case.parts for _, given in steps]
     chooses = any("shape" in given or given.get("node") in RANDOM + ROLES for given in steps)
-    if chooses and case.seed % 3 == 0:  # a second run doubles the cost
-        other_events, other_rows = play(case, unrelated=True)
-        if other_rows != rows or other_events != events:
-            raise DisagreementError(0, f"an unrelated fault changes the run: {set(rows) ^ set(other_rows)}")
+    # Each of these doubles the cost, so only some cases have them.
+    if chooses and case.seed % 3 == 0 and (other := play(case, unrelated=True)) != run:
+        raise DisagreementError(0, f"an unrelated fault changes the run: {set(run.rows) ^ set(other.rows)}")
+    if case.random_step and case.seed % 3 == 1:
+        judge_campaign(case.random_step[1], *play_campaign(case))
 
 
 def disagreement(case):
@@ -35,7 +37,7 @@ def simpler(case):
             plain = [
                 [(verb, {k: v for k, v in given.items() if k != key})]
                 for key in ("for_", "nth", "count")
-                if key in given
+                if key in given and not has_random_times(verb, given)
             ]
             for instead in ([], *plain):
                 less = [*steps[:j], *instead, *steps[j + 1 :]]

@@ -2,7 +2,7 @@
 
 import random
 
-from .case import RANDOM, ROLES, Case
+from .case import RANDOM, ROLES, WORDS, Case
 
 VERBS = {
     "stops": "crash crash crash restart pause pause pause resume",
@@ -18,6 +18,7 @@ VERBS = {
 LASTING = (
     "crash pause slow skew hog leak partition isolate cut loss corrupt delay bandwidth reorder duplicate"
 )
+DISKS = ("wiped", "wiped", "kept", "lost")
 TRIGGERS = "send send:ping send:back receive receive:ping receive:back timer start note:red note:blue"
 
 
@@ -34,6 +35,11 @@ class Generator:
         self.grid = self.pick((0.01, 0.05, 0.1))
         self.trigger_share = self.pick((0, 0.3, 0.5))
         self.triggers = self.pick((TRIGGERS, "start send:back receive:back")).split()
+        self.sends = ["send", "send:ping", "send:back"]
+        self.talks = bool(self.trigger_share) and self.chance(0.2)
+        if self.talks:
+            self.sends += [f"send:{word}" for word in self.random.sample(WORDS, 6)]
+            self.triggers += [*self.sends, f"receive:{self.pick(WORDS)}"]
 
     def chance(self, probability):
         return self.random.random() < probability
@@ -67,13 +73,32 @@ class Generator:
             verbs = [verb for verb in self.verbs if verb != "hold" or i == len(times)]
             size = 1 if is_call else self.random.randint(2, 8 if len(times) < 3 else 4)
             parts.append((time, is_call, [self.step(self.pick(verbs), not j, is_call) for j in range(size)]))
-        return Case(self.seed, self.nodes, parts)
+        if self.chance(
+            0.6 if "cancel" in self.verbs else 0.15
+        ):  # mostly beside steps that act on other plans
+            place = self.random.randrange(len(parts))
+            parts.insert(place, (parts[place][0], False, [self.random_step()]))
+        return Case(self.seed, self.nodes, parts, talks=self.talks)
+
+    def random_step(self):
+        length = self.pick((0.02, 0.05, 0.2))
+        if self.chance(0.65):
+            return "random", {
+                "mttf": self.pick((0.2, 0.5)),
+                "mttr": length,
+                "of": self.pick(("nodes", "links", "links", "disks", "disks")),
+                "distribution": self.pick(("exponential", "fixed", "weibull", "lognormal")),
+            }
+        verb = self.pick(("crash", "pause", "isolate", "skew"))
+        uniform = {"uniform": [self.pick((0.002, 0.02, 0.2)), self.pick((0.3, 0.8))]}
+        every = uniform if self.chance(0.8) else {"exponential": 0.2}
+        return verb, self.arguments(verb) | {"node": self.node("random"), "every": every, "for_": length}
 
     def step(self, verb, is_first, is_call):
         given = self.arguments(verb)
         if verb in ("lose", "postpone") or (verb == "duplicate" and self.chance(0.3)):
             given.pop("probability", None)
-            given |= {"on": self.pick(("send", "send:ping", "send:back"))} | self.repeats()
+            given |= {"on": self.pick(self.sends)} | self.repeats()
         elif verb in ("crash", "pause", "isolate", "cut", "partition") and self.chance(self.trigger_share):
             given = self.triggered(verb, given)
         lasts = verb in LASTING.split() and not (verb == "duplicate" and "on" in given)
@@ -108,8 +133,10 @@ class Generator:
     def triggered(self, verb, given):
         on = self.pick(self.triggers)
         if "node" in given and verb != "partition":
-            given = {"node": self.node()} if self.chance(0.2) else {}
-            if not given and on.startswith(("send", "receive")) and self.chance(0.2):
+            given = {key: value for key, value in given.items() if key != "node"}
+            if self.chance(0.2):
+                given["node"] = self.node()
+            elif on.startswith(("send", "receive")) and self.chance(0.2):
                 return {"node": "peer", "on": on}
         if "shape" in given:
             given = {"shape": "halves"}
@@ -121,7 +148,8 @@ class Generator:
     def arguments(self, verb):
         match verb:
             case "crash" | "pause":
-                return {"node": self.node("all", "all", "all", "all", *RANDOM, *ROLES)}
+                disk = {"disk": self.pick(DISKS)} if verb == "crash" and self.chance(0.3) else {}
+                return {"node": self.node("all", "all", "all", "all", *RANDOM, *ROLES)} | disk
             case "restart" | "resume":
                 return {"node": self.node("all", "all", "all", *RANDOM)}
             case "slow" if self.chance(0.2):

@@ -12,4 +12,6 @@ links.py      whether and when a message arrives
 clocks.py     what a clock shows, and when a timer fires
 choices.py    which nodes a selector, a role or a shape may choose
 record.py     how a prediction is compared with the record
+
+state.py has the parts of that state, and chance.py the rules for random times.
 """

@@ -1,10 +1,11 @@
 """What a step does when it happens, and how a fault ends."""
 
+from math import inf
 from operator import attrgetter
 
 from ..case import RANDOM, ROLES, ns
 from .choices import partitions
-from .state import CUTS, LINK_FAULTS, Fault
+from .state import CUTS, LINK_FAULTS, WRITE_TIME, Fault
 
 
 def ends(given):
@@ -25,7 +26,7 @@ class Effects:
             case "crash" | "pause" | "slow" | "skew" | "hog" | "leak":
                 self.hit_nodes(step, target)
             case "restart" | "resume":
-                self.lift(("crash", "pause")[step.verb == "resume"], target)
+                self.lift(step, ("crash", "pause")[step.verb == "resume"], target)
             case "relieve":
                 self.relieve(target)
             case "partition" | "isolate":
@@ -39,6 +40,7 @@ class Effects:
             case "heal":
                 self.end(lambda one: one.kind in (*CUTS, *LINK_FAULTS, "hold"))
             case "hold":
+                step.happened = {True}
                 if not self.held:
                     self.add(step, "hold", ())
                     self.held = True
@@ -51,6 +53,7 @@ class Effects:
     def add(self, step, kind, hit=None, **where):
         """A fault without `hit` has no row of its own."""
         row = None if hit is None else self.open_row(kind, hit)
+        where.setdefault("until", step.end(self.now))
         self.faults.append(Fault(kind, step, step.firings, self.now, row=row, **where))
         return self.faults[-1]
 
@@ -60,14 +63,34 @@ class Effects:
         for node in sorted({one.node for one in ended}):
             for one in [one for one in self.faults if one.node == node and one in ended]:
                 self.faults.remove(one)
-                if one.row:
-                    one.row[3] = self.now
+                self.close_row(one)
+                self.judge_span(one)
                 if one.kind == "hold":
                     self.end_hold()
             if node:
                 self.settle(self.nodes[node])
             if watched:
                 self.watch_restarts()
+
+    def judge_span(self, fault):
+        """A fault of links has happened if time has passed while it was in force, or if it hit a message."""
+        if fault.kind not in (*CUTS, *LINK_FAULTS):
+            return
+        if fault.began < self.now:
+            fault.step.happened = {True}
+        elif self.released or self.now in (self.unseen_arrival, self.events[self.handled - 1].time):
+            fault.step.happened.add(True)
+
+    def show_latest(self, node):
+        """A skew or a slowness has a row while it applies."""
+        for one in self.faults:
+            if one.node != node or one.kind not in ("skew", "slow") or not one.step.is_fault:
+                continue
+            if one is not self.latest(one.kind, node):
+                self.close_row(one)
+            elif not one.row:
+                one.row = [one.kind, (node,), self.now, inf]
+                self.rows.append(one.row)
 
     def end_hold(self):
         self.held = False
@@ -91,19 +114,26 @@ class Effects:
 
     def settle(self, node):
         """A node is down, or paused, while some fault holds it."""
+        self.show_latest(node.id)
         self.retime_clock(node)
         if "pause" in node.rows and not self.latest("pause", node.id):
             node.rows.pop("pause")[3] = self.now
+            node.durable = min(node.durable, self.now + WRITE_TIME)
             self.release_timers(node)
         if "crash" in node.rows and not self.latest("crash", node.id):
             node.rows.pop("crash")[3] = self.now
             self.start(node)
 
-    def stop(self, step, kind, node):
+    def stop(self, step, kind, node, until):
         if kind == "pause" and "crash" in node.rows:
             return
-        self.add(step, kind, node=node.id)
+        wipes = step.given.get("disk") == "wiped"
+        held = [one.until for one in self.faults if one.kind == kind and one.node == node.id]
+        if not held or (max(held) < until and not wipes):
+            step.happened = {True}
+        self.add(step, kind, until=until, node=node.id)
         if kind not in node.rows:
+            self.stop_disk(node, kind, wipes)
             node.rows[kind] = self.open_row(kind, (node.id,))
         if kind == "crash":
             node.role = ""
@@ -113,12 +143,22 @@ class Effects:
                 self.messages = [one for one in self.messages if not (one.waits and one.link[1] == node.id)]
             self.end(lambda one: one.node == node.id and one.kind in ("pause", "leak"))
 
-    def lift(self, kind, target):
+    def stop_disk(self, node, kind, wipes):
+        if wipes:
+            node.starts = {0}
+        elif self.now < node.durable and kind == "pause":
+            node.durable = inf
+        elif self.now < node.durable:
+            node.starts.add(max(node.starts) - 1)
+
+    def lift(self, step, kind, target):
         stopped = [one for one, node in self.nodes.items() if kind in node.rows]
         chosen = list(self.select(target, stopped, lambda _: ()))
         if target in RANDOM:  # so is the order
             starts = [one.node for one in self.events[self.handled :] if one.what == "start"]
             chosen.sort(key=lambda node: starts.index(node) if node in starts else 0)
+        if set(chosen) & set(stopped):
+            step.happened = {True}
         for node in chosen:
             self.end(lambda one, node=node: one.kind == kind and one.node == node, watched=False)
         self.watch_restarts()  # one step restarts all its nodes first
@@ -132,23 +172,28 @@ class Effects:
             target, among = "random", self.with_role(step, target)
         for node in self.select(target, among, lambda chosen: [(kind, (one,)) for one in chosen]):
             if kind in ("crash", "pause"):
-                self.stop(step, kind, self.nodes[node])
-            elif kind in ("hog", "leak"):
+                self.stop(step, kind, self.nodes[node], step.end(self.now))
+                continue
+            step.happened = {True}
+            if kind in ("hog", "leak"):
                 fault = self.add(step, kind, (node,), node=node)
                 self.plan(ns(step.given["within"]), step.place, self.exhaust, fault)
             else:
-                end = step.end(self.now)
-                self.end(
-                    lambda one, at=(kind, node), end=end: (
-                        (one.kind, one.node) == at and one.step.end(one.began) <= end
-                    )
-                )
-                self.add(step, kind, (node,) if step.given.get("delay") != 0 else None, node=node)
-                self.retime_clock(self.nodes[node])
+                self.override(step, node)
+
+    def override(self, step, node):
+        """A skew or a slowness ends the earlier ones that would not outlast it."""
+        until = step.end(self.now)
+        self.end(lambda one: one.kind == step.verb and one.node == node and one.until <= until)
+        self.add(step, step.verb, (node,) if step.is_fault else None, node=node)
+        self.show_latest(node)
+        self.retime_clock(self.nodes[node])
 
     def exhaust(self, fault):
         if fault in self.faults:
-            self.stop(fault.step, "crash" if fault.kind == "leak" else "pause", self.nodes[fault.node])
+            self.stop(
+                fault.step, "crash" if fault.kind == "leak" else "pause", self.nodes[fault.node], fault.until
+            )
 
     def relieve(self, target):
         nodes = self.select(target, [], None)
@@ -165,7 +210,7 @@ class Effects:
 
     def hit_links(self, step):
         self.replace(step)
-        if 0 not in (step.given.get("probability"), step.given.get("delay")):
+        if step.is_fault:
             self.add(step, step.verb, ends(step.given), links=self.links(step.given))
 
     def reconnect(self, links):

@@ -4,6 +4,7 @@ from bisect import insort
 from operator import attrgetter
 
 from ..case import UndecidedError, link_delay, ns
+from .schedule import sending
 from .state import CUTS, TRAPS, Message
 
 
@@ -65,7 +66,7 @@ class Links:
 
     def trap(self, message):
         """What the steps with `on` make of a message."""
-        kinds = {"send", f"send:{message.kind}"}
+        kinds = sending([message.kind])
         aimed = [one for one in self.steps if one.waiting and one.verb in TRAPS and one.given["on"] in kinds]
         aimed = [one for one in aimed if message.link in self.links(one.given)]
         sent = [message]
@@ -75,6 +76,7 @@ class Links:
             if step.verb != "duplicate" and len(aimed) > 1:
                 raise UndecidedError("whether another step counts a message that is lost or postponed")
             self.count_trigger(step)
+            step.happened = {True}
             self.open_row(step.verb, message.link)[3] = self.now
             if step.verb == "duplicate":
                 sent.append(later(message, ns(step.given["spread"]["constant"])))

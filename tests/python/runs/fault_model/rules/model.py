@@ -1,30 +1,30 @@
 """The state of the model, the passing of time, and the handlers of the class that pings."""
 
 from collections import Counter
-from itertools import count, pairwise, permutations
+from itertools import count, permutations
 from math import inf
 
-from ..case import ROLES, TIMERS, DisagreementError, Event, Row, UndecidedError, ns
+from ..case import ROLES, TIMERS, WORDS, DisagreementError, Event, UndecidedError, ns
 from .choices import Choices
 from .clocks import Clocks
 from .effects import Effects
 from .links import Links
 from .record import Record
-from .schedule import Schedule
-from .state import Node
+from .schedule import Schedule, sending
+from .state import WRITE_TIME, Node
 
 MOST_GUESSES = 400
 
 
 class Model(Schedule, Effects, Links, Clocks, Choices, Record):
-    def __init__(self, case, size, events, rows, guesses):
-        self.case, self.size, self.events, self.observed_rows = case, size, events, rows
+    def __init__(self, case, size, recorded, guesses):
+        self.case, self.size, self.recorded, self.events = case, size, recorded, recorded.events
         self.guesses, self.options = guesses, []
         self.nodes = {one: Node(one) for one in range(1, case.nodes + 1)}
         self.all_links = set(permutations(self.nodes, 2))
         self.now = self.handled = 0
         self.steps, self.faults, self.messages, self.rows, self.agenda = [], [], [], [], []
-        self.unmatched = Counter(row[:3] for row in rows)
+        self.unmatched = Counter(row[:3] for row in recorded.rows)
         self.serial = count()
         self.unseen_arrival = None
         self.restarted = []
@@ -43,11 +43,10 @@ class Model(Schedule, Effects, Links, Clocks, Choices, Record):
         self.run_until(ns(self.case.seconds))
         if self.handled < len(self.events):
             self.disagree(f"{self.events[self.handled]} should not happen")
-        rows, observed = Counter(Row(*row) for row in self.rows), Counter(self.observed_rows)
-        if rows != observed:
-            self.disagree(f"faults() lacks {[*(rows - observed)]}, and has {[*(observed - rows)]}")
-        if any(one.start > other.start for one, other in pairwise(self.observed_rows)):
-            self.disagree("faults() is not in the order of their beginnings")
+        for fault in self.faults:
+            self.judge_span(fault)
+        self.compare_rows()
+        self.compare_outcomes()
 
     def run_until(self, end):
         while True:
@@ -80,36 +79,41 @@ class Model(Schedule, Effects, Links, Clocks, Choices, Record):
         node = self.nodes[event.node]
         if message:
             self.messages.remove(message)
-            self.watch([(node, event.peer)], {"receive", f"receive:{event.what}"})
+            self.watch([(node, event.peer)], Counter(["receive", f"receive:{event.what}"]))
             return
         timer = node.timers[event.what]
         late = timer.credit + self.now - round(timer.deadline)
         self.set_timer(node, event.what, min(late, self.slowness(node.id)))
         if event.what == "tick":
-            self.watch([(node, self.send_all(node, "ping"))], {"timer", "send", "send:ping"})
+            triggers = Counter(["timer"]) + sending(["ping"] * (len(self.nodes) - 1))
+            self.watch([(node, self.send_all(node, "ping"))], triggers)
         else:
             node.role = ROLES[node.role == ROLES[0]]
-            self.watch([(node, 0)], {"timer", f"note:{node.role}"})
+            words = WORDS if self.case.talks and node.id == 1 else ()
+            for word in words:
+                self.send((1, 2), word, self.wall(node))
+            self.watch([(node, 2 if words else 0)], Counter(["timer", f"note:{node.role}"]) + sending(words))
 
     def own(self, node, what):
         return Event(self.now, node.id, what, 0, self.wall(node))
 
     def start(self, node, first=False):
-        self.expect([(self.own(node, "start"), None)])
+        event, _ = self.expect([(self.own(node, "start")._replace(starts=one), None) for one in node.starts])
+        node.starts, node.durable = {event.starts + 1}, self.now + WRITE_TIME
         for name in TIMERS:
             self.set_timer(node, name, 0)
         if not first:
             self.restarted.append((node, self.send_all(node, "back")))
 
 
-def judge(case, size, events, rows):
+def judge(case, size, recorded):
     """Raises DisagreementError, unless some legal choices explain the run. `size` is a message's bytes.
 
     Some choices leave no row, such as a ring's order, or a pause of a paused node. So this is a search.
     """
     guesses, furthest = [], None
     for _ in range(MOST_GUESSES):
-        model = Model(case, size, events, rows, guesses)
+        model = Model(case, size, recorded, guesses)
         try:
             return model.run()
         except DisagreementError as error:

@@ -1,6 +1,7 @@
 """When steps happen: at their times, in repeats, and on triggers. The agenda is a heap of what is to come."""
 
 import heapq
+from collections import Counter
 from itertools import pairwise, product
 from math import inf
 
@@ -8,12 +9,22 @@ from ..case import (
     UndecidedError,
     ns,
 )
+from .chance import steps_of
 from .state import TRAPS, Step
+
+
+def sending(kinds):
+    """The triggers of a handler that sends one message for each item, with how often each occurs."""
+    return Counter(trigger for kind in kinds for trigger in ("send", f"send:{kind}"))
 
 
 class Schedule:
     def apply(self, steps):
-        steps = [Step(verb, given, len(self.steps) + i, self.now) for i, (verb, given) in enumerate(steps)]
+        steps = [one for step in steps for one in steps_of(*step, list(self.nodes), self.recorded.alone)]
+        steps = [
+            Step(verb, given, place, self.now, times)
+            for place, (verb, given, times) in enumerate(steps, len(self.steps))
+        ]
         self.steps += steps
         for previous, step in pairwise(steps):
             previous.follower = step if "after" in step.given else None
@@ -62,14 +73,13 @@ class Schedule:
             return
         step.firings += 1
         self.fire(step, step.given.get("node"))
-        if "every" in step.given:
-            self.plan(ns(step.given["every"]), step.place, self.come, step)
+        self.plan(step.next_time(self.now) - self.now, step.place, self.come, step)
 
-    def is_triggered(self, step, triggers, messages=1):
+    def is_triggered(self, step, triggers):
         """For `nth`, each message that a handler has sent is an occurrence."""
         if not step.waiting or self.is_over(step) or step.triggers[step.firings] not in triggers:
             return False
-        step.seen += messages if step.triggers[step.firings].startswith("send") else 1
+        step.seen += triggers[step.triggers[step.firings]]
         return step.seen >= step.given.get("nth", 1)
 
     def watch(self, handlers, triggers):
@@ -77,7 +87,7 @@ class Schedule:
         fired = []
         for (node, peer), step in product(handlers, self.steps):
             aims = step.waiting and step.verb not in TRAPS and step.given.get("by", node.id) == node.id
-            if aims and self.is_triggered(step, triggers, len(self.nodes) - 1):
+            if aims and self.is_triggered(step, triggers):
                 self.count_trigger(step)
                 target = step.given.get("node", node.id)
                 fired.append((step.place, step.firings, step, peer if target == "peer" else target))
@@ -100,7 +110,7 @@ class Schedule:
 
     def watch_restarts(self):
         restarted, self.restarted = self.restarted, []
-        self.watch(restarted, {"start", "send", "send:back"})
+        self.watch(restarted, Counter(["start"]) + sending(["back"] * (len(self.nodes) - 1)))
 
     def count_trigger(self, step):
         step.firings += 1
