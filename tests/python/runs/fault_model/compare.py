@@ -14,11 +14,11 @@ def compare(case):
     judge(case, message_size(), run)
     steps = [given for _, _, steps in case.parts for _, given in steps]
     chooses = any("shape" in given or given.get("node") in RANDOM + ROLES for given in steps)
-    # Each of these doubles the cost, so only some cases have them.
+    # A further run doubles the cost, and a campaign of Plan.random triples it. So only some cases have them.
     if chooses and case.seed % 3 == 0 and (other := play(case, unrelated=True)) != run:
         raise DisagreementError(0, f"an unrelated fault changes the run: {set(run.rows) ^ set(other.rows)}")
-    if case.random_step and case.seed % 3 == 1:
-        judge_campaign(case.random_step[1], *play_campaign(case))
+    if (step := case.random_step) and ("every" in step[1] or case.seed % 6 == 1):
+        judge_campaign(step[1], *play_campaign(case))
 
 
 def disagreement(case):

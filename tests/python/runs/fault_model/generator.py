@@ -13,7 +13,7 @@ VERBS = {
     "cuts": "partition partition isolate cut cut reconnect reconnect heal",
     "speed": "delay delay delay bandwidth bandwidth slow heal",
     "messages": "loss corrupt duplicate duplicate duplicate reorder lose postpone heal",
-    "control": "cancel hold heal crash",
+    "control": "cancel hold hold heal crash",
 }
 LASTING = (
     "crash pause slow skew hog leak partition isolate cut loss corrupt delay bandwidth reorder duplicate"
@@ -39,7 +39,8 @@ class Generator:
         self.talks = bool(self.trigger_share) and self.chance(0.2)
         if self.talks:
             self.sends += [f"send:{word}" for word in self.random.sample(WORDS, 6)]
-            self.triggers += [*self.sends, f"receive:{self.pick(WORDS)}"]
+            self.triggers = [*self.sends, f"receive:{self.pick(WORDS)}", "timer"]
+            self.verbs += ["crash", "pause", "isolate"]  # which take triggers
 
     def chance(self, probability):
         return self.random.random() < probability
