@@ -27,19 +27,19 @@ class Pinger(q.Node):
         for name in TIMERS:
             self.set_timer(name, period(self.id, name) / 1e9)
         if self.how != "format":
-            self.send_all(("back", wall))
-        self.persist(starts + 1)  # last, because later messages wait for it
+            self.send_all(("back", wall), at_once=True)
+        self.persist(starts + 1)  # no message waits for it, because all are sent at once
 
     def on_timer(self, name):
         wall = self.tell(name)
         self.set_timer(name, period(self.id, name) / 1e9)
         if name == "tick":
-            self.send_all(("ping", wall))
+            self.send_all(("ping", wall), at_once=True)
         else:
             self.colour = ROLES[self.colour == ROLES[0]]
             self.become(self.colour)
             for word in WORDS if self.talks and self.id == 1 else ():
-                self.send(2, (word, wall))
+                self.send(2, (word, wall), at_once=True)
 
     def on_message(self, sender, message):
         self.tell(message[0], sender, message[1])

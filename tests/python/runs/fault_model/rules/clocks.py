@@ -35,7 +35,10 @@ class Clocks:
         self.time_timer(node, node.timers[name])
 
     def time_timer(self, node, timer):
-        fires = round(timer.deadline) + max(0, self.slowness(node.id) - timer.credit)
+        before, timer.slowness = timer.slowness, self.slowness(node.id)
+        fires = round(timer.deadline) + max(0, timer.slowness - timer.credit)
+        if timer.released == self.now < fires and timer.slowness < before:
+            raise UndecidedError("whether a slowness that shrinks at a resume delays overdue timers")
         timer.fires = fires if timer.deadline > self.now else min(timer.fires, max(self.now, fires))
 
     def retime_clock(self, node):
@@ -48,7 +51,7 @@ class Clocks:
     def release_timers(self, node):
         for timer in node.timers.values():
             if timer.deadline <= self.now:
-                timer.fires = self.now
+                timer.fires = timer.released = self.now
 
     def next_timers(self):
         """The timer with the earliest deadline of each node that runs."""

@@ -96,6 +96,8 @@ class Timer:
     deadline: float
     credit: int  # how late the handler was that set it
     fires: int = 0
+    slowness: int = 0  # of its node, when `fires` was computed
+    released: int | None = None  # when a pause or a hold ended while it was overdue
 
 
 @dataclass
