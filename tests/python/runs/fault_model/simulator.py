@@ -118,7 +118,7 @@ def play(case, unrelated=False):
                 getattr(c, verb)(**given)
             else:
                 c.apply(plan_of(steps))
-        c.run(case.seconds - now)
+        c.run(case.seconds - c.now)  # the call `hold` waits for writes
         outcomes = [Outcome(*map(row.get, Outcome._fields)) for row in c.check().directives]
         return Run(events_of(c.trace), [*map(row_of, c.faults())], outcomes[unrelated:], play_alone(case))
 
@@ -128,7 +128,7 @@ def play_alone(case):
         return []
     with q.Cluster(Silent, nodes=case.nodes, seed=case.seed) as c:
         c.apply(plan_of([case.random_step]))
-        c.run(case.seconds)
+        c.run(case.seconds + 0.5)  # past the planned end of each other fault, which a crash may prolong
         return [*map(row_of, c.faults())]
 
 

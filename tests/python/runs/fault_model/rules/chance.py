@@ -9,6 +9,7 @@ from math import inf, sqrt
 
 from ..case import DisagreementError, has_random_times, ns
 
+UNSEEN_END = ns(1000)  # after the run, but an end
 ROUNDS = 10  # of a step in a campaign
 # At most the standard deviation over the mean. The manual's shapes give those of weibull and lognormal.
 VARIATION = {"fixed": 0, "uniform": 0.58, "exponential": 1, "lognormal": 1.32, "weibull": 1.47}
@@ -48,7 +49,7 @@ def times_of(given, rows):
             fits = all(gap > 0 for gap in gaps)
     if not fits or ("for_" in given and lengths - {ns(given["for_"])}):
         raise DisagreementError(0, f"the times {times} do not fit {given}")
-    return times
+    return [(begin, min(end, UNSEEN_END)) for begin, end in times]
 
 
 def judge_campaign(given, firings, runs):
