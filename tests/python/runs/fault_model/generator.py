@@ -1,190 +1,8 @@
-"""Compares the simulator with the model of the manual's faults, under generated plans.
-
-python -m tests.python.runs.fault_plans FIRST_SEED COUNT
-"""
+"""Draws a case from a seed."""
 
 import random
-import re
-import sys
-import warnings
-from collections import Counter
-from functools import cache
-from math import inf
-from typing import NamedTuple
 
-import quorate as q
-
-from .fault_model import (
-    RANDOM,
-    ROLES,
-    TIMERS,
-    DisagreementError,
-    Event,
-    Row,
-    UndecidedError,
-    judge,
-    link_delay,
-    ns,
-    period,
-    sides_of,
-)
-
-HANDLERS = ("start", *TIMERS, "ping", "back")
-OWN_NOTE = 255  # the detail of a note with a custom name, in the trace
-
-
-class Pinger(q.Node):
-    """Pings at each tick, changes its role at each tock, and notes each call of a handler."""
-
-    judged_by = ""
-
-    def on_start(self):
-        self.colour = ""
-        wall = self.tell("start")
-        for name in TIMERS:
-            self.set_timer(name, period(self.id, name) / 1e9)
-        if self.how != "format":
-            self.send_all(("back", wall))
-
-    def on_timer(self, name):
-        wall = self.tell(name)
-        self.set_timer(name, period(self.id, name) / 1e9)
-        if name == "tick":
-            self.send_all(("ping", wall))
-        else:
-            self.colour = ROLES[self.colour == ROLES[0]]
-            self.become(self.colour)
-
-    def on_message(self, sender, message):
-        self.tell(message[0], sender, message[1])
-
-    def tell(self, what, peer=0, wall=None):
-        wall = wall or ns(self.wall)
-        self.note("called", peer=peer, index=HANDLERS.index(what), value=wall)
-        return wall
-
-
-class Case(NamedTuple):
-    """Each of `parts` is a time, whether it is a call, and its steps. A step is a verb with its arguments."""
-
-    seed: int
-    nodes: int
-    parts: list
-    seconds: float = 0.999  # not at a step
-
-    def __str__(self):
-        lines, now = [f"c = cluster(nodes={self.nodes}, seed={self.seed})"], 0
-        for time, is_call, steps in self.parts:
-            calls = [f".{verb}({', '.join(f'{k}={v!r}' for k, v in given.items())})" for verb, given in steps]
-            lines += [f"c.run({time - now:g})"] if time > now else []
-            lines.append(f"c{calls[0]}" if is_call else f"c.apply(q.Plan(){''.join(calls)})")
-            now = time
-        return "\n".join([*lines, f"c.run({self.seconds - now:g})"])
-
-
-# --- The simulator
-
-
-@cache
-def network(nodes):
-    ids = range(1, nodes + 1)
-    trips = [[2 * link_delay(a, b) / 1e9 * (a != b) for b in ids] for a in ids]
-    return q.Topology({f"r{one}": [one] for one in ids}, trips, unit="s")
-
-
-def cluster(nodes, seed):
-    return q.Cluster(Pinger, nodes=nodes, seed=seed, network=network(nodes), delay_kind="constant")
-
-
-def row_of(row):
-    hit = tuple(row["nodes"])
-    if row["fault"] == "partition":
-        sides = [re.findall(r"n(\d+)", side) for side in row["says"].partition(",")[0].split("|")]
-        hit = sides_of(map(int, side) for side in sides if side)
-    return Row(row["fault"], hit, ns(row["start"]), inf if row["ongoing"] else ns(row["end"]))
-
-
-def play(case, unrelated=False):
-    """The calls of handlers, and the rows of `faults()`."""
-    with warnings.catch_warnings(action="ignore", category=UserWarning), cluster(case.nodes, case.seed) as c:
-        if unrelated:
-            c.fill_disk("random")  # the class never writes
-        now = 0
-        for time, is_call, steps in case.parts:
-            if time > now:
-                c.run(time - now)
-            now, plan = time, c if is_call else q.Plan()
-            for verb, given in steps:
-                plan = getattr(plan, verb)(**given)
-            if not is_call:
-                c.apply(plan)
-        c.run(case.seconds - now)
-        columns = map(c.trace.column, ("detail", "time", "node", "index", "peer", "value"))
-        events = [
-            Event(time, node, HANDLERS[what], peer, wall)
-            for detail, time, node, what, peer, wall in zip(*columns, strict=True)
-            if detail == OWN_NOTE
-        ]
-        return events, [row_of(row) for row in c.faults() if row["fault"] != "fill"]
-
-
-@cache
-def message_size():
-    """The manual does not give the size of a frame. At a million bytes a second, a byte takes 1 µs."""
-    events, _ = play(Case(1, 2, [(0, True, [("bandwidth", {"rate": 10**6})])], 0.1))
-    arrival = next(event.time for event in events if event.peer == 1)
-    return (arrival - period(1, "tick") - link_delay(1, 2)) // 1000
-
-
-def compare(case):
-    """Raises DisagreementError, or UndecidedError."""
-    events, rows = play(case)
-    judge(case, message_size(), events, rows)
-    steps = [given for _, _, steps in case.parts for _, given in steps]
-    chooses = any("shape" in given or given.get("node") in RANDOM + ROLES for given in steps)
-    if chooses and case.seed % 3 == 0:  # a second run doubles the cost
-        other_events, other_rows = play(case, unrelated=True)
-        if other_rows != rows or other_events != events:
-            raise DisagreementError(0, f"an unrelated fault changes the run: {set(rows) ^ set(other_rows)}")
-
-
-def disagreement(case):
-    try:
-        compare(case)
-    except DisagreementError as error:
-        return error
-    except UndecidedError, q.QuorateError:  # a simpler step may be malformed
-        pass
-    return None
-
-
-def simpler(case):
-    for i, (time, is_call, steps) in enumerate(case.parts):
-        for j, (verb, given) in enumerate(steps):
-            plain = [
-                [(verb, {k: v for k, v in given.items() if k != key})]
-                for key in ("for_", "nth", "count")
-                if key in given
-            ]
-            for instead in ([], *plain):
-                less = [*steps[:j], *instead, *steps[j + 1 :]]
-                yield case._replace(
-                    parts=[*case.parts[:i], *[(time, is_call, less)] * bool(less), *case.parts[i + 1 :]]
-                )
-
-
-def shrink(case):
-    while smaller := next(filter(disagreement, simpler(case)), None):
-        case = smaller
-    return case
-
-
-def explained(case):
-    case = shrink(case)
-    return f"{case}\n# {disagreement(case)}"
-
-
-# --- The generator
+from .case import RANDOM, ROLES, WORDS, Case
 
 VERBS = {
     "stops": "crash crash crash restart pause pause pause resume",
@@ -195,11 +13,12 @@ VERBS = {
     "cuts": "partition partition isolate cut cut reconnect reconnect heal",
     "speed": "delay delay delay bandwidth bandwidth slow heal",
     "messages": "loss corrupt duplicate duplicate duplicate reorder lose postpone heal",
-    "control": "cancel hold heal crash",
+    "control": "cancel hold hold heal crash",
 }
 LASTING = (
     "crash pause slow skew hog leak partition isolate cut loss corrupt delay bandwidth reorder duplicate"
 )
+DISKS = ("wiped", "wiped", "kept", "lost")
 TRIGGERS = "send send:ping send:back receive receive:ping receive:back timer start note:red note:blue"
 
 
@@ -216,6 +35,12 @@ class Generator:
         self.grid = self.pick((0.01, 0.05, 0.1))
         self.trigger_share = self.pick((0, 0.3, 0.5))
         self.triggers = self.pick((TRIGGERS, "start send:back receive:back")).split()
+        self.sends = ["send", "send:ping", "send:back"]
+        self.talks = bool(self.trigger_share) and self.chance(0.2)
+        if self.talks:
+            self.sends += [f"send:{word}" for word in self.random.sample(WORDS, 6)]
+            self.triggers = [*self.sends, f"receive:{self.pick(WORDS)}", "timer"]
+            self.verbs += ["crash", "pause", "isolate"]  # which take triggers
 
     def chance(self, probability):
         return self.random.random() < probability
@@ -249,13 +74,32 @@ class Generator:
             verbs = [verb for verb in self.verbs if verb != "hold" or i == len(times)]
             size = 1 if is_call else self.random.randint(2, 8 if len(times) < 3 else 4)
             parts.append((time, is_call, [self.step(self.pick(verbs), not j, is_call) for j in range(size)]))
-        return Case(self.seed, self.nodes, parts)
+        if self.chance(
+            0.6 if "cancel" in self.verbs else 0.15
+        ):  # mostly beside steps that act on other plans
+            place = self.random.randrange(len(parts))
+            parts.insert(place, (parts[place][0], False, [self.random_step()]))
+        return Case(self.seed, self.nodes, parts, talks=self.talks)
+
+    def random_step(self):
+        length = self.pick((0.02, 0.05, 0.2))
+        if self.chance(0.65):
+            return "random", {
+                "mttf": self.pick((0.2, 0.5)),
+                "mttr": length,
+                "of": self.pick(("nodes", "links", "links", "disks", "disks")),
+                "distribution": self.pick(("exponential", "fixed", "weibull", "lognormal")),
+            }
+        verb = self.pick(("crash", "pause", "isolate", "skew"))
+        uniform = {"uniform": [self.pick((0.002, 0.02, 0.2)), self.pick((0.3, 0.8))]}
+        every = uniform if self.chance(0.8) else {"exponential": 0.2}
+        return verb, self.arguments(verb) | {"node": self.node("random"), "every": every, "for_": length}
 
     def step(self, verb, is_first, is_call):
         given = self.arguments(verb)
         if verb in ("lose", "postpone") or (verb == "duplicate" and self.chance(0.3)):
             given.pop("probability", None)
-            given |= {"on": self.pick(("send", "send:ping", "send:back"))} | self.repeats()
+            given |= {"on": self.pick(self.sends)} | self.repeats()
         elif verb in ("crash", "pause", "isolate", "cut", "partition") and self.chance(self.trigger_share):
             given = self.triggered(verb, given)
         lasts = verb in LASTING.split() and not (verb == "duplicate" and "on" in given)
@@ -290,8 +134,10 @@ class Generator:
     def triggered(self, verb, given):
         on = self.pick(self.triggers)
         if "node" in given and verb != "partition":
-            given = {"node": self.node()} if self.chance(0.2) else {}
-            if not given and on.startswith(("send", "receive")) and self.chance(0.2):
+            given = {key: value for key, value in given.items() if key != "node"}
+            if self.chance(0.2):
+                given["node"] = self.node()
+            elif on.startswith(("send", "receive")) and self.chance(0.2):
                 return {"node": "peer", "on": on}
         if "shape" in given:
             given = {"shape": "halves"}
@@ -303,7 +149,8 @@ class Generator:
     def arguments(self, verb):
         match verb:
             case "crash" | "pause":
-                return {"node": self.node("all", "all", "all", "all", *RANDOM, *ROLES)}
+                disk = {"disk": self.pick(DISKS)} if verb == "crash" and self.chance(0.3) else {}
+                return {"node": self.node("all", "all", "all", "all", *RANDOM, *ROLES)} | disk
             case "restart" | "resume":
                 return {"node": self.node("all", "all", "all", *RANDOM)}
             case "slow" if self.chance(0.2):
@@ -354,23 +201,3 @@ class Generator:
 
 def generate(seed):
     return Generator(seed).case()
-
-
-def main(first, plans):
-    tally = Counter()
-    for seed in range(first, first + plans):
-        try:
-            compare(generate(seed))
-            tally["agree"] += 1
-        except UndecidedError:
-            tally["agree as far as the manual decides"] += 1
-        except DisagreementError as error:
-            tally["disagree"] += 1
-            found = explained(generate(seed)) if tally["disagree"] <= 10 else error  # shrinking is slow
-            print(f"FAILED: seed {seed}\n{found}\n", flush=True)
-    print(f"seeds {first} to {first + plans - 1}:", ", ".join(f"{n} {what}" for what, n in tally.items()))
-    return bool(tally["disagree"])
-
-
-if __name__ == "__main__":
-    sys.exit(main(*map(int, sys.argv[1:])))
