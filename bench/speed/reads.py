@@ -16,12 +16,11 @@ CLIENTS = 32
 
 def turn(c: q.Cluster, read: str, seconds: float) -> float:
     """Reads a second."""
-    before = c.load_report().ok
     c.load(clients=CLIENTS, operations=0, mix={"get": 1}, read=read, wait=False)
     c.run(seconds)
     c.stop_load()
     c.run_until("idle")
-    return (c.load_report().ok - before) / seconds
+    return c.load_report().ok / seconds
 
 
 def main() -> None:

@@ -408,7 +408,7 @@ QRT_API qrt_status qrt_client_wait_prefix(qrt_cluster *c, uint16_t client, const
  * means that they are done. */
 QRT_API qrt_status qrt_cluster_load(qrt_cluster *c, const char *workload_json);
 QRT_API qrt_status qrt_cluster_load_stop(qrt_cluster *c);
-/* {"clients","operations","ok","failed","unknown","pending","latency":{"p50","p99","p999","max"},
+/* Of the latest load: {"clients","operations","ok","failed","unknown","pending","latency":{"p50","p99","p999","max"},
  *  "by_operation":{..}}. "aborted", "refused" and "timed_out" count the failed and unknown by reason. Where
  * proposals compete, "chosen" counts those of "ok" whose own value was decided. */
 QRT_API const char *qrt_cluster_load_report(qrt_cluster *c);
@@ -1395,7 +1395,8 @@ typedef struct qrt_sweep qrt_sweep; /* options times seeds: each pair is a row, 
 /* spec: {"protocol": "raft", "over": {axis: [texts]}, "options": {name: text}, "seeds": 100, "first": 1,
  *        "time": 10 (seconds, of each run), "plan": {..} or "drawn" (one for each seed), "workload": {..},
  *        "measure": [names, of qrt_cluster_measures], "own": [..], "jobs": 0, "save": file, "from": 0, "to": rows,
- *        "warmup": 0, "statistic": "median" or "mean" (of the table)}
+ *        "warmup": 0, "statistic": "median", "mean" or a percentile such as "p99" (of the table)}
+ *   time, warmup: they count from the beginning of the load.
  *   over: an axis is an option, "protocol", "workload.FIELD", a fault such as "loss", or "plan". The texts of the last
  *     two may be JSON, or "none"; a plan with a name is {"name", "plan"}.
  *   labels: {axis: [texts]}, the names of its values in tables.
@@ -1435,6 +1436,7 @@ QRT_API const char *qrt_sweep_verdict(qrt_sweep *s, uint64_t row);
  *  "seconds","unsaved","own" (the caller's columns),"statistic","points":[{"options":{..},
  *  "medians":{column:[median, low, high]},"means":{likewise},"lacking":{column:runs},"runs","violated"}]}
  *   A point with violations has the "property" and "seed" of the first. A mean is null if a run lacks the measure.
+ *   If the statistic is a percentile, a point also has "percentiles", like "medians".
  *   low, high: the 95 % confidence interval of the median; null for fewer than 6 seeds. A measure that a run lacks, for
  *   example because it never had a leader, counts as larger than all others. */
 QRT_API const char *qrt_sweep_report(qrt_sweep *s);
@@ -1484,7 +1486,7 @@ QRT_API const char *qrt_replay_plot(qrt_replay *r); /* of a finished replay, as 
  * an option that only others have is left out]}; only protocol is required. Thread-local.
  * One run of that load and plan gives:
  *   operations, ok, failed, unknown, pending, p50, p99, unavailable (seconds: the longest time without a success),
- *   messages and bytes between nodes, writes (records), syncs, verdict, hash
+ *   availability, messages and bytes between nodes, writes (records), syncs, verdict, hash
  *   ratios "x/(x+y)" to "x/(x+v)". x: messages with the coordinator (the leader, else the node that was proposed to
  *   last); y: messages among the others; z, w: steps of the coordinator, of the others; u, v: their writes
  * A second run of single proposals, without faults, with equal message delays and disks that take no time, gives:

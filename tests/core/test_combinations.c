@@ -347,22 +347,33 @@ static json_int_t take_number(struct combination *c, const char *name) {
     return number;
 }
 
-/* A row of a sweep is the run of a single cluster. */
+/* Whether the run comes to this hash within the longest wait of a load for its first leaders. */
+static bool comes_to(qrt_cluster *cluster, uint64_t wanted) {
+    uint64_t hash = 0, events;
+    int64_t now = 0;
+    while (!qrt_cluster_hash(cluster, &hash, &events) && hash != wanted && now <= LASTS + 5 * QRT_SECOND &&
+           qrt_cluster_step(cluster, 1) == 1)
+        qrt_cluster_now(cluster, &now);
+    return hash == wanted;
+}
+
+/* A row of a sweep is the run of a single cluster. Its time counts from the beginning of the load. */
 static void use_sweep(struct combination *c) {
-    qrt_cluster *cluster = begin(c);
+    qrt_cluster *single = begin(c), *cluster = NULL;
     qrt_sweep *sweep = NULL;
     qrt_status status = QRT_OK;
-    if (!cluster) return;
-    uint64_t hash = finish(c, cluster);
-    qrt_cluster_free(&cluster);
+    if (!single) return;
+    finish(c, single);
     json_object_del(c->options, "record"); /* measures need the whole trace */
     json_int_t seed = take_number(c, "seed");
     const char *spec =
         text_of(c, json_pack("{s:s, s:O, s:I, s:i, s:i, s:f, s:o, s:O, s:[s, s]}", "protocol", c->protocol->name,
                              "options", c->options, "first", seed, "seeds", 1, "jobs", 1, "time", (double)LASTS / 1e9,
                              "plan", plan_of(c), "workload", c->workload, "measure", "messages", "p99"));
-    if (!goes(c, c->machine ? qrt_sweep_new_machine(&sweep, c->machine, spec) : qrt_sweep_new(&sweep, spec), NULL))
+    if (!goes(c, c->machine ? qrt_sweep_new_machine(&sweep, c->machine, spec) : qrt_sweep_new(&sweep, spec), NULL)) {
+        qrt_cluster_free(&single);
         return;
+    }
     if (c->machine && goes(c, qrt_sweep_next(sweep, &cluster), sweep)) {
         while ((status = qrt_cluster_replay_run(cluster)) == QRT_MORE) continue;
         if (goes(c, status, cluster)) status = qrt_sweep_enter(sweep, cluster, NULL, 0);
@@ -371,7 +382,8 @@ static void use_sweep(struct combination *c) {
     size_t rows, columns;
     const uint64_t *hashes;
     if (goes(c, status, sweep) && qrt_sweep_values(sweep, &rows, &columns, &hashes))
-        expect(c, *hashes == hash, "  the row has another hash than the cluster");
+        expect(c, comes_to(single, *hashes), "  the row has another hash than the cluster");
+    qrt_cluster_free(&single);
     qrt_cluster_free(&cluster);
     qrt_sweep_free(&sweep);
 }

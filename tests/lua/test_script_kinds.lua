@@ -48,7 +48,7 @@ function TestScriptKinds:test_a_client_reads_writes_and_swaps()
    lu.assertEquals(client:read(), "")
    assert(client:write "b")
    lu.assertEquals(client:read(), "b")
-   lu.assertEquals(c:load({ operations = 100 }).ok, 106)
+   lu.assertEquals(c:load({ operations = 100 }).ok, 100)
    lu.assertEquals(verdicts(c), { linearizability = "ok" })
 end
 

@@ -57,19 +57,24 @@ def test_clients_that_are_done_make_room_for_others():
         assert mine[-1].get("k") == "v"
 
 
-def test_a_report_is_of_all_loads_however_many_there_were():
+def test_a_report_is_of_the_latest_load_however_many_there_were():
     """The report also covers operations that were in progress at an earlier report."""
     with q.Cluster(seed=7) as c:
         for i in range(30):
             c.load(clients=7, operations=50, wait=i % 3 != 1)
             c.load_report()
         c.run_until("idle", 60)
+        earlier = len(c.history().operations)
+        c.load(clients=7, operations=50, wait=False)
+        c.run("3ms")
+        assert c.load_report().pending
+        c.run_until("idle", 60)
         report = c.load_report()
-        seen = c.history().operations
+        seen = c.history().operations[earlier:]
         fork = c.fork()
         assert fork.load(clients=7, operations=50).ok == c.load(clients=7, operations=50).ok
     took = sorted(o["return_ns"] - o["invoke_ns"] for o in seen if o["outcome"] == "ok")
-    assert report.operations == len(seen) == 1500 and report.ok == len(took)
+    assert report.operations == len(seen) == 50 and earlier == 1500 and report.ok == len(took)
     assert [report.latency[name] for name in ("p50", "p99", "max")] == pytest.approx(
         [took[int((len(took) - 1) * share + 0.5)] / 1e9 for share in (0.5, 0.99, 1)]
     )

@@ -109,7 +109,7 @@ def test_a_load_with_a_duration_ends_without_nodes_and_after_its_operations():
     assert c.load(q.Workload(duration=60), operations=10).ok == 10 and c.now < 1
     c.crash("all")
     report = c.load(duration=3)
-    assert report.ok == 10 < report.operations and 3 < c.now < 5.5
+    assert report.ok == 0 < report.operations and 3 < c.now < 5.5
 
 
 def test_a_live_load_ends_after_its_duration():

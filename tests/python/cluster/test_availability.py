@@ -47,7 +47,7 @@ def test_reports_say_availability():
     assert a["operations"] == load.ok / load.operations == load.availability["operations"]
     assert a["time"] < 1 and a["mttr"] == pytest.approx(1) and 0 < a["detect"] < 0.2
     assert a["text"] in found.details()
-    assert "predicted availability, if nodes failed independently: " in a["text"]
+    assert "if nodes failed independently, a majority would be up " in a["text"]
 
 
 def test_campaigns_end_what_fails_at_random():

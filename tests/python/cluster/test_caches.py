@@ -185,9 +185,10 @@ def test_live(protocol, transport):
         for _ in range(2):
             leader = c.wait_leader()
             c.load(clients=4, operations=600, keys=2, mix={"get": 20, "put": 1}, read="cached", timeout=30)
+            assert c.load_report().ok == 600
             c.crash(leader)
             c.restart(leader)
-        assert c.load_report().ok == 1200 and c.check()
+        assert c.check()
         assert any("lease_release" in line for line in c.trace.lines())
 
 

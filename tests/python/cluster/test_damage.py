@@ -40,7 +40,7 @@ def test_a_simulated_member_says_what_it_takes_from_its_peers() -> None:
         c.restart(1)
         c.restart(2)
         warning = c.status().nodes[0].warning
-        assert warning.startswith("damaged: wal-") and " in the record of index " in warning
+        assert warning.startswith("damaged: wal-") and " the record of index " in warning
         assert "; records of index " in warning and warning.endswith(" are fetched from the peers")
         assert warning in str(c.status())
         c.run(5)

@@ -42,7 +42,7 @@ def test_a_client_does_not_evict_its_own_session(protocol, sessions, delay):
         for letter in "abc":
             client.append("k", letter)
         assert client.get("k") == "abc"
-        assert c.load(clients=1, operations=5, timeout=5).ok == 4 + 5
+        assert c.load(clients=1, operations=5, timeout=5).ok == 5
 
 
 @pytest.mark.parametrize("protocol", LOGS)
@@ -128,4 +128,4 @@ def test_clients_that_read_first_keep_no_others_waiting():
     with q.Cluster(seed=7, sessions=8) as c:
         c.load(clients=8, operations=8, mix={"put": 1})
         report = c.load(clients=8, operations=8, mix={"get": 9, "put": 1})
-        assert report.ok == 16 and not report.session_wait
+        assert report.ok == 8 and not report.session_wait

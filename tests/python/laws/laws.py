@@ -256,8 +256,8 @@ def a_healed_cluster_serves_every_request(script, plain):
     # In a commit protocol it starts a second transaction, and each of the two aborts the other.
     has_room = not (script.mentions("sessions=1", "max_transactions=1") and script.mentions("client_retry"))
     if has_room and script.protocol not in ("bully", "ring", "timestamp"):
-        before, work = c.load_report().ok, {"commands": ["x"]} if script.mentions("Tape") else {}
-        need(c.load(clients=1, operations=3, timeout=10.0, **work).ok > before, "no progress", c.status())
+        work = {"commands": ["x"]} if script.mentions("Tape") else {}
+        need(c.load(clients=1, operations=3, timeout=10.0, **work).ok > 0, "no progress", c.status())
 
 
 @law

@@ -1,4 +1,4 @@
-"""The load rows of test_known_figures.py, live. Each bound comes from the run's own times, not from the host's speed."""
+"""The load rows of test_known_figures.py, live. Each bound comes from the run's own times."""
 
 import json
 
@@ -25,7 +25,11 @@ def due_times(c):
 
 def agreed(c, report):
     found = c.measures()
-    assert (report.operations, report.ok, report.failed) == (found["operations"], found["ok"], found["failed"])
+    assert (report.operations, report.ok, report.failed) == (
+        found["operations"],
+        found["ok"],
+        found["failed"],
+    )
     assert report.goodput == pytest.approx(found["goodput"])
     assert report.latency == pytest.approx({name: found[name] for name in report.latency})
     with q.Cluster(seed=1) as simulated:
@@ -44,7 +48,10 @@ def test_a_load_without_a_quorum(protocol, fault):
         FAULTS[fault](c)
         stopped = c.now
         c.run_until("loaded")
-        found, later = agreed(c, c.load_report()), [op for op in operations(c) if op["invoke_ns"] > stopped * 1e9]
+        found, later = (
+            agreed(c, c.load_report()),
+            [op for op in operations(c) if op["invoke_ns"] > stopped * 1e9],
+        )
         assert all(op["outcome"] != "ok" for op in later)
         span = (later[-1]["invoke_ns"] - later[0]["invoke_ns"]) / 1e9 if later else 0
         assert found["unavailable"] >= span

@@ -247,7 +247,7 @@ def test_a_folder_that_cannot_be_opened_again_is_named(tmp_path: Path):
         folder.unlink()
         (tmp_path / "away").rename(folder)
         c.restart(1)
-        assert c.status().nodes[0].up and c.load(clients=2, operations=50).ok == 100
+        assert c.status().nodes[0].up and c.load(clients=2, operations=50).ok == 50
         assert c.check().verdict == "ok"
 
 

@@ -92,10 +92,10 @@ def test_an_endless_load_counts_its_failures_in_an_outage_as_a_long_one_does():
     assert found[0] == pytest.approx(found[1], rel=0.07) and found[0] > 40
 
 
-def test_goodput_counts_the_time_in_which_a_backlog_built_up():
-    load = {"clients": 2, "rate": 50}
+def test_a_slow_first_election_does_not_change_goodput():
+    load = {"clients": 2, "rate": 500}
     result = q.sweep(election_timeout="1s", seeds=3, time=4, workload=load, measure=["goodput"])
-    assert list(result["goodput"]) == pytest.approx([50] * 3, rel=0.05)
+    assert list(result["goodput"]) == pytest.approx([500] * 3, rel=0.05)
 
 
 def test_goodput_after_a_warmup_counts_the_time_between_rare_operations():
@@ -169,16 +169,20 @@ def test_the_wait_for_a_session_is_unavailable_and_idle_time_is_not(earlier, nod
         assert c.measures()["goodput"] is not None
 
 
-def test_a_load_names_the_operations_that_never_began():
+def test_a_load_names_the_requests_that_waited_for_a_client():
     with q.Cluster(seed=1) as c:
         c.run(3)
         c.load(operations=0, rate=100, wait=False)
         c.run(1)
         c.stop_load()
         c.run(3)
-        assert "never began" not in str(c.load_report())
+        assert "still waiting" not in str(c.load_report())
         c.crash("all", at=1)
-        assert "never began" in str(c.load(duration=5, rate=100))
+        c.load(duration=5, rate=100, clients=2, wait=False)
+        c.run(3)
+        assert "still waiting" in str(c.load_report())
+        c.run_until("idle")
+        assert c.load_report().operations == pytest.approx(500, rel=0.15) and not c.load_report().backlog
 
 
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos", "primary-backup"])

@@ -58,7 +58,7 @@ def test_without_faults_there_is_no_outage(protocol, profile):
 
 def test_stale_reads_hide_no_outage_of_puts():
     load = {"clients": 20, "think": "20ms", "timeout": "30ms", "read": "stale", "mix": {"get": 9, "put": 1}}
-    plan = q.Plan().partition([1], [2], [3], at=1)
+    plan = q.Plan().heal(at=0).partition([1], [2], [3], at=1)  # the load begins with the plan's first step
     found = measured(measure=["put.availability"], time=2.5, warmup=0.5, plan=plan, workload=load)
     assert found["put.availability"] == pytest.approx(0.25, abs=0.02)
 

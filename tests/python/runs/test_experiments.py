@@ -183,6 +183,6 @@ def test_regions_keep_their_order():
     assert list(WORLD.regions) == str(WORLD).splitlines()[1].split()[2:] == ["us", "eu", "asia"]
 
 
-def test_a_comparison_shows_availability_only_after_a_failure():
-    assert "availability" not in str(q.compare(["raft"], operations=40))
-    assert "predicted availability" in str(q.compare(["raft"], plan=q.Plan().crash(2, at=0.2)))
+def test_a_comparison_shows_the_uptime_of_nodes_only_after_a_failure():
+    assert "predicted" not in str(q.compare(["raft"], operations=40))
+    assert "predicted" in str(q.compare(["raft"], plan=q.Plan().crash(2, at=0.2)))

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import itertools
 import json
+import math
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
@@ -178,7 +179,8 @@ def test_a_row_of_a_sweep_is_the_run_of_a_cluster() -> None:
     swept = q.sweep(seeds=1, time=1, machine=Bank, workload=PAYMENTS, measure=["ok", total])
     with q.Cluster(machine=Bank) as c:
         c.load(**PAYMENTS, operations=0, wait=False)
-        c.run(1)
+        c.wait_leader()
+        c.run(1 + math.ceil(c.now * 1000) / 1000 - c.now)  # a load looks for its leader every millisecond
         assert (swept["ok"][0], swept["total"][0]) == (c.measures()["ok"], total(c))
     assert swept["total"][0] > 0
 

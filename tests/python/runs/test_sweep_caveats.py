@@ -18,7 +18,7 @@ def outage(start, end):
 
 def test_an_outage_at_the_beginning_counts():
     load = {"workload": {"think": "50ms"}, "measure": ["unavailable", "goodput", "ok"]}
-    assert 2 < swept(plan=outage(0.9, 3), warmup=1, **load).median("unavailable") < 3
+    assert 2 < swept(plan=outage(0.9, 3), warmup=0.8, **load).median("unavailable") < 3
     assert 3.5 < swept(over={"loss": [1]}, **load)["unavailable"][0] <= 4
     late = swept(plan=outage(0, 3), **load)
     assert late.median("goodput") == pytest.approx(late.median("ok") / 4, rel=0.02)
@@ -43,10 +43,10 @@ def test_a_latency_comes_with_the_failures_that_it_omits():
 
 
 def test_a_backlog_and_a_late_directive_are_named():
-    given = {"workload": {"rate": 100}, "measure": ["ok"]}
+    given = {"workload": {"rate": 100, "clients": 8}, "measure": ["ok"]}
     assert swept(**given).report["notes"] == []
     backlog, late = swept(plan=q.Plan().at(1, "crash", node="all").at(5, "heal"), **given).report["notes"]
-    assert "due at 5 s" in late and "never began" in backlog
+    assert "due at 5 s" in late and "still waiting for a client" in backlog
 
 
 def test_an_error_of_the_protocol_is_named():
@@ -117,10 +117,9 @@ def test_an_outage_before_the_first_success_counts():
     assert result.report["notes"] == []
 
 
-def test_waits_among_the_gets_are_named():
-    load = {"waiters": 2, "think": 0.5}
-    assert "a wait for a key" in str(swept(workload=load, measure=["availability"]))
-    assert swept(workload=load, measure=["put.availability"]).report["notes"] == []
+def test_a_wait_for_a_change_is_no_outage():
+    result = swept(workload={"waiters": 2, "think": 0.5}, measure=["availability"])
+    assert result["availability"][0] == 1 and result.report["notes"] == []
 
 
 def test_a_heal_that_ends_the_fault_of_an_axis_is_named():

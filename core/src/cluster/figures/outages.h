@@ -35,7 +35,7 @@ struct part_gaps {
     struct gaps of[HISTORY_LAST + 1]; /* by enum history_function; 0: of all operations */
 };
 
-struct outages {    /* begins as zero, but for the first two */
+struct outages {    /* begins as zero, except the first two */
     int64_t from;   /* earlier time does not count */
     int64_t pause;  /* of a named workload: a longer time without a request is not observed. Else 0 */
     int64_t read;   /* all that happened earlier has been read */

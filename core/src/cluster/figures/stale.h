@@ -21,7 +21,7 @@ struct stale_open {
     uint64_t newest; /* of a read: the position of its key when it began */
 };
 
-struct stale_reads { /* begins as zero, but for `from` */
+struct stale_reads { /* begins as zero, except `from` */
     int64_t from;    /* reads that end earlier do not count */
     uint64_t reads, count;
     bool unknown; /* the operations do not show what each read has missed */
