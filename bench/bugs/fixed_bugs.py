@@ -90,5 +90,5 @@ BUGS = [
         "static void on_watch(struct ring *r) { r->participant = false;"
         " if (!r->candidate && !r->announcing && !r->base.waiting_count) return;"),
     unless("heartbeat", "lost-first-heartbeat", "node/detectors.c", "has_restarted(h, w, b->number)"),
-    unless("heartbeat", "invented-heartbeat", "node/detectors.c", "began_wrong(h, w, b->number)"),
+    unless("heartbeat", "invented-heartbeat", "node/detectors.c", "began_wrong(w)"),
 ]  # fmt: skip

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
+#include "check/linear/keys.h"
 #include "check/linear/linear.h"
 #include "support/oracle.h"
 #include "support/slow.h"
@@ -453,11 +454,54 @@ static void test_linear_agrees_where_times_are_equal(void **state) {
     }
 }
 
+/* Whether each key has an order that follows the log. */
+static bool run_follows_log(const struct run *r) {
+    struct linear_options options = {.model = r->model};
+    if (r->initial) options.initial = bytes_text(r->initial);
+    size_t numbers[OPERATIONS], count;
+    struct part *parts = keys_group(&r->history, numbers, &count);
+    bool follows = true;
+    for (size_t i = 0; i < count && follows; i++) {
+        struct budget budget = {.limit = 1 << 24};
+        struct partition_task task = {numbers + parts[i].start, parts[i].count, UINT64_MAX};
+        struct partition p;
+        assert_true(partition_read(&p, &r->history, &task, &options, &budget));
+        partition_follow_log(&p);
+        partition_prepare(&p, &task);
+        follows = partition_search(&p, SIZE_MAX) == PARTITION_OK;
+        partition_free(&p);
+    }
+    free(parts);
+    return follows;
+}
+
+/* Whatever indices the answers name, they excuse no violation. */
+static void test_linear_trusts_no_index_of_a_log(void **state) {
+    (void)state;
+    for (enum linear_model model = LINEAR_CAS_REGISTER; model <= LINEAR_LOCK; model++) {
+        uint64_t followed = 0, cases = oracle_cases(1000);
+        for (uint64_t seed = 0; seed < cases; seed++) {
+            struct run r;
+            run_make(&r, model, 1, seed);
+            run_spoil(&r, seed);
+            for (size_t i = 0; i < r.history.count; i++)
+                r.history.operations[i].log_index = random_below(&r.random, 1 + seed % 7);
+            bool follows = !r.any && run_follows_log(&r);
+            if (follows && !oracle_is_linearizable(&r.history, model, r.initial, UINT64_MAX))
+                fail_msg("seed %llu, %s: no such order exists", (unsigned long long)seed, linear_model_name(model));
+            followed += follows;
+            history_free(&r.history);
+        }
+        assert_true(followed > cases / 10);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         slow(cmocka_unit_test(test_linear_agrees_with_brute_force)),
         cmocka_unit_test(test_linear_agrees_on_appends),
         cmocka_unit_test(test_linear_agrees_where_times_are_equal),
+        cmocka_unit_test(test_linear_trusts_no_index_of_a_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

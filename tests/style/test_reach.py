@@ -25,6 +25,8 @@ NOT_REACHED = {
         "qrt_campaign_seed_file": "only Lua has a public run_file",
         "qrt_maglev_fill": "of offsets and skips, which follow from names: qrt_maglev_weighted",
         "qrt_maglev_names": "qrt_maglev_weighted, with equal weights",
+        "qrt_meter_run": "qrt_detector_measure, which also refuses doubtful input",
+        "qrt_meter_finish": "qrt_detector_measure, likewise",
         "qrt_explore": "qrt_explore_script, with a watcher",
         "qrt_compare": "qrt_compare_machine, with no machine",
         "qrt_sweep_new": "qrt_sweep_new_script does the same",

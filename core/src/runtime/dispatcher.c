@@ -36,6 +36,7 @@ bool dispatchers_join(struct dispatchers *all, const struct client_job *job, uin
         d = array_last(all);
         d->oldest.random = random_stream(seed, job->load, RANDOM_ARRIVALS);
         history_add_load(h);
+        array_last(&h->loads)->duration_ns = job->workload.duration_ns;
     }
     d->job = *job;
     array_push(&d->clients, client);

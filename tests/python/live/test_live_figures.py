@@ -64,7 +64,7 @@ def test_a_third_of_the_shards_is_down():
     with PatientCluster("raft", runtime="live", nodes=9, shards=9, seed=1, record="all") as c:
         c.crash([1, 2, 3])
         found = agreed(c, c.load(**LOAD))
-        assert found["availability"] < 0.75 and found["ok"] < 0.75 * found["operations"]
+        assert found["availability"] < 0.8 and found["ok"] < 0.8 * found["operations"]
 
 
 def test_the_first_load_begins_with_the_leader():

@@ -101,7 +101,7 @@ def test_the_loss_of_a_follower_is_neither_outage_nor_fail_over(fault):
 def test_a_third_of_the_shards_is_down_for_two_thirds_of_the_time():
     found = run("raft", q.Plan().crash([1, 2, 3], at=BEGINS), PROTOCOLS["raft"][1], nodes=9, shards=9)
     assert found["availability"] == pytest.approx(1 - 1 / 3 * 2 / 3, abs=0.06)
-    assert found["unavailable"] == pytest.approx(TIME + TIMEOUT - BEGINS, abs=0.4)
+    assert found["unavailable"] == pytest.approx(TIME - BEGINS, abs=0.4)
     assert found["failover_time"] == math.inf
 
 
@@ -178,6 +178,42 @@ def test_an_outage_counts_alike_at_both_ends_of_a_load():
             report = c.load(clients=4, duration=10, think=0.01, timeout=20)
             assert report.goodput == pytest.approx(report.ok / 10, rel=0.01)
             assert c.measures()["availability"] == pytest.approx(0.48, abs=0.02)
+
+
+@pytest.mark.parametrize("timeout", [1, 30])
+def test_the_wait_for_the_last_requests_is_outside_the_window(timeout):
+    for fault, share in ((lambda c: c.loss(1, at=9, for_=0.02), 0.998), (lambda c: c.crash("all", at=9), 0.9)):
+        with q.Cluster(seed=1) as c:
+            c.wait_leader()
+            fault(c)
+            report = c.load(rate=200, duration=10, timeout=timeout, retry=False)
+            assert report.ok < report.operations and report.goodput == pytest.approx(report.ok / 10, rel=0.001)
+            assert c.measures()["goodput"] == pytest.approx(report.goodput)
+            assert c.measures()["availability"] == pytest.approx(share, abs=0.003)
+
+
+def test_goodput_includes_the_time_that_a_queue_takes_to_drain():
+    with q.Cluster(seed=1, message_time="50us", max_in_flight=4096) as c:  # 3,333 a second
+        report = c.load(rate=6000, duration=0.5, timeout=30, clients=50, mix={"put": 1}, retry=False)
+        assert report.ok == report.operations and report.goodput == pytest.approx(3333, rel=0.1)
+        assert c.measures()["goodput"] == pytest.approx(report.goodput)
+
+
+def test_a_lost_request_is_no_outage_of_the_others():
+    with q.Cluster(seed=1) as c:
+        c.wait_leader()
+        c.loss(1, at=0.1, for_="100us")
+        report = c.load(clients=20, operations=4000, timeout=30, retry=False, read="stale", mix={"get": 1})
+        assert report.ok < report.operations and c.measures()["unavailable"] < 0.1
+
+
+@pytest.mark.parametrize("load", [{"clients": 1}, {"clients": 8}, {"rate": 100}])
+def test_slow_answers_are_no_series_of_outages(load):
+    with q.Cluster(seed=1) as c:
+        c.wait_leader()
+        c.delay("20ms", at=2, for_=4)
+        report = c.load(duration=10, **load)
+        assert report.ok == report.operations and c.measures()["availability"] > 0.97
 
 
 def test_a_curve_has_no_knee_below_the_capacity():
@@ -294,6 +330,23 @@ def test_a_load_takes_the_clients_that_it_needs_up_to_a_thousand():
         assert report.clients == 1000 and report.failed == report.operations > 1400
 
 
+@pytest.mark.parametrize(
+    ("protocol", "options"),
+    [
+        ("raft", {}),
+        ("raft", {"shards": 2}),
+        ("multi-paxos", {}),
+        ("primary-backup", {"mode": "sync"}),
+        ("chain-replication", {}),
+    ],
+)
+def test_hundreds_of_requests_that_outwait_an_outage_are_checked(protocol, options):
+    with q.Cluster(protocol, seed=1, **options) as c:
+        c.pause("all", at=1, for_=2)
+        assert c.load(rate=200, duration=4, timeout=5).clients > 300
+        assert c.check()["linearizability"].verdict == "ok"
+
+
 @pytest.mark.parametrize("load", [0.5, 0.9])
 def test_one_server_is_an_m_d_1_queue(load):
     """A request and its answer take 0.5 ms each."""
@@ -374,6 +427,20 @@ def test_stale_reads_agree_with_their_definition(seed, read):
     writes = [op for op in all_ if op["f"] != "get" and op["outcome"] != "failed"]
     assert found == sum(is_stale(op, writes) for op in all_ if op["f"] == "get" and op["outcome"] == "ok")
     assert (found > 0) == (read == "stale")
+
+
+def test_each_read_of_a_lost_write_is_stale():
+    with q.Cluster("primary-backup", mode="async", election_timeout="1s") as c:
+        leader, client, keys = c.wait_leader(), c.client(), [f"k{i}" for i in range(20)]
+        client.put("a", "0")
+        c.run(0.1)
+        c.isolate(leader)
+        for key in keys:
+            client.put(key, "v")
+        c.crash(leader)
+        c.run(5)
+        assert [client.get(key) for key in keys] == [None] * 20
+        assert c.measures()["stale_reads"] == c.measures()["lost_writes"] == 20
 
 
 def test_harm_that_cannot_be_counted_is_none():

@@ -1,6 +1,7 @@
 """Comparisons, sweeps and their plots show what happened."""
 
 import json
+import re
 from collections import Counter
 
 import pytest
@@ -183,6 +184,7 @@ def test_regions_keep_their_order():
     assert list(WORLD.regions) == str(WORLD).splitlines()[1].split()[2:] == ["us", "eu", "asia"]
 
 
-def test_a_comparison_shows_the_uptime_of_nodes_only_after_a_failure():
-    assert "predicted" not in str(q.compare(["raft"], operations=40))
-    assert "predicted" in str(q.compare(["raft"], plan=q.Plan().crash(2, at=0.2)))
+def test_a_comparison_shows_the_availability_for_clients():
+    assert re.search("availability +100 %", str(q.compare(["raft"], operations=40)))
+    plan, load = q.Plan().crash("all", at=0.7), {"duration": 1, "think": 0.01}
+    assert re.search(r"availability +[45]\d", str(q.compare(["raft"], plan=plan, workload=load)))

@@ -74,12 +74,12 @@ def test_a_bank_lists_and_single_operations_in_one_history():
         c.load(transactions="bank", keys=7, operations=200, wait=False)
         c.load(transactions="list-append", operations=200, wait=False)
         c.run(0.05)
-        assert c.load_report().transactions["conflicts"] > 0
         fork = c.fork()
         for one in (c, fork):
             one.load(operations=300)
         assert fork.fingerprint == c.fingerprint
         assert c.check().ok and c.check()["bank-total"].verdict == "ok"
+        assert c.load(transactions="bank", keys=4, operations=200).transactions["conflicts"] > 0
         client = c.client()
         client.put("account1of4", "1000000")
         c.load(transactions="bank", keys=4, operations=50)

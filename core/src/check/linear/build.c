@@ -276,6 +276,33 @@ bool partition_read(struct partition *p, const struct history *h, const struct p
     return room;
 }
 
+/* A read has the index of the latest write before it. */
+static uint64_t place_in_log(const struct partition *p, const struct call *c) {
+    uint64_t index = call_is_open(c) ? 0 : p->history->operations[c->number].log_index;
+    return index ? 2 * index + c->step.pure : 0;
+}
+
+static int log_order(const void *a, const void *b, void *context) {
+    uint64_t x = place_in_log(context, a), y = place_in_log(context, b);
+    return (x > y) - (x < y);
+}
+
+/* Each position becomes as many as there are calls. A call then shrinks to one of its own, if that keeps the order. */
+void partition_follow_log(struct partition *p) {
+    uint64_t scale = p->call_count + 1, latest = 0;
+    sort_stable_with(p->calls, p->call_count, sizeof *p->calls, log_order, p);
+    for (size_t i = 0; i < p->call_count; i++) {
+        struct call *c = &p->calls[i];
+        uint64_t position = c->invoked > latest ? c->invoked : latest;
+        if (place_in_log(p, c) && position <= c->returned) {
+            c->invoked = c->returned = (latest = position) * scale + i;
+        } else {
+            c->invoked *= scale;
+            if (!call_is_open(c)) c->returned = c->returned * scale + p->call_count;
+        }
+    }
+}
+
 void partition_prepare(struct partition *p, const struct partition_task *task) {
     bool values = p->model.kind != LINEAR_COUNTER && p->model.kind != LINEAR_LOCK;
     if (p->call_count && values) values_reduce(p, task);

@@ -8,6 +8,8 @@ struct part {            /* the operations on one key, and how far their check h
     bool decided;
     bool judged;            /* decided as ok or violated */
     bool zoned;             /* zones have been tried */
+    bool hard;              /* its search has made little progress */
+    bool followed;          /* the order of the log has been tried */
     struct partition *kept; /* its search, to be resumed in the next round */
 };
 

@@ -289,7 +289,7 @@ static void add_repairs(struct search *s, uint32_t member, struct effect failed)
 /* A read comes after the write that has its index. */
 static uint64_t rank_of(const struct candidate *c) {
     if (!c->op || c->returned == NOT_RETURNED) return UINT64_MAX;
-    return c->op->log_index ? 2 * c->op->log_index + !c->writes : (UINT64_C(1) << 62) + c->returned;
+    return c->op->log_index && !c->op->group ? 2 * c->op->log_index + !c->writes : (UINT64_C(1) << 62) + c->returned;
 }
 
 /* Of optional operations, the ends of locks are the most likely, and then the latest. */

@@ -28,7 +28,29 @@ static void end_gap(const struct outages *o, struct gaps *g, int64_t time) {
     g->open = false;
     g->since = time;
     g->longest = most(g->longest, p.to - p.from);
-    if (p.to - p.from > OUTAGE_LEAST_NS) array_push(&g->kept, p);
+    int64_t lately = g->fastest[0] < g->fastest[1] ? g->fastest[0] : g->fastest[1];
+    if (p.to - p.from > most(OUTAGE_LEAST_NS, OUTAGE_SLOWER * lately)) array_push(&g->kept, p);
+}
+
+/* Without a new request since the last success, the gap of an older one reaches back to that. */
+static void wait_in_gap(struct gaps *g, const struct history_operation *op) {
+    g->open |= op->invoke_ns >= g->served;
+}
+
+static void fail_in_gap(struct gaps *g, const struct history_operation *op) {
+    wait_in_gap(g, op);
+    if (g->open) g->fastest[0] = 0;
+}
+
+static void succeed_in_gap(const struct outages *o, struct gaps *g, const struct history_operation *op) {
+    int64_t took = op->load ? op->return_ns - op->invoke_ns : 0;
+    wait_in_gap(g, op);
+    if (g->open) end_gap(o, g, op->return_ns);
+    g->since = op->return_ns;
+    g->served = most(g->served, op->invoke_ns);
+    bool new_round = op->invoke_ns >= g->round;
+    if (new_round) g->fastest[1] = g->fastest[0], g->round = op->return_ns;
+    if (new_round || took < g->fastest[0]) g->fastest[0] = took;
 }
 
 static void end_all_gaps(struct outages *o, int64_t time) {
@@ -51,12 +73,19 @@ static void begin_demand(struct outages *o, int64_t time, bool after_pause) {
         observe(o, time);
     else
         end_all_gaps(o, o->since);
-    o->since = time;
+    o->since = o->demanded = time;
     o->begun = true;
 }
 
+int64_t demand_until(const struct history *h, uint32_t load, int64_t time) {
+    const struct history_load *l = load ? &h->loads.at[load - 1] : NULL;
+    return l && l->duration_ns && time - l->duration_ns > l->at[LOAD_BEGINS] ? l->at[LOAD_BEGINS] + l->duration_ns
+                                                                             : time;
+}
+
 static void end_demand(struct outages *o, int64_t time) {
-    if (!--o->busy) observe(o, time);
+    o->demanded = most(o->demanded, time);
+    if (!--o->busy) observe(o, o->demanded);
 }
 
 /* ---- events ---- */
@@ -73,14 +102,16 @@ static void take_invocation(struct outages *o, const struct history_operation *o
     open_gap(&g[op->function], op->invoke_ns);
 }
 
-/* Without a new request since the last success, the operation is an older one, and its gap reaches back to that. */
-static void take_end(struct outages *o, const struct history_operation *op, struct gaps *g) {
-    g->open = g[op->function].open = true;
+static void take_end(struct outages *o, const struct history *h, const struct history_operation *op, struct gaps *g) {
     if (ending_of(op) == ENDING_OK) {
-        end_gap(o, g, op->return_ns);
-        end_gap(o, &g[op->function], op->return_ns);
+        succeed_in_gap(o, g, op);
+        succeed_in_gap(o, &g[op->function], op);
+        end_demand(o, op->return_ns);
+    } else {
+        fail_in_gap(g, op);
+        fail_in_gap(&g[op->function], op);
+        end_demand(o, demand_until(h, op->load, end_of(op)));
     }
-    end_demand(o, end_of(op));
 }
 
 static void take_mark(struct outages *o, enum load_mark mark, int64_t time) {
@@ -94,6 +125,7 @@ struct happening { /* the end of an operation, or a mark of a load */
     int64_t time;
     size_t operation; /* SIZE_MAX: it is a mark */
     enum load_mark mark;
+    uint32_t load;
 };
 
 struct happenings {
@@ -121,7 +153,8 @@ static void list_happenings(struct outages *o, const struct history *h, int64_t 
     for (size_t i = o->ended_loads; i < h->loads.count; i++) {
         const int64_t *at = h->loads.at[i].at;
         for (enum load_mark mark = LOAD_BEGINS; mark < LOAD_MARKS; mark++)
-            if (at[mark] >= o->read && at[mark] < before) array_push(out, (struct happening){at[mark], SIZE_MAX, mark});
+            if (at[mark] >= o->read && at[mark] < before)
+                array_push(out, (struct happening){at[mark], SIZE_MAX, mark, (uint32_t)i + 1});
         o->ended_loads += i == o->ended_loads && at[LOAD_ENDS] < before;
     }
     sort_stable(out->at, out->count, sizeof *out->at, by_time);
@@ -143,9 +176,9 @@ static void read_before(struct outages *o, const struct history *h, const struct
         const struct happening *x = &all.at[i];
         take_invocations(o, h, parts, x->time, x->operation == SIZE_MAX ? 0 : x->operation + 1);
         if (x->operation == SIZE_MAX)
-            take_mark(o, x->mark, x->time);
+            take_mark(o, x->mark, x->mark == LOAD_ENDS ? demand_until(h, x->load, x->time) : x->time);
         else
-            take_end(o, &h->operations[x->operation], gaps_for(o, parts, x->operation));
+            take_end(o, h, &h->operations[x->operation], gaps_for(o, parts, x->operation));
     }
     take_invocations(o, h, parts, before, 0);
     o->read = before;
@@ -164,10 +197,15 @@ void outages_until(struct outages *to, const struct outages *from, const struct 
     outages_clone(to, from);
     read_before(to, h, parts, INT64_MAX);
     for (size_t i = 0; i < to->open.count; i++) {
+        const struct history_operation *op = &h->operations[to->open.at[i]];
         struct gaps *g = gaps_for(to, parts, to->open.at[i]);
-        g->open = g[h->operations[to->open.at[i]].function].open = true;
+        wait_in_gap(g, op);
+        wait_in_gap(&g[op->function], op);
+        end_demand(to, demand_until(h, op->load, now));
     }
-    if (to->busy) observe(to, now);
+    for (size_t i = to->ended_loads; i < h->loads.count; i++)
+        if (h->loads.at[i].at[LOAD_BEGINS] != INT64_MAX && h->loads.at[i].at[LOAD_ENDS] == INT64_MAX)
+            end_demand(to, demand_until(h, (uint32_t)i + 1, now));
     end_all_gaps(to, to->since);
 }
 

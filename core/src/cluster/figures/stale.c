@@ -7,7 +7,7 @@
 enum stale_kind { STALE_KEY, STALE_ABSENT, STALE_WHOLE, STALE_SUFFIX };
 
 static uint64_t name_of(const struct history_operation *op, enum stale_kind kind, struct bytes value) {
-    uint64_t key = hash_bytes(op->key.data, op->key.size, kind);
+    uint64_t key = hash_fold(hash_bytes(op->key.data, op->key.size, 0), kind); /* small seeds collide on short keys */
     return kind > STALE_ABSENT ? hash_bytes(value.data, value.size, key) : key;
 }
 

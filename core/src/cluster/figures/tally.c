@@ -1,6 +1,5 @@
 #include "cluster/figures/tally.h"
 
-#define SLOWER 3        /* a gap is an outage if it takes so many times the median answer */
 #define ANSWERS_LEAST 5 /* of one function, so that their median is not that of an outage's victims */
 
 static int64_t later_of(int64_t a, int64_t b) {
@@ -47,6 +46,7 @@ static void count_ended(struct history_tally *t, const struct history *h) {
             t->open.at[left++] = t->open.at[i];
             continue;
         }
+        if (ending_of(op) == ENDING_OK && !op->watches) t->served = later_of(t->served, op->return_ns);
         served_end(&t->all, op, t);
         served_end(&t->of[op->function], op, t);
     }
@@ -105,7 +105,7 @@ struct period load_window(const struct history *h, int64_t now) {
 
 /* The longest gap that is no outage; 0 without so many answers. */
 static int64_t usual_gap(const struct served *s, size_t least) {
-    return s->answers.count >= least ? SLOWER * ranked_percentile(&s->answers, 0.5) : 0;
+    return s->answers.count >= least ? OUTAGE_SLOWER * ranked_percentile(&s->answers, 0.5) : 0;
 }
 
 static struct outage_query query_of(const struct history_tally *t, uint8_t function) {
@@ -141,6 +141,7 @@ static bool was_tried(const struct history_tally *t, const struct outages *o, ui
 /* Of a load, or of a history that has dropped operations. */
 static int64_t window_length(const struct history_tally *t, const struct history *h, int64_t now) {
     struct period p = load_window(h, now);
+    if (t->scope.load) p.to = later_of(demand_until(h, t->scope.load, p.to), t->served);
     if (!t->scope.load) p.from = h->dropped.first_ns;
     if (!t->scope.load && !t->open.count && h->count) p.to = history_ended(&h->operations[h->count - 1]);
     return (p.to < now ? p.to : now) - later_of(p.from, t->scope.from);

@@ -22,6 +22,7 @@ struct history_tally {
     ARRAY(size_t) open;             /* the operations that were pending at the last look */
     struct served all;              /* dropped operations count here, but have no latency */
     struct served of[HISTORY_LAST + 1]; /* by enum history_function */
+    int64_t served;                     /* when the latest success ended */
     struct outages outages;
     struct parts parts;
 };

@@ -156,6 +156,7 @@ enum load_mark {
 struct history_load {
     int64_t at[LOAD_MARKS]; /* INT64_MAX: not yet, or never */
     uint64_t first;         /* the number of operations before it */
+    int64_t duration_ns;    /* 0: it has none */
 };
 
 struct history_unsent {
