@@ -49,6 +49,13 @@ def test_the_model_notices_a_slightly_different_fault(verb, said, done):
         judge(said, message_size(), play(done))
 
 
+def test_they_agree_on_a_restart_in_the_instant_of_a_skew():
+    """Generated plans seldom have one."""
+    skew = ("skew", {"node": 2, "offset": 3, "drift": 0, "at": 0.2})
+    steps = [("crash", {"node": 2, "at": 0.1}), skew, ("restart", {"node": 2, "at": 0.2})]
+    compare(Case(1, 3, [(0, False, steps)], 0.4))
+
+
 def test_a_hog_makes_a_node_later_and_later_until_it_is_relieved():
     """The manual does not say how it grows, so the model leaves this out."""
     steps = [("hog", {"node": 2, "within": 2}), ("relieve", {"node": 2, "at": 3})]
