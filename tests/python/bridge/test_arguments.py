@@ -28,7 +28,7 @@ WRONG = {
     "object": [1, True, "a", ["a"]],
 }
 # A row of several forms has a reader of its own. This value is none of its forms.
-NO_FORM = {("workload", "retry"): [1], ("network", "jitter"): True}
+NO_FORM = {("workload", "retry"): [1], ("workload", "retry_after"): [1], ("network", "jitter"): True}
 
 
 class Mute(q.Node):

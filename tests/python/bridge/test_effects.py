@@ -219,7 +219,7 @@ FIELDS = {  # by type, and numbers by name
     "drift": [0, 400000],
     "effect": [0, 3],
     "rate": [2000, 100000],
-    "message": ["#10000000421", "#1"],  # one that is under way (c.under_way()), and none
+    "message": ["#1000000044a", "#1"],  # one that is under way (c.under_way()), and none
     "slot": ["x", 3],
     "to": [1, 2],
     "timer": [0, 1, 2],

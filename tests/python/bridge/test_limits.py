@@ -40,15 +40,14 @@ def test_a_scan_goes_on_behind_the_longest_keys():
 def test_clients_that_are_done_make_room_for_others():
     with q.Cluster(seed=7, record="none") as c:
         for _ in range(40):
-            report = c.load(clients=1000, operations=1000, mix={"put": 1})
-        assert report.ok == 40_000
+            assert c.load(clients=1000, operations=1000, mix={"put": 1}).ok == 1000
         assert c.check().ok
         mine = [c.client() for _ in range(32_767 - 999)]
         with pytest.raises(
             q.FullError, match=r"at most 32767 clients; .* 999 more, and this load needs 1000"
         ):
             c.load(clients=1000, operations=1000)
-        assert c.load(clients=999, operations=999).ok == 40_999
+        assert c.load(clients=999, operations=999).ok == 999
         mine += [c.client() for _ in range(999)]
         with pytest.raises(q.FullError, match="32767 clients"):
             c.client()
@@ -99,8 +98,7 @@ def test_a_live_cluster_uses_clients_again_too():
     # On a busy machine clients ask twice for a session, and the spare ones must not push out those in use.
     with PatientCluster(seed=7, runtime="live", check=False, sessions=100_000) as c:
         for _ in range(34):
-            report = c.load(clients=1000, operations=1000, timeout=60)
-        assert report.ok == 34_000
+            assert c.load(clients=1000, operations=1000, timeout=60).ok == 1000
         c.client().put("k", "v")
 
 
@@ -126,8 +124,8 @@ def test_a_wait_without_an_end_ends_in_virtual_time():
 @pytest.mark.slow
 def test_a_wait_goes_on_as_long_as_something_is_committed():
     with q.Cluster(seed=7, record="none", check=False) as c:
-        c.load(clients=1, operations=0, think="500s", mix={"put": 1}, wait=False)
-        c.run_until("commit >= 12", math.inf)
+        c.load(clients=1, operations=0, think="250s", mix={"put": 1}, wait=False)
+        c.run_until("commit >= 24", math.inf)
         assert c.now > 3600
 
 

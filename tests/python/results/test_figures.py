@@ -145,7 +145,7 @@ def test_clients_pause_exponentially_and_keep_their_rate():
     with q.Cluster(check=False) as c:
         begun = c.wait_leader() and c.now
         c.load(clients=20, operations=4000, rate=500, mix={"put": 1})
-        assert abs((c.now - begun) * 500 - 4000) < 20
+        assert abs((c.now - begun) * 500 - 4000) < 3 * 4000**0.5  # a Poisson process
 
 
 def test_clocks_drift_and_links_carry_as_much_as_a_plan_says():

@@ -182,12 +182,17 @@ def test_an_outage_counts_alike_at_both_ends_of_a_load():
 
 @pytest.mark.parametrize("timeout", [1, 30])
 def test_the_wait_for_the_last_requests_is_outside_the_window(timeout):
-    for fault, share in ((lambda c: c.loss(1, at=9, for_=0.02), 0.998), (lambda c: c.crash("all", at=9), 0.9)):
+    for fault, share in (
+        (lambda c: c.loss(1, at=9, for_=0.02), 0.998),
+        (lambda c: c.crash("all", at=9), 0.9),
+    ):
         with q.Cluster(seed=1) as c:
             c.wait_leader()
             fault(c)
             report = c.load(rate=200, duration=10, timeout=timeout, retry=False)
-            assert report.ok < report.operations and report.goodput == pytest.approx(report.ok / 10, rel=0.001)
+            assert report.ok < report.operations and report.goodput == pytest.approx(
+                report.ok / 10, rel=0.001
+            )
             assert c.measures()["goodput"] == pytest.approx(report.goodput)
             assert c.measures()["availability"] == pytest.approx(share, abs=0.003)
 

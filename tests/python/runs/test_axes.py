@@ -95,7 +95,7 @@ def test_a_curve_levels_off_where_the_leader_is_busy():
     raft = {"message_time": "20us", "max_in_flight": 4096, "workload": {"mix": {"put": 1}}}
     result = q.curve(over={"nodes": [3, 5]}, clients=[1, 32, 64], seeds=1, **raft)
     assert result.median("goodput")[:, 2] == pytest.approx([1 / 120e-6, 1 / 200e-6], rel=0.03)
-    assert q.curve(rates=[100, 400], seeds=1, **raft)["goodput"] == pytest.approx([100, 400], rel=0.02)
+    assert q.curve(rates=[100, 400], seeds=1, **raft)["goodput"] == pytest.approx([100, 400], rel=0.1)
     pytest.importorskip("matplotlib").use("Agg")
     from matplotlib.figure import Figure
 

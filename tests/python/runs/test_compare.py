@@ -70,7 +70,9 @@ def test_a_proposal_takes_one_round_trip_whatever_the_times(option):
 def test_a_long_load_ends_or_is_named():
     with pytest.warns(UserWarning, match="stopped at 120 s"):
         q.compare(["raft"], workload={"rate": 2})
-    assert q.compare(["raft"], workload={"rate": 2, "duration": 200})["raft"]["operations"] == pytest.approx(400, abs=50)
+    assert q.compare(["raft"], workload={"rate": 2, "duration": 200})["raft"]["operations"] == pytest.approx(
+        400, abs=50
+    )
 
 
 def test_many_seeds_lead_to_a_sweep():
