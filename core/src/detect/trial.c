@@ -116,7 +116,7 @@ static qrt_status check_trial(const struct detector *d, const struct detector_tr
     if (!status && t->crash != DETECTOR_NEVER) status = check_crash(d, t, e);
     for (size_t i = 0; !status && i < t->crash_count; i++) status = check_covered(t, t->crashes[i], mean_gap(t), e);
     for (size_t i = 0; !status && t->numbers && detector_numbered(d->kind) && i < t->count; i++)
-        if (t->numbers[i] != t->numbers[i])
+        if (__builtin_isnan(t->numbers[i]))
             status = error_set(e, QRT_EINVAL,
                                "the heartbeat at %.12g s has NaN as its number: give the numbers of all, or of none",
                                in_seconds(t->times[i]));

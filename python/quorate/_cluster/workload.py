@@ -21,8 +21,8 @@ class Workload:
     """The load that concurrent clients put on a cluster (docs/guides/workloads.md).
 
     Args:
-        clients: The number of concurrent clients. The default of 8 does not apply with a `rate`: the load then
-            takes as many as it needs, up to 1,000.
+        clients: The number of concurrent clients. The default of 8 does not apply with a `rate`: the load
+            then takes as many as it needs, up to 1,000.
         operations: The total number of operations. 0 means that the clients run until ``stop_load()``. The
             default of 2,000 does not apply in a sweep, or with a `duration`.
         mix: The weight of each operation, such as ``{"get": 5, "put": 3, "cas": 2}``. None uses the state

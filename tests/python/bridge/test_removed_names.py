@@ -80,14 +80,7 @@ def test_a_run_file_with_retired_fields_replays():
 
 @pytest.mark.parametrize("table", ["", "[options]"])
 def test_a_cluster_file_with_a_revision_loads(table, tmp_path):
-    lines = [
-        "[cluster]",
-        'name = "a"',
-        table,
-        "revision = 5",
-        "[node.1]",
-        'endpoint = "tcp://127.0.0.1:7001"',
-    ]
+    lines = ["[cluster]", 'name = "a"', table, "revision = 5", "[node.1]", 'endpoint = "tcp://127.0.0.1:7001"']
     (file := tmp_path / "cluster.toml").write_text("\n".join(lines))
     assert len(q.keygen(file)) == 1
 

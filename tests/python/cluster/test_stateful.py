@@ -44,7 +44,7 @@ class Breaker(RuleBasedStateMachine):
         except q.UnknownOutcome:
             self.doubt[key].append(word)
             self.client = self.cluster.client()  # the old one waits for its answer
-        except q.FailedError, q.NoLeaderError, q.SessionError:
+        except (q.FailedError, q.NoLeaderError, q.SessionError):
             self.client = self.cluster.client()
 
     @rule(key=st.sampled_from(KEYS))

@@ -415,9 +415,7 @@ def test_two_clusters_of_one_file(tmp_path: Path) -> None:
 def test_seconds_that_were_meant_to_be_milliseconds(tmp_path: Path) -> None:
     """Such a cluster would rightly elect no leader for minutes, so `check` warns."""
     file = tmp_path / "cluster.toml"
-    places = (
-        '[cluster]\nname = "a"\ninsecure = true\n[node.1]\nendpoint = "tcp://127.0.0.1:7001"\n[options]\n'
-    )
+    places = '[cluster]\nname = "a"\ninsecure = true\n[node.1]\nendpoint = "tcp://127.0.0.1:7001"\n[options]\n'
     for written, doubts in (("300", True), ('"300ms"', False), ('"300s"', False)):
         file.write_text(f"{places}election_timeout = {written}\n", encoding="utf-8")
         checked = subprocess.run(

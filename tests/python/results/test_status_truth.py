@@ -118,7 +118,7 @@ def test_no_crash_takes_back_a_chosen_value(protocol):
         if "has chosen" not in summary:
             continue
         tried += 1
-        for victims in [[1], [2], [3]] if protocol == "floodset" else [[1, 2, 3]]:
+        for victims in ([[1], [2], [3]] if protocol == "floodset" else [[1, 2, 3]]):
             answer = after_a_power_cut(c, victims).propose("other", node=victims[-1]).answer.decode()
             assert summary == f'instance 1 has chosen "{answer}"'
     assert tried

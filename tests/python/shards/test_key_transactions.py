@@ -73,7 +73,7 @@ class Bank:
                     done["ok"] += 1
             except q.UnknownOutcome:
                 done["unknown"] += number % 4 > 1
-            except q.FailedError, q.NoLeaderError, q.Conflict:
+            except (q.FailedError, q.NoLeaderError, q.Conflict):
                 done["failed"] += 1
 
     async def transfer(self, t, name, mine):

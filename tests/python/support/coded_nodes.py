@@ -17,7 +17,7 @@ PROGRAMS = {
     "python": "import sys\nimport quorate as q\n{}\n"
     "q.serve(sys.argv[1], int(sys.argv[2]), machine=M, lost_data=bool(sys.argv[3:]))\n",
     "lua": '{}\nassert(require "quorate".serve(arg[1], math.tointeger(arg[2]), '
-    "{{ machine = M, lost_data = arg[3] ~= nil }}))\n",
+    '{{ machine = M, lost_data = arg[3] ~= nil }}))\n',
 }
 
 
@@ -34,7 +34,9 @@ def lua(init, apply, query, top=""):
 
 
 UNSAVABLE = {  # they count their commands in a field that no snapshot can keep
-    "python": python("self.ids = (n for n in range(1, 999))", "self.state = next(self.ids)", "self.state"),
+    "python": python(
+        "self.ids = (n for n in range(1, 999))", "self.state = next(self.ids)", "self.state"
+    ),
     "lua": lua(
         "self.ids = coroutine.wrap(function() for n = 1, 999 do coroutine.yield(n) end end)",
         "self.state = self.ids()",

@@ -30,5 +30,5 @@ def new_image(folder: Path, *flags: str) -> Path:
         subprocess.run(["mkfs.ext4", *usual, *flags, file, "8M"], check=True)
         with mounted(file):
             return file
-    except OSError, subprocess.CalledProcessError:
+    except (OSError, subprocess.CalledProcessError):
         pytest.skip("needs mkfs.ext4, and the right to mount an image")

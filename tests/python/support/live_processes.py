@@ -32,7 +32,7 @@ def state(pid: int) -> str:
     """The process's state as Linux has it: "S", "R", "T"; "" if it is gone or a zombie."""
     try:
         found = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rpartition(")")[2].split()[0]
-    except FileNotFoundError, ProcessLookupError:
+    except (FileNotFoundError, ProcessLookupError):
         return ""
     return "" if found in "ZX" else found
 
@@ -50,7 +50,7 @@ def children() -> set[int]:
     for task in Path("/proc/self/task").iterdir():
         try:
             found |= {int(pid) for pid in (task / "children").read_text(encoding="utf-8").split()}
-        except FileNotFoundError, ProcessLookupError:
+        except (FileNotFoundError, ProcessLookupError):
             # The thread has ended, and another has its children now.
             return children()
     return found

@@ -21,11 +21,11 @@ static uint32_t client_count(const struct cluster *c, const struct history *h) {
 static void add_operations(json_t *root, const struct history_tally *t, const struct history *h) {
     uint64_t begun[HISTORY_LAST + 1];
     json_t *each = json_object();
-    for (uint8_t f = 0; f <= HISTORY_LAST; f++)
+    for (size_t f = 0; f <= HISTORY_LAST; f++)
         begun[f] = endings_all(&t->of[f].endings) + h->latest.dropped.functions[f];
-    for (uint8_t f = 1; f <= COMMAND_PROPOSE; f++)
+    for (uint8_t f = 1; f <= (uint8_t)COMMAND_PROPOSE; f++)
         if (begun[f] && command_name(f)) put_int(each, command_name(f), begun[f]);
-    for (uint8_t f = HISTORY_TRANSACTION + 1; f <= HISTORY_LAST; f++)
+    for (uint8_t f = HISTORY_TRANSACTION + 1; f <= (uint8_t)HISTORY_LAST; f++)
         if (begun[f]) put_int(each, history_function_name(f), begun[f]);
     json_object_set_new(root, "by_operation", each);
     if (!begun[HISTORY_TRANSACTION]) return;
