@@ -99,7 +99,7 @@ uint32_t step_makes(const struct step *step);
 bool partition_read(struct partition *p, const struct history *h, const struct partition_task *task,
                     const struct linear_options *options, struct budget *budget);
 /* Before partition_prepare: leaves only orders that follow the log indices of the answers. Each is an order of the
- * history too, but if there is none, that proves nothing. */
+ * history too, but a failed search proves nothing. */
 void partition_follow_log(struct partition *p);
 /* Makes them ready for the search. */
 void partition_prepare(struct partition *p, const struct partition_task *task);
