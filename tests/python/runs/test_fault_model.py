@@ -60,6 +60,10 @@ def test_they_agree_on_a_fault_that_lasts_no_time_and_then_finds_no_node():
     compare(generate(3000541))
 
 
+def test_they_agree_that_a_link_from_any_node_ends_an_isolation():
+    compare(generate(4016735))
+
+
 def test_a_hog_makes_a_node_later_and_later_until_it_is_relieved():
     """The manual does not say how it grows, so the model leaves this out."""
     steps = [("hog", {"node": 2, "within": 2}), ("relieve", {"node": 2, "at": 3})]
