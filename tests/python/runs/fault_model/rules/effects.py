@@ -3,7 +3,7 @@
 from math import inf
 from operator import attrgetter
 
-from ..case import RANDOM, ROLES, ns
+from ..case import RANDOM, ROLES, UndecidedError, ns
 from .choices import partitions
 from .state import CUTS, LINK_FAULTS, WRITE_TIME, Fault
 
@@ -52,6 +52,9 @@ class Effects:
 
     def add(self, step, kind, hit=None, **where):
         """A fault without `hit` has no row of its own."""
+        caught = kind in CUTS and "on" in step.given and self.now == self.hold_ended
+        if caught and any(one.waits for one in self.messages):
+            raise UndecidedError("the order in which nodes get their messages at the end of a hold")
         row = None if hit is None else self.open_row(kind, hit)
         where.setdefault("until", step.end(self.now))
         self.faults.append(Fault(kind, step, step.firings, self.now, row=row, **where))
@@ -93,7 +96,7 @@ class Effects:
                 self.rows.append(one.row)
 
     def end_hold(self):
-        self.held = False
+        self.held, self.hold_ended = False, self.now
         for node in self.nodes.values():
             self.release_timers(node)
         for one in self.messages:

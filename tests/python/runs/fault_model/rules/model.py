@@ -28,7 +28,7 @@ class Model(Schedule, Effects, Links, Clocks, Choices, Record):
         self.serial = count()
         self.unseen_arrival = None
         self.restarted = []
-        self.held = False
+        self.held, self.hold_ended = False, None
         self.released = []  # by the end of a hold; they arrive after the steps of this instant
         self.unfinished = 0  # triggered faults that have yet to hit
 
