@@ -1,7 +1,5 @@
 """Messages that cost nodes time: where protocols saturate, what reports say, and collapse under resends."""
 
-import math
-
 import pytest
 import quorate as q
 from sizes import cases
@@ -87,8 +85,8 @@ def test_a_sweep_over_clients_gives_latency_over_throughput():
     assert few < many < more / 1.7
     with q.Cluster("raft", seed=2, message_time="50us") as c:
         c.load(clients=32, operations=0, mix={"put": 1}, wait=False)
-        c.wait_leader()
-        c.run(0.5 + math.ceil(c.now * 1000) / 1000 - c.now)  # a load looks for its leader every millisecond
+        c.run(0.5)
+        c.run(0.5 - c.load_report().ok / c.load_report().goodput)  # until the load has lasted 0.5 s
         assert [swept["goodput"][3], c.load_report().goodput] == pytest.approx([c.measures()["goodput"]] * 2)
     pytest.importorskip("matplotlib").use("Agg")
     line = swept.plot("p50", against="goodput").lines[0]
