@@ -45,7 +45,7 @@ ARGUMENTS = {
     "groups": "'halves' | 'leader' | 'bridge' | [<pair>] | [[<node>, 'c1']]",
     "condition": "'leader' | 'replicated' | 'settled' | 'idle' | 'commit >= 3' | has_leader",
     "size": "clients=1, operations=6 | clients=3, operations=12 | clients=3, duration=0.3",
-    "pace": "think=0.02 | think=0.02, timeout=0.1 | rate=100",
+    "pace": "think=0.02 | think=0.02, timeout=0.1 | rate=100 | rate=100, retry_after='20ms..1s'",
     "mix": "transactions='bank' | transactions='list-append' | transactions='prefixes' | ttl=0.2",
     "votes": "refuse=[<number>] | read_only=[<number>] | coordinator=<node>",
     "read": "read='stale' | read='follower' | read='leased' | read='cached'",
