@@ -64,6 +64,14 @@ def test_they_agree_that_a_link_from_any_node_ends_an_isolation():
     compare(generate(4016735))
 
 
+def test_they_agree_on_a_cancel_between_two_triggers_of_one_handler():
+    compare(generate(5006806))
+
+
+def test_they_agree_that_a_relief_in_a_hogs_last_instant_resumes_the_node():
+    compare(generate(5007029))
+
+
 def test_a_hog_makes_a_node_later_and_later_until_it_is_relieved():
     """The manual does not say how it grows, so the model leaves this out."""
     steps = [("hog", {"node": 2, "within": 2}), ("relieve", {"node": 2, "at": 3})]

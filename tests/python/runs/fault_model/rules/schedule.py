@@ -99,6 +99,10 @@ class Schedule:
         for place, firing, step, target in sorted(fired):
             if "start" not in triggers:  # the step after an earlier one of these
                 self.take_steps_before(place)
+            if step.cancelled:  # by that step
+                step.firings = firing - 1
+                self.unfinished -= 1
+                continue
             self.undo(step, firing - 1)
             step.firings = firing
             self.fire(step, target)
