@@ -53,7 +53,7 @@ local JSON = set [[
    qrt_cluster_tell qrt_cluster_node_status qrt_cluster_under_way qrt_topology qrt_cluster_balance qrt_explore_script
    qrt_cluster_load_report qrt_cluster_draw qrt_cluster_measures qrt_cluster_diagnose qrt_cluster_ill qrt_cluster_report
    qrt_cluster_seed_report qrt_trace_ballots qrt_trace_agreement qrt_history_report qrt_sweep_report
-   qrt_campaign_generation qrt_run_recall
+   qrt_campaign_generation qrt_run_recall qrt_availability_report
    qrt_trace_cause qrt_marks qrt_cluster_timers
    qrt_history_summary qrt_cluster_outcome qrt_cluster_members
    qrt_replay_report qrt_bench_report qrt_ring_options qrt_detector_options]] -- their JSON result is decoded

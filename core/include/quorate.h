@@ -310,6 +310,9 @@ typedef struct qrt_command {
 /* A client with its own id, links and session. It does one operation at a time; wait for the ticket with
  * qrt_cluster_await_for. With client 0, a live cluster takes any that is free: for threads that share the cluster. */
 QRT_API qrt_status qrt_client_new(qrt_cluster *c, uint16_t *client);
+/* The same with a place. via: the name of a region, or the number of a node, such as "3". Each request then goes to that
+ * node first, which may name the leader; so the client fails with that node. */
+QRT_API qrt_status qrt_client_new_via(qrt_cluster *c, const char *via, uint16_t *client);
 /* Frees the client's place for a later client, which may get its id. An operation that is under way goes on, unless
  * it blocks, and its ticket stays valid. QRT_ENOTFOUND: there is no such client, or it is closed. */
 QRT_API qrt_status qrt_client_close(qrt_cluster *c, uint16_t client);
@@ -1445,6 +1448,28 @@ QRT_API const char *qrt_sweep_csv(qrt_sweep *s); /* one line for each row: optio
  * `value` minus that of `baseline`. Both NULL: the second of two values minus the first. */
 QRT_API qrt_status qrt_sweep_difference(qrt_sweep *s, const char *axis, const char *value, const char *baseline,
                                         qrt_sweep **out);
+
+/* --- Availability ----------------------------------------------------------------------------- */
+
+typedef struct qrt_availability qrt_availability; /* downtime and loss at real failure rates, for each combination */
+
+/* {"protocol": "raft", "over": {"nodes": [3, 5]}, "options": {...}, "node_failure": ["30d", "4h"], "seed": 1, "jobs": 0}
+ *   node_failure, region_failure, disk_failure, network_failure: the mean times to failure and to repair. Each may be
+ *   an axis, with values such as "30d,4h". The other fields, "plan" and "workload" are as in a sweep.
+ * QRT_EUNSUPPORTED, here or from qrt_availability_run: the method would give a wrong answer for a combination. */
+QRT_API qrt_status qrt_availability_new(qrt_availability **out, const char *spec_json);
+/* The same with your own protocol or state machine. Only the thread in qrt_availability_run calls it. */
+QRT_API qrt_status qrt_availability_new_script(qrt_availability **out, const qrt_script *script, const char *spec_json);
+QRT_API qrt_status qrt_availability_new_machine(qrt_availability **out, const qrt_machine *machine,
+                                                const char *spec_json);
+QRT_API void qrt_availability_free(qrt_availability **a);
+/* QRT_MORE until all rows are finished. done and total count hundredths of rows, and may be NULL. */
+QRT_API qrt_status qrt_availability_run(qrt_availability *a, uint64_t *done, uint64_t *total);
+/* {"over", "combinations", "notes", "rows": [{"options", "minutes", "interval", "nines", "causes", "losses", "stops",
+ * "lost_time", "episodes", "watched"}]}, with the finished rows. qrt_report_text("availability") prints it. */
+QRT_API const char *qrt_availability_report(qrt_availability *a);
+/* A simulated cluster that has run the row's costliest episode, without its quiet time. The caller frees it. */
+QRT_API qrt_status qrt_availability_episode(qrt_availability *a, uint64_t row, qrt_cluster **out);
 
 /* --- Captures --------------------------------------------------------------------------------- */
 

@@ -67,6 +67,7 @@ TABLE: dict[str, str] = {
     "tools/grade": "and tools/run:",
     "tools/campaign": "and tools/shrink: tools/grade",
     "tools/sweep": "and tools/campaign:",
+    "tools/availability": "and tools/sweep: report/text",
     "tools/explore": "and tools/campaign: protocol/script report/text",
     "tools/capture": "and cluster: protocol/script report/text report/view",
     "tools/bench": "all",

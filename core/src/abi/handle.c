@@ -70,6 +70,7 @@ static const char *noun_of(enum handle_kind kind) {
     case HANDLE_REPLAY: return "replay";
     case HANDLE_SWEEP: return "sweep";
     case HANDLE_ATTEMPT: return "attempt";
+    case HANDLE_AVAILABILITY: return "availability";
     }
     return "handle";
 }

@@ -9,7 +9,7 @@ struct qrt_sweep {
     struct own_code own;
 };
 
-static void sweep_end(struct handle *h) {
+static void sweep_handle_end(struct handle *h) {
     qrt_sweep *s = (qrt_sweep *)h;
     sweep_free(s->sweep);
     own_code_release(s->own);
@@ -27,7 +27,7 @@ static qrt_status make(qrt_sweep **out, const qrt_script *script, const qrt_mach
         own_code_release(own);
         return last_error_set(&e);
     }
-    *out = handle_new(sizeof **out, HANDLE_SWEEP, sweep_end);
+    *out = handle_new(sizeof **out, HANDLE_SWEEP, sweep_handle_end);
     (*out)->sweep = s;
     (*out)->own = own;
     return QRT_OK;
@@ -51,7 +51,7 @@ QRT_API qrt_status qrt_sweep_load(qrt_sweep **out, const char *path, const char 
     *out = NULL;
     struct sweep *s = sweep_load(path, axes_json, &e);
     if (!s) return last_error_set(&e);
-    *out = handle_new(sizeof **out, HANDLE_SWEEP, sweep_end);
+    *out = handle_new(sizeof **out, HANDLE_SWEEP, sweep_handle_end);
     (*out)->sweep = s;
     return QRT_OK;
 }
@@ -145,7 +145,7 @@ QRT_API qrt_status qrt_sweep_difference(qrt_sweep *s, const char *axis, const ch
     if (sweep_runs(s->sweep)) return handle_leave(&s->handle, refuse_running(s));
     struct sweep *d = sweep_difference(s->sweep, axis, value, baseline, &s->handle.error);
     if (!d) return handle_leave(&s->handle, s->handle.error.status);
-    *out = handle_new(sizeof **out, HANDLE_SWEEP, sweep_end);
+    *out = handle_new(sizeof **out, HANDLE_SWEEP, sweep_handle_end);
     (*out)->sweep = d;
     return handle_leave(&s->handle, QRT_OK);
 }

@@ -60,8 +60,7 @@ static double student_within(double angle, size_t degrees) {
     return degrees % 2 ? (angle + sum) / HALF_PI : sum;
 }
 
-/* The half width of an interval, in standard errors. */
-static double student_quantile(size_t degrees) {
+double student_quantile(size_t degrees) {
     const double z = DEVIATIONS, zz = z * z, n = (double)degrees;
     if (degrees > EXACT_MAX) return z + z * (zz + 1) / (4 * n) + z * ((5 * zz + 16) * zz + 3) / (96 * n * n);
     double low = 0, high = HALF_PI;

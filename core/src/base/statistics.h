@@ -14,3 +14,4 @@ struct estimate estimate_median(double *values, size_t count);
 struct estimate estimate_percentile(double *values, size_t count, double share);
 /* The interval is Student's, and needs 2 values. */
 struct estimate estimate_mean(const double *values, size_t count);
+double student_quantile(size_t degrees); /* the half width of an interval, in standard errors */

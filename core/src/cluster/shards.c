@@ -54,6 +54,8 @@ qrt_status cluster_spread(struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;
     if (!o->shards && shard_bug_find(o->bug))
         return error_set(e, QRT_EUNSUPPORTED, "the bug %s is one of clusters with shards: add shards=3", o->bug);
+    if (o->spread && c->config.protocol->store)
+        c->config.protocol->store->spread(c->protocol_options, (uint16_t)o->nodes, c->config.network->region_of);
     if (!o->shards) return QRT_OK;
     if (check_options(c, e) || (o->replace_after && check_replacing(c, e))) return e->status;
     c->config.shards = (struct shards){(uint16_t)o->shards,

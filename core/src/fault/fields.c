@@ -369,8 +369,8 @@ static void print_groups(struct buffer *out, const struct directive *d) {
 }
 
 static void print_node(struct buffer *out, const struct field *f, const struct directive *d) {
-    if (d->node)
-        print_end(out, d, d->node);
+    if (d->node || d->target == FAULT_REGION)
+        print_end(out, d, d->node ? d->node : ID_OF_WORD);
     else
         buffer_printf(out, "\"%s\"", f->choices[d->target - f->low]);
 }

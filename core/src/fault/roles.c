@@ -113,10 +113,11 @@ uint16_t fault_targets(const struct directive *d, uint64_t random, uint16_t node
                        const bool *suits, uint16_t *out) {
     uint16_t candidates = 0, taken = 0;
     if (d->target == FAULT_NODE) return (*out = d->node) && d->node <= nodes;
-    for (uint16_t i = 1; i <= nodes; i++)
-        if ((!suits || suits[i]) && (d->target == FAULT_ALL || !members_have(members.removed, i)))
-            out[candidates++] = i;
-    if (d->target == FAULT_ALL) return candidates;
+    for (uint16_t i = 1; i <= nodes; i++) {
+        bool may = (!suits || suits[i]) && (d->target == FAULT_ALL || !members_have(members.removed, i));
+        if (d->target == FAULT_REGION ? d->group_of[i] : may) out[candidates++] = i;
+    }
+    if (d->target == FAULT_ALL || d->target == FAULT_REGION) return candidates;
     int present = nodes - __builtin_popcountll(members.removed);
     int wanted = d->target == FAULT_MAJORITY ? present / 2 + 1 : d->target == FAULT_MINORITY ? (present - 1) / 2 : 1;
     int voters = d->target == FAULT_MINORITY ? (present - __builtin_popcountll(members.learners) - 1) / 2 : wanted;

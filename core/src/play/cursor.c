@@ -43,21 +43,21 @@ static struct call next_position(const struct cursor *c, const struct origin *o)
     return c->calls < log_of(o)->count ? log_of(o)->at[c->calls] : call_log_present(o->present->runtime);
 }
 
-static void note_job(struct cluster *c, const uint8_t *data) {
-    struct client_job job;
-    memcpy(&job, data, sizeof job);
-    c->swept |= job.kind == JOB_SWEEP;
-    if (job.kind != JOB_LOAD) return;
-    c->workload = job.workload;
+static void note_job(struct cluster *c, const struct client_job *job) {
+    c->swept |= job->kind == JOB_SWEEP;
+    if (job->kind != JOB_LOAD) return;
+    c->workload = job->workload;
     c->loaded = true;
-    c->endless |= !job.workload.operations && !job.workload.duration_ns;
+    c->endless |= !job->workload.operations && !job->workload.duration_ns;
 }
 
 /* Also restores what later calls need of the cluster's side: its clients, its loads, and the broken assumptions. */
 static void repeat_call(struct cluster *c, const struct call_log *log, const struct call *call, const uint8_t *data) {
     struct error ignored = {0};
-    if (call->kind == CALL_CLIENT && !call->size)
-        cluster_client(c, &(uint16_t){0}, &ignored);
+    struct client_job job = {JOB_MANUAL};
+    if (call->kind == CALL_CLIENT && call->size) memcpy(&job, data, sizeof job);
+    if (call->kind == CALL_CLIENT && job_is_manual(&job))
+        cluster_client_with(c, call->size ? &job : NULL, &(uint16_t){0}, &ignored);
     else if (call->kind == CALL_CLOSE)
         cluster_client_close(c, call->who, &ignored);
     else if (call->kind == CALL_STOP_CLIENTS)
@@ -66,7 +66,7 @@ static void repeat_call(struct cluster *c, const struct call_log *log, const str
         c->class->fault_by_hand(c->runtime, &log->plans.at[call->number], &ignored);
     else
         call_log_repeat(c->runtime, log, call, data);
-    if (call->kind == CALL_CLIENT && call->size) note_job(c, data);
+    note_job(c, &job);
     if (call->kind == CALL_FAULT) cluster_note_assumptions(c, &log->plans.at[call->number]);
 }
 

@@ -61,7 +61,7 @@ enum fault_miss director_act(const struct fault_action *a, const struct target_v
         return MISS_NONE;
     }
     uint16_t count = targets_hit(view, d, a->random, who);
-    bool by_number = d->target == FAULT_NODE && !a->chosen;
+    bool by_number = (d->target == FAULT_NODE && !a->chosen) || d->target == FAULT_REGION;
     if (count && !by_number && targets_spare(view->config, d->verb, who[0])) return MISS_NO_NODE;
     for (uint16_t i = 0; i < count; i++) means->hit(context, a, who[i]);
     return count ? MISS_NONE : d->target == FAULT_LEADER ? MISS_NO_LEADER : MISS_NO_NODE;

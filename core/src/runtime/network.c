@@ -2,6 +2,7 @@
 #include "runtime/network.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define BURST_SALT 0x6275727374732121u /* keeps these draws apart from other keyed draws of the run's seed */
 #define PROBES 200                     /* draws of the jitter, of which the longest is taken as its upper end */
@@ -43,15 +44,25 @@ int64_t network_longest(const struct network *n) {
     return time_add(way, jitter);
 }
 
-/* A client without a region of its own is beside the node that it talks to. */
-static uint8_t region_of(const struct network *n, uint16_t id, uint16_t peer) {
-    if (id > QRT_CLIENT && n->client_count) return n->clients[(id - QRT_CLIENT - 1) % n->client_count];
-    return network_region(n, id > QRT_CLIENT ? peer : id);
+uint8_t network_region_named(const struct network *n, const char *name) {
+    for (uint8_t region = 1; region <= n->region_count; region++)
+        if (!strcmp(n->names[region], name)) return region;
+    return 0;
 }
 
-int64_t network_delay(const struct network *n, uint16_t from, uint16_t to, const struct distribution *own,
-                      uint64_t bits) {
-    int64_t way = n->one_way[region_of(n, from, to)][region_of(n, to, from)];
+static struct way way_back(struct way w) {
+    return (struct way){w.to, w.from, w.via};
+}
+
+/* Of the sender. A client without a region of its own is beside the node that it talks to. */
+static uint8_t region_of(const struct network *n, struct way w) {
+    if (w.from < QRT_CLIENT) return network_region(n, w.from);
+    if (w.via) return w.via;
+    return n->client_count ? n->clients[(w.from - QRT_CLIENT - 1) % n->client_count] : network_region(n, w.to);
+}
+
+int64_t network_delay(const struct network *n, struct way w, const struct distribution *own, uint64_t bits) {
+    int64_t way = n->one_way[region_of(n, w)][region_of(n, way_back(w))];
     if (!way && !n->sample && !n->jitter.kind) return distribution_draw(own, bits);
     int64_t delay = time_add(way ? way : own->a, jitter_draw(n, bits));
     return delay < FAULT_TIME_MAX_NS ? delay : FAULT_TIME_MAX_NS;
@@ -73,15 +84,16 @@ static bool is_bad(const struct burst *b, uint64_t key, int64_t time) {
     }
 }
 
-static bool is_at(const struct network *n, struct burst_end end, uint16_t id, uint16_t peer) {
-    return end.region ? end.region == region_of(n, id, peer) : end.node ? end.node == id : id < QRT_CLIENT;
+static bool begins_at(const struct network *n, struct burst_end end, struct way w) {
+    return end.region ? end.region == region_of(n, w) : end.node ? end.node == w.from : w.from < QRT_CLIENT;
 }
 
-bool network_loses(const struct network *n, uint64_t seed, uint16_t from, uint16_t to, int64_t time, uint64_t bits) {
+bool network_loses(const struct network *n, uint64_t seed, struct way w, int64_t time, uint64_t bits) {
+    uint16_t from = w.from, to = w.to;
     for (uint64_t i = 0; i < n->burst_count; i++) {
         const struct burst *b = &n->bursts[i];
-        bool there = is_at(n, b->ends[0], from, to) && is_at(n, b->ends[1], to, from);
-        if (!there && !(is_at(n, b->ends[0], to, from) && is_at(n, b->ends[1], from, to))) continue;
+        bool there = begins_at(n, b->ends[0], w) && begins_at(n, b->ends[1], way_back(w));
+        if (!there && !(begins_at(n, b->ends[0], way_back(w)) && begins_at(n, b->ends[1], w))) continue;
         /* A link that is named is one path for all that use it; without a name, each pair of nodes has its own. */
         bool named = b->ends[0].node || b->ends[0].region;
         uint64_t pair = named ? 0 : from < to ? (uint64_t)from << 16 | to : (uint64_t)to << 16 | from;

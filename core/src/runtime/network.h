@@ -9,6 +9,7 @@
 #pragma once
 
 #include "fault/plan.h"
+#include "user/names.h"
 
 #define NETWORK_REGIONS_MAX 32
 #define NETWORK_BURSTS_MAX 64
@@ -32,6 +33,7 @@ struct network {
     char *text;
     uint16_t nodes; /* the highest node that is in a region */
     uint8_t region_count, client_count, burst_count;
+    char names[NETWORK_REGIONS_MAX + 1][NAME_TEXT_MAX]; /* longer ones are cut */
     uint8_t region_of[NETWORK_NODES_MAX + 1];
     uint8_t clients[NETWORK_REGIONS_MAX];                              /* their regions, in turn */
     int64_t one_way[NETWORK_REGIONS_MAX + 1][NETWORK_REGIONS_MAX + 1]; /* ns; 0: the cluster's own delay */
@@ -58,8 +60,13 @@ static inline uint8_t network_region(const struct network *n, uint16_t node) {
 }
 /* The one-way delay that nearly all messages stay below, without the cluster's own delay. */
 int64_t network_longest(const struct network *n);
+uint8_t network_region_named(const struct network *n, const char *name); /* 0: there is no such region */
+
+struct way { /* of a message */
+    uint16_t from, to;
+    uint8_t via; /* the region of the end that is a client; 0: the network places it */
+};
 /* own: the cluster's delay. bits: the message's own random bits. */
-int64_t network_delay(const struct network *n, uint16_t from, uint16_t to, const struct distribution *own,
-                      uint64_t bits);
+int64_t network_delay(const struct network *n, struct way w, const struct distribution *own, uint64_t bits);
 /* Whether a burst loses a message that leaves at that time. */
-bool network_loses(const struct network *n, uint64_t seed, uint16_t from, uint16_t to, int64_t time, uint64_t bits);
+bool network_loses(const struct network *n, uint64_t seed, struct way w, int64_t time, uint64_t bits);

@@ -292,7 +292,7 @@ class Plan(PlanFaults, Hinted, Finalized):
         Args:
             mttf: The mean time to failure, in seconds.
             mttr: The mean time to repair, in seconds.
-            of: The components that fail: "nodes", "links" or "disks".
+            of: The components that fail: "nodes", "links", "disks", or the "regions" of the network.
             nodes: The number of nodes that can fail. None means all nodes.
             distribution: The distribution of the times to failure: "exponential", "fixed", "weibull",
                 "lognormal" or ``{"weibull": shape}``.

@@ -62,6 +62,7 @@ class Workload:
             (docs/guides/locks.md).
         ttl: The time to live of locks, in seconds. If you set it, the workload tests locks: clients take a
             lock, and write with its fencing token. Clients that watch a key (see `waiters`) take no locks.
+        via: The region of the clients, or a node to which they are tied, as in :meth:`Cluster.client`.
     """
 
     clients: int = Standard(8)
@@ -83,6 +84,7 @@ class Workload:
     duration: Seconds | None = None
     waiters: int | None = None
     ttl: Seconds | None = None
+    via: int | str | None = None
 
     @classmethod
     def _with(cls, workload: Workload | None, fields: Mapping[str, Any]) -> Workload:

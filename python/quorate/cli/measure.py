@@ -1,8 +1,9 @@
-"""The commands that measure: compare, sweep, bench."""
+"""The commands that measure: compare, sweep, availability, bench."""
 
 from __future__ import annotations
 
 import argparse
+import json
 import re
 from pathlib import Path
 from typing import Any
@@ -14,6 +15,7 @@ from quorate._results.outcome import joined
 from quorate.cli import flags
 from quorate.cli.command import Parser
 from quorate.cli.output import exit_code, show, tell
+from quorate.cli.user_code import load_invariants
 from quorate.errors import (
     ParseError,
     QuorateError,
@@ -97,6 +99,29 @@ def _read_toml(path: str) -> dict[str, Any]:
         raise ParseError(f"{path}: its lists or tables are nested too deeply for a sweep") from None
     check_extent(f"{path}: a value", fields)
     return fields
+
+
+def availability_arguments(sub: Parser) -> None:
+    flags.add_protocol(sub, "a built-in protocol, or FILE.py:CLASS (default: raft)")
+    sub.add_argument("--nodes", metavar="N", help="the number of nodes, or several to compare: 3,5,7")
+    flags.add_fields(sub, "availability")
+    sub.add_argument("--network", metavar="FILE", help="a topology with regions (JSON)")
+    flags.add_option(sub, "option of every cluster; repeat a name to compare its values")
+
+
+def availability(arguments: argparse.Namespace) -> int:
+    """Prints the downtime of each combination of the options."""
+    values = flags.option_values(arguments.option)
+    if arguments.nodes:
+        values["nodes"] = arguments.nodes.split(",")
+    if arguments.network:
+        values["network"] = [file_text(arguments.network)]
+    over = {name: given for name, given in values.items() if len(given) > 1 or "." in name}
+    fixed: dict[str, Any] = {name: given[0] for name, given in values.items() if name not in over}
+    protocol, _ = load_invariants(arguments.protocol, [])
+    result = q.availability(protocol, over=over, **fixed | flags.fields(arguments, "availability"))
+    show(arguments, json.loads(result.to_json()), result)
+    return 0
 
 
 def bench_arguments(sub: Parser) -> None:

@@ -3,7 +3,7 @@
 const struct role role_manual = {0};
 
 const struct role *role_for(const struct client_job *job, bool versioned) {
-    if (!job) return versioned ? &role_versioned_manual : &role_manual;
+    if (job_is_manual(job)) return versioned ? &role_versioned_manual : &role_manual;
     if (job->kind == JOB_MOVE) return &role_mover;
 #ifdef QRT_HAVE_LIVE /* only a live cluster opens the data of an earlier one */
     if (job->kind == JOB_RESUME) return &role_resumer;

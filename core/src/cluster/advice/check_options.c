@@ -97,6 +97,14 @@ enum option_use cluster_uses(const struct cluster *c, const char *option, struct
                               : "keeps versions");
         return OPTION_IDLE;
     }
+    if (!strcmp(option, "spread") && !c->config.options.shards && !p->store) {
+        error_set(why, QRT_EOPTION, "option 'spread' has no effect without shards: every node has all data");
+        return OPTION_IDLE;
+    }
+    if (!strcmp(option, "checkpoint_time") && !(p->log && p->log->saves)) {
+        error_set(why, QRT_EOPTION, "option 'checkpoint_time' has no effect here: %s takes no checkpoints", p->name);
+        return OPTION_IDLE;
+    }
     if (p->watches && !strcmp(option, "timeout")) {
         error_set(why, QRT_EOPTION,
                   "option 'timeout' only limits how long a call waits: set detector_timeout, after which a silent "

@@ -13,13 +13,14 @@ static struct link_state one_way(struct cluster *c, uint16_t from, uint16_t to) 
     struct link_state s = c->class->link(c->runtime, from, to);
     if (o->runtime != RUNTIME_SIM || s.cut) return s;
     struct distribution own = cluster_link_delay(o);
+    struct way way = {from, to};
     s.delay_ns =
-        time_add(s.delay_ns, n ? network_delay(n, from, to, &own, MEDIAN_BITS) : distribution_draw(&own, MEDIAN_BITS));
+        time_add(s.delay_ns, n ? network_delay(n, way, &own, MEDIAN_BITS) : distribution_draw(&own, MEDIAN_BITS));
     if (!n || !n->burst_count) return s;
     enum { PROBES = 16 };
     int lost = 0;
     for (uint64_t i = 0; i < PROBES; i++)
-        lost += network_loses(n, (uint64_t)o->seed, from, to, cluster_now(c), random_mix(i));
+        lost += network_loses(n, (uint64_t)o->seed, way, cluster_now(c), random_mix(i));
     s.loss = 1 - (1 - s.loss) * (1 - (double)lost / PROBES);
     return s;
 }

@@ -16,6 +16,7 @@ report_writer write_check, write_properties, write_property, write_history, writ
 report_writer write_status, write_node_status, write_busiest;                              /* status.c */
 report_writer write_campaign, write_violation;                                             /* campaign.c */
 report_writer write_faults, write_leaders, write_operations;                               /* timeline.c */
+report_writer write_availability;                                                          /* availability.c */
 report_writer write_causes;                                                                /* causes.c */
 report_writer write_network;                                                               /* network.c */
 report_writer write_exploration, write_findings;                                           /* exploration.c */

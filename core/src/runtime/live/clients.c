@@ -215,7 +215,7 @@ void clients_count_room(struct actor *a, struct order *o) {
 
 static void add_client(struct live_clients *all, struct order *o) {
     struct live *l = all->actor.live;
-    size_t place = clients_place(&all->places, all->clients.count, !o->job, use_of, all);
+    size_t place = clients_place(&all->places, all->clients.count, job_is_manual(o->job), use_of, all);
     if (place == CLIENTS_MAX) return;
     o->client = id_at(all, place);
     struct client_config config = clients_config(&l->config, l->members, live_there(l), o->client, o->job);

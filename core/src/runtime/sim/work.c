@@ -4,7 +4,9 @@
  *
  * The processor handles one message at a time. A node's sends go before its waiting messages, as in a program that
  * reads a message, answers it, and reads the next. So answers never wait for messages that arrived later. The card is
- * full duplex. What a node has sent leaves even if the node crashes; its waiting messages are lost. */
+ * full duplex. What a node has sent leaves even if the node crashes; its waiting messages are lost.
+ *
+ * With checkpoint_time or replay_time, that work occupies the processor too, and the node's timers and syncs wait for it. */
 #include "runtime/sim/sim.h"
 
 #include "base/check.h"
@@ -53,7 +55,8 @@ static int64_t serve(const struct sim *s, struct work *w, struct queued_event *a
 }
 
 static bool has_processor(const struct sim *s) {
-    return s->config.options.message_time || s->config.options.processor;
+    const struct cluster_options *o = &s->config.options;
+    return o->message_time || o->processor || o->checkpoint_time || o->replay_time;
 }
 
 /* Starts processing the next waiting message. False: no message can start. */
@@ -138,9 +141,33 @@ bool sim_interrupts(struct sim *s, struct queued_event *at, uint32_t event_id) {
     return true;
 }
 
+static void stall(struct sim *s, const struct host *h, uint64_t count, int64_t each) {
+    struct work *w = &s->nodes[h->config.node].work;
+    if (!count || !each || !h->store) return;
+    int64_t time = count < (uint64_t)(FAULT_TIME_MAX_NS / each) ? (int64_t)count * each : FAULT_TIME_MAX_NS;
+    w->stalled = occupy(&w->processor, &w->busy.processor, s->now, time);
+}
+
+void sim_work_saves(void *sim, struct host *h) {
+    stall(sim, h, 1, ((struct sim *)sim)->config.options.checkpoint_time);
+}
+
+void sim_work_replays(void *sim, struct host *h, uint64_t records) {
+    struct sim *s = sim;
+    const struct protocol_log *log = h->config.protocol->log;
+    uint64_t entries = 0;
+    if (!s->config.options.replay_time) return;
+    for (const struct instance *in = h->instances; log && log->saves && in < h->instances + h->instance_count; in++) {
+        struct protocol_status status = {};
+        in->protocol->status(in->state, &status);
+        if (status.last > in->applied) entries += status.last - in->applied;
+    }
+    stall(s, h, log && log->saves ? entries : records, s->config.options.replay_time);
+}
+
 void sim_work_ends(struct sim_node *n) {
     n->work.serving = 0;
-    n->work.processor = 0;
+    n->work.processor = n->work.stalled = 0;
 }
 
 /* Busy time up to now, without the work that is still scheduled. */

@@ -1,0 +1,208 @@
+/* Chooses a study's samples, and adds them up. Levels are strata, whose frequencies are exact. A level is sampled if it
+ * could matter. Further samples go where they narrow the widest interval most. */
+#include <string.h>
+
+#include "base/real.h"
+#include "tools/availability/study.h"
+
+#define PRECISION 0.05 /* half of the interval of the downtime, as a share of it; twice that for harm */
+#define AT_STAKE 0.01  /* a level is left to the table if it cannot change the result by this share */
+#define EPISODES_MAX 6000
+#define EVENTS_MAX 40000000 /* after either, no further sample only narrows an interval */
+#define OWN_CODE_COST 40    /* an event of the user's code takes about as long as so many built-in ones */
+#define HARM_LEVELS_MAX 24
+
+/* ---- sums ---- */
+
+struct moments { /* of a stratum's part of a figure */
+    double mean, variance, samples;
+};
+
+static double mean_of_all(const struct stratum *x, enum figure figure) {
+    double sum = 0;
+    for (size_t i = 0; i < x->done.count; i++) sum += x->done.at[i].figures[figure];
+    return x->done.count ? sum / (double)x->done.count : 0;
+}
+
+/* Episodes a second. For the level 0, the share of the time that no episode has watched. */
+static double scale_of(const struct study *s, const struct stratum *x) {
+    const struct failure_process *p = &s->design.process;
+    if (level_depth(x->level)) return level_frequency(p, x->level);
+    double share = level_share(p, x->level);
+    for (const struct stratum *y = x + 1; y <= array_last(&s->strata); y++)
+        share -= level_frequency(p, y->level) * mean_of_all(y, FIGURE_AFTER);
+    return share;
+}
+
+/* Pairs that each get their turn count as if they were drawn, which overstates the variance. */
+static struct moments moments_of(const struct study *s, const struct stratum *x, enum figure figure) {
+    double mean = mean_of_all(x, figure), squares = 0, scale = scale_of(s, x);
+    size_t samples = x->done.count / x->group;
+    for (size_t i = 0; i < samples; i++) {
+        double sum = 0;
+        for (size_t k = 0; k < x->group; k++) sum += x->done.at[i * x->group + k].figures[figure];
+        squares += (sum / x->group - mean) * (sum / x->group - mean);
+    }
+    double n = (double)samples;
+    return (struct moments){scale * mean, samples > 1 ? scale * scale * squares / (n - 1) / n : 0, n};
+}
+
+/* Student's interval, with Welch's degrees of freedom. */
+struct estimate study_estimate(const struct study *s, enum figure figure) {
+    double value = 0, variance = 0, spread = 0;
+    for (size_t f = 0; f < FAILURES; f++)
+        if (figure == f || figure == FIGURE_DOWN) value += s->exact[f];
+    for (size_t i = 0; i < s->strata.count; i++) {
+        struct moments m = moments_of(s, &s->strata.at[i], figure);
+        value += m.mean;
+        variance += m.variance;
+        if (m.variance > 0) spread += m.variance * m.variance / (m.samples - 1);
+    }
+    double half = spread > 0 ? student_quantile((size_t)(variance * variance / spread + 0.5)) * real_sqrt(variance) : 0;
+    if (value < 0) value = 0;
+    return (struct estimate){value, value > half ? value - half : 0, value + half};
+}
+
+uint64_t study_episodes(const struct study *s) {
+    uint64_t count = 0;
+    for (size_t i = 1; i < s->strata.count; i++)
+        for (size_t k = 0; k < s->strata.at[i].done.count; k++) count += s->strata.at[i].done.at[k].played;
+    return count;
+}
+
+/* Of the level that costs most. */
+struct task study_costliest(const struct study *s) {
+    const struct stratum *worst = s->strata.at;
+    for (const struct stratum *x = s->strata.at; x <= array_last(&s->strata); x++)
+        if (moments_of(s, x, FIGURE_SEEN).mean > moments_of(s, worst, FIGURE_SEEN).mean) worst = x;
+    const struct task *most = worst->done.at;
+    for (const struct task *t = most; t <= array_last(&worst->done); t++)
+        if (t->figures[FIGURE_SEEN] > most->figures[FIGURE_SEEN]) most = t;
+    return (struct task){most->subject, most->number};
+}
+
+/* ---- which levels ---- */
+
+static void want_more(struct study *s, size_t stratum, size_t episodes) {
+    struct stratum *x = &s->strata.at[stratum];
+    size_t wanted = x->wanted + (episodes + x->cases - 1) / x->cases * x->cases;
+    for (; x->wanted < wanted; x->wanted++) study_add(s, (uint32_t)stratum, (uint32_t)x->wanted);
+}
+
+/* False: it is sampled already. */
+static bool add_level(struct study *s, struct level level, size_t episodes) {
+    for (size_t i = 0; i < s->strata.count; i++)
+        if (!memcmp(&s->strata.at[i].level, &level, sizeof level)) return false;
+    unsigned cases = level_cases(&s->design.process, level), group = level_depth(level) == 1 ? cases : 1;
+    want_more(s, array_push(&s->strata, (struct stratum){level, cases, group}), episodes);
+    return true;
+}
+
+static size_t quiet_samples(const struct study *s) {
+    return s->design.own_code ? (s->troubled ? 12 : 2) : s->troubled ? 128 : 8;
+}
+
+void samples_plan(struct study *s) {
+    add_level(s, (struct level){}, quiet_samples(s));
+}
+
+static void add_singles(struct study *s) {
+    for (size_t k = 0; k < s->design.process.count; k++) {
+        struct level level = {};
+        size_t count = s->design.process.kinds[k].count;
+        level.failed[k] = 1;
+        add_level(s, level, count * (s->design.own_code || count > REPLICAS_MAX ? 4 : 12));
+    }
+}
+
+/* At most, the table is wrong about a level for the whole of a repair. */
+static void add_levels_at_stake(struct study *s, const struct level *levels, size_t count) {
+    const struct failure_process *p = &s->design.process;
+    double down = study_estimate(s, FIGURE_DOWN).value;
+    for (const struct level *l = levels; l < levels + count; l++) {
+        double repair = 0;
+        for (size_t k = 0; k < p->count; k++)
+            if (l->failed[k] && p->kinds[k].rates.mttr > repair) repair = p->kinds[k].rates.mttr;
+        double stake = level_frequency(p, *l) * repair;
+        if (stake >= AT_STAKE * down)
+            add_level(s, *l, (size_t)(stake > 30 * AT_STAKE * down ? 24 : 6) * (s->design.own_code ? 1 : 2));
+    }
+}
+
+static unsigned wiped_in(const struct study *s, struct level l) {
+    unsigned wiped = 0;
+    for (size_t k = 0; k < s->design.process.count; k++) {
+        const struct kind *kind = &s->design.process.kinds[k];
+        bool wipes =
+            kind->failure == FAILURE_DISK || (s->design.rates[FAILURE_DISK].mttf <= 0 && kind->failure == FAILURE_NODE);
+        if (wipes && !kind->first) wiped += l.failed[k];
+    }
+    return wiped;
+}
+
+/* Harm is too rare to show in the downtime. So each number of wiped replicas is tried, and then the levels near the
+ * least harmful one. */
+static void add_harmful_levels(struct study *s, const struct level *levels, size_t count) {
+    const struct failure_process *p = &s->design.process;
+    double harm = 0;
+    unsigned least = s->design.replicas, added = 0;
+    for (size_t k = 0; k < p->count; k++)
+        for (struct level l = {}; l.failed[k]++ < p->kinds[k].count && wiped_in(s, l);) add_level(s, l, 8);
+    for (const struct stratum *x = s->strata.at; x <= array_last(&s->strata); x++) {
+        double share = mean_of_all(x, FIGURE_LOSSES) + mean_of_all(x, FIGURE_STOPS);
+        harm += share * level_frequency(p, x->level) / (double)s->design.sets.count;
+        if (share > 0 && wiped_in(s, x->level) < least) least = wiped_in(s, x->level);
+    }
+    for (const struct level *l = levels; harm > 0 && l < levels + count && added < HARM_LEVELS_MAX; l++) {
+        if (wiped_in(s, *l) + 1 < least || level_frequency(p, *l) < AT_STAKE * harm) continue;
+        add_level(s, *l, 8);
+        added++;
+    }
+}
+
+/* ---- how many samples ---- */
+
+/* Half of the interval, in units of what is wanted. */
+static double roughness(const struct study *s, enum figure figure) {
+    struct estimate e = study_estimate(s, figure);
+    return e.value > 0 ? (e.high - e.value) / e.value / (figure == FIGURE_DOWN ? PRECISION : 2 * PRECISION) : 0;
+}
+
+static double gain_of(const struct study *s, const struct stratum *x, enum figure figure) {
+    double events = 1;
+    for (size_t i = 0; i < x->done.count; i++) events += (double)x->done.at[i].events;
+    return moments_of(s, x, figure).variance / events;
+}
+
+static void narrow_widest(struct study *s) {
+    enum figure widest = FIGURE_DOWN;
+    size_t best = 0, drawn = 0;
+    for (enum figure f = FIGURE_LOSSES; f <= FIGURE_LOST_TIME; f++)
+        if (roughness(s, f) > roughness(s, widest)) widest = f;
+    for (size_t i = 0; i < s->strata.count; i++) {
+        drawn += s->strata.at[i].wanted;
+        if (gain_of(s, &s->strata.at[i], widest) > gain_of(s, &s->strata.at[best], widest)) best = i;
+    }
+    double rough = roughness(s, widest),
+           spent = (double)s->events * (s->design.own_code ? OWN_CODE_COST : 1) / EVENTS_MAX;
+    if ((double)drawn / EPISODES_MAX > spent) spent = (double)drawn / EPISODES_MAX;
+    if (rough <= 1 || spent >= 1) return;
+    double done = 0.4 + 0.6 * (spent > 1 / (rough * rough) ? spent : 1 / (rough * rough));
+    if (done > s->progress) s->progress = done;
+    want_more(s, best, 4 + s->strata.at[best].wanted / 4);
+}
+
+void samples_take(struct study *s, const struct task *tasks, size_t count) {
+    struct level levels[LEVELS_MAX];
+    for (const struct task *t = tasks; t < tasks + count; t++) {
+        array_push(&s->strata.at[t->subject].done, *t);
+        s->troubled |= t->troubled && s->strata.count == 1;
+    }
+    if (s->strata.at->wanted < quiet_samples(s)) want_more(s, 0, quiet_samples(s) - s->strata.at->wanted);
+    add_singles(s);
+    if (s->tasks.count) return;
+    size_t listed = levels_list(&s->design.process, levels, LEVELS_MAX);
+    add_levels_at_stake(s, levels, listed);
+    if (s->design.forgets) add_harmful_levels(s, levels, listed);
+    if (!s->tasks.count) narrow_widest(s);
+}
