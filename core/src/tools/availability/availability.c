@@ -57,7 +57,23 @@ static void run_task(void *availability, uint64_t number) {
     study_run(s, &s->tasks.at[s->ran + number]);
 }
 
+/* Otherwise it would be taken for an option with a list of values. */
+static qrt_status refuse_near_failures(const struct sweep *grid, struct error *e) {
+    const char *name;
+    json_t *value;
+    json_object_foreach(json_object_get(grid->root, "options"), name, value) {
+        const char *meant = text_lists("zone zone_failure region", name) ? failure_names[FAILURE_REGION]
+                            : text_lists("node mttf mttr failures", name)
+                                ? failure_names[FAILURE_NODE]
+                                : option_nearest(name, failure_names, FAILURES);
+        if (meant && !option_find(&cluster_option_table, name))
+            return error_set(e, QRT_EOPTION, "there is no option '%.60s'; did you mean '%s'?", name, meant);
+    }
+    return QRT_OK;
+}
+
 static qrt_status read_grid(struct sweep *grid, struct error *e) {
+    if (refuse_near_failures(grid, e)) return e->status;
     if (option_read_json(&availability_table, grid, grid->root, e) || sweep_read_axes(grid, e)) return e->status;
     if (grid->points > DESIGNS_MAX)
         return error_set(e, QRT_ETOOLARGE, "availability takes at most %d combinations, not %llu", DESIGNS_MAX,
@@ -172,8 +188,10 @@ static json_t *row_value(const struct study *s) {
     json_t *row = json_pack("{s:o, s:f, s:o, s:{}, s:{}}", "options", options_of_row(&s->design), "minutes",
                             down.value * minutes, "interval", bounds_value(down, minutes), "causes", "_bounds");
     put_real(row, "nines", -real_log(down.value) / real_log(10));
+    double sum = 0; /* it exceeds the downtime if an estimate was below 0 */
+    for (enum figure f = 0; f < FIGURE_DOWN; f++) sum += study_estimate(s, f).value;
     for (enum figure f = 0; f < FIGURE_DOWN; f++)
-        put_real(json_object_get(row, "causes"), causes[f], study_estimate(s, f).value * minutes);
+        put_real(json_object_get(row, "causes"), causes[f], study_estimate(s, f).value * minutes * down.value / sum);
     put_harm(row, s, "losses", FIGURE_LOSSES);
     put_harm(row, s, "stops", FIGURE_STOPS);
     put_harm(row, s, "lost_time", FIGURE_LOST_TIME);

@@ -137,6 +137,7 @@ static qrt_status read_client(struct design *d, struct cluster *c, struct error 
                              field->name);
     if (sweep_load_of(d->grid, d->point, &w, e) || cluster_load(c, &w, e)) return e->status;
     d->client = (struct client_job){JOB_MANUAL, .workload = c->workload};
+    d->deadline = gives_field(d, "timeout") ? w.timeout_ns : 0;
     d->has_keys = !strcmp(w.machine, "kv");
     if (c->config.shards.count && !d->has_keys)
         return error_set(e, QRT_EUNSUPPORTED,
@@ -207,8 +208,10 @@ static void note_times(struct design *d, const struct runtime_config *c) {
         if (s->type == OPTION_DURATION) memcpy(&ns, (const char *)c->protocol_options + s->offset, sizeof ns);
         if (ns > d->longest_option) d->longest_option = ns;
     }
-    for (size_t i = 0; n && i < n->burst_count; i++)
+    for (size_t i = 0; n && i < n->burst_count; i++) {
         if (n->bursts[i].lasts > d->longest_burst) d->longest_burst = n->bursts[i].lasts;
+        if (n->bursts[i].every > d->between_bursts) d->between_bursts = n->bursts[i].every;
+    }
     d->irregular |= !has_bound(cluster_link_delay(&c->options).kind) ||
                     (n && (n->burst_count || n->sample || !has_bound(n->jitter.kind)));
 }

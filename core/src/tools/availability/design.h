@@ -35,11 +35,12 @@ struct design {
     size_t request_count;
     struct client_job client;
     bool own_code;
-    bool has_keys;  /* so its writes can be read back */
-    bool may_lose;  /* it does not promise that an acknowledged write survives a crash */
-    bool forgets;   /* a failure wipes a node's data */
-    bool irregular; /* its network loses messages, or delays them without a bound */
-    int64_t longest_option, longest_burst;
+    bool has_keys;    /* so its writes can be read back */
+    bool may_lose;    /* it does not promise that an acknowledged write survives a crash */
+    bool forgets;     /* a failure wipes a node's data */
+    bool irregular;   /* its network loses messages, or delays them without a bound */
+    int64_t deadline; /* the workload's timeout, if the user has given it; else 0 */
+    int64_t longest_option, longest_burst, between_bursts;
 };
 
 /* Refuses what the method cannot answer, without running anything. The design is to be freed in any case. */

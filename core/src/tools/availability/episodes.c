@@ -6,9 +6,9 @@
 #include "base/real.h"
 #include "report/text/words.h"
 
-#define QUIET_UNITS 32
-#define STEADY_UNITS 4
-#define UNSERVED_UNITS 1 /* of patience, where the table expects no answer */
+#define STEADY_LEAST 3    /* units */
+#define STEADY_COST 20000 /* of a longer steady watch */
+#define UNSERVED_UNITS 1  /* of patience, where the table expects no answer */
 #define TURNS_TOLD 8
 
 struct sample {
@@ -74,6 +74,15 @@ static double seconds_after(const struct turn *turn, int64_t watched) {
     return rest <= 1e-9 ? 0 : turn->mean > 0 ? turn->mean : rest;
 }
 
+/* A level's episodes must meet some bursts of loss, or they would all agree and give too narrow an interval. */
+static int64_t steady_time(const struct study *s) {
+    int64_t wanted = s->design.between_bursts ? s->design.between_bursts / 2 : QUIET_UNITS / 4 * s->pace.unit;
+    int64_t most = (int64_t)(STEADY_COST / study_unit_cost(s) * (double)s->pace.unit),
+            least = STEADY_LEAST * s->pace.unit;
+    if (wanted > most) wanted = most;
+    return wanted > least ? wanted : least;
+}
+
 /* Watches the time after a turn, and skips its rest. A cluster that stalls now and then goes on at that rate. */
 static void watch_turn(const struct study *s, const struct turn *turn, struct standing now, struct probe_run *p,
                        double *figures) {
@@ -82,7 +91,7 @@ static void watch_turn(const struct study *s, const struct turn *turn, struct st
         probe_watch(p, length, now.serves || s->troubled ? pace_patience(s->pace) : UNSERVED_UNITS * unit);
     struct sighting steady = {};
     if (!w.open && w.time < length && (s->troubled || w.late))
-        steady = probe_watch_steadily(p, STEADY_UNITS * unit, length - w.time);
+        steady = probe_watch_steadily(p, steady_time(s), length - w.time);
     int64_t watched = w.time + steady.time, open = w.open + steady.open;
     double skipped = seconds_after(turn, watched), stalled = seconds_in(w.stalled);
     double trouble =
@@ -92,7 +101,7 @@ static void watch_turn(const struct study *s, const struct turn *turn, struct st
     figures[FIGURE_SEEN] += stalled + trouble + stopped;
     if (now.serves) {
         figures[FIGURE_FAIL_OVER] += stalled;
-        figures[FIGURE_NO_FAILURE] += trouble;
+        figures[now.blamed] += trouble;
         figures[lasts ? now.blamed : (int)FIGURE_FAIL_OVER] += stopped;
     } else {
         figures[now.blamed] += stalled + trouble + stopped - seconds_in(watched) - skipped;
@@ -124,6 +133,7 @@ static void play_episode(const struct study *s, const struct sample *x, struct t
     }
     probe_turn(p, array_last(&x->episode)->part);
     watch_end(s, x, p, t->figures);
+    t->turns = x->episode.count;
     for (size_t f = 0; f < FIGURES; f++) t->figures[f] *= x->episode.weight;
 }
 

@@ -5,17 +5,20 @@
 #include "base/real.h"
 #include "tools/availability/study.h"
 
-#define PRECISION 0.05 /* half of the interval of the downtime, as a share of it; twice that for harm */
-#define AT_STAKE 0.01  /* a level is left to the table if it cannot change the result by this share */
+#define PRECISION 0.1 /* half of an interval, as a share of its figure */
+#define AT_STAKE 0.01 /* a level is left to the table if it cannot change the result by this share */
 #define EPISODES_MAX 6000
-#define EVENTS_MAX 40000000 /* after either, no further sample only narrows an interval */
-#define OWN_CODE_COST 40    /* an event of the user's code takes about as long as so many built-in ones */
+#define EVENTS_MAX 20000000 /* after either, no further sample only narrows an interval */
+#define QUIET_COST 500000   /* of all samples without a failure; eight times that if the cluster may stall */
+#define LAVISH_COST 5000    /* of a unit, up to which single failures get more samples */
+#define SKEW_SAMPLES 25     /* times the squared skewness, for a mean that is near enough to normal (Cochran) */
 #define HARM_LEVELS_MAX 24
 
 /* ---- sums ---- */
 
 struct moments { /* of a stratum's part of a figure */
     double mean, variance, samples;
+    double skew; /* squared */
 };
 
 static double mean_of_all(const struct stratum *x, enum figure figure) {
@@ -36,15 +39,18 @@ static double scale_of(const struct study *s, const struct stratum *x) {
 
 /* Pairs that each get their turn count as if they were drawn, which overstates the variance. */
 static struct moments moments_of(const struct study *s, const struct stratum *x, enum figure figure) {
-    double mean = mean_of_all(x, figure), squares = 0, scale = scale_of(s, x);
+    double mean = mean_of_all(x, figure), squares = 0, cubes = 0, scale = scale_of(s, x);
     size_t samples = x->done.count / x->group;
     for (size_t i = 0; i < samples; i++) {
         double sum = 0;
         for (size_t k = 0; k < x->group; k++) sum += x->done.at[i * x->group + k].figures[figure];
-        squares += (sum / x->group - mean) * (sum / x->group - mean);
+        double off = sum / x->group - mean;
+        squares += off * off;
+        cubes += off * off * off;
     }
     double n = (double)samples;
-    return (struct moments){scale * mean, samples > 1 ? scale * scale * squares / (n - 1) / n : 0, n};
+    return (struct moments){scale * mean, samples > 1 ? scale * scale * squares / (n - 1) / n : 0, n,
+                            squares > 1e-60 ? n * cubes * cubes / (squares * squares * squares) : 0};
 }
 
 /* Student's interval, with Welch's degrees of freedom. */
@@ -70,14 +76,17 @@ uint64_t study_episodes(const struct study *s) {
     return count;
 }
 
-/* Of the level that costs most. */
+/* Of the level that costs most: a short episode, and no chance outlier with many turns. */
 struct task study_costliest(const struct study *s) {
     const struct stratum *worst = s->strata.at;
     for (const struct stratum *x = s->strata.at; x <= array_last(&s->strata); x++)
         if (moments_of(s, x, FIGURE_SEEN).mean > moments_of(s, worst, FIGURE_SEEN).mean) worst = x;
-    const struct task *most = worst->done.at;
-    for (const struct task *t = most; t <= array_last(&worst->done); t++)
-        if (t->figures[FIGURE_SEEN] > most->figures[FIGURE_SEEN]) most = t;
+    const struct task *most = NULL;
+    double least = mean_of_all(worst, FIGURE_SEEN) / 2;
+    for (const struct task *t = worst->done.at; t <= array_last(&worst->done); t++) {
+        if (!t->played || t->figures[FIGURE_SEEN] < least || (most && t->turns > most->turns)) continue;
+        if (!most || t->turns < most->turns || t->figures[FIGURE_SEEN] > most->figures[FIGURE_SEEN]) most = t;
+    }
     return (struct task){most->subject, most->number};
 }
 
@@ -99,7 +108,9 @@ static bool add_level(struct study *s, struct level level, size_t episodes) {
 }
 
 static size_t quiet_samples(const struct study *s) {
-    return s->design.own_code ? (s->troubled ? 12 : 2) : s->troubled ? 128 : 8;
+    double afforded = (s->troubled ? 8 : 1) * QUIET_COST / (QUIET_UNITS * study_unit_cost(s));
+    size_t least = s->troubled ? 6 : 2, most = s->troubled ? 256 : 8;
+    return afforded<(double)least ? least : afforded>(double) most ? most : (size_t)afforded;
 }
 
 void samples_plan(struct study *s) {
@@ -111,7 +122,7 @@ static void add_singles(struct study *s) {
         struct level level = {};
         size_t count = s->design.process.kinds[k].count;
         level.failed[k] = 1;
-        add_level(s, level, count * (s->design.own_code || count > REPLICAS_MAX ? 4 : 12));
+        add_level(s, level, count * (study_unit_cost(s) > LAVISH_COST || count > REPLICAS_MAX ? 4 : 8));
     }
 }
 
@@ -124,8 +135,7 @@ static void add_levels_at_stake(struct study *s, const struct level *levels, siz
         for (size_t k = 0; k < p->count; k++)
             if (l->failed[k] && p->kinds[k].rates.mttr > repair) repair = p->kinds[k].rates.mttr;
         double stake = level_frequency(p, *l) * repair;
-        if (stake >= AT_STAKE * down)
-            add_level(s, *l, (size_t)(stake > 30 * AT_STAKE * down ? 24 : 6) * (s->design.own_code ? 1 : 2));
+        if (stake >= AT_STAKE * down) add_level(s, *l, stake > 30 * AT_STAKE * down ? 24 : 8);
     }
 }
 
@@ -165,13 +175,23 @@ static void add_harmful_levels(struct study *s, const struct level *levels, size
 /* Half of the interval, in units of what is wanted. */
 static double roughness(const struct study *s, enum figure figure) {
     struct estimate e = study_estimate(s, figure);
-    return e.value > 0 ? (e.high - e.value) / e.value / (figure == FIGURE_DOWN ? PRECISION : 2 * PRECISION) : 0;
+    return e.value > 0 ? (e.high - e.value) / e.value / PRECISION : 0;
 }
 
 static double gain_of(const struct study *s, const struct stratum *x, enum figure figure) {
     double events = 1;
     for (size_t i = 0; i < x->done.count; i++) events += (double)x->done.at[i].events;
     return moments_of(s, x, figure).variance / events;
+}
+
+/* A few large values among small ones make an interval too narrow. Returns 1 + the first stratum that matters and is like that, or 0. */
+static size_t first_skewed(const struct study *s) {
+    double matters = PRECISION / 8 * study_estimate(s, FIGURE_DOWN).value;
+    for (size_t i = 0; i < s->strata.count; i++) {
+        struct moments m = moments_of(s, &s->strata.at[i], FIGURE_DOWN);
+        if (m.variance > matters * matters && m.samples < SKEW_SAMPLES * m.skew) return i + 1;
+    }
+    return 0;
 }
 
 static void narrow_widest(struct study *s) {
@@ -186,7 +206,8 @@ static void narrow_widest(struct study *s) {
     double rough = roughness(s, widest),
            spent = (double)s->events * (s->design.own_code ? OWN_CODE_COST : 1) / EVENTS_MAX;
     if ((double)drawn / EPISODES_MAX > spent) spent = (double)drawn / EPISODES_MAX;
-    if (rough <= 1 || spent >= 1) return;
+    if (spent >= 1 || (rough <= 1 && !first_skewed(s))) return;
+    if (rough <= 1) best = first_skewed(s) - 1, rough = 1;
     double done = 0.4 + 0.6 * (spent > 1 / (rough * rough) ? spent : 1 / (rough * rough));
     if (done > s->progress) s->progress = done;
     want_more(s, best, 4 + s->strata.at[best].wanted / 4);

@@ -11,11 +11,11 @@
 #include "protocol/version_set.h"
 
 #define FIRST_PAUSES 64            /* of a window: the shortest mean pause */
-#define STEADY_PAUSES 6            /* of a unit */
 #define START_NS (30 * QRT_SECOND) /* for the first answer, beyond the patience */
-#define RETRY_NS 1000000           /* after a request that has failed at once */
-#define EXPOSED_NS 200000          /* the shortest mean pause before a turn */
-#define FIRST_KEY 0                /* it is written once, before any failure */
+#define START_TIMEOUTS 10
+#define RETRY_NS 1000000  /* after a request that has failed at once */
+#define EXPOSED_NS 200000 /* the shortest mean pause before a turn */
+#define FIRST_KEY 0       /* it is written once, before any failure */
 
 static int64_t least_of(int64_t a, int64_t b) {
     return a < b ? a : b;
@@ -46,8 +46,12 @@ static void look_at_nodes(struct probe_run *p) {
     if (*counts.why_raised && !p->error->status) error_set(p->error, QRT_ESCRIPT, "%s", counts.why_raised);
 }
 
+/* An answer that has come meanwhile says nothing about the time after. */
 void probe_rest(struct probe_run *p, int64_t ns) {
+    struct cluster *c = p->cluster;
+    struct ticket t;
     run_until(p, probe_now(p) + ns, NULL);
+    if (p->ticket && c->class->ticket(c->runtime, p->ticket, &t, &(struct bytes){}) && t.done) p->ticket = 0;
     look_at_nodes(p);
 }
 
@@ -154,12 +158,14 @@ bool probe_ask(struct probe_run *p, int64_t patience) {
 bool probe_begin(struct probe_run *p, uint64_t seed, bool shown) {
     const struct design *d = p->design;
     struct request_kind put = {COMMAND_PUT, CLIENT_WRITE};
-    int64_t patience = START_NS + pace_patience(p->pace);
     char why[ERROR_TEXT_MAX / 2];
     p->random = random_stream(seed, 0, RANDOM_WORKLOAD);
     p->waits_since = -1;
     p->cluster = design_cluster(d, seed >> 2, shown, p->error);
     if (!p->cluster || cluster_client_with(p->cluster, &d->client, &p->client, p->error)) return false;
+    look_at_nodes(p);
+    int64_t timeouts = START_TIMEOUTS * least_of(most_of(p->longest_timer, d->longest_option), 2 * START_NS);
+    int64_t patience = START_NS + timeouts + pace_patience(p->pace);
     bool serves = ask_for(p, d->has_keys ? put : p->request, key_at(p, FIRST_KEY), patience);
     if (serves)
         probe_rest(p, p->pace.window - p->pace.unit + random_between(&p->random, p->pace.unit / 8, p->pace.unit / 2));
@@ -241,7 +247,8 @@ static bool sample_service(struct probe_run *p, int64_t pause, int64_t patience,
     int64_t asked = probe_now(p), since = p->waits_since < 0 ? asked : p->waits_since;
     bool served = probe_ask(p, patience), stalls = probe_now(p) - since > p->pace.slow;
     int64_t time = probe_now(p) - asked + pause;
-    if (stalls) *(served ? &w->stalled : &w->open) += time;
+    if (stalls && !served) w->open += time;
+    if (stalls && served) w->stalled += time - p->design->deadline; /* later requests were answered in time */
     if (served) p->longest_stall = most_of(p->longest_stall, probe_now(p) - asked);
     if (served && writes_keys(p) && is_fresh(p))
         array_push(&p->written, (struct written){p->key, stalls ? 0 : (double)time / 1e9});
@@ -255,6 +262,7 @@ static int64_t pause_of(struct probe_run *p, int64_t mean) {
 /* steady: the mean pause; 0: it grows with the time since the beginning. The last request comes at the end. */
 static struct sighting watch_for(struct probe_run *p, int64_t time, int64_t length, int64_t patience, int64_t steady) {
     struct sighting w = {};
+    size_t written = p->written.count;
     int64_t begun = probe_now(p), end = begun + least_of(time, length), pause = 0;
     for (;;) {
         int64_t passed = probe_now(p) - begun, before = w.stalled;
@@ -269,6 +277,10 @@ static struct sighting watch_for(struct probe_run *p, int64_t time, int64_t leng
     }
     look_at_nodes(p);
     w.time = probe_now(p) - begun;
+    if (p->written.count > written && !p->design->may_lose) { /* then the most exposed write stands for all */
+        p->written.at[written] = (struct written){array_last(&p->written)->key, (double)(w.time - w.stalled) / 1e9};
+        p->written.count = written + 1;
+    }
     return w;
 }
 
@@ -277,7 +289,7 @@ struct sighting probe_watch(struct probe_run *p, int64_t length, int64_t patienc
 }
 
 struct sighting probe_watch_steadily(struct probe_run *p, int64_t time, int64_t length) {
-    return watch_for(p, time, length, pace_patience(p->pace), p->pace.unit / STEADY_PAUSES);
+    return watch_for(p, time, length, pace_patience(p->pace), p->pace.pause);
 }
 
 void probe_approach(struct probe_run *p) {

@@ -11,9 +11,10 @@ struct pace {       /* ns; the study learns them from the design */
     int64_t slow;   /* a longer wait is a stall */
     int64_t unit;   /* longer than an ordinary fail-over */
     int64_t window; /* after each turn, the client watches so long; it covers the unit and every timer */
+    int64_t pause;  /* the mean between two requests of a steady watch */
 };
 
-#define PATIENCE_UNITS 20
+#define PATIENCE_UNITS 10
 
 /* A cluster that has not answered for so long has stopped. */
 static inline int64_t pace_patience(struct pace pace) {

@@ -39,7 +39,7 @@ static void enter_stage(struct study *s, enum stage stage) {
 }
 
 void study_begin(struct study *s) {
-    int64_t unit = UNIT_LEAST_NS + s->design.longest_burst;
+    int64_t unit = UNIT_LEAST_NS + 2 * s->design.longest_burst;
     s->pace = (struct pace){.unit = unit, .window = unit};
     s->troubled = s->design.irregular;
     enter_stage(s, STAGE_PACE);

@@ -14,6 +14,7 @@
 #include "tools/availability/probe.h"
 
 #define YEAR_SECONDS (365 * 86400.0)
+#define QUIET_UNITS 32 /* of one sample without a failure */
 
 /* The first FAILURES figures are the time without service that each kind of failure is blamed for. */
 enum figure {
@@ -37,7 +38,7 @@ struct task {
     bool played, serves, recovers, keeps, troubled;
     int64_t time; /* pace: the longest stall. table: the latency. samples: how long it has watched */
     int64_t longest_timer, longest_stall;
-    uint64_t events;
+    uint64_t events, turns;
     struct error *error; /* owned; NULL: it has not failed */
 };
 
@@ -63,14 +64,22 @@ struct study {
     int64_t first_unit;
     bool troubled; /* it stalls although nothing has just failed */
     ARRAY(struct task) tasks;
-    size_t ran;      /* of these */
-    uint64_t events; /* of all clusters */
+    size_t ran;         /* of these */
+    uint64_t events;    /* of all clusters */
+    double idle_events; /* of one, each ns */
     ARRAY(struct alone) alone;
     bool serves[REQUESTS_KINDS][1 << REPLICAS_MAX]; /* by the places of the failed replicas */
     double exact[FAILURES];                         /* shares of the time, by the table */
     ARRAY(struct stratum) strata;
     double progress; /* 0 to 1 */
 };
+
+#define OWN_CODE_COST 30 /* an event of the user's code takes about as long as so many built-in ones */
+
+/* The cost of watching for one unit, in built-in events. */
+static inline double study_unit_cost(const struct study *s) {
+    return (s->idle_events * (double)s->pace.unit + 300) * (s->design.own_code ? OWN_CODE_COST : 1);
+}
 
 /* study.c */
 void study_begin(struct study *s);                          /* its design is read */

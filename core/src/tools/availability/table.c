@@ -6,10 +6,12 @@
 #include "tools/availability/study.h"
 
 #define TRIAL_UNITS 4
+#define STEADY_PAUSES 6   /* in a unit, at least */
+#define REQUEST_EVENTS 60 /* a steady watch costs no more than the idle cluster does, if a request has so many */
 
 void table_plan(struct study *s) {
     memset(s->serves, 0, sizeof s->serves);
-    s->pace.slow = OUTAGE_LEAST_NS;
+    s->pace.slow = s->design.deadline ? s->design.deadline : OUTAGE_LEAST_NS;
     for (uint32_t request = 0; request < s->design.request_count; request++) study_add(s, request, 0);
 }
 
@@ -32,7 +34,9 @@ void table_run(const struct study *s, struct task *t, struct probe_run *p) {
         probe_crash(p, p->set->nodes[place], true);
         if (t->number >> place > 1) probe_ask(p, patience);
     }
-    if (t->number) probe_rest(p, s->pace.window);
+    uint64_t before = cluster_trace(p->cluster)->count;
+    probe_rest(p, s->pace.window);
+    t->figures[0] = (double)(cluster_trace(p->cluster)->count - before) / (double)s->pace.window;
     t->serves = probe_ask(p, patience);
     if (t->serves) t->time = latency_of(p);
 }
@@ -98,13 +102,19 @@ static void add_exact(struct study *s, const struct replica_set *set, size_t req
 void table_take(struct study *s, const struct task *tasks, size_t count) {
     for (const struct task *t = tasks; t < tasks + count; t++) {
         s->serves[t->subject][t->number] = t->serves;
-        if (OUTAGE_SLOWER * t->time > s->pace.slow) s->pace.slow = OUTAGE_SLOWER * t->time;
+        if (!t->number) s->idle_events = t->figures[0];
+        if (!s->design.deadline && OUTAGE_SLOWER * t->time > s->pace.slow) s->pace.slow = OUTAGE_SLOWER * t->time;
     }
     for (const struct task *t = tasks; t < tasks + count; t++)
         for (unsigned place = 0; place < s->design.replicas; place++)
             if (1u << place > t->number && subsets_serve(s->serves[t->subject], t->number | 1u << place))
                 study_add(s, t->subject, t->number | 1u << place);
     if (s->tasks.count) return;
+    if (s->pace.unit < 2 * s->pace.slow) s->pace.unit = 2 * s->pace.slow;
+    if (s->pace.window < s->pace.unit) s->pace.window = s->pace.unit;
+    s->pace.pause = s->pace.unit / STEADY_PAUSES;
+    if (s->idle_events * (double)s->pace.pause > REQUEST_EVENTS)
+        s->pace.pause = (int64_t)(REQUEST_EVENTS / s->idle_events);
     memset(s->exact, 0, sizeof s->exact);
     for (size_t i = 0; i < s->design.sets.count * s->design.request_count; i++)
         add_exact(s, &s->design.sets.at[i / s->design.request_count], i % s->design.request_count);
