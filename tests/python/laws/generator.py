@@ -24,7 +24,7 @@ OPTIONS = """
     witnesses=1 | mode='semi-sync' | sloppy=True | thrifty=True | form='presumed-commit' | quorum='all'
     merge='last' | merge=join | acceptors=2 | max_pending=1 | max_waiting=1 | max_transactions=1
     max_reads=1 | max_append_bytes=1 | cooperative=False | copies=2 | forward=False | replicas=2
-    delay_kind='pareto' | disk='memory'
+    delay_kind='pareto' | disk='memory' | checkpoint_time='300ms' | replay_time='5ms'
 """
 
 ARGUMENTS = {
@@ -45,7 +45,7 @@ ARGUMENTS = {
     "groups": "'halves' | 'leader' | 'bridge' | [<pair>] | [[<node>, 'c1']]",
     "condition": "'leader' | 'replicated' | 'settled' | 'idle' | 'commit >= 3' | has_leader",
     "size": "clients=1, operations=6 | clients=3, operations=12 | clients=3, duration=0.3",
-    "pace": "think=0.02 | think=0.02, timeout=0.1 | rate=100 | rate=100, retry_after='20ms..1s'",
+    "pace": "think=0.02 | think=0.02, timeout=0.1 | rate=100 | rate=100, retry_after='20ms..1s' | via=2",
     "mix": "transactions='bank' | transactions='list-append' | transactions='prefixes' | ttl=0.2",
     "votes": "refuse=[<number>] | read_only=[<number>] | coordinator=<node>",
     "read": "read='stale' | read='follower' | read='leased' | read='cached'",
@@ -93,7 +93,7 @@ CALLS = {
         <client>.put('bound', <value>, lock=<lock>) | <client>.put('fenced', <value>, token=<lock>.token)
     """,
     "of_siblings": "<client>.put(<key>, <value>, context=<siblings>.context)",
-    "of_client": "<client>.close() | c.client() | <client>.name",
+    "of_client": "<client>.close() | c.client() | c.client(via=<number>) | <client>.name",
     "keys": """
         <client>.put(<key>, <value>, <wait?>) | <client>.put(<key>, '1') | <client>.delete(<key>, <wait?>)
         <client>.get(<key>, <read?>, <wait?>) | <client>.get(<key>) | <client>.start('put', <key>, <value>)

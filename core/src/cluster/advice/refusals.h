@@ -26,6 +26,7 @@
     X(NETWORK, "`network=`")                                           \
     X(NO_REGIONS, "a network without regions")                         \
     X(COSTS_OR_SHARDS, "`shards=`, or a cost such as `message_time=`") \
+    X(STALLS, "`checkpoint_time=` or `replay_time=`")                  \
     X(CAPTURE, "`capture=`")                                           \
     X(QUORUM, "`quorum=` other than `majority`")                       \
     X(SPARES, "`spares=`")                                             \
@@ -95,6 +96,7 @@
     X(STEP, "`step`")                                                  \
     X(UNDER_WAY, "`under_way`")                                        \
     X(MANY_RUNS, "campaigns, sweeps and comparisons")                  \
+    X(CAMPAIGN, "campaigns")                                           \
     X(SWEEP, "sweeps")
 
 #define X(id, name) FEATURE_##id,

@@ -16,11 +16,13 @@ static uint16_t all_nodes(const struct runtime_config *c) {
 }
 
 /* A class may invent any role, so only the usual ones take precedence there. */
+uint8_t region_named(const struct runtime_config *c, const char *word) {
+    bool is_role = c->protocol->user ? !strcmp(word, "candidate") : protocol_may_show(c, word);
+    return !c->network || is_role || role_id(word) ? 0 : network_region_named(c->network, word);
+}
+
 uint8_t region_meant(const struct directive *d, uint16_t id, const struct runtime_config *c) {
-    if (!c->network || !id_is_role(id)) return 0;
-    struct role_name word = role_name(&d->words, id);
-    bool is_role = c->protocol->user ? !strcmp(word.text, "candidate") : protocol_may_show(c, word.text);
-    return is_role || role_id(word.text) ? 0 : network_region_named(c->network, word.text);
+    return id_is_role(id) ? region_named(c, role_name(&d->words, id).text) : 0;
 }
 
 static void hit_region(struct directive *d, uint8_t region, const struct runtime_config *c) {

@@ -153,7 +153,7 @@ void write_availability(struct sheet *s, const json_t *report) {
     write_harms(s, report, rows);
     write_remarks(s, report, "notes");
     sheet_line(s, "not counted: overload, bugs, rollouts, operators, and catching up beyond the time to repair");
-    if (!sheet_details(s, "the episodes that cost most; episode() shows one as a run")) return;
+    if (!sheet_details(s, "the episodes that cost most")) return;
     json_array_foreach(rows, i, row) {
         scoped_buffer where = {};
         say_row_options(report, row, &where);

@@ -23,7 +23,7 @@ struct sample {
 static struct sample sample_of(const struct study *s, const struct task *t) {
     const struct design *d = &s->design;
     struct sample x = {&s->strata.at[t->subject], d->sets.at};
-    uint64_t level = hash_bytes(&x.stratum->level, sizeof x.stratum->level, 0);
+    uint64_t level = hash_bytes(&x.stratum->level, sizeof x.stratum->level, x.stratum->is_twin);
     x.seed = study_seed(s, STAGE_SAMPLES, level, t->number / x.stratum->group);
     struct random r = random_stream(x.seed, 0, RANDOM_CONFIG);
     for (double at = random_unit(&r); x.set < array_last(&d->sets) && (at -= x.set->share) >= 0;) x.set++;
@@ -31,7 +31,8 @@ static struct sample sample_of(const struct study *s, const struct task *t) {
         x.request++;
     r = random_stream(x.seed, t->number, RANDOM_PLAN);
     if (level_depth(x.stratum->level))
-        x.episode = episode_draw(&d->process, x.stratum->level, t->number % x.stratum->cases, &r);
+        x.episode = episode_draw(&d->process, x.stratum->level, t->number % x.stratum->cases, x.stratum->is_twin, &r);
+    if (x.stratum->is_twin && !x.episode.wipes_more) x.episode.weight = 0;
     return x;
 }
 
@@ -134,7 +135,10 @@ static void play_episode(const struct study *s, const struct sample *x, struct t
     probe_turn(p, array_last(&x->episode)->part);
     watch_end(s, x, p, t->figures);
     t->turns = x->episode.count;
-    for (size_t f = 0; f < FIGURES; f++) t->figures[f] *= x->episode.weight;
+    for (size_t f = 0; f < FIGURES; f++) {
+        bool is_twins = x->stratum->has_twin && x->episode.wipes_more && (f == FIGURE_LOSSES || f == FIGURE_STOPS);
+        t->figures[f] *= is_twins == x->stratum->is_twin ? x->episode.weight : 0;
+    }
 }
 
 void sample_play(const struct study *s, struct task *t, struct probe_run *p, bool shown) {

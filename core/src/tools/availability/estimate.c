@@ -13,6 +13,7 @@
 #define LAVISH_COST 5000    /* of a unit, up to which single failures get more samples */
 #define SKEW_SAMPLES 25     /* times the squared skewness, for a mean that is near enough to normal (Cochran) */
 #define HARM_LEVELS_MAX 24
+#define TWIN_EPISODES 96 /* most of them are drawn, and not played */
 
 /* ---- sums ---- */
 
@@ -98,13 +99,29 @@ static void want_more(struct study *s, size_t stratum, size_t episodes) {
     for (; x->wanted < wanted; x->wanted++) study_add(s, (uint32_t)stratum, (uint32_t)x->wanted);
 }
 
-/* False: it is sampled already. */
-static bool add_level(struct study *s, struct level level, size_t episodes) {
+/* Whether the level has a wiped disk, and a failure that is long enough to add to the risk of that. */
+static bool needs_twin(const struct study *s, struct level level) {
+    const struct failure_process *p = &s->design.process;
+    double longer = 0;
+    bool wipes = false;
+    for (size_t k = 0; k < p->count; k++) {
+        struct rates r = p->kinds[k].rates;
+        if (p->kinds[k].failure == FAILURE_DISK)
+            wipes |= level.failed[k] && !p->kinds[k].first;
+        else if (level.failed[k])
+            longer += s->design.replicas * share_failed(r) * r.mttr;
+    }
+    return wipes && longer > AT_STAKE * s->design.rates[FAILURE_DISK].mttr;
+}
+
+static void add_level(struct study *s, struct level level, size_t episodes) {
     for (size_t i = 0; i < s->strata.count; i++)
-        if (!memcmp(&s->strata.at[i].level, &level, sizeof level)) return false;
-    unsigned cases = level_cases(&s->design.process, level), group = level_depth(level) == 1 ? cases : 1;
-    want_more(s, array_push(&s->strata, (struct stratum){level, cases, group}), episodes);
-    return true;
+        if (!memcmp(&s->strata.at[i].level, &level, sizeof level)) return;
+    unsigned cases = level_cases(&s->design.process, level);
+    struct stratum x = {level, needs_twin(s, level), .cases = cases, .group = level_depth(level) == 1 ? cases : 1};
+    want_more(s, array_push(&s->strata, x), episodes);
+    x.is_twin = true;
+    if (x.has_twin) want_more(s, array_push(&s->strata, x), TWIN_EPISODES);
 }
 
 static size_t quiet_samples(const struct study *s) {

@@ -5,6 +5,7 @@
 
 #include "base/real.h"
 
+#define HASTENED 0.95
 #define PAIRED_MAX 12 /* parts, whose ordered pairs are all tried */
 
 unsigned level_depth(struct level l) {
@@ -88,12 +89,37 @@ struct clocks { /* by kind and number */
     bool failed[KINDS_MAX][PLACES_MAX];
 };
 
-/* Appends the turns until all parts are up. Here `lasts` is the time before a turn. */
-static void run_out(const struct failure_process *p, struct clocks *c, unsigned failed, struct random *r,
-                    struct episode *out) {
+static void draw_failures(const struct failure_process *p, struct clocks *c, struct random *r) {
     for (uint8_t k = 0; k < p->count; k++)
         for (size_t i = 0; i < p->kinds[k].count; i++)
             if (!c->failed[k][i]) c->due[k][i] = exponential_of(p->kinds[k].rates.mttf, r);
+}
+
+static bool is_replicas_disk(const struct kind *k) {
+    return k->failure == FAILURE_DISK && !k->first;
+}
+
+/* Mostly lets one more disk fail soon, before or after. Returns the likelihood ratio, which is bounded. */
+static double hasten_a_disk(const struct failure_process *p, struct level l, struct clocks *ways[2], struct random *r) {
+    double *dues[2 * PLACES_MAX], soon = 0, mttf = 0, ratio = 0;
+    size_t count = 0;
+    for (size_t k = 0; k < p->count; k++) {
+        if (l.failed[k] && p->kinds[k].rates.mttr > soon) soon = p->kinds[k].rates.mttr;
+        if (!is_replicas_disk(&p->kinds[k])) continue;
+        mttf = p->kinds[k].rates.mttf;
+        for (size_t i = 0; i < 2 * (size_t)p->kinds[k].count; i++)
+            if (!ways[i % 2]->failed[k][i / 2]) dues[count++] = &ways[i % 2]->due[k][i / 2];
+    }
+    if (!count) return 1;
+    if (random_chance(r, HASTENED)) *dues[random_below(r, count)] = exponential_of(soon, r);
+    for (size_t i = 0; i < count; i++)
+        ratio += mttf / soon * real_exp(*dues[i] / mttf - *dues[i] / soon) / (double)count;
+    return 1 / (1 - HASTENED + HASTENED * ratio);
+}
+
+/* Appends the turns until all parts are up. Here `lasts` is the time before a turn. */
+static void run_out(const struct failure_process *p, struct clocks *c, unsigned failed, struct random *r,
+                    struct episode *out) {
     for (double now = 0; failed;) {
         struct part next = {};
         for (uint8_t k = 0; k < p->count; k++)
@@ -142,17 +168,19 @@ static double mean_stay(const struct failure_process *p, struct level l) {
 
 static void weigh_episode(const struct failure_process *p, struct level own, struct episode *e) {
     struct level now = {};
-    unsigned visits = 0;
+    unsigned visits = 0, wipes = 0;
     for (struct turn *t = e->at; t < e->at + e->count; t++) {
         now.failed[t->part.kind] = (uint8_t)(now.failed[t->part.kind] + (t->fails ? 1 : -1));
         t->mean = mean_stay(p, now);
+        if (t->fails && is_replicas_disk(&p->kinds[t->part.kind])) e->wipes_more = ++wipes > own.failed[t->part.kind];
         if (t->fails && is_rarer(p, now, own)) return;
         visits += t->fails && !memcmp(&now, &own, sizeof now);
     }
     e->weight = 1.0 / visits;
 }
 
-struct episode episode_draw(const struct failure_process *p, struct level l, unsigned which, struct random *r) {
+struct episode episode_draw(const struct failure_process *p, struct level l, unsigned which, bool hastens,
+                            struct random *r) {
     struct clocks past = {}, future = {};
     scoped_array struct episode before = {}, after = {};
     struct episode e = {};
@@ -165,6 +193,9 @@ struct episode episode_draw(const struct failure_process *p, struct level l, uns
             past.due[k][i] = earlier ? whole * random_unit(r) : 0;
             future.due[k][i] = whole - past.due[k][i];
         }
+    draw_failures(p, &past, r);
+    draw_failures(p, &future, r);
+    double likelihood = hastens ? hasten_a_disk(p, l, (struct clocks *[]){&past, &future}, r) : 1;
     run_out(p, &past, level_depth(l) - 1, r, &before);
     run_out(p, &future, level_depth(l), r, &after);
     for (size_t i = before.count; i-- > 0;)
@@ -175,5 +206,6 @@ struct episode episode_draw(const struct failure_process *p, struct level l, uns
         array_push(&e, (struct turn){after.at[i].part, after.at[i].fails});
     }
     weigh_episode(p, l, &e);
+    e.weight *= likelihood;
     return e;
 }

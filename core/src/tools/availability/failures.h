@@ -54,7 +54,8 @@ struct turn { /* a part fails, or is repaired */
 
 struct episode {
     ARRAY(struct turn);
-    double weight; /* 0: it belongs to a rarer level */
+    double weight;   /* 0: it belongs to a rarer level */
+    bool wipes_more; /* more disks of replicas fail in it than its level has */
 };
 
 unsigned level_depth(struct level l);
@@ -64,4 +65,6 @@ double level_frequency(const struct failure_process *p, struct level l); /* fail
 unsigned level_cases(const struct failure_process *p, struct level l);
 /* The most frequent levels, in that order. Returns their number. */
 size_t levels_list(const struct failure_process *p, struct level *out, size_t most);
-struct episode episode_draw(const struct failure_process *p, struct level l, unsigned which, struct random *r);
+/* hastens: it favours episodes that wipe more, and weighs them accordingly. */
+struct episode episode_draw(const struct failure_process *p, struct level l, unsigned which, bool hastens,
+                            struct random *r);

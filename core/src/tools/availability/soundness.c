@@ -105,10 +105,10 @@ static void check_renewal(const struct study *s, struct probe_run *p) {
     }
 }
 
-/* The first replicas that stop the service. */
+/* Crashes the first replicas until the service stops. Only the last of them returns, so all others are needed. */
 static void turn_outage(const struct study *s, struct probe_run *p, bool down) {
-    for (unsigned place = 0; place < s->design.replicas && s->serves[0][(1u << place) - 1]; place++) {
-        probe_crash(p, p->set->nodes[place], down);
+    for (unsigned place = 0; place < s->design.replicas && s->serves[0][(1U << place) - 1]; place++) {
+        if (down || !s->serves[0][(2U << place) - 1]) probe_crash(p, p->set->nodes[place], down);
         if (down) probe_ask(p, p->pace.unit);
     }
 }
@@ -120,6 +120,15 @@ static void turn_checked(const struct study *s, const struct task *t, struct pro
         probe_turn(p, s->alone.at[t->number].part);
 }
 
+/* Whether the part that was repaired does its share again. */
+static bool survives_another(const struct study *s, struct part repaired, struct probe_run *p) {
+    uint8_t next = (uint8_t)((repaired.number + 1) % s->design.process.kinds[repaired.kind].count);
+    if (!survives_each(s, repaired.kind)) return true;
+    probe_rest(p, p->pace.window);
+    probe_turn(p, (struct part){repaired.kind, next});
+    return probe_ask(p, pace_patience(p->pace));
+}
+
 static double longest_repair(const struct study *s) {
     double longest = 0;
     for (size_t f = 0; f < FAILURES; f++)
@@ -127,7 +136,7 @@ static double longest_repair(const struct study *s) {
     return longest;
 }
 
-/* Returns two bits: whether it serves at the end of the failure, and after the repair. quiet: units, beyond the window. */
+/* Returns two bits: whether it serves at the end of the failure, and is whole after the repair. quiet: units, beyond the window. */
 static unsigned course_of(const struct study *s, struct task *t, struct probe_run *p, int64_t quiet) {
     bool expected = t->subject == CHECK_LONG_FAILURE && s->alone.at[t->number].serves;
     if (!probe_begin(p, study_seed(s, STAGE_PACE, 0, 0), false)) return 0;
@@ -138,7 +147,8 @@ static unsigned course_of(const struct study *s, struct task *t, struct probe_ru
     bool serves = probe_ask(p, expected || s->troubled ? pace_patience(p->pace) : 3 * p->pace.unit);
     if (serves && quiet) t->troubled = probe_watch_steadily(p, DEGRADED_UNITS * p->pace.unit, INT64_MAX).stalled;
     turn_checked(s, t, p, false);
-    return serves | probe_ask(p, pace_patience(p->pace)) << 1;
+    bool recovers = probe_ask(p, pace_patience(p->pace));
+    return serves | (recovers && (!expected || survives_another(s, s->alone.at[t->number].part, p))) << 1;
 }
 
 static void check_skipping(const struct study *s, struct task *t, struct probe_run *p) {

@@ -44,6 +44,9 @@ struct task {
 
 struct stratum { /* the episodes of one level; for the level 0, times without a failure */
     struct level level;
+    /* A wiped disk may stay empty for as long as another failure lasts. The rare episodes in which one more disk fails
+     * meanwhile can then cause most losses and stops. So a twin of the level may count those. */
+    bool has_twin, is_twin;
     unsigned cases, group; /* group: so many episodes in a row make one independent sample */
     ARRAY(struct task) done;
     size_t wanted;
