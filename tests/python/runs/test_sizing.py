@@ -46,6 +46,15 @@ def test_the_order_of_failures_counts(repair):
     assert row.interval[0] < 63.79 < row.interval[1] < 1.25 * row.interval[0]
 
 
+@pytest.mark.slow
+def test_intervals_hold_also_if_all_fail_overs_take_equally_long():
+    """Then their only noise is how often a second failure follows. 10,000 s of plain runs gave 3.19 %."""
+    rows = [one("paxos", node_failure=(20, 2), seed=seed) for seed in range(1, 21)]
+    mean = sum(row.minutes for row in rows) / len(rows)
+    assert 100 * mean / MINUTES == pytest.approx(3.19, abs=0.09)
+    assert sum(row.interval[0] <= mean <= row.interval[1] for row in rows) >= 18
+
+
 def test_each_crash_of_the_leader_costs_an_election():
     """The first of two timeouts in 1 s..2 s ends after 1.33 s."""
     row = one("raft", node_failure=NODE, election_timeout="1s", heartbeat_interval="100ms")

@@ -10,6 +10,7 @@
 #define STEADY_COST 20000 /* of a longer steady watch */
 #define UNSERVED_UNITS 1  /* of patience, where the table expects no answer */
 #define TURNS_TOLD 8
+#define SINGLE_DRAWS 128
 
 struct sample {
     const struct stratum *stratum;
@@ -18,6 +19,22 @@ struct sample {
     uint64_t seed; /* of its cluster */
     struct episode episode;
 };
+
+/* An episode that reaches a rarer level counts there, and here as 0. A few samples may all lack such a one, and then agree
+ * on too much. So each sample of a single failure plays one that stays, weighed by the share of many draws that do. */
+static struct episode draw_episode(const struct study *s, const struct stratum *x, unsigned number, struct random *r) {
+    unsigned draws = level_depth(x->level) == 1 && !x->is_twin ? SINGLE_DRAWS : 1, staying = 0;
+    struct episode played = {};
+    for (unsigned i = 0; i < draws; i++) {
+        struct episode drawn = episode_draw(&s->design.process, x->level, number % x->cases, x->is_twin, r);
+        if (x->is_twin && !drawn.wipes_more) drawn.weight = 0;
+        staying += drawn.weight > 0;
+        array_free(played.weight > 0 ? &drawn : &played);
+        if (played.weight <= 0) played = drawn;
+    }
+    played.weight *= (double)staying / draws;
+    return played;
+}
 
 /* The episodes of a group share their cluster, so that exactly one of them hits the leader. */
 static struct sample sample_of(const struct study *s, const struct task *t) {
@@ -30,9 +47,7 @@ static struct sample sample_of(const struct study *s, const struct task *t) {
     for (double at = random_unit(&r); x.request + 1 < d->request_count && (at -= d->requests[x.request].share) >= 0;)
         x.request++;
     r = random_stream(x.seed, t->number, RANDOM_PLAN);
-    if (level_depth(x.stratum->level))
-        x.episode = episode_draw(&d->process, x.stratum->level, t->number % x.stratum->cases, x.stratum->is_twin, &r);
-    if (x.stratum->is_twin && !x.episode.wipes_more) x.episode.weight = 0;
+    if (level_depth(x.stratum->level)) x.episode = draw_episode(s, x.stratum, t->number, &r);
     return x;
 }
 
