@@ -80,6 +80,14 @@ def test_regions_fail_as_wholes_and_a_far_quorum_is_no_outage(groups):
     assert row.causes["nodes"] + row.causes["regions"] == pytest.approx(true, rel=0.005)
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_the_client_tries_again_soon_after_a_long_outage(seed):
+    failures = {"node_failure": NODE, "region_failure": ("2y", "2h")}
+    row = one("raft", nodes=5, network=zones([1, 2, 3], [4, 5]), election_timeout=1, seed=seed, **failures)
+    assert row.causes["regions"] == pytest.approx(61, rel=0.01)
+
+
 def test_a_node_that_is_cut_off_counts_like_one_that_is_down():
     row = one("raft", node_failure=NODE, network_failure=("30d", "1h"))
     either = 1 - (1 - P) * (1 - 1 / 721)

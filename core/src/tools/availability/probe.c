@@ -126,7 +126,8 @@ static bool ask_until(struct probe_run *p, struct request_kind kind, int64_t unt
         c->class->forget(c->runtime, p->ticket);
         p->ticket = 0;
         if (served) return true;
-        int64_t rest = most_of(RETRY_NS, (probe_now(p) - p->waits_since) / FIRST_PAUSES);
+        int64_t rest =
+            most_of(RETRY_NS, least_of(probe_now(p) - p->waits_since, pace_patience(p->pace)) / FIRST_PAUSES);
         run_until(p, least_of(until, probe_now(p) + rest), NULL);
         if (probe_now(p) >= until) break;
     }
