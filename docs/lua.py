@@ -51,6 +51,7 @@ KINDS = {
         regression
         signals tried up wait wide writes_meet ScriptNode.suspected renewed
     """,
+    "string|integer": "via",
     "string[]": "axes Cluster.values",
     "number[]": "times weights crashes numbers",
     "number[][]": "samples means covariances",

@@ -21,6 +21,7 @@
 ---@field compare fun(spec: table): quorate.Comparison?, string?, string? protocols on the same load: `{ "raft", "paxos", nodes = 5, clients = 4, plan = p }`
 ---@field explore fun(spec: table, progress: function?): table?, string?, string? model checking: `{ protocol = "paxos", proposals = { "a", "b" } }`
 ---@field sweep fun(spec: table, progress: function?): quorate.SweepResult?, string?, string? measures combinations of options
+---@field availability fun(spec: table, progress: function?): quorate.Availability[]?, string?, string? downtime at real failure rates, a row for each combination
 ---@field load_sweep fun(file: string, named: { axes: string[]? }?): quorate.SweepResult?, string?, string? the rows that a sweep of any release has saved; a missing run is nan
 ---@field curve fun(spec: table, progress: function?): quorate.SweepResult?, string?, string? goodput and latency over a list of `clients` or `rates`
 ---@field program fun(command: string): string?, string?, string? a program as a protocol: `"./node"`, or `{ "python3", "node.py", env = {}, cwd = "." }`
@@ -97,7 +98,7 @@
 ---@field promote fun(self, nodes: any, named: { timeout: quorate.Seconds? }?): true?, string?, string? gives members a vote
 ---@field remove fun(self, nodes: any, named: { timeout: quorate.Seconds? }?): true?, string?, string?
 ---@field members fun(self): table<integer, string> "voter" or "learner"
----@field client fun(self): quorate.Client
+---@field client fun(self, named: { via: string|integer? }?): quorate.Client in that region, or tied to that node
 ---@field load fun(self, workload: quorate.Workload|table?, named: { wait: boolean? }?): quorate.LoadReport?, string?, string? runs until its clients are done, unless `wait` is false
 ---@field stop_load fun(self): quorate.LoadReport clients stop after their current operation
 ---@field load_report fun(self): quorate.LoadReport
@@ -284,6 +285,18 @@
 ---@field jobs integer
 ---@field save string
 ---@field byzantine table
+
+---@class quorate.AvailabilitySpec
+---@field protocol string
+---@field over table<string, any[]>
+---@field node_failure table
+---@field region_failure table
+---@field disk_failure table
+---@field network_failure table
+---@field plan quorate.Plan|string|table
+---@field workload quorate.Workload|table
+---@field seed integer
+---@field jobs integer
 
 ---@class quorate.Committed
 ---@field index integer
@@ -515,6 +528,19 @@
 ---@field verdicts fun(self): string[]
 ---@field difference fun(self, axis: string, value: any?, baseline: any?): quorate.SweepResult
 ---@field to_csv fun(self): string
+
+---@class quorate.Availability
+---@field options table
+---@field minutes number
+---@field interval number[]
+---@field nines number
+---@field causes table<string, number>
+---@field losses number?
+---@field stops number
+---@field lost_time number?
+---@field episodes integer
+---@field watched number
+---@field episode fun(self): quorate.Cluster
 
 ---@class quorate.Grade
 ---@field points number
