@@ -652,6 +652,7 @@ typedef enum qrt_drop {
     QRT_DROP_FOREIGN = 5, /* not addressed to this node or group, or from an impossible sender */
     QRT_DROP_FULL = 6,    /* a bounded queue was full */
     QRT_DROP_DISK = 7,    /* the receiver's disk is full, and the message asks for a write that can be avoided */
+    QRT_DROP_DIED = 8,    /* it had not left its sender's process when that was killed */
 } qrt_drop;
 
 typedef enum qrt_disk_fate {
@@ -1093,7 +1094,7 @@ typedef struct qrt_extension {
     /* Judges a name. They count from 0 in that order, each "leads_to" twice. nodes: by id - 1, 0 if down or Byzantine;
      * for "steps" those before, then after. A text in reply says why it is false. qrt_reply_raise violates it. */
     void (*judge)(void *context, uint32_t claim, const uint64_t *nodes, size_t count, qrt_reply *reply);
-    /* Gives a new node the state of another one. Then `load` is never called, and `save` only compares states. */
+    /* Gives a new node the state of another one. Then only live clusters call `load`. */
     void (*copy)(void *context, uint64_t node, uint64_t from, qrt_reply *reply);
     /* The node's fields for people: name, NUL, text, NUL, and so on. "state.x" is a part of what `describe` gives. */
     void (*attributes)(void *context, uint64_t node, qrt_reply *reply);
@@ -1106,7 +1107,8 @@ typedef struct qrt_extension {
 /* Adds the extension to a script whose callbacks and context are set. Call it once. The extension must live as long as
  * you pass that script to functions. */
 QRT_API void qrt_script_extend(qrt_script *script, qrt_extension *extension);
-/* The number that `create` gave to a running node of a simulated cluster; else 0. */
+/* The number that `create` gave to a running node; else 0. For a live node it is that of a copy in this process, which
+ * `load` has filled, and which lasts until the next such call or check. A reply from `load` says what the copy lacks. */
 QRT_API qrt_status qrt_cluster_own(qrt_cluster *c, uint16_t node, uint64_t *number);
 
 /* As qrt_cluster_new, with your own protocol. The struct is copied; its callbacks and context must outlive the

@@ -1,4 +1,5 @@
 --- The fields of a user's node are its state (quorate.state): this copies, compares and describes them.
+local carry = require "quorate.carry"
 local core = require "quorate.core"
 local state = require "quorate.state"
 
@@ -97,6 +98,47 @@ function fields.copy(node, original, constants)
    local graph = whole_graph(original, constants)
    node.state = nil
    state.build(graph, node)
+end
+
+--- Whether a table counts by its identity: a class, a metatable, the globals, or a marker such as `local NIL = {}`.
+local function is_code(object)
+   for key, held in next, object do
+      if type(held) == "function" or key == "__index" then
+         return true
+      end
+   end
+   return next(object) == nil
+end
+
+--- A live node as bytes, for its twin in the cluster's process. What cannot be state, such as a file, becomes a text.
+function fields.packed(node, constants)
+   local function name_of(value) -- a table of data may have changed in this process, so it travels by value
+      local name = constants.name_of(value)
+      return name and (type(value) ~= "table" or name:find "^lua:" or is_code(value)) and name or nil
+   end
+   constants.update()
+   local graph, lacks = state.walk(node, "self", { name_of = name_of }), false
+   for _, entry in ipairs(graph.hidden and graph or {}) do
+      if not (entry.name or entry.keys) then
+         lacks = ("%s is a %s, which stays in its process"):format(state.path(entry), entry.kind)
+         entry.kind, entry.name = "constant", ("<%s>"):format(entry.kind)
+      end
+   end
+   return core.plain_encode({ carry.rows(graph), lacks }, "self", true)
+end
+
+--- Fills a new node with such bytes. Returns why it is incomplete, or nil.
+function fields.unpack(twin, packed, constants)
+   local rows, lacks = table.unpack(core.plain_decode(packed))
+   constants.update()
+   local graph = carry.graph(rows, function(name)
+      local found = constants.find(name)
+      lacks = lacks or not found and ("it holds %s, which this process does not have"):format(name)
+      return found or name
+   end, true)
+   twin.state = nil
+   state.build(graph, twin)
+   return lacks or nil
 end
 
 --- A copy of the node's own fields, for its user.

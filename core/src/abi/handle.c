@@ -250,7 +250,9 @@ static void end_recesses(struct handle *h) {
 static qrt_status handle_close(struct handle *h, enum handle_kind kind, bool waits) {
     bool ended = h->process != generation || __atomic_load_n(&h->state, __ATOMIC_ACQUIRE) == STATE_CLOSED;
     if (h->kind == kind && ended) return QRT_OK;
+    __atomic_fetch_add(&h->turns.closers, waits, __ATOMIC_RELAXED);
     qrt_status s = admit(h, kind);
+    __atomic_fetch_sub(&h->turns.closers, waits, __ATOMIC_RELAXED);
     if (s) return s == QRT_ECLOSED ? QRT_OK : s; /* another thread closed it meanwhile */
     if (h->turns.recesses && !waits) {
         step_out(h);

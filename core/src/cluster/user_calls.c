@@ -80,3 +80,21 @@ qrt_status user_gives_plan(struct cluster *c, struct bytes plan_json, struct err
     plan_free(&plan);
     return s;
 }
+
+struct cluster *user_starts(const char *protocol, const qrt_option *settings, size_t count,
+                            const struct machine_class *machine, struct cluster_extras extras, struct error *e) {
+    scoped_array ARRAY(qrt_option) options = {};
+    const char *plan = NULL;
+    for (size_t i = 0; i < count; i++) {
+        if (settings[i].name && settings[i].value && !strcmp(settings[i].name, "plan"))
+            plan = settings[i].value;
+        else
+            array_push(&options, settings[i]);
+    }
+    extras.awaits_plan = plan;
+    struct cluster *c = cluster_new_with(protocol, options.at, options.count, machine, &extras, e);
+    if (c) cluster_warning(c);
+    if (!c || !plan || !user_gives_plan(c, bytes_text(plan), e)) return c;
+    cluster_free(c);
+    return NULL;
+}

@@ -12,3 +12,6 @@ qrt_status user_elects(struct cluster *c, uint16_t node, uint64_t *ticket, struc
 
 qrt_status user_gives_fault(struct cluster *c, struct bytes directive_json, struct error *e);
 qrt_status user_gives_plan(struct cluster *c, struct bytes plan_json, struct error *e);
+/* As cluster_new_with. The setting "plan" is applied before the first messages of the nodes leave. */
+struct cluster *user_starts(const char *protocol, const qrt_option *settings, size_t count,
+                            const struct machine_class *machine, struct cluster_extras extras, struct error *e);

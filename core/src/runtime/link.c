@@ -45,6 +45,11 @@ static void forget_arrived(struct trips *t, int64_t now) {
     array_reserve(t, 2 * kept); /* so that this is rare */
 }
 
+void trips_add(struct trips *t, const struct trip *trip, int64_t now) {
+    if (t->count == t->capacity) forget_arrived(t, now);
+    array_push(t, *trip);
+}
+
 void link_carry(struct passage *p, int64_t time, link_put *put, void *context, const struct heap *queue,
                 struct trips *trips) {
     p->trip.first = queue->sequence;
@@ -61,8 +66,7 @@ void link_carry(struct passage *p, int64_t time, link_put *put, void *context, c
     free(copy);
     if (!p->trip.size) return;
     p->trip.end = queue->sequence;
-    if (trips->count == trips->capacity) forget_arrived(trips, p->now);
-    array_push(trips, p->trip);
+    trips_add(trips, &p->trip, p->now);
 }
 
 static void hasten(struct trip *t, struct link *l, struct faults *f, int64_t now) {

@@ -62,6 +62,7 @@ uint8_t link_judge(struct link *l, struct faults *f, struct passage *p, int64_t 
 typedef void link_put(void *context, const struct passage *p, const uint8_t *changed, bool sound, int64_t time);
 void link_carry(struct passage *p, int64_t time, link_put *put, void *context, const struct heap *queue,
                 struct trips *trips);
+void trips_add(struct trips *t, const struct trip *trip, int64_t now);
 /* If a fault has ended since the last call, the trips in the queue arrive as early as the remaining faults allow.
  * False: no fault has, or there are no trips. */
 typedef struct link *link_find(void *context, uint16_t from, uint16_t to);

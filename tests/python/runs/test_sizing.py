@@ -61,6 +61,24 @@ def test_each_crash_of_the_leader_costs_an_election():
     assert row.causes["fail_over"] * 60 / (365 / 30) == pytest.approx(1.4, abs=0.25)
 
 
+@pytest.mark.slow
+def test_a_timeout_need_not_leave_time_to_open_a_session():
+    """A write takes 40 ms."""
+    row = one("raft", delay="10ms", node_failure=NODE, workload={"timeout": "50ms"})
+    assert row.causes["nodes"] == pytest.approx(too_few(3, 2), rel=0.005)
+    with pytest.raises(q.QuorateError, match="longer than the workload's timeout"):
+        q.availability("raft", delay="10ms", node_failure=NODE, workload={"timeout": "30ms"})
+
+
+@pytest.mark.slow
+def test_a_quorum_that_is_too_far_for_the_timeout_is_an_outage():
+    """Only n1 and n2 answer in time."""
+    network = q.Topology({"a": [1, 2], "b": [3]}, {"a": {"b": "100ms"}})
+    client = {"via": "a", "timeout": "50ms"}
+    row = one("versions", network=network, node_failure=NODE, workload=client)
+    assert row.causes["nodes"] == pytest.approx(too_few(2, 2), rel=0.1)
+
+
 def test_a_timeout_forgives_shorter_stalls():
     row = one("raft", node_failure=("30d", "1min"), workload={"timeout": "1s"})
     assert row.causes["fail_over"] == 0

@@ -5,7 +5,6 @@
 
 #include "cluster/cluster.h"
 #include "cluster/reports/values.h"
-#include "protocol/specification.h"
 
 void add_evidence(json_t *property, struct evidence e) {
     put_int(property, "judged", e.judged);
@@ -22,12 +21,6 @@ json_t *left_out_value(const struct cluster *c) {
     if (c && c->checkers && c->config.protocol->log && c->config.protocol->log->judged_as &&
         !cluster_promises_linearizability(c))
         put_text(all, "linearizability", "this mode may lose acknowledged writes, by design");
-    const struct specification *s = c && c->checkers && c->config.options.runtime == RUNTIME_LIVE
-                                        ? protocol_specification(c->config.protocol)
-                                        : NULL;
-    for (size_t i = 0; s && i < s->count; i++)
-        json_object_set_new(all, s->claims[i].name,
-                            json_string("it reads all nodes at once, which only a simulation can"));
     return all;
 }
 

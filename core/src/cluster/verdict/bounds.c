@@ -113,8 +113,7 @@ static void watch_bounds(void *context, const qrt_event *e, uint64_t number) {
     if (e->kind == QRT_KIND_FAULT) on_fault(b, e);
     if (e->kind == QRT_KIND_CRASH && node) on_crash(b, e);
     if (e->kind == QRT_KIND_DROP && e->detail == QRT_DROP_FULL && between_nodes(b, e) && !b->model->tolerates_loss)
-        breach(b, "no message is lost", e->time,
-               "n%u to n%u lost one: its queue was full, or its link was not connected", e->peer, e->node);
+        breach(b, "no message is lost", e->time, "a message from n%u to n%u found its queue full", e->peer, e->node);
     if (b->checkers.kinds >> e->kind & 1) b->checkers.event(b->checkers.context, e, number);
 }
 

@@ -79,6 +79,21 @@ static void monitor_timers(struct cluster *c) {
     }
 }
 
+struct breach cluster_own_loss(const struct cluster *c) {
+    struct runtime_counts n;
+    if (!c->runtime || !c->class->stand_still || c->config.protocol->model->tolerates_loss) return (struct breach){};
+    c->class->counts(c->runtime, &n);
+    const qrt_event *e = &n.first_loss;
+    struct breach b = {.at = e->time, .assumes = e->kind ? "no message is lost" : NULL};
+    text_format(b.how, sizeof b.how, "a message from n%u to n%u %s", e->peer, e->node,
+                e->detail == QRT_DROP_FULL ? "found its queue full" : "died with its sender's process");
+    return b;
+}
+
+static struct breach earlier_breach(struct breach a, struct breach b) {
+    return !b.assumes || (a.assumes && a.at <= b.at) ? a : b;
+}
+
 struct breach cluster_breach(struct cluster *c) {
     if (!c->runtime)
         return c->bounds ? *bounds_first(c->bounds, true) : (struct breach){0}; /* a capture has no plans */
@@ -88,7 +103,8 @@ struct breach cluster_breach(struct cluster *c) {
         monitor_simulated(c);
     else
         return cluster_planned_breach(c);
-    return c->bounds ? *bounds_first(c->bounds, c->broken.assumes) : cluster_planned_breach(c);
+    struct breach seen = c->bounds ? *bounds_first(c->bounds, c->broken.assumes) : cluster_planned_breach(c);
+    return earlier_breach(seen, cluster_own_loss(c));
 }
 
 void breach_say(const struct cluster *c, const struct breach *b, char *out, size_t size) {

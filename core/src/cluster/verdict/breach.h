@@ -10,3 +10,5 @@ void cluster_note_assumptions(struct cluster *c, const struct plan *plan);
 struct breach cluster_planned_breach(const struct cluster *c);
 struct breach cluster_breach(struct cluster *c);
 void breach_say(const struct cluster *c, const struct breach *b, char *out, size_t size);
+/* The first message that a live cluster has lost without a fault, if the protocol assumes reliable links. */
+struct breach cluster_own_loss(const struct cluster *c);

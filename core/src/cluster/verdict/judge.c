@@ -11,6 +11,7 @@
 #include "check/versioned.h"
 #include "cluster/guest/rpc.h"
 #include "cluster/verdict/anomalies.h"
+#include "cluster/verdict/breach.h"
 #include "cluster/verdict/own_machine.h"
 #include "cluster/verdict/specified.h"
 #include "protocol/shard_bugs.h"
@@ -46,6 +47,17 @@ void cluster_judge_reset(struct cluster *c) {
 
 /* ---- events ---- */
 
+/* Our own loss of a message, which the protocol need not tolerate, may have caused a later violation. */
+static void doubt_after_loss(const struct cluster *c, struct verdicts *v) {
+    struct breach loss = cluster_own_loss(c);
+    for (struct property *p = v->at; loss.assumes && p && p < v->at + v->count; p++) {
+        char text[PROPERTY_TEXT_MAX];
+        if (p->verdict != VERDICT_VIOLATED || (p->time < loss.at && !p->at_end) || p->judge == BY_RUN) continue;
+        text_fit(text, sizeof text, "%s, and then: %s", loss.how, p->text);
+        property_set(p, VERDICT_UNKNOWN, text);
+    }
+}
+
 const struct verdicts *cluster_verdicts(struct cluster *c) {
     struct verdicts *v = &c->judged.verdicts;
     struct versioned_counts n;
@@ -58,6 +70,7 @@ const struct verdicts *cluster_verdicts(struct cluster *c) {
     if (versioned_counts_of(c->checkers, &n) && !n.differing)
         verdicts_put(v, &(struct property){CONVERGENCE, CONVERGENCE_SAYS, .evidence = {n.keys, CONVERGENCE_UNIT}});
     specified_put(c, v);
+    doubt_after_loss(c, v);
     return v;
 }
 
@@ -172,6 +185,7 @@ qrt_status cluster_judge(struct cluster *c, struct check_budget budget, int64_t 
     if (cluster_workload(c)) judge_workload(c, budget.seconds);
     qrt_status s = cluster_judge_history(c, t, cluster_history(c), inherited, budget, slice_ns, e);
     if (!s) judge_exceptions(c);
+    if (!s) specified_judge_live(c);
     if (!s) cluster_verdicts(c);
     return s;
 }

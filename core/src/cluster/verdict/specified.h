@@ -1,4 +1,5 @@
-/* A user's specification (protocol/specification.h) in a simulated run. It is judged after each step and each fault.
+/* A user's specification (protocol/specification.h) in a run. A simulation judges it after each step and each fault.
+ * A live cluster judges only the moment of each check, on twins of its nodes; claims that need more are unknown.
  *
  * Invariants
  *  1. The first state that breaks an invariant violates it. The other claims are still judged.
@@ -34,6 +35,7 @@ void specified_begin(struct cluster *c); /* after that */
 void specified_free(struct specified *s);
 void specified_set_settle(struct cluster *c, int64_t settle);
 
+void specified_judge_live(struct cluster *c);  /* holds the nodes of a live cluster, and judges that moment */
 void specified_judge_timed(struct cluster *c); /* now: see 9 */
 /* Puts the verdicts as of now into a list. A `sometimes` has one only if its function is wrong. */
 void specified_put(struct cluster *c, struct verdicts *v);

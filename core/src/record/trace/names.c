@@ -30,7 +30,8 @@ const char *trace_role_name(uint8_t role) {
 }
 
 const char *trace_drop_name(uint8_t why) {
-    static const char *const names[] = {"", "loss", "partition", "down", "corrupt", "foreign", "full", "disk-full"};
+    static const char *const names[] = {"",        "loss", "partition", "down",       "corrupt",
+                                        "foreign", "full", "disk-full", "sender-died"};
     return why < sizeof names / sizeof *names ? names[why] : "";
 }
 

@@ -37,6 +37,7 @@ static const struct event_row {
     {OF(DROP, QRT_DROP_FOREIGN), {NULL, "foreign"}, EVENT_BAD},
     {OF(DROP, QRT_DROP_FULL), {NULL, "queue full"}, EVENT_BAD},
     {OF(DROP, QRT_DROP_DISK), {NULL, "disk full"}, EVENT_BAD},
+    {OF(DROP, QRT_DROP_DIED), {NULL, "sender died"}, EVENT_BAD},
     {ANY(DROP), {NULL, "lost", "lost a message of {peer} ({detail})"}, EVENT_BAD},
     {ANY(REJECT), {"rejects bytes of {peer}", "rejects bytes of[ {peer}]", "rejected bytes from {peer} ({detail})"}, EVENT_BAD},
     {ANY(LIE), {"sends false data to {peer}", "sends false data to[ {peer}]"}, EVENT_BAD},

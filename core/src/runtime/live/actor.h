@@ -3,20 +3,13 @@
 
 #include "base/alarms.h"
 #include "base/array.h"
-#include "runtime/link.h"
+#include "runtime/live/delays.h"
 #include "runtime/live/journal.h"
 #include "runtime/live/net/socket.h"
 #include "runtime/live/orders.h"
 
 /* Frames from this size on are not copied; smaller ones are faster with a copy (bench large). */
 #define LIVE_LARGE 16384
-#define LIVE_DELAYED_BYTES (32u << 20) /* of the messages that a fault delays */
-
-struct delayed {
-    uint16_t peer;
-    uint32_t next_free;
-    struct blob *message; /* envelope and frame */
-};
 
 struct actor {
     struct sockets sockets; /* must be first: see actor_receive */
@@ -29,13 +22,10 @@ struct actor {
     struct trace trace; /* keeps nothing; its sink is the journal */
     int64_t time;       /* of the current input */
     struct alarms alarms;
-    struct heap ringing;    /* of alarms */
-    struct heap departures; /* of delayed frames */
-    ARRAY(struct delayed) delayed;
-    uint64_t delayed_bytes;
-    uint32_t delayed_free;
-    ARRAY(struct link) links;
-    struct trips trips;
+    struct heap ringing; /* of alarms */
+    struct delays outgoing, incoming;
+    atomic_bool *urged;           /* of a process: its owner has sent an order that goes before any input */
+    int64_t settling, settles_at; /* the crash that it settles next (net/board.h), and when */
     struct runtime_counts counts;
     uint64_t drops[8]; /* by qrt_drop */
     uint64_t departed; /* frames given to ZeroMQ, or delayed for later */
@@ -59,6 +49,8 @@ void actor_depart(struct actor *a);                 /* sends the delayed frames 
 /* Calls `each` with up to LIVE_BURST arrivals, and returns their count. An arrival that its sender had no right to send
  * is rejected and traced. This serves hostings in which all arrivals come through the inbox (hosting.h). */
 size_t actor_receive(struct actor *a, void (*each)(void *self, const struct arrival *arrival), void *self);
+/* After a burst: settles the crashes of other processes. Returns when to call it next. */
+int64_t actor_settle(struct actor *a);
 /* Counts and traces a message that its key had no right to send. sender 0: unknown. */
 void actor_reject(struct actor *a, uint16_t sender);
 /* Sleeps until `until` (0: only polls), an order, an alarm, a departure or, if `inputs` is set, an arrival. */

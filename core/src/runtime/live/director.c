@@ -1,5 +1,5 @@
 /* The director's thread carries out a fault plan on schedule. It gives orders to the nodes' threads and waits for each
- * to complete. */
+ * to complete, unless that node is in a long step. */
 #include "runtime/director.h"
 
 #include <limits.h>
@@ -35,21 +35,32 @@ static bool would_change(enum node_state state, uint8_t verb) {
     return verb == FAULT_PAUSE ? state == NODE_RUNS : state != NODE_DOWN;
 }
 
+static void release_node(struct live *l, uint16_t node) {
+    l->hosting->order(l, node, &(struct order){.kind = ORDER_HALT, .brief = true});
+}
+
+void director_release(struct live *l) {
+    for (uint16_t i = 1; i <= live_there(l); i++) release_node(l, i);
+}
+
 static void hit(void *moment, const struct fault_action *a, uint16_t node) {
     struct moment *m = moment;
     struct order o = {.kind = order_kind_of(a->directive.verb),
                       .detail = a->directive.disk,
                       .guarded = a->directive.guarded,
                       .effect = a->directive.effect,
-                      .time = m->time};
+                      .time = m->time,
+                      .brief = !m->live->director.refusal};
     enum node_state was = state_of(m->live->nodes[node].shown);
     bool changes = live_fault_hit(m->live, a, node, was, m->time) || would_change(was, a->directive.verb);
     if (o.kind == ORDER_CHANGE) {
         o.detail = 0;
         buffer_append(&o.data, &(struct wish){.what = CHANGE_CHECKPOINT}, sizeof(struct wish));
     }
+    if (m->live->config.awaits_plan) release_node(m->live, node); /* what it has sent comes before this fault */
     m->live->hosting->order(m->live, node, &o);
-    bool refused = o.kind == ORDER_CHANGE && o.status;
+    if (o.status == QRT_ETIMEOUT && !o.brief) error_unanswered(m->live->director.refusal, node);
+    bool refused = o.kind == ORDER_CHANGE && o.status && o.status != QRT_ETIMEOUT;
     live_fault_note(m->live, &a->directive, refused ? MISS_REFUSED : changes ? MISS_NONE : MISS_UNCHANGED);
     buffer_free(&o.data);
 }
@@ -64,7 +75,10 @@ static qrt_status ask(void *asked, const struct wish *w, struct error *e) {
     struct order o = {.kind = ORDER_CHANGE, .time = a->moment->time};
     buffer_append(&o.data, w, sizeof *w);
     a->moment->live->hosting->order(a->moment->live, a->leader, &o);
-    if (o.status) error_set(e, o.status, "%s", buffer_text(&o.data));
+    if (o.status == QRT_ETIMEOUT)
+        error_unanswered(e, a->leader);
+    else if (o.status)
+        error_set(e, o.status, "%s", buffer_text(&o.data));
     buffer_free(&o.data);
     return o.status;
 }
@@ -138,7 +152,7 @@ static void refresh(struct live *l, int64_t time) {
     l->director.easings = faults_easings(l->faults);
     os_unlock(&l->fault_mutex);
     for (uint16_t i = 1; i <= live_there(l); i++)
-        l->hosting->order(l, i, &(struct order){.kind = ORDER_CLOCK, .time = time});
+        l->hosting->order(l, i, &(struct order){.kind = ORDER_CLOCK, .time = time, .brief = true});
     if (eased && l->clients.actor.running)
         order_wait(&l->clients.actor, &(struct order){.kind = ORDER_CALL, .call = actor_hasten});
 }

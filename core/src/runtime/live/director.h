@@ -25,6 +25,7 @@ struct director {
 qrt_status director_start(struct live *l, struct error *e); /* starts its thread */
 void director_enter(struct live *l);                        /* locks its mutex, between two actions */
 void director_tick(struct live *l);                         /* with the mutex held: does what was due at the call */
+void director_release(struct live *l);                      /* likewise: lets halted nodes go on */
 
 /* director_tell emits the director's own event and returns its time. director_do has the nodes act after that time. */
 int64_t director_tell(struct live *l, const qrt_event *e);

@@ -17,7 +17,8 @@ struct hosting {
 
     /* Called by the handle's thread. */
     qrt_status (*start)(struct live *l, struct error *e);
-    void (*stop)(struct live *l); /* after all other threads have ended; also if start failed */
+    void (*stopping)(struct live *l); /* before the other threads end */
+    void (*stop)(struct live *l);     /* after all other threads have ended; also if start failed */
     qrt_status (*propose)(struct live *l, struct bytes data, uint64_t *ticket);
     qrt_status (*fault)(struct live *l, const struct plan *plan, struct error *e);
     void (*add_counts)(struct live *l, struct fault_log *log); /* the messages that the copies of the engine have hit */
@@ -25,13 +26,13 @@ struct hosting {
     void (*hurry)(struct live *l); /* as in struct runtime_class, for the hosting's own waits */
 
     /* Called by the handle's and the director's threads. An order on the heap has a ticket, which is answered later.
-     * Any other order is complete when this returns. */
+     * Any other order is complete when this returns, unless a process has not answered: then its status is
+     * QRT_ETIMEOUT, and it takes effect later. */
     void (*order)(struct live *l, uint16_t node, struct order *o);
     uint16_t (*leader)(struct live *l); /* NULL: the node that reports itself as leader */
 
     /* Called by a node's thread and by the clients' thread. */
     size_t (*arrivals)(struct actor *a, void (*each)(void *self, const struct arrival *arrival), void *self);
-    bool (*down)(const struct live *l, uint16_t peer); /* NULL: a node that is down drops its own messages */
     /* Sends to a client that has no address. */
     void (*reply)(struct actor *a, const struct envelope *head, const uint8_t *frame, uint32_t size);
     void (*replied)(struct actor *a, struct bytes frame); /* sees each such frame before faults delay or drop it */

@@ -19,13 +19,15 @@
  *  1. Only an actor's own thread touches its state, except what a mutex guards: orders, ready events and its view.
  *  2. An actor's events are later than every horizon that was merged before, so the merged trace only grows.
  *  3. A thread holds one mutex at a time, except that the director's may be taken before any other.
- *  4. No message is lost silently: a full queue is counted and traced as a drop. */
+ *  4. On one host, each message is received, or traced as a drop with its reason. Only nodes by hand lose messages in
+ *     their connections. */
 #pragma once
 
 #include "base/array.h"
 #include "runtime/live/bells.h"
 #include "runtime/live/clients.h"
 #include "runtime/live/director.h"
+#include "runtime/live/fates.h"
 #include "runtime/live/node.h"
 #include "runtime/targets.h"
 
@@ -78,7 +80,8 @@ struct live {
     /* If threads share the handle, a call admits other calls while it waits. NULL: the handle is not shared. */
     void (*recess)(void *handle, bool back);
     void *handle;
-    bool ending; /* it is being closed: calls must not wait */
+    bool ending;                     /* it is being closed: calls must not wait */
+    const unsigned *_Atomic closers; /* see runtime_class.share; NULL: the handle is not shared */
 
     os_mutex notice_mutex;
     struct waiter *waiters;
@@ -88,6 +91,7 @@ struct live {
     atomic_uint_fast64_t changes; /* calls of live_notify */
 
     struct trace trace; /* merged; the handle's thread only */
+    struct fates fates; /* likewise; only if nodes are processes */
     int64_t merged;
     int64_t weighed;                                /* when the budget of memory was last looked at */
     atomic_uint_fast64_t merged_count, trace_bytes; /* of `trace`, for the clients' thread */

@@ -38,6 +38,7 @@ void order_wait(struct actor *a, struct order *o) {
 
 struct order *order_take(struct actor *a) {
     struct orders *q = &a->orders;
+    if (a->urged && *a->urged && atomic_exchange(a->urged, false)) a->sockets.pending = true;
     if (!atomic_load(&a->sockets.pending)) return NULL;
     if (a->live->hosting->take) return a->live->hosting->take(a);
     os_lock(&q->mutex);

@@ -22,6 +22,7 @@ enum order_kind {
     ORDER_WITHDRAW = 13, /* client, ticket: ends the operation if nothing of it was sent */
     ORDER_CALL = 14,     /* calls `call` on the actor's thread */
     ORDER_CHANGE = 15,   /* data: struct wish; detail: for which shard, or 0; a refusal comes back as status and data */
+    ORDER_HALT = 42,     /* detail 1: it takes no inputs, and keeps its sends, until detail 0 */
     ORDER_HOLDS = 41,    /* data: a question of node/holdings.h, then its answer */
     ORDER_LOAD = 40,     /* ticket, data: struct load_spec (load.h) */
 };
@@ -31,6 +32,7 @@ struct order {
     struct order *next;
     uint8_t kind, detail;
     bool waited, done, guarded;
+    bool brief; /* its sender does not wait for a process that is in a long step */
     uint16_t client;
     int32_t effect;
     int64_t time; /* of the event that caused it; its effects are later */

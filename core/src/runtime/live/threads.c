@@ -11,6 +11,7 @@ static qrt_status open_actor(struct live *l, struct actor *a, uint16_t id, struc
 
 static qrt_status open_sockets(struct live *l, struct error *e) {
     uint16_t n = live_node_count(l);
+    l->net.board = mem_zero(1, sizeof *l->net.board);
     qrt_status status = net_open(&l->net, (n + 1) * (n + 2) + 16, e);
     if (!status) status = open_actor(l, &l->clients.actor, 0, e);
     for (uint16_t i = 1; i <= n && !status; i++) {

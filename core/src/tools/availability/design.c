@@ -10,6 +10,7 @@
 #include "option/option_json.h"
 
 #define ALL_UP_LEAST 0.2 /* share of the time; below it, an episode hardly ever ends */
+#define DEADLINE_GRACE_NS QRT_SECOND /* a client that gave up in time might never get to open its session */
 #define FIELDS_TAKEN "machine mix read commands queries via timeout retry retry_after"
 
 const char *const failure_names[FAILURES] = {"node_failure", "network_failure", "disk_failure", "region_failure"};
@@ -138,6 +139,7 @@ static qrt_status read_client(struct design *d, struct cluster *c, struct error 
     if (sweep_load_of(d->grid, d->point, &w, e) || cluster_load(c, &w, e)) return e->status;
     d->client = (struct client_job){JOB_MANUAL, .workload = c->workload};
     d->deadline = gives_field(d, "timeout") ? w.timeout_ns : 0;
+    if (d->deadline) d->client.workload.timeout_ns += DEADLINE_GRACE_NS;
     d->has_keys = !strcmp(w.machine, "kv");
     if (c->config.shards.count && !d->has_keys)
         return error_set(e, QRT_EUNSUPPORTED,
@@ -188,8 +190,8 @@ static qrt_status read_plans(struct design *d, const struct runtime_config *c, s
         if (!lasts)
             return error_set(
                 e, QRT_EUNSUPPORTED,
-                "availability takes only faults that hold all the time, such as loss or delay from time 0; "
-                "for others, use a sweep");
+                "availability takes only faults of links, clocks and speed that hold all the time, such as loss from "
+                "time 0; for crashes and others, use a sweep");
     }
     return QRT_OK;
 }

@@ -109,6 +109,7 @@ static bool take_answer(struct probe_run *p, const struct ticket *t, struct byte
         buffer_clear(&p->context);
         buffer_append(&p->context, context.data, context.size);
     }
+    p->was_late = p->design->deadline && t->answered - t->proposed > p->design->deadline;
     if (t->status == QRT_OK) return !transacts || !bytes_equal(data, bytes_text("abort"));
     return t->status == QRT_ENOTFOUND || t->status == QRT_ECAS;
 }
@@ -125,7 +126,8 @@ static bool ask_until(struct probe_run *p, struct request_kind kind, int64_t unt
         bool served = take_answer(p, &t, data);
         c->class->forget(c->runtime, p->ticket);
         p->ticket = 0;
-        if (served) return true;
+        if (served && (!p->was_late || p->takes_late)) return true;
+        if (served && probe_now(p) < until) continue; /* only a prompt answer ends the wait */
         int64_t rest =
             most_of(RETRY_NS, least_of(probe_now(p) - p->waits_since, pace_patience(p->pace)) / FIRST_PAUSES);
         run_until(p, least_of(until, probe_now(p) + rest), NULL);
@@ -167,11 +169,17 @@ bool probe_begin(struct probe_run *p, uint64_t seed, bool shown) {
     look_at_nodes(p);
     int64_t timeouts = START_TIMEOUTS * least_of(most_of(p->longest_timer, d->longest_option), 2 * START_NS);
     int64_t patience = START_NS + timeouts + pace_patience(p->pace);
+    p->takes_late = true;
     bool serves = ask_for(p, d->has_keys ? put : p->request, key_at(p, FIRST_KEY), patience);
+    p->takes_late = false;
     if (serves)
         probe_rest(p, p->pace.window - p->pace.unit + random_between(&p->random, p->pace.unit / 8, p->pace.unit / 2));
     serves = serves && probe_ask(p, patience);
     look_at_nodes(p);
+    if (!serves && !p->error->status && p->was_late && !p->answer)
+        error_set(p->error, QRT_EFAILED,
+                  "%s can need longer than the workload's timeout of %g s, although nothing has failed: raise it",
+                  d->protocol, (double)d->deadline / 1e9);
     if (!serves && !p->error->status)
         error_set(p->error, QRT_EFAILED, "%s answers no request in %.0f s, although nothing has failed%s", d->protocol,
                   (double)patience / 1e9, cluster_cause(p->cluster, p->client, (struct bytes){}, why, sizeof why));
@@ -312,9 +320,12 @@ static bool has_key(struct probe_run *p, uint32_t key) {
     struct cluster *c = p->cluster;
     char question[1 + KEY_TEXT_MAX] = {HOLD_VALUE};
     size_t size = 1 + key_of_number(key, question + 1).size;
-    if (!c->config.protocol->versioned)
-        return !ask_for(p, (struct request_kind){COMMAND_GET, CLIENT_READ}, key, pace_patience(p->pace)) ||
-               p->answer != QRT_ENOTFOUND;
+    if (!c->config.protocol->versioned) {
+        p->takes_late = true;
+        bool answered = ask_for(p, (struct request_kind){COMMAND_GET, CLIENT_READ}, key, pace_patience(p->pace));
+        p->takes_late = false;
+        return !answered || p->answer != QRT_ENOTFOUND;
+    }
     for (uint16_t node = 1; node <= p->design->nodes; node++) {
         scoped_buffer answer = {};
         if (c->class->holds(c->runtime, node, bytes_of(question, size), &answer) != QRT_ENOTFOUND) return true;

@@ -39,6 +39,8 @@ struct probe_run {
     uint32_t key, keys_used;
     struct buffer context; /* of a versioned store, for that key */
     qrt_status answer;
+    bool was_late;   /* that answer, for the design's deadline */
+    bool takes_late; /* the request is not one that is measured */
     int64_t waits_since; /* -1: the last request was answered */
     int64_t longest_timer, longest_stall;
     bool failed[KINDS_MAX][PLACES_MAX];

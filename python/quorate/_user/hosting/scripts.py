@@ -29,6 +29,7 @@ from quorate._bridge.ffi import (
 )
 from quorate._user.calls import impure, watchdog
 from quorate._user.calls.callbacks import Callbacks, explain
+from quorate._user.hosting import twins
 from quorate._user.objects.canonical import Form
 from quorate._user.objects.class_data import copy_class_data
 from quorate._user.objects.randomness import NodeRandom
@@ -37,7 +38,7 @@ from quorate._user.objects.state import attributes
 from quorate._user.objects.value_text import text_of
 from quorate._user.properties.specification import Specification, refuse_misspelt
 from quorate._user.protocols import durable, figure, requests
-from quorate._user.protocols.attributes import copy_node, described, form_of, plain_state, save
+from quorate._user.protocols.attributes import copy_node, described, form_of, save
 from quorate._user.protocols.byzantine import classes_of
 from quorate._user.protocols.node import OPERATIONS, Node, how_text
 from quorate._user.sharing.shared_watch import JUDGES, Memory, SharedWatch
@@ -68,6 +69,7 @@ class Scripts(Callbacks):
     searched = False  # see Specification
     unlimited = False  # another process limits the time of this one
     stored: Any = None  # of the node that is starting
+    _launch: Launch | None = None  # of a live cluster
 
     def __init__(self, kind: type[Node]) -> None:
         super().__init__()
@@ -153,7 +155,8 @@ class Scripts(Callbacks):
         made.random._node = made
         try:
             _give_state(made)
-            made.__init__()  # type: ignore[misc]
+            if self._launch is None:  # else it is a twin, and the node's constructor may have opened a file
+                made.__init__()  # type: ignore[misc]
             _check_slots(made, self, None)
         except BaseException as error:
             self.raised("__init__", error)
@@ -163,8 +166,8 @@ class Scripts(Callbacks):
         return number
 
     def save(self, node: Node, reply: Any) -> bytes:
-        """The node's whole state. A live node is asked only for ``self.state``."""
-        return plain_state(node) if self.apart else save(node)
+        """The node's whole state."""
+        return twins.packed(node) if self.apart else save(node)
 
     def describe(self, node: Node) -> bytes:
         """The node's state as text for people."""
@@ -356,7 +359,7 @@ def script_save(context: Any, node: int, reply: Any) -> None:
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def script_load(context: Any, node: int, state: Any, size: int, reply: Any) -> None:
-    """Nodes are copied, and never loaded."""
+    _reply_with(_nodes[node], reply, twins.unpack, bytes_at(state, size))
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]

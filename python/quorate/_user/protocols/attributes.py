@@ -46,12 +46,6 @@ def form_of(node: Node, form: Form | None = None) -> bytes:
     return "\n".join(parts).encode("utf-8", "surrogatepass")
 
 
-def plain_state(node: Node) -> bytes:
-    """``self.state`` as plain data. Raises TypeError or ValueError, naming the place, if it is not."""
-    plain.explain(node.state, "self.state", tuples=False)
-    return plain.encode(node.state, "self.state")
-
-
 def save(node: Node) -> bytes:
     """What a fingerprint hashes. A node with only a plain ``self.state`` has the same bytes in Lua."""
     named = own_attributes(node) | new_class(node)

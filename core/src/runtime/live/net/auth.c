@@ -27,6 +27,7 @@ struct auth {
     pthread_t thread;
     bool running;
     struct net *net;
+    uint16_t id; /* of the inbox's actor */
     void *zap, *watch;
     struct guard *guard;
 };
@@ -94,6 +95,7 @@ static bool hear_socket(struct auth *a) {
     else if (kind & (ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH))
         net_key_refused(a->net);
     if (kind & (ZMQ_EVENT_HANDSHAKE_FAILED_AUTH | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL)) guard_turned_away(a->guard);
+    if (kind == ZMQ_EVENT_HANDSHAKE_SUCCEEDED) a->net->board->of[a->id].handshakes++;
     if (kind == ZMQ_EVENT_ACCEPT_FAILED && value != EAGAIN) atomic_fetch_add(&a->net->unaccepted, 1);
     if (kind == ZMQ_EVENT_ACCEPTED) guard_accepted(a->guard, value, address);
     if (kind == ZMQ_EVENT_ACCEPTED) guard_relieve(a->guard);
@@ -133,6 +135,8 @@ qrt_status auth_start(struct net *n, void *socket, struct error *e) {
     int events = (n->peers.curve ? 0 : ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL) | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |
                  ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_ACCEPT_FAILED | ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED |
                  ZMQ_EVENT_MONITOR_STOPPED | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL; /* the peer left, or took too long */
+    if (n->board) events |= ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
+    while (n->board && !n->all[a->id]) a->id++; /* a process has one actor */
     a->net = n;
     a->guard = guard_new(n);
     a->watch = zmq_socket(n->context, ZMQ_PAIR);

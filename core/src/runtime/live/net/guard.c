@@ -396,6 +396,13 @@ static void limit_descriptors(struct guard *g, int64_t now) {
         shut_offender(g, fd, LIMIT_DESCRIPTORS, now);
 }
 
+/* On one host, senders keep to the board's limit, and a reset would lose their messages. A key may have the connections
+ * of two processes, and a connection has no key until the node has taken a message from it. */
+static uint64_t bytes_most(const struct guard *g, size_t key) {
+    if (g->net->board) return (key == UNNAMED ? g->net->nodes + 1U : 2U) * (uint64_t)BOARD_LINK_BYTES;
+    return g->keys.at[key].who ? LIVE_LINK_BYTES : LIVE_OWNER_BYTES;
+}
+
 /* Limits the memory and the number of each key's connections. */
 static void limit_keys(struct guard *g, int64_t now) {
     for (size_t i = 0; i < g->keys.count; i++) g->keys.at[i].open = g->keys.at[i].held = 0;
@@ -410,7 +417,7 @@ static void limit_keys(struct guard *g, int64_t now) {
     for (size_t i = 0; i < g->keys.count; i++) {
         const struct key_count *k = &g->keys.at[i];
         size_t most = i == UNNAMED ? strangers_most(g) + g->net->nodes : connections_most(g, i);
-        for (int fd; k->held > (k->who ? LIVE_LINK_BYTES : LIVE_OWNER_BYTES) && (fd = worst(g, i, false)) >= 0;)
+        for (int fd; k->held > bytes_most(g, i) && (fd = worst(g, i, false)) >= 0;)
             shut_offender(g, fd, LIMIT_BYTES, now);
         for (int fd; k->open > most && (fd = worst(g, i, true)) >= 0;)
             shut_offender(g, fd, i == UNNAMED ? LIMIT_HANDSHAKES : LIMIT_CONNECTIONS, now);

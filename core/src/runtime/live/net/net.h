@@ -7,6 +7,7 @@
 #include "base/stopwatch.h"
 #include "base/table_limit.h"
 #include "base/thread.h"
+#include "runtime/live/net/board.h"
 #include "runtime/live/net/limits.h"
 #include "runtime/options.h"
 
@@ -14,7 +15,7 @@
 #define KEY_TEXT 41         /* a CURVE key in Z85, with its terminating zero */
 #define USER_TEXT 128       /* a key's identity, as ZAP's User-Id */
 #define ENDPOINT_MAX 128    /* "tcp://127.0.0.1:65535", "ipc:///..." */
-#define LIVE_HIGH_WATER 256 /* messages, on each side of a link */
+#define LIVE_HIGH_WATER 256 /* messages, on each side of a link between nodes by hand */
 
 /* Addresses and keys, if nodes are processes. [0] is the owner, with all clients. A process has only its own secret
  * key. */
@@ -32,10 +33,11 @@ struct net {
     int64_t epoch; /* of net_now */
     void *context; /* ZeroMQ's */
     struct peers peers;
-    bool apart;   /* each node is a process: ipc, tcp; else they are threads, and trusted */
-    bool spread;  /* over several hosts */
-    bool answers; /* the inbox also sends: answers to clients, on their own connections */
-    bool hears;   /* the outgoing sockets also receive: in a client, the nodes' answers */
+    struct board *board; /* NULL: nodes by hand */
+    bool apart;          /* each node is a process: ipc, tcp; else they are threads, and trusted */
+    bool spread;         /* over several hosts */
+    bool answers;        /* the inbox also sends: answers to clients, on their own connections */
+    bool hears;          /* the outgoing sockets also receive: in a client, the nodes' answers */
     /* Looks up a key and writes its User-Id. If NULL, the User-Id is a node's number, or 0 for the owner's clients. Any
      * thread may call it. */
     bool (*knows)(struct net *n, const char *public_key, char user[USER_TEXT]);

@@ -8,9 +8,13 @@
 
 struct envelope { /* precedes each frame in the same message, so that the frame's own bytes stay unchanged */
     uint16_t from, to;
-    uint32_t kind; /* 0: a frame; others are not for a protocol (deploy/live/) */
+    uint32_t kind; /* by hand, 0: a frame; others are not for a protocol (deploy/live/). Else see below */
     int64_t sent;
 };
+
+/* On one host, `kind` is the message's position on its link (board.h), plus this if a slip follows (delays.h). */
+#define ENVELOPE_SLIP 1u
+#define SLIP_BYTES_MAX 128
 
 /* large: a blob that holds the envelope followed by the frame. NULL: the frame is borrowed. */
 struct parcel {
@@ -18,6 +22,7 @@ struct parcel {
     const uint8_t *frame;
     uint32_t size;
     struct blob *large;
+    bool is_fresh; /* nothing else has `large` yet, so its envelope may change */
 };
 
 /* Wraps a frame that follows OUTBOX_ROOM bytes, and writes the envelope there. The caller keeps its reference. */

@@ -1,39 +1,29 @@
-/* IPC messages between a node's process and its owner: a fixed header, then data, over a stream socket. Writers block
- * until there is room (the owner's keeper always reads). Readers take what has arrived. */
-#include <signal.h>
+/* IPC messages between a node's process and its owner: a fixed header, then data, over a stream socket. A node blocks
+ * until there is room (the owner's keeper always reads), and the owner never does. Readers take what has arrived. */
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include "runtime/live/process/share.h"
 
 #define READ_AT_ONCE 65536
 
-static bool parts_send(int fd, struct iovec *parts, size_t count, pid_t wake) {
-    struct msghdr m = {.msg_iov = parts, .msg_iovlen = count};
-    while (m.msg_iovlen) {
-        ssize_t n = sendmsg(fd, &m, MSG_NOSIGNAL);
-        if (n < 0 && errno == EAGAIN && wake) kill(wake, SIGCONT); /* stopped, with its queue full */
-        if (n < 0 && (errno == EINTR || errno == EAGAIN)) continue;
-        if (n < 0) return false;
-        size_t left = (size_t)n;
-        for (; m.msg_iovlen && left >= m.msg_iov->iov_len; m.msg_iovlen--) left -= m.msg_iov++->iov_len;
-        if (!m.msg_iovlen) break;
-        m.msg_iov->iov_base = (uint8_t *)m.msg_iov->iov_base + left;
-        m.msg_iov->iov_len -= left;
-    }
-    return true;
-}
-
-bool bytes_send(int fd, struct bytes data, pid_t wake) {
-    return parts_send(fd, &(struct iovec){(void *)(uintptr_t)data.data, data.size}, 1, wake);
-}
-
-bool ipc_send(int fd, struct ipc_message *head, struct bytes data, pid_t wake) {
+void ipc_append(struct buffer *out, struct ipc_message *head, struct bytes data) {
     head->size = data.size;
-    struct iovec parts[2] = {{head, sizeof *head}, {(void *)(uintptr_t)data.data, data.size}};
-    return parts_send(fd, parts, data.size ? 2 : 1, wake);
+    buffer_append(out, head, sizeof *head);
+    if (data.size) buffer_append(out, data.data, data.size);
+}
+
+bool ipc_flush(int fd, struct buffer *out, bool waits) {
+    size_t at = 0;
+    while (at < out->size) {
+        ssize_t n = send(fd, out->data + at, out->size - at, MSG_NOSIGNAL | (waits ? 0 : MSG_DONTWAIT));
+        if (n < 0 && errno == EAGAIN && !waits) break;
+        if (n < 0 && errno != EINTR && errno != EAGAIN) return buffer_clear(out), false;
+        if (n > 0) at += (size_t)n;
+    }
+    if (at) memmove(out->data, out->data + at, out->size -= at);
+    return true;
 }
 
 static bool whole(const struct mailbox *m, struct ipc_message *head) {

@@ -41,14 +41,10 @@ void process_signal(const struct process *p, int number) {
     if (p->pid > 0) kill(p->pid, number);
 }
 
-static void tell_down(struct live *l, uint16_t node, bool down) {
-    for (uint16_t i = 1; i <= live_node_count(l); i++)
-        atomic_store_explicit(&process_of(l, i)->share->down[node], down, memory_order_relaxed);
-}
-
 /* ---- starting ---- */
 
-#define GIVEN 5 /* descriptors passed to a process, from 3 on; -1: not passed */
+#define GIVEN 6 /* descriptors passed to a process, from 3 on; -1: not passed */
+#define GIVEN_CARGO 4
 
 /* log: the file for its standard error; "": the same as the owner's. */
 static int start_program(const struct keeper *k, pid_t *pid, char *const argv[], const int give[GIVEN],
@@ -59,9 +55,9 @@ static int start_program(const struct keeper *k, pid_t *pid, char *const argv[],
     posix_spawn_file_actions_init(&files);
     posix_spawnattr_init(&attributes);
     posix_spawn_file_actions_addopen(&files, 0, "/dev/null", O_RDONLY, 0);
-    if (give[GIVEN - 1] < 0) posix_spawn_file_actions_addopen(&files, 1, "/dev/null", O_WRONLY, 0);
+    if (give[GIVEN_CARGO] < 0) posix_spawn_file_actions_addopen(&files, 1, "/dev/null", O_WRONLY, 0);
     if (*log) posix_spawn_file_actions_addopen(&files, 2, log, O_WRONLY | O_CREAT | O_APPEND, 0640);
-    if (*log && give[GIVEN - 1] >= 0) posix_spawn_file_actions_adddup2(&files, 2, 1);
+    if (*log && give[GIVEN_CARGO] >= 0) posix_spawn_file_actions_adddup2(&files, 2, 1);
     for (int i = 0; i < GIVEN; i++)
         if (give[i] >= 0) posix_spawn_file_actions_adddup2(&files, give[i], 3 + i);
     sigemptyset(&signals);
@@ -88,7 +84,7 @@ static void start_janitor(struct keeper *k, struct error *e) {
     k->sweep = file_high(ends[1]);
     snprintf(owner, sizeof owner, "%d", (int)getpid());
     char *argv[] = {NODE_PROGRAM, "janitor", k->live->folder, owner, NULL};
-    int number = start_program(k, &k->janitor, argv, (int[GIVEN]){ends[0], -1, -1, -1, -1}, "");
+    int number = start_program(k, &k->janitor, argv, (int[GIVEN]){ends[0], -1, -1, -1, -1, -1}, "");
     close(ends[0]);
     if (!number) return;
     k->janitor = 0;
@@ -122,9 +118,8 @@ static void start_process(struct keeper *k, uint16_t node, struct error *e) {
     }
     ends[0] = file_high(ends[0]);
     ends[1] = file_high(ends[1]);
-    setsockopt(ends[0], SOL_SOCKET, SO_SNDTIMEO, &(struct timeval){0, 10000}, sizeof(struct timeval));
     s->incarnation++;
-    atomic_store(&s->begun, false);
+    s->begun = s->plugged_in = false;
     s->in_step = false;
     s->effects = 0;
     s->death = QRT_OK;
@@ -132,7 +127,8 @@ static void start_process(struct keeper *k, uint16_t node, struct error *e) {
     s->raised.key = 0;
     snprintf(number, sizeof number, "%u", node);
     char **argv = node_command(k, number);
-    int failure = start_program(k, &pid, argv, (int[GIVEN]){ends[1], p->memory, p->listener, k->sweep, k->cargo}, log);
+    int failure =
+        start_program(k, &pid, argv, (int[GIVEN]){ends[1], p->memory, p->listener, k->sweep, k->cargo, k->board}, log);
     free(argv);
     close(ends[1]);
     if (failure) {
@@ -148,9 +144,8 @@ static void start_process(struct keeper *k, uint16_t node, struct error *e) {
     p->paused = p->killed = p->guarded = false;
     p->fate = QRT_DISK_KEPT;
     p->cause = 0;
-    p->told = 0;
+    p->told = p->overdue = 0;
     p->alive = p->begun = true;
-    tell_down(k->live, node, false);
     pthread_mutex_unlock(&p->mutex);
     pthread_mutex_unlock(&p->writing);
 }
@@ -173,6 +168,7 @@ static void write_crash(struct live *l, uint16_t node, uint8_t fate) {
     int64_t time = journal_open(j, l, p->cause);
     qrt_event e = {time, node, 0, QRT_KIND_CRASH, fate, 0, 0, s->in_step ? s->effects : 0, s->in_step, 0};
     struct trace_sink sink = journal_sink(j);
+    l->net.board->crashed = l->net.board->of[node].crashed = time;
     sink.event(sink.context, &e, 0);
     if (*l->config.options.capture) capture_bury(l->config.options.capture, node, &e);
     journal_close(j);
@@ -253,7 +249,16 @@ static void let_go(struct process *p) {
     pthread_cond_broadcast(&p->changed);
     pthread_mutex_unlock(&p->mutex);
     mailbox_free(&p->mail);
+    buffer_free(&p->out);
     pthread_mutex_unlock(&p->writing);
+}
+
+/* See actor_settle. */
+static void wake_to_settle(struct live *l) {
+    for (uint16_t i = 1; i <= live_there(l); i++) order_send(l, i, &(struct order){.kind = ORDER_CLOCK}, false);
+    pthread_mutex_lock(&keeper_of(l)->mutex);
+    if (keeper_of(l)->has_clients) actor_wake(&l->clients.actor);
+    pthread_mutex_unlock(&keeper_of(l)->mutex);
 }
 
 static void reap(struct keeper *k, uint16_t node) {
@@ -269,13 +274,14 @@ static void reap(struct keeper *k, uint16_t node) {
     pthread_mutex_unlock(&p->mutex);
     if (guarded && disk_forgets(fate) && !live_may_forget(l, node)) fate = QRT_DISK_UNSYNCED_LOST;
     p->gone = fate == QRT_DISK_GONE;
-    tell_down(l, node, true);
+    l->net.board->of[node].down = true;
     keep_traceback(k, p->share);
     if (crashed) write_crash(l, node, fate);
     if (p->share->death == QRT_ESCRIPT)
         raised_add(l->config.raised, p->share->raised, p->share->death_text, live_number(l, node), live_now(l));
     show_down(l, node, crashed, fate, &end);
     let_go(p);
+    wake_to_settle(l);
     live_notify(l);
 }
 
@@ -283,6 +289,7 @@ static void reap(struct keeper *k, uint16_t node) {
 
 static void on_done(struct process *p, const struct ipc_message *head, struct bytes data) {
     pthread_mutex_lock(&p->mutex);
+    if (head->number >= p->overdue) p->overdue = 0;
     for (struct order **at = &p->pending; *at; at = &(*at)->next) {
         struct order *o = *at;
         if (o->number != head->number) continue;
@@ -357,6 +364,15 @@ static int turn_away(struct keeper *k) {
     return down ? TURN_AWAY_MS : -1;
 }
 
+/* Sends the orders that found the socket full. Returns what to poll for. */
+static short send_rest(struct process *p) {
+    pthread_mutex_lock(&p->writing);
+    ipc_flush(p->mail.fd, &p->out, false);
+    short events = p->out.size ? POLLIN | POLLOUT : POLLIN;
+    pthread_mutex_unlock(&p->writing);
+    return events;
+}
+
 void *keeper_main(void *keeper) {
     struct keeper *k = keeper;
     uint16_t n = live_node_count(k->live), who[FAULT_NODES_MAX + 1];
@@ -373,7 +389,7 @@ void *keeper_main(void *keeper) {
         for (uint16_t i = 1; i <= n; i++)
             if (k->processes[i].alive) {
                 who[count++] = i;
-                waits[2 * count - 1] = (struct pollfd){k->processes[i].mail.fd, POLLIN, 0};
+                waits[2 * count - 1] = (struct pollfd){k->processes[i].mail.fd, send_rest(&k->processes[i]), 0};
                 waits[2 * count] = (struct pollfd){k->processes[i].life, POLLIN, 0};
             }
         if (poll(waits, 2 * count + 1, turn_away(k)) < 0) continue;

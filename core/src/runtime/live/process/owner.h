@@ -1,7 +1,7 @@
 /* The nodes' processes, seen from their owner: the keeper thread (keeper.c), orders from other threads (control.c), and
  * start and stop (owner.c).
  *
- *   handle, director --IPC----> node process     (orders; each waits for its answer)
+ *   handle, director --IPC----> node process     (orders; see order_await)
  *   keeper's thread  <--IPC---- node process     (results of orders, answers to tickets, notices for run())
  *          |         <--pidfd-- it died: the crash enters the trace, and its tickets are orphaned
  *          '--starts every process: they die with this thread, and so with the owner, whatever kills it
@@ -26,11 +26,13 @@
 struct process {
     pthread_mutex_t mutex;
     pthread_cond_t changed;
-    pthread_mutex_t writing; /* one IPC message at a time; taken before mutex */
+    pthread_mutex_t writing; /* guards `out`; taken before mutex */
+    struct buffer out;       /* orders that its socket has not taken yet */
     bool alive;
     pid_t pid;
     struct order *pending; /* sent, and not yet answered */
     uint64_t numbers;
+    uint64_t overdue;    /* the last order whose wait was given up, until it is answered; else 0 */
     bool paused, killed; /* killed: by a plan or script */
     uint8_t fate;        /* of the disk, at the next crash */
     bool guarded;
@@ -56,6 +58,7 @@ struct keeper {
     struct process *processes; /* [1..n] */
     pid_t janitor;
     int sweep; /* the end of the janitor's pipe that the owner and the nodes hold open */
+    int board; /* the memory of net.board */
     int cargo; /* a script's cargo, as an unnamed file; -1: the nodes are not interpreters */
     pthread_mutex_t traceback_mutex;
     struct buffer tracebacks; /* of scripts, each ending in a zero byte */
@@ -64,6 +67,7 @@ struct keeper {
     pthread_mutex_t asking, mutex;
     pthread_cond_t answered;
     uint16_t wanted;
+    bool has_clients; /* their thread may be woken */
     struct error problem;
 };
 
@@ -83,4 +87,5 @@ void process_signal(const struct process *p, int number); /* with its mutex, or 
 
 /* control.c */
 void process_order(struct live *l, uint16_t node, struct order *o);
+bool order_send(struct live *l, uint16_t node, struct order *o, bool answered); /* never waits. False: it is down */
 qrt_status processes_begin(struct live *l, struct error *e);
