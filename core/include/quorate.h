@@ -162,7 +162,8 @@ typedef struct qrt_option {
 typedef struct qrt_machine qrt_machine; /* see "State machines of your own" */
 
 /* Makes and starts a cluster of that protocol ("raft"). machine: NULL, or your own state machine. The struct is
- * copied; its callbacks and context must outlive the cluster. If the cluster is live, its nodes are then threads. */
+ * copied; its callbacks and context must outlive the cluster. If the cluster is live, its nodes are then threads. An
+ * option "plan" is applied as by qrt_cluster_plan, before the first messages leave. */
 QRT_API qrt_status qrt_cluster_new(qrt_cluster **out, const char *protocol, const qrt_option *options, size_t count,
                                    const qrt_machine *machine);
 QRT_API void qrt_cluster_free(qrt_cluster **c);

@@ -19,7 +19,7 @@ local done, message = pcall(q.availability, { protocol = "primary-backup", disk_
 assert(not done and message:find "disk_failure")
 assert(select(2, pcall(q.availability, { nodes = 3 })):find "nothing fails")
 
-slow(function()
+local of_a_class = slow(function()
    local textbook = require "quorate.textbook"
    local rows = assert(q.availability {
       protocol = textbook.Raft, over = { election_timeout = { "150ms", "600ms" } }, node_failure = NODE,
@@ -35,3 +35,6 @@ local tied, placed = c:client { via = 3 }, c:client { via = "west" }
 assert(c:crash "west")
 assert(placed:put("k", "v") and not tied:put("k", "w", { timeout = 1 }))
 assert(assert(c:load { operations = 8, via = "east" }).ok == 8)
+if of_a_class then
+   of_a_class()
+end

@@ -152,7 +152,7 @@ void write_availability(struct sheet *s, const json_t *report) {
     if (missing > 0) sheet_line(s, "%lld row(s) (are) missing", missing);
     write_harms(s, report, rows);
     write_remarks(s, report, "notes");
-    sheet_line(s, "not counted: overload, bugs, rollouts, operators, and catching up beyond the time to repair");
+    sheet_line(s, "not counted: overload, lag under load, bugs, rollouts, operators, and catching up after a repair");
     if (!sheet_details(s, "the episodes that cost most")) return;
     json_array_foreach(rows, i, row) {
         scoped_buffer where = {};

@@ -28,6 +28,8 @@ class _Writer(CloudPickler):  # type: ignore[misc]
         self._names = {id(one): name for name, one in _known(node).items()}
 
     def reducer_override(self, value: Any) -> Any:
+        if isinstance(value, io.TextIOWrapper):  # cloudpickle would read it
+            raise pickle.PicklingError("it holds a file")
         name = self._names.get(id(value))
         return super().reducer_override(value) if name is None else (_named, (name,))
 
