@@ -31,7 +31,7 @@ jobs:
           - .ci/platforms without_live portable warnings optimised aarch64 newest rock
           - .ci/platforms lite
           - .ci/platforms wheels wine
-          - .ci/soak stalls verdicts
+          - .ci/soak stalls differential verdicts
           - .ci/soak laws faults machines campaigns overload own_nodes
           - .ci/soak address threads browser
     steps:

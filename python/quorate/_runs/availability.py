@@ -79,8 +79,8 @@ class Availability(Result, Hinted):
         interval: The 95 % confidence interval of `minutes`.
         nines: The availability as a number of nines. 4 means 99.99 %.
         causes: The minutes by cause: "nodes", "network", "disks", "regions", "fail_over" and "no_failure".
-        losses: How often a year data that was stored long before is lost. 0 means that none was seen in
-            `episodes` episodes. None means that the protocol has no keys to read back.
+        losses: How often a year data that was stored long before is lost. 0 means that no episode has shown a
+            loss. None means that the protocol has no keys to read back.
         stops: How often a year the cluster stays down although all is repaired.
         lost_time: The seconds a year whose acknowledged writes are lost. It is None if `losses` is.
         episodes: The number of simulated episodes.

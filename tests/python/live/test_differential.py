@@ -1,12 +1,12 @@
 """A script means the same in the simulator, in threads and in processes. Only what does not depend on time is
 compared. tests/lua/test_differential.lua does the same for a Lua table."""
 
-import time
 from collections import Counter
 from contextlib import suppress
 
 import pytest
 import quorate as q
+from live_support import eventually
 
 THREADS = {"runtime": "live", "log": "off"}
 TCP = {**THREADS, "transport": "tcp"}
@@ -50,9 +50,7 @@ def down(c):
 
 
 def until(c, condition):
-    patience = time.monotonic() + 60
-    while not condition() and time.monotonic() < patience:
-        c.run(0.02)
+    eventually(lambda: condition() or (c.run(0.01) and False))
 
 
 def mend(c):

@@ -444,6 +444,9 @@ def test_data_that_was_away_opens_when_all_of_it_is_back(tmp_path):
     fill(folder, "1", nodes=2)
     for node in ("n1", "n2"):
         (folder / node).rename(tmp_path / node)
+    assert "restore n1" in refusal(folder, q.NotFoundError, nodes=2)
+    record = folder / "made-with"
+    record.write_text(re.sub(r"(?m)^stamp.*\n", "", record.read_text()))  # as early releases wrote it
     for _ in range(2):
         opened(folder, nodes=2).close()
     bring_back("n2")

@@ -53,7 +53,9 @@ def test_a_load_without_a_quorum(protocol, fault):
             [op for op in operations(c) if op["invoke_ns"] > stopped * 1e9],
         )
         assert all(op["outcome"] != "ok" for op in later)
-        span = (later[-1]["invoke_ns"] - later[0]["invoke_ns"]) / 1e9 if later else 0
+        served = max(op["return_ns"] for op in operations(c) if op["outcome"] == "ok")  # it may end late
+        begun = [op["invoke_ns"] for op in later if op["invoke_ns"] > served]
+        span = (begun[-1] - begun[0]) / 1e9 if begun else 0
         assert found["unavailable"] >= span
         assert found["availability"] <= 1 - span / c.now
         if protocol == "raft":

@@ -29,7 +29,7 @@ static qrt_status check_rates(const struct reading *r, const char *name, json_t 
     OPTION_ANY, .read = check_rates, .flag = "MTTF,MTTR", .help = what ": mean times to failure and to repair"
 /* clang-format off */
 static const struct option_spec availability_fields[] = {
-    {"protocol", OPTION_TEXT, AT(protocol), .standard = "raft", .help = "the name of a protocol"},
+    {"protocol", OPTION_TEXT, AT(protocol), .help = "the name of a protocol (default: the first of the list)"},
     {"over", OPTION_OBJECT, .help = "for each option that varies, the list of its values"},
     {"options", OPTION_OBJECT, .read = sweep_read_options, .help = "options that are the same in all rows"},
     {"node_failure", FAILING("a node crashes")},
@@ -74,7 +74,9 @@ static qrt_status refuse_near_failures(const struct sweep *grid, struct error *e
 
 static qrt_status read_grid(struct sweep *grid, struct error *e) {
     if (refuse_near_failures(grid, e)) return e->status;
-    if (option_read_json(&availability_table, grid, grid->root, e) || sweep_read_axes(grid, e)) return e->status;
+    if (option_read_json(&availability_table, grid, grid->root, e)) return e->status;
+    if (!*grid->protocol) text_format(grid->protocol, sizeof grid->protocol, "%s", protocol_at(0)->name);
+    if (sweep_read_axes(grid, e)) return e->status;
     if (grid->points > DESIGNS_MAX)
         return error_set(e, QRT_ETOOLARGE, "availability takes at most %d combinations, not %llu", DESIGNS_MAX,
                          (unsigned long long)grid->points);

@@ -53,7 +53,7 @@ unsigned level_cases(const struct failure_process *p, struct level l) {
     return 1;
 }
 
-/* A level is offered by the one that lacks a part of its last kind, so none is offered twice. */
+/* A level is offered by the one that lacks a part of its last kind, so it is offered only once. */
 size_t levels_list(const struct failure_process *p, struct level *out, size_t most) {
     scoped_array ARRAY(struct level) offered = {};
     struct level last = {};

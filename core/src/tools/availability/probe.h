@@ -16,7 +16,7 @@ struct pace {       /* ns; the study learns them from the design */
 
 #define PATIENCE_UNITS 10
 
-/* A cluster that has not answered for so long has stopped. */
+/* A cluster that has not answered for this time has stopped. */
 static inline int64_t pace_patience(struct pace pace) {
     return PATIENCE_UNITS * pace.unit + pace.window;
 }
@@ -35,12 +35,12 @@ struct probe_run {
     struct random random;
     struct error *error; /* once it is set, nothing runs any more */
     uint16_t client;
-    uint64_t ticket, sent; /* of the open request; 0: there is none */
+    uint64_t ticket, sent; /* of the open request; 0: no request is open */
     uint32_t key, keys_used;
     struct buffer context; /* of a versioned store, for that key */
     qrt_status answer;
-    bool was_late;   /* that answer, for the design's deadline */
-    bool takes_late; /* the request is not one that is measured */
+    bool was_late;       /* that answer, for the design's deadline */
+    bool takes_late;     /* the request is not one that is measured */
     int64_t waits_since; /* -1: the last request was answered */
     int64_t longest_timer, longest_stall;
     bool failed[KINDS_MAX][PLACES_MAX];
