@@ -68,12 +68,12 @@ def plain() -> bool:
     designs: list[tuple[Any, int, dict[str, Any]]] = [
         ("raft", 20, {}),
         ("multi-paxos", 20, {}),
-        ("paxos", 20, {}),
+        ("paxos", 80, {}),
         ("primary-backup", 20, {}),
         ("primary-backup", 20, {"mode": "async"}),
         ("primary-backup", 30, {"nodes": 2, "witnesses": 1}),
         ("chain-replication", 40, {"nodes": 4}),
-        ("versions", 20, {"merge": "last"}),
+        ("versions", 80, {"merge": "last"}),
         ("raft", 20, {"nodes": 4, "shards": 4}),
         (textbook.Raft, 20, {}),
     ]

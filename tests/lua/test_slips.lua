@@ -71,6 +71,7 @@ local EXAMPLES = {
    NodeStatus = function() return ran():node(1) end,
    Diagnosis = function() return ran { detector = "timeout" }:diagnose() end,
    CampaignResult = function() return q.campaign { seeds = 1, jobs = 1 } end,
+   Availability = function() return q.availability { protocol = "paxos", node_failure = { "30d", "4h" } }[1] end,
    SweepResult = function() return q.sweep { over = { nodes = { 3 } }, seeds = 1, time = 1, jobs = 1 } end,
    Grade = function() return q.grade(Echo, { seeds = 1 }) end,
    Topology = function() return q.topology { regions = { a = { 1, 2, 3 } } } end,
@@ -93,6 +94,7 @@ local NO_EXAMPLE = {
    ScriptNode = "see test_self_in_a_handler", Remote = "see test_by_hand.lua", CaptureReplay = "see test_capture.lua",
    Caveat = "a report of the kind of Moment", RepairRequest = "plain data",
    Options = "the user's table", CampaignSpec = "the user's table", SweepSpec = "the user's table",
+   AvailabilitySpec = "the user's table",
    Machine = "the user's table", When = "the user's table", WhenAndHowLong = "the user's table",
 }
 

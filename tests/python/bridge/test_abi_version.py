@@ -89,6 +89,8 @@ def results():
     yield "qrt_campaign_report", finished("campaign", campaign, ffi.NULL, ffi.NULL)
     sweep = {"protocol": "raft", "seeds": 1, "time": 1, "over": {"nodes": [3]}, "measure": ["leaderless"]}
     yield "qrt_sweep_report", finished("sweep", sweep, ffi.NULL, ffi.NULL)
+    sizing = {"protocol": "paxos", "node_failure": "30d,4h"}
+    yield "qrt_availability_report", finished("availability", sizing, ffi.NULL, ffi.NULL)
 
 
 def test_the_stable_keys_are_in_the_results():

@@ -105,6 +105,10 @@ CALLS = {
         {"measure": ["leaderless"], "seeds": 2, "time": 0.2},
         lambda given: made("sweep", lib.qrt_sweep_new, text(given), read=swept),
     ),
+    "availability": (
+        {"node_failure": "30d,4h"},
+        lambda given: made("availability", lib.qrt_availability_new, text(given)),
+    ),
     "comparison": (
         {"protocol": "null", "operations": 4},
         lambda given: library_text(lib.qrt_compare(text(given))),

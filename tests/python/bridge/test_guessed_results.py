@@ -125,10 +125,10 @@ def test_such_a_guess_leads_on_in_lua(options, guess, says):
 def test_lua_answers_a_node_for_a_client_and_an_unknown_action():
     run = run_lua("""
         local q = require "quorate"
-        q.cluster {}:client { node = 1 }
+        io.stderr:write(select(2, pcall(function() q.cluster {}:client { node = 1 } end)))
         q.cluster { protocol = { on_start = function(self) self:broadcast {} end }, nodes = 1 }
     """)
-    assert 'c:value(1, "x")' in run.stderr and "method 'broadcast'" in run.stderr
+    assert "there are: via" in run.stderr and "method 'broadcast'" in run.stderr
 
 
 def test_what_these_hints_advise_works():

@@ -218,7 +218,7 @@ def clicks_equal_their_script(script, plain):
     try:
         exported = page.session.script(language := draw.choice(["python", "python", "python", "lua"]))
     except q.UnsupportedError as error:
-        is_listed = any(words in str(error) for words in ("taken a lock", "repairs", "timeout"))
+        is_listed = any(words in str(error) for words in ("taken a lock", "repairs", "timeout", "own place"))
         return need(is_listed, "there is no script", error)
     if language == "lua":
         return same([f"{c.hash} {c.events}"], printed_by_lua([exported])[:1], "the hash in Lua")

@@ -157,9 +157,9 @@ static const struct {
     {"cluster", "metrics", "c.status().counts has the counters, and c.measures() the measures",
      "c:status().counts has the counters, and c:measures() the measures"},
     {"cluster", "len length", "count its nodes: len(c.nodes)", "count its nodes: #c.nodes"},
-    {"client()", "node at via to server replica",
-     "a client finds the leader by itself: c.value(1, \"x\") reads one node, and c.partition([1, client], [2, 3]) keeps a client with it",
-     "a client finds the leader by itself: c:value(1, \"x\") reads one node, and c:partition { { 1, client }, { 2, 3 } } keeps a client with it"},
+    {"client()", "node at to server replica region zone",
+     "via= ties a client to a node, or puts it into a region; c.value(1, \"x\") reads one node",
+     "via ties a client to a node, or puts it into a region; c:value(1, \"x\") reads one node"},
     {"module", "protocol node", NULL,
      "a protocol of your own is a plain table with handlers: local P = {}; function P:on_message(from, message) .. end; "
      "q.cluster { protocol = P }"},
