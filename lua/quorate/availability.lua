@@ -2,6 +2,7 @@
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local results = require "quorate.results"
+local slips = require "quorate.slips"
 local sweep = require "quorate.sweep"
 
 local studies = setmetatable({}, { __mode = "k" }) -- by row: a function that gives its finished study
@@ -13,6 +14,8 @@ Row.__index = Row
 function Row:episode()
    return studies[self]():_episode(0)
 end
+
+slips.answering(arguments.guard(Row, "row"))
 
 local Result = { details = results.details }
 local metatable = results.kind "availability"
