@@ -20,7 +20,6 @@ from itertools import combinations, pairwise
 from typing import Any
 
 import numpy
-
 import quorate as q
 from quorate import textbook
 
@@ -90,7 +89,7 @@ def plain() -> bool:
 
 
 def chain_value(nodes: int, memory: Any, rule: Rule) -> float:
-    """Minutes a year. The rule takes the nodes that are up and a memory, and gives the next and the service."""
+    """Minutes a year. From the nodes that are up and a memory, the rule gives the next and the service."""
     states = {(frozenset(range(1, nodes + 1)), memory, True): 0}
     todo, moves = list(states), []
     for state in todo:

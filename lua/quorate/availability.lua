@@ -21,7 +21,8 @@ local Result = { details = results.details }
 local metatable = results.kind "availability"
 
 function metatable.data(result)
-   return { over = result.over, combinations = result.combinations, notes = result.notes, rows = { table.unpack(result) } }
+   local rows = { table.unpack(result) }
+   return { over = result.over, combinations = result.combinations, notes = result.notes, rows = rows }
 end
 
 function Result:to_json()

@@ -30,7 +30,8 @@ local of_a_class = slow(function()
 end)
 
 local zones = q.topology { regions = { east = { 1, 2 }, west = { 3 } }, round_trips = { east = { west = "2ms" } } }
-local c = q.cluster { protocol = "versions", network = zones, plan = q.plan.random { mttf = "1y", mttr = 1, of = "regions" } }
+local failures = q.plan.random { mttf = "1y", mttr = 1, of = "regions" }
+local c = q.cluster { protocol = "versions", network = zones, plan = failures }
 local tied, placed = c:client { via = 3 }, c:client { via = "west" }
 assert(c:crash "west")
 assert(placed:put("k", "v") and not tied:put("k", "w", { timeout = 1 }))

@@ -24,8 +24,9 @@ function Relay:on_message(sender, message)
 end
 
 local FAULTS <const> = {
-   { "crash", 3 }, { "pause", 3 }, { "isolate", 3 }, { "partition", { { 1, 2 }, { 3 } } }, { "loss", 1 }, { "corrupt", 1 },
-   { "delay", "1h" }, { "duplicate", 1 }, { "reorder", 0.5 }, { "bandwidth", 1 }, { "slow", 3, "1h" }, { "skew", 3, "10ms" },
+   { "crash", 3 }, { "pause", 3 }, { "isolate", 3 }, { "partition", { { 1, 2 }, { 3 } } }, { "loss", 1 },
+   { "corrupt", 1 }, { "delay", "1h" }, { "duplicate", 1 }, { "reorder", 0.5 }, { "bandwidth", 1 },
+   { "slow", 3, "1h" }, { "skew", 3, "10ms" },
 }
 
 local function cluster(transport, plan)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/bytes.h"
+#include "base/memory.h"
 #include "base/status.h"
 
 struct cluster;

@@ -230,7 +230,7 @@ def availability(
     axes = {axis: _with_failure_texts(axis, values) for axis, values in (over or {}).items()}
     grid, protocols = grid_of(protocol, axes, 1, plan, workload, given)
     if protocols.classes:
-        grid.setdefault("attributes", {name: "" for name in protocols.settings})
+        grid.setdefault("attributes", dict.fromkeys(protocols.settings, ""))
     studies = Studies(spec | grid, protocols)
     result = AvailabilityResult(studies.checked())
     try:
@@ -239,6 +239,10 @@ def availability(
         carry_result(stop, result)
         raise
     return result
+
+
+def _same[T](value: T) -> T:
+    return value
 
 
 def _study_all(studies: Studies, result: AvailabilityResult, workers: int) -> None:
@@ -255,4 +259,4 @@ def _study_all(studies: Studies, result: AvailabilityResult, workers: int) -> No
             return
         for point in points:
             study = studies.finished(point, lambda done: progress.update(len(result) + done / 100))
-            result._add(study[0].json(lib.qrt_availability_report), partial(tuple, study))
+            result._add(study[0].json(lib.qrt_availability_report), partial(_same, study))

@@ -61,7 +61,8 @@ def test_groups_mix_regions_and_nodes():
 
 @pytest.mark.parametrize(
     ("link", "pairs"),
-    [(("east", "north"), ["1 3", "4 3"]), (("east", "east"), ["1 4"]), (("north", "any"), ["3 1", "3 2", "3 4", "3 5"])],
+    [(("east", "north"), ["1 3", "4 3"]), (("east", "east"), ["1 4"]),
+     (("north", "any"), ["3 1", "3 2", "3 4", "3 5"])],
 )  # fmt: skip
 def test_a_link_of_regions_means_each_link_once(link, pairs):
     c = cluster()

@@ -98,7 +98,7 @@ def deliveries(c, in_order):
 
 
 def relayed(fault, runtime, expected=(None, None)):
-    """Returns what is seen during the fault, and after it. A live run waits until it sees what is expected."""
+    """Returns what is seen during the fault, and after it. A live run waits for what is expected."""
     seen, in_order = [], fault not in ("reorder", "duplicate")
     with q.Cluster(Relay, nodes=3, timeout=60, **runtime) as c:
         for change, wanted in zip(((FAULTS | ONLY_FOR_CLASSES)[fault], mend), expected, strict=True):

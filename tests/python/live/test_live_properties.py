@@ -109,7 +109,8 @@ def test_what_cannot_be_checked_is_unknown():
         "leads_to": {"follows": (nobody_is_done, all_are_done)},
     }
     with q.Cluster(Bank, nodes=2, **claims, **TCP) as c:
-        assert c.check().verdicts == dict.fromkeys(["timed", "stepwise", "follows"], "unknown") | {"plain": "ok"}
+        unknown = dict.fromkeys(["timed", "stepwise", "follows"], "unknown")
+        assert c.check().verdicts == unknown | {"plain": "ok"}
         c.propose("open", node=2)
         assert "self.file stays in its process" in c.check()["plain"].text
         assert c.node(2).done is True

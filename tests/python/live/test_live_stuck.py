@@ -72,7 +72,7 @@ def test_closing_ends_another_threads_wait():
 @pytest.mark.parametrize("at_start", [False, True])
 def test_ctrl_c_ends_the_wait(at_start, monkeypatch):
     monkeypatch.setenv("STUCK_AT_START", "yes" * at_start)
-    with pytest.raises(KeyboardInterrupt):  # noqa: PT012
+    with pytest.raises(KeyboardInterrupt):
         threading.Timer(1, os.kill, (os.getpid(), signal.SIGINT)).start()
         with stuck("1h") as c:
             c.state(1)

@@ -1,4 +1,4 @@
-"""q.availability gives the answers that are known beforehand. bench/experiments/sizing.py has longer checks."""
+"""q.availability gives the answers that are known beforehand. bench/experiments/sizing.py has more."""
 
 import math
 from itertools import product
@@ -116,7 +116,8 @@ def test_a_node_that_is_cut_off_counts_like_one_that_is_down():
 @pytest.mark.parametrize("kind", ["shards", "ring"])
 def test_keys_count_by_their_shares(kind):
     """A region with two of a key's three copies costs the whole of its 60 minutes."""
-    protocol, options = ("raft", {"shards": 2}) if kind == "shards" else ("versions", {"workload": {"timeout": "200ms"}})
+    patient = {"workload": {"timeout": "200ms"}}
+    protocol, options = ("raft", {"shards": 2}) if kind == "shards" else ("versions", patient)
     network, failure = zones([1, 2], [3, 4], [5, 6]), ("2y", "2h")
     over = {"spread": ["none", "regions"]}
     plain, spread = q.availability(

@@ -9,7 +9,7 @@
 #include "fault/verbs.h"
 #include "option/option_json.h"
 
-#define ALL_UP_LEAST 0.2 /* share of the time; below it, an episode hardly ever ends */
+#define ALL_UP_LEAST 0.2             /* share of the time; below it, an episode hardly ever ends */
 #define DEADLINE_GRACE_NS QRT_SECOND /* a client that gave up in time might never get to open its session */
 #define FIELDS_TAKEN "machine mix read commands queries via timeout retry retry_after"
 

@@ -75,9 +75,9 @@ static struct standing standing_of(const struct study *s, const struct sample *x
     unsigned failed = 0;
     enum failure blamed = d->process.kinds[x->episode.at->part.kind].failure;
     for (uint8_t k = 0; k < d->process.count; k++)
-        for (uint8_t i = 0; i < d->process.kinds[k].count; i++)
+        for (unsigned i = 0; i < d->process.kinds[k].count; i++)
             for (unsigned place = 0; p->failed[k][i] && place < d->replicas; place++) {
-                if (!part_hits(d, x->set, (struct part){k, i}, x->set->nodes[place])) continue;
+                if (!part_hits(d, x->set, (struct part){k, (uint8_t)i}, x->set->nodes[place])) continue;
                 failed |= 1u << place;
                 blamed = d->process.kinds[k].failure;
             }

@@ -88,7 +88,7 @@ struct task study_costliest(const struct study *s) {
         if (!t->played || t->figures[FIGURE_SEEN] < least || (most && t->turns > most->turns)) continue;
         if (!most || t->turns < most->turns || t->figures[FIGURE_SEEN] > most->figures[FIGURE_SEEN]) most = t;
     }
-    return (struct task){most->subject, most->number};
+    return most ? (struct task){most->subject, most->number} : (struct task){};
 }
 
 /* ---- which levels ---- */

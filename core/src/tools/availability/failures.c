@@ -123,8 +123,8 @@ static void run_out(const struct failure_process *p, struct clocks *c, unsigned 
     for (double now = 0; failed;) {
         struct part next = {};
         for (uint8_t k = 0; k < p->count; k++)
-            for (uint8_t i = 0; i < p->kinds[k].count; i++)
-                if (c->due[k][i] < c->due[next.kind][next.number]) next = (struct part){k, i};
+            for (unsigned i = 0; i < p->kinds[k].count; i++)
+                if (c->due[k][i] < c->due[next.kind][next.number]) next = (struct part){k, (uint8_t)i};
         struct rates rates = p->kinds[next.kind].rates;
         double *due = &c->due[next.kind][next.number];
         bool fails = c->failed[next.kind][next.number] ^= true;
@@ -142,10 +142,10 @@ static struct part choose_failed(const struct failure_process *p, struct level l
     double at = random_unit(r) * all_repairs(p, l);
     bool in_turn = level_cases(p, l) > 1;
     for (uint8_t k = 0; k < p->count; k++) {
-        uint8_t numbers[PLACES_MAX];
+        uint8_t numbers[PLACES_MAX] = {};
         unsigned count = p->kinds[k].count;
-        for (uint8_t i = 0; i < count; i++) numbers[i] = i;
-        for (unsigned i = 0; i < l.failed[k]; i++) {
+        for (unsigned i = 0; i < count; i++) numbers[i] = (uint8_t)i;
+        for (unsigned i = 0; i < count && i < l.failed[k]; i++) {
             size_t pick = i + (in_turn ? which % (count - i) : random_below(r, count - i));
             which /= count - i;
             c->failed[k][numbers[pick]] = true;

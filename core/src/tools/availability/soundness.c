@@ -23,8 +23,8 @@ void pace_plan(struct study *s) {
     const struct failure_process *p = &s->design.process;
     for (uint8_t k = 0; k < p->count; k++) {
         bool all = !p->kinds[k].first || p->kinds[k].failure == FAILURE_REGION;
-        for (uint8_t i = 0; i < (all ? p->kinds[k].count : 1); i++)
-            study_add(s, (uint32_t)array_push(&s->alone, (struct alone){{k, i}}), 0);
+        for (unsigned i = 0; i < (all ? p->kinds[k].count : 1U); i++)
+            study_add(s, (uint32_t)array_push(&s->alone, (struct alone){{k, (uint8_t)i}}), 0);
     }
 }
 

@@ -29,7 +29,6 @@ from quorate._bridge.ffi import (
 )
 from quorate._user.calls import impure, watchdog
 from quorate._user.calls.callbacks import Callbacks, explain
-from quorate._user.hosting import twins
 from quorate._user.objects.canonical import Form
 from quorate._user.objects.class_data import copy_class_data
 from quorate._user.objects.randomness import NodeRandom
@@ -167,7 +166,11 @@ class Scripts(Callbacks):
 
     def save(self, node: Node, reply: Any) -> bytes:
         """The node's whole state."""
-        return twins.packed(node) if self.apart else save(node)
+        if not self.apart:
+            return save(node)
+        from quorate._user.hosting.twins import packed  # only live clusters need cloudpickle
+
+        return packed(node)
 
     def describe(self, node: Node) -> bytes:
         """The node's state as text for people."""
@@ -359,7 +362,9 @@ def script_save(context: Any, node: int, reply: Any) -> None:
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def script_load(context: Any, node: int, state: Any, size: int, reply: Any) -> None:
-    _reply_with(_nodes[node], reply, twins.unpack, bytes_at(state, size))
+    from quorate._user.hosting.twins import unpack
+
+    _reply_with(_nodes[node], reply, unpack, bytes_at(state, size))
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]

@@ -51,7 +51,8 @@ def _known(node: Node) -> dict[str, Any]:
 
 
 def _is_marker(value: Any) -> bool:
-    return type(value).__eq__ is object.__eq__ and not attributes(value)
+    kind: Any = type(value)
+    return kind.__eq__ is object.__eq__ and not attributes(value)
 
 
 def _pickled(value: Any, node: Node) -> bytes:

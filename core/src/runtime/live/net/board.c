@@ -1,6 +1,6 @@
 #include "runtime/live/net/board.h"
 
-#include "base/os/os.h"
+#include "base/os/live/system.h"
 #include "base/stopwatch.h"
 
 #define BOARD_LOOK_NS 100000
