@@ -111,13 +111,15 @@ local function is_code(object)
 end
 
 --- A live node as bytes, for its twin in the cluster's process. What cannot be state, such as a file, becomes a text.
-function fields.packed(node, constants)
-   local function name_of(value) -- a table of data may have changed in this process, so it travels by value
+--- changed: a shared variable that the node has changed, or nil. Then constant tables of data travel by value.
+function fields.packed(node, constants, changed)
+   local function name_of(value)
       local name = constants.name_of(value)
-      return name and (type(value) ~= "table" or name:find "^lua:" or is_code(value)) and name or nil
+      return name and (not changed or type(value) ~= "table" or name:find "^lua:" or is_code(value)) and name or nil
    end
    constants.update()
-   local graph, lacks = state.walk(node, "self", { name_of = name_of }), false
+   local graph = state.walk(node, "self", { name_of = name_of })
+   local lacks = changed ~= nil and ("it has changed %s, which stays in its process; keep state in self"):format(changed)
    for _, entry in ipairs(graph.hidden and graph or {}) do
       if not (entry.name or entry.keys) then
          lacks = ("%s is a %s, which stays in its process"):format(state.path(entry), entry.kind)

@@ -2,7 +2,7 @@
 local q = require "quorate"
 local slow = require "slow"
 
-local NOTHING <const> = {}
+local NOTHING <const> = { name = "nothing" }
 local Relay = { name = "relay", judged_by = "" }
 Relay.invariants = { marked = function(nodes) return nodes[1].marker == NOTHING and nodes[1].done == false end }
 
@@ -12,6 +12,7 @@ end
 
 function Relay:on_propose(value, ticket)
    self.done = value == "done"
+   NOTHING.name = value == "share" and value or NOTHING.name
    self.thread = value == "thread" and coroutine.create(print) or nil
    for number = 1, 3 do
       self:send_all(number)
@@ -87,6 +88,12 @@ do
    assert(c:check().properties[1].text:find "self.thread is a thread")
    assert(c:propose("x", { node = 2 }) and c:propose("done", { node = 1 }))
    assert(c:check().verdict == "violated")
+end
+
+do
+   local c <close> = cluster "ipc"
+   assert(c:propose("share", { node = 1 }))
+   assert(c:node(1).marker.name == "share" and c:check().verdict == "unknown")
 end
 
 local all = slow(function()

@@ -21,6 +21,9 @@ class Coin:
     value: int
 
 
+LUCKY, RULES = Coin(7), {"least": [1]}
+
+
 class Bank(q.Node):
     """Coins circle for ever. A sender keeps a coin until it is told to forget it."""
 
@@ -31,11 +34,16 @@ class Bank(q.Node):
         self.seen, self.counts = {(1, "a")}, defaultdict(lambda: 0)
         self.coins = self.alias = [Coin(value) for value in range(300)]
         self.given = self.taken = 0
+        self.lucky, self.least = LUCKY, RULES["least"]
 
     def on_propose(self, value, ticket):
         self.done = True
         if value == "open":
             self.file = open(__file__, encoding="utf-8")  # noqa: SIM115
+        if value == "share":
+            self.least.append(2)
+        if value == "raise":
+            raise KeyError(value)
         if value == "circle":
             self.pass_on()
         self.reply(ticket)
@@ -63,6 +71,8 @@ def test_attributes_keep_their_values_and_identities():
         assert (n.done, n.chosen, n.seen, n.counts["new"]) == (False, None, {(1, "a")}, 0)
         assert n.colour is Colour.RED
         assert n.marker is NOTHING
+        assert n.lucky is LUCKY
+        assert n.least is RULES["least"]
         assert n.coins == [Coin(value) for value in range(300)]
 
 
@@ -114,3 +124,36 @@ def test_what_cannot_be_checked_is_unknown():
         c.propose("open", node=2)
         assert "self.file stays in its process" in c.check()["plain"].text
         assert c.node(2).done is True
+
+
+def test_a_node_that_has_changed_a_global_shows_its_own_value_and_is_not_judged():
+    with q.Cluster(Bank, nodes=1, invariants=[lambda nodes: RULES["least"] == [1]], **TCP) as c:
+        c.propose("share", node=1)
+        assert c.node(1).least == [1, 2]
+        assert "it has changed RULES" in c.check()["<lambda>"].text
+
+
+def test_the_classes_of_a_function_travel():
+    @dataclass
+    class Note:
+        text: str
+
+    class Local(Bank):
+        MARK = Note("mark")
+
+        def on_start(self):
+            self.notes = [Note("own"), self.MARK]
+
+    with q.Cluster(Local, nodes=1, **TCP) as c:
+        own, mark = c.node(1).notes
+        assert own == Note("own")
+        assert mark is Local.MARK
+
+
+def test_an_exception_is_a_violation():
+    with q.Cluster(Bank, nodes=2, invariants=[lambda nodes: len(nodes) > 0], **TCP) as c:
+        c.propose_later("raise", node=1)
+        while c.status().nodes[0].up:
+            c.run(0.01)
+        c.restart(1)
+        assert "KeyError" in c.check()["no-exception"].text

@@ -241,9 +241,9 @@ def test_a_violation_replays_and_shrinks(kind, invariant):
 
 
 @pytest.mark.slow
-def test_a_live_cluster_says_that_it_leaves_the_invariant_out():
+def test_a_live_cluster_says_that_it_cannot_check_the_invariant():
     result = checked(Early, 0, invariants=[one_lease], runtime="live", transport="tcp")
-    assert "only a simulation" in result.not_judged["one-lease"]
+    assert result.verdict == "unknown" and "only a simulation" in result["one-lease"].text
 
 
 def test_ctrl_c_interrupts_a_check():

@@ -98,7 +98,7 @@ def test_a_message_to_oneself_passes_no_network(options):
         c.loss(1.0)
         c.isolate(1)
         assert c.propose("a", node=1, timeout=60).answer == b"n1"
-        assert ("any" in c.check().not_judged) == bool(options)
+        assert c.check()["any"].verdict == "ok"
 
 
 def test_a_search_delivers_a_message_to_oneself():

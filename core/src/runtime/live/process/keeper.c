@@ -230,6 +230,10 @@ static void show_down(struct live *l, uint16_t node, bool crashed, uint8_t fate,
     if (v->why_down[0] && !p->share->death) log_line(l->log, LOG_WARN, node, "is down: %s", v->why_down);
     shown->counts.crashes += crashed;
     shown->counts.raised += crashed && p->share->death;
+    if (crashed && p->share->death == QRT_ESCRIPT) {
+        shown->counts.raisers[(node - 1) / 64] |= UINT64_C(1) << (node - 1) % 64;
+        if (!*shown->counts.why_raised) memcpy(shown->counts.why_raised, p->share->death_text, ERROR_TEXT_MAX);
+    }
     shown->counts.wipes += crashed && fate == QRT_DISK_WIPED;
     shown->lagging = shown->lagging || disk_forgets(fate);
     pthread_mutex_unlock(&shown->mutex);
