@@ -195,7 +195,8 @@ void probe_end(struct probe_run *p) {
 /* ---- failures ---- */
 
 static void inject_now(struct probe_run *p, enum fault_verb verb, uint16_t node, qrt_disk_fate disk) {
-    struct directive d = {.id = 1, .verb = verb, .timing = FAULT_AT, .effect = -1, .draw = -1, .disk = (uint8_t)disk};
+    struct directive d = {
+        .id = 1, .verb = (uint8_t)verb, .timing = FAULT_AT, .effect = -1, .draw = -1, .disk = (uint8_t)disk};
     if (verb == FAULT_CUT || verb == FAULT_RECONNECT) {
         d.from = node;
     } else {

@@ -148,7 +148,8 @@ static unsigned course_of(const struct study *s, struct task *t, struct probe_ru
     if (serves && quiet) t->troubled = probe_watch_steadily(p, DEGRADED_UNITS * p->pace.unit, INT64_MAX).stalled;
     turn_checked(s, t, p, false);
     bool recovers = probe_ask(p, pace_patience(p->pace));
-    return serves | (recovers && (!expected || survives_another(s, s->alone.at[t->number].part, p))) << 1;
+    bool whole = recovers && (!expected || survives_another(s, s->alone.at[t->number].part, p));
+    return (serves ? 1U : 0U) | (whole ? 2U : 0U);
 }
 
 static void check_skipping(const struct study *s, struct task *t, struct probe_run *p) {

@@ -34,7 +34,7 @@ static void forget_strata(struct study *s) {
 static void enter_stage(struct study *s, enum stage stage) {
     s->stage = stage;
     if (stage < STAGE_DONE) stages[stage].plan(s);
-    double reached = stage == STAGE_DONE ? 1 : stage / 10.0;
+    double reached = stage == STAGE_DONE ? 1 : (int)stage / 10.0;
     if (reached > s->progress) s->progress = reached;
 }
 
