@@ -9,7 +9,7 @@ from contextlib import closing
 
 import pytest
 import quorate as q
-from coded_nodes import EARLIER, Coded, lua, python
+from coded_nodes import EARLIER, Coded, lua, python, with_0_11
 from commands import said
 from live_support import ByHand, eventually
 from lua_support import lua_environment
@@ -115,7 +115,17 @@ def test_wait_compares_large_replicas_under_writes(tmp_path):
 
 
 @pytest.mark.skipif(not EARLIER, reason="QUORATE_EARLIER_SOURCE names no built checkout of the last release")
-def test_wait_names_a_large_replica_of_the_last_release(tmp_path):
+def test_wait_compares_a_large_replica_of_the_last_release(tmp_path):
+    with Coded(tmp_path, LARGE["python"], nodes=3, old=[2]) as nodes:
+        nodes.call("same")
+        nodes.backup()
+        nodes.call("same")
+        assert "but" not in nodes.tool("wait")
+        assert not nodes.warnings()
+
+
+@with_0_11
+def test_wait_names_a_large_replica_of_0_11(tmp_path):
     with Coded(tmp_path, LARGE["python"], nodes=3, old=[2]) as nodes:
         nodes.call("same")
         nodes.backup()

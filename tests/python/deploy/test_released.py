@@ -19,7 +19,7 @@ import pytest
 import quorate as q
 import rolling
 from checkout import ROOT
-from coded_nodes import EARLIER, UNSAVABLE, Coded, lua, python
+from coded_nodes import EARLIER, UNSAVABLE, Coded, lua, python, with_0_11
 from live_support import PATIENCE, ByHand, by_hand, eventually, ports, transfer
 from quorate.remote import node_command
 
@@ -493,8 +493,8 @@ def test_a_machine_whose_field_the_last_release_omitted_is_upgraded(tmp_path, la
 
 
 @pytest.mark.slow
-@with_source
-def test_wait_stops_an_upgrade_that_would_lose_an_omitted_field(tmp_path):
+@with_0_11
+def test_wait_stops_an_upgrade_that_would_lose_an_omitted_field_of_0_11(tmp_path):
     code = python("self.ids = (n for n in range(999))", "next(self.ids)", "0")
     with Coded(tmp_path, code, "python", 3, ("snapshot_threshold = 10",), (1, 2, 3)) as nodes:
         nodes.call(*range(30))

@@ -5,7 +5,7 @@ import signal
 
 import pytest
 import quorate as q
-from coded_nodes import EARLIER, Coded, lua, python
+from coded_nodes import EARLIER, IS_0_11, Coded, lua, python, with_0_11
 from commands import said_here
 from live_support import eventually
 
@@ -190,7 +190,7 @@ def test_the_way_from_a_variable_to_a_field(tmp_path, language, old):
         pytest.skip("QUORATE_EARLIER_SOURCE names no built checkout of the last release")
     with Coded(tmp_path, COUNTS[language], language, nodes=3, options=OFTEN, old=old) as nodes:
         nodes.call(*[1] * 25)
-        assert not old or eventually(lambda: all(snapshots(nodes, node) for node in old))
+        assert not IS_0_11 or eventually(lambda: all(snapshots(nodes, node) for node in old))
         for node in (1, 2, 3):
             nodes.old.discard(node)
             nodes.restart(node)
@@ -208,9 +208,9 @@ def test_the_way_from_a_variable_to_a_field(tmp_path, language, old):
         assert (nodes.ask(), nodes.warnings()) == ("31", "")
 
 
-@pytest.mark.skipif(not EARLIER, reason="QUORATE_EARLIER_SOURCE names no built checkout of the last release")
+@with_0_11
 @both
-def test_a_new_snapshot_method_gets_the_variables_of_an_old_snapshot(tmp_path, language):
+def test_a_new_snapshot_method_gets_the_variables_of_a_snapshot_of_0_11(tmp_path, language):
     own = {
         "python": COUNTS["python"]
         + "\n def snapshot(self): return str(len(ALL))\n def restore(self, data): ALL[:] = [1] * int(data)",

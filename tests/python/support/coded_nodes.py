@@ -6,13 +6,17 @@ import signal
 import subprocess
 import sys
 import textwrap
+from pathlib import Path
 
+import pytest
 import quorate as q
 from live_support import PATIENCE, ByHand, ports
 from lua_support import lua_environment
 from quorate._deploy.remote import node_command
 
 EARLIER = os.environ.get("QUORATE_EARLIER_SOURCE", "")  # a built checkout of the last release
+IS_0_11 = bool(EARLIER) and 'version = "0.11.' in Path(EARLIER, "pyproject.toml").read_text()
+with_0_11 = pytest.mark.skipif(not IS_0_11, reason="QUORATE_EARLIER_SOURCE names no checkout of 0.11")
 PROGRAMS = {
     "python": "import sys\nimport quorate as q\n{}\n"
     "q.serve(sys.argv[1], int(sys.argv[2]), machine=M, lost_data=bool(sys.argv[3:]))\n",
