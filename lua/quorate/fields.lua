@@ -119,7 +119,8 @@ function fields.packed(node, constants, changed)
    end
    constants.update()
    local graph = state.walk(node, "self", { name_of = name_of })
-   local lacks = changed ~= nil and ("it has changed %s, which stays in its process; keep state in self"):format(changed)
+   local lacks = changed ~= nil
+      and ("it has changed %s, which stays in its process; keep state in self"):format(changed)
    for _, entry in ipairs(graph.hidden and graph or {}) do
       if not (entry.name or entry.keys) then
          lacks = ("%s is a %s, which stays in its process"):format(state.path(entry), entry.kind)

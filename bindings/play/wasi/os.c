@@ -95,6 +95,7 @@ qrt_status memory_process_allows(double bytes, const char *what, uint64_t *room,
 void specified_attach(struct cluster *c, const struct cluster *from) {}
 void specified_begin(struct cluster *c) {}
 void specified_free(struct specified *s) {}
+void specified_judge_live(struct cluster *c) {}
 void specified_judge_timed(struct cluster *c) {}
 void specified_put(struct cluster *c, struct verdicts *v) {}
 void specified_report(const struct cluster *c, json_t *report) {}

@@ -104,7 +104,7 @@ def test_the_command_names_the_tour_first_and_keeps_a_changed_lesson(tmp_path, m
     (tmp_path / "course").mkdir()
     (lesson := tmp_path / "course/13-paxos.ipynb").write_text("mine")
     assert main(["tutorial"]) == 0 and "wrote 23 of the 24 lessons" in capsys.readouterr().out
-    assert lesson.read_text() == "mine" and len(list(lesson.parent.iterdir())) == 23
+    assert lesson.read_text() == "mine" and len(list(lesson.parent.iterdir())) == 24
 
 
 @pytest.mark.slow
