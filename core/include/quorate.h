@@ -1009,6 +1009,8 @@ QRT_API int64_t qrt_ctx_wall(qrt_ctx *x);               /* the node's wall clock
  * `qrt_ctx_now(x) >= deadline` holds, despite the rounding of doubles. */
 QRT_API double qrt_ctx_now(qrt_ctx *x);
 QRT_API void qrt_ctx_timer_seconds(qrt_ctx *x, const char *name, double seconds);
+/* Sets a timer to a uniformly random delay within a range, such as "150ms..300ms". */
+QRT_API qrt_status qrt_ctx_timer_range(qrt_ctx *x, const char *name, const char *range);
 QRT_API void qrt_ctx_raise(qrt_ctx *x, const char *text); /* the node's code failed: it crashes and reports the text */
 QRT_API uint64_t qrt_hash(const uint8_t *data, size_t size); /* the hash of proposed and decided bytes in events */
 
@@ -1065,8 +1067,14 @@ QRT_API void qrt_reply_returned(qrt_reply *r, qrt_returned what);
  * reads them. That takes longer than a step, so most runs of a campaign do it only in their first calls. */
 QRT_API bool qrt_reply_compares(const qrt_reply *r);
 /* Within an extension's `attributes`: names with spaces between them, or NULL if the fields are for people. Reply with
- * the values of these attributes as a list in CBOR, with sorted keys, and with null for one that the node lacks. Only a
- * script whose fault_model has "durable": [names] is asked so. Its `start` gets these attributes as a map in `stored`. */
+ * the values of these attributes as a list in CBOR, with null for one that the node lacks. Only a script whose
+ * fault_model has "durable": [names] is asked so. Its `start` gets these attributes as a map in `stored`. Maps keep
+ * their order there, and lists their heads; Python gives a tuple the head of 9 bytes.
+ * If qrt_reply_compares is true, you may give a value's change since your last reply for that node instead:
+ *   undefined                     no change
+ *   [undefined, 3, [items]]       a list keeps its first 3 items, and these follow
+ *   [undefined, [keys], {pairs}]  a map loses these keys, and then gets these pairs; new keys come last */
+enum { QRT_DURABLE_MAX = 67108864 }; /* bytes of that reply, and of a node's durable attributes */
 QRT_API const char *qrt_reply_wanted(const qrt_reply *r);
 /* Within an extension's `judge`: what qrt_ctx_now would give a handler of that node now, or qrt_ctx_wall in seconds. NaN
  * elsewhere, for a node that is down, and in model checking, which then ends with QRT_EUNSUPPORTED. */

@@ -1,7 +1,6 @@
---- A protocol's `durable` fields. The core saves and compares them; this file reads them.
+--- A protocol's `durable` fields. The core saves them; this file checks their names, and reads their changes.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
-local figure = require "quorate.figure"
 
 local durable = {}
 
@@ -16,57 +15,86 @@ local function is_list_of_names(names)
    return count == #names
 end
 
-local UNKNOWN <const> = "durable of %s has '%s', which no method uses; assign it in init, or leave it out"
+--- The names that the protocol declares, or nil.
+function durable.declared(class, title)
+   arguments.need(class.durable == nil or is_list_of_names(class.durable),
+      'durable of %s names the fields that survive a crash, as in { "term" }; rename anything else', title)
+   return class.durable
+end
 
-local function unknown_fields(class, names)
-   local unknown = {}
+--- Calls a new node's `init`, if it has one. Returns why the node is refused, or nil. A field may begin as nil, so
+--- this watches the assignments.
+function durable.init(own, names, title)
+   local usual, assigned = getmetatable(own), { state = true }
+   local watching = arguments.copy(usual)
+   function watching.__newindex(_, name, value)
+      assigned[name] = true
+      rawset(own, name, value)
+   end
+   if type(own.init) == "function" then
+      setmetatable(own, watching):init()
+      setmetatable(own, getmetatable(own) == watching and usual or getmetatable(own))
+   end
+   if assigned.durable then
+      return ("init of %s sets self.durable, which is reserved: declare it in the protocol, or rename it"):format(title)
+   end
    for _, name in ipairs(names) do
-      unknown[#unknown + 1] = class[name] == nil and not figure.uses(class, name) and name or nil
-   end
-   return unknown
-end
-
---- The names that the protocol declares, or nil if it uses `durable` for something else, or not at all.
-function durable.declared(class, title, warn)
-   local names = class.durable
-   local unknown = is_list_of_names(names) and unknown_fields(class, names)
-   if figure.paper(class) then
-      arguments.need(unknown, 'durable of %s is a list of names, such as { "term" }', title)
-      arguments.need(#unknown == 0, UNKNOWN, title, unknown[1])
-      return names
-   elseif not unknown then
-      return nil
-   end
-   local reads, persists = figure.uses(class, "durable"), figure.uses(class, "persist")
-   if #unknown == #names and (reads or persists or figure.uses(class, "decide")) then
-      return nil -- they are no fields, and the protocol does not rely on them
-   elseif persists then
-      if not reads then
-         warn("%s calls persist(), so Quorate does not save its `durable`; use one of the two", title)
+      if own[name] == nil and not assigned[name] then
+         return ("durable of %s has '%s', which neither the protocol nor its init sets%s. Give it its first value in "
+            .. "init, also if that is nil: on_start would overwrite the saved one"):format(title, name,
+            arguments.hint("", name, assigned))
       end
-      return nil
    end
-   for _, name in ipairs(unknown) do
-      warn(UNKNOWN, title, name)
-   end
-   return names
 end
 
+local UNCHANGED <const>, CHANGE <const> = "\xf7", "\x83\xf7" -- see qrt_reply_wanted
 local SPLIT = {} -- the names in each text that the core has asked for
+local SHADOWS = setmetatable({}, { __mode = "k" }) -- by node and name: a table's shadow, or a string itself
 
---- These fields, as qrt_reply_wanted asks for them. A list in Lua cannot hold nil, so its head is written here.
-function durable.read(own, wanted)
+local encode = core.durable_encode
+
+local function encoded_change(value, first, set)
+   if set == nil and math.type(first) then
+      set = table.move(value, first + 1, #value, 1, {})
+   end
+   return CHANGE .. encode(first) .. encode(set or {})
+end
+
+local function read_field(shadows, name, value)
+   local shadow = shadows[name]
+   if type(value) ~= "table" then
+      local is_known = type(value) == "string" and shadow == value
+      shadows[name] = type(value) == "string" and value or nil
+      return is_known and UNCHANGED or encode(value, name)
+   elseif type(shadow) ~= "table" then
+      shadow = {}
+      shadows[name] = shadow
+   end
+   local first, set = core.changed(shadow, value)
+   if not first then
+      return UNCHANGED
+   elseif first == true then
+      return encode(value, name)
+   end
+   local is_plain, change = pcall(encoded_change, value, first, set)
+   return is_plain and change or encode(value, name) -- for the place in the error
+end
+
+--- These fields or their changes, as qrt_reply_wanted asks for them. A list in Lua cannot hold nil, so its head is
+--- written here.
+function durable.read(own, wanted, changes)
    local names = SPLIT[wanted]
    if not names then
       names = {}
       for name in wanted:gmatch "%S+" do
-         names[#names + 1] = name
+         names[#names + 1] = { name, "self." .. name }
       end
       SPLIT[wanted] = names
    end
-   local items = { string.char(0x98, #names) }
+   local items, shadows = { string.char(0x98, #names) }, changes and SHADOWS[own] or {}
+   SHADOWS[own] = shadows
    for i, name in ipairs(names) do
-      items[i + 1] = core.plain_encode(own[name], "self." .. name)
+      items[i + 1] = read_field(shadows, name[2], own[name[1]])
    end
    return table.concat(items)
 end

@@ -29,6 +29,9 @@ class _Lib:
 
 def plain_encode(value: Any, limit: int, /) -> bytes: ...  # these functions are in bindings/python/binding.h
 def plain_decode(data: bytes, /) -> Any: ...
+def plain_decode_exact(data: bytes, /) -> Any: ...
+def shadows_new() -> object: ...
+def shadows_encode(shadows: object, values: list[Any], changes: bool, /) -> bytes: ...
 def state_bytes(
     constants: frozenset[int] | None,
     layout_of: Callable[[type], Any],
@@ -45,7 +48,12 @@ def state_copy(
     /,
 ) -> Any: ...
 def steps_connect(
-    nodes: dict[int, Any], watched: list[CData], cast: Callable[[int], CData], /, *callbacks: Any
+    nodes: dict[int, Any],
+    durable: dict[int, Any],
+    watched: list[CData],
+    cast: Callable[[int], CData],
+    /,
+    *callbacks: Any,
 ) -> None: ...
 def actions_install(node_class: type, random_class: type, /) -> None: ...
 

@@ -35,27 +35,88 @@ function TestDurable:test_each_value_is_restored()
    end
 end
 
-function TestDurable:test_another_use_of_the_name_saves_nothing()
-   for _, durable in ipairs { true, {}, { state = true }, { "orders" } } do
-      local c <close> = assert(q.cluster { protocol = keeper(durable), nodes = 1 })
-      assert(c:propose "1")
-      lu.assertNil(restarted(c))
+--- Returns the value after some part of it has changed, in place if that is possible.
+local function changed(value, draw, depth)
+   local items = { 0, 1, 1.0, true, false, "x", ("long"):rep(draw(30)), {}, { 1, "a" }, { k = { 2 } } }
+   if type(value) ~= "table" or depth > 3 or draw(60) == 1 then
+      return items[draw(#items)]
+   end
+   local how, key = draw(10), draw(3) == 1 and "k" .. draw(3) or draw(4)
+   if how <= 3 then
+      key = 1
+      while value[key] ~= nil do
+         key = key + 1
+      end
+   end
+   value[key] = (how < 7 or nil) and changed(value[key], draw, depth + 1)
+   return value
+end
+
+local function change(value, seed)
+   return changed(value, function(count)
+      seed = (seed * 6364136223846793005 + 1442695040888963407)
+      return (seed >> 33) % count + 1
+   end, 0)
+end
+
+function TestDurable:test_any_sequence_of_changes_in_place_is_restored()
+   local Changes, model, encode = { judged_by = "", durable = { "state" } }, nil, require("quorate.core").plain_encode
+   function Changes:on_propose(seed, ticket)
+      self.state = change(self.state, tonumber(seed))
+      self:reply(ticket)
+   end
+   local c <close> = assert(q.cluster { protocol = Changes, nodes = 1, seed = 1 })
+   for seed = 1, 1500 do
+      model = change(model, seed)
+      local twin <close> = seed % 7 == 0 and assert(c:fork()) or nil
+      assert(c:propose(tostring(seed)))
+      if twin then -- it has to read its node anew, and must write the same record
+         assert(twin:propose(tostring(seed)))
+         lu.assertEquals(twin.hash, c.hash)
+      end
+      if seed % 11 == 0 then
+         lu.assertEquals(encode(restarted(c)), encode(model))
+      end
+      collectgarbage "step"
    end
 end
 
-function TestDurable:test_a_protocol_that_persists_these_fields_itself_keeps_doing_so()
-   local Own = { judged_by = "", durable = { "state" } }
-   function Own:on_start()
-      self.state = self.stored
+function TestDurable:test_a_wrong_declaration_is_refused()
+   for _, durable in ipairs { true, "state", { state = true } } do
+      lu.assertErrorMsgContains("names the fields that survive", q.cluster, { protocol = keeper(durable) })
    end
-   function Own:on_propose(value, ticket)
-      self:persist(self.durable[1])
-      self.state = value
-      self:reply(ticket)
+   local Late = keeper { "vote", "total" }
+   function Late:init()
+      self.vote = nil
    end
-   local c <close> = assert(q.cluster { protocol = Own, nodes = 1 })
-   assert(c:propose "lost")
-   lu.assertEquals(restarted(c), "state")
+   function Late:on_start()
+      self.total = 0
+   end
+   local says = "has 'total', which neither the protocol nor its init sets"
+   lu.assertStrContains(select(2, q.cluster { protocol = Late }), says)
+   lu.assertStrContains(select(2, q.campaign { protocol = Late, seeds = 1, jobs = 1 }), says)
+   lu.assertErrorMsgContains(says, q.explore, { protocol = Late, proposals = { "a" } })
+end
+
+local function failure_of(on_start)
+   local Odd = keeper { "state" }
+   Odd.on_start = on_start
+   return select(2, q.cluster { protocol = Odd, nodes = 1 })
+end
+
+function TestDurable:test_what_cannot_be_saved_crashes_the_node()
+   lu.assertStrContains(failure_of(function(self) self:persist(1) end), "cannot be used beside `durable`")
+   lu.assertStrContains(failure_of(function(self)
+      self.state = { 1, 2 }
+      self:send(1, "read now")
+      self.state[3] = print
+   end), "self.state[3] is a function")
+   lu.assertStrContains(failure_of(function(self)
+      self.state = ("x"):rep(1000)
+      for _ = 1, 40 do
+         self.state = { self.state, self.state }
+      end
+   end), "may have 64 MiB")
 end
 
 os.exit(lu.LuaUnit.run())

@@ -18,9 +18,10 @@ struct cbor_item cbor_open(struct bytes item);
 bool cbor_is_null(struct bytes item);
 /* Takes the first item from a sequence. No bytes: the sequence is empty or malformed. */
 struct bytes cbor_take(struct bytes *items);
-size_t cbor_pairs_within(struct bytes pairs, size_t size); /* the bytes of the whole pairs within their first bytes */
 void cbor_put_head(struct buffer *out, enum cbor_major major, uint64_t argument);
 void cbor_put_string(struct buffer *out, struct bytes string); /* as text, if it is UTF-8 */
+/* Appends a sound item as a message would have it: with sorted keys, and the shortest heads of lists. */
+void cbor_put_plain(struct buffer *out, struct bytes item);
 
 /* For a sentence. Appends about 100 characters at most, and "..." where it cuts. Strings are escaped. Data that is not
  * CBOR is printed as one string. */

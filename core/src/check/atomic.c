@@ -56,7 +56,7 @@ struct seen_part {
     struct atomic_part part;
     int64_t doubted;  /* when it last became undecided */
     uint32_t episode; /* NO_EPISODE: not blocked */
-    bool ready;       /* it is the manager, and has prepared */
+    bool ready;       /* it is the manager, and has prepared; or it takes part, as the beginning says by link 1 */
 };
 
 struct atomic {
@@ -161,6 +161,7 @@ static void on_begun(struct step *s) {
     s->seen->begun = e->time;
     s->seen->number = s->judge->number;
     s->seen->digest = e->value;
+    s->mine->ready |= e->link == 1;
     s->seen->participants = e->term < UINT32_MAX ? (uint32_t)e->term : UINT32_MAX;
 }
 
@@ -246,7 +247,8 @@ static void unknown_participants(struct step *s, size_t property, const struct s
         name_of_transaction(t->id).text, did(property == COMMIT_VALIDITY ? 1 : 2), QRT_TRANSACTION_BEGUN);
 }
 
-/* A manager's own vote leaves no node. A crash may keep its records, and drop the note that waited for them. */
+/* A manager's own vote leaves no node. A crash may keep its records, and drop the note that waited for them.
+ * A user's class need not note that vote. */
 static uint32_t yes_votes(const struct atomic *a, const struct seen *t) {
     const struct seen_part *parts = &a->parts.at[(size_t)(t - a->at) * a->stride];
     uint32_t count = t->agreed;

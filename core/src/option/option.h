@@ -109,6 +109,7 @@ void option_print(const struct option_spec *spec, const void *options, struct bu
 qrt_status option_times(const double *times, size_t count, const char *unit, int64_t *ns, struct error *e);
 /* Parses one value of a type; for plan fields and the like. */
 qrt_status option_parse_duration(const char *text, int64_t *ns, struct error *e);
+qrt_status option_parse_duration_range(const char *text, int64_t *shortest, int64_t *longest, struct error *e);
 /* The same for a duration or a range of durations. Gives the lower end of a range. */
 qrt_status option_parse_least(const char *text, int64_t *ns, struct error *e);
 /* A number, a time in seconds, or a size in bytes. If the text has a unit, *unit becomes "s" or "B". */

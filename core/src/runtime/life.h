@@ -11,8 +11,8 @@ struct life_means {
     void (*ended)(void *runtime, struct host *h); /* cancels all that the node had started */
     /* May a guarded crash wipe or damage its disk, or would too many nodes have to catch up then (life_few)? */
     bool (*may_forget)(void *runtime, uint16_t node);
-    /* Would the flush in progress survive a crash with that fate? NULL: that cannot be known beforehand. */
-    bool (*keeps_flush)(void *runtime, struct host *h, uint8_t fate);
+    /* The ticket of the last write that would survive a crash with that fate. NULL: that cannot be known beforehand. */
+    uint64_t (*last_kept)(void *runtime, struct host *h, uint8_t fate);
 };
 
 struct crash_point;

@@ -21,7 +21,6 @@ from quorate._runs.seed_run import PropertyFunction
 from quorate._runs.user_runs import OwnRuns
 from quorate._system import relative_path
 from quorate._user.hosting.locate import class_in
-from quorate._user.objects.shared_code import Shared
 from quorate._user.properties.specification import _declared
 from quorate._user.protocols import requests
 from quorate._user.protocols.derived import as_written, derive
@@ -228,7 +227,7 @@ def load(main: Path, chosen: str, declared: Mapping[str, Any], forbidden: Collec
         files = FileGuard(home)
         with files.loading():
             files.kind = kind = _python_class(home, chosen)
-    if "durable" in forbidden and durable_of(kind, Shared([kind]).words) is not None:
+    if "durable" in forbidden and durable_of(kind) is not None:
         raise Stopped("durable")
     serves = any(declared.get(name) for name in SERVED) or _declares_clients(kind)
     given, beside = {}, {}

@@ -44,7 +44,7 @@ class ChandyLamport(Node):
         self.recorded: int | None = None  # the node's coins in the snapshot
         self.recording: set[int] = set()  # the incoming channels whose marker has not come yet
         self.in_channels = 0  # the coins that the snapshot has in these channels
-        self.set_timer("snapshot", self.random.uniform(0.5, 3))
+        self.set_timer("snapshot", "0.5s..3s")
 
     def on_propose(self, value: str | bytes, ticket: int) -> None:
         if self.coins and self.peers:

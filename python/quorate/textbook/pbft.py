@@ -56,7 +56,7 @@ class Pbft(Node):
     sometimes: ClassVar = [new_view, stable_checkpoint]
 
     checkpoint_every = 8  # a replica takes messages for twice as many numbers above its stable checkpoint
-    timeout = 0.3  # seconds, until a view change; each further one doubles it
+    election_timeout = 0.3  # seconds, until a view change; each further one doubles it
 
     def on_start(self) -> None:
         self.size = len(self.peers) + 1
@@ -78,7 +78,7 @@ class Pbft(Node):
         self.snapshots: dict[int, dict[str, Any]] = {}
         self.proof: list[Message] = []  # of the stable checkpoint
 
-        self.patience = self.timeout
+        self.patience = self.election_timeout
         self.awaited: dict[str, Any] = {}  # what each timer waits for
         self.enter_view()
 
@@ -205,7 +205,7 @@ class Pbft(Node):
         if request and not self.is_executed(request):
             self.service["replies"][request["client"]] = {"msg_id": request["msg_id"], **self.apply(request)}
             self.answer(request["client"])
-            self.patience = self.timeout
+            self.patience = self.election_timeout
         if self.executed % self.checkpoint_every == 0:
             self.snapshots[self.executed] = copy.deepcopy(self.service)
             self.multicast("checkpoint", seq=self.executed, digest=self.digest(self.service))
@@ -354,7 +354,7 @@ class Pbft(Node):
 
         open_numbers = any(kind != "checkpoint" and seq not in self.committed for kind, seq in self.log)
         behind = self.pending or open_numbers or not self.active or self.executed < number_of(self.proof)
-        self.wait_for("status", (self.view, self.executed) if behind else None, self.timeout / 4)
+        self.wait_for("status", (self.view, self.executed) if behind else None, self.election_timeout / 4)
         if self.active:
             oldest = next(iter(self.pending), None)
             self.wait_for(

@@ -52,7 +52,7 @@ class Safra(Node):
 
     def activate(self) -> None:
         self.active = True
-        self.set_timer("passive", self.random.uniform(0, 0.2))
+        self.set_timer("passive", "0ms..200ms")
 
     def on_timer(self, name: str) -> None:
         self.active = False

@@ -39,9 +39,9 @@ def pack(kind, value=""):
 def unpack(m):
     return UNPACK
 class Own(q.Node):
-    durable = False
+    saves = False
     def keep(self, what):
-        if self.durable:
+        if self.saves:
             self.persist(what)
             if ANNOUNCES:
                 self.send_all(pack("saved"))
@@ -113,9 +113,9 @@ LUA = {
     "head": """local KINDS = { hello = 1, saved = 1, prepare = 1, yes = 1, ask = 1, commit = 1, abort = 1 }
 local function pack(kind, value) value = value or "" return PACK end
 local function unpack(m) return UNPACK end
-local Own = { name = "Own", durable = false }
+local Own = { name = "Own", saves = false }
 function Own:keep(what)
-   if self.durable then
+   if self.saves then
       self:persist(what)
       if ANNOUNCES then self:send_all(pack "saved") end
    end
@@ -242,9 +242,9 @@ class Project:
     def fix(self):
         self.edit(
             *(
-                ("durable = false", "durable = true")
+                ("saves = false", "saves = true")
                 if self.end == "lua"
-                else ("durable = False", "durable = True")
+                else ("saves = False", "saves = True")
             )
         )
 
@@ -345,5 +345,5 @@ def test_it_names_a_setting_that_the_failure_needed(tmp_path, end):
     project = Project(tmp_path, end)
     project.write("commit")
     project.fix()
-    project.export(COMMIT, before="Own.durable = " + ("false" if end == "lua" else "False"), is_quiet=False)
-    assert "durable was false and is true" in project.passes().lower()
+    project.export(COMMIT, before="Own.saves = " + ("false" if end == "lua" else "False"), is_quiet=False)
+    assert "saves was false and is true" in project.passes().lower()

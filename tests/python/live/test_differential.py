@@ -188,7 +188,9 @@ def served(protocol, fault, runtime):
             FAULTS[fault](c)
         except q.QuorateError as refusal:
             return type(refusal)
-        if (protocol, fault) not in BLOCKED:
+        if (protocol, fault) in BLOCKED:
+            c.run(0.1)  # a fault that takes no simulated time has never happened
+        else:
             outcomes.append(ask(c, 1))
         with suppress(q.UnsupportedError):
             mend(c)

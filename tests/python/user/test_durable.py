@@ -1,10 +1,12 @@
 """Attributes that a class declares durable."""
 
+import ast
 import copy
-import json
+import enum
 import random
 import re
-from collections import Counter
+from collections import Counter, OrderedDict, namedtuple
+from contextlib import nullcontext
 
 import pytest
 import quorate as q
@@ -12,7 +14,7 @@ from quorate.textbook import Raft
 
 
 class Keeps(q.Node):
-    """A proposal is [name, value] as JSON."""
+    """A proposal is the literal [name, value]."""
 
     judged_by = ""
     durable = ("a", "b")
@@ -21,7 +23,7 @@ class Keeps(q.Node):
         self.a, self.b, self.c = [], {}, 0
 
     def on_propose(self, value, ticket):
-        setattr(self, *json.loads(value))
+        setattr(self, *ast.literal_eval(value))
         self.reply(ticket)
 
 
@@ -31,35 +33,74 @@ def restarted(c, node=1):
     return c.node(node)
 
 
+def item_of(draw, depth=0):
+    scalars = [0, 1, True, False, 1.0, None, draw.randrange(1 << 40), "x" * draw.randrange(40), b"x"]
+    kind = draw.choice([list, tuple, dict, None, None]) if depth < 3 else None
+    items = [item_of(draw, depth + 1) for _ in range(draw.randrange(4) if kind else 0)]
+    if kind is dict:
+        return {key_of(draw): item for item in items}
+    return kind(items) if kind else draw.choice(scalars)
+
+
+def key_of(draw):
+    return draw.choice([draw.randrange(8), f"key {draw.randrange(8)}"])
+
+
 def changed(value, draw):
-    """Another value, which usually shares most of this one."""
-    item = draw.choice([draw.randrange(300), "x" * draw.randrange(40), None, [1, [2]], {"k": 1.5}, True])
-    if draw.random() < 0.1 or not isinstance(value, list | dict):
-        return draw.choice([[], {}, item, list(range(30))])
-    value = copy.deepcopy(value)
-    for _ in range(draw.randrange(1, 4)):
-        if isinstance(value, list):
-            at = draw.choice([len(value), draw.randint(0, len(value))])
-            value[at : at + draw.choice([0, 1, 99])] = [item] * draw.randrange(3)
-        elif draw.random() < 0.3 and value:
-            del value[draw.choice(sorted(value))]
-        else:
-            value["k" * draw.randrange(3) + str(draw.randrange(20))] = item
+    """Changes some part of the value, in place if it can. Returns the value."""
+    how = draw.random()
+    if how < 0.03 or not isinstance(value, list | tuple | dict):
+        return item_of(draw)
+    if how < 0.08:
+        return copy.deepcopy(value)
+    if isinstance(value, tuple):
+        items = changed(list(value), draw)
+        return tuple(items) if how < 0.9 and isinstance(items, list) else items
+    places = list(value) if isinstance(value, dict) else range(len(value))
+    if places and how < 0.45:
+        place = draw.choice(places)
+        value[place] = changed(value[place], draw)
+    elif isinstance(value, list):
+        at = draw.choice([len(value), draw.randint(0, len(value))])
+        value[at : at + draw.choice([0, 0, 1, 99])] = [item_of(draw, 1) for _ in range(draw.randrange(3))]
+    elif places and how < 0.65:
+        moved = value.pop(place := draw.choice(places))
+        value |= {place: moved} if how < 0.55 else {}
+    elif how < 0.7:
+        return dict(reversed(value.items()))
+    else:
+        value[key_of(draw)] = item_of(draw, 1)
     return value
 
 
-def test_any_sequence_of_changes_is_restored():
-    draw, model = random.Random(1), {"a": [], "b": {}}
-    with q.Cluster(Keeps, nodes=1) as c:
-        for _ in range(600):
-            name = draw.choice("ab")
-            model[name] = changed(model[name], draw)
-            c.propose(json.dumps([name, model[name]]), node=1)
-            if draw.random() < 0.2:
+def change_some(a, b, seed):
+    draw = random.Random(seed)
+    return changed(a, draw), changed(b, draw)
+
+
+class Changes(Keeps):
+    """A proposal is a seed."""
+
+    def on_propose(self, value, ticket):
+        self.a, self.b = change_some(self.a, self.b, int(value))
+        self.reply(ticket)
+
+
+@pytest.mark.parametrize("first", [0, 10_000])
+def test_any_sequence_of_changes_comes_back_with_its_types_and_its_order(first):
+    """A fork has to read its nodes anew, and must write the same records."""
+    model = [], {}
+    with q.Cluster(Changes, nodes=1, seed=1) as c:
+        for seed in range(first, first + 1200):
+            model = change_some(*model, seed)
+            with c.fork() if seed % 7 == 0 else nullcontext() as twin:
+                c.propose(str(seed), node=1)
+                if twin:
+                    twin.propose(str(seed), node=1)
+                    assert twin.hash == c.hash
+            if seed % 5 == 0:
                 node = restarted(c)
-                assert json.dumps([node.a, node.b], sort_keys=True) == json.dumps(
-                    [*model.values()], sort_keys=True
-                )
+                assert repr((node.a, node.b)) == repr(model)
 
 
 def test_other_attributes_and_a_wiped_disk_begin_anew():
@@ -149,24 +190,135 @@ def test_what_cannot_be_saved_or_checked_crashes_the_node(change, says):
         assert re.search(says, c.check()["no-exception"].text)
 
 
-@pytest.mark.parametrize("durable", [True, {}, "disk", ("orders", "mail"), ()])
-def test_another_use_of_the_name_changes_nothing(durable):
-    class Plain(q.Node):
+def test_an_ordered_dict_keeps_its_order():
+    class Recent(Keeps):
+        def __init__(self):
+            self.a, self.b = OrderedDict(x=1, y=2, z=3), None
+
         def on_propose(self, value, ticket):
-            self.persist(value)
+            self.a.move_to_end(value, last=value != "z")
             self.reply(ticket)
 
-        def on_start(self):
-            self.state = self.stored
+    with q.Cluster(Recent, nodes=1) as c:
+        c.propose_many(["x", "z"])
+        assert repr(restarted(c).a) == repr(OrderedDict(z=3, y=2, x=1))
 
-    hashes = []
-    for kind in (Plain, type("Plain", (Plain,), {"durable": durable})):
-        with q.Cluster(kind, nodes=1) as c:
-            c.propose("a")
-            restarted(c)
-            hashes.append(c.hash)
-            assert c.state(1) == "a"
-    assert hashes[0] == hashes[1]
+
+def blocks():
+    tips = []
+    for number in range(25):
+        tips = [{"round": number, "parents": list(tips)} for _ in range(3)]
+    return tips
+
+
+@pytest.mark.parametrize(
+    ("make", "says"),
+    [
+        (lambda: [namedtuple("Ballot", "n")(1)], r"self\.a\[0\] is of type Ballot.*come back as tuple"),  # noqa: PYI024
+        (lambda: enum.IntEnum("Phase", "ONE").ONE, "of type Phase, which would come back as int"),
+        (Counter, "of type Counter, which would come back as dict"),
+        (lambda: {(1, 2): 3}, r"has the key \(1, 2\)"),
+        (blocks, "may have 64 MiB"),
+    ],
+)
+def test_what_would_come_back_otherwise_is_refused_before_a_crash(make, says):
+    class Odd(Keeps):
+        def on_start(self):
+            self.a = make()
+
+    with pytest.raises(q.ScriptError, match=says):
+        q.Cluster(Odd, nodes=1)
+
+
+@pytest.mark.parametrize(
+    ("fields", "says"),
+    [
+        *[({"durable": form}, "names the attributes that survive") for form in (True, {}, "a", {"a"}, [1])],
+        ({"durable": ("a", "late")}, "has 'late', which neither the class nor its __init__ sets"),
+        ({"durable": ("size",), "size": property(lambda self: 1)}, "a property that a restart cannot set"),
+        ({"__init__": lambda self: setattr(self, "durable", ["a"])}, "self.durable, which is reserved"),
+    ],
+)
+def test_a_wrong_declaration_is_refused(fields, says):
+    kind = type("Own", (Keeps,), {"on_start": lambda self: setattr(self, "late", 0), **fields})
+    for run in (q.Cluster, lambda one: q.campaign(one, seeds=1), lambda one: q.explore(one, proposals=["a"])):
+        with pytest.raises(q.WrongTypeError, match=says):
+            run(kind)
+
+
+class Ticks(q.Node):
+    judged_by = ""
+    durable = ("count", "recent")
+
+    def __init__(self):
+        self.count, self.recent = 0, {}
+
+    def on_propose(self, value, ticket):
+        self.count += 1
+        self.recent[self.count] = (value,)
+        self.recent.pop(self.count - 3, None)
+        self.reply(ticket)
+
+
+class Persists(Ticks):
+    durable = None
+
+    def on_start(self):
+        self.count = self.stored or 0
+
+    def on_propose(self, value, ticket):
+        self.count += 1
+        self.persist(self.count)
+        self.reply(ticket)
+
+
+@pytest.mark.parametrize("kind", [Ticks, Persists])
+def test_a_restart_does_not_replay_a_whole_life(kind):
+    with q.Cluster(kind, nodes=1, seed=1, replay_time="1ms") as c:
+        for number in range(1, 21):
+            c.propose_many(["x"] * 330)
+            c.crash(1, disk="lost")
+            c.restart(1)
+            assert c.node(1).count == 330 * number
+        assert kind is Persists or c.node(1).recent == dict.fromkeys([6598, 6599, 6600], ("x",))
+        assert 0.1 < c.propose("x").latency < 2, "a millisecond for each record"
+
+
+@pytest.mark.slow
+def test_a_live_node_comes_back_from_its_compacted_records(tmp_path):
+    for life in (1, 2):
+        with q.Cluster(Ticks, nodes=1, runtime="live", transport="ipc", disk="folder", data=tmp_path, log="off") as c:
+            c.propose_many(["x"] * 1200)
+            assert restarted(c).count == 1200 * life
+            assert c.node(1).recent == dict.fromkeys(range(1200 * life - 2, 1200 * life + 1), ("x",))
+        assert list(tmp_path.rglob("checkpoint-*"))
+
+
+def test_the_checkers_take_a_tuple_for_the_list_that_a_message_makes_of_it():
+    class Tuples(Raft):
+        def on_propose(self, value, ticket):
+            super().on_propose({"value": value, "by": (self.id,)}, ticket)
+            self.log[-1:] = [tuple(entry) for entry in self.log[-1:]]
+
+    with q.Cluster(Tuples, seed=1) as c:
+        c.propose_many(["a", "b"])
+        leader = c.leader
+        assert restarted(c, leader).log[1] == (1, {"value": "b", "by": (leader,)})
+        c.run(1)
+        c.check().assert_ok()
+
+
+def test_a_search_restarts_a_node_with_the_order_of_its_dict():
+    class First(Keeps):
+        def on_propose(self, value, ticket):
+            self.a = self.a or (value,)
+            self.b[value] = True
+            self.reply(ticket)
+
+    def is_in_order(nodes):
+        return all(tuple(node.b)[:1] == (node.a or ()) for node in nodes.values())
+
+    assert q.explore(First, nodes=1, proposals=["z", "a"], crashes=1, invariants=[is_in_order]).ok
 
 
 class Arbiter(q.Node):
@@ -190,12 +342,11 @@ def asked_twice(**fields):
         return c.check()
 
 
-def test_an_empty_or_misspelt_durable_keeps_the_checks():
+def test_an_empty_durable_keeps_the_checks_and_a_misspelt_one_is_refused():
     assert asked_twice().verdict == "ok"
     assert asked_twice(durable=()).verdict == "violated"
-    for names in (("frist",), ("promised", "frist")):
-        with pytest.warns(UserWarning, match="durable of Own has 'frist', which no method uses.*'first'"):
-            assert asked_twice(durable=names).verdict == "violated"
+    with pytest.raises(q.WrongTypeError, match="durable of Own has 'frist'.*'first'"):
+        asked_twice(durable=("promised", "frist"))
 
 
 def test_the_verdict_names_the_attributes_that_the_checkers_lack():
@@ -205,40 +356,6 @@ def test_the_verdict_names_the_attributes_that_the_checkers_lack():
         check = c.check()
     for result in (check, q.campaign(kind, seeds=1, jobs=1), q.explore(kind, proposals=["a"], jobs=1)):
         assert "only if its constructor sets `promised` to a ballot" in str(result)
-
-
-@pytest.mark.parametrize("durable", [("orders", "mail"), ()])
-def test_a_class_that_decides_itself_may_use_the_name_otherwise(durable):
-    class Commits(q.Node):
-        judged_by = "atomic-commit"
-
-        def on_propose(self, value, ticket):
-            self.decide(1, "committed", outcome="commit")
-            self.reply(ticket, value)
-
-    with q.Cluster(type("Own", (Commits,), {"durable": durable}), nodes=1) as c:
-        assert c.propose("a").answer == b"a"
-
-
-def test_a_class_that_saves_these_attributes_itself_keeps_doing_so():
-    class Own(Keeps):
-        def on_start(self):
-            vars(self).update(self.stored or {})
-
-        def on_propose(self, value, ticket):
-            self.a = [value]
-            self.persist({name: getattr(self, name) for name in self.durable})
-            self.b = {"lost": 1}
-            self.reply(ticket)
-
-    with q.Cluster(Own, nodes=1) as c:
-        c.propose("x")
-        assert (restarted(c).a, c.node(1).b) == (["x"], {})
-
-
-def test_a_class_that_also_persists_is_warned():
-    with pytest.warns(UserWarning, match="calls persist"):
-        q.Cluster(type("Both", (Keeps,), {"on_start": lambda self: self.persist(1)}), nodes=1).close()
 
 
 def test_the_names_of_checkers_are_free_where_their_values_do_not_fit():

@@ -28,14 +28,19 @@ struct declared_effects { /* valid until the next call */
     const char *error; /* not NULL: the step fails */
 };
 
-/* Each of the next three calls is followed by declared_effects. own: the user's node. */
+/* Each of the next four calls is followed by declared_effects. own: the user's node. */
 
 /* Appends the durable attributes as a map, for the node's start. resumes: the disk has all that it ever had. */
 void declared_start(struct declared *d, uint64_t own, bool resumes, struct buffer *stored);
-/* whole: a record has all attributes that were ever written, and not their changes. */
-void declared_update(struct declared *d, uint64_t own, bool whole);
+/* A search keeps only a node's last record, so there each record has all attributes. search may be NULL. */
+void declared_update(struct declared *d, uint64_t own, const struct script_search *search);
+bool declared_vote(struct declared *d, uint8_t detail); /* as derived_vote; false: the step has begun no transaction */
 void declared_answer(struct declared *d, uint64_t ticket, bool succeeds, uint64_t *index, struct bytes *answer);
 struct declared_effects declared_effects(struct declared *d);
+
+/* All that the disk has, as one record. */
+void declared_put_whole(const struct declared *d, struct buffer *record);
+size_t declared_size(const struct declared *d); /* about its bytes */
 
 /* A copy that is valid until the next one. A binding may encode the attributes where it has encoded a message. */
 struct bytes declared_keep(struct declared *d, struct bytes message);

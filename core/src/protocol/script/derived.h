@@ -30,10 +30,15 @@ enum derived_row { DERIVED_LOG, DERIVED_DECREE, DERIVED_TRANSACTIONS, DERIVED_RO
 
 struct derived { /* of a node; zero-initialise */
     bool rows[DERIVED_ROWS];
-    struct buffer seen[WATCHED_COUNT];
-    struct buffer entries, texts; /* the log as a list of struct derived_entry, and the values of these */
-    struct buffer requests;       /* struct derived_request: the latest proposals that have no answer yet */
-    uint64_t decided;             /* the hash of the value that it has decided last; 0: it has not decided */
+    struct buffer seen[WATCHED_COUNT]; /* as messages would have them; not the log and the status, which grow */
+    struct buffer entries, texts;      /* the log as a list of struct derived_entry, and the values of these */
+    struct buffer requests;            /* struct derived_request: the latest proposals that have no answer yet */
+    uint64_t decided;                  /* the hash of the value that it has decided last; 0: it has not decided */
+};
+
+struct sighting {                  /* of a watched attribute */
+    const struct attribute *value; /* NULL: its row does not apply */
+    const struct edit *edit;
 };
 
 struct derivation { /* of one step */
@@ -43,6 +48,7 @@ struct derivation { /* of one step */
     uint64_t digest;       /* of that proposal, if it is a transaction */
     uint16_t participants; /* likewise */
     bool takes_part;       /* the node is one of them */
+    uint64_t begun;        /* the transaction that the step has begun, or 0 */
     bool asked;            /* the step handles a message "prepare" */
     struct buffer events;  /* qrt_event: what the calls below derive */
     struct error *error;   /* set if an attribute has the wrong form */
@@ -57,8 +63,10 @@ bool derived_fits(enum derived_row row, const struct bytes *values);
 void derived_free(struct derived *d);
 struct derived derived_copy(const struct derived *from);
 /* At a start, with the values that the node has recovered. */
-void derived_begin(struct derived *d, const struct bytes *values, struct derivation *step);
-void derived_update(struct derived *d, const struct bytes *values, struct derivation *step);
+void derived_begin(struct derived *d, const struct sighting *now, struct derivation *step);
+void derived_update(struct derived *d, const struct sighting *now, struct derivation *step);
+/* The coordinator's own vote on the transaction that the step has begun. detail: qrt_vote. */
+void derived_vote(uint8_t detail, struct derivation *step);
 /* For each answer to a proposal, after derived_update. To the answer of a transaction it gives the index and the word
  * that a built-in protocol has. */
 void derived_answer(struct derived *d, uint64_t ticket, bool succeeds, uint64_t *index, struct bytes *answer,

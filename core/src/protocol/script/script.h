@@ -11,7 +11,8 @@
  *  2. A step has bounded effects and bytes (SCRIPT_*_MAX); what goes beyond raises.
  *  3. `stored` is what the last persist gave, in this incarnation or before; every persist replaces the one before.
  *  4. A class with `durable` does not persist. Its attributes are read before each effect that waits for the disk, and
- *     after each step. Their changes are written (durable.h), and noted for the checkers (derived.h). */
+ *     after each step. Their changes are written (durable.h), and noted for the checkers (derived.h).
+ *  5. Records are numbered from 1. A checkpoint replaces those up to its index (compaction.h). */
 #pragma once
 
 #include "protocol/rpc.h"
@@ -59,8 +60,8 @@ struct script_class {
     struct json_t *timers;              /* records the timers that nodes set (timer_log.h); may be NULL */
     bool *clock_read;                   /* set when a node reads its clock; may be NULL */
     const struct declaration *declared; /* durable.h; NULL: it has no `durable` */
-    /* With `declared`: appends these attributes as qrt_reply_wanted says. False: `why` is set. */
-    bool (*read)(void *context, uint64_t own, const char *names, struct buffer *out, struct error *why);
+    /* With `declared`: appends these attributes, or their changes, as qrt_reply_wanted says. False: `why` is set. */
+    bool (*read)(void *context, uint64_t own, const char *names, bool changes, struct buffer *out, struct error *why);
 };
 
 struct script_options {
@@ -90,6 +91,8 @@ struct script_search {
     uint32_t only; /* not 0: `sample` decides only the draw of this number, and SAMPLE_PLAIN the others */
     uint32_t wide; /* how many of these the step made */
     bool clock;    /* it read a clock */
+    bool ranged;   /* it set a timer to a range */
+    bool restarts; /* a node of this search may restart */
 };
 /* From now on that search decides the node's draws, and the ids of its timers. It outlives the node. */
 void script_searched(void *state, struct script_search *search);
@@ -109,6 +112,7 @@ void script_raise(struct script *x, const char *text);
 void script_send(struct script *x, uint16_t to, struct bytes data, bool before_durable);
 void script_timer(struct script *x, const char *name, int64_t delay_ns); /* INT64_MAX clears */
 void script_timer_seconds(struct script *x, const char *name, double seconds);
+void script_timer_range(struct script *x, const char *name, int64_t shortest_ns, int64_t longest_ns);
 void script_persist(struct script *x, struct bytes data);
 void script_answer(struct script *x, uint64_t ticket, qrt_status status, uint16_t leader, uint64_t term, uint64_t index,
                    struct bytes data);

@@ -18,6 +18,8 @@ struct wanted {
     struct register_clients *clients; /* register.h; NULL: the protocol is not a register */
     bool constrained;                 /* the caller judges a constraint (constraint.h) */
     bool class_bounds;                /* the caller has given no bound, so those of the user's class apply */
+    size_t search, searches;          /* which of the class's bounds apply, and how many it has */
+    bool asymmetric;                  /* the symmetry that the class has inherited does not hold */
     bool passive;                     /* the user's class has no on_propose */
     bool ordered;                     /* the order of its dicts is part of a node's state */
     bool replays;                     /* its nodes are not copied (input_logs.h) */

@@ -23,6 +23,7 @@ from quorate._bridge.ffi import (
     hint,
     lib,
     plain_decode,
+    plain_decode_exact,
     plain_encode,
     steps_connect,
     warn,
@@ -40,6 +41,7 @@ from quorate._user.protocols import durable, figure, requests
 from quorate._user.protocols.attributes import copy_node, described, form_of, save
 from quorate._user.protocols.byzantine import classes_of
 from quorate._user.protocols.node import OPERATIONS, Node, how_text
+from quorate._user.protocols.renamed import renamed
 from quorate._user.sharing.shared_watch import JUDGES, Memory, SharedWatch
 from quorate._user.source.launch import Launch
 from quorate.errors import WrongTypeError
@@ -90,7 +92,7 @@ class Scripts(Callbacks):
         model = (
             {**kind.fault_model, "byzantine": list(self.byzantine)} if self.byzantine else kind.fault_model
         )
-        self.durable = durable.durable_of(kind, self.shared.words)
+        self.durable = durable.durable_of(kind)
         if self.durable is not None:
             model = {**model, "durable": self.durable}
         if issubclass(kind, figure.Figure):
@@ -156,13 +158,22 @@ class Scripts(Callbacks):
             _give_state(made)
             if self._launch is None:  # else it is a twin, and the node's constructor may have opened a file
                 made.__init__()  # type: ignore[misc]
+                self._refuse_new(made)
             _check_slots(made, self, None)
         except BaseException as error:
             self.raised("__init__", error)
             return 0
         number = next(_numbers)
         _nodes[number] = made
+        if self.durable is not None:
+            durable.watch(made, number, self.durable)
         return number
+
+    def _refuse_new(self, node: Node) -> None:
+        """Ends the user's call if a new node shows a slip in its class."""
+        if node.id not in self.byzantine and (why := durable.refusal(node, self.durable) or renamed(node)):
+            self.interrupted = WrongTypeError(why)
+            raise WrongTypeError(why)
 
     def save(self, node: Node, reply: Any) -> bytes:
         """The node's whole state."""
@@ -350,6 +361,7 @@ def script_create(context: Any, node: int, peers: Any, count: int) -> int:
 def script_forget(node: int) -> None:
     """Gets no context, because that may be collected."""
     own = _nodes.pop(node, None)
+    durable.watched.pop(node, None)
     random: Any = getattr(own, "random", None)
     if type(random) is NodeRandom and random._node is own:
         del random._node  # without this cycle, the node's state need not wait for the garbage collector
@@ -386,7 +398,7 @@ def extension_copy(context: Any, node: int, original: int, reply: Any) -> None:
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def extension_attributes(context: Any, node: int, reply: Any) -> None:
     if wanted := lib.qrt_reply_wanted(reply):
-        _reply_with(_nodes[node], reply, durable.read, ffi.string(wanted))
+        _reply_with(_nodes[node], reply, durable.read, node, ffi.string(wanted), lib.qrt_reply_compares(reply))
     else:
         _reply_with(_nodes[node], reply, described, lib.qrt_reply_compares(reply))
 
@@ -406,10 +418,11 @@ def _on_judge_error(claim: int, context: Any, error: BaseException) -> None:
 
 def script_start(context: Any, node: int, x: Any, how: int, stored: bytes | None) -> None:
     own = _nodes[node]
-    scripts, value = own._scripts, None if stored is None else plain.decode(stored)
-    if scripts.durable is not None:
-        durable.restore(own, value or {})
-        value = None
+    scripts, value = own._scripts, None
+    if scripts.durable is None:
+        value = None if stored is None else plain.decode(stored)
+    else:
+        durable.restore(own, node, {} if stored is None else plain_decode_exact(stored))
         if how != lib.QRT_START_FORMAT and figure.forgets(type(own)):
             lib.qrt_ctx_changed_rule(x, b"durable", True)
     if value is not None and ("stored" in attributes(own) or type(own).stored is not Node.stored):
@@ -476,4 +489,5 @@ _STEPS = (script_start, script_message, script_timer, script_propose, script_opi
 HANDLERS = frozenset(f.__code__ for f in _STEPS)
 watchdog.HANDLERS |= HANDLERS | {_judge.__code__}
 _cast = partial(ffi.cast, "void *")
-steps_connect(_nodes, popping, _cast, _on_step_error, _watched_step, _judge, _on_judge_error, *_STEPS)
+_CALLS = (_cast, _on_step_error, _watched_step, _judge, _on_judge_error, *_STEPS)
+steps_connect(_nodes, durable.watched, popping, *_CALLS)

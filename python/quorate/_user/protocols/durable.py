@@ -1,58 +1,93 @@
-"""A class's `durable` attributes. The core saves and compares them; this file reads and restores them."""
+"""A class's `durable` attributes. The core saves them, and bindings/python/shadow.c finds their changes. This
+file checks their names, words the errors, and restores them.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Collection
 from typing import Any
 
 from quorate import plain
-from quorate._bridge.ffi import hint, warn
-from quorate._user.protocols.figure import Figure
+from quorate._bridge.ffi import hint, shadows_encode, shadows_new
+from quorate._user.objects.state import attributes
 from quorate._user.protocols.node import Node
 from quorate.errors import WrongTypeError
 
+# By a node's number: its shadows, and the attributes that its constructor has set to a subclass of dict.
+watched: dict[int, tuple[object, dict[str, type]]] = {}
 
-def durable_of(kind: type[Node], words: Collection[str]) -> list[str] | None:
-    """The names that the class declares, or None if it uses `durable` for something else, or not at all.
 
-    `words` are the names in its code.
-    """
+def durable_of(kind: type[Node]) -> list[str] | None:
+    """The names that the class declares, or None."""
     names = getattr(kind, "durable", None)
-    if not isinstance(names, tuple | list) or not all(type(n) is str and n.isidentifier() for n in names):
-        if issubclass(kind, Figure):
-            raise WrongTypeError(
-                f'durable of {kind.__name__} is a list of names, such as ["term"], not {names!r:.80}'
-            )
+    if names is None:
         return None
-    unknown = [name for name in names if name not in words and not hasattr(kind, name)]
-    if not issubclass(kind, Figure):
-        if len(unknown) == len(names) and any(word in words for word in ("durable", "persist", "decide")):
-            return None  # they are no attributes, and the class does not rely on them
-        if "persist" in words:
-            if "durable" not in words:
-                title = kind.__name__
-                warn(f"{title} calls persist(), so Quorate does not save its `durable`; use one of the two")
-            return None
-    for name in unknown:
-        meant = hint(name, sorted(words)) or "; assign it in __init__, or leave it out"
-        why = f"durable of {kind.__name__} has {name!r}, which no method uses{meant}"
-        if issubclass(kind, Figure):
-            raise WrongTypeError(why)
-        warn(why)
+    if not isinstance(names, tuple | list) or not all(type(n) is str and n.isidentifier() for n in names):
+        raise WrongTypeError(
+            f'durable of {kind.__name__} names the attributes that survive a crash, as in ["term"], and '
+            f"cannot be {names!r:.80}; rename anything else"
+        )
     return list(names)
 
 
-def read(node: Node, wanted: bytes) -> bytes:
+def refusal(node: Node, names: list[str] | None) -> str:
+    """Why these attributes of a new node would not survive, or ""."""
+    kind, own = type(node), attributes(node)
+    if "durable" in own:
+        return f"{kind.__name__} sets self.durable, which is reserved: declare it in the class, or rename it"
+    for name in names or ():
+        title, of_class = f"durable of {kind.__name__} has {name!r}", getattr(kind, name, None)
+        if not hasattr(node, name):
+            return (
+                f"{title}, which neither the class nor its __init__ sets{hint(name, sorted(own))}. Give it its "
+                "first value in __init__: on_start would overwrite the saved one"
+            )
+        if isinstance(of_class, property) and of_class.fset is None:
+            return f"{title}, a property that a restart cannot set; name the attributes that it reads"
+    return ""
+
+
+def watch(node: Node, number: int, names: list[str]) -> None:
+    """Begins to watch a new node."""
+    first = {name: type(getattr(node, name, None)) for name in names if name in attributes(node)}
+    classes = {name: kind for name, kind in first.items() if issubclass(kind, dict) and kind is not dict}
+    watched[number] = shadows_new(), classes
+
+
+def _readable(node: Node, name: str, made: type | None) -> Any:
+    """The attribute with the exact types of plain data, as far as a restart can undo that."""
+    scripts, value = node._scripts, getattr(node, name, None)
+    if name not in scripts.durable or node.id in scripts.byzantine:  # it need not come back
+        return plain.decode(plain.encode(value, f"self.{name}"))
+    if not hasattr(node, name):
+        raise TypeError(f"self.{name} is durable, so it cannot be deleted; set it to None")
+    if made is None or not isinstance(value, dict):
+        return value
+    if type(value) is not made:
+        raise TypeError(
+            f"self.{name} is a {type(value).__name__}, which would come back as the {made.__name__} that "
+            "__init__ makes; keep it one"
+        )
+    return dict(value)
+
+
+def read(node: Node, number: int, wanted: bytes, changes: bool) -> bytes:
     """These attributes, as `qrt_reply_wanted` asks for them. bindings/python/steps.c does the usual read."""
-    values = [plain.encode(getattr(node, name, None), f"self.{name}") for name in wanted.decode().split()]
-    return plain.encode([plain.decode(value) for value in values])
+    shadows, classes = watched[number]
+    values = {name: _readable(node, name, classes.get(name)) for name in wanted.decode().split()}
+    try:
+        return shadows_encode(shadows, [*values.values()], changes)
+    except (TypeError, ValueError, OverflowError, RecursionError):
+        for name, value in values.items():
+            plain.explain(value, f"self.{name}")
+        raise
 
 
-def restore(node: Node, stored: dict[str, Any]) -> None:
-    """Sets the attributes that have changed since the constructor. A Counter or the like keeps its class."""
+def restore(node: Node, number: int, stored: dict[str, Any]) -> None:
+    """Sets the attributes. A Counter or the like stays the one that the constructor has made."""
+    classes = watched[number][1]
     for name, value in stored.items():
-        first = getattr(node, name, None)
-        if type(value) is dict and isinstance(first, dict) and name in vars(node):
+        first: Any = getattr(node, name, None)
+        if type(value) is dict and name in classes:
             first.clear()
             first.update(value)
         elif value is not None or first is not None:

@@ -12,6 +12,9 @@ from quorate._bridge.ffi import encode, lib, text_at
 from quorate._user.protocols.node import Node
 from quorate.errors import WrongTypeError
 
+# What `return True` means where the paper's rule gives a number or a value.
+_FOR_TRUE: dict[type, Any] = {int: 1, str: "true", bytes: "true"}
+
 
 class Figure(Node):
     """A protocol as its paper prints it, with one method for each rule.
@@ -21,7 +24,7 @@ class Figure(Node):
     """
 
     durable: ClassVar[tuple[str, ...]]
-    bounds: ClassVar[dict[str, Any]]
+    bounds: ClassVar[Any]  # the arguments of a search, or a list of such dicts
 
     def __init_subclass__(cls, **named: Any) -> None:
         super().__init_subclass__(**named)
@@ -73,7 +76,7 @@ def _compared(node: Node, name: str, rule: Any, arguments: tuple[Any, ...], name
     answer = rule(node, *arguments, **named)
     if usual != (bool(answer) if isinstance(usual, bool) else answer):
         mark(node, name, differs=True)
-    return answer
+    return _FOR_TRUE.get(type(usual), True) if answer is True else answer
 
 
 def forgets(kind: type[Node]) -> bool:

@@ -160,8 +160,11 @@ static uint64_t give(struct input_logs *l, void *node, const struct trial *t, st
         e.as.propose.kind = t->input.client ? ENTRY_COMMAND : ENTRY_OPAQUE;
         e.as.propose.data = data;
     }
-    l->search = (struct script_search){
-        .timers = l->search.timers, .draws.wanted = t->draw, .sample = sample.number, .only = sample.only};
+    l->search = (struct script_search){.timers = l->search.timers,
+                                       .restarts = l->search.restarts,
+                                       .draws.wanted = t->draw,
+                                       .sample = sample.number,
+                                       .only = sample.only};
     outbox_clear(&l->out);
     l->out.node = l->states.at[t->from].node;
     l->protocol->step(node, &e, &l->out);
@@ -379,7 +382,7 @@ static uint32_t add_trial(struct input_logs *l, struct trial t) {
     const struct script_search did = l->search;
     t.to = o.state;
     t.effects = o.effects;
-    t.draws = did.wide || did.draws.count;
+    t.draws = did.wide || did.ranged || did.draws.count;
     keep_effects(l, &t);
     bool raised = l->states.at[o.state].phase == OWN_RAISED;
     if (did.wide && !raised && !sets_timer(&l->out)) refuse(l, &t, TOO_MANY);

@@ -137,6 +137,7 @@ qrt_status own_fits(struct wanted *w) {
     o->proxies.unjudged = w->eventually && w->pass == PASS_FIRST;
     o->proxies.clients = w->clients;
     o->invariants.constraint = w->constrained ? w : NULL;
+    l->search.restarts = w->bounds.crashes || w->bounds.grows;
     l->fifo = w->bounds.fifo;
     l->queues = w->queues;
     l->length_max = w->inputs ? w->inputs : INPUTS_DEFAULT + (timeouts == BOUND_NONE ? 0 : timeouts);

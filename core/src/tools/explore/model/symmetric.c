@@ -27,6 +27,7 @@ qrt_status symmetric_read(struct wanted *w) {
         if (node_list_has(protocol_byzantine(w->protocol), node) || model_spares(w->protocol->model, node))
             alike &= ~(1u << (node - 1));
     w->bounds.unlike = ~alike;
+    if (w->asymmetric) w->bounds.symmetry = false;
     if (sound && highest <= (json_int_t)w->nodes) return QRT_OK;
     scoped_buffer line = {};
     say_line(w, "symmetric", &line);

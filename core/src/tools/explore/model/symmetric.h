@@ -2,6 +2,7 @@
  * says where it does not hold.
  *
  *   "symmetric": true, or the ids of the nodes that are alike
+ *   "inherited": true if the user has not declared that. Then a failed test is no error, but ends the use of symmetry
  *   "lines": {"symmetric": "vote.py, line 3", "on_message": .., "constraint": .., a property's name: ..}, or some of them */
 #pragma once
 

@@ -8,6 +8,7 @@ static bool lacks_declaration(const struct wanted *w) {
 static const char *symmetry_use(const struct wanted *w, const struct system *y) {
     if (y->symmetry.count > 1) return y->values_alike ? "on, of nodes and values" : "on, of nodes";
     if (y->values_alike) return "on, of values";
+    if (w->asymmetric) return "off (what the class has inherited does not hold here, so the search began again)";
     if (!y->bounds.symmetry) return "off";
     return lacks_declaration(w) ? "not declared (see `symmetric`)" : "none found";
 }

@@ -13,6 +13,7 @@ struct pass {
     json_t *report;           /* as qrt_explore returns it */
     size_t headline, details; /* where these begin in its text */
     bool owes;                /* see rest_leaves_debts */
+    bool asymmetric;          /* an inherited symmetry does not hold, so the search must begin again */
     bool doubtful;            /* if it was refused, its reductions may be the cause */
     bool impossible;          /* its run or its refusal may need a step that nodes.queues rules out */
     bool finished;            /* it has tried all that its bounds allow, and has found nothing against a property */
