@@ -119,4 +119,8 @@ function TestDurable:test_what_cannot_be_saved_crashes_the_node()
    end), "may have 64 MiB")
 end
 
+function TestDurable:test_a_wrong_range_of_a_timer_is_an_error()
+   lu.assertStrContains(failure_of(function(self) self:set_timer("t", "2..1") end), "ends before it begins")
+end
+
 os.exit(lu.LuaUnit.run())

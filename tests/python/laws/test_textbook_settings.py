@@ -93,13 +93,19 @@ def test_a_rule_that_returns_true_gives_a_verdict_and_no_exception(paper, rule):
     local found = q.campaign {{ protocol = Variant, seeds = {SEEDS}, jobs = 1 }}
     print(found.properties["no-exception"] == 0 and found.verdict or found)
     """
-    said = subprocess.run(["lua5.4", "-e", source], env=lua_environment(), capture_output=True, text=True, check=True)
+    said = subprocess.run(
+        ["lua5.4", "-e", source], env=lua_environment(), capture_output=True, text=True, check=True
+    )
     assert said.stdout.strip() == found.verdict
 
 
 @pytest.mark.parametrize(
     ("paper", "old", "new"),
-    [(Raft, "heartbeat", "heartbeat_interval"), (TwoPhaseCommit, "timeout", "vote_timeout"), (Pbft, "timeout", "election_timeout")],
+    [
+        (Raft, "heartbeat", "heartbeat_interval"),
+        (TwoPhaseCommit, "timeout", "vote_timeout"),
+        (Pbft, "timeout", "election_timeout"),
+    ],
 )
 def test_the_earlier_name_of_a_setting_is_an_error(paper, old, new):
     assert hasattr(paper, new)

@@ -7,6 +7,7 @@ import subprocess
 import pytest
 import quorate as q
 from clicker import Clicker
+from dropped_rules import ignores_no
 from lua_support import lua_environment
 from quorate.textbook import Paxos, Raft, TwoPhaseCommit
 from sizes import sized
@@ -334,7 +335,7 @@ def test_an_own_handler_and_a_lost_attribute_are_marked():
         ("may_comit", "may_commit"),
         ("on_votes", "on_vote"),
         ("durabel", "durable"),
-        ("heartbeats", "heartbeat"),
+        ("heartbeat_intervall", "heartbeat_interval"),
     ],
 )
 def test_a_misspelt_rule_is_refused(name, meant):
@@ -397,7 +398,7 @@ def test_a_wrong_durable_is_refused(durable):
         q.Cluster(variant(Raft, durable=durable))
 
 
-def test_lua_takes_an_empty_or_misspelt_durable_as_declared():
+def test_lua_takes_an_empty_durable_as_declared():
     source = """
         local Own = { name = "Own", durable = { %s } }
         function Own:init() self.promised = { 0, 0 } end
@@ -407,9 +408,63 @@ def test_lua_takes_an_empty_or_misspelt_durable_as_declared():
         c:propose("b", { node = 2 })
         print(c:check().verdict)"""
     assert lua(source % "") == "violated"
-    warned = "quorate: warning: durable of Own has 'promisd', which no method uses; "
-    warned += "assign it in init, or leave it out\n"
-    assert lua(source % '"promisd"', warned) == "violated"
+
+
+def test_lua_refuses_the_earlier_name_of_a_setting():
+    said = lua('print(q.campaign { protocol = variant("Raft", { heartbeat = 0.1 }), seeds = 1, jobs = 1 })')
+    assert "sets heartbeat, which the textbook's protocol calls heartbeat_interval" in said
+
+
+class CollectsAllVotes(TwoPhaseCommit):
+    def on_vote(self, participant, t, yes):
+        if self.status.get(t) == "begun":
+            self.missing[t].discard(participant)
+            self.refused = getattr(self, "refused", False) or not yes
+            if not self.missing[t]:
+                self.conclude(t, "aborted" if self.refused else "committed")
+
+
+@pytest.mark.parametrize(
+    ("kind", "refuse", "expected"),
+    [
+        (variant(TwoPhaseCommit, on_vote=ignores_no), [1], ("commit", "violated")),
+        (CollectsAllVotes, [1], ("abort", "ok")),
+        (variant(TwoPhaseCommit, can_commit=lambda self, work: self.id != 1), [], ("abort", "ok")),
+        (variant(TwoPhaseCommit, can_commit=lambda self, work: True), [1], ("commit", "ok")),
+        (variant(TwoPhaseCommit, note=lambda *_, **__: None), [], ("commit", "ok")),
+        (variant(TwoPhaseCommit, note=lambda *_, **__: None), [1], ("abort", "ok")),
+    ],
+)
+def test_the_class_says_how_its_coordinator_votes(kind, refuse, expected):
+    with q.Cluster(kind, nodes=3, seed=1) as c:
+        outcome = c.transaction([1, 2, 3], coordinator=1, refuse=refuse).outcome
+        c.run(0.01)
+        assert (outcome, c.check().verdict) == expected
+
+
+@pytest.mark.parametrize("crashes", [0, 1])
+def test_symmetry_leaves_fewer_states_of_raft_and_the_same_verdict(crashes):
+    bounds = {"timeouts": 1, "crashes": crashes, "jobs": 1}
+    merged, all_states = (q.explore(Raft, symmetry=on, **bounds) for on in (True, False))
+    assert merged.ok and all_states.ok and 3 * merged.distinct < all_states.distinct
+
+
+def test_only_a_symmetry_of_its_own_is_an_error_if_it_does_not_hold():
+    rules, again = {"elects": lambda self, voters: 1 in voters and len(voters) > 1}, "the search began again"
+    assert again in str(q.explore(variant(Raft, **rules), timeouts=1, jobs=1))
+    assert again in str(q.explore(Raft, timeouts=1, constraint=lambda nodes: not nodes[1].term, jobs=1))
+    with pytest.raises(q.UnsupportedError, match="symmetry that Variant declares"):
+        q.explore(variant(Raft, symmetric=True, **rules), timeouts=1, jobs=1)
+    own = 'variant("Raft", { elects = function(_, voters) return voters[1] and voters[2] end })'
+    assert again in lua(f"print(q.explore {{ protocol = {own}, timeouts = 1, jobs = 1 }})")
+
+
+def test_each_of_a_list_of_bounds_is_searched_unless_a_bound_is_given():
+    small, larger = {"proposals": ["a"]}, {"proposals": ["a", "b"]}
+    kind = variant(Paxos, bounds=[small, larger, small], choose=lambda self, reported: self.value)
+    found = q.explore(kind, jobs=1)
+    assert found.properties["agreement"] == "violated" and str(found).count("searched before") == 1
+    assert q.explore(kind, crashes=0, jobs=1).ok
 
 
 # Model checking, sweeps and live nodes.

@@ -287,7 +287,9 @@ def test_a_restart_does_not_replay_a_whole_life(kind):
 @pytest.mark.slow
 def test_a_live_node_comes_back_from_its_compacted_records(tmp_path):
     for life in (1, 2):
-        with q.Cluster(Ticks, nodes=1, runtime="live", transport="ipc", disk="folder", data=tmp_path, log="off") as c:
+        with q.Cluster(
+            Ticks, nodes=1, runtime="live", transport="ipc", disk="folder", data=tmp_path, log="off"
+        ) as c:
             c.propose_many(["x"] * 1200)
             assert restarted(c).count == 1200 * life
             assert c.node(1).recent == dict.fromkeys(range(1200 * life - 2, 1200 * life + 1), ("x",))
@@ -388,3 +390,37 @@ def test_each_request_may_have_its_own_timer():
             waiting = [c.propose_later(str(1 + i % 7), node=1) for i in range(150)]
             c.run(8)
             assert len({one.result().answer for one in waiting}) == 150
+
+
+class Draws(q.Node):
+    judged_by = ""
+    delay = "150ms..0.3"
+
+    def on_start(self):
+        self.set_timer("ranged", self.delay)
+        self.set_timer("fixed", "200ms")
+        self.fired = {}
+
+    def on_timer(self, name):
+        self.fired[name] = len(self.fired)
+        self.note(name)
+
+
+def test_a_timer_takes_a_range():
+    with q.Cluster(Draws, nodes=200, seed=1) as c:
+        c.run(1)
+        times = sorted(event.time for event in c.trace if "ranged" in event.text and event.kind == "note")
+    assert len(times) == 200 and 0.15 <= times[0] < 0.16 and 0.29 < times[-1] <= 0.3
+    assert 0.21 < times[100] < 0.24
+    for first in ("ranged", "fixed"):
+        reached = {"first": lambda nodes, first=first: nodes[1].fired.get(first) == 0}
+        assert q.explore(Draws, nodes=1, timeouts=2, must_reach=reached).ok
+
+
+@pytest.mark.parametrize(
+    ("delay", "says"),
+    [("2..1", "ends before it begins"), ("-1..1", "begins below 0"), ("1..soon", "not 'soon'")],
+)
+def test_a_wrong_range_is_an_error(delay, says):
+    with pytest.raises(q.QuorateError, match=says):
+        q.Cluster(type("Wrong", (Draws,), {"delay": delay}), nodes=1)

@@ -76,7 +76,7 @@ def read(node: Node, number: int, wanted: bytes, changes: bool) -> bytes:
     values = {name: _readable(node, name, classes.get(name)) for name in wanted.decode().split()}
     try:
         return shadows_encode(shadows, [*values.values()], changes)
-    except (TypeError, ValueError, OverflowError, RecursionError):
+    except TypeError, ValueError, OverflowError, RecursionError:
         for name, value in values.items():
             plain.explain(value, f"self.{name}")
         raise
