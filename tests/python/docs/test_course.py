@@ -47,7 +47,8 @@ SHOWN = {
     "23-byzantine-agreement": ["n1 lies, n2 retreats, n3 attacks, n4 retreats", "n1 lies(, n. retreats){3}",
                                "(n. attacks, ){3}n4 lies", "n1 attacks, n2 retreats, n3 lies",
                                "1 of 4, agreement: ok", "2 of 4, agreement: violated"],
-    "24-how-many-nines": [r"4.0 nines.* 48\.\d minutes", "<picture: raft", r"two zones: 6\d", "three zones: 2",
+    "24-how-many-nines": [r"4.0 nines.* 48\.\d minutes", "<picture: raft", r"two zones: 6\d",
+                          "three zones: 2",
                           "by nodes"],
 }  # fmt: skip
 

@@ -345,6 +345,8 @@ class Vote(q.Node):
 
 
 class Biased(Vote):
+    symmetric = True
+
     def on_message(self, sender, value):
         if sender != 3 or self.id == 3:
             super().on_message(sender, value)
@@ -360,7 +362,7 @@ def test_a_declared_symmetry_leaves_fewer_states_and_the_same_answer():
 
 
 def test_a_symmetry_that_does_not_hold_is_named_with_its_lines():
-    here, declared = Path(__file__).name, inspect.getsourcelines(Vote)[1] + 1
+    here, declared = Path(__file__).name, inspect.getsourcelines(Biased)[1] + 1
     with pytest.raises(q.UnsupportedError) as error:
         q.explore(Biased, proposals=["a"])
     assert f"the symmetry that Biased declares ({here}, line {declared}) does not hold" in str(error.value)
@@ -392,7 +394,7 @@ def test_whatever_tells_nodes_apart_breaks_the_symmetry():
         (Vote, {"constraint": n3_never_decides}, r"the constraint \(.*, line \d+\) gives another answer"),
     ]:
         with pytest.raises(q.UnsupportedError, match=words):
-            q.explore(kind, proposals=["a", "b"], **bounds)
+            q.explore(type("Own", (kind,), {"symmetric": True}), proposals=["a", "b"], **bounds)
 
 
 @pytest.mark.parametrize("declared", ["all", [0], [[1, 2]], 3])

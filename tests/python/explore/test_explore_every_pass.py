@@ -164,8 +164,9 @@ def test_symmetry_is_verified_for_what_is_owed():
     assert q.explore(GCounter, proposals=["a"]).ok
     short = custom(GCounter, counted=(1, 2))
     assert q.explore(short, proposals=["a"], symmetry=False).properties["convergence"] == "violated"
+    assert q.explore(short, proposals=["a"]).properties["convergence"] == "violated"
     with pytest.raises(q.UnsupportedError, match=r"the symmetry that GCounter declares.* does not hold"):
-        q.explore(short, proposals=["a"])
+        q.explore(custom(short, symmetric=True), proposals=["a"])
 
 
 # ---- what links lose ----

@@ -464,7 +464,7 @@ def test_each_of_a_list_of_bounds_is_searched_unless_a_bound_is_given():
     kind = variant(Paxos, bounds=[small, larger, small], choose=lambda self, reported: self.value)
     found = q.explore(kind, jobs=1)
     assert found.properties["agreement"] == "violated" and str(found).count("searched before") == 1
-    assert q.explore(kind, crashes=0, jobs=1).ok
+    assert q.explore(kind, proposals=["b"], jobs=1).ok, "only the first"
 
 
 # Model checking, sweeps and live nodes.

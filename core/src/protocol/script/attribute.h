@@ -2,9 +2,8 @@
  * change costs only its own size. A map keeps its order. A list whose head has 9 bytes is a tuple. */
 #pragma once
 
-#include <jansson.h>
-
 #include "base/bytes.h"
+#include "base/json.h"
 #include "base/memory.h"
 
 struct attribute { /* zero-initialise */

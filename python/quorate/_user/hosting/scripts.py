@@ -89,6 +89,7 @@ class Scripts(Callbacks):
         _warn_of_unheard(kind, self.shared, bool(self.operations or clients))
         refuse_misspelt(kind)
         self._ids: list[int] = []
+        self._subclasses: dict[int, dict[str, type]] = {}  # by id: see durable.watched
         model = (
             {**kind.fault_model, "byzantine": list(self.byzantine)} if self.byzantine else kind.fault_model
         )
@@ -158,7 +159,8 @@ class Scripts(Callbacks):
             _give_state(made)
             if self._launch is None:  # else it is a twin, and the node's constructor may have opened a file
                 made.__init__()  # type: ignore[misc]
-                self._refuse_new(made)
+                if node not in self._subclasses:
+                    self._look_at_first(made)
             _check_slots(made, self, None)
         except BaseException as error:
             self.raised("__init__", error)
@@ -166,14 +168,15 @@ class Scripts(Callbacks):
         number = next(_numbers)
         _nodes[number] = made
         if self.durable is not None:
-            durable.watch(made, number, self.durable)
+            durable.watch(number, self._subclasses.get(node, {}))
         return number
 
-    def _refuse_new(self, node: Node) -> None:
-        """Ends the user's call if a new node shows a slip in its class."""
+    def _look_at_first(self, node: Node) -> None:
+        """Ends the user's call if the first node of an id shows a slip in its class."""
         if node.id not in self.byzantine and (why := durable.refusal(node, self.durable) or renamed(node)):
             self.interrupted = WrongTypeError(why)
             raise WrongTypeError(why)
+        self._subclasses[node.id] = durable.subclasses_of_dict(node, self.durable or [])
 
     def save(self, node: Node, reply: Any) -> bytes:
         """The node's whole state."""
@@ -397,10 +400,11 @@ def extension_copy(context: Any, node: int, original: int, reply: Any) -> None:
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def extension_attributes(context: Any, node: int, reply: Any) -> None:
+    compares = lib.qrt_reply_compares(reply)
     if wanted := lib.qrt_reply_wanted(reply):
-        _reply_with(_nodes[node], reply, durable.read, node, ffi.string(wanted), lib.qrt_reply_compares(reply))
+        _reply_with(_nodes[node], reply, durable.read, node, ffi.string(wanted), compares)
     else:
-        _reply_with(_nodes[node], reply, described, lib.qrt_reply_compares(reply))
+        _reply_with(_nodes[node], reply, described, compares)
 
 
 # bindings/python/steps.c calls the functions below. The watchdog reads `context` in their frames.

@@ -38,19 +38,23 @@ def refusal(node: Node, names: list[str] | None) -> str:
         title, of_class = f"durable of {kind.__name__} has {name!r}", getattr(kind, name, None)
         if not hasattr(node, name):
             return (
-                f"{title}, which neither the class nor its __init__ sets{hint(name, sorted(own))}. Give it its "
-                "first value in __init__: on_start would overwrite the saved one"
+                f"{title}, which neither the class nor its __init__ sets{hint(name, sorted(own))}. Give it "
+                "its first value in __init__: on_start would overwrite the saved one"
             )
         if isinstance(of_class, property) and of_class.fset is None:
             return f"{title}, a property that a restart cannot set; name the attributes that it reads"
     return ""
 
 
-def watch(node: Node, number: int, names: list[str]) -> None:
+def subclasses_of_dict(node: Node, names: list[str]) -> dict[str, type]:
+    """The types of those attributes of a new node that are a Counter or the like."""
+    first = {name: type(value) for name, value in attributes(node).items() if name in names}
+    return {name: kind for name, kind in first.items() if issubclass(kind, dict) and kind is not dict}
+
+
+def watch(number: int, subclasses: dict[str, type]) -> None:
     """Begins to watch a new node."""
-    first = {name: type(getattr(node, name, None)) for name in names if name in attributes(node)}
-    classes = {name: kind for name, kind in first.items() if issubclass(kind, dict) and kind is not dict}
-    watched[number] = shadows_new(), classes
+    watched[number] = shadows_new(), subclasses
 
 
 def _readable(node: Node, name: str, made: type | None) -> Any:
