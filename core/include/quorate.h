@@ -491,6 +491,8 @@ QRT_API qrt_status qrt_cluster_check(qrt_cluster *c, double seconds, size_t memo
 /* After a check of your own protocol: adds to the report what only a second run can show, such as the step that has
  * violated an invariant. If it needs that run, it creates new nodes and calls their callbacks. */
 QRT_API qrt_status qrt_cluster_second_run(qrt_cluster *c);
+/* For bindings: runs a simulation of your own protocol again with new nodes, and says whether the trace is the same. */
+QRT_API qrt_status qrt_cluster_repeats(qrt_cluster *c, bool *same);
 /* For bindings: the nodes have changed a variable that they share, so the verdict cannot be ok. variable: its name. */
 QRT_API qrt_status qrt_cluster_shares(qrt_cluster *c, const char *variable);
 /* The report of the last complete check:
@@ -860,8 +862,10 @@ QRT_API void qrt_reply_forked(qrt_reply *r, int64_t child);
 /* Within snapshot: for how many more nanoseconds of processor time a live node can wait; INT64_MAX: no limit. From 0
  * down, the callback may give up with qrt_reply_raise. The node then goes on, and asks again if it needs the bytes. */
 QRT_API int64_t qrt_reply_time_left(const qrt_reply *r);
-/* Within `save` of qrt_exact: what a standalone node does with the bytes, as bits. 0: it only takes their hash. */
-enum { QRT_SAVE_KEPT = 1, QRT_SAVE_COMPARED = 2 };
+/* Within `save` of qrt_exact: what a standalone node does with the bytes, as bits. 0: it only takes their hash.
+ * Within `snapshot`, QRT_SAVE_FIELDS says that an inventory alone will do, by which errors name a field. A machine that
+ * answers with its snapshot instead is not asked so again. */
+enum { QRT_SAVE_KEPT = 1, QRT_SAVE_COMPARED = 2, QRT_SAVE_FIELDS = 4 };
 QRT_API uint32_t qrt_reply_purpose(const qrt_reply *r);
 
 /* Your state machine. It must be deterministic: the same commands give the same answers.

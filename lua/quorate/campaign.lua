@@ -10,6 +10,7 @@ local plan = require "quorate.plan"
 local reachable = require "quorate.reachable"
 local results = require "quorate.results"
 local terminal = require "quorate.terminal"
+local unheard = require "quorate.unheard"
 local workers = require "quorate.workers"
 
 --- Without the rows and runs, of which there may be very many.
@@ -140,6 +141,8 @@ local function prepare(given)
       spec.protocol, spec.properties = class and own.driver.name or spec.protocol, nil
       if spec.grade then
          own.differs, spec.differs = spec.differs, nil
+      elseif class then
+         unheard.refuse(own.driver)
       end
       spec.reach = class and reachable(class)
       spec.code = not spec.grade and owncode.code(class, own.names, own.functions, byzantine, own_machine, specified)
@@ -155,7 +158,7 @@ local function run_here(made, progress, own, seeds)
    if watch then
       watch:catch_up()
    end
-   if watch and watch.variable then
+   if watch and (own.has_missed or watch.is_blamed) and watch:shared_variable() then
       made:_shares(watch.variable)
    end
    return done, message, name

@@ -8,6 +8,7 @@ local ownruns = require "quorate.ownruns"
 local project = require "quorate.project"
 local results = require "quorate.results"
 local specification = require "quorate.specification"
+local unheard = require "quorate.unheard"
 local workers = require "quorate.workers"
 
 local grading = {}
@@ -39,61 +40,6 @@ local function hand_in(path)
    end
    done, why = pcall(node.driver, class)
    return class, not done and path .. ": " .. tostring(why):gsub("^[^:]*:%d+: ", "") or nil
-end
-
---- The names and texts in a protocol's functions, and in the functions and tables of their files that they name.
-local function words_of(class)
-   local words, seen, files, names = {}, { [class] = true, [_G] = true }, {}, {}
-   local function add(value, depth)
-      words[#words + 1] = type(value) == "string" and value or depth > 0 and names[value] or nil
-      if value == nil or seen[value] then
-         return
-      elseif type(value) == "table" and depth < 3 then
-         seen[value] = true
-         for _, part in next, value do
-            add(part, depth + 1)
-         end
-      elseif type(value) == "function" and files[debug.getinfo(value, "S").source] then
-         local compiled = string.dump(value, true)
-         seen[value], words[#words + 1] = true, compiled
-         for i = 1, debug.getinfo(value, "u").nups do
-            local name, outer = debug.getupvalue(value, i)
-            for word in (name == "_ENV" and compiled or ""):gmatch "[%a_][%w_]*" do
-               add(rawget(outer, word), 0)
-            end
-            add(name ~= "_ENV" and outer or nil, 0)
-         end
-      end
-   end
-   for name, value in pairs(class) do
-      if type(value) == "function" and debug.getinfo(value, "S").what ~= "C" then
-         files[debug.getinfo(value, "S").source], names[value] = true, tostring(name)
-      end
-   end
-   for _, value in pairs(class) do
-      add(value, 0)
-   end
-   return table.concat(words, " ")
-end
-
---- The functions on_... that neither Quorate nor the protocol calls. A protocol that builds such names, as in
---- self["on_" .. kind], may call any; then only a near miss of a missing handler is listed.
-function grading.unheard(class)
-   local code, missing, found = words_of(type(class) == "table" and class or {}), {}, {}
-   local function uses(name)
-      return code:find("%f[%w_]" .. name:gsub("%p", "%%%0") .. "%f[^%w_]")
-   end
-   for _, name in ipairs(type(class) == "table" and { "on_start", "on_message", "on_timer", "on_propose" } or {}) do
-      missing[name] = not class[name] or class[name] == core.Node[name] or nil
-   end
-   for name in pairs(type(class) == "table" and class or {}) do
-      if type(name) == "string" and name:find "^on_" and not node.HANDLERS[name] and not uses(name)
-         and (not uses "on_" or not uses(name:sub(4)) and arguments.hint("", name, missing) ~= "") then
-         found[#found + 1] = name
-      end
-   end
-   table.sort(found)
-   return found
 end
 
 --- For the fresh processes of twice(): writes to a file the order that tables have here, and the events of one seed.
@@ -192,7 +138,7 @@ function grading.grade(class, named)
       class, wanted.unloaded = hand_in(class)
    end
    local serves = named.workload or type(class) == "table" and (class.workload or class.model)
-   wanted.properties, wanted.unheard = ownruns.names(named.properties), serves and {} or grading.unheard(class)
+   wanted.properties, wanted.unheard = ownruns.names(named.properties), serves and {} or unheard.handlers(class)
    if wanted.unloaded then
       class = { judged_by = "", on_start = function() end }
    end

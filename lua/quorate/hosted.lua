@@ -71,7 +71,7 @@ end
 local node = require "quorate.node" -- it keeps the functions above
 local fields = require "quorate.fields"
 local requests = require "quorate.requests"
-local unheard = require "quorate.grading".unheard
+local unheard = require "quorate.unheard".handlers
 
 local hand_in -- its folder, its file, and the names that it may not use
 

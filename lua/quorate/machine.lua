@@ -6,6 +6,7 @@
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local inventory = require "quorate.inventory"
+local loose = require "quorate.loose"
 local old_variables = require "quorate.old_variables"
 local shared = require "quorate.shared"
 local snapshot = require "quorate.snapshot"
@@ -133,6 +134,7 @@ local function new_driver(given, live, by_hand)
       name = name, plain = plain, tracebacks = {}, known = constants, watch = watch.new(constants), written = given,
    }
    local count, keepers, machines = 0, {}, setmetatable({ [first] = true }, { __mode = "k" })
+   local first_hashes = {} -- by number, of a machine with its own restore()
    local watched = plain and variables.new(constants, snapshot.transient(first), machines)
    driver.watch.excused = snapshot.transient(first)
 
@@ -141,6 +143,8 @@ local function new_driver(given, live, by_hand)
       count = count + 1
       driver[count] = done and made or UNMADE
       begun[driver[count]], machines[driver[count]] = fields_beside(driver[count]), true
+      local hashed, hashes = pcall(loose.hashes, done and not plain and made or {})
+      first_hashes[count] = hashed and hashes or {}
       keepers[count] = done and plain and snapshot.keeper(made, constants, by_hand, live) or UNMADE
       if plain then
          watched:begin(live)
@@ -149,7 +153,15 @@ local function new_driver(given, live, by_hand)
    end
 
    function driver.destroy(number)
-      driver[number], keepers[number] = nil, nil
+      driver[number], keepers[number], first_hashes[number] = nil, nil, nil
+   end
+
+   function driver.snapshot(number)
+      if select(3, core.save_purpose()) then
+         local in_time, reply = pcall(loose.reply, driver[number], first_hashes[number])
+         return in_time and reply or ""
+      end
+      return driver[number]:snapshot()
    end
 
    function driver.migrate(number, from)
@@ -178,7 +190,7 @@ function machine.driver(given)
 
    function driver.apply(number, index, command)
       watched:begin()
-      local answer = driver[number]:apply(index, command)
+      local answer = watched:apply(driver[number], index, command)
       watched:look_in_turn()
       watched:add_modules()
       return answer
@@ -228,7 +240,7 @@ function machine.live(given, by_hand)
    end
 
    function driver.apply(number, index, command)
-      local answer = driver[number]:apply(index, command)
+      local answer = watched:apply(driver[number], index, command)
       watched:add_modules()
       if fields then
          fields:probe()

@@ -163,6 +163,11 @@ function Runs:finish(made)
    if self.driver and not (self.graded or self.unwatched) then -- a grade has `no-sharing` instead
       self.driver.watch:look "nodes"
    end
+   if self.driver and not self.graded then
+      local watch = self.driver.watch
+      watch:shared_variable(not self.has_missed and made)
+      self.has_missed = not watch.variable and self.unwatched -- a run may have changed one, and was not tested
+   end
    specification.check_memory(self.driver, self.graded)
    local run, asked = run_of(made), {}
    for _, question in ipairs(run.report.asks) do

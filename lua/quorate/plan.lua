@@ -47,18 +47,16 @@ local function use(self)
    end
 end
 
---- Warns if a plan that was made from this one is gone unused: its directive was probably meant for this one.
-local function warn_of_lost(self, empty_is_valid)
-   local lost = (self.count > 0 or empty_is_valid) and self.unused or 0 -- otherwise the core warns of an empty plan
+--- Raises an error if a plan that was made from this one is gone unused: its directive was probably meant for this one.
+local function refuse_lost(self)
+   local lost = self.unused
    if lost > 0 then
       collectgarbage()
       for _, shorter in pairs(made_from) do
          lost = lost - (rawequal(shorter, self) and 1 or 0)
       end
    end
-   if lost > 0 then
-      core.warn "a directive for this plan was lost: a plan never changes, so write plan = plan:at(..)"
-   end
+   arguments.need(lost <= 0, "a step of this plan was lost: a plan never changes, so write plan = plan:at(..)")
 end
 
 local MOST <const> = 65536 -- directives of a plan; the core refuses more
@@ -220,9 +218,9 @@ function plan.random(named)
 end
 
 --- The JSON of a plan, of a list of directives, or of text.
-function plan.text(given, empty_is_valid)
+function plan.text(given)
    if getmetatable(given) == metatable then
-      warn_of_lost(given, empty_is_valid)
+      refuse_lost(given)
       return given.named and core.json_encode { directives = own(given), named = given.named } or given:to_json()
    end
    return type(given) == "table" and plan.text(plan.new(given)) or given
@@ -232,7 +230,7 @@ end
 --- warns: it also has the field for a warning, which a stored sweep must not gain.
 function plan.data(given, warns)
    arguments.is(given, "string table", "a plan is a quorate.plan, its JSON text or a list of directives, not a")
-   local text = plan.text(given, true)
+   local text = plan.text(given)
    return { directives = sound(core.plan_canonical(text)).directives, named = warns and named_in(text) or nil }
 end
 

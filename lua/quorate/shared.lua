@@ -452,32 +452,38 @@ function shared.watch(owners, whole)
    end, shared.size(graph)
 end
 
-local function value_of(item)
-   if type(item) == "table" then
-      return item.value
+--- Gives the variables of a graph the values that it has noted. object: of an entry.
+local function restore(graph, object)
+   local function value_of(item)
+      if type(item) == "table" then
+         return object(item)
+      end
+      return item
    end
-   return item
+   for _, entry in ipairs(graph) do
+      local one = entry.held and object(entry)
+      if one and entry.index then
+         debug.setupvalue(one, entry.index, value_of(entry.held[1]))
+      elseif one and entry.kind == "table" and not rawequal(one, package.loaded) then
+         for key in next, one do
+            if entry.held[graph.entry[key] or key] == nil then
+               rawset(one, key, nil)
+            end
+         end
+         for key, held in next, entry.held do
+            if value_of(key) ~= nil then
+               rawset(one, value_of(key), value_of(held))
+            end
+         end
+      end
+   end
 end
 
 --- Returns a function that gives the shared variables their present values again.
 function shared.restorer(owners)
    local graph = survey(owners, true)
    return function()
-      for _, entry in ipairs(graph) do
-         local object = entry.held and entry.value
-         if object and entry.index then
-            debug.setupvalue(object, entry.index, value_of(entry.held[1]))
-         elseif object and entry.kind == "table" and not rawequal(object, package.loaded) then
-            for key in next, object do
-               if entry.held[graph.entry[key] or key] == nil then
-                  rawset(object, key, nil)
-               end
-            end
-            for key, held in next, entry.held do
-               rawset(object, value_of(key), value_of(held))
-            end
-         end
-      end
+      restore(graph, function(entry) return entry.value end)
    end
 end
 
@@ -546,6 +552,13 @@ function shared.copier(class)
       end
    end
    return copy, look
+end
+
+--- The same `copy` for the first of these owners, as it was when `past` was made by `shared.now`.
+function shared.copier_of_past(owners, past)
+   local _ <close> = setmetatable({}, { __close = shared.restorer(owners) })
+   restore(past, function(entry) return past.object[entry] end)
+   return (shared.copier(owners[1][2]))
 end
 
 return shared

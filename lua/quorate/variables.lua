@@ -1,5 +1,6 @@
 --- Notices when a machine keeps data in a variable that it shares: a field of its table, an upvalue, a global or a
 --- module. No snapshot has such data. A handle such as a database connection shows no change, so it always counts.
+--- So does a file that a command opens by io.open for writing.
 ---
 --- In the simulator, the script runs between two commands. So small variables are also compared before each command.
 local core = require "quorate.core"
@@ -19,6 +20,7 @@ Variables.__index = Variables
 --- `changed` has the text of each variable that is known to hold data, by its name.
 function variables.new(constants, transient, machines)
    local self = { constants = constants, transient = transient, machines = machines, changed = {}, credit = 0 }
+   self.files = {} -- the names of those that commands have written, by their paths
    setmetatable(self, Variables):watch(constants.graph)
    return self
 end
@@ -90,6 +92,23 @@ function Variables:look(all_sizes)
    self:differences(all_sizes and self.large or {}, self.changed)
 end
 
+local open = io.open
+
+--- Executes a command, and notes the files that it writes.
+function Variables:apply(machine, ...)
+   if not self.uses "io" or io.open ~= open then
+      return machine:apply(...)
+   end
+   local _ <close> = setmetatable({}, { __close = function() rawset(io, "open", open) end })
+   rawset(io, "open", function(path, mode, ...)
+      if type(path) == "string" and type(mode) == "string" and mode:find "[wa+]" and not path:find "^/dev/" then
+         self.files[path] = path:match "[^/\\]*$"
+      end
+      return open(path, mode, ...)
+   end)
+   return machine:apply(...)
+end
+
 --- Call it after each command, which may have loaded a module.
 function Variables:add_modules()
    if self.uses "require" and self.constants.update() then
@@ -118,6 +137,11 @@ function Variables:losses()
          found[#found + 1] = is_loaded and inventory.line(inventory.Kind.LOADED, name)
             or inventory.line(inventory.Kind.OMITTED, text)
       end
+   end
+   for path, name in next, self.files do
+      local file <close> = not self.transient[name] and open(path) -- a temporary file is gone
+      found[#found + 1] = file and inventory.line(inventory.Kind.OMITTED, "a command opens the file " .. name) or nil
+      self.files[path] = file and name or nil
    end
    table.sort(found)
    return found

@@ -192,11 +192,31 @@ function Watch:look(by)
    end
    self.blind = false
    if text then
-      self.graph, self.variable = nil, variable
-      watch.warn(text)
+      self.before, self.graph, self.variable, self.text = self.graph, nil, variable, text
+      if not self.only_write then
+         self:shared_variable()
+      end
    elseif changes[1] then
       self.graph, self.credit = shared.now(self.owners), self.credit - self.size
    end
+end
+
+--- One through which the nodes have acted on each other, or nil; it warns of it once. run: the cluster of the only run
+--- in which they can have done so; nil if there were others. A protocol's driver sets `only_write`.
+function Watch:shared_variable(run)
+   if not self.variable or self.is_blamed then
+      return self.variable
+   end
+   if run and self.only_write then
+      self.copy = self.copy or shared.copier_of_past(self.owners, self.before)
+      if run.hash == self.acquitted or self.only_write(run, self.copy) then
+         self.acquitted = run.hash
+         return nil
+      end
+   end
+   self.is_blamed = true
+   watch.warn(self.text)
+   return self.variable
 end
 
 --- Call it before nodes run. Returns whether to call `look "nodes"` afterwards. work: how many variables the call is

@@ -78,6 +78,8 @@ void own_script_reach(struct own_script *s, struct reached *r, json_t *timers, b
 const char *own_script_late(const struct own_script *s);
 /* Whether saving or loading a state has failed since the last call; then e says why. False if s is NULL. */
 bool own_script_failed(struct own_script *s, struct error *e);
+/* The error of a claim whose answer allows no verdict, or else that status. It stays. s may be NULL. */
+qrt_status own_script_refused(const struct own_script *s, qrt_status otherwise, struct error *e);
 /* Where callbacks put their answers: machine.c. */
 struct qrt_reply {
     struct buffer *out;

@@ -108,6 +108,13 @@ QRT_API const char *qrt_replay_plot(qrt_replay *r) {
     return handle_text(&r->handle, abi_plot(&source, 0, 0, &r->plot, &r->handle.error));
 }
 
+QRT_API qrt_status qrt_cluster_repeats(qrt_cluster *c, bool *same) {
+    if (!same) return handle_null(c, "same");
+    ENTER(c);
+    *same = !own_script_is_timed(c->own.script) && second_run_is_same(c->cluster);
+    return handle_leave(&c->handle, QRT_OK);
+}
+
 QRT_API qrt_status qrt_cluster_second_run(qrt_cluster *c) {
     ENTER(c);
     bool checked = c->checked.done && c->checked.events == cluster_trace(c->cluster)->count;

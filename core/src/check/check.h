@@ -150,6 +150,7 @@ size_t checkers_violations(const void *checkers);   /* how many properties are v
 bool checkers_save(const struct checkers *c, struct buffer *out);
 /* Whether the model checker can tell when two runs are the same to these checkers. */
 bool checkers_can_be_searched(const char *judged_by);
+const char *checkers_owner(const char *property); /* the name of its checker, or else its own */
 /* False when no active checker knows the replicated values. */
 bool checkers_measure(const struct checkers *c, int64_t now, struct agreement_measure *m);
 /* Writes, as JSON, the times at which the nodes began and ceased to agree, from the events that the trace holds; see

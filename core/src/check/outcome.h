@@ -52,6 +52,7 @@ struct outcome {
     qrt_verdict found; /* the worst that outcome_found was told */
     json_t *caveats;
     const char *derived_for; /* the checkers of a class with `durable`, for advice; else NULL */
+    const char *asked;       /* NULL, or a line for each word of a user's `judged_by`: the word, then its checkers */
 };
 
 void outcome_found(struct outcome *o, qrt_verdict verdict);

@@ -1,4 +1,5 @@
 #include "node/holdings.h"
+#include "machine/inventory.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -106,6 +107,14 @@ static qrt_status tell_fingerprint(const struct instance *i, struct buffer *out)
     return s;
 }
 
+static qrt_status tell_fields(const struct instance *i, struct buffer *out) {
+    struct inventory fields;
+    if (!i->machine_state || !i->machine->fields) return QRT_EUNSUPPORTED;
+    i->machine->fields(i->machine_state, 0, &fields);
+    put(out, &fields, sizeof fields);
+    return QRT_OK;
+}
+
 qrt_status host_holds(const struct host *h, struct bytes question, struct buffer *answer) {
     uint64_t range[2] = {0};
     if (!h->up) return QRT_EDOWN;
@@ -121,6 +130,7 @@ qrt_status host_holds(const struct host *h, struct bytes question, struct buffer
     case HOLD_SHARD: return tell_shard(h, rest, answer);
     case HOLD_SLOTS: return tell_slots(h, rest, answer);
     case HOLD_FINGERPRINT: return i->machine_state ? tell_fingerprint(i, answer) : QRT_EUNSUPPORTED;
+    case HOLD_FIELDS: return h->digests ? QRT_EUNSUPPORTED : tell_fields(i, answer); /* it has no wire format */
     case HOLD_WRITES:
         if (!i->protocol->store) return QRT_EUNSUPPORTED;
         i->protocol->store->writes(i->state, answer);

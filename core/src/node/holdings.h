@@ -7,6 +7,7 @@
  *   u8 HOLD_SHARD, u16 group           struct shard_held
  *   u8 HOLD_SLOTS, u16 group           a struct shard_slot for each slot
  *   u8 HOLD_FINGERPRINT                u64: of its state machine
+ *   u8 HOLD_FIELDS                     struct inventory: of a user's machine, as machine_class.fields gives it
  *   u8 HOLD_WRITES                     of a versioned store: a struct stored_write for each sibling
  *
  * "bytes" is a u32 size, then the data. These messages pass between a live cluster's processes, and from nodes by
@@ -22,7 +23,8 @@ enum {
     HOLD_SHARD = 4,
     HOLD_WRITES = 6,
     HOLD_SLOTS = 7,
-    HOLD_FINGERPRINT = 8
+    HOLD_FINGERPRINT = 8,
+    HOLD_FIELDS = 9
 };
 
 #define HOLD_ENTRIES_MAX 100000u   /* in one answer */

@@ -29,6 +29,9 @@ static const struct {
     [NODE_UNSAVED] = {"unsaved", "it takes no snapshot: ", ""}, /* the reason has the advice */
     [NODE_UNCOMPARED] = {"uncompared", "these fields are not compared: ", "",
                          "the machine has too many; put them into one object"},
+    [NODE_RESTORED] = {"restored", "restore() has changed ", "",
+                       "snapshot() and restore() must keep the whole state, also the types of keys; list a cache in "
+                       "`transient`"},
 };
 
 void condition_set(struct node_conditions *c, enum node_condition which, const char *detail) {

@@ -17,6 +17,7 @@ enum node_condition {
     NODE_OTHER_VALUES,  /* the fields in which it differs from a peer */
     NODE_UNSAVED,       /* why it takes no snapshot */
     NODE_UNCOMPARED,    /* the fields that are not compared */
+    NODE_RESTORED,      /* the fields that the machine's own restore() has changed */
     NODE_CONDITIONS
 };
 

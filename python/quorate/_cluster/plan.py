@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import json
 import re
+import sys
 from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
+from opcode import opmap
 from typing import TYPE_CHECKING, Any
 
 import quorate
@@ -33,7 +35,7 @@ from quorate._bridge.hinted import Hinted
 from quorate._bridge.json import written
 from quorate._cluster.faults import PlanFaults
 from quorate._results.display import counted, html_table
-from quorate.errors import QuorateError, RangeError
+from quorate.errors import ArgumentError, QuorateError, RangeError
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -91,6 +93,15 @@ def _canonical(text: str, nodes: int = 0) -> dict[str, Any]:
     read = dict(json.loads(library_text(lib.qrt_plan_canonical(c_text(text), nodes))))
     named = re.search(r'"([nN]\d+)"', str(text))
     return {**read, "named": named[1]} if named else read
+
+
+def _is_discarded() -> bool:
+    """Whether the user's call is a statement, so that nothing gets its result."""
+    frame = sys._getframe()
+    while frame.f_back and frame.f_globals.get("__name__", "").startswith("quorate._"):
+        frame = frame.f_back
+    code, at = frame.f_code.co_code, frame.f_lasti + 2
+    return next(code[i] for i in range(at, len(code), 2) if code[i] != opmap["CACHE"]) == opmap["POP_TOP"]
 
 
 class Plan(PlanFaults, Hinted, Finalized):
@@ -152,10 +163,18 @@ class Plan(PlanFaults, Hinted, Finalized):
     def __reduce__(self) -> tuple[Any, ...]:
         return Plan, (self._directives,)
 
+    def _note_lost(self) -> None:
+        """So has the plan from which it was made, if it is freed unused, as in a chain of calls."""
+        self._dropped, plan = True, self
+        while (shorter := plan._parts[0]) is not None:
+            plan._finalize, plan = partial(setattr, shorter, "_dropped", True), shorter
+
     def _to_use(self) -> str:
-        """The JSON, for a run. Warns if a directive that was meant for this plan was lost."""
+        """The JSON, for a run. Raises an error if a directive that was meant for this plan was lost."""
         if self._dropped:
-            warn("a directive for this plan was lost: a plan never changes, so write plan = plan.at(..)")
+            raise ArgumentError(
+                "a step of this plan was lost: a plan never changes, so write plan = plan.at(..)"
+            )
         if self._named:
             return json.dumps({**json.loads(self.to_json()), "named": self._named})
         return self.to_json()
@@ -238,7 +257,9 @@ class Plan(PlanFaults, Hinted, Finalized):
         longer = object.__new__(Plan)
         read, longer._named = added["directives"], added.get("named", self._named)
         longer._parts, longer._dropped = (self, read), self._dropped
-        longer._finalize, self._finalize = partial(setattr, self, "_dropped", True), NOTHING
+        longer._finalize = NOTHING
+        if _is_discarded():
+            self._note_lost()
         longer._count, longer._last = self._count + len(read), self._last + len(read)
         return longer
 

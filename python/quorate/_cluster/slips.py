@@ -6,7 +6,7 @@ from collections.abc import Callable
 from types import FunctionType
 from typing import TYPE_CHECKING, Any, NoReturn
 
-from quorate._bridge.ffi import example, hint, warn
+from quorate._bridge.ffi import example, hint
 from quorate._bridge.hinted import Hinted
 from quorate._results.catalogue import options, protocols
 from quorate.errors import WrongTypeError
@@ -20,24 +20,26 @@ class ClusterSlips(Hinted):
     def _hinted_cluster(self) -> Any:
         return vars(self).get("_pointer")
 
-    def _warn_of_assignment(self, name: str) -> None:
-        if callable(getattr(type(self), name, None)):
+    def _slip_in(self, name: str, value: object) -> str:
+        """Why an assignment would not do what it seems to, or ""."""
+        if callable(getattr(type(self), name, None)):  # a test may replace a method
             call = example("cluster", name, self._hinted_cluster())
-            warn(f"assigning to {name} does not call it, and hides the method{call}")
-        elif any(name == option["name"] for one in protocols() for option in options(one["name"])):
-            warn(f"assigning to {name} changes nothing: give an option at the start, q.Cluster({name}=...)")
-        elif nearest := hint(name, (known for known in dir(self) if known[0] != "_")):
-            meant = self._hint(name)
-            if meant != nearest and meant.startswith(nearest):  # only a call's synonym gets an example too
-                warn(f"assigning to {name} changes nothing{meant}")
+            return "" if callable(value) else f"does not call it, and would hide the method{call}"
+        if any(name == option["name"] for one in protocols() for option in options(one["name"])):
+            return f"would change nothing: give an option at the start, q.Cluster({name}=...)"
+        nearest = hint(name, (known for known in dir(self) if known[0] != "_"))
+        meant = self._hint(name) if nearest else ""
+        is_synonym = meant != nearest and meant.startswith(nearest)  # only that gets an example too
+        return f"would change nothing{meant}" if is_synonym else ""
 
     if not TYPE_CHECKING:  # a type checker must still report these
         __iter__ = None
 
         def __setattr__(self, name: str, value: object) -> None:
             is_new = name[0] != "_" and name not in vars(self)
-            if is_new and not isinstance(getattr(type(self), name, None), property):
-                self._warn_of_assignment(name)
+            is_plain = is_new and not isinstance(getattr(type(self), name, None), property)
+            if is_plain and (why := self._slip_in(name, value)):
+                raise AttributeError(f"assigning to {name} {why}")
             super().__setattr__(name, value)
 
         def __bool__(self) -> bool:

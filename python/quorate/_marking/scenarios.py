@@ -22,7 +22,7 @@ from quorate._user.properties.returns import answer_of
 class Recording(Cluster):
     """A cluster that writes its faults and proposals down as a plan."""
 
-    _prints_raised = False
+    _prints_raised = _refuses_slips = False
     directives: Sequence[dict[str, Any]] = ()
     family: list[Recording]  # the scenario's cluster and its forks, while they are open
 

@@ -319,6 +319,7 @@ WORKLOAD = {
     "rate": 100,
     "read": "stale",
     "transactions": "bank",
+    "via": 2,
     "waiters": 2,
     "ttl": "50ms",
     "commands": ["x"],

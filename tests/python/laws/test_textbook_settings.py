@@ -89,7 +89,7 @@ def test_a_rule_that_returns_true_gives_a_verdict_and_no_exception(paper, rule):
     assert not found.properties["no-exception"], found
     source = f"""
     local q, paper = require "quorate", require("quorate.textbook").{paper.__name__}
-    local Variant = setmetatable({{ name = "Variant", {rule} = function() return true end }}, {{ __index = paper }})
+    local Variant = setmetatable({{ {rule} = function() return true end }}, {{ __index = paper }})
     local found = q.campaign {{ protocol = Variant, seeds = {SEEDS}, jobs = 1 }}
     print(found.properties["no-exception"] == 0 and found.verdict or found)
     """

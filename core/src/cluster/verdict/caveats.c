@@ -207,6 +207,7 @@ struct outcome cluster_outcome(struct cluster *c) {
     add_unsent(c, &o);
     add_liveness(c, &o);
     if (protocol_declares_state(c->config.protocol)) o.derived_for = c->config.protocol->judged_by;
+    o.asked = protocol_asked(c->config.protocol);
     outcome_properties(&o, &c->judged.verdicts);
     caveat_of_breach(c, cluster_breach(c), &o);
     program_disks_caveats(c, &o);

@@ -2,17 +2,16 @@
  *
  * Rules
  *  1. True and an empty text hold. False, another text and a failed assertion do not.
- *  2. A number or a container counts by its truth. But it violates an invariant, a property of steps or a campaign's
- *     property, which may return what they have found wrong.
- *  3. A generator, an uncalled method, or a pair that begins with false, is a mistake in the function. So is an error,
- *     except in `eventually` and the second function of `leads_to`, which need not make sense in every state; and in
- *     its first function while a node is missing.
+ *  2. A number, a container or another object is refused: a count of offenders and a leader's id are the same number.
+ *     Only in `sometimes` it counts by its truth. It violates a campaign's property, which may return what is wrong.
+ *  3. A generator, an uncalled method, or a pair that begins with false, is refused too; in these two it is a mistake in
+ *     the function. So is an error, except in `eventually` and the second function of `leads_to`, which need not make
+ *     sense in every state; and in its first function while a node is missing.
  *  4. Nothing holds, unless the function can also return true. Then it is false, and in an invariant it is a mistake.
  *     The binding says what the compiled function can return. A computed value may be a complaint, so an invariant's
  *     nothing holds until that function has returned true. A goal's does not, because no later state may show the bug.
  *  5. A constraint only counts by its truth, also if it is a text.
- *  6. An answer that can be read in two ways is shown in the report's warnings: a count of offenders and a leader's id
- *     are the same number. */
+ *  6. A string or nothing that can be read in two ways is shown in the report's warnings. */
 #pragma once
 
 #include <jansson.h>
@@ -32,6 +31,8 @@ struct cluster;
  * the claim may read; NULL in a search. */
 enum claim_answer returned_claim(const struct specification *s, size_t claim, const uint64_t *nodes, size_t count,
                                  const struct cluster *c, struct claims_heard *h, struct buffer *why);
+/* Sets the error of rules 2 and 3. The caller of returned_claim must then give no verdict. shown: the binding's text. */
+bool returned_refuses(const struct claim *c, qrt_returned what, const char *shown, struct error *e);
 double returned_clock(uint16_t node, bool wall); /* see qrt_judged_clock */
 /* The same for what a campaign's property and a constraint have returned. why: the binding's text; then the reason. */
 enum claim_answer returned_property(const char *name, qrt_returned what, struct buffer *why);

@@ -1,7 +1,8 @@
 /* Tells the operator what a user's machine may lose, in the log and in the status. None of this stops a node.
  *
  * A node stores its latest digest in the file `digest`, once a second and when it stops. After a restart, the replay of
- * the log must give that digest again.
+ * the log must give that digest again. If the machine has its own restore(), the file also has loose hashes of its
+ * fields, which a snapshot and the replay after it must give again.
  *
  * Invariants
  *  1. The stored digest stays until a replay has given it, or a snapshot has replaced its entry.
@@ -21,7 +22,8 @@ struct audit {
     struct live *live;
     const char *folder;
     struct digest stored;
-    bool of_majority; /* the stored digest is that of the peers which have contradicted this node */
+    struct digest loose, loose_at_start; /* stored too */
+    bool of_majority;                    /* the stored digest is that of the peers which have contradicted this node */
     enum replay replay;
     uint16_t differs_from;                         /* the place of the peer of NODE_OTHER_VALUES */
     char notices[NODE_CONDITIONS][ERROR_TEXT_MAX]; /* the details of those that it has found; "": not found */

@@ -330,10 +330,16 @@ static void tell(const struct waiting *w, struct buffer *out) {
                              ? "; but the replay of a log has changed data: see `quorate status`"
                          : w->fields_differ ? "; but their machines have different values: see `quorate status`"
                                             : "";
-    snprintf(text, sizeof text, "%s, and all %u members have caught up: the next node can be restarted%s%s%s%s%s%s",
+    char restored[FIELD_LIST_MAX + 40] = "";
+    for (uint16_t i = 1; i <= c->config.options.nodes && !*restored; i++) {
+        struct node_view v = cluster_view(c, i);
+        const char *fields = view_condition(&v, NODE_RESTORED);
+        if (fields) text_format(restored, sizeof restored, "; but restore() has changed %s", fields);
+    }
+    snprintf(text, sizeof text, "%s, and all %u members have caught up: the next node can be restarted%s%s%s%s%s%s%s",
              who, w->members, w->members < 3 ? ", though writes may wait meanwhile" : "", caveat,
              *w->uncompared ? "; but not all their data was compared: " : "", w->uncompared,
-             *w->reset ? "; but loading a snapshot may have undone writes to " : "", w->reset);
+             *w->reset ? "; but loading a snapshot may have undone writes to " : "", w->reset, restored);
     print_value(json_pack("{s:i, s:i, s:I, s:s}", "leader", leader, "members", w->members, "applied",
                           (json_int_t)w->target, "text", text),
                 JSON_INDENT(1), out);

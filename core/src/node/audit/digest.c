@@ -107,6 +107,25 @@ static void record_digest(const struct host *h, const struct entry *entry, uint3
         *place = digest;
 }
 
+static bool has_own_restore(const struct instance *in) {
+    return in->machine->fields && !in->machine->make_exact && weight_of(in) <= MACHINE_LARGE;
+}
+
+static void take_loose(const struct host *h, int64_t until) {
+    const struct instance *in = h->instances;
+    struct inventory now;
+    if (!has_own_restore(in) || h->digests->loose.index == in->applied) return;
+    in->machine->fields(in->machine_state, until, &now);
+    if (now.hashes.count) h->digests->loose = (struct digest){in->applied, .fields = now.hashes, .wide = true};
+}
+
+static void take_restored(const struct host *h, uint64_t index) {
+    const struct instance *in = h->instances;
+    struct own_digests *d = h->digests;
+    if (d->has_loaded && index == d->loose_awaited && has_own_restore(in))
+        in->machine->fields(in->machine_state, 0, &d->restored);
+}
+
 static void take_awaited(const struct host *h, const struct entry *entry) {
     struct skipping *s = h->instances->skipping;
     if (!h->digests->commanded && !s->owed) return; /* the machine is as its snapshot has made it */
@@ -154,6 +173,7 @@ void digests_note(const struct host *h, const struct instance *in, const struct 
     if (!h->digests || in != h->instances) return;
     if (may_change_machine(entry)) h->digests->commanded = entry->index;
     if (entry->index == h->digests->awaited) take_awaited(h, entry);
+    take_restored(h, entry->index);
     if (entry->index == h->digests->wanted) take_wanted(h, entry);
     if (entry->index % DIGEST_OFTEN) return;
     uint64_t apart = DIGEST_OFTEN, reads = 8 * (uint64_t)sessions_count(in->sessions) + weight_of(in) / 1024;
@@ -164,7 +184,8 @@ void digests_note(const struct host *h, const struct instance *in, const struct 
 
 /* A node that owes a digest has the majority's log. */
 void digests_loaded(const struct host *h) {
-    const struct own_digests *d = h->digests;
+    struct own_digests *d = h->digests;
+    if (d) d->has_loaded = true, take_restored(h, h->instances->applied);
     if (!d || !d->awaited || d->awaited != h->instances->applied) return;
     const struct digest *owed = h->instances->skipping->owed;
     if (owed) take_awaited(h, &(struct entry){.index = owed->index, .term = owed->term, .hash = owed->log});
@@ -186,6 +207,7 @@ void digests_look(const struct host *h) {
     struct digest *latest = &h->digests->taken.at[DIGEST_LATEST];
     if (latest->index == in->applied || !find_last_applied(h, &entry)) return;
     record_digest(h, &entry, QRT_SAVE_COMPARED, latest);
+    if (!h->digests->skips) take_loose(h, stopwatch_work_ns() + h->digests->limit_ns);
 }
 
 void digests_want(const struct host *h, uint64_t index) {
@@ -202,6 +224,7 @@ void digests_look_fully(const struct host *h, bool wide) {
     if (!find_last_applied(h, &entry)) return;
     struct digest digest = take_digest(h, &entry, SAVE_FOR_STOP | (wide ? FULLY : QRT_SAVE_KEPT), 0);
     if (!h->digests->failure.status) *latest = digest;
+    take_loose(h, 0);
 }
 
 struct digests digests_for_peers(const struct own_digests *own) {

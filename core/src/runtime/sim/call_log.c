@@ -61,7 +61,8 @@ static void add_plan(struct call_log *c, const struct plan *plan) {
 }
 
 struct call_log *call_log_new(const struct runtime_config *config) {
-    if (config->options.record != RECORD_ALL) return NULL;
+    bool may_share = config->protocol->user && config->protocol->user->serves == RPC_CLASS; /* second_run_is_same */
+    if (config->options.record != RECORD_ALL && !may_share) return NULL;
     struct call_log *c = mem_zero(1, sizeof *c);
     c->sharing = sharing_new(0);
     make_room(c, 0);

@@ -28,7 +28,7 @@ struct sim_rerun {
     bool begun, parted;
 };
 
-struct call_log *call_log_new(const struct runtime_config *config); /* NULL unless record=all */
+struct call_log *call_log_new(const struct runtime_config *config); /* NULL unless record=all, or for a class */
 void call_log_free(struct call_log *c);
 struct call_log *call_log_clone(const struct call_log *from);
 /* Each records a call before it is carried out. */

@@ -44,22 +44,58 @@ static bool learn_steps(struct cluster *c) {
 /* It compares again only when the run has doubled, so that a check in a loop takes linear time. */
 static bool learn_difference(struct cluster *c) {
     struct comparison k = {cluster_trace(c)};
-    struct onlooker o = {&k, UINT64_MAX, UINT64_MAX, .event = is_same_event};
     if (c->second.differs || !impure_may_differ(protocol_impure(c->config.protocol))) return false;
     struct sim_rerun *again = k.first->count >= 2 * c->second.compared ? c->class->rerun(c->runtime) : NULL;
     if (!again) return false;
+    struct onlooker o = {&k, UINT64_MAX, UINT64_MAX, .event = is_same_event};
     c->second.differs = !c->class->run_again(again, &o) || k.seen < k.first->count;
-    c->second.compared = k.seen;
     c->class->forget_rerun(again);
+    c->second.compared = k.seen;
     return c->second.differs;
 }
 
 /* A handler that has failed may have been an endless loop, so such a run is not repeated. */
-bool second_run_learn(struct cluster *c) {
+static bool has_raised(struct cluster *c) {
     struct runtime_counts counts;
-    if (!c->steps) return false;
     c->class->counts(c->runtime, &counts);
-    if (counts.raised) return false;
+    return counts.raised;
+}
+
+struct repetition {
+    struct cluster *first;
+    struct trace trace;
+    bool state_differs;
+};
+
+static bool hash_event(void *context, const qrt_event *e, uint64_t) {
+    trace_emit(&((struct repetition *)context)->trace, e);
+    return true;
+}
+
+static void ignore_frame(void *, struct bytes) {}
+
+static void compare_state(void *context, uint64_t, uint16_t node, const struct protocol *p, const void *state) {
+    struct repetition *r = context;
+    const void *first = cluster_view(r->first, node).state;
+    r->state_differs |= state && first && p->fingerprint(state) != p->fingerprint(first);
+}
+
+bool second_run_is_same(struct cluster *c) {
+    struct sim_rerun *again = c->runtime && c->class->rerun ? c->class->rerun(c->runtime) : nullptr;
+    if (!again) return false;
+    const struct trace *first = cluster_trace(c);
+    struct repetition r = {c};
+    struct onlooker o = {
+        &r, first->count, UINT64_MAX, .event = hash_event, .frame = ignore_frame, .state = compare_state};
+    trace_init(&r.trace, 0);
+    bool same = !has_raised(c) && c->class->run_again(again, &o) && trace_hash(&r.trace) == trace_hash(first);
+    trace_free(&r.trace);
+    c->class->forget_rerun(again);
+    return same && !r.state_differs;
+}
+
+bool second_run_learn(struct cluster *c) {
+    if (!c->steps || has_raised(c)) return false;
     bool differs = learn_difference(c);
     return learn_steps(c) || differs;
 }

@@ -8,3 +8,4 @@
 
 /* Call it after a check. Returns whether it has added to c->second or c->steps. Most checks need no second run. */
 bool second_run_learn(struct cluster *c);
+bool second_run_is_same(struct cluster *c); /* false also if it cannot be repeated */

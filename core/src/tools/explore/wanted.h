@@ -7,8 +7,8 @@
 #include "tools/explore/explore.h"
 #include "tools/explore/liveness/progress.h"
 
-/* A user's protocol may take several passes: for safety; for what the checkers say is owed, if a run may never come to
- * rest (rest.h); and for the goals of its specification. */
+/* A search may take several passes: for safety; for what the checkers say is owed, if a run may never come to
+ * rest (rest.h); and for liveness. */
 enum pass_kind { PASS_FIRST, PASS_DEBTS, PASS_PROGRESS };
 
 struct wanted {
@@ -19,7 +19,7 @@ struct wanted {
     bool constrained;                 /* the caller judges a constraint (constraint.h) */
     bool class_bounds;                /* the caller has given no bound, so those of the user's class apply */
     size_t search, searches;          /* which of the class's bounds apply, and how many it has */
-    bool asymmetric;                  /* the symmetry that the class has inherited does not hold */
+    bool inherited, asymmetric;       /* the user has not declared its symmetry; and that does not hold */
     bool passive;                     /* the user's class has no on_propose */
     bool ordered;                     /* the order of its dicts is part of a node's state */
     bool replays;                     /* its nodes are not copied (input_logs.h) */

@@ -55,12 +55,32 @@ class Callbacks:
         if self.apart:
             lib.qrt_node_traceback(encode(whole))
 
+    def refuse_slips(self) -> None:
+        """Raises an error for a name in the user's code that nothing calls or reads."""
+
     def note_fork(self) -> None:
         """From now on, several clusters use these callbacks."""
 
     def may_run_again(self) -> bool:
         """Whether a check may repeat the simulation."""
         return False
+
+    def only_write(self, cluster: Any) -> bool:  # noqa: ARG002
+        """Whether that simulation is the same if each node has a private copy of the shared variables."""
+        return False
+
+    def shared_variable(self, cluster: Any, may_skip: bool = False) -> str:
+        """One through which the nodes have acted on each other, or "". It warns of it once. `cluster`: the
+        handle of the only run in which they can have done so; None if there were others.
+        """
+        if not self.watch:
+            return ""
+        with self.settings():  # a replay's watch began with these
+            variable: str = self.watch.look(may_skip)
+            if not variable or (cluster and self.only_write(cluster)):
+                return ""
+        self.watch.blame()
+        return variable
 
     @contextmanager
     def silent_rerun(self) -> Iterator[None]:

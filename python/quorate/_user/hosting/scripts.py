@@ -9,9 +9,9 @@ from __future__ import annotations
 import inspect
 import itertools
 import json
-import re
+from collections.abc import Callable
 from contextlib import nullcontext, suppress
-from functools import partial
+from functools import cached_property, partial
 from typing import Any
 
 from quorate import plain
@@ -20,33 +20,33 @@ from quorate._bridge.ffi import (
     bytes_at,
     encode,
     ffi,
-    hint,
     lib,
     plain_decode,
     plain_decode_exact,
     plain_encode,
     steps_connect,
-    warn,
 )
 from quorate._user.calls import impure, watchdog
 from quorate._user.calls.callbacks import Callbacks, explain
+from quorate._user.hosting.unread import refuse_slips
 from quorate._user.objects.canonical import Form
 from quorate._user.objects.class_data import copy_class_data
 from quorate._user.objects.randomness import NodeRandom
 from quorate._user.objects.shared_code import Shared
 from quorate._user.objects.state import attributes
 from quorate._user.objects.value_text import text_of
-from quorate._user.properties.specification import Specification, refuse_misspelt
+from quorate._user.properties.specification import Specification
 from quorate._user.protocols import durable, figure, requests
 from quorate._user.protocols.attributes import copy_node, described, form_of, save
 from quorate._user.protocols.byzantine import classes_of
 from quorate._user.protocols.node import OPERATIONS, Node, how_text
 from quorate._user.protocols.renamed import renamed
+from quorate._user.sharing.shared_state import Sharing
 from quorate._user.sharing.shared_watch import JUDGES, Memory, SharedWatch
 from quorate._user.source.launch import Launch
 from quorate.errors import WrongTypeError
 
-_HANDLERS = ("on_start", "on_message", "on_timer", "on_propose")
+_COPIED_MAX = 100_000  # values in shared variables; with more, any change of one counts
 _CALLBACKS = ("create", "destroy", "save", "load", "describe")
 
 _nodes: dict[int, Node] = {}  # the nodes of all clusters in this process, by their number in C
@@ -86,8 +86,9 @@ class Scripts(Callbacks):
         self.shared = self.watch = SharedWatch([kind, *self.byzantine.values()], JUDGES)
         clients = requests.declared(kind, _overrides(kind, "on_propose"))
         self.operations = [name[3:] for name in OPERATIONS if _serves(kind, name, bool(clients))]
-        _warn_of_unheard(kind, self.shared, bool(self.operations or clients))
-        refuse_misspelt(kind)
+        self._takes_requests = bool(self.operations or clients)
+        self._sharing = Sharing(kind, self.shared) if self.shared.size < _COPIED_MAX else None
+        self._private: Callable[[], type[Node]] | None = None  # gives each new node a class of its own
         self._ids: list[int] = []
         self._subclasses: dict[int, dict[str, type]] = {}  # by id: see durable.watched
         model = (
@@ -124,15 +125,36 @@ class Scripts(Callbacks):
         """The class's present limit."""
         return float("inf") if self.unlimited else self.kind.time_limit
 
+    def refuse_slips(self) -> None:
+        """Before an experiment. A grade and a replay take a class as it is."""
+        claims = [claim.function for claim in self.specification.claims]
+        refuse_slips(self.kind, self.shared, claims, self._takes_requests)
+        for liar in self.byzantine.values():
+            refuse_slips(liar, self.shared, claims, True)
+
+    def only_write(self, cluster: Any) -> bool:
+        if not (self._sharing and self.may_run_again()):
+            return False
+        same = ffi.new("bool *")
+        with suppress(Exception), self.silent_rerun():  # a user's class may raise anything when it is copied
+            self._private = self._sharing.private()
+            cluster.call(lib.qrt_cluster_repeats, same)
+        self._private = None
+        return bool(same[0])
+
     def note_fork(self) -> None:
         if self.specification.claims and self.forgetting is nullcontext:
             self.forgetting = Memory([claim.function for claim in self.specification.claims]).refusing
 
     def may_run_again(self) -> bool:
         """Whether a second run would change nothing but its own nodes."""
+        return not (self.shared.warning or self._may_touch_outside)
+
+    @cached_property
+    def _may_touch_outside(self) -> bool:
         from quorate._user.sharing.outside import may_touch_outside
 
-        return not (self.shared.warning or may_touch_outside([self.kind, *self.byzantine.values()]))
+        return may_touch_outside([self.kind, *self.byzantine.values()])
 
     def launch(self) -> None:
         """Prepares the command and the packed class with which a live cluster starts its nodes."""
@@ -150,8 +172,8 @@ class Scripts(Callbacks):
         """Makes a node, and returns its number. Returns 0 if its constructor raises an error."""
         if len(self._ids) != nodes:
             self._ids = list(range(1, nodes + 1))  # the nodes' lists of peers share these numbers
-        kind, peers = self.byzantine.get(node, self.kind), self._ids[: node - 1] + self._ids[node:]
-        made = kind.__new__(kind)
+        kind = self.byzantine.get(node) or (self._private() if self._private else self.kind)
+        made, peers = kind.__new__(kind), self._ids[: node - 1] + self._ids[node:]
         made._scripts, made._x, made.id, made.peers, made.how = self, None, node, peers, ""
         made.__made_as__, made.random = type(made), NodeRandom()
         made.random._node = made
@@ -240,31 +262,6 @@ def _serves(kind: type[Node], operation: str, has_workload: bool = False) -> boo
     parameters = inspect.signature(getattr(kind, operation)).parameters
     fits = not has_workload and len(parameters) == len(inspect.signature(getattr(Node, operation)).parameters)
     return "ticket" in parameters or (fits and (operation == "on_read" or _serves(kind, "on_read")))
-
-
-def _may_call(shared: SharedWatch, name: str, method: Any, missing: list[str]) -> bool:
-    """Whether the user's code names the method, has it in a table, or builds names such as "on_" + kind."""
-    in_tables = (one for _, met in shared.data.values() for one in met[1:])
-    if name in shared.words or not inspect.isfunction(method) or any(one is method for one in in_tables):
-        return True
-    parameters = inspect.signature(method).parameters.keys()
-    like_a_handler = any(
-        inspect.signature(getattr(Node, one)).parameters.keys() == parameters for one in missing
-    )
-    return not like_a_handler and any(re.match("on_($|[{%])", word) for word in shared.words)
-
-
-def _warn_of_unheard(kind: type[Node], shared: SharedWatch, takes_requests: bool) -> None:
-    """Warns of a method that looks like a handler, and that nothing calls. A protocol that does nothing
-    violates no property.
-    """
-    missing = [name for name in _HANDLERS if not _overrides(kind, name)]
-    for name in dir(kind):
-        meant = name.startswith("on_") and not hasattr(Node, name) and hint(name, missing)
-        if meant and not _may_call(shared, name, getattr(kind, name), missing):
-            warn(f"{kind.__name__} has {name}, which Quorate never calls{meant}")
-    if "on_propose" in missing and _overrides(kind, "on_read") and not takes_requests:
-        warn(f"{kind.__name__} takes no requests: on_read of a register has one parameter, the ticket")
 
 
 def _judged_by(kind: type[Node], operations: list[str]) -> str:

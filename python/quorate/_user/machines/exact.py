@@ -256,7 +256,8 @@ class Fields:
         except Exception as error:
             self._omitted.append(f"the state cannot be restored ({error!r})")
         size = len(written.data) + sum(len(form.data) for form in self._first.values())
-        return size + self._variables.size // 16, inventory(self._losses(all_sizes=True))
+        size += self._variables.size // 16 + 16 * self._variables.cached()
+        return size, inventory(self._losses(all_sizes=True))
 
     def _write(self, fields: dict[str, Any]) -> Written:
         """Removes the fields that cannot be kept, and notes them."""

@@ -36,6 +36,7 @@ from typing import TYPE_CHECKING, Any
 from quorate._bridge.ffi import bytes_at, encode, ffi, lib, text_at
 from quorate._user.calls import watchdog
 from quorate._user.calls.callbacks import Callbacks, explain
+from quorate._user.machines import loose
 from quorate._user.machines.exact import MARK, Fields, Scope, pickled, transient_names
 from quorate._user.machines.graph import Code, LateError, without_collector
 from quorate._user.machines.old_variables import OldVariables
@@ -193,6 +194,7 @@ class Machines(Callbacks):
         for method in ("create", "destroy", *_METHODS):
             setattr(self.struct, method, getattr(lib, f"machine_{method}"))
         self._fields: dict[int, Fields] = {}
+        self._first: dict[int, dict[str, int]] = {}  # of a standalone machine with its own restore()
         self._scope: Scope | None = None  # of the latest machine
         self._roots: list[Any] = []  # of its variables
         self._live = self._by_hand = False
@@ -232,6 +234,9 @@ class Machines(Callbacks):
                 scope = self._scope_of(self._code, made)
                 fields = Standalone(scope, made, StateMachine) if self._by_hand else Fields(scope, made)
                 self._fields[self._made] = fields
+            elif self._by_hand:
+                with suppress(Exception):  # too large, or a user's class has raised something
+                    self._first[self._made] = loose.hashes(made)
         except BaseException as error:
             self._machines[self._made] = _Broken(error)
         return self._made
@@ -243,13 +248,14 @@ class Machines(Callbacks):
             if self._scope and roots == self._roots and not self._live:
                 self._scope.variables.begin()
                 return self._scope
-            variables = Variables(roots, StateMachine, transient_names(made), bool(self._live))
+            variables = Variables(roots, StateMachine, transient_names(made))
             old = OldVariables(code, variables, made) if self._live else None
         self._scope, self._roots = Scope(code, variables, old), roots
         return self._scope
 
     def destroy(self, machine: int) -> None:
         self._machines.pop(machine, None)
+        self._first.pop(machine, None)
         if (fields := self._fields.pop(machine, None)) and self._by_hand:
             fields.disarm()  # type: ignore[attr-defined]
 
@@ -303,6 +309,12 @@ class Machines(Callbacks):
         """Writes a snapshot. A large one is written by a forked process, so that the node keeps running,
         unless the user's own method writes it.
         """
+        if lib.qrt_reply_purpose(reply) == lib.QRT_SAVE_FIELDS:
+            with suppress(Exception):  # too late, or a user's class has raised something
+                time_left = partial(lib.qrt_reply_time_left, reply)
+                data = loose.reply(self._machines[machine], self._first.get(machine, {}), time_left)
+                lib.qrt_reply_put(reply, data, len(data))
+            return
         if _inherits(self._machines.get(machine), "snapshot") and lib.qrt_reply_forks(reply):
             child = _fork()
             lib.qrt_reply_forked(reply, child)

@@ -2,46 +2,33 @@
 
 The program around the machine may change a variable too. So a small one is compared around each command. A
 large one is compared with its first value, so any change counts. A handle such as a database connection
-shows no change, so it always counts. So does a file of SQLite that a live node's command opens.
+shows no change, so it always counts. So does a file that a command writes (files.py), and a result in a
+`functools.cache` that has changed.
 """
 
 from __future__ import annotations
 
-import os
 import sys
-import threading
 from collections.abc import Callable, Collection, Iterator
 from contextlib import suppress
-from functools import cache
 from types import FunctionType, GeneratorType, ModuleType
 from typing import Any
 
 from quorate._user.calls.impure import is_global_random
+from quorate._user.machines.files import Files
 from quorate._user.machines.graph import Code, hashed_by_value, is_any_lock
 from quorate._user.machines.inventory import Kind, line
+from quorate._user.objects.caches import Results, name_of
 from quorate._user.objects.contents import contents, is_bookkeeping
 from quorate._user.objects.shared_code import Key
 from quorate._user.objects.state import CONTAINERS, HOLDERS, NotStateError, parts_of, public_name
 from quorate._user.objects.state_bytes import glance
+from quorate._user.sharing.outside import may_touch_outside
 from quorate._user.sharing.places import ABSENT, Place, place_of
 from quorate._user.sharing.shared_watch import SharedWatch, is_cache, is_frozen
 
 _GUARDED = 4096  # bytes, or marks, that are compared around each command
 _LARGE = 1 << 16  # a variable of more bytes is compared only for a snapshot that is kept
-_command = threading.local()  # `databases`: the set of the machine whose command runs
-
-
-@cache
-def _hear_of_databases() -> None:
-    """An audit hook slows down the whole process, and cannot be removed."""
-
-    def hear(event: str, given: tuple[Any, ...]) -> None:
-        if event == "sqlite3.connect" and (found := getattr(_command, "databases", None)) is not None:
-            path = os.fsdecode(given[0])
-            if path and not any(mark in path for mark in (":memory:", "mode=memory", "mode=ro")):
-                found.add(os.path.basename(path.partition("?")[0]))
-
-    sys.addaudithook(hear)
 
 
 def value_at(place: Place) -> Any:
@@ -113,12 +100,14 @@ class Variables(SharedWatch):
     `written`: the variables that are known to hold data, by name. `loaded`: those of an old snapshot.
     """
 
-    def __init__(self, roots: list[Any], base: type, transient: Collection[str], live: bool = False) -> None:
+    def __init__(self, roots: list[Any], base: type, transient: Collection[str]) -> None:
         super().__init__(roots)
         self._base, self._transient = base, transient
         self.written: dict[str, Place] = {}
         self.loaded: set[str] = set()
-        self._live, self._databases = live, set[str]()
+        self._files = Files(transient) if may_touch_outside(roots, self) else None
+        self._caches = [one for one in self.caches if self.counts(name_of(one))]
+        self._results, self._stale = Results(self._caches), set[str]()  # the caches with a changed result
         places = {(id(one.holder), one.key): one for one in self.places() if self.counts(one.name)}
         mutable = [one for one in places.values() if self._may_hold_data(value_at(one))]
         self.all = [Variable(one, self._is_closed) for one in mutable]
@@ -165,6 +154,10 @@ class Variables(SharedWatch):
             (self._guarded if room > 0 else self._others).append(one)
         self.size = sum(map(Variable.size, self._others))
 
+    def cached(self) -> int:
+        """How many results the caches have."""
+        return sum(one.cache_info().currsize for one in self._caches)
+
     def differs(self, number: int) -> bool:
         """So `changes` has only the variables that were assigned to."""
         return False
@@ -176,18 +169,14 @@ class Variables(SharedWatch):
         for one in self.all:
             if one.look() != one.first:
                 one.begin()
+        self._results = Results(self._caches)
         self._divide()
 
     def watch(self, command: Callable[..., Any], args: tuple[Any, ...]) -> Any:
-        """Executes a command, and notes the databases that it opens."""
-        if not self._live or "sqlite3" not in sys.modules:
-            return self._watch_variables(command, args)
-        _hear_of_databases()
-        _command.databases = self._databases
-        try:
-            return self._watch_variables(command, args)
-        finally:
-            _command.databases = None
+        """Executes a command, and notes what it writes outside the machine."""
+        if self._files:
+            return self._files.watch(self._watch_variables, command, args)
+        return self._watch_variables(command, args)
 
     def _watch_variables(self, command: Callable[..., Any], args: tuple[Any, ...]) -> Any:
         """Notes the small variables that the command changes."""
@@ -207,6 +196,8 @@ class Variables(SharedWatch):
                     self._others.append(one)
 
     def note_changes(self, all_sizes: bool = True) -> None:
+        if all_sizes and self._caches:
+            self._stale |= {name_of(one) for one in self._caches if not self._results.are_unchanged(one)}
         for one in self._others:
             if (all_sizes or one.size() <= _LARGE) and one.look() != one.first:
                 self.written[one.place.name] = one.place
@@ -225,8 +216,7 @@ class Variables(SharedWatch):
         found = {one.place.name: f"holds a {one.handle}" for one in self.all if one.handle}
         found |= dict.fromkeys(self.written, "has changed")
         loaded = sorted(filter(self.counts, self.loaded))
-        opened = [
-            f"a command opens the database {name}" for name in sorted(self._databases - {*self._transient})
-        ]
-        lost = [f"the variable {name} {found[name]}" for name in sorted(found) if name not in loaded] + opened
+        lost = [f"the variable {name} {found[name]}" for name in sorted(found) if name not in loaded]
+        lost += [f"a result in the cache of {name} has changed" for name in sorted(self._stale)]
+        lost += self._files.losses() if self._files else []
         return [line(Kind.OMITTED, one) for one in lost] + [line(Kind.LOADED, name) for name in loaded]

@@ -101,6 +101,13 @@ def _parameters(kind: type) -> set[str]:
     return {code.co_varnames[1] for code in own if code.co_argcount == 2}
 
 
+def may_deliver_to(kind: type, method: Any) -> bool:
+    """Whether a client's request may reach this method, which has the name of the request's type."""
+    serves = _parameters(kind) or getattr(kind, "workload", None) or getattr(kind, "model", None)
+    names = [*inspect.signature(method).parameters]
+    return len(names) == 2 and bool(serves or names[1] == "request")
+
+
 def declared(kind: type, proposes: bool) -> dict[str, Any]:
     """What the class says about its clients, as fields of ``qrt_script.fault_model``."""
     model, workload, clients = model_of(kind, proposes), getattr(kind, "workload", None), {}

@@ -48,9 +48,10 @@ def _stays_inside(value: Any, code: Shared) -> bool:
     return code.is_own(named.__module__) or _is_harmless(named.__module__, {named.__name__})
 
 
-def may_touch_outside(kinds: Iterable[type]) -> bool:
-    """Whether the code of these classes may. What it prints does not count, as that can be discarded."""
-    code = Shared(kinds, JUDGES)
+def may_touch_outside(kinds: Iterable[type], code: Shared | None = None) -> bool:
+    """Whether the code of these classes may, which the caller may have read already. What it prints does not
+    count, as that can be discarded."""
+    code = code or Shared(kinds, JUDGES)
     for function in code.functions():
         _, names, _, imports = mentions(function.__code__)
         modules = [name for name, _ in imports if not (name in sys.modules and code.is_own(name))]

@@ -16,13 +16,14 @@ import enum
 import re
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from functools import cached_property
 from types import CellType, FunctionType, GetSetDescriptorType, MemberDescriptorType, ModuleType
 from typing import TYPE_CHECKING, Any
 
 from quorate._user.objects.canonical import NOTHING_SHARED, Form, copied
 from quorate._user.objects.shared_code import Key, assign, is_dispatch, path_of
 from quorate._user.objects.state import CACHE, HOLDERS, NotStateError, Parts, parts_of
-from quorate._user.sharing.shared_watch import JUDGES, SharedWatch, is_cache
+from quorate._user.sharing.shared_watch import JUDGES, SharedWatch, is_cache, is_frozen
 
 if TYPE_CHECKING:
     from quorate._user.protocols.node import Node
@@ -62,18 +63,34 @@ def _copies(values: dict[Any, Any], replaced: dict[int, Any]) -> dict[Any, Any]:
 class Sharing:
     """Keeps copies of the variables of a class from before its first run, and tests if nodes share them."""
 
-    def __init__(self, kind: type[Node]) -> None:
-        self._kind = kind
-        self._watch = watch = SharedWatch([kind], JUDGES)
-        self._first = _copies({number: met[0] for number, (_, met) in watch.data.items()}, {})
-        source = watch.source()
-        self._changed = {  # the first value of each variable that has changed, by the id of its holder
+    def __init__(self, kind: type[Node], watch: SharedWatch | None = None) -> None:
+        self._kind, self._watch = kind, watch or SharedWatch([kind], JUDGES)
+        self._first = _copies({number: met[0] for number, (_, met) in self._watch.data.items()}, {})
+        self._reaching: dict[int, Any] = {}  # the code and the data that lead to `_changed`, by id
+
+    @cached_property
+    def _changed(self) -> dict[tuple[int, Key], Any]:
+        """The first value of each variable that may have changed, by the id of its holder."""
+        source = self._watch.source()
+        return {
             (number, key): value
-            for number, (_, variables) in watch.holders.items()
+            for number, (_, variables) in self._watch.holders.items()
             for key, value in variables.items()
             if not callable(value) and re.search(_UNDONE.format(re.escape(key[1])), source)
         }
-        self._reaching: dict[int, Any] = {}  # the code and the data that lead to them, by id
+
+    def private(self) -> Callable[[], type[Node]]:
+        """Makes copies of the class, each with its own variables that have their first values.
+
+        Raises LookupError if a changed one cannot be copied.
+        """
+        if self.changes():
+            self._find_reaching()
+        stays = (one for one in self._changed.values() if self._first.get(id(one), ...) is one)
+        if id(self._kind) not in self._reaching or not all(map(is_frozen, stays)):
+            raise LookupError
+        copies = [self._copy({})]  # a failure shows here, and not in a callback
+        return lambda: (copies.pop() if copies else self._copy({}))[id(self._kind)]
 
     def changes(self) -> bool:
         """Whether a run may have changed a variable."""

@@ -1,4 +1,4 @@
-"""Notices when a variable changes that all nodes share. A search refuses that, and a run is unknown."""
+"""Notices when a variable changes that all nodes share. A search refuses that."""
 
 from __future__ import annotations
 
@@ -175,19 +175,20 @@ class SharedWatch(Shared):
         for number in () if self._is_blind else list(filter(self.differs, self._data)):
             self._data[number] = contents(self._data[number][1][0])
 
-    def look(self, may_skip: bool = False) -> None:
-        """Warns once of a change. With `may_skip`, it looks only the 1st, 2nd, 4th, ... time."""
+    def look(self, may_skip: bool = False) -> str:
+        """Returns `variable`. With `may_skip`, it looks only the 1st, 2nd, 4th, ... time."""
         self._looks += may_skip
-        if self.warning or (may_skip and self._looks & (self._looks - 1)):
-            return
-        self.accept()
-        self.variable = self.variable or self._changed_by_nodes()
-        if self.variable:
-            self.tell(
-                f"{self.variable} has changed during the run, and all "
-                "nodes share it. Nodes on different machines would not: keep what a node knows in the "
-                "node itself, and create it when the node starts"
-            )
+        if not (self.variable or self.warning or (may_skip and self._looks & (self._looks - 1))):
+            self.accept()
+            self.variable = self._changed_by_nodes()
+        return self.variable
+
+    def blame(self) -> None:
+        """Warns once of `variable`."""
+        self.tell(
+            f"{self.variable} has changed during the run, and all nodes share it. Nodes on different "
+            "machines would not: keep what a node knows in the node itself, and create it when the node starts"
+        )
 
     def look_after_step(self) -> None:
         """Notes a change that a later step may undo, as in a lock or a queue."""

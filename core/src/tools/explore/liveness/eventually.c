@@ -79,17 +79,14 @@ qrt_status eventually_read(struct wanted *w) {
     w->eventually = goal;
     w->goals = (struct goals){w->eventually, own && claims_of_progress(own), own && own->deadlock};
     qrt_status s = read_coins(w);
-    if (own || w->pass != PASS_FIRST) begin_pass(w);
+    begin_pass(w);
     if (s || !w->goals.decided) return s;
     if (!json_is_string(goal) || strcmp(json_string_value(goal), "decided") != 0)
         return error_set(w->e, json_is_string(goal) ? QRT_EOPTION : QRT_ETYPE,
                          "eventually of an exploration must be \"decided\": no running node waits for a decision for "
                          "ever. A protocol of your own may have functions instead");
-    if (own) return QRT_OK;
+    if (w->own) return QRT_OK;
     if (!w->protocol->untimed->waits) return refuse_protocol(w);
-    w->bounds.timeouts = BOUND_NONE;
-    w->bounds.rounds = 0;
-    w->bounds.symmetry = w->bounds.partial_order = false;
     return refuse_limits(w);
 }
 

@@ -113,6 +113,7 @@ qrt_status own_read(struct wanted *w) {
                                      .noted = user->user->noted,
                                      .impure = user->user->impure,
                                      .durable = user->user->durable,
+                                     .asked = user->user->asked,
                                      .refused_by = user->user->refused_by,
                                      .operations = protocol_operations(user),
                                      .byzantine = protocol_byzantine(user),
@@ -134,7 +135,6 @@ qrt_status own_fits(struct wanted *w) {
     struct input_logs *l = &o->proxies.logs;
     uint32_t timeouts = w->goals.limited ? w->goals.timeouts : w->bounds.timeouts;
     o->proxies.retries = w->eventually && w->goals.decided;
-    o->proxies.unjudged = w->eventually && w->pass == PASS_FIRST;
     o->proxies.clients = w->clients;
     o->invariants.constraint = w->constrained ? w : NULL;
     l->search.restarts = w->bounds.crashes || w->bounds.grows;

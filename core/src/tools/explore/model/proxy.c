@@ -83,17 +83,6 @@ static const struct trial *draw(struct proxy *s, const struct trial *t) {
     return t; /* after its first draw, the step drew less than another outcome does */
 }
 
-/* A search of progress judges nothing else, so an exception would pass for a node that waits, or for one that does
- * not. */
-static void refuse_exception(struct input_logs *l, const struct trial *t) {
-    struct bytes error = input_logs_bytes(l, l->states.at[t->to].saved);
-    if (l->states.at[t->to].phase == OWN_RAISED)
-        error_set(&l->refused, QRT_EUNSUPPORTED,
-                  "eventually cannot be checked for %s: a handler fails; search with timeouts instead of eventually to "
-                  "see the steps. n%u: %.*s",
-                  l->protocol->name, l->states.at[t->to].node, (int)error.size, (const char *)error.data);
-}
-
 static bool proxy_waits(const void *state) {
     return ((const struct proxy *)state)->tickets.open;
 }
@@ -162,7 +151,6 @@ static void proxy_step(void *state, const struct event *e, struct outbox *out) {
     const struct trial *t = draw(s, &l->trials.at[first]);
     copy_effects(s, t, out);
     order_timers(s, t);
-    if (s->all->unjudged) refuse_exception(l, t);
     s->state = t->to;
 }
 

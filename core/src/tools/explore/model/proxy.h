@@ -9,7 +9,6 @@ struct proxies { /* what all of them share; it is the class of their protocol */
     const struct register_clients *clients;
     const struct input *input; /* of the step under way */
     bool retries;              /* refused proposals are made again */
-    bool unjudged;             /* nothing judges exceptions, so they end the search */
 };
 
 /* Replaces the functions of a copy of the user's protocol. */

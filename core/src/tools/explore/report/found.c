@@ -65,8 +65,7 @@ static struct verdicts verdicts_of(const struct wanted *w, const struct search *
     struct register_clients *c = w->eventually ? NULL : w->clients;
     if (!w->eventually) findings_of_checkers(&v, &s->system.judges, s->last_account);
     if (w->goals.debts) findings_of_debts(&v, &s->system.judges, s->last_account, s->count, stall->cut_waits);
-    if (w->own && (!w->eventually || w->pass != PASS_FIRST))
-        own_verdicts(w->own, s->end == SEARCH_COMPLETE, stall->cut_unmet, &v);
+    if (w->own) own_verdicts(w->own, s->end == SEARCH_COMPLETE, stall->cut_unmet, &v);
     eventually_verdicts(w, s, stall, &v);
     if (c) {
         struct property p = {"linearizability", .evidence = {c->judged.count, "different outcome(s)"},
@@ -131,7 +130,7 @@ static struct extent extent_of(const struct wanted *w, const struct search *s, c
                            .unordered = w->own && own_has_unordered(w->own),
                            .no_loss = spared_links(w, &s->system) && !w->bounds.lossless,
                            .no_duplicates = spared_links(w, &s->system) && w->may_repeat,
-                           .only_liveness = w->eventually && w->pass == PASS_FIRST,
+                           .asked = w->pass == PASS_FIRST ? protocol_asked(w->protocol) : NULL,
                            .unlikely = stall->kind == STALL_UNLIKELY,
                            .late_timers = w->own && fired_timers_late(&s->system),
                            .pauses = system_pauses(&s->system),

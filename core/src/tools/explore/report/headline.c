@@ -9,8 +9,6 @@
 
 #define CUTS 13
 #define SMALL_BOUNDS "they are too small for many bugs; run a campaign, or give larger bounds"
-#define ONLY_LIVENESS "safety was not checked: search without `eventually` for that"
-#define NEVER_WAITED "no node ever waited for a decision: each proposal was answered at once"
 #define IMPURE_REMEDY "use timers and the node's own generator"
 
 static const char *const spent[][2] = {[SEARCH_MEMORY] = {"the memory was used up", "; raise `memory`"},
@@ -123,26 +121,16 @@ static void say_complete(const struct extent *e, const char *shown, struct buffe
                       e->pauses ? " that no pause delayed" : "");
 }
 
-static bool is_unjudged(const struct verdicts *v) {
-    VERDICTS_EACH(p, v) {
-        if (p->verdict != VERDICT_OK || p->evidence.judged) return false;
-    }
-    return true;
-}
-
 static struct outcome outcome_of_search(const struct extent *e, const struct verdicts *v, const struct left_out *list,
                                         size_t count) {
-    struct outcome o = {.derived_for = e->derived_for};
+    struct outcome o = {.derived_for = e->derived_for, .asked = e->asked};
     if (e->end == SEARCH_VIOLATED) {
         outcome_found(&o, QRT_VERDICT_VIOLATED);
     } else if (e->end != SEARCH_COMPLETE) { /* every property that is not violated is unknown for this reason */
         outcome_caveat(&o, CAVEAT_INCOMPLETE, "model checking stopped before its end");
         if (verdicts_first(v)) outcome_found(&o, QRT_VERDICT_VIOLATED);
     } else {
-        if (e->only_liveness && is_unjudged(v))
-            outcome_caveat(&o, CAVEAT_NOTHING_CHECKED, "nothing was checked\n  " NEVER_WAITED);
-        else
-            outcome_properties(&o, v);
+        outcome_properties(&o, v);
         if (e->class_bounds && !verdicts_first(v))
             outcome_caveat(&o, CAVEAT_INCOMPLETE, "only the class's own bounds were searched\n  " SMALL_BOUNDS);
         for (size_t i = 0; i < count; i++)
@@ -184,7 +172,6 @@ void headline_report(const struct extent *e, const struct verdicts *v, json_t *r
         buffer_printf(text, "unknown: every order was tried, but a property could not be checked in all of them");
     else
         say_complete(e, has(outcome, "caveats") ? text_at(outcome, "headline") : shown, text);
-    if (e->only_liveness && verdict != VERDICT_VIOLATED) buffer_printf(text, "; " ONLY_LIVENESS);
 }
 
 void headline_confirm(json_t *report) {

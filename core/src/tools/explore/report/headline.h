@@ -23,7 +23,7 @@ struct extent {
     bool floats;                                 /* a step has drawn a float, which no search can try whole */
     bool unordered;                              /* a state has a collection whose order differs between processes */
     bool no_loss, no_duplicates;                 /* liveness was checked without these faults, which the links have */
-    bool only_liveness;                          /* no pass has judged safety */
+    const char *asked;                           /* see struct outcome */
     bool unlikely;                               /* an endless run makes no progress, but has the probability 0 */
     bool late_timers;                            /* timers have fired, but only after all messages had arrived */
     bool pauses;                                 /* except those of paused nodes */
