@@ -543,7 +543,7 @@ bool cluster_full(struct cluster *c, char *out, size_t size) {
     }
     if (count == 1) snprintf(out, size, "%s", alone);
     if (count > 1 && length < size)
-        snprintf(out + length, size - length, " are full%s; they still vote",
+        snprintf(out + length, size - length, " are full%s; they still vote, but a new leader may answer no read",
                  injected ? " by an injected fault" : ": make room there");
     return count != 0;
 }
