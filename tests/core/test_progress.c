@@ -318,7 +318,7 @@ static void begin(struct search *s, struct wanted *w, const char *spec, const st
     char json[200];
     text_format(json, sizeof json, "{%s}", spec);
     for (char *c = json; *c; c++) *c = *c == '\'' ? '"' : *c;
-    *w = (struct wanted){.e = &e};
+    *w = (struct wanted){.e = &e, .pass = strstr(json, "eventually") ? PASS_PROGRESS : PASS_FIRST};
     if (wanted_read(w, bytes_text(json))) fail_msg("%s", e.text);
     *s = (struct search){.system = {.bounds = w->bounds, .node_count = 3}};
     nodes_init(&s->system.nodes, instead ? instead : w->protocol,

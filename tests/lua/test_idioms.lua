@@ -629,12 +629,14 @@ TestSharing.test_one_warning_with_the_line = slow(function()
 end)
 
 function TestSharing.test_a_late_change_is_seen()
-   local class, path = from_file "self.state = (self.state or 0) + 1; seen[1] = self.state > 100 or nil"
+   local class, path = from_file("self.state = (self.state or 0) + 1; seen[1] = self.state > 100 or seen[1]\n"
+      .. "self.heard = seen[1]")
    local warnings = warnings_of(function()
       local c <close> = q.cluster { protocol = class }
       for _ = 1, 101 do
-         ask(c)
+         assert(c:propose("a", { node = 1 }))
       end
+      assert(c:propose("a", { node = 2 }))
       c:check()
    end)
    os.remove(path)

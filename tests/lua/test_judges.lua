@@ -103,7 +103,11 @@ do -- A shared variable that returns to its first value is noticed.
    function Shared:on_propose(_, ticket)
       self.busy[1] = ticket
       self:note_enter()
+      self:send_all "entered"
       self:set_timer("leave", 0.01)
+   end
+   function Shared:on_message()
+      self.has_waited = self.busy[1] ~= nil
    end
    function Shared:on_timer()
       self:note_leave()

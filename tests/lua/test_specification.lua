@@ -174,20 +174,40 @@ function TestSpecification.test_a_property_is_checked_or_refused()
    lu.assertEquals(c:check().verdicts.never, "violated")
 end
 
-function TestSpecification.test_another_misspelt_field_warns()
-   local Typo, stderr, said = grab "Typo", io.stderr, {}
-   Typo.fault_modle, Typo.settled = {}, false
-   rawset(io, "stderr", { write = function(_, text) said[#said + 1] = text end })
-   q.cluster { Typo }:close()
-   rawset(io, "stderr", stderr)
-   lu.assertEquals(#said, 1)
-   lu.assertStrContains(said[1], "has fault_modle, which Quorate never reads; did you mean 'fault_model'?")
+function TestSpecification.test_a_name_that_nothing_uses_is_an_error()
+   local Typo = grab "Typo"
+   Typo.settled = false
+   for name, value in pairs { fault_modle = {}, invariant = function() return true end, on_restart = function() end } do
+      Typo[name] = value
+      for _, tool in ipairs { q.cluster, q.campaign, q.explore, q.sweep } do
+         lu.assertErrorMsgContains("Typo has " .. name, tool, { Typo })
+      end
+      Typo.use = load("return function(self) return self." .. name .. " end")()
+      q.cluster { Typo }:close()
+      Typo[name], Typo.use = nil, nil
+   end
+end
+
+function TestSpecification.test_a_variable_that_nodes_only_write_is_ok()
+   local Logs, log = { name = "Logs", count = 0 }, {}
+   function Logs:on_propose(value, ticket)
+      log[#log + 1], Logs.count = value, Logs.count + 1
+      self:decide(ticket * 8 + self.id, value)
+      self:reply(ticket)
+   end
+   local c <close> = q.cluster { Logs }
+   assert(c:propose("a", { node = 1 }) and c:propose("b", { node = 2 }))
+   lu.assertEquals({ c:check().verdict, log, Logs.count }, { "ok", { "a", "b" }, 2 })
+   lu.assertEquals(q.campaign { Logs, seeds = 4, events = 100, jobs = 1 }.verdict, "ok")
 end
 
 function TestSpecification.test_a_variable_that_nodes_share_is_no_ok()
    local Shares, seen = { name = "Shares" }, {}
+   function Shares:on_start()
+      seen[#seen + 1] = self.id
+      self.place = #seen
+   end
    function Shares:on_propose(value, ticket)
-      seen[#seen + 1] = value
       self:decide(ticket * 8 + self.id, value)
       self:reply(ticket)
    end

@@ -21,8 +21,6 @@ class P(q.Node):
     judged_by, settle = "", 0.1
     def on_propose(self, value, ticket): self.send_all(message()); self.reply(ticket)
     def on_message(self, sender, message): receive(self)
-    def on_ping(self): pass
-    def on_pong(self): pass
 def message(): return "ping"
 def receive(node): pass
 """,
@@ -31,8 +29,6 @@ local P = { name = "P", judged_by = "", settle = 0.1 }
 local message, receive = function() return "ping" end, function() end
 function P:on_propose(_, ticket) self:send_all(message()); self:reply(ticket) end
 function P:on_message() receive(self) end
-function P:on_ping() end
-function P:on_pong() end
 """,
 )
 
@@ -89,6 +85,8 @@ def own_id(value):
 
 
 def unused(python, lua):
+    python = f"def on_ping(self): pass\ndef on_pong(self): pass\nP.on_ping, P.on_pong = on_ping, on_pong\n{python}"
+    lua = f"function P:on_ping() end\nfunction P:on_pong() end\n{lua}"
     python += """
 text = str(q.grade(P, seeds=1, events=20))
 print("on_ping" in text, "on_pong" in text)"""

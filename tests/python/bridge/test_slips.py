@@ -16,9 +16,6 @@ FIVE = q.Topology({"a": [1, 2, 3], "b": [4, 5]}, {"a": {"b": "2ms"}})
 @pytest.mark.parametrize(
     ("code", "said"),
     [
-        ("c.loss = 0.5", "a correct call: loss(0.1)"),
-        ("c.latency = 5", "c.delay("),
-        ("c.election_timeout = 1", "q.Cluster(election_timeout=...)"),
         ('c.crash("leader"); c.restart("leader")', "a crashed node does not lead"),
         ('c.resume("leader")', "a paused node does not lead"),
         ('c.restart("follower")', "there is no crashed node"),
@@ -40,6 +37,15 @@ def test_slips_and_only_slips_get_a_warning(code, said, recwarn):
         c.wait_leader()
         exec(code, {"q": q, "c": c, "FIVE": FIVE})
     assert [said in str(one.message) for one in recwarn] == [True] * bool(said)
+
+
+@pytest.mark.parametrize(
+    ("name", "said"),
+    [("loss", "a correct call: loss"), ("latency", "c.delay"), ("election_timeout", "q.Cluster.election_timeout=")],
+)
+def test_an_assignment_that_would_change_nothing_is_an_error(name, said):
+    with q.Cluster() as c, pytest.raises(AttributeError, match=said):
+        setattr(c, name, 0.5)
 
 
 def guesses():

@@ -307,8 +307,18 @@ def test_a_lost_directive_is_reported_and_a_variant_is_not():
     cluster().apply(plan)
     plan.at(2, "restart", node=1)
     for use in (cluster().apply, lambda plan: q.campaign(plan=plan, seeds=1, events=100)):
-        with pytest.warns(Warning, match="was lost"):
+        with pytest.raises(q.ArgumentError, match="was lost"):
             use(plan)
+
+
+def test_a_lost_chain_is_reported_and_an_unused_variant_is_not():
+    plan = q.Plan()
+    for time in range(3):
+        variant = plan.at(time, "crash", node=1)
+    cluster().apply(variant)
+    plan.at(1, "crash", node=1).after(1, "restart", node=1)
+    with pytest.raises(q.ArgumentError, match="was lost"):
+        cluster().apply(plan)
 
 
 @pytest.mark.slow

@@ -12,7 +12,8 @@ DECIDED = {"eventually": "decided"}
 def test_two_phase_commit_blocks_only_with_a_crash():
     whole, blocked = (q.explore("2pc", proposals=["a"], crashes=k, **DECIDED) for k in (0, 1))
     assert whole.ok and whole.repeats_after is None and "complete: every fair run decides" in str(whole)
-    assert blocked.properties == {"eventually-decided": "violated"} and not blocked.complete
+    assert (blocked.properties["eventually-decided"], blocked.properties["atomicity"]) == ("violated", "ok")
+    assert not blocked.complete
     assert "n2 and n3 wait for ever, while n1 stays down" in str(blocked)
     assert blocked.steps[blocked.repeats_after - 1]["says"] == "n1 crashes"
     assert "steps 5 to 10 repeat for ever" in str(blocked)

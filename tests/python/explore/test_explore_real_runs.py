@@ -297,11 +297,11 @@ class Split(q.Node):
         self.reply(int(name))
 
 
-def test_a_search_for_liveness_alone_says_so():
+def test_a_search_for_liveness_checks_safety_too():
     result = q.explore(Split, nodes=2, proposals=["a", "b"], eventually="decided")
-    assert "; safety was not checked" in headline(result) and "; reliable links" in str(result)
-    both = q.explore(Split, nodes=1, proposals=["a"], eventually="decided", invariants=[lambda nodes: True])
-    assert both.ok and "safety was not checked" not in str(both)
+    assert result.properties["agreement"] == "violated"
+    unsafe = q.explore("2pc", proposals=["a"], bug="refuse-after-yes", eventually="decided")
+    assert unsafe.properties["atomicity"] == "violated"
 
 
 def test_it_says_if_no_node_ever_waited():

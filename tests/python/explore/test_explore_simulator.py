@@ -219,7 +219,7 @@ def test_two_equal_answers_are_no_deadlock():
 
     kind = handlers("any", on_propose=on_propose, on_message=on_message)
     result = q.explore(kind, **ONE, duplicates=0, deadlock=True)
-    assert result.ok and result.complete and q.explore(kind, **ONE, eventually="decided").ok
+    assert result.ok and result.complete and q.explore(kind, **ONE, duplicates=0, eventually="decided").ok
 
 
 def test_the_headline_speaks_for_all_passes():

@@ -33,11 +33,15 @@ class Own(q.Node):
         {decides}
         self.reply(ticket)
         {then}
+
+    def on_message(self, sender, message):
+        self.heard = len(self.seen)
 """
+READS = "self.seen.append(1); self.send_all(len(self.seen))"
 PARTS = {  # each choice with its verdict
     "invariants": {"": "ok", "lambda nodes: True": "ok", "true_or_nothing": "violated"},
     "decides": {"self.decide(ticket * 8 + self.id, value)": "ok", "pass": "ok"},
-    "then": {"pass": "ok", "[][0]": "violated", "self.seen.append(1)": "unknown"},
+    "then": {"pass": "ok", "[][0]": "violated", "self.seen.append(1)": "ok", READS: "unknown"},
 }
 CASES = [
     {"invariants": invariants, "decides": decides, "then": then}
@@ -98,7 +102,7 @@ def test_the_fixture_agrees_unless_nothing_was_checked(pytester, monkeypatch):
     pytester.makepyfile(**{f"test_{i}": SOURCE.format(**one) + SCRIPT + test for i, one in enumerate(CASES)})
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
     done = pytester.inline_run("-pquorate.pytest_plugin", "-Wignore", "--tb=no")
-    passes = [verdict_of(one) == "ok" or (is_empty(one) and one["then"] == "pass") for one in CASES]
+    passes = [verdict_of(one) == "ok" or (is_empty(one) and PARTS["then"][one["then"]] == "ok") for one in CASES]
     failed = {one.nodeid.partition(".")[0] for one in done.getfailures()}
     assert failed == {f"test_{i}" for i, passed in enumerate(passes) if not passed}
 
@@ -126,7 +130,11 @@ def test_a_shared_variable_that_returns_to_its_first_value_is_noticed():
 
         def on_propose(self, value, ticket):
             self.busy.append(ticket)
+            self.send_all("entered")
             self.set_timer("leave", 0.01)
+
+        def on_message(self, sender, message):
+            self.has_waited = bool(self.busy)
 
         def on_timer(self, name):
             self.reply(self.busy.pop())

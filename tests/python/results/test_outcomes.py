@@ -171,6 +171,7 @@ class Shares(Agrees):
 
     def on_start(self):
         self.seen.append(self.id)
+        self.place = len(self.seen)
 
 class Waits(q.Node):
     def on_propose(self, value, ticket):

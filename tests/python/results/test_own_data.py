@@ -66,7 +66,7 @@ def test_a_check_does_not_change_a_shared_variable_again():
             seen.append(name)
             super().on_timer(name)
 
-    with pytest.warns(UserWarning, match="all nodes share"), run(Logging, "wait") as c:
+    with run(Logging, "wait") as c:
         assert c.check().verdict == "violated"
     assert seen == ["fee"]
 

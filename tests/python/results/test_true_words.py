@@ -54,15 +54,15 @@ def test_a_method_that_the_class_calls_is_no_misspelt_handler(dispatch):
         "Calls", (q.Node,), {"on_message": dispatch, "on_promise": lambda self, sender, message: None}
     )
     q.Cluster(kind).close()
-    with pytest.warns(match="has on_proposal"):
+    with pytest.raises(q.ArgumentError, match="has on_proposal"):
         q.Cluster(type("Slips", (kind,), {"on_proposal": Answers.on_propose}))
 
 
 @pytest.mark.parametrize("dispatch", ["self:on_promise(m)", "self['on_' .. m.type](self, m)", ""])
 def test_nor_is_it_in_lua(dispatch):
     methods = f"on_promise = function() end, on_message = function(self, _, m) {dispatch} end"
-    said = run_lua(f"require('quorate').cluster {{ {{ {methods} }} }}").stderr
-    assert ("never calls" in said) == (not dispatch)
+    said = run_lua(f"print(pcall(require('quorate').cluster, {{ {{ {methods} }} }}))").stdout
+    assert ("nothing calls" in said) == (not dispatch)
 
 
 def test_a_wrong_judged_by_is_named():

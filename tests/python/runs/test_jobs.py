@@ -3,6 +3,7 @@
 import os
 import subprocess
 import sys
+import warnings
 
 import pytest
 import quorate as q
@@ -72,17 +73,17 @@ def test_errors_and_warnings_reach_the_caller():
     def misuses(run):
         raise q.UsageError("it came from a worker")
 
-    class Deaf(q.Node):
+    class Warns(q.Node):
         def on_start(self):
-            self.send_all("hello")
+            warnings.warn("it came from a node", stacklevel=1)
 
     before = children()
     with pytest.raises(q.UsageError, match="it came from a worker"):
         q.campaign(first_wins(), **SMALL, jobs=2, properties=[misuses])
     with pytest.raises(q.ScriptError, match="a worker process died"):
         q.campaign(first_wins(), **SMALL, jobs=2, properties=[lambda run: os._exit(0)])
-    with pytest.warns(UserWarning, match="Deaf has no on_message"):
-        q.campaign(Deaf, **SMALL, jobs=2)
+    with pytest.warns(UserWarning, match="it came from a node"):
+        q.campaign(Warns, **SMALL, jobs=2)
     assert children() <= before
 
 

@@ -134,8 +134,11 @@ def test_nodes_that_share_a_variable_get_no_ok():
     class Shares(q.Node):
         judged_by, invariants = "", (lambda nodes: True,)
 
+        def on_start(self):
+            seen.append(self.id)
+            self.first = seen[0]
+
         def on_propose(self, value, ticket):
-            seen.append(value)
             self.reply(ticket)
 
     with pytest.warns(UserWarning, match="nodes share it"):

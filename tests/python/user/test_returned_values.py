@@ -174,11 +174,11 @@ def test_a_verdict_is_right_or_has_advice(form, language, body, tmp_path):
 
 
 @pytest.mark.parametrize("tool", ["run", "explore", "campaign"])
-def test_advice_shows_the_value_and_keeps_the_pass(tool):
-    result = result_of(tool, Flips, eventually={"it": lambda nodes: [not nodes[1].id]})
-    result.assert_ok()
-    (warning,) = result.warnings
-    assert "it() returns [False], which counts as true" in warning and "test_returned_values.py" in warning
+@pytest.mark.parametrize("role", ["invariants", "eventually"])
+@pytest.mark.parametrize("value", [[], [False], {1: 2}, 0, 2, (True, "why"), len])
+def test_a_result_that_is_no_truth_value_is_an_error(tool, role, value):
+    with pytest.raises(q.ArgumentError, match=r"it\(\) returns .* either answer .test_returned_values.py"):
+        result_of(tool, Flips, **{role: {"it": lambda nodes: value}})
 
 
 def leader(nodes):
@@ -191,10 +191,6 @@ def test_workers_give_the_same_advice():
     assert one == two and "counts as true" in one[0]
 
 
-def test_a_goal_that_returns_a_method_is_violated():
-    assert result_of("run", Flips, eventually=[lambda nodes: nodes[1].is_ok]).verdict == "violated"
-
-
 @pytest.mark.parametrize("body", ["all([n.ok])", "fine(n)", "n.is_ok()", "n.id in n.peers", "pass"])
 @pytest.mark.parametrize("role", ["invariants", "eventually", "sometimes", "must_reach"])
 @pytest.mark.parametrize("tool", ["run", "explore", "campaign"])
@@ -202,10 +198,6 @@ def test_a_function_that_can_neither_fail_nor_object_is_refused(tool, role, body
     exec(PYTHON.replace("BODY", body), scope := {})
     with pytest.raises(q.ArgumentError, match="returns nothing and asserts nothing"):
         result_of(tool, Flips, **{role: [scope["of_state"]]})
-
-
-def test_an_empty_list_of_offenders_has_advice_in_its_verdict():
-    assert "let it return true" in result_of("run", Flips, invariants={"it": lambda nodes: []})["it"].text
 
 
 @pytest.mark.parametrize("form", [form for form, (body, _) in PLAIN.items() if body])

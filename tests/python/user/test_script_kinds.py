@@ -133,9 +133,9 @@ def test_a_handler_that_is_never_called_is_named():
         def on_read(self, key, request):
             self.reply(request, key)
 
-    with pytest.warns(Warning, match="has on_proposal, which Quorate never calls; did you mean 'on_propose'"):
+    with pytest.raises(q.ArgumentError, match="has on_proposal, which nothing calls; did you mean 'on_propose'"):
         q.Cluster(Misnamed)
-    with pytest.warns(Warning, match="on_read of a register has one parameter"):
+    with pytest.raises(q.ArgumentError, match="on_read of a register has one parameter"):
         q.Cluster(Keyed)
 
 

@@ -521,23 +521,21 @@ def test_a_constructor_that_fails_says_why():
         q.Cluster(Wants)
 
 
-@pytest.mark.filterwarnings("ignore:.*Quorate never calls")
 def test_a_handler_that_is_misspelt_is_missed():
     class Deaf(q.Node):
-        def on_mesage(self, sender, message):
+        def onmessage(self, sender, message):
             pass
 
         def on_propose(self, value, ticket):
             self.send_all(value)
             self.set_timer("later", 0.1)
 
-    with q.Cluster(Deaf) as c, pytest.warns(UserWarning) as told:
+    with q.Cluster(Deaf) as c:
         c.propose_later("x")
         c.run(1)
-    assert {str(one.message).partition(":")[0] for one in told} == {
-        "a message came, and Deaf has no on_message",
-        "the timer 'later' rang, and Deaf has no on_timer",
-    }
+        assert c.check()["no-exception"].verdict == "violated"
+        assert "a message came, and Deaf has no on_message" in c.tracebacks[0]
+        assert "the timer 'later' rang, and Deaf has no on_timer" in c.tracebacks[-1]
 
 
 @pytest.mark.slow

@@ -138,11 +138,10 @@ def test_functions_that_only_object_may_return_none():
         ("deadlocks", True),
     ],
 )
-def test_a_misspelt_property_is_refused_and_other_data_only_warns(name, value):
+def test_a_misspelt_property_is_refused_unless_the_code_uses_its_name(name, value):
     with pytest.raises(q.ArgumentError, match=f"has {name}, which Quorate never reads"):
         search(type("Typo", (Once,), {name: value}))
-    with pytest.warns(UserWarning, match=f"has {name}, which Quorate never reads"):
-        search(type("Typo", (Once,), {name: 0}))
+    assert search(type("Own", (Once,), {name: value, "read": eval(f"lambda self: self.{name}")})).ok
 
 
 def test_ordinary_attributes_do_not_warn():

@@ -216,7 +216,8 @@ class Shares(q.Node):
 
     def on_propose(self, value, ticket):
         self.items.append(value)
-        self.reply(ticket)
+        self.reply(ticket, str(len(self.items)))
+        self.known = len(self.items)
 
 
 TOOLS = {
@@ -274,12 +275,14 @@ answers: list[Any] = []
 def count(_):
     global COUNT
     COUNT += 1
+    return COUNT
 
 
 def test_a_global_is_named_with_its_line():
     def run():
         with q.Cluster(holder(count)) as c:
             c.propose("1", node=1)
+            c.propose("1", node=2)
 
     (warning,) = warned(run)
     assert f"COUNT ({line_with('COUNT = 0')})" in warning

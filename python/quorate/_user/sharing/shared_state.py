@@ -87,7 +87,12 @@ class Sharing:
         if self.changes():
             self._find_reaching()
         stays = (one for one in self._changed.values() if self._first.get(id(one), ...) is one)
-        if id(self._kind) not in self._reaching or not all(map(is_frozen, stays)):
+        changed = {number for number, _ in self._changed}
+        is_left_out = any(
+            number not in self._reaching and (number in changed or self._reaching.keys() & map(id, its.values()))
+            for number, (_, its) in self._watch.holders.items()
+        )
+        if is_left_out or id(self._kind) not in self._reaching or not all(map(is_frozen, stays)):
             raise LookupError
         copies = [self._copy({})]  # a failure shows here, and not in a callback
         return lambda: (copies.pop() if copies else self._copy({}))[id(self._kind)]

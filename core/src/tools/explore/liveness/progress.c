@@ -99,7 +99,8 @@ static bool is_within_bounds(struct progress *p) {
 }
 
 static uint64_t claims_of(const struct progress *p, enum claim_kind kind) {
-    return p->goals->own && !p->goals->debts ? protocol_specification(p->system->nodes.protocol)->of[kind] : 0;
+    const struct specification *s = protocol_specification(p->system->nodes.protocol);
+    return s && p->goals->own && !p->goals->debts ? s->of[kind] : 0;
 }
 
 /* A run goes on after the state, but the search does not. A state without known steps is in no lasso. */
