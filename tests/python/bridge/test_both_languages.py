@@ -85,7 +85,9 @@ def own_id(value):
 
 
 def unused(python, lua):
-    python = f"def on_ping(self): pass\ndef on_pong(self): pass\nP.on_ping, P.on_pong = on_ping, on_pong\n{python}"
+    python = (
+        f"def on_ping(self): pass\ndef on_pong(self): pass\nP.on_ping, P.on_pong = on_ping, on_pong\n{python}"
+    )
     lua = f"function P:on_ping() end\nfunction P:on_pong() end\n{lua}"
     python += """
 text = str(q.grade(P, seeds=1, events=20))

@@ -41,7 +41,11 @@ def test_slips_and_only_slips_get_a_warning(code, said, recwarn):
 
 @pytest.mark.parametrize(
     ("name", "said"),
-    [("loss", "a correct call: loss"), ("latency", "c.delay"), ("election_timeout", "q.Cluster.election_timeout=")],
+    [
+        ("loss", "a correct call: loss"),
+        ("latency", "c.delay"),
+        ("election_timeout", "q.Cluster.election_timeout="),
+    ],
 )
 def test_an_assignment_that_would_change_nothing_is_an_error(name, said):
     with q.Cluster() as c, pytest.raises(AttributeError, match=said):

@@ -345,7 +345,7 @@ def test_lua_takes_the_same_and_warns_of_the_same():
         end)
         io.stderr:write "quiet\\n"
         plan:at(2, "heal")
-        c:apply(plan)
+        io.stderr:write(select(2, pcall(c.apply, c, plan)), "\\n")
         c:apply(q.plan())
         q.sweep { delay = { "1ms", "9ms" }, seeds = 1, time = 0.1 }
         io.stderr:write(select(2, pcall(q.sweep, { nodes = { 3, 5 } })), "\\n")

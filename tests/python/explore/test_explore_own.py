@@ -267,8 +267,8 @@ def test_eventually_each_proposal_is_answered():
     assert q.explore(echo, proposals=["a"], eventually="decided").ok
     blocked = q.explore(echo, proposals=["a"], crashes=2, eventually="decided")
     assert "n1 waits for ever, while" in str(blocked)
-    with pytest.raises(q.UnsupportedError, match=r"a handler fails.*ZeroDivisionError"):
-        q.explore(handlers(on_propose=lambda *_: 1 / 0), proposals=["a"], eventually="decided")
+    fails = q.explore(handlers(on_propose=lambda *_: 1 / 0), proposals=["a"], eventually="decided")
+    assert fails.properties["no-exception"] == "violated" and "ZeroDivisionError" in str(fails)
 
 
 def test_a_search_that_judged_nothing_says_so():

@@ -307,4 +307,4 @@ def test_a_search_for_liveness_checks_safety_too():
 def test_it_says_if_no_node_ever_waited():
     kind = custom(Split, on_propose=lambda self, value, ticket: self.reply(ticket))
     result = q.explore(kind, nodes=2, proposals=["a"], eventually="decided")
-    assert result.verdict == "unknown" and "no node ever waited" in headline(result)
+    assert result.verdict == "unknown" and "nothing was checked" in headline(result)

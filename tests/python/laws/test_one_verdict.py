@@ -102,7 +102,9 @@ def test_the_fixture_agrees_unless_nothing_was_checked(pytester, monkeypatch):
     pytester.makepyfile(**{f"test_{i}": SOURCE.format(**one) + SCRIPT + test for i, one in enumerate(CASES)})
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
     done = pytester.inline_run("-pquorate.pytest_plugin", "-Wignore", "--tb=no")
-    passes = [verdict_of(one) == "ok" or (is_empty(one) and PARTS["then"][one["then"]] == "ok") for one in CASES]
+    passes = [
+        verdict_of(one) == "ok" or (is_empty(one) and PARTS["then"][one["then"]] == "ok") for one in CASES
+    ]
     failed = {one.nodeid.partition(".")[0] for one in done.getfailures()}
     assert failed == {f"test_{i}" for i, passed in enumerate(passes) if not passed}
 

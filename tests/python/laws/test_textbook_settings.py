@@ -69,6 +69,17 @@ def test_it_takes_the_largest_values(kind):
         assert kind is not Raft or [len(c.log(node)) for node in c.nodes] == [4, 4, 4]
 
 
+def test_raft_catches_up_on_a_slow_link():
+    with q.Cluster(Raft, seed=1) as c:
+        behind = c.wait_leader() % 3 + 1
+        c.crash(behind)
+        c.propose_many(["x" * 1000] * 100)
+        c.bandwidth(250_000)
+        c.restart(behind)
+        c.run(3)
+        assert len(c.log(behind)) == 100
+
+
 def test_paxos_backs_off_until_slow_links_answer():
     with q.Cluster(Paxos, seed=1, delay="400ms") as c:
         assert c.propose("a", timeout=120).answer == b"a"

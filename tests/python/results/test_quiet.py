@@ -45,7 +45,9 @@ def test_a_custom_protocol_is_told_of_a_property_without_evidence():
 
     c = q.Cluster(Decides)
     c.propose("a", node=1)
-    assert re.search("leaders had nothing to check.*one-leader-at-a-time +nothing to judge", str(c.check()), re.S)
+    assert re.search(
+        "leaders had nothing to check.*one-leader-at-a-time +nothing to judge", str(c.check()), re.S
+    )
 
 
 def test_a_commit_mentions_blocking_only_if_it_happened():

@@ -78,7 +78,7 @@ def test_a_wrong_judged_by_is_named():
 @pytest.mark.parametrize("more", [{}, {"on_opinion": lambda *_: None}, {"judged_by": "consensus election"}])
 def test_a_campaign_recommends_only_a_search_that_is_possible(more):
     result = q.campaign(type("Tested", (Answers,), more), 1, events=50, jobs=1, invariants=[bool])
-    assert result.ok and ("q.explore" in str(result)) == (not more)
+    assert not result.violations and ("q.explore" in str(result)) == (not more)
 
 
 @pytest.mark.parametrize("allowed", ["0", "1", "2"])

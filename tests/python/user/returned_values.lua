@@ -39,8 +39,9 @@ return function(of_state, of_step, cases)
    local core = require "quorate.core"
    for _, case in ipairs(core.json_decode(cases)) do
       local tool, role, first, later = table.unpack(case)
-      local result = assert(tools[tool](protocol(role, role == "steps" and of_step or of_state, first, later)))
-      local reached = (result.sometimes or {}).it or false
-      print(core.json_encode { result.verdict, reached, tostring(result), table.concat(result.warnings or {}, "\n") })
+      local done, result = pcall(tools[tool], protocol(role, role == "steps" and of_step or of_state, first, later))
+      local reached = done and (result.sometimes or {}).it or false
+      local warnings = table.concat(done and result.warnings or {}, "\n")
+      print(core.json_encode { done and result.verdict or "refused", reached, tostring(result), warnings })
    end
 end

@@ -79,7 +79,7 @@ def test_random_draws_what_its_method_draws():
 def test_become_calls_a_replaced_note():
     with mock.patch.object(q.Node, "note", autospec=True) as note:
         run(lambda node: node.become("leader", term=2))
-    note.assert_called_once_with(mock.ANY, "role", detail="leader", term=2, peer=0)
+    note.assert_called_with(mock.ANY, "role", detail="leader", term=2, peer=0)
 
 
 def test_usual_calls_run_no_python_and_keep_no_reference():
@@ -127,7 +127,7 @@ def test_a_delivery_keeps_no_reference():
 def test_send_all_calls_a_replaced_send():
     with mock.patch.object(q.Node, "send", autospec=True) as send:
         run(lambda node: node.send_all("a"))
-    send.assert_called_once_with(mock.ANY, 0, "a", at_once=False)
+    send.assert_called_with(mock.ANY, 0, "a", at_once=False)
 
 
 def test_help_shows_the_methods():

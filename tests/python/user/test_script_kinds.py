@@ -133,7 +133,9 @@ def test_a_handler_that_is_never_called_is_named():
         def on_read(self, key, request):
             self.reply(request, key)
 
-    with pytest.raises(q.ArgumentError, match="has on_proposal, which nothing calls; did you mean 'on_propose'"):
+    with pytest.raises(
+        q.ArgumentError, match="has on_proposal, which nothing calls; did you mean 'on_propose'"
+    ):
         q.Cluster(Misnamed)
     with pytest.raises(q.ArgumentError, match="on_read of a register has one parameter"):
         q.Cluster(Keyed)

@@ -141,7 +141,7 @@ def test_functions_that_only_object_may_return_none():
 def test_a_misspelt_property_is_refused_unless_the_code_uses_its_name(name, value):
     with pytest.raises(q.ArgumentError, match=f"has {name}, which Quorate never reads"):
         search(type("Typo", (Once,), {name: value}))
-    assert search(type("Own", (Once,), {name: value, "read": eval(f"lambda self: self.{name}")})).ok
+    assert search(type("Own", (Once,), {name: value, "read": eval(f"lambda self: self.{name}")})).complete
 
 
 def test_ordinary_attributes_do_not_warn():

@@ -228,7 +228,7 @@ def _give_state(node: Node) -> None:
     elif not hasattr(type(default), "__get__"):
         try:
             node.state = plain_decode(plain_encode(default, plain._SIZE_MAX))
-        except (TypeError, ValueError, OverflowError, RecursionError):
+        except TypeError, ValueError, OverflowError, RecursionError:
             node.state = copy_class_data(type(node), {"state": default})["state"]
 
 

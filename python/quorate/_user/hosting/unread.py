@@ -37,7 +37,9 @@ def _may_call(shared: Shared, words: set[str], name: str, method: Any, meant: li
     if name in words or not inspect.isfunction(method) or any(one is method for one in in_tables):
         return True
     parameters = inspect.signature(method).parameters.keys()
-    like_a_handler = any(inspect.signature(getattr(Node, one)).parameters.keys() == parameters for one in meant)
+    like_a_handler = any(
+        inspect.signature(getattr(Node, one)).parameters.keys() == parameters for one in meant
+    )
     builds = any(re.match("on_?($|[{%])", word) for word in words)
     return not shared.is_own(method.__module__) or (builds and not like_a_handler)
 

@@ -163,7 +163,7 @@ class Fields:
     def _form(self, value: Any, fields: Mapping[int, str] = {}) -> Form:
         try:
             written = self._code.write(value, self._machine, fields)
-        except (NotStateError, RecursionError):
+        except NotStateError, RecursionError:
             met = contents(value, lambda one: one is self._machine or is_lock(one))[1]
             return Form(False, b"", {id(one): one for one in met}.keys())
         return Form(True, written.data, written.ids, written.has_lock)

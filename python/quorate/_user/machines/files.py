@@ -57,4 +57,6 @@ class Files:
         for path, kind in list(self._opened.items()):
             if os.path.basename(path) in self._transient or (kind == "file" and not os.path.isfile(path)):
                 del self._opened[path]
-        return sorted({f"a command opens the {k} {os.path.basename(path)}" for path, k in self._opened.items()})
+        return sorted(
+            {f"a command opens the {k} {os.path.basename(path)}" for path, k in self._opened.items()}
+        )

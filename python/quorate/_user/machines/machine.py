@@ -312,7 +312,8 @@ class Machines(Callbacks):
         if lib.qrt_reply_purpose(reply) == lib.QRT_SAVE_FIELDS:
             with suppress(Exception):  # too late, or a user's class has raised something
                 time_left = partial(lib.qrt_reply_time_left, reply)
-                data = loose.reply(self._machines[machine], self._first.get(machine, {}), time_left)
+                first, ordered = self._first.get(machine, {}), machine in self._fields
+                data = loose.reply(self._machines[machine], first, time_left, ordered)
                 lib.qrt_reply_put(reply, data, len(data))
             return
         if _inherits(self._machines.get(machine), "snapshot") and lib.qrt_reply_forks(reply):

@@ -134,7 +134,7 @@ def source_of(kind: type) -> str:
     base = next((b for b in kind.__mro__ if {"workload", "clients", "model"} & set(vars(b))), kind)
     try:
         lines, first = inspect.getsourcelines(base)
-    except (OSError, TypeError):
+    except OSError, TypeError:
         return base.__name__
     declares = (
         i for i, line in enumerate(lines) if line.lstrip().startswith(("workload", "clients", "model"))

@@ -89,7 +89,8 @@ class Sharing:
         stays = (one for one in self._changed.values() if self._first.get(id(one), ...) is one)
         changed = {number for number, _ in self._changed}
         is_left_out = any(
-            number not in self._reaching and (number in changed or self._reaching.keys() & map(id, its.values()))
+            number not in self._reaching
+            and (number in changed or self._reaching.keys() & map(id, its.values()))
             for number, (_, its) in self._watch.holders.items()
         )
         if is_left_out or id(self._kind) not in self._reaching or not all(map(is_frozen, stays)):

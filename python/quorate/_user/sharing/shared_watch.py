@@ -59,7 +59,7 @@ def _marshalled(value: Any) -> bytes:
     """Empty unless the value has only plain data and code. No code of the user's runs."""
     try:
         return marshal.dumps(value)
-    except (ValueError, BufferError):
+    except ValueError, BufferError:
         try:
             return state_bytes(None, _code_only, id, value)
         except ValueError:

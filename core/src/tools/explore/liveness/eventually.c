@@ -59,6 +59,7 @@ static void begin_pass(struct wanted *w) {
     if (w->pass == PASS_FIRST) return;
     if (w->pass == PASS_DEBTS) w->goals = (struct goals){.debts = true};
     w->goals.own = w->own;
+    w->bounds.rounds = 0;
     w->bounds.symmetry = w->bounds.partial_order = false;
     if (!w->goals.decided && !w->goals.settles && !w->goals.debts) return;
     w->goals.timeouts = w->bounds.timeouts;
