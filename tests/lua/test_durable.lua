@@ -104,7 +104,7 @@ local function failure_of(on_start)
    return select(2, q.cluster { protocol = Odd, nodes = 1 })
 end
 
-function TestDurable:test_what_cannot_be_saved_crashes_the_node()
+function TestDurable.test_what_cannot_be_saved_crashes_the_node()
    lu.assertStrContains(failure_of(function(self) self:persist(1) end), "cannot be used beside `durable`")
    lu.assertStrContains(failure_of(function(self)
       self.state = { 1, 2 }
@@ -119,7 +119,7 @@ function TestDurable:test_what_cannot_be_saved_crashes_the_node()
    end), "may have 64 MiB")
 end
 
-function TestDurable:test_a_wrong_range_of_a_timer_is_an_error()
+function TestDurable.test_a_wrong_range_of_a_timer_is_an_error()
    lu.assertStrContains(failure_of(function(self) self:set_timer("t", "2..1") end), "ends before it begins")
 end
 

@@ -214,7 +214,7 @@ def blocks():
 @pytest.mark.parametrize(
     ("make", "says"),
     [
-        (lambda: [namedtuple("Ballot", "n")(1)], r"self\.a\[0\] is of type Ballot.*come back as tuple"),  # noqa: PYI024
+        (lambda: [namedtuple("Ballot", "n")(1)], r"self\.a\[0\] is of type Ballot.*come back as tuple"),
         (lambda: enum.IntEnum("Phase", "ONE").ONE, "of type Phase, which would come back as int"),
         (Counter, "of type Counter, which would come back as dict"),
         (lambda: {(1, 2): 3}, r"has the key \(1, 2\)"),
@@ -347,7 +347,7 @@ def asked_twice(**fields):
 def test_an_empty_durable_keeps_the_checks_and_a_misspelt_one_is_refused():
     assert asked_twice().verdict == "ok"
     assert asked_twice(durable=()).verdict == "violated"
-    with pytest.raises(q.WrongTypeError, match="durable of Own has 'frist'.*'first'"):
+    with pytest.raises(q.WrongTypeError, match=r"durable of Own has 'frist'.*'first'"):
         asked_twice(durable=("promised", "frist"))
 
 

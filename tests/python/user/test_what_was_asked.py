@@ -161,7 +161,7 @@ def test_an_executed_command_whose_answer_is_too_large_has_not_failed():
 
 
 class OneServer(q.Node):
-    workload, fault_model = "lin-kv", {"crashes": "0"}  # noqa: RUF012
+    workload, fault_model = "lin-kv", {"crashes": "0"}
 
     def on_start(self):
         self.refusals = 0

@@ -65,7 +65,7 @@ class Callbacks:
         """Whether a check may repeat the simulation."""
         return False
 
-    def only_write(self, cluster: Any) -> bool:  # noqa: ARG002
+    def only_write(self, cluster: Any) -> bool:
         """Whether that simulation is the same if each node has a private copy of the shared variables."""
         return False
 

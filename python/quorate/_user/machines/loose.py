@@ -50,7 +50,7 @@ def _hash(value: Any, machine: Any, time_left: Callable[[], int], ordered: bool)
 
 
 def hashes(machine: Any, time_left: Callable[[], int] = lambda: 1, ordered: bool = False) -> dict[str, int]:
-    """By the fields' names. `ordered`: for a machine that Quorate saves. Raises LateError if the time is over."""
+    """By the fields' names. `ordered`: order counts too. Raises LateError if the time is over."""
     left_out = transient_names(machine) | {"_begun"}
     fields = {name: one for name, one in attributes(machine).items() if name not in left_out}
     return {name: _hash(fields[name], machine, time_left, ordered) for name in sorted(fields)}

@@ -187,7 +187,8 @@ class SharedWatch(Shared):
         """Warns once of `variable`."""
         self.tell(
             f"{self.variable} has changed during the run, and all nodes share it. Nodes on different "
-            "machines would not: keep what a node knows in the node itself, and create it when the node starts"
+            "machines would not: keep what a node knows in the node itself, and create it when the node "
+            "starts"
         )
 
     def look_after_step(self) -> None:
