@@ -1876,6 +1876,8 @@ QRT_API const char *qrt_cluster_raised(qrt_cluster *c, const char *said);
  * of one campaign. */
 QRT_API const char *qrt_campaign_part(qrt_campaign *c);
 QRT_API qrt_status qrt_campaign_add(qrt_campaign *c, const char *part);
+/* part: of seeds that were added, and have run again in this process. QRT_ESCRIPT if one has run differently. */
+QRT_API qrt_status qrt_campaign_confirm(qrt_campaign *c, const char *part);
 /* A campaign may end early, so its parts run in generations. Returns the fields that replace those of
  * the spec for the seeds that can run now: {"first", "seeds", ..}. Divide these seeds among the parts, add the parts in
  * the order of their seeds, and ask again. "seeds" is 0 when the campaign is over. */

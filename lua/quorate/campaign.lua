@@ -186,7 +186,11 @@ end
 local function run_seeds(made, given, spec, own, progress)
    local cargo = cargo_of(given, spec, own)
    if cargo then
-      return workers.run(made, cargo, spec, progress)
+      return workers.run(made, cargo, spec, progress, function(seed, generation)
+         local one = arguments.copy(given)
+         one.first, one.seeds, one.part, one.jobs, one.save, one.seconds = seed, 1, generation.part, nil, nil, nil
+         return node.quietly(campaign.part, one)
+      end)
    end
    return run_here(made, progress, own, spec.seeds)
 end

@@ -1,5 +1,7 @@
 --- Loads a script for one protocol, machine or function of a run. The script stops at its first experiment after that
 --- exists, so it does not repeat the experiment, and what it writes afterwards.
+local spared_files = require "quorate.spared_files"
+
 local unguarded = {}
 
 local sought -- while a script is loaded: the test of what is sought, and what has passed it
@@ -56,6 +58,7 @@ end
 --- the chunk returns.
 function unguarded.run(chunk, is, ...)
    local outer, own = sought, { is = is }
+   local _ <close> = spared_files()
    sought = own
    local returned, value = pcall(chunk, ...)
    sought = outer

@@ -106,7 +106,7 @@ function TestLiveMachine:test_by_hand()
    end
    assert(os.execute(string.format("%q format %s 1 >/dev/null", program, file)))
    local function serve(version)
-      return assert(io.popen(string.format("timeout 600 lua5.4 %s %s %d 2>&1", script, file, version)))
+      return assert(io.popen(string.format("timeout 600 %q %s %s %d 2>&1", arg[-1], script, file, version)))
    end
    local function stop(r, node)
       assert(r:stop(1))

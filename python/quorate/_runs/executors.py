@@ -4,40 +4,60 @@ from __future__ import annotations
 
 import pickle
 import sys
+import time
+from collections import deque
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from concurrent.futures import Executor, Future
 from contextlib import suppress
-from functools import partial
+from functools import cached_property, partial
+from itertools import islice
 from queue import Empty, SimpleQueue
 from typing import Any
 
 from quorate._bridge.extras import need_processes
 from quorate.errors import WrongTypeError
 
-PARTS = 64  # tasks for one job: enough to keep many workers busy, and few enough to send cheaply
+PARTS = 64  # tasks of a small job, and those that are submitted at first
+_LATELY = 5.0  # seconds
 
 
-class _Task:
-    """A call. If an executor pickles it, it takes the user's code along."""
+class _Work:
+    """A function, with the user's code that it needs in another process. That is packed once."""
 
-    def __init__(self, call: Callable[[], Any], by_name: bool) -> None:
-        self._call, self._by_name = call, by_name
+    def __init__(self, function: Callable[..., Any], by_name: bool) -> None:
+        self.function, self._by_name = function, by_name
 
-    def __call__(self) -> Any:
-        return self._call()
-
-    def __reduce__(self) -> tuple[Any, ...]:
+    @cached_property
+    def parcel(self) -> Any:
         from quorate._user.source.parcel import parcel_of
         from quorate._user.source.project import home_of
 
         parcel = None
         if not self._by_name or not home_of(sys.modules["__main__"]):
             with suppress(Exception):  # code that uses a file or a lock cannot be copied
-                parcel = parcel_of(self._call)
-        parcel = parcel or parcel_of(self._call, "nothing")
+                parcel = parcel_of(self.function)
+        parcel = parcel or parcel_of(self.function, "nothing")
         if self._by_name:
             parcel.settings, parcel.functions = pickle.dumps({}), {}
-        return partial, (parcel,)
+        return parcel
+
+
+class _Task:
+    """A call. If an executor pickles it, it takes the user's code along."""
+
+    def __init__(self, work: _Work, arguments: tuple[Any, ...]) -> None:
+        self._work, self._arguments = work, arguments
+
+    def __call__(self) -> Any:
+        return self._work.function(*self._arguments)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return partial, (self._work.parcel, *self._arguments)
+
+
+def prepares_workers(executor: Executor) -> bool:
+    """Whether it has an initializer. A copy of the user's code would miss the variables that this sets."""
+    return bool(getattr(executor, "_initializer", None))
 
 
 def spread[T](
@@ -52,17 +72,24 @@ def spread[T](
             "client.get_executor()"
         )
     need_processes("an executor", "leave out executor=")
-    by_name = bool(getattr(executor, "_initializer", None))  # a copy would miss the variables that it sets
-    waiting = {executor.submit(_Task(partial(function, *task), by_name)): i for i, task in enumerate(tasks)}
+    work, left = _Work(function, prepares_workers(executor)), enumerate(tasks)
+    waiting: dict[Future[T], int] = {}
     ended: SimpleQueue[Future[T]] = SimpleQueue()
+    lately: deque[float] = deque()  # when tasks have ended; so more workers get more tasks
     try:
-        for future in waiting:
-            future.add_done_callback(ended.put)
-        while waiting:
+        while True:
+            while lately and lately[0] < time.monotonic() - _LATELY:
+                lately.popleft()
+            for number, task in islice(left, max(0, PARTS + len(lately) - len(waiting))):
+                waiting[future := executor.submit(_Task(work, task))] = number
+                future.add_done_callback(ended.put)
+            if not waiting:
+                return
             try:
                 future = ended.get(timeout=0.2)  # on Windows, Ctrl-C does not end a wait
             except Empty:
                 continue
+            lately.append(time.monotonic())
             yield waiting.pop(future), future.result()
     finally:
         for future in waiting:
@@ -81,10 +108,16 @@ def in_order[T](found: Iterable[tuple[int, T]]) -> Iterator[T]:
             following += 1
 
 
-def ranges(numbers: Sequence[int], longest: int = 0) -> list[range]:
-    """Groups ascending numbers into ranges of at most `longest` numbers. With 0, makes about PARTS ranges."""
-    longest = longest or -(-len(numbers) // PARTS)
+def ranges(numbers: Sequence[int], longest: int) -> list[range]:
+    """Groups ascending numbers into ranges of at most `longest` numbers; into shorter ones up to PARTS."""
+    longest = max(1, min(longest, -(-len(numbers) // PARTS)))
     found: list[range] = []
+    if isinstance(numbers, range):
+        at = 0
+        while at < len(numbers):  # the first ones are short, so that results soon arrive
+            found.append(numbers[at : at + min(longest, 2 + at // PARTS)])
+            at += len(found[-1])
+        return found
     for number in numbers:
         if found and found[-1].stop == number and len(found[-1]) < longest:
             found[-1] = range(found[-1].start, number + 1)

@@ -60,6 +60,13 @@ def test_a_name_that_nothing_uses_is_an_error(tool, name):
         TOOLS[tool](variant(**{name: lambda self: None}))
 
 
+def test_a_handler_that_the_order_of_bases_hides_is_an_error():
+    ticker = type("Ticker", (), {"on_timer": lambda self, name: None})
+    with pytest.raises(q.ArgumentError, match="name Ticker before Node"):
+        checked(type("Variant", (Chief, ticker), {}))
+    assert checked(type("Variant", (ticker, Chief), {})).ok
+
+
 def test_a_grade_takes_a_class_with_an_unused_handler():
     assert "on_restart" in str(q.grade(variant(on_restart=lambda self: None), seeds=1, events=20))
 

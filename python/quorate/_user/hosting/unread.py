@@ -47,6 +47,12 @@ def _may_call(shared: Shared, words: set[str], name: str, method: Any, meant: li
 def refuse_slips(kind: type[Node], shared: Shared, claims: Iterable[Any], takes_requests: bool) -> None:
     """`claims`: the functions of the specification."""
     missing = [name for name in _HANDLERS if getattr(kind, name) is getattr(Node, name)]
+    for base in kind.__mro__[kind.__mro__.index(Node) + 1 :]:
+        for name in sorted(vars(base).keys() & missing):
+            raise ArgumentError(
+                f"{kind.__name__} has {name} from {base.__name__}, but Node hides it: name {base.__name__} "
+                "before Node among the bases"
+            )
     words = _words(kind, shared, claims)
     for name in (one for one in dir(kind) if one.startswith("on_") and not hasattr(Node, one)):
         method, meant = getattr(kind, name), hint(name, missing)

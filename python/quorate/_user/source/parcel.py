@@ -49,7 +49,7 @@ class Parcel:
 
     contents: bytes
     settings: bytes  # pickled too, because the member of an enum needs its module
-    functions: dict[Any, str]
+    functions: dict[Any, dict[str, str]]
     sources: Sources
     modules: dict[str, Home]  # those that the code reaches
     scripts: list[str]  # those of them that may have experiments (unguarded.py)
@@ -99,9 +99,9 @@ class Parcel:
             )
         return what
 
-    def __call__(self) -> Any:
+    def __call__(self, *arguments: Any) -> Any:
         """Calls the object, in the worker of an executor."""
-        return self.open_whole()()
+        return self.open_whole()(*arguments)
 
     def _check_main(self) -> None:
         """The worker's ``__main__`` stays as it is, and so do the modules that it has imported."""
@@ -118,7 +118,7 @@ def parcel_of(what: object, copy: Literal["nothing", "scripts", "all"] = "script
     """`copy` says which of the user's modules are copied."""
     try:
         code, copied = pickled(what, ())[1], set[str]()
-    except (pickle.PicklingError, AttributeError, TypeError):  # something in it has no name
+    except pickle.PicklingError, AttributeError, TypeError:  # something in it has no name
         if copy == "nothing":
             raise
         code, copied = pickled(what, {"__main__"})[1], {"__main__"}

@@ -65,6 +65,8 @@ def home_of(module: object) -> Home | None:
     file = getattr(module, "__file__", None)
     if not isinstance(file, str) or not isinstance(module, ModuleType):
         return None
+    if "marimo" in sys.modules and "__builtin__" in vars(module):  # an import of its file would run no cell
+        return None
     name, source = getattr(getattr(module, "__spec__", None), "name", ""), kept_source(module)
     if source is not None:
         return _recorded_home(os.path.abspath(file), name, source)
