@@ -604,8 +604,7 @@ end
 local RUNS = {
    cluster = function(class)
       local c <close> = q.cluster { protocol = class }
-      ask(c)
-      ask(c)
+      assert(c:propose("a", { node = 1 }) and c:propose("b", { node = 2 }))
       c:check()
    end,
    campaign = function(class) assert(q.campaign { protocol = class, seeds = 2, events = 60, plan = CRASH }) end,
@@ -614,7 +613,9 @@ local RUNS = {
 
 TestSharing.test_one_warning_with_the_line = slow(function()
    for name, body in pairs {
-      items = "self.items[value] = true", seen = "table.insert(seen, value)", Leaked = "Leaked = (Leaked or 0) + 1",
+      items = "self.items[#self.items + 1] = value; self.count = #self.items",
+      seen = "table.insert(seen, value); self.count = #seen",
+      Leaked = "Leaked = (Leaked or 0) + 1; self.count = Leaked",
    } do
       for how, run in pairs(RUNS) do
          local class, path = from_file(body)

@@ -189,7 +189,8 @@ TestOwnRuns.test_jobs_give_the_result_of_one_process = slow(function()
       return result
    end
    local several = found(2)
-   lu.assertEquals({ calls, several.properties.even_seed }, { 0, 3 })
+   lu.assertEquals({ calls, several.properties.even_seed }, { 1, 3 }) -- one seed is repeated here
+   calls = 0 -- a run file has it
    lu.assertEquals(several, found(1))
    lu.assertEquals(found(2, function(done) return done < 2 end).seeds, 2)
    lu.assertErrorMsgContains("a worker process died", q.campaign, {

@@ -77,7 +77,7 @@ class HandIn:
 class HandInRuns(OwnRuns):
     """Runs of a class or a program. They name no files; the run file for a student gets those at the end."""
 
-    sends = False
+    sends = refuses_slips = False
 
     def __init__(self, kind: type[Node] | str, properties: Iterable[PropertyFunction] = ()) -> None:
         super().__init__(None if isinstance(kind, str) else kind, properties)
@@ -123,7 +123,7 @@ def _start(file: Path) -> bytes:
 def _text(file: Path) -> str:
     try:
         return re.sub(r"\r\n?", "\n", file_text(file)) if file.stat().st_size <= _SOURCE_MAX else ""
-    except (OSError, QuorateError):
+    except OSError, QuorateError:
         return ""  # loading it will say why
 
 

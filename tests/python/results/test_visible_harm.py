@@ -61,7 +61,7 @@ def test_no_transfer_is_blamed_for_a_put():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("protocol", "seed"), [("raft", 1), ("multi-paxos", 2)])
+@pytest.mark.parametrize(("protocol", "seed"), [("raft", 3), ("multi-paxos", 2)])
 def test_a_cycle_shows_two_orders_of_overlapping_transactions(protocol, seed):
     text = explained(protocol, "reads-take-no-locks", seed, shrunk=True)
     find(r"T1 must come before T2: .*\n  T2 must come before T1: ", text)

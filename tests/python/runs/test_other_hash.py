@@ -95,7 +95,7 @@ def test_lua_restores_its_settings_or_names_them(capfd):
 
 
 def test_lua_is_replayed_twice(capfd):
-    count = "local f = io.open('loads', 'a') f:write 'x' LOADS = f:seek 'end' f:close()"
+    count = "os.execute 'echo x>>loads' LOADS = #io.open('loads'):read 'a'"
     Path("vote.lua").write_text(VOTE % (count, "LOADS"))
     run_lua(VARIANT)
     assert main(["replay", "runs/Vote-1.run.json"]) == 1

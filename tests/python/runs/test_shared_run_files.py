@@ -175,9 +175,9 @@ def test_a_saved_sweep_hides_such_a_string_but_notices_another(file: str) -> Non
 # --- scripts ---
 
 PYTHON = """
-import sys, quorate as q
+import os, sys, quorate as q
 def log(word):
-    print(word, file=open("log", "a"))
+    os.system(f"echo {word}>>log")  # a replay spares the files that the script opens
 q.Cluster("raft").close()
 log("early")
 class Own(q.Node):
@@ -209,7 +209,7 @@ def unrelated():
 LUA = """
 local q = require "quorate"
 local function log(word)
-   io.open("log", "a"):write(word, "\\n"):close()
+   os.execute("echo " .. word .. ">>log") -- a replay spares the files that the script opens
 end
 local Other = { name = "Own", on_propose = function(self, _, ticket) self:reply(ticket) end }
 q.cluster { protocol = Other }:close()

@@ -91,7 +91,7 @@ def test_only_a_terminal_sees_the_progress(terminal, monkeypatch, capsys):
     monkeypatch.setattr(sys.stderr, "isatty", lambda: terminal)
     monkeypatch.setenv("TERM", "xterm")
     monkeypatch.setattr(progress, "PATIENCE", 0)
-    monkeypatch.setattr(tqdm, "tqdm", partial(tqdm.tqdm, mininterval=0, ncols=200))
+    monkeypatch.setattr(progress, "_bar", lambda: partial(tqdm.tqdm, mininterval=0, ncols=200))
     steps = q.shrink(run)["shrunk"]["steps"]
     shown = capsys.readouterr().err
     if terminal:

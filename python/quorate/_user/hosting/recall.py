@@ -14,7 +14,6 @@ from quorate._user.properties.specification import KINDS, regrouped, specified
 from quorate._user.protocols.byzantine import mixed
 from quorate._user.source.code_hash import hash_of_bytes, read_source
 from quorate._user.source.saved_settings import Change, present
-from quorate._user.source.spared_files import spared_files
 from quorate._user.source.unguarded import needing
 from quorate.errors import ArgumentError, ParseError
 
@@ -42,7 +41,7 @@ def recalled(text: str, beside: Path | None, arguments: Mapping[str, Any]) -> Re
     given = {name: one for name, one in arguments.items() if one is not None}
     if not code and not given:
         return Recalled(text)
-    with needing(_names_in(code)), spared_files():
+    with needing(_names_in(code), spares_files=True):
         parts, now = _find_all(run, code, beside, dict(given))
     if beside:
         tell_of_copies(_loaded(now, given), beside)

@@ -11,7 +11,7 @@ import dis
 import sys
 import traceback
 from collections.abc import Iterable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from contextvars import ContextVar
 from pathlib import Path
 from types import CodeType, FrameType, ModuleType
@@ -19,12 +19,14 @@ from types import CodeType, FrameType, ModuleType
 from quorate._bridge.ffi import RUNS, before_run, made
 from quorate._bridge.files import save_file
 from quorate._user.objects.shared_code import Shared, mentions
+from quorate._user.source.spared_files import spared_files
 
 # Such scripts, and those that are loading. Another process must get their code by value, as that of
 # ``__main__``: an import would run them again, and might start further processes.
 unguarded: set[ModuleType] = set()
 _replayed: ContextVar[Path | None] = ContextVar("replayed", default=None)  # the run file that needs a script
 _needed: ContextVar[frozenset[str]] = ContextVar("needed", default=frozenset())
+_spares_files: ContextVar[bool] = ContextVar("spares_files", default=False)  # see spared_files.py
 _UNDEFINED = "__quorate_undefined__"  # in a script that was stopped: what its remaining lines define
 
 
@@ -46,12 +48,14 @@ def _runs() -> int:
 
 
 @contextmanager
-def needing(names: Iterable[str]) -> Iterator[None]:
+def needing(names: Iterable[str], spares_files: bool = False) -> Iterator[None]:
     """A script that is loaded in this block runs until it has defined these. "" means all its classes."""
     token = _needed.set(_needed.get() | {name.partition(".")[0] for name in names})
+    spared = _spares_files.set(spares_files or _spares_files.get())
     try:
         yield
     finally:
+        _spares_files.reset(spared)
         _needed.reset(token)
 
 
@@ -96,7 +100,7 @@ def aside(module: ModuleType) -> Iterator[None]:
     unguarded.add(module)
     token = before_run.set(lambda: _stop_if_loaded(module))
     try:
-        with neighbours_preserved(_replayed.get()):
+        with neighbours_preserved(_replayed.get()), spared_files() if _spares_files.get() else nullcontext():
             yield
     except Loaded:
         is_script = True
