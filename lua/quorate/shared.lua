@@ -554,10 +554,24 @@ function shared.copier(class)
    return copy, look
 end
 
---- The same `copy` for the first of these owners, as it was when `past` was made by `shared.now`.
+--- The same `copy` for the first of these owners, as it was when `past` was made by `shared.now`. A table of data that
+--- has grown since begins empty: an earlier run may have written what it had.
 function shared.copier_of_past(owners, past)
    local _ <close> = setmetatable({}, { __close = shared.restorer(owners) })
+   local grown = {}
+   for _, entry in ipairs(past.changeable) do
+      local one, count = entry.kind == "table" and not entry.prefix and past.object[entry], 0
+      for _ in next, one or {} do
+         count = count + 1
+      end
+      grown[#grown + 1] = count > #entry.keys and one or nil
+   end
    restore(past, function(entry) return past.object[entry] end)
+   for _, one in ipairs(grown) do
+      for key in next, one do
+         rawset(one, key, nil)
+      end
+   end
    return (shared.copier(owners[1][2]))
 end
 

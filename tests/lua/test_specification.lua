@@ -205,7 +205,7 @@ function TestSpecification.test_a_variable_that_nodes_share_is_no_ok()
    local Shares, seen = { name = "Shares" }, {}
    function Shares:on_start()
       seen[#seen + 1] = self.id
-      self.place = #seen
+      self.first = seen[1] -- which an earlier cluster has written
    end
    function Shares:on_propose(value, ticket)
       self:decide(ticket * 8 + self.id, value)

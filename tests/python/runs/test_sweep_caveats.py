@@ -136,7 +136,7 @@ def test_nodes_that_share_a_variable_get_no_ok():
 
         def on_start(self):
             seen.append(self.id)
-            self.place = len(seen)
+            self.first = seen[0]  # which an earlier cluster has written
 
         def on_propose(self, value, ticket):
             self.reply(ticket)

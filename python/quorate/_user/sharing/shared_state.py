@@ -14,6 +14,7 @@ from __future__ import annotations
 import builtins
 import enum
 import re
+from collections import deque
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import cached_property
@@ -81,6 +82,7 @@ class Sharing:
 
     def private(self) -> Callable[[], type[Node]]:
         """Makes copies of the class, each with its own variables that have their first values.
+        A container that has grown begins empty.
 
         Raises LookupError if a changed one cannot be copied.
         """
@@ -95,6 +97,10 @@ class Sharing:
         )
         if is_left_out or id(self._kind) not in self._reaching or not all(map(is_frozen, stays)):
             raise LookupError
+        for one in self._changed.values():  # an earlier run may have written what its first value has
+            first = self._first.get(id(one))
+            if isinstance(first, list | dict | set | deque) and len(one) > len(first):
+                first.clear()
         copies = [self._copy({})]  # a failure shows here, and not in a callback
         return lambda: (copies.pop() if copies else self._copy({}))[id(self._kind)]
 
