@@ -139,6 +139,8 @@ def first_steps(here: Installation) -> None:
     same_hash("readme", printed.split()[-1])
     shutil.copyfile(ROOT / "examples/readme.lua", here.folder / "x.lua")
     same_hash("readme", here.data("run", here.folder / "x.lua")["hash"])
+    order = here.write("order.lua", "for name in pairs(math) do print(name) end")
+    require(len({here.quorate("run", order)[0] for _ in range(3)}) == 1, "pairs has no fixed order")
     printed = here.quorate("demo")[0]
     require("\r" not in printed, "the demo prints other line ends")
     same_hash("demo", re.findall(r"trace hash (\w+)", printed)[-1])

@@ -37,13 +37,13 @@ local LEFT_OUT = set [[
    qrt_cluster_verdict qrt_history_check qrt_history_verdict qrt_campaign_verdict qrt_replay_verdict
    qrt_event_line qrt_cluster_node
    qrt_cluster_replay qrt_serve qrt_serve_upgrade qrt_maglev_fill qrt_sweep_put qrt_sweep_put_verdict
-   qrt_ring_lookup_texts qrt_explore]]
+   qrt_campaign_generation qrt_ring_lookup_texts qrt_explore]]
 -- Why these are left out. A Lua state belongs to one thread, so no other thread has the pointer. callback.c extends
 -- scripts and machines. A property's answer goes straight to its cluster. Lua runs in slices, so that signals are
 -- handled. Reports have the verdict as text.
 -- qrt_history_judge does all checks. A trace has its own lines, and a node a quicker status.
--- The last eight are replaced by:
--- qrt_cluster_replay_script without a script, qrt_serve_signals (two), qrt_maglev_names, a sweep's own rows (two),
+-- The last nine are replaced by:
+-- qrt_cluster_replay_script without a script, qrt_serve_signals (two), qrt_maglev_names, tasks (three),
 -- lookups of single keys (joining them costs more), and qrt_explore_script.
 
 local JSON = set [[
@@ -53,7 +53,7 @@ local JSON = set [[
    qrt_cluster_tell qrt_cluster_node_status qrt_cluster_under_way qrt_topology qrt_cluster_balance qrt_explore_script
    qrt_cluster_load_report qrt_cluster_draw qrt_cluster_measures qrt_cluster_diagnose qrt_cluster_ill qrt_cluster_report
    qrt_cluster_seed_report qrt_trace_ballots qrt_trace_agreement qrt_history_report qrt_sweep_report
-   qrt_campaign_generation qrt_run_recall qrt_availability_report
+   qrt_campaign_task qrt_sweep_task qrt_run_recall qrt_availability_report
    qrt_trace_cause qrt_marks qrt_cluster_timers
    qrt_history_summary qrt_cluster_outcome qrt_cluster_members
    qrt_replay_report qrt_bench_report qrt_ring_options qrt_detector_options]] -- their JSON result is decoded

@@ -1300,10 +1300,10 @@ typedef struct qrt_campaign_row {                  /* one seed */
 } qrt_campaign_row;
 QRT_API const qrt_campaign_row *qrt_campaign_rows(const qrt_campaign *c, size_t *count); /* in the order of seeds */
 
-/* A campaign whose seeds you run yourself: over your own protocol (script NULL: the spec's), or with properties of
- * your own. For each seed: qrt_campaign_next gives a cluster (NULL: all seeds have run); qrt_cluster_replay_run takes
- * it to its end; qrt_cluster_judge adds your verdicts; qrt_campaign_enter enters it; then free it. Here
- * qrt_campaign_run only says how many seeds are done. */
+/* A campaign over your own protocol (script NULL: the spec's). qrt_campaign_run and qrt_campaign_verdict run its seeds
+ * on your thread. To check properties of your own, run each seed yourself: qrt_campaign_next gives a cluster (NULL: all
+ * seeds have run); qrt_cluster_replay_run takes it to its end; qrt_cluster_judge adds your verdicts;
+ * qrt_campaign_enter enters it; then free it. One qrt_campaign_run before each seed only says how many are done. */
 QRT_API qrt_status qrt_campaign_new_script(qrt_campaign **out, const qrt_script *script, const char *spec_json);
 /* The same with your own state machine. "commands" and "queries" of the workload say what clients send to it. */
 QRT_API qrt_status qrt_campaign_new_machine(qrt_campaign **out, const qrt_machine *machine, const char *spec_json);
@@ -1876,10 +1876,16 @@ QRT_API const char *qrt_cluster_raised(qrt_cluster *c, const char *said);
  * of one campaign. */
 QRT_API const char *qrt_campaign_part(qrt_campaign *c);
 QRT_API qrt_status qrt_campaign_add(qrt_campaign *c, const char *part);
-/* part: of seeds that were added, and have run again in this process. QRT_ESCRIPT if one has run differently. */
-QRT_API qrt_status qrt_campaign_confirm(qrt_campaign *c, const char *part);
-/* A campaign may end early, so its parts run in generations. Returns the fields that replace those of
- * the spec for the seeds that can run now: {"first", "seeds", ..}. Divide these seeds among the parts, add the parts in
+/* Divides the seeds: {"task": the fields that replace those of the spec in the next part, or null, "done": seeds,
+ * "over": true at the end}. Add these parts in any order. again: the task is a seed that was added; if workers may
+ * have other code, ask after each part, run it in this process, and add it. QRT_ESCRIPT if it has run differently. */
+QRT_API const char *qrt_campaign_task(qrt_campaign *c, bool again);
+/* The same for a sweep. A task has rows of one point, whose values are in its field "at". */
+QRT_API const char *qrt_sweep_task(qrt_sweep *s, bool again);
+QRT_API const char *qrt_sweep_part(qrt_sweep *s);
+QRT_API qrt_status qrt_sweep_add(qrt_sweep *s, const char *part);
+/* To divide the seeds yourself: a campaign may end early, so its parts run in generations. Returns
+ * the fields that replace those of the spec for the seeds that can run now: {"first", "seeds", ..}. Add their parts in
  * the order of their seeds, and ask again. "seeds" is 0 when the campaign is over. */
 QRT_API const char *qrt_campaign_generation(qrt_campaign *c);
 /* A row that ran elsewhere: the hash of its trace, and one value for each column (NaN: none). */

@@ -29,20 +29,36 @@ end
 
 local campaign = {}
 
---- Runs a campaign or a sweep to its end; if `progress(done, total)` returns false, it ends early. runs: of the user's
---- own code, see ownruns.all; there are `total`.
-function campaign.finish(made, progress, runs, total)
+--- A function that tells the user's function the progress. If that returns false, so does it, and `made` ends early.
+function campaign.teller(made, progress, total)
    arguments.need(type(progress) ~= "table" or getmetatable(progress),
       "all named arguments go into the first table; the second argument is a function that is told the progress")
-   local function tell(done, of)
-      if progress and progress(done, of) == false then
+   return function(done, of)
+      if progress and progress(done, of or total) == false then
          made:_stop()
+         return false
       end
    end
+end
+
+--- A value to close. After Ctrl-C, the error prints what `result_of` makes of `made`, and has it as its field `result`.
+function campaign.keeper(made, result_of)
+   return setmetatable({}, { __close = function(_, raised)
+      if terminal.is_interrupt(raised) and made:_stop() then
+         local so_far = result_of(made)
+         error(terminal.interrupt(raised .. "\n" .. tostring(so_far), so_far))
+      end
+   end })
+end
+
+--- Runs a campaign or a sweep to its end. runs: of the user's own code, see ownruns.all; there are `total`.
+function campaign.finish(made, progress, runs, total)
+   local teller = campaign.teller(made, progress, total)
+   local function tell(done, of)
+      teller(done, of)
+   end
    if runs then
-      return ownruns.all(made, "_next", "_enter", runs, function(done)
-         tell(done, total)
-      end)
+      return ownruns.all(made, "_next", "_enter", runs, tell)
    end
    debug.setuservalue(made, tell, 2)
    local done, of, name = made:_run()
@@ -165,8 +181,11 @@ local function run_here(made, progress, own, seeds)
 end
 
 --- What a worker returns: the results of its seeds, as text.
-function campaign.part(given)
+function campaign.part(given, task)
    local spec, own = prepare(given)
+   for name, value in pairs(task) do
+      spec[name] = value
+   end
    local made <close>, message, name = start(spec, own)
    if not made then
       return nil, message, name
@@ -174,23 +193,12 @@ function campaign.part(given)
    return results.through(function() return made:_part() end, run_here(made, nil, own, spec.seeds))
 end
 
---- What workers need, if the campaign has any.
-local function cargo_of(given, spec, own)
-   if own and not spec.grade and spec.jobs and spec.jobs > 1 then
-      local sent = arguments.copy(given)
-      sent.plan = spec.plan
-      return workers.pack(sent)
-   end
-end
-
 local function run_seeds(made, given, spec, own, progress)
-   local cargo = cargo_of(given, spec, own)
-   if cargo then
-      return workers.run(made, cargo, spec, progress, function(seed, generation)
-         local one = arguments.copy(given)
-         one.first, one.seeds, one.part, one.jobs, one.save, one.seconds = seed, 1, generation.part, nil, nil, nil
-         return node.quietly(campaign.part, one)
-      end)
+   local sent = arguments.copy(given)
+   sent.plan = spec.plan
+   local pool <close> = own and not spec.grade and workers.pool("quorate.campaign", sent)
+   if pool then
+      return workers.run(made, "quorate.campaign", sent, pool, campaign.teller(made, progress, spec.seeds))
    end
    return run_here(made, progress, own, spec.seeds)
 end
@@ -202,19 +210,13 @@ local function result_of(made)
    return results.as("campaign", results.checked(report))
 end
 
---- After Ctrl-C, the error prints the seeds so far, and has them as its field `result`.
 function campaign.run(given, progress)
    local spec, own = prepare(given)
    local made <close>, message, name = start(spec, own)
    if not made then
       return nil, message, name
    end
-   local _ <close> = setmetatable({}, { __close = function(_, raised)
-      if terminal.is_interrupt(raised) and made:_stop() then
-         local so_far = result_of(made)
-         error(terminal.interrupt(raised .. "\n" .. tostring(so_far), so_far))
-      end
-   end })
+   local _ <close> = campaign.keeper(made, result_of)
    local done, why, what = run_seeds(made, given, spec, own, progress)
    if not done then
       return nil, why, what
@@ -269,6 +271,10 @@ function campaign.compare(given)
    local spec, result = campaign.spec(given, known), {}
    spec.plan = given.plan and plan.data(given.plan)
    spec.among = table.move(given, 1, #given, 1, {})
+   for _, protocol in ipairs(given) do
+      arguments.need(type(protocol) ~= "table", "compare takes only the names of built-in protocols; for your own, use "
+         .. "q.sweep { over = { protocol = { a = A, b = B } }, workload = {}, measure = { \"messages\" } }")
+   end
    for i, protocol in ipairs(given) do
       spec.protocol = protocol
       local report, message, name = core.compare_machine(driver, spec)

@@ -67,10 +67,11 @@ function grading.child(encoded, out)
 end
 
 --- The events of the seed in a fresh process, and the order of tables there.
-local function fresh_run(request)
+local function fresh_run(request, order)
    local out, events = os.tmpname(), {}
    local pipe, wait = workers.start(
-      string.format("require 'quorate'; require 'quorate.grading'.child(%q, %q)", core.plain_encode(request), out), "r")
+      string.format("require 'quorate'; require 'quorate.grading'.child(%q, %q)", core.plain_encode(request), out), "r",
+      { seed = order })
    local said = pipe:read "a"
    local text = wait() and arguments.read_file(out) or ""
    os.remove(out)
@@ -85,11 +86,11 @@ end
 --- `path` or `cargo`, and perhaps a campaign's `spec` as JSON.
 local function compare_runs(request)
    local events, orders = {}, {}
-   events[1], orders[1] = fresh_run(request)
+   events[1], orders[1] = fresh_run(request, 0)
    local first = os.time()
-   repeat -- Lua draws the order from addresses, which some systems do not vary, and from the second in which it starts
+   repeat -- a system's Lua draws the order from addresses, which may not vary, and from the second in which it starts
       local begun = os.time()
-      events[2], orders[2] = fresh_run(request)
+      events[2], orders[2] = fresh_run(request, request.seed % 1000 + 1)
    until orders[2] ~= orders[1] or begun ~= first
    for i = 1, math.max(#events[1], #events[2]) do
       if events[1][i] ~= events[2][i] then

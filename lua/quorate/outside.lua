@@ -1,5 +1,6 @@
 --- Says whether handlers can touch anything outside their nodes, such as a file or a socket. A handler can use only
 --- what its protocol reaches, and only code in C leads outside. What is not known to be harmless counts as outside.
+local bytecode = require "quorate.bytecode"
 local core = require "quorate.core"
 local state = require "quorate.state"
 local system = require "quorate.system"
@@ -17,19 +18,9 @@ for _, functions in ipairs {
    end
 end
 
---- The names and strings of a function. In its bytecode, each follows its length plus 1 or 2.
-local function words_of(f)
-   local words = {}
-   for before, word in string.dump(f, true):gmatch "([^%a_])([%a_][%w_]*)" do
-      local surplus = before:byte() % 128 - #word
-      words[word] = (surplus == 1 or surplus == 2) or words[word] or nil
-   end
-   return words
-end
-
 --- The globals that a function names. What it prints does not count, as that can be discarded.
 local function globals_of(f)
-   local words, found = words_of(f), {}
+   local words, found = bytecode.read(f).strings, {}
    for word in pairs(words) do
       found[#found + 1] = word ~= "print" and word ~= "os" and rawget(_G, word) or nil
       found[#found + 1] = words.os and os[word] or nil

@@ -1,6 +1,7 @@
 --- What a user's function can return, by its bytecode. So a verdict does not depend on a source file. The core decides
 --- what a result means (docs/reference/specification.md).
 local arguments = require "quorate.arguments"
+local bytecode = require "quorate.bytecode"
 local core = require "quorate.core"
 
 local returns = {}
@@ -14,35 +15,15 @@ local KINDS <const> = { -- of the value that an instruction gives. A comparison 
    [LOADK] = "complaint", [LOADFALSE] = "complaint", [CONCAT] = "complaint", [LOADTRUE] = "truth", [NOT] = "truth",
    [LOADNIL] = "nothing",
 }
-local IS_54 <const> = _VERSION == "Lua 5.4"
 
-local function varint(dump, at)
-   local value = 0
-   repeat
-      local byte = dump:byte(at)
-      value, at = value << 7 | byte & 127, at + 1
-   until (byte > 127) == IS_54
-   return value, at
-end
-
---- The instructions of a stripped dump (ldump.c), without those of inner functions.
-local function code_of(dump)
-   local at = select(2, varint(dump, select(2, varint(dump, IS_54 and 34 or 42)))) -- its first and last line
-   local code, count, first = {}, varint(dump, at + 3)
-   at = IS_54 and first or (first + 2) // 4 * 4 + 1
-   for i = 1, count do
-      local word = string.unpack("I4", dump, at + 4 * (i - 1))
+--- Its instructions, without those of inner functions.
+local function code_of(f)
+   local code, bytes = {}, bytecode.read(f).code
+   for i = 1, #bytes // 4 do
+      local word = string.unpack("I4", bytes, 4 * i - 3)
       code[i] = { op = word & 127, a = word >> 7 & 255, b = word >> 16 & 255, to = i + 1 + (word >> 7) - 0xffffff }
    end
    return code
-end
-
-local function names_in(dump)
-   local names = {}
-   for name in dump:gmatch "[A-Za-z_][A-Za-z0-9_]*" do
-      names[name] = true
-   end
-   return names
 end
 
 --- The last instruction before that place with the same register, and its place.
@@ -68,15 +49,15 @@ local function count_of(step)
 end
 
 --- Which of "nothing", "complaint" (false or a string), "truth" and "computed" it can return, as keys.
-local function results_of(dump)
-   local code, found = code_of(dump), {}
+local function results_of(f)
+   local code, found = code_of(f), {}
    for at, step in ipairs(code) do
       local count = count_of(step)
       local value, place = setter(code, count and at or 0)
       if count == 0 then
          found.nothing = true
       elseif count and (value.op == CALL or value.op == TAILCALL) then
-         found[names_in(dump).format and formats(code, place) and "complaint" or "computed"] = true
+         found[bytecode.read(f).strings.format and formats(code, place) and "complaint" or "computed"] = true
       elseif count == 1 then
          found[place == at - 1 and KINDS[value.op] or "computed"] = true
       elseif count then -- a value and a reason
@@ -94,7 +75,7 @@ local function may_raise(f, class, seen)
       return f == assert or f == error
    end
    seen[f] = true
-   local names, used = names_in(string.dump(f, true)), {}
+   local names, used = bytecode.read(f).strings, {}
    for i = 1, debug.getinfo(f, "u").nups do
       used[#used + 1] = select(2, debug.getupvalue(f, i))
    end
@@ -122,7 +103,7 @@ end
 --- class: the protocol, whose methods it may call, or nil.
 function returns.of_nothing(name, f, class)
    local info = debug.getinfo(f, "S")
-   local can = info.what == "C" and { computed = true } or results_of(string.dump(f, true))
+   local can = info.what == "C" and { computed = true } or results_of(f)
    arguments.need(can.truth or can.computed or can.complaint or may_raise(f, class, {}),
       "%s() returns nothing and asserts nothing, so it checks nothing; let it return true or false (%s:%d)", name,
       info.short_src, info.linedefined)

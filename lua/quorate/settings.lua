@@ -153,7 +153,9 @@ local function walk(roots, root, found)
          for _, step in ipairs(arguments.names(steps)) do
             add(value, steps[step], variable.path .. step, variable.path)
          end
-         add({ core.metatable(value) }, 1, variable.path .. "^", variable.path)
+         if not variable.path:find "&_ENV$" then -- that would lead into a test runner
+            add({ core.metatable(value) }, 1, variable.path .. "^", variable.path)
+         end
       end
       at = at + 1
    end

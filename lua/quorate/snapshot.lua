@@ -11,6 +11,7 @@
 ---
 --- A function in a list has only its position as a name. So a live node adds a mark, a hash of its code. If that mark
 --- is now at another position, the functions have changed places.
+local bytecode = require "quorate.bytecode"
 local carry = require "quorate.carry"
 local core = require "quorate.core"
 local shared = require "quorate.shared"
@@ -21,7 +22,6 @@ local snapshot = {}
 
 local MARK <const> = "\254\2" -- no snapshot of format 1 begins so
 local VALUES <const> = "\n#values %016x" -- with values.hash
-local DUMP_LINES_AT <const> = 34 -- in stripped bytecode: the function's first and last line, as varints
 local INDEXED <const> = "__index" -- ends the row of a class that is its own __index, which a constructor may have set
 
 function snapshot.is_exact(bytes)
@@ -275,7 +275,7 @@ end
 
 --- A hash of what a function does, without its own lines. entry: that of the function, with its first upvalues.
 local function mark_of(f, entry)
-   local parts = { string.dump(f, true):match("^[\0-\127]*.[\0-\127]*.(.*)", DUMP_LINES_AT) }
+   local parts = { bytecode.read(f).body }
    for _, upvalue in ipairs(entry.held or {}) do
       parts[#parts + 1] = upvalue.key .. (upvalue.held and state.step(upvalue.held[1]) or "")
    end

@@ -27,8 +27,15 @@ function system.quoted(path)
 end
 
 --- Like io.popen, for a command that begins with a quoted path. With mode "r", the pipe also has the command's errors,
---- and the command has no input.
-function system.start(command, mode)
+--- and the command has no input. with: `ended`, a file that gets a line when the command has ended; `seed`, for the
+--- order of `pairs` in the package's own interpreter.
+function system.start(command, mode, with)
+   if with.seed then
+      command = (WINDOWS and "set QUORATE_LUA_SEED=%d& %s" or "QUORATE_LUA_SEED=%d %s"):format(with.seed, command)
+   end
+   if with.ended then
+      command = command .. (WINDOWS and " & " or "; ") .. "echo ended >" .. system.quoted(with.ended)
+   end
    if mode == "r" then
       command = command .. " 2>&1 <" .. (WINDOWS and "NUL" or "/dev/null")
    end

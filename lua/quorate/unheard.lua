@@ -1,6 +1,7 @@
 --- Finds a name in a user's protocol that Quorate never calls or reads. Such a protocol would pass another experiment
 --- than its author's. In doubt, a name is accepted.
 local arguments = require "quorate.arguments"
+local bytecode = require "quorate.bytecode"
 local core = require "quorate.core"
 local node = require "quorate.node"
 local requests = require "quorate.requests"
@@ -40,11 +41,14 @@ local function words_of(class)
             add(part, depth + 1)
          end
       elseif type(value) == "function" and files[debug.getinfo(value, "S").source] then
-         local compiled = string.dump(value, true)
-         seen[value], words[#words + 1] = true, compiled
+         local strings = bytecode.read(value).strings
+         seen[value] = true
+         for word in pairs(strings) do
+            words[#words + 1] = word
+         end
          for i = 1, debug.getinfo(value, "u").nups do
             local name, outer = debug.getupvalue(value, i)
-            for word in (name == "_ENV" and compiled or ""):gmatch "[%a_][%w_]*" do
+            for word in pairs(name == "_ENV" and strings or {}) do
                add(rawget(outer, word), 0)
             end
             add(name ~= "_ENV" and outer or nil, 0)

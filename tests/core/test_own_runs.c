@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -115,9 +116,72 @@ static void test_distances(void **state) {
     qrt_ring_free(&r);
 }
 
+#define PAXOS "{\"protocol\": \"paxos\", \"seeds\": 5, \"events\": 400"
+
+static uint64_t hash_of_seed(qrt_campaign *c, size_t row) {
+    size_t count;
+    return qrt_campaign_rows(c, &count)[row].hash;
+}
+
+static void test_the_usual_loop_ends(void **) {
+    qrt_campaign *own, *usual;
+    qrt_cluster *run;
+    qrt_verdict verdict;
+    assert_int_equal(qrt_campaign_new(&usual, PAXOS "}"), QRT_OK);
+    assert_int_equal(qrt_campaign_verdict(usual, &verdict), QRT_OK);
+    assert_int_equal(qrt_campaign_new_script(&own, nullptr, PAXOS "}"), QRT_OK);
+    while (qrt_campaign_run(own, nullptr, nullptr) == QRT_MORE) continue;
+    for (size_t row = 0; row < 5; row++) assert_int_equal(hash_of_seed(own, row), hash_of_seed(usual, row));
+    assert_int_equal(qrt_campaign_next(own, &run), QRT_EINVAL); /* it would miss the caller's properties */
+    qrt_campaign_free(&own);
+
+    assert_int_equal(qrt_campaign_new_script(&own, nullptr, PAXOS "}"), QRT_OK);
+    assert_int_equal(qrt_campaign_next(own, &run), QRT_OK);
+    finish(run);
+    assert_int_equal(qrt_campaign_enter(own, run), QRT_OK);
+    assert_int_equal(qrt_campaign_run(own, nullptr, nullptr), QRT_MORE);
+    assert_int_equal(qrt_campaign_run(own, nullptr, nullptr), QRT_EINVAL);
+    qrt_cluster_free(&run);
+    qrt_campaign_free(&own);
+    qrt_campaign_free(&usual);
+}
+
+static qrt_status add_seed(qrt_campaign *whole, int seed, int nodes) {
+    char spec[128];
+    qrt_campaign *part;
+    qrt_verdict verdict;
+    snprintf(spec, sizeof spec,
+             "{\"protocol\": \"paxos\", \"seeds\": 1, \"events\": 400, \"first\": %d, \"nodes\": %d}", seed, nodes);
+    assert_int_equal(qrt_campaign_new(&part, spec), QRT_OK);
+    assert_int_equal(qrt_campaign_verdict(part, &verdict), QRT_OK);
+    qrt_status s = qrt_campaign_add(whole, qrt_campaign_part(part));
+    qrt_campaign_free(&part);
+    return s;
+}
+
+static void test_parts_arrive_in_any_order_and_a_repeat_must_agree(void **) {
+    for (int nodes = 3; nodes <= 4; nodes++) {
+        qrt_campaign *c;
+        assert_int_equal(qrt_campaign_new_script(&c, nullptr, PAXOS ", \"nodes\": 3}"), QRT_OK);
+        for (int seed = 1; seed <= 5; seed++) assert_non_null(strstr(qrt_campaign_task(c, false), "\"seeds\": 1"));
+        assert_non_null(strstr(qrt_campaign_task(c, false), "\"task\": null"));
+        assert_int_equal(qrt_campaign_add(c, "{}"), QRT_EPARSE);
+        for (int seed = 5; seed >= 1; seed--) {
+            assert_non_null(strstr(qrt_campaign_task(c, true), "\"done\": 0"));
+            assert_int_equal(add_seed(c, seed, 3), QRT_OK);
+        }
+        assert_non_null(strstr(qrt_campaign_task(c, true), "\"over\": true"));
+        assert_int_equal(add_seed(c, 1, nodes), nodes == 3 ? QRT_OK : QRT_ESCRIPT);
+        assert_int_equal(add_seed(c, 1, 3), QRT_EPARSE);
+        qrt_campaign_free(&c);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_judged_campaign),
+        cmocka_unit_test(test_the_usual_loop_ends),
+        cmocka_unit_test(test_parts_arrive_in_any_order_and_a_repeat_must_agree),
         cmocka_unit_test(test_a_judged_run_is_shrunk),
         cmocka_unit_test(test_what_nodes_hold),
         cmocka_unit_test(test_distances),

@@ -170,3 +170,18 @@ QRT_API const char *qrt_sweep_report(qrt_sweep *s) {
 QRT_API const char *qrt_sweep_csv(qrt_sweep *s) {
     return say(s, sweep_csv);
 }
+
+QRT_API const char *qrt_sweep_task(qrt_sweep *s, bool again) {
+    return enter_still(s) ? handle_text(&s->handle, sweep_task(s->sweep, again)) : nullptr;
+}
+
+QRT_API const char *qrt_sweep_part(qrt_sweep *s) {
+    return say(s, sweep_part);
+}
+
+QRT_API qrt_status qrt_sweep_add(qrt_sweep *s, const char *part) {
+    if (!part) return handle_null(s, "part");
+    ENTER(s);
+    if (sweep_runs(s->sweep)) return handle_leave(&s->handle, refuse_running(s));
+    return handle_leave(&s->handle, sweep_add(s->sweep, bytes_text(part), &s->handle.error));
+}

@@ -6,9 +6,8 @@ import pickle
 import sys
 import time
 from collections import deque
-from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterable, Iterator
 from concurrent.futures import Executor, Future
-from contextlib import suppress
 from functools import cached_property, partial
 from itertools import islice
 from queue import Empty, SimpleQueue
@@ -17,7 +16,7 @@ from typing import Any
 from quorate._bridge.extras import need_processes
 from quorate.errors import WrongTypeError
 
-PARTS = 64  # tasks of a small job, and those that are submitted at first
+_AT_FIRST = 64  # tasks that are submitted
 _LATELY = 5.0  # seconds
 
 
@@ -32,11 +31,14 @@ class _Work:
         from quorate._user.source.parcel import parcel_of
         from quorate._user.source.project import home_of
 
-        parcel = None
+        parcel, why = None, ""
         if not self._by_name or not home_of(sys.modules["__main__"]):
-            with suppress(Exception):  # code that uses a file or a lock cannot be copied
+            try:
                 parcel = parcel_of(self.function)
+            except Exception as error:  # code that uses a file or a lock cannot be copied
+                why = f" ({error})"
         parcel = parcel or parcel_of(self.function, "nothing")
+        parcel.why_by_name = why
         if self._by_name:
             parcel.settings, parcel.functions = pickle.dumps({}), {}
         return parcel
@@ -80,7 +82,7 @@ def spread[T](
         while True:
             while lately and lately[0] < time.monotonic() - _LATELY:
                 lately.popleft()
-            for number, task in islice(left, max(0, PARTS + len(lately) - len(waiting))):
+            for number, task in islice(left, max(0, _AT_FIRST + len(lately) - len(waiting))):
                 waiting[future := executor.submit(_Task(work, task))] = number
                 future.add_done_callback(ended.put)
             if not waiting:
@@ -106,21 +108,3 @@ def in_order[T](found: Iterable[tuple[int, T]]) -> Iterator[T]:
         while following in early:
             yield early.pop(following)
             following += 1
-
-
-def ranges(numbers: Sequence[int], longest: int) -> list[range]:
-    """Groups ascending numbers into ranges of at most `longest` numbers; into shorter ones up to PARTS."""
-    longest = max(1, min(longest, -(-len(numbers) // PARTS)))
-    found: list[range] = []
-    if isinstance(numbers, range):
-        at = 0
-        while at < len(numbers):  # the first ones are short, so that results soon arrive
-            found.append(numbers[at : at + min(longest, 2 + at // PARTS)])
-            at += len(found[-1])
-        return found
-    for number in numbers:
-        if found and found[-1].stop == number and len(found[-1]) < longest:
-            found[-1] = range(found[-1].start, number + 1)
-        else:
-            found.append(range(number, number + 1))
-    return found

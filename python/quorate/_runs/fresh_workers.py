@@ -14,9 +14,10 @@ import queue
 import subprocess
 import sys
 import warnings
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Callable, Generator, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, redirect_stderr, redirect_stdout, suppress
+from itertools import chain, islice
 from typing import IO, Any
 
 from quorate._runs.executors import spread
@@ -62,15 +63,15 @@ def _start(count: int, work: object, started: ExitStack) -> list[subprocess.Pope
 
 
 def fresh[T](
-    jobs: int, function: Callable[..., T], tasks: Sequence[tuple[Any, ...]]
+    jobs: int, function: Callable[..., T], tasks: Iterable[tuple[Any, ...]]
 ) -> Generator[tuple[int, T]]:
     """Like `workers.forked`. If the code cannot be sent, this process runs it, and warns."""
     idle: queue.SimpleQueue[subprocess.Popen[bytes]] = queue.SimpleQueue()
 
-    def run(number: int) -> tuple[str, str, Any]:
+    def run(*task: Any) -> tuple[str, str, Any]:
         worker = idle.get()
         try:
-            _send(worker.stdin, number)
+            _send(worker.stdin, task)
             answer: tuple[str, str, Any] = _receive(worker)
             return answer
         except (EOFError, OSError, ValueError, pickle.UnpicklingError):
@@ -78,9 +79,12 @@ def fresh[T](
         finally:
             idle.put(worker)
 
+    left = iter(tasks)
+    first = [*islice(left, jobs)]
+    tasks = chain(first, left)
     with ThreadPoolExecutor(jobs) as threads, ExitStack() as started:
         try:
-            for worker in _start(min(jobs, len(tasks)), (function, tasks), started):
+            for worker in _start(len(first), function, started):
                 idle.put(worker)
         except Exception as error:
             started.close()
@@ -92,7 +96,7 @@ def fresh[T](
         if idle.empty():
             yield from ((number, function(*task)) for number, task in enumerate(tasks))
             return
-        with closing(spread(threads, run, [(number,) for number in range(len(tasks))])) as answers:
+        with closing(spread(threads, run, tasks)) as answers:
             for number, (printed, complained, answer) in answers:
                 print(printed, end="")
                 print(complained, end="", file=sys.stderr)
@@ -100,7 +104,7 @@ def fresh[T](
 
 
 def main() -> None:
-    """A worker: runs the tasks whose numbers arrive, until the parent ends this process or is gone."""
+    """A worker: runs the tasks that arrive, until the parent ends this process or is gone."""
     import cloudpickle
 
     try:
@@ -109,13 +113,13 @@ def main() -> None:
         sys.stdin = open(os.devnull, encoding="utf-8")  # noqa: SIM115
         sys.argv, parcel = pickle.load(orders)
         try:
-            function, tasks = parcel.open()
+            function = parcel.open()
         except Exception as error:
             _send(answers, f"{type(error).__name__}: {error}")
             return
         _send(answers, None)
         while True:
-            task = tasks[pickle.load(orders)]
+            task = pickle.load(orders)
             with redirect_stdout(io.StringIO()) as printed, redirect_stderr(io.StringIO()) as complained:
                 answer = attempt(function, task, cloudpickle)
             cloudpickle.dump((printed.getvalue(), complained.getvalue(), answer), answers)

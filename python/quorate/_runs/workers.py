@@ -2,7 +2,7 @@
 
 A copy has every class and function that this process has, also those of a script, a notebook or a function's
 body, and it hashes text in the same way. So nothing of the user's is pickled, and a run there is the same as
-here. Only results, warnings and errors travel back. Systems that cannot fork use fresh_workers.py.
+here. Only tasks, results, warnings and errors travel. Systems that cannot fork use fresh_workers.py.
 """
 
 from __future__ import annotations
@@ -13,8 +13,9 @@ import signal
 import sys
 import traceback
 import warnings
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Callable, Generator, Iterable
 from contextlib import nullcontext, suppress
+from itertools import islice
 from typing import TYPE_CHECKING, Any, NoReturn
 
 from quorate._runs.executors import spread
@@ -34,7 +35,7 @@ def workers_for(jobs: int | None) -> int:
 
 
 def in_workers[T](
-    jobs: int, function: Callable[..., T], tasks: Sequence[tuple[Any, ...]]
+    jobs: int, function: Callable[..., T], tasks: Iterable[tuple[Any, ...]]
 ) -> Generator[tuple[int, T]]:
     """Runs the tasks in the kind of worker that this system has; see `forked`."""
     if FORKS:
@@ -45,7 +46,7 @@ def in_workers[T](
 
 
 def in_threads[T](
-    jobs: int | None, function: Callable[..., T], tasks: Sequence[tuple[Any, ...]]
+    jobs: int | None, function: Callable[..., T], tasks: Iterable[tuple[Any, ...]]
 ) -> Generator[tuple[int, T]]:
     """The same in threads, by default one for each core. In a browser, the caller runs the tasks."""
     if BROWSER:
@@ -58,7 +59,7 @@ def in_threads[T](
 
 
 def forked[T](
-    jobs: int, function: Callable[..., T], tasks: Sequence[tuple[Any, ...]]
+    jobs: int, function: Callable[..., T], tasks: Iterable[tuple[Any, ...]]
 ) -> Generator[tuple[int, T]]:
     """Yields the number and result of each task, in the order in which they end. Raises the error of a task
     that failed. When the generator ends or is closed, no worker is left.
@@ -66,24 +67,22 @@ def forked[T](
     from multiprocessing.connection import Pipe, wait
 
     workers: dict[Any, int] = {}  # the process at the other end of each connection
-    numbers = iter(range(len(tasks)))
+    left, busy = enumerate(tasks), {}
     try:
-        for _ in range(min(jobs, len(tasks))):
+        for number, task in islice(left, jobs):
             here, there = Pipe()
             if not (process := _fork()):
-                _serve(there, [here, *workers], function, tasks)
-            workers[here] = process
+                _serve(there, [here, *workers], function)
+            workers[here], busy[here] = process, number
             there.close()
-        busy = {worker: next(numbers) for worker in workers}
-        for worker, number in busy.items():
-            worker.send(number)
+            here.send(task)
         while busy:
             ready = wait(list(busy))
             for worker in [each for each in busy if each in ready]:
                 done = busy.pop(worker), _result(worker)
-                if (following := next(numbers, None)) is not None:
-                    busy[worker] = following
-                    worker.send(following)
+                for number, task in islice(left, 1):
+                    busy[worker] = number
+                    worker.send(task)
                 yield done
     finally:
         for worker, process in workers.items():
@@ -131,10 +130,8 @@ def outcome(answer: Any) -> Any:
     return result
 
 
-def _serve(
-    parent: Connection, inherited: list[Any], function: Callable[..., Any], tasks: Sequence[tuple[Any, ...]]
-) -> NoReturn:
-    """Runs the tasks whose numbers arrive, until the parent ends this process or is gone."""
+def _serve(parent: Connection, inherited: list[Any], function: Callable[..., Any]) -> NoReturn:
+    """Runs the tasks that arrive, until the parent ends this process or is gone."""
     try:
         signal.signal(signal.SIGINT, signal.SIG_IGN)  # the parent decides
         sys.stdin = open(os.devnull)  # noqa: SIM115 (a prompt would compete with those of other workers)
@@ -143,7 +140,7 @@ def _serve(
         if watchdog := sys.modules.get("quorate._user.calls.watchdog"):
             watchdog.forget()
         while True:
-            answer = attempt(function, tasks[parent.recv()])
+            answer = attempt(function, parent.recv())
             _flush()
             parent.send(answer)
     finally:

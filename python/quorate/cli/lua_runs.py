@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import signal
 import sys
 import tempfile
 from contextlib import suppress
@@ -193,6 +194,16 @@ def lua_exploration(arguments: argparse.Namespace, options: dict[str, Any]) -> E
         [spec["constraint"]] = _places(arguments.protocol, [arguments.constraint])[1]
     report = _report("explore", spec, arguments.json)[0]
     return Exploration.from_report({"repeats_after": None, **report})  # a table of Lua has no null
+
+
+def lua_prompt() -> int:
+    """Runs Lua's own prompt, with the module as `q`. Returns its exit code."""
+    lua, environment = interpreter()
+    before = signal.signal(signal.SIGINT, lambda *_: None)  # Ctrl-C is for the line that runs
+    try:
+        return run_child([lua, "-e", "q = require 'quorate'", "-i"], environment, None)
+    finally:
+        signal.signal(signal.SIGINT, before)
 
 
 def run_lua(script: Path, arguments: list[str], to_stderr: bool) -> tuple[int, dict[str, Any]]:

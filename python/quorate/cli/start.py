@@ -26,7 +26,7 @@ from quorate.cli.flags import (
     add_verbose,
     names_code,
 )
-from quorate.cli.lua_runs import run_lua
+from quorate.cli.lua_runs import lua_prompt, run_lua
 from quorate.cli.output import EXIT, NOT_DONE, check_data, exit_code, saving, show, tell, typed, worded
 from quorate.errors import (
     ArgumentError,
@@ -149,7 +149,9 @@ def play(arguments: argparse.Namespace) -> int:
 def run_arguments(sub: Parser) -> None:
     sub.advice = _TRY_A_PROTOCOL.format("raft")
     add_strict(sub)
-    sub.add_argument("script", metavar="SCRIPT", help="a file that ends in .py or .lua")
+    sub.add_argument(
+        "script", metavar="SCRIPT", nargs="?", help="a file that ends in .py or .lua (default: a Lua prompt)"
+    )
     sub.add_argument(
         "arguments", metavar="ARGUMENT", nargs=argparse.REMAINDER, help="arguments for the script"
     )
@@ -159,6 +161,8 @@ def run(arguments: argparse.Namespace) -> int:
     """Runs a script. The exit code is the script's own, or else that of its last check() and its last
     result. With --strict, all its results count.
     """
+    if arguments.script is None:
+        return lua_prompt()
     script = Path(arguments.script)
     # Directly after the script's name, this flag is for `quorate run`.
     if arguments.arguments[:1] == ["--json"]:

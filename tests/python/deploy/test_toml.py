@@ -128,6 +128,11 @@ def test_a_valid_date_is_read_as_it_is_written(tmp_path, date):
         assert f"{date}\n" in printed(tmp_path / "app.toml", text).values()
 
 
+def test_the_escapes_of_toml_1_1(tmp_path):
+    text = "command = 'printenv A; sleep 9'\nenvironment = { A = \"\\x61\\xe9\\e\" }"
+    assert "a\xe9\x1b\n" in printed(tmp_path / "app.toml", text).values()
+
+
 def test_keygen_changes_only_the_keys_in_every_spelling(tmp_path):
     draw = random.Random(3)
     for number in range(12):

@@ -1,5 +1,7 @@
 """Other processes give the answer of this one, or an error. Loading a script for a run destroys nothing."""
 
+import os
+import shutil
 import subprocess
 import sys
 from concurrent.futures import Executor, Future
@@ -7,7 +9,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from lua_support import run_lua
+from lua_support import lua_environment, run_lua
 
 RULES = """
 import os
@@ -38,14 +40,16 @@ if __name__ == "__main__":
         pool.submit(int).result()
         {change}
         try:
-            print(q.campaign(rules.K, 2, events=50, executor=pool).verdict)
+            print({call})
         except q.ScriptError as error:
             print(error)
 """
 
 
-def printed(folder, *command):
-    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=120, check=False)
+def printed(folder, *command, **more):
+    done = subprocess.run(
+        command, cwd=folder, capture_output=True, text=True, timeout=120, check=False, **more
+    )
     return done.stdout + done.stderr
 
 
@@ -61,9 +65,17 @@ def printed(folder, *command):
     ],
 )
 def test_a_worker_with_other_code_gives_no_verdict(tmp_path, change, said):
+    call = "q.campaign(rules.K, 2, events=50, executor=pool).verdict"
     (tmp_path / "rules.py").write_text(RULES)
-    (tmp_path / "main.py").write_text(POOL.format(change=change))
+    (tmp_path / "main.py").write_text(POOL.format(change=change, call=call))
     assert printed(tmp_path, sys.executable, "main.py").startswith(said)
+
+
+def test_nor_does_it_give_a_sweep_of_its_second_protocol(tmp_path):
+    call = "q.sweep(over={'protocol': ['raft', rules.K]}, seeds=2, time=1, executor=pool)"
+    (tmp_path / "rules.py").write_text(RULES)
+    (tmp_path / "main.py").write_text(POOL.format(change="os.environ['LONG'] = 'x' * 7", call=call))
+    assert "runs differently in a worker" in printed(tmp_path, sys.executable, "main.py")
 
 
 LUA = """
@@ -83,6 +95,92 @@ print(done and result and result.verdict or why or result)
 )
 def test_nor_does_a_worker_of_lua(delay, said):
     assert said in run_lua("math.here = 0.02" + LUA.format(delay=delay)).stdout
+
+
+LUA_SWEEP = """
+local q = require "quorate"
+local function pinger(count)
+   local C = { delay = 0.1 }
+   function C:on_start() self:set_timer("t", math.here or self.delay) end
+   function C:on_timer() for _ = 1, count do self:send(self.id % 3 + 1, "ping") end end
+   function C:on_message() end
+   return C
+end
+local function sweep(jobs)
+   local done, found, why = pcall(q.sweep, {
+      over = { protocol = { one = pinger(1), two = pinger(2) }, ["protocol.delay"] = { 0.1, 2 } },
+      nodes = 3, seeds = 3, time = 1, jobs = jobs, measure = { "messages", never = function() end } })
+   return done and found and found.hash .. found:to_csv() or why or found
+end
+print(sweep(1) == sweep(2), sweep(2))
+math.here = 0.2
+print(sweep(2))
+"""
+
+
+def test_a_sweep_of_lua_has_jobs_and_an_axis_of_protocols():
+    said = run_lua(LUA_SWEEP).stdout
+    rows = [line.split(",") for line in said.splitlines()[1:13]]
+    assert said.startswith("true") and "runs differently in a worker" in said
+    assert {(row[0], row[1], float(row[4]), row[5]) for row in rows} == {
+        ("one", "0.1", 3, ""),
+        ("one", "2", 0, ""),
+        ("two", "0.1", 6, ""),
+        ("two", "2", 0, ""),
+    }
+
+
+SPEC = """
+local q = require "quorate"
+describe("a protocol", function()
+   local C = { name = "Split" }
+   function C:on_propose(value, ticket)
+      assert(value)
+      assert.is_string(value)
+      self:decide(1, value)
+      self:reply(ticket)
+   end
+   it("asserts in workers, and saves a small run", function()
+      local found = assert(q.campaign { C, seeds = 2, events = 200, jobs = 2 })
+      assert.same(q.campaign { C, seeds = 2, events = 200 }.hash, found.hash)
+      assert.same({ "agreement" }, { found.violations[1].properties[1] })
+      assert.is_true(#found.violations[1]:to_json() < 20000)
+   end)
+   it("asserts live", function()
+      local c <close> = assert(q.cluster { C, nodes = 1, runtime = "live", transport = "ipc" })
+      assert(c:propose "x")
+   end)
+end)
+"""
+
+
+@pytest.mark.skipif(not shutil.which("busted"), reason="busted is not installed")
+def test_busted_runs_several_files_whose_handlers_assert(tmp_path):
+    for name in "ab":
+        (tmp_path / f"{name}_spec.lua").write_text(SPEC)
+    said = printed(tmp_path, "lua5.4", shutil.which("busted"), ".", env=os.environ | lua_environment())
+    assert "4 successes / 0 failures / 0 errors" in said and "one core" not in said
+
+
+def test_run_without_a_file_is_a_prompt(tmp_path):
+    said = printed(tmp_path, Path(sys.executable).with_name("quorate"), "run", input="q.cluster 'raft'")
+    assert "raft" in said and "nil" not in said
+
+
+def test_an_interrupted_sweep_keeps_its_rows():
+    def stops(c):
+        if int(c.status().options["seed"]) == 3:
+            raise KeyboardInterrupt
+        return 7
+
+    with pytest.raises(KeyboardInterrupt, match=r"of 5 runs are missing") as stop:
+        q.sweep("raft", seeds=5, time=0.1, measure=[stops], jobs=1)
+    assert list(stop.value.result["stops"]) == [7, 7]
+
+
+def test_a_campaign_without_a_seed_gives_no_advice():
+    found = q.Campaign({"protocol": "raft"}).stop()
+    assert not found.ok and "judged_by" not in str(found)
 
 
 def test_a_large_campaign_submits_few_tasks_at_a_time():

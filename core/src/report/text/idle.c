@@ -33,12 +33,3 @@ void write_remarks(struct sheet *s, const json_t *r, const char *list) {
         if (!written) sheet_line(s, "%s", text_of(remark));
     }
 }
-
-void write_idle_parts(struct sheet *s, const json_t *sums) {
-    json_t *sum = json_object(), *one;
-    size_t i;
-    json_array_foreach(sums, i, one) idle_add_sum(sum, one);
-    json_auto_t *notes = idle_notes(sum);
-    json_array_foreach(notes, i, one) sheet_line(s, "%s", text_of(one));
-    json_decref(sum);
-}

@@ -38,4 +38,3 @@ report_writer write_idle;         /* each fault that never happened, with its re
 void write_caveats(struct sheet *s, const struct json_t *outcome, const char *elsewhere);
 void write_remarks(struct sheet *s, const struct json_t *r,
                    const char *list); /* its lines, without those of write_idle */
-report_writer write_idle_parts;       /* the notes of a sweep whose parts ran elsewhere, from a list of their sums */

@@ -43,9 +43,9 @@ const char *campaign_generation(struct campaign *c);            /* of qrt_campai
  * same spec and includes those seeds. So parts of a campaign can run in other processes and on other machines. */
 const char *campaign_part(struct campaign *c);
 qrt_status campaign_add(struct campaign *c, struct bytes part, struct error *e);
-qrt_status campaign_confirm(const struct campaign *c, struct bytes part, struct error *e); /* of qrt_campaign_confirm */
-const char *campaign_report(struct campaign *c);        /* JSON; valid until the next call */
-qrt_verdict campaign_verdict(const struct campaign *c); /* the worst of its seeds */
+const char *campaign_task(struct campaign *c, bool again); /* of qrt_campaign_task */
+const char *campaign_report(struct campaign *c);           /* JSON; valid until the next call */
+qrt_verdict campaign_verdict(const struct campaign *c);    /* the worst of its seeds */
 const qrt_campaign_row *campaign_rows(const struct campaign *c, size_t *count);
 /* The run file of one seed of such a campaign, without running it. */
 qrt_status campaign_run_file(struct bytes spec_json, uint64_t seed, struct buffer *out, struct error *e);

@@ -55,6 +55,10 @@ void sweep_stop(struct sweep *s);
 bool sweep_runs(const struct sweep *s); /* while true, its rows must not be read */
 qrt_status sweep_put(struct sweep *s, uint64_t row, uint64_t hash, const double *values, struct error *e);
 qrt_status sweep_put_verdict(struct sweep *s, uint64_t row, const char *verdict, struct error *e); /* before its row */
+/* As of qrt_sweep_task, qrt_sweep_part and qrt_sweep_add. */
+const char *sweep_task(struct sweep *s, bool again);
+const char *sweep_part(struct sweep *s);
+qrt_status sweep_add(struct sweep *s, struct bytes part, struct error *e);
 const char *sweep_verdict(const struct sweep *s, uint64_t row); /* as of qrt_sweep_verdict */
 /* Row by row; a hash of 0: it has not run. */
 const double *sweep_values(const struct sweep *s, size_t *rows, size_t *columns);

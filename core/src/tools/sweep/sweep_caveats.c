@@ -86,3 +86,9 @@ void caveats_find(struct cluster *c, double served, const struct column *columns
                   shows(columns, count, MEASURE_GOODPUT, MEASURE_GOODPUT);
     if (c->loaded && counts) find_backlog(c, &found[CAVEAT_BACKLOG]);
 }
+
+void caveat_keep_worst(struct caveat *worst, const struct caveat *found, uint64_t row) {
+    if (found->weight < worst->weight || (found->weight == worst->weight && row >= worst->row)) return;
+    *worst = *found;
+    worst->row = row;
+}

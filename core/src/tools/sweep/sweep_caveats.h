@@ -23,3 +23,5 @@ struct caveat {
 /* The caveats of a finished run, for a table with these columns. served: what measure_columns has returned. */
 void caveats_find(struct cluster *c, double served, const struct column *columns, size_t count,
                   struct caveat found[CAVEATS]);
+/* Of equally bad runs it keeps the first, so the order in which they end does not matter. */
+void caveat_keep_worst(struct caveat *worst, const struct caveat *found, uint64_t row);

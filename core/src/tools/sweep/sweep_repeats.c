@@ -18,7 +18,7 @@ void sweep_repeats_choose(struct sweep_repeats *r, uint64_t *hashes, uint64_t ro
     }
 }
 
-static bool same_measures(const double *a, const double *b, size_t columns) {
+bool sweep_same_measures(const double *a, const double *b, size_t columns) {
     for (size_t i = 0; i < columns; i++)
         if (a[i] != b[i] && !(__builtin_isnan(a[i]) && __builtin_isnan(b[i]))) return false;
     return true;
@@ -32,18 +32,11 @@ uint64_t sweep_repeats_wanted(const struct sweep_repeats *r, uint64_t row) {
 
 bool sweep_repeats_agree(struct sweep_repeats *r, uint64_t row, uint64_t hash, const double *values,
                          const double *saved, size_t columns) {
-    if (hash != sweep_repeats_wanted(r, row) || !same_measures(values, saved, columns)) return false;
+    if (hash != sweep_repeats_wanted(r, row) || !sweep_same_measures(values, saved, columns)) return false;
     for (size_t i = 0; i < r->count; i++)
         if (r->rows[i].row == row) r->rows[i].hash = 0;
     r->compared++;
     return true;
-}
-
-json_t *sweep_repeats_value(const struct sweep_repeats *r) {
-    json_t *rows = json_array();
-    for (size_t i = 0; i < r->count; i++)
-        if (r->rows[i].hash) json_array_append_new(rows, json_integer((json_int_t)r->rows[i].row));
-    return rows;
 }
 
 void sweep_repeats_note(const struct sweep_repeats *r, const char *path, json_t *notes) {

@@ -57,6 +57,7 @@ class Parcel:
     cells: dict[str, Any]  # the entries of linecache that are in no file
     from_main: list[str]  # what travels by name from a script or a notebook
     main_hash: str
+    why_by_name: str = ""
 
     def open(self, adopted: Collection[str] | None = None) -> Any:
         """Returns the object. This process takes the settings with the `adopted` paths; by default all."""
@@ -109,7 +110,7 @@ class Parcel:
         if not same or outdated(self.sources):
             raise ScriptError(
                 f"a worker has another version of {' or '.join(self.from_main)}, which could not be sent by "
-                "value: start new workers"
+                f"value{self.why_by_name}: start new workers"
             )
         _confirmed.add(self.main_hash)
 
