@@ -69,3 +69,4 @@ end
 
 print(broadcast { Liar, Liar }) -- nodes 1 and 2
 print("f + 1 = 3 Byzantine nodes of 7: " .. broadcast({ Liar, Liar, Liar }).properties[1].text)
+print "This violation is on purpose, so `quorate run` exits with 1."

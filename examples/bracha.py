@@ -70,3 +70,4 @@ if __name__ == "__main__":
     delivered, report = broadcast(nodes=7, faulty=3)
     print("f + 1 = 3 Byzantine nodes of 7:", delivered)
     print(report["agreement"].text)
+    print("This violation is on purpose, so `quorate run` exits with 1.")

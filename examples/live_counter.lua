@@ -7,7 +7,22 @@ local function join(mine, theirs)
    end
 end
 
-local Counter = { name = "Counter" }
+-- No node believes that another node has counted further than it has.
+local function no_invented_counts(nodes)
+   for id, owner in pairs(nodes) do
+      local name = "n" .. id
+      for _, node in pairs(nodes) do
+         if (node.state.counts[name] or 0) > (owner.state.counts[name] or 0) then return false end
+      end
+   end
+   return true
+end
+
+local Counter = {
+   name = "Counter",
+   judged_by = "", -- not a consensus protocol
+   invariants = { no_invented_counts = no_invented_counts },
+}
 
 function Counter:on_start()
    self.state = { counts = self.stored or {} }

@@ -3,7 +3,19 @@
 import quorate as q
 from gossip_counter import GossipCounter
 
-with q.Cluster(GossipCounter, nodes=3, runtime="live", transport="tcp") as c:
+
+def no_invented_counts(nodes):
+    """No node believes that another node has counted further than it has."""
+    counts = {i: node.state["counts"] for i, node in nodes.items()}
+    return all(known.get(i, 0) <= own[i] for i, own in counts.items() for known in counts.values())
+
+
+class Counter(GossipCounter):
+    judged_by = ""  # not a consensus protocol
+    invariants = (no_invented_counts,)
+
+
+with q.Cluster(Counter, nodes=3, runtime="live", transport="tcp") as c:
     for node in c.nodes:
         print(f"n{node} has counted to", c.propose("one more", node=node).answer.decode())
     c.crash(2)

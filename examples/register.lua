@@ -64,3 +64,4 @@ end
 print(q.grade(Register, { seeds = 10, events = 300 }))
 Register.writes_back = false
 print("if reads do not write back:", q.explore { protocol = Register, clients = { "write a", { "read", "read" } } })
+print "This violation is on purpose, so `quorate run` exits with 1."

@@ -57,3 +57,4 @@ if __name__ == "__main__":
     print(q.grade(Register, seeds=10, events=300))
     Register.writes_back = False
     print("if reads do not write back:", q.explore(Register, clients=["write a", ["read", "read"]]))
+    print("This violation is on purpose, so `quorate run` exits with 1.")

@@ -17,3 +17,4 @@ for protocol in ("2pc", "3pc"):
 # participants from the others, each side decides alone. A campaign beyond the fault model finds such seeds.
 result = q.campaign("3pc", seeds=60, outside=True, jobs=1)
 print(f"beyond its fault model {result.properties['atomicity']} of 60 seeds decide in two ways")
+print("This violation is on purpose, so `quorate run` exits with 1.")

@@ -1,35 +1,30 @@
-"""Every script under examples/ runs and ends in a verdict."""
+"""Every script under examples/ runs, and `quorate run` exits with 0, unless the script says why not."""
 
-import os
-import shutil
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 from checkout import ROOT
+from lua_support import lua_environment
 
 EXAMPLES = sorted((ROOT / "examples").glob("*.py")) + sorted((ROOT / "examples").glob("*.lua"))
+VIOLATING = {"bracha.py", "bracha.lua", "register.py", "register.lua", "three_phase_commit.py"}
+ON_PURPOSE = "This violation is on purpose, so `quorate run` exits with 1.\n"
 
 
 @pytest.mark.slow(but=["three_phase_commit.lua"])
 @pytest.mark.parametrize("script", EXAMPLES, ids=lambda p: p.name)
 def test_example(script: Path, tmp_path: Path):
-    build = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev"))
-    command = [sys.executable, str(script)]
-    environment = dict(os.environ)
     if script.suffix == ".lua":
-        lua = shutil.which("lua5.4")
-        if not lua or not (build / "lua/quorate/core.so").exists():
-            pytest.skip("no lua5.4, or the Lua module is not built")
-        command = [lua, str(script)]
-        environment["LUA_PATH"] = f"{ROOT}/lua/?.lua;{ROOT}/lua/?/init.lua;;"
-        environment["LUA_CPATH"] = f"{build}/lua/?.so;;"
-    done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, timeout=600)
-    assert done.returncode == 0, done.stderr
-    if script.stem == "live_counter":  # a counter decides no values
-        assert "nothing to judge" in done.stdout
-    elif script.stem == "gallery":  # it draws the pictures of its page, in both languages
+        lua_environment()  # skips the test without Lua
+    command = [sys.executable, "-m", "quorate", "run", str(script)]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=600)
+    if script.name in VIOLATING:
+        assert done.returncode == 1 and done.stdout.endswith(ON_PURPOSE), done.stdout + done.stderr
+    else:
+        assert done.returncode == 0, done.stdout + done.stderr
+    if script.stem == "gallery":  # it draws the pictures of its page, in both languages
         drawn, stored = (sorted(folder.iterdir()) for folder in (tmp_path, ROOT / "docs/diagrams/gallery"))
         assert {p.name: p.read_text("utf-8") for p in drawn} == {p.name: p.read_text("utf-8") for p in stored}
         page = (ROOT / "docs/start/gallery.md").read_text(encoding="utf-8")
