@@ -31,6 +31,8 @@ NOT_REACHED = {
         "qrt_compare": "qrt_compare_machine, with no machine",
         "qrt_sweep_new": "qrt_sweep_new_script does the same",
         "qrt_availability_new": "qrt_availability_new_script does the same",
+        "qrt_sweep_put": "qrt_sweep_add, with the rows of a whole part",
+        "qrt_sweep_put_verdict": "qrt_sweep_add, likewise",
         "qrt_sweep_parameter": "Python keeps the values themselves, which need not be text",
         "qrt_cluster_node": "qrt_cluster_node_status, which is quicker",
         "qrt_trace_page": "qrt_trace_page_beside, with no other run",

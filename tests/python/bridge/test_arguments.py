@@ -128,7 +128,7 @@ CALLS = {
     "server": ({"command": "true"}, lambda given: library_text(lib.qrt_server(text(given)))),
 }
 OF_A_CLASS = {"ordered", "clients", "invariants", "constraint", "symmetric", "lines", "code"}
-OF_A_CLASS |= {"inputs", "repeats", "plans"}
+OF_A_CLASS |= {"inputs", "repeats", "plans", "inherited"}
 
 
 def call(row, value, name=None):

@@ -134,8 +134,9 @@ SPEC = """
 local q = require "quorate"
 describe("a protocol", function()
    local C = { name = "Split" }
+   slot = 1
    function C:on_propose(value, ticket)
-      assert(value)
+      assert(slot)
       assert.is_string(value)
       self:decide(1, value)
       self:reply(ticket)
