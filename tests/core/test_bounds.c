@@ -94,7 +94,7 @@ static void test_the_earliest_breach_counts(void **state) {
     assert_string_equal(bounds_first(b, true)->assumes, "no message is lost");
     assert_string_equal(bounds_first(b, true)->how, "a fault of the plan: loss");
     bounds_late(b, 3, 71 * MS, 25 * MS);
-    assert_string_equal(bounds_first(b, true)->how, "delay bound 50 ms, a timer of n3 rang 71 ms late");
+    assert_string_equal(bounds_first(b, true)->how, "delay bound 50 ms, a timer of n3 fired 71 ms late");
     tell(b, 20 * MS, QRT_KIND_DROP, QRT_DROP_FULL, 1, 2, 5);
     assert_breach(b, 20 * MS, "a message from n2 to n1 found its queue full");
     b = watch();

@@ -35,9 +35,9 @@ from quorate._user.calls import watchdog
 from quorate._user.calls.callbacks import UNQUOTED, place_in_code
 from quorate._user.hosting.locate import found_at
 from quorate._user.hosting.scripts import Scripts
+from quorate._user.hosting.unread import unheard
 from quorate._user.properties.specification import ON_ERROR
 from quorate._user.protocols.node import Node
-from quorate._user.protocols.unheard import unheard
 from quorate.errors import (
     ArgumentError,
     NotFoundError,

@@ -27,8 +27,8 @@ from quorate._runs.user_runs import OwnRuns
 from quorate._system import split_place
 from quorate._user.calls import watchdog
 from quorate._user.hosting.locate import class_of
+from quorate._user.hosting.unread import unheard
 from quorate._user.protocols.node import Node
-from quorate._user.protocols.unheard import unheard
 from quorate._user.source.project import home_of_file, is_beside
 from quorate.errors import ArgumentError, NotFoundError, UnsupportedError
 

@@ -25,7 +25,7 @@ WRONG = {
         "counts_copies": ("nothing-invented", '"one more"'),
     },
     "two-phase-commit": {
-        "aborts_after_timeout": ("atomicity", "because a timer rang"),
+        "aborts_after_timeout": ("atomicity", "because a timer fired"),
         "forgets_decision": ("atomicity", "restarted without its decision"),
         "never_asks": ("all-decide", "nothing sends it again"),
     },

@@ -21,7 +21,7 @@ from quorate._marking import hand_ins, processes
 from quorate._marking.exam import read_exam
 from quorate._marking.usage import Usage
 from quorate._user.hosting.locate import load_file
-from quorate._user.protocols.unheard import unheard
+from quorate._user.hosting.unread import unheard
 from quorate.cli import main
 
 SHORT = {"seeds": 2, "events": 200}

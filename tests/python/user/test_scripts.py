@@ -501,7 +501,7 @@ class Slips(q.Node):
     [
         ("answer", r"not dict: .*test_scripts.py, line \d+: self.reply"),
         ("loop", r"longer than time_limit \(test_scripts.py"),
-        ("timer", "timers rang 10000 times at one moment; is 'again' set to 0 whenever it rings"),
+        ("timer", "timers fired 10000 times at one moment; is 'again' set to 0 whenever it fires"),
     ],
 )
 def test_a_slip_is_named_where_it_was_made(slip, said):
@@ -535,7 +535,7 @@ def test_a_handler_that_is_misspelt_is_missed():
         c.run(1)
         assert c.check()["no-exception"].verdict == "violated"
         assert "a message came, and Deaf has no on_message" in c.tracebacks[0]
-        assert "the timer 'later' rang, and Deaf has no on_timer" in c.tracebacks[-1]
+        assert "the timer 'later' fired, and Deaf has no on_timer" in c.tracebacks[-1]
 
 
 @pytest.mark.slow

@@ -141,7 +141,7 @@ struct trace_sink bounds_sink(struct bounds *b) {
 
 void bounds_late(struct bounds *b, uint16_t node, int64_t late, int64_t at) {
     if (late > b->bound)
-        breach(b, bounded, at, "delay bound %.4g ms, a timer of n%u rang %.4g ms late", ms(b->bound), node, ms(late));
+        breach(b, bounded, at, "delay bound %.4g ms, a timer of n%u fired %.4g ms late", ms(b->bound), node, ms(late));
 }
 
 void bounds_read(struct bounds *b, const struct trace *t) {

@@ -58,7 +58,7 @@ static const struct event_row {
     {ANY(PAUSE), {"is paused", "is paused", "is paused"}, EVENT_BAD},
     {ANY(RESUME), {"resumes", "resumes", "resumes"}},
     {ANY(RAISE), {"raises an error", "raises an error"}, EVENT_BAD},
-    {ANY(TIMER), {"is woken by a timer", "timer rings"}},
+    {ANY(TIMER), {"is woken by a timer", "timer fires"}},
     {ANY(PERSIST), {"writes", "writes"}},
     {ANY(STORED), {"learns that a write is durable", "written"}},
     {OF(ROOM, 0), {"has room on its disk", "disk has room", "its disk has free space again"}},

@@ -134,7 +134,7 @@ static bool say_timeout(struct cause *c) {
     uint64_t i = is_timeout(c, c->bad) ? c->bad : c->against;
     if (!is_timeout(c, i)) return false;
     text_format(c->text, sizeof c->text,
-                "n%u had voted yes, and then %s at %.3f s because a timer rang; a timeout does not tell it what the "
+                "n%u had voted yes, and then %s at %.3f s because a timer fired; a timeout does not tell it what the "
                 "coordinator has decided.",
                 at(c, i)->node, at(c, i)->detail == 1 ? "committed" : "aborted", seconds_at(c, i));
     return true;

@@ -4,7 +4,7 @@
  * Each sentence states only what the events show. These are the patterns; view_cause has their order:
  *
  *   say_raised        a handler raised an error
- *   say_timeout       a participant voted yes, and then decided because a timer rang
+ *   say_timeout       a participant voted yes, and then decided because a timer fired
  *   say_old_entry     a leader decided an entry of an earlier term by itself (Ongaro and Ousterhout 2014, figure 8)
  *   say_two_leaders   a node restarted between two elections of one term
  *   say_twice         a node got a message or a request twice

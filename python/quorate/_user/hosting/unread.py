@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import inspect
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from quorate._bridge.ffi import hint
@@ -44,9 +44,32 @@ def _may_call(shared: Shared, words: set[str], name: str, method: Any, meant: li
     return not shared.is_own(method.__module__) or (builds and not like_a_handler)
 
 
+def _missing(kind: type[Node]) -> list[str]:
+    return [name for name in _HANDLERS if getattr(kind, name) is getattr(Node, name)]
+
+
+def _uncalled(kind: type[Node], shared: Shared, words: set[str]) -> Iterator[str]:
+    missing = _missing(kind)
+    for name in (one for one in dir(kind) if one.startswith("on_") and not hasattr(Node, one)):
+        method = getattr(kind, name)
+        is_called = _may_call(shared, words, name, method, missing if hint(name, missing) else [])
+        if not is_called and not requests.may_deliver_to(kind, method):
+            yield name
+
+
+def unheard(kind: type[Node], workload: object = None) -> list[str]:
+    """For a grade, the methods ``on_...`` that nothing calls. A named workload's clients may call any."""
+    if isinstance(workload, str) or getattr(kind, "workload", None) or getattr(kind, "model", None):
+        return []
+    if hasattr(kind, "_unheard"):  # it represents a protocol in another language
+        return list(kind._unheard)
+    shared = Shared([kind])
+    return list(_uncalled(kind, shared, _words(kind, shared, ())))
+
+
 def refuse_slips(kind: type[Node], shared: Shared, claims: Iterable[Any], takes_requests: bool) -> None:
     """`claims`: the functions of the specification."""
-    missing = [name for name in _HANDLERS if getattr(kind, name) is getattr(Node, name)]
+    missing = _missing(kind)
     for base in kind.__mro__[kind.__mro__.index(Node) + 1 :]:
         for name in sorted(vars(base).keys() & missing):
             raise ArgumentError(
@@ -54,11 +77,9 @@ def refuse_slips(kind: type[Node], shared: Shared, claims: Iterable[Any], takes_
                 "before Node among the bases"
             )
     words = _words(kind, shared, claims)
-    for name in (one for one in dir(kind) if one.startswith("on_") and not hasattr(Node, one)):
-        method, meant = getattr(kind, name), hint(name, missing)
-        is_called = _may_call(shared, words, name, method, missing if meant else [])
-        if not is_called and not requests.may_deliver_to(kind, method):
-            raise ArgumentError(f"{kind.__name__} has {name}, which nothing calls{meant or _OTHERWISE}")
+    for name in _uncalled(kind, shared, words):
+        advice = hint(name, missing) or _OTHERWISE
+        raise ArgumentError(f"{kind.__name__} has {name}, which nothing calls{advice}")
     is_reader = "on_propose" in missing and kind.on_read is not Node.on_read and not takes_requests
     if is_reader and not _may_call(shared, words, "on_read", kind.on_read, []):
         raise ArgumentError(

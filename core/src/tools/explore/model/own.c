@@ -37,7 +37,7 @@ static qrt_status check_class(const struct wanted *w) {
                          "campaign of it");
     if (class->opinion)
         return refuse(w, "it has on_opinion, but a search has no clocks, and so no failure detector; suspect a peer "
-                         "when a timer rings, or run a campaign of it");
+                         "when a timer fires, or run a campaign of it");
     if (w->bounds.disk_loss && !p->model->crash_recovers)
         return error_set(w->e, QRT_EOPTION,
                          "disk_loss changes nothing for %s: its fault_model says that a crashed node stays down; leave "
