@@ -217,4 +217,19 @@ function arguments.write_file(path, text, ...)
    return core.file_save(path, text)
 end
 
+--- Refuses values of which `ipairs` would skip some. named: they may also all have names.
+function arguments.whole_list(name, values, named)
+   local listed, others, count = 0, 0, 0
+   for _ in ipairs(values) do
+      listed = listed + 1
+   end
+   for key in pairs(values) do
+      count, others = count + 1, others + (type(key) == "string" and 1 or 0)
+   end
+   arguments.need(listed == count or named and others == count,
+      "the values of '%s' have a gap or a name among them: write a list without nil%s", name,
+      named and ", or name them all" or "")
+   return values
+end
+
 return arguments

@@ -74,7 +74,7 @@ function campaign.texts(given)
    for name, values in pairs(given) do
       lists[name] = {}
       local is_list = type(values) == "table" and (values[1] ~= nil or not next(values))
-      for i, one in ipairs(is_list and values or { values }) do
+      for i, one in ipairs(is_list and arguments.whole_list(name, values) or { values }) do
          lists[name][i] = core.option(name, one)
       end
    end

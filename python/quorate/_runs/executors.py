@@ -5,6 +5,7 @@ from __future__ import annotations
 import pickle
 import sys
 import time
+import traceback
 from collections import deque
 from collections.abc import Callable, Generator, Iterable, Iterator
 from concurrent.futures import Executor, Future
@@ -14,7 +15,7 @@ from queue import Empty, SimpleQueue
 from typing import Any
 
 from quorate._bridge.extras import need_processes
-from quorate.errors import WrongTypeError
+from quorate.errors import ScriptError, WrongTypeError
 
 _AT_FIRST = 64  # tasks that are submitted
 _LATELY = 5.0  # seconds
@@ -44,6 +45,22 @@ class _Work:
         return parcel
 
 
+def portable(error: BaseException, pickler: Any) -> BaseException:
+    """The error itself if it survives pickling, else a ScriptError with its traceback."""
+    try:
+        pickle.loads(pickler.dumps(error))
+    except Exception:
+        return ScriptError("".join(traceback.format_exception(error)))
+    return error
+
+
+def _in_worker(parcel: Any, *arguments: Any) -> Any:
+    try:
+        return parcel(*arguments)
+    except Exception as error:  # the class of a script's error is a copy here, which pickle refuses
+        raise portable(error, pickle) from error.__cause__
+
+
 class _Task:
     """A call. If an executor pickles it, it takes the user's code along."""
 
@@ -54,7 +71,7 @@ class _Task:
         return self._work.function(*self._arguments)
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return partial, (self._work.parcel, *self._arguments)
+        return partial, (_in_worker, self._work.parcel, *self._arguments)
 
 
 def prepares_workers(executor: Executor) -> bool:

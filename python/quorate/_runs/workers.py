@@ -11,14 +11,13 @@ import os
 import pickle
 import signal
 import sys
-import traceback
 import warnings
 from collections.abc import Callable, Generator, Iterable
 from contextlib import nullcontext, suppress
 from itertools import islice
 from typing import TYPE_CHECKING, Any, NoReturn
 
-from quorate._runs.executors import spread
+from quorate._runs.executors import portable, spread
 from quorate._system import BROWSER, FORKS
 from quorate._user.calls.debuggers import breakpoints_skipped, has_own_hook, is_debugged
 from quorate.errors import ScriptError
@@ -159,18 +158,9 @@ def attempt(function: Callable[..., Any], task: tuple[Any, ...], pickler: Any = 
         try:
             result = function(*task)
         except BaseException as raised:
-            error = _portable(raised, pickler)
+            error = portable(raised, pickler)
     warned = {(str(w.message), w.filename, w.lineno): _portable_kind(w.category) for w in caught}
     return result, error, [(text, kind, *place) for (text, *place), kind in warned.items()]
-
-
-def _portable(error: BaseException, pickler: Any) -> BaseException:
-    """The error itself if it survives pickling, else a ScriptError with its traceback."""
-    try:
-        pickle.loads(pickler.dumps(error))
-    except Exception:
-        return ScriptError("".join(traceback.format_exception(error)))
-    return error
 
 
 def _portable_kind(kind: type[Warning]) -> type[Warning]:

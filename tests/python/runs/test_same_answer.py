@@ -78,6 +78,15 @@ def test_nor_does_it_give_a_sweep_of_its_second_protocol(tmp_path):
     assert "runs differently in a worker" in printed(tmp_path, sys.executable, "main.py")
 
 
+def test_an_error_of_a_script_arrives_from_a_pool(tmp_path):
+    change = "class NoData(Exception): pass\n        def lacks(c): raise NoData('no rows')"
+    call = "q.sweep(seeds=1, time=0.1, measure=[lacks], executor=pool)"
+    (tmp_path / "rules.py").write_text(RULES)
+    (tmp_path / "main.py").write_text(POOL.format(change=change, call=call))
+    said = printed(tmp_path, sys.executable, "main.py")
+    assert "NoData: no rows" in said and "PicklingError" not in said
+
+
 LUA = """
 local q = require "quorate"
 function table.delay() return {delay} end
@@ -128,6 +137,12 @@ def test_a_sweep_of_lua_has_jobs_and_an_axis_of_protocols():
         ("two", "0.1", 6, ""),
         ("two", "2", 0, ""),
     }
+
+
+@pytest.mark.parametrize("axis", ["nodes = { 3, nil, 5 }", "protocol = { {}, other = {} }"])
+def test_an_axis_of_lua_loses_no_value(axis):
+    said = run_lua(f"print(pcall(require 'quorate'.sweep, {{ over = {{ {axis} }} }}))").stdout
+    assert "have a gap or a name" in said
 
 
 SPEC = """
