@@ -46,7 +46,7 @@ function toNotebook() {
       answered = resolve;
       parent.postMessage({request}, '*');
     });
-  return patiently(send, 'The kernel is busy, or has stopped. The page goes on when it answers; a loop ends at time_limit.');
+  return patiently(send, 'The kernel is busy; a loop ends at time_limit. If the kernel was restarted, run this cell again.');
 }
 
 function toServer() {

@@ -10,10 +10,6 @@ const nextLetter = () => String.fromCharCode(97 + (state.letters % 26));
 /* The encoder repairs half a character, which a full field may end with. */
 const typedValue = () => new TextDecoder().decode(new TextEncoder().encode($('value').value.trim()));
 const nextValue = () => typedValue() || nextLetter();
-function valueGiven() {
-  state.letters++;
-  $('value').value = '';
-}
 function runningNodes() {
   const {nodes} = standingShown();
   return state.run.members.filter(i => nodes[i]?.up && !nodes[i].paused);
@@ -59,10 +55,12 @@ function drawControls() {
   const takes = takenBy(setup);
   const whole = !standingShown().cuts.size;
   if (!changed($('propose'), [takes, whole, changesMembers(setup), mayAdd()])) return;
-  $('heal').hidden = whole;
-  $('value').hidden = takes !== 'propose' && takes !== 'write';
-  Object.assign($('propose'), {hidden: !takes, textContent: LABELS[takes] ?? ''});
-  Object.assign($('add'), {hidden: !changesMembers(setup), disabled: !mayAdd()});
+  keepingFocus(() => {
+    $('heal').hidden = whole;
+    $('value').hidden = takes !== 'propose' && takes !== 'write';
+    Object.assign($('propose'), {hidden: !takes, textContent: LABELS[takes] ?? ''});
+    Object.assign($('add'), {hidden: !changesMembers(setup), disabled: !mayAdd()});
+  });
 }
 
 function listenToControls() {

@@ -80,7 +80,6 @@ function addScene(drawing, {run, y, from, to}, explained) {
   const seen = [];
   for (const message of run.messagesBefore(to)) {
     if (leftAt(message) < from - 10) break;
-    if (message.cut && !message.fresh) continue; /* routine traffic that a partition stops */
     if (arrivesAt(message) >= from) seen.push(message);
     const arrow = {from: {node: message.from, y: y(leftAt(message))}, faint: !message.fresh, hue: message.hue};
     const says = message.lost ? `${message.says}: ${message.lost}` : message.says;

@@ -23,6 +23,14 @@ function changed(element, what) {
   return element.drawn !== before;
 }
 
+/* If the change takes away the control that has the focus, one that stays gets it. */
+function keepingFocus(change) {
+  const focused = document.activeElement;
+  change();
+  if (focused === document.body || (document.activeElement !== focused && document.activeElement !== document.body)) return;
+  if (!focused.offsetParent || focused.disabled) $(steering.live ? 'split' : 'play').focus({preventScroll: true});
+}
+
 /* The size of a canvas or of the table, in the page's units. */
 function sizeOf(id) {
   if (!looks.sizes.has(id)) {

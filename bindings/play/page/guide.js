@@ -27,7 +27,7 @@ let tourStep = TOUR.length;
 
 function showTour(step) {
   tourStep = step;
-  $('tour').hidden = step >= TOUR.length;
+  keepingFocus(() => ($('tour').hidden = step >= TOUR.length));
   document.querySelector('.pointed')?.classList.remove('pointed');
   if ($('tour').hidden) return remember(() => localStorage.setItem(TOURED, 'yes'));
   const [id, words] = TOUR[step];

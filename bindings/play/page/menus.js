@@ -93,9 +93,15 @@ async function showNode(node) {
   if (faceOf(run.setup).own) return showFields(Object.entries(replicas[0]));
   showFields([...timeout, ...replicas.flatMap(replica => fieldsOf(replica, node))], replicas.flatMap(peersOf));
 }
+/* A value that the cluster refuses returns to its field. */
 function choose(given) {
-  if (['propose', 'write', 'ask'].includes(given.is)) valueGiven();
-  return touch(given);
+  if (!['propose', 'write', 'ask'].includes(given.is)) return touch(given);
+  let typed = $('value').value;
+  state.letters++;
+  $('value').value = '';
+  return touch(given)
+    .then(taken => taken && (typed = ''))
+    .finally(() => ($('value').value ||= typed));
 }
 function shutMenu(resume) {
   if (!state.menu) return;

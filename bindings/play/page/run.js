@@ -8,7 +8,6 @@
  * user goes back. */
 'use strict';
 
-const DROP_PARTITION = 2; /* as in quorate.h */
 const MARK_EVERY = 500; /* events */
 const KEPT = {events: 4000, seconds: 60}; /* the minimum kept before the time shown; seconds of depth */
 const DRAWN = 40; /* the depth before the time shown that a picture needs */
@@ -72,7 +71,7 @@ class Run {
       run.harms = this.harms.filter(moment => moment.end <= count);
       run.messages = this.messages
         .filter(message => message.sent < count)
-        .map(message => (message.got < count ? message : {...message, got: Infinity, arrived: null, lost: '', cut: false}));
+        .map(message => (message.got < count ? message : {...message, got: Infinity, arrived: null, lost: ''}));
       for (const message of run.messages) if (!message.arrived) run.underWay.set(`#${message.name}`, message);
     }
     for (let number = count; number < shared; number++) run.event(this.eventAt(number));
@@ -168,7 +167,6 @@ class Run {
       type: e.type,
       hue: e.hue,
       lost: '',
-      cut: false,
     };
     this.said.set(way, e.gist);
     this.messages.push(message);
@@ -178,7 +176,6 @@ class Run {
     const message = this.underWay.get(e.message);
     if (!message) return;
     Object.assign(message, {got: number, arrived: moment, lost: e.kind === 'drop' ? e.says || 'lost' : ''});
-    message.cut = e.kind === 'drop' && e.detail === DROP_PARTITION;
     this.underWay.delete(e.message);
   }
 

@@ -22,6 +22,7 @@ const start = (setup, touches = [], at = null) => inTurn(() => startNow(setup, t
 async function startNow(setup, touches, at) {
   let news;
   try {
+    if (setup.options.nodes === '') throw new Error(`the number of nodes is empty: enter 1 to ${NODES_MAX}`);
     if (!(setup.options.nodes >= 1 && setup.options.nodes <= NODES_MAX))
       throw new Error(`this page shows 1 to ${NODES_MAX} nodes, not ${setup.options.nodes}`);
     if (setup.options.seed === '') throw new Error('the seed is empty: enter a whole number');
@@ -70,7 +71,7 @@ async function startFrom(text) {
   return at;
 }
 
-/* Applies a touch to the cluster at the time shown. */
+/* Applies a touch to the cluster at the time shown. Resolves to whether the cluster has taken it. */
 function touch(x) {
   const resume = state.playing || state.menu?.played;
   shutMenu();
@@ -95,7 +96,8 @@ async function touchNow(x, resume) {
     release(run);
     settle();
     sayRefusal(refused);
-    return play(resume);
+    play(resume);
+    return false;
   }
   run.take(news);
   if (replaces) was.gone = true;
@@ -109,6 +111,7 @@ async function touchNow(x, resume) {
   settle();
   if (news.failed) sayRefusal(`${news.failed}${word && '. '}${word}`);
   play(resume && !haltShown());
+  return !news.failed;
 }
 function switchTo(run, others) {
   play(false);

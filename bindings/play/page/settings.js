@@ -4,7 +4,7 @@
 function drawSettings() {
   const {setup} = state.run;
   const {protocol, options} = setup;
-  const mistakes = mistakesOf(setup);
+  const mistakes = [...new Set([...huntsOf(setup), mistakeOf(setup)])].filter(Boolean); /* an address may name any */
   const choose = (id, choices, value) => {
     if (changed($(id), choices)) $(id).replaceChildren(...choices.map(([name, text]) => html('option', {value: name}, text)));
     $(id).value = value;

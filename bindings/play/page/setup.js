@@ -29,4 +29,10 @@ const LABELS = {transact: 'begin a transaction', elect: 'start an election', pro
 
 /* Lease bugs need a lease to be configured. */
 const needs = bug => (/^cache-/.test(bug) ? {cache_lease: '500ms'} : /lease/.test(bug) ? {lease: '150ms'} : {});
-const mistakesOf = setup => faceOf(setup).bugs.filter(bug => (isSharded(setup) ? !needs(bug.name).cache_lease : !bug.shards));
+/* The page's clients only read and write. These mistakes need a deletion, a wait, a lock, a transaction, a checkpoint or
+ * a move between shards. */
+const NO_HUNT = /delet|collect|expiry|transaction|snapshot|shard|move-|locks|coordinator-is/;
+const huntsOf = setup => (isSharded(setup) ? [] : faceOf(setup).bugs.filter(({name}) => !NO_HUNT.test(name)));
+const mistakeOf = setup => faceOf(setup).bugs.find(one => one.name === setup.options.bug);
+const isHunt = setup =>
+  huntsOf(setup).includes(mistakeOf(setup)) && Object.keys(needs(setup.options.bug)).every(name => setup.options[name]);

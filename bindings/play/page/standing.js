@@ -1,8 +1,8 @@
 /* The state of all nodes and clients after some events. */
 'use strict';
 
-/* replicas: its face (play/faces.h), with the time `since` which each timeout runs. A node that is down keeps what its
- * disk has. writes: its replicas as of each write that is not durable yet; durable: as of the last write that is.
+/* replicas: its face (play/faces.h), with the time `since` which each timeout runs. A node that is down keeps that of its
+ * last step, without entries that its disk may lack. writes: its replicas as of each write that is not durable yet; durable: as of the last write that is.
  * saved: the checkpoint of each shard, which its face shows only after the next event. */
 const newNode = () => ({fields: {}, replicas: [], up: true, paused: false, writes: [], durable: [], saved: {}, life: 'up'});
 const [KEPT_DISK, WIPED] = [0, 2]; /* details of a crash */

@@ -6,8 +6,8 @@ const CORNERS = 4; /* of the stage, each for one client */
 const LIVE_PAUSE = 300; /* ms between two looks at a live cluster */
 
 /* version: of the cluster, as the page knows it. opened: how often the page has begun anew. at: where it last rested.
- * pending: what can happen there. */
-const steering = {version: 0, opened: 0, at: '', pending: null, live: false, polls: false};
+ * pending: what can happen there. adoption: stays the same while only pages change the cluster. */
+const steering = {version: 0, adoption: 0, opened: 0, at: '', pending: null, live: false, polls: false};
 const placeShown = () => `${state.run.number} ${timeShown()}`;
 
 /* Ends an action whose run is gone. */
@@ -21,8 +21,14 @@ function chooseClients({violated, events = []}) {
   drawnClients = ids.slice(0, CORNERS).sort((a, b) => a - b);
 }
 
+/* Whether the user has done or seen something in a run that the run with these touches lacks at time t. */
+function goesBeyond(run, touches, t) {
+  const parted = parting(run.touches, touches);
+  return parted.same < run.touches.length || run.timeAt(run.seen) > Math.min(parted.t, t);
+}
+
 async function openCluster(word = '') {
-  const {title, face, options, live, language, at, note} = await simulator('hello');
+  const {title, face, options, live, language, at, touches, adoption, note} = await simulator('hello');
   const setup = {protocol: face.name, options};
   steering.live = live;
   state.protocols = [face];
@@ -30,14 +36,21 @@ async function openCluster(word = '') {
   document.querySelector('h1').textContent = document.title = title;
   $('keep').hidden = live;
   if (language === 'lua') $('python').textContent = 'copy as Lua';
-  const news = await (live ? simulator('present') : simulator('begin', {touches: [], now: at, ...ahead(at)}));
+  const news = await (live ? simulator('present') : simulator('begin', {touches, now: at, ...ahead(at)}));
   chooseClients(news);
-  const run = live ? presentRun(setup, news) : runOf(setup, [], news);
-  const dropped = state.others.length > 0 && 'The cluster was changed elsewhere, so the timeline has dropped the earlier runs.';
+  const run = live ? presentRun(setup, news) : runOf(setup, touches, news);
+  const was = state.run;
+  const stays = was && adoption === steering.adoption;
+  const left = was && (stays ? goesBeyond(was, touches, at) : was.touches.at(-1)?.t > timeShown());
+  const earlier = [...state.others, ...(left ? [was] : [])];
+  const others = stays ? earlier.slice(-OTHERS_MAX) : [];
+  if (stays) for (const one of [was, ...state.others]) if (!others.includes(one)) release(one);
+  const dropped = earlier.length > others.length && 'The cluster was changed elsewhere, so the timeline has dropped earlier runs.';
   word ||= note || dropped || '';
-  Object.assign(state, {run, others: [], goal: null, visited: null, word, rules: news.rules || {}});
+  Object.assign(state, {run, others, goal: null, visited: null, word, rules: news.rules || {}});
   state.s = live ? 0 : Math.min(run.shownAt(at), run.end);
-  Object.assign(steering, {at: placeShown(), pending: news.pending});
+  Object.assign(steering, {at: placeShown(), pending: news.pending, adoption});
+  if (touches?.length) restAfter(news);
   showAnew();
 }
 function reopen(clicked) {
@@ -85,6 +98,7 @@ async function showPresent(touch) {
   state.run = presentRun(state.run.setup, news);
   if (touch || news.failed) state.word = news.failed;
   settle();
+  return !news.failed;
 }
 async function followLive() {
   if (!document.hidden) await inTurn(showPresent);

@@ -31,28 +31,32 @@ function drawTable() {
   tables.forEach(([, rows], i) => fillTable($('table').children[i], rows));
 }
 
-/* The last columns that fit. Numbered columns go on beyond the last entry, so that they keep their places. */
+/* All named columns, or the last numbered ones that fit. These go on beyond the last entry, so that they keep their places. */
 function columnsOf(rows, width) {
   const cells = rows.flatMap(row => row.cells);
   const named = new Map(cells.map(cell => [cell.order, cell.column]));
   const numbered = takenBy(state.run.setup) === 'propose' || isSharded(state.run.setup);
-  const wanted = numbered ? 57 : Math.max(100, ...cells.map(cell => widthOf(cell.text, false, 13) + 16));
+  const NAMED = faceOf(state.run.setup).takes ? 100 : 64;
+  const wanted = numbered ? 57 : Math.max(NAMED, ...cells.map(cell => Math.ceil(widthOf(cell.text, false, 13)) + 8));
   const count = Math.max(1, Math.min(12, Math.floor(width / wanted)));
   const first = Math.max(0, Math.max(...named.keys(), ...rows.map(row => row.checkpoint)) - count);
-  if (numbered) return allNodes(count).map(i => [first + i, `${first + i}`]);
-  const last = [...named].sort(([a], [b]) => a - b).slice(-count);
-  return [...last, ...allNodes(count - last.length).map(i => [-i, ''])];
+  if (numbered) return {columns: allNodes(count).map(i => [first + i, `${first + i}`]), least: 0};
+  const spare = faceOf(state.run.setup).takes ? allNodes(Math.max(0, count - named.size)) : []; /* nodes get no more */
+  return {columns: [...[...named].sort(([a], [b]) => a - b), ...spare.map(i => [-i, ''])], least: named.size * wanted};
 }
 
 /* Only rows that have changed are drawn again. */
 function fillTable(table, rows) {
   const commits = rows.some(row => row.commit >= 0);
-  const columns = columnsOf(rows, sizeOf('table').width - (commits ? 92 : 36));
+  const beside = commits ? 92 : 36;
+  const {columns, least} = columnsOf(rows, sizeOf('table').width - beside);
   const [head, ...lines] = table.rows;
-  if (changed(head, [columns, commits])) {
+  if (changed(head, [columns, commits, least])) {
     const names = columns.map(([, name]) => html('th', {scope: 'col'}, name));
     head.replaceChildren(html('td', {class: 'corner'}), ...names);
     if (commits) head.append(html('th', {scope: 'col', class: 'commit'}, 'commit'));
+    table.style.minWidth = `${least + beside}px`;
+    if (faceOf(state.run.setup).takes === 'transact') $('table').scrollLeft = least; /* the latest */
   }
   rows.forEach(({id, up, leads, cells, commit, checkpoint}, i) => {
     lines[i].className = up ? (leads ? 'leads' : '') : 'down';

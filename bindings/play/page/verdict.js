@@ -5,7 +5,7 @@ const stopped = () => state.run.bad && state.s >= state.run.end - 1e-6;
 
 function drawVerdict() {
   const {run, challenge} = state;
-  const mistake = faceOf(run.setup).bugs.find(one => one.name === run.setup.options.bug);
+  const mistake = mistakeOf(run.setup);
   const violated = run.violatedAt(timeShown());
   const {stuck, why} = standingShown().network;
   const explained = stopped() ? run.bad : state.visited;
@@ -16,23 +16,35 @@ function drawVerdict() {
   const found = [raised, explained, stopped(), outcome, stuck, why, violated];
   const now = [found, steers && run.messages.length > 0, challenge?.name, attempt, state.hint, state.word, run.setup];
   if (!changed($('says'), [now, run.touches.length > 0, explained && run.number])) return;
-  const doubts = mistake || stuck || outcome?.ok === false;
+  const doubts = mistake || stuck || outcome?.ok === false || outcome?.caveats?.length;
   $('verdict').className = explained || violated.length || raised.length ? 'bad' : doubts ? 'hunt' : '';
   const lines = challenge ? saysChallenge(challenge, attempt) : [];
+  const hunts = !steers && isHunt(run.setup);
+  const isPlain = !(explained || violated.length || raised.length || stuck || challenge || hunts);
   if (explained) lines.push(...saysViolation(explained, mistake));
   else if (violated.length) lines.push(saysViolated(violated));
   else if (raised.length) lines.push(html('p', {class: 'verdict'}, html('b', {}, '✗ a handler raised an error')));
   else if (stuck) lines.push(html('p', {class: 'verdict'}, html('b', {}, `safe, but ${stuck}: `), why));
-  else if (!challenge) lines.push(...(mistake && !steers ? [saysHunt(mistake)] : saysOk(run, outcome)));
-  else if (mistake) lines.push(html('p', {}, html('small', {}, `The mistake: ${mistake.mistake}.`)));
+  else if (isPlain) lines.push(...saysOk(run, outcome));
+  else if (!challenge) lines.push(saysHunt(mistake));
+  if (mistake && !explained && (challenge || !hunts)) lines.push(html('p', {}, html('small', {}, `The mistake: ${mistake.mistake}.`)));
+  lines.push(...saysCaveats(outcome, isPlain));
   lines.push(...raised.map(text => html('p', {class: 'raised'}, text)));
   if (state.word) lines.push(html('p', {class: 'word'}, state.word));
-  refill($('says'), lines);
+  keepingFocus(() => refill($('says'), lines));
 }
-/* The outcome of check() for a user's cluster, which is known only at a pause; else undefined. */
+/* The outcome of check() for a user's cluster, which is known only at a pause; else undefined. The page's own run has
+ * the caveats that need no check. */
 function outcomeShown() {
   if (steers && !steering.live) return state.playing ? undefined : steering.pending?.outcome;
-  return faceOf(state.run.setup).unchecked ? {ok: false, headline: 'unknown: no property is checked'} : {ok: true};
+  if (faceOf(state.run.setup).unchecked) return {ok: false, headline: 'unknown: no property is checked'};
+  return standingShown().network.outcome ?? {ok: true, headline: 'ok'};
+}
+/* headed: the headline is shown, which has the first line of each. A blocked transaction has words of its own. */
+function saysCaveats(outcome, headed) {
+  const caveats = (outcome?.caveats ?? []).filter(({kind}) => kind !== 'blocked' || !standingShown().network.stuck);
+  const texts = caveats.map(({text}) => text.split(/\n */).slice(headed ? 1 : 0).join(': ')).filter(Boolean);
+  return texts.map(text => html('p', {class: 'caveat'}, html('small', {}, text)));
 }
 function saysViolated(violated) {
   const words = violated.map(({name, t}) => `${name} was violated at ${clockOf(t)} ms`);
@@ -93,8 +105,8 @@ function saysOk({setup, touches, messages, opening}, outcome) {
   const waits = !touches.length && !hasClients(setup) && !(steers && (messages.length || opening));
   const label = LABELS[takenBy(setup)];
   const next = waits && label !== undefined && html('em', {}, ` The nodes wait for you: press “${label}”.`);
-  const sign = outcome && html('b', {}, outcome.ok ? '✓ ok ' : outcome.headline);
-  const holds = outcome?.ok !== false && 'no property is violated so far';
+  const sign = outcome && html('b', {}, outcome.ok ? `✓ ${outcome.headline} ` : outcome.headline);
+  const holds = outcome?.ok !== false && !outcome?.caveats?.length && 'no property is violated so far';
   const verdict = html('p', {class: 'verdict'}, sign, holds, next && '.', next);
   return state.word ? [verdict] : [verdict, html('p', {class: 'story'}, html('small', {}, faceOf(setup).story))];
 }

@@ -74,7 +74,7 @@ QRT_API const char *qrt_play_page(const char *protocol, const qrt_option *option
     }
     if (touches && *touches) {
         buffer_printf(&page, "&amp;touch=");
-        buffer_encoded(&page, touches, strlen(touches), "~@,%");
+        buffer_encoded(&page, touches, strcspn(touches, "&"), "~@,%"); /* the rest of an address may follow */
     }
     buffer_append(&page, whole.data + head, whole.size - head);
     return buffer_text(&page);

@@ -195,6 +195,8 @@ QRT_API qrt_status qrt_cluster_trace(qrt_cluster *c, qrt_trace **out) {
     (*out)->slots = (*out)->run.replicates && !strcmp(face_term_name(c->cluster->config.protocol), "ballot");
     (*out)->run.values = (*out)->proposed = cluster_proposed(c->cluster);
     (*out)->own = own_code_share(c->own);
+    const struct protocol_user *user = c->cluster->config.protocol->user;
+    if (user && c->own.script) (*out)->run.noted = user->noted; /* it lives as long as that code */
     return handle_leave(&c->handle, QRT_OK);
 }
 

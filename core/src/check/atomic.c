@@ -27,6 +27,7 @@
 #include "base/hash.h"
 #include "base/lookup.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "check/agreement.h"
 #include "check/checker.h"
 
@@ -491,6 +492,27 @@ bool atomic_episode_at(const struct checkers *c, size_t i, struct atomic_episode
     if (!a || i >= a->episodes.count) return false;
     *episode = a->episodes.at[i];
     return true;
+}
+
+struct atomic_blocked atomic_blocked_of(const struct checkers *c) {
+    enum { NAMED_MAX = 4 };
+    struct atomic_blocked b = {.since = INT64_MAX};
+    struct atomic_episode e;
+    uint64_t known[(UINT16_MAX + 1) / 64] = {};
+    for (size_t i = 0; c && atomic_episode_at(c, i, &e); i++) {
+        if (e.until != INT64_MAX) continue;
+        b.count += !(known[e.node / 64] >> e.node % 64 & 1);
+        known[e.node / 64] |= UINT64_C(1) << e.node % 64;
+        if (e.since < b.since) b.since = e.since;
+    }
+    size_t used = 0;
+    for (unsigned n = 0, said = 0; said < b.count && said < NAMED_MAX; n++) {
+        if (!(known[n / 64] >> n % 64 & 1)) continue;
+        const char *gap = !said++ ? "" : said == b.count ? " and " : ", ";
+        used += text_format(b.names + used, sizeof b.names - used, "%sn%u", gap, n);
+    }
+    if (b.count > NAMED_MAX) text_format(b.names + used, sizeof b.names - used, " and %u more", b.count - NAMED_MAX);
+    return b;
 }
 
 uint64_t atomic_begun(const struct checkers *c, uint16_t node, uint64_t digest, int64_t since) {

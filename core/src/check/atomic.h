@@ -29,6 +29,12 @@ struct atomic_part { /* one node in one transaction */
 bool atomic_counts_of(const struct checkers *c, struct atomic_counts *counts);
 /* Episodes in the order in which they began; false after the last. */
 bool atomic_episode_at(const struct checkers *c, size_t i, struct atomic_episode *episode);
+struct atomic_blocked { /* the nodes whose episodes last */
+    unsigned count;
+    int64_t since;  /* the earliest; INT64_MAX: there is none */
+    char names[64]; /* "n2, n3 and n5" */
+};
+struct atomic_blocked atomic_blocked_of(const struct checkers *c); /* c may be NULL */
 /* The first transaction with this digest that the node began at `since` or later; 0: there is no such transaction. */
 uint64_t atomic_begun(const struct checkers *c, uint16_t node, uint64_t digest, int64_t since);
 uint64_t atomic_latest(const struct checkers *c); /* the transaction that began last; 0: none has begun */

@@ -8,7 +8,7 @@
 #include "runtime/sim/call_log.h"
 
 qrt_status cursor_copy(struct cursor *to, const struct cursor *from, const struct origin *o, struct error *e) {
-    CHECK(!from->hear);
+    CHECK(!from->listener.hear);
     *to = *from;
     to->ticket = 0;
     to->cluster = origin_fork(o, from->cluster, e);
@@ -21,12 +21,15 @@ void cursor_free(struct cursor *c) {
 }
 
 static void pass_frames(const struct cursor *c) {
-    if (c->hear) sim_overhear(c->cluster->runtime, cluster_trace(c->cluster)->count, c->hear, c->listener);
+    struct sim *s = c->cluster->runtime;
+    if (!c->listener.hear) return;
+    sim_overhear(s, s->trace.count, c->listener.hear, c->listener.context);
+    s->heard->ending = c->listener.ending;
+    s->heard->listener = c->listener.context;
 }
 
-void cursor_listen(struct cursor *c, frame_fn *hear, void *listener) {
+void cursor_listen(struct cursor *c, struct cursor_listener listener) {
     sim_overhear_end(c->cluster->runtime);
-    c->hear = hear;
     c->listener = listener;
     pass_frames(c);
 }

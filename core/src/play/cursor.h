@@ -21,8 +21,11 @@ struct cursor {
     size_t calls, bytes; /* of the log, so far */
     size_t touches;      /* so far */
     uint64_t ticket;     /* of its latest proposal; 0: none. A copy has neither this nor a listener */
-    frame_fn *hear;      /* gets each frame that is sent; may be NULL */
-    void *listener;
+    struct cursor_listener {
+        frame_fn *hear;                               /* gets each frame that is sent; NULL: there is no listener */
+        void (*ending)(void *context, uint16_t node); /* that node is about to crash, and still has its state */
+        void *context;
+    } listener;
 };
 
 struct origin {
@@ -49,4 +52,4 @@ void cursor_free(struct cursor *c);
 qrt_status cursor_go(struct cursor *c, const struct origin *o, json_t *touches, int64_t t, struct error *e);
 /* Goes to the next instant that has an event, a call or a touch; at most to `until`. */
 qrt_status cursor_next(struct cursor *c, const struct origin *o, json_t *touches, int64_t until, struct error *e);
-void cursor_listen(struct cursor *c, frame_fn *hear, void *listener); /* hear NULL: no more */
+void cursor_listen(struct cursor *c, struct cursor_listener listener);

@@ -5,7 +5,8 @@
  *   "gist", "routine"    of a send: equal for messages that say the same; routine: it is a heartbeat
  *   "wire"               of a send: the name of its kind of frame, such as "commit_decision"
  *   "hash", "network"    of the last event of an instant; the network only if it has changed
- *   "replicas", "raised" of a node's last event in an instant, if its face has changed; without unchanged "cells" */
+ *   "replicas", "raised" of a node's last event in an instant or before a crash, if its face has changed; without
+ *                        unchanged "cells" */
 #pragma once
 
 #include "base/catalog.h"
@@ -16,10 +17,12 @@ struct narrator {
     json_t *noted;         /* the events since, with what only their instant knows */
     json_t *faces;         /* by node: the last one */
     json_t *network;       /* likewise */
+    json_t *last_faces;    /* of nodes that have crashed, by the number of their last event before that */
     json_t *captions;      /* of messages, by id: {"text", "routine"} */
     struct rerun *frames;  /* their contents */
     struct catalog *types; /* of the session's custom messages, so that each keeps its colour */
     const struct protocol *protocol;
+    const struct cursor *cursor;
 };
 
 /* Follows the cursor from here on. It must end before the cursor is copied. */

@@ -14,7 +14,8 @@ static inline bool play_has_clients(const struct protocol *p) { /* which read an
 }
 
 /* {"name","takes" ("propose"|"elect"|"transact"),"own" (it is a user's),"clients","keyed" (only clients can write),
- *  "unchecked" (it has no checker),"table","story","row","leader","candidate","term","names": {own: paper},"bugs"} */
+ *  "unchecked" (it has no checker),"table","story","row","leader","candidate","term","names": {own: paper},
+ *  "bugs": [{"name","mistake","property"}]} */
 json_t *play_protocol(const struct protocol *p);
 /* The replicas of a simulated node: one, or one for each of its shards. A node that is down has none.
  *   [{"shard","role","facts","next","apart","leads","timeout","due" (ns; -1: none),"term","commit" (-1: it has no log),
@@ -26,8 +27,9 @@ json_t *play_face(const struct cluster *c, uint16_t node);
 json_t *play_fields(struct cluster *c, uint16_t node);
 /* Sets "raised" if the user's code has raised an error in that node, and the node is down. */
 void play_put_raised(const struct cluster *c, uint16_t node, json_t *object);
-/* network.c: {"cuts": ["1 2"],"held"}; if nothing can progress, also "stuck" and "why". */
-json_t *play_network(const struct cluster *c);
+/* network.c: {"cuts": ["1 2"],"held"}; if nothing can progress, also "stuck" and "why"; if the run has a caveat
+ * for good, an "outcome" with it (check/outcome.h). */
+json_t *play_network(struct cluster *c);
 /* The present, for a page that lacks the events before it:
  *   {"t","count" (of events),"hash","network","nodes": [{"up","paused","life","raised","replicas"}]} */
 json_t *play_snapshot(struct cluster *c);

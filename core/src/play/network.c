@@ -1,5 +1,6 @@
 /* Which nodes reach each other, and whether they can make progress. See faces.h. */
 #include "check/atomic.h"
+#include "cluster/verdict/caveats.h"
 #include "play/faces.h"
 #include "runtime/sim/sim.h"
 
@@ -57,24 +58,40 @@ static bool needs_quorum(const struct cluster *c) {
     return p->pictures && p->pictures->face && p->pictures->face->needs_majority;
 }
 
+/* Without a detector, nothing starts an election but a request or a restart. Returns the leader that is down, or 0. */
+static uint16_t unnoticed_leader(const struct cluster *c) {
+    const struct sim *s = c->runtime;
+    uint16_t leader = 0;
+    if (!c->config.protocol->elects || strcmp(c->config.options.detector, "none") != 0) return 0;
+    for (uint16_t node = 1; node <= s->config.options.nodes; node++) {
+        struct protocol_status status = {0};
+        if (s->nodes[node].host.up) c->config.protocol->status(s->nodes[node].host.instances->state, &status);
+        if (status.role == QRT_ROLE_LEADER || status.role == QRT_ROLE_CANDIDATE) return 0;
+        if (status.leader && !s->nodes[status.leader].host.up) leader = status.leader;
+    }
+    return leader;
+}
+
 static void put_standstill(const struct cluster *c, json_t *network) {
     const char *quorum = c->config.quorum.kind == QUORUM_MAJORITY ? "majority" : "quorum";
-    struct atomic_episode e;
     for (uint16_t group = c->config.shards.count > 0; needs_quorum(c) && group <= c->config.shards.count; group++) {
         if (has_quorum(c, group)) continue;
         json_object_set_new(network, "stuck", play_text(group ? "no %s in shard %u" : "no %s", quorum, group));
         put_text(network, "why", "too few nodes reach each other");
         return;
     }
-    for (size_t i = 0; c->checkers && atomic_episode_at(c->checkers, i, &e); i++) {
-        if (e.until != INT64_MAX) continue;
+    struct atomic_blocked blocked = atomic_blocked_of(c->checkers);
+    uint16_t leader = unnoticed_leader(c);
+    if (blocked.count) {
         put_text(network, "stuck", "blocked");
-        json_object_set_new(network, "why", play_text("n%u voted yes, and cannot learn the decision", e.node));
-        return;
+        json_object_set_new(network, "why", play_text("%s voted yes, and cannot learn the decision", blocked.names));
+    } else if (leader) {
+        json_object_set_new(network, "stuck", play_text("n%u is down", leader));
+        put_text(network, "why", "the nodes have no failure detector, so you must start the next election");
     }
 }
 
-json_t *play_network(const struct cluster *c) {
+json_t *play_network(struct cluster *c) {
     json_t *cuts = json_array(), *network = json_pack("{s:o}", "cuts", cuts);
     for (uint16_t b = 2; b <= c->config.options.nodes; b++)
         for (uint16_t a = 1; a < b; a++)
@@ -82,5 +99,7 @@ json_t *play_network(const struct cluster *c) {
     if (c->class != &sim_class) return network;
     put_bool(network, "held", ((const struct sim *)c->runtime)->held);
     put_standstill(c, network);
+    struct outcome outcome = cluster_caveats_so_far(c);
+    if (outcome.caveats) json_object_set_new(network, "outcome", outcome_end(&outcome));
     return network;
 }

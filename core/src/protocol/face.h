@@ -7,7 +7,7 @@
 #define FACE_TEXT_MAX 96
 #define FACE_TIMERS_MAX 16
 #define FACE_FACTS_MAX 5
-#define FACE_CELLS_MAX 12
+#define FACE_CELLS_MAX 24
 
 enum cell_look { CELL_OPEN = 0, CELL_FINAL = 1, CELL_BAD = 2 };
 
@@ -126,6 +126,7 @@ struct face_text face_quoted(struct bytes value);                      /* a long
 struct face_text face_term(const struct protocol *p, uint64_t term);   /* as a ballot, if it is one */
 const char *face_term_name(const struct protocol *p);                  /* "term", "ballot", "epoch", "round" */
 bool face_field_is_ballot(const struct protocol *p, const char *name); /* a field of its `inspect` */
+bool face_field_is_unset(const char *name, const char *value); /* a user's node has a `state` even if it sets none */
 
 void face_row_role(struct face_row *row, const char *role);
 void face_row_value(struct face_row *row, struct bytes value);

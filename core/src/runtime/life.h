@@ -13,6 +13,8 @@ struct life_means {
     bool (*may_forget)(void *runtime, uint16_t node);
     /* The ticket of the last write that would survive a crash with that fate. NULL: that cannot be known beforehand. */
     uint64_t (*last_kept)(void *runtime, struct host *h, uint8_t fate);
+    void (*ending)(void *runtime,
+                   struct host *h); /* a crash between two steps is about to take its state; may be NULL */
 };
 
 struct crash_point;

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 import anywidget
 import traitlets
 
-from quorate._results.display import image_html, report_html
+from quorate._results.display import report_html
 from quorate.errors import QuorateError
 
 if TYPE_CHECKING:
@@ -21,6 +21,11 @@ if TYPE_CHECKING:
 
 _PICTURE_MAX = 60_000  # characters in a saved notebook
 _DRAWN_MAX = 2000  # events; a diagram repeats the run, so a longer one shows its status
+# Without its kernel, JupyterLab shows an error in place of the widget. An export's sanitizer would print a style.
+_NO_ERROR = (
+    '<div class="lm-Widget lm-mod-hidden"><style>.jp-OutputArea-child:has(+ * .quorate-still)'
+    ":has(.jp-OutputArea-output.jupyter-widgets):not(:has(.jupyter-widgets *)) { display: none }</style></div>"
+)
 _shown: weakref.WeakSet[JupyterPage] = weakref.WeakSet()
 
 
@@ -29,7 +34,7 @@ class Page(anywidget.AnyWidget):
 
     _esm = Path(__file__).with_name("widget.js").read_text(encoding="utf-8")
     polls = traitlets.Bool(False).tag(sync=True)
-    still = traitlets.Unicode("").tag(sync=True)  # the CSS class of the static picture, which a view hides
+    still = traitlets.Unicode("").tag(sync=True)  # the name in the outputs of the static picture, which a view hides
 
     def __init__(self, answer: Answer, polls: bool = False) -> None:
         super().__init__(polls=polls)
@@ -81,7 +86,10 @@ class JupyterPage(Page):
         for event, hook in self._hooks.items():
             self._events.register(event, hook)
         ipython.display.display(self)
-        self._output = ipython.display.display(self._picture(), raw=True, display_id=True)
+        self._outputs = [
+            ipython.display.display(forms, metadata={self.still: i}, raw=True, display_id=True)
+            for i, forms in enumerate(self._picture())
+        ]
 
     def _before_cell(self, _: object) -> None:
         with self._turn:
@@ -125,26 +133,31 @@ class JupyterPage(Page):
             else:  # the page has been idle for a moment
                 with suppress(QuorateError):  # a closed cluster keeps its last picture
                     if self._cluster.hash != self._pictured:
-                        self._output.update(self._picture(), raw=True)
+                        picture = self._picture()
+                        for i, output in enumerate(self._outputs):
+                            output.update(picture[i], metadata={self.still: i}, raw=True)
+                        self.send({"picture": picture})
 
     def _state(self) -> object:
         """What other pages of the cluster show too. Those of a live cluster follow it by themselves."""
         cluster = self._cluster
         return None if cluster._handle.closed or cluster._live else (cluster.hash, cluster.now)
 
-    def _picture(self) -> dict[str, str]:
+    def _picture(self) -> list[dict[str, str]]:
+        """Two outputs: words, and the diagram, which survives an export only as an output of its own."""
         cluster = self._cluster
         self._pictured = cluster.hash
-        forms = [cluster._repr_html_(), ""]
-        verdict = ""
+        verdict = svg = ""
         if not cluster._live:
             with cluster._copy() as fork:  # a check changes its cluster
                 result = fork.check(seconds=1)
                 text = str(result.explain()) if result.violations else result._outcome()["headline"]
                 verdict = report_html("text", {"text": text.partition("\n")[0]})
                 if fork.events <= _DRAWN_MAX:
-                    forms.insert(0, image_html(fork.trace.svg(), "the run"))
-        picture = next(form for form in forms if len(form) <= _PICTURE_MAX)
+                    svg = fork.trace.svg().replace("<svg ", f'<svg id="{self.still}" ', 1)
+        drawn = {"image/svg+xml": svg} if 0 < len(svg) <= _PICTURE_MAX else {}
+        status = "" if drawn else cluster._repr_html_()
+        shown = f"{verdict}{status if len(status) <= _PICTURE_MAX else ''}"
         words = "This is a static picture. Run the cell to steer the cluster."
-        html = f'<div class="{self.still}"><p>{words}</p>{verdict}{picture}</div>'
-        return {"text/html": html, "text/plain": words}
+        html = f'<div class="quorate-still {self.still}"><div>{words}</div>{shown}{_NO_ERROR}</div>'
+        return [{"text/html": html, "text/plain": words}, {**drawn, "text/plain": ""}]

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from quorate._results.display import Report, report_text
+from quorate._results.display import Picture, Report, report_text
 
 
 @dataclass(frozen=True)
@@ -42,4 +42,4 @@ class ShardBalance(Report, kind="balance"):
     @property
     def svg(self) -> str:
         """A bar chart as SVG, with one bar for each shard and node."""
-        return report_text("balance-picture", self._data())
+        return Picture(report_text("balance-picture", self._data()))

@@ -35,8 +35,23 @@ def report_html(kind: str, report: object) -> str:
     return without_math(with_images(library_text(lib.qrt_report_html(kind.encode(), _json(report)))))
 
 
+class Picture(str):
+    """SVG text that a notebook shows as a picture. It offers no HTML, which an export would garble."""
+
+    __slots__ = ()
+
+    def _repr_svg_(self) -> str | None:
+        return str(self) or None
+
+    def _repr_pretty_(self, printer: Any, _cycle: bool) -> None:
+        printer.text("<an SVG picture, which a trusted notebook shows>" if self else "''")
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return str, (str(self),)
+
+
 def image_html(svg: str, words: str) -> str:
-    """A picture as an image. Jupyter removes any other form of SVG from a notebook that it does not trust."""
+    """A picture within HTML. Jupyter removes any other form of SVG from a notebook that it does not trust."""
     from base64 import b64encode
 
     return f'<img alt="{words}" src="data:image/svg+xml;base64,{b64encode(svg.encode()).decode()}">'

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from typing import Any, cast
 
 from quorate._bridge.ffi import Handle, Seconds, ffi, lib, text_at
-from quorate._results.display import with_images
+from quorate._results.display import Picture
 from quorate._results.trace import COLUMNS, LINE_SIZE, Trace
 from quorate.errors import UnsupportedError
 
@@ -46,7 +46,7 @@ class KeptTrace(Trace):
     ) -> str:
         """The diagram that was kept. Raises UnsupportedError for any other."""
         usual = around is None and between is None and not wide and self._diagram
-        return usual or super().svg(around, between=between, wide=wide)
+        return Picture(usual) if usual else super().svg(around, between=between, wide=wide)
 
-    def _repr_html_(self) -> str:
-        return with_images(self._diagram) or super()._repr_html_()
+    def _repr_html_(self) -> str | None:
+        return None if self._diagram else super()._repr_html_()

@@ -7,7 +7,6 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 from quorate._bridge.files import save_file
-from quorate._results.display import image_html
 from quorate._results.plot_axes import PlotAxes
 
 
@@ -36,9 +35,7 @@ def show(svg: str, path: str | os.PathLike[str] | None, missing: ModuleNotFoundE
     if path is not None:
         save_file(Path(path), svg)
     display: Any = notebook.display
-    # JupyterLab fits an image in HTML to the cell's width, but cuts off a plain SVG.
-    image = image_html(svg, "plot of the run")
-    display({"text/html": image, "image/svg+xml": svg, "text/plain": "<plot of the run>"}, raw=True)
+    display({"image/svg+xml": svg, "text/plain": "<plot of the run>"}, raw=True)
     axes = NoAxes()
     axes._missing = missing
     return axes

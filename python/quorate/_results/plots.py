@@ -11,6 +11,7 @@ from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, c_text, lib, library_text, shown, to_ns, warn
 from quorate._bridge.files import save_file
 from quorate._bridge.progress import _notebook
+from quorate._results.display import Picture
 from quorate.errors import ArgumentError
 
 if TYPE_CHECKING:
@@ -77,7 +78,7 @@ class Plotted:
         Args:
             between: The start and end of the part to plot, in seconds. None plots the whole run.
         """
-        return library_text(lib.qrt_plot_svg(c_text(self._plot_json(between))))
+        return Picture(library_text(lib.qrt_plot_svg(c_text(self._plot_json(between)))))
 
     def faults(self) -> Table:
         """Lists the faults so far, in the order in which they began.

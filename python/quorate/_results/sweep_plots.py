@@ -14,7 +14,7 @@ from weakref import WeakKeyDictionary
 
 import numpy as np
 from matplotlib.text import Annotation
-from matplotlib.ticker import AutoLocator, ScalarFormatter
+from matplotlib.ticker import AutoLocator, FuncFormatter, ScalarFormatter
 from matplotlib.transforms import Bbox
 
 from quorate._results.catalogue import options, protocols
@@ -102,9 +102,18 @@ def _unit_of(axis: str) -> str:
     return units.get(axis, "")
 
 
-def _measure_label(result: SweepResult, name: str) -> str:
-    """The name of a measure with its unit. The unit of your own function is not known."""
-    return literal(name if name in result.report["own"] else report_text("measure", name))
+def _label_measure(axis: Any, result: SweepResult, name: str) -> None:
+    """Names a measure with its unit, which is not known for your own function. Shares are as in the table."""
+    label = name if name in result.report["own"] else report_text("measure", name)
+    if name not in result.report["own"] and "(share)" in label:
+        label = label.replace("(share)", "(%)")
+        axis.set_major_formatter(FuncFormatter(_percent))
+    axis.set_label_text(literal(label))
+
+
+def _percent(share: float, _place: int) -> str:
+    """An axis may have room beyond 100 %, for marks."""
+    return f"{round(100 * share, 10) + 0:.12g}" if share < 1 + 1e-12 else ""
 
 
 def _by_point(result: SweepResult, values: list[Any]) -> Any:
@@ -149,6 +158,7 @@ def draw_points(result: SweepResult, ax: Any, name: str, against: str | None, ca
     bottom, top = 1.1 * min([0, *known]), 1.1 * max([0, *known]) or 1
     if name.rpartition(".")[2] == "availability" and known and "difference" not in result.report:
         bottom, top = min(known), max([1, *known])  # from 0, all nines would look the same
+        bottom = bottom if bottom < top else 0.99
     choices = list(product(*(range(len(other.labels)) for other in others)))
     rows = 0  # of marks
     labelled = bool(against) and not (others and scale.name in ("workload.clients", "workload.rate"))
@@ -183,13 +193,13 @@ def draw_points(result: SweepResult, ax: Any, name: str, against: str | None, ca
             for place, mark in () if against else zip(places[absent], marks[at][absent], strict=True):
                 ax.text(place, s=mark, ha="center", transform=ax.get_xaxis_transform(), **style)
     if against:
-        ax.set_xlabel(_measure_label(result, against))
+        _label_measure(ax.xaxis, result, against)
     else:
         joined.label(ax.xaxis)
         ax.update_datalim([(x, 0) for x in (scale.places if scale.numeric else scale.edges())], updatey=False)
         ax.set_xmargin(0.07 if scale.numeric else 0)
     _fit(ax, bottom, bottom + (top - bottom) / max(1 - ROW * rows, 0.3))
-    ax.set_ylabel(_measure_label(result, name))
+    _label_measure(ax.yaxis, result, name)
     if "difference" in result.report:
         ax.axhline(0, color="grey", linewidth=0.8, zorder=1)
     title = _title(result, name, against) + ", 95 % intervals" * bool(np.isfinite(low).any())
@@ -270,4 +280,4 @@ def draw_heatmap(result: SweepResult, ax: Any, name: str) -> None:
     rows.label(ax.yaxis)
     ax.grid(False)
     ax.set_title(_title(result, name) + f"\ncross: {VIOLATED}" * bool(len(row)), fontsize="medium")
-    ax.figure.colorbar(cells, ax=ax, label=_measure_label(result, name))
+    _label_measure(ax.figure.colorbar(cells, ax=ax).long_axis, result, name)

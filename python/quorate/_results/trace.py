@@ -14,7 +14,7 @@ from quorate._bridge.files import save_file
 from quorate._bridge.page import with_page
 from quorate._results.ballots import Ballot, Ballots
 from quorate._results.catalogue import Table
-from quorate._results.display import Result, counted, html_table, image_html
+from quorate._results.display import Picture, Result, counted, html_table, image_html
 from quorate._results.pictures import PICTURES, converted
 from quorate._results.results import NodeEvent
 from quorate.errors import ArgumentError
@@ -237,9 +237,9 @@ class Trace(Result):
             warn(f'between={between} means numbers of events; for times, write "{last}s" or {last}.0')
         with self._user_code.silent_rerun() if self._user_code else nullcontext():
             if events:
-                return self._handle.text(lib.qrt_trace_svg_between, first, last)
+                return Picture(self._handle.text(lib.qrt_trace_svg_between, first, last))
             number = 2**64 - 1 if around is None else around
-            return self._handle.text(lib.qrt_trace_picture, number, to_ns(first), to_ns(last), wide)
+            return Picture(self._handle.text(lib.qrt_trace_picture, number, to_ns(first), to_ns(last), wide))
 
     def html(
         self, around: int | None = None, *, events: int = 0, beside: Trace | None = None, play: bool = False
@@ -349,7 +349,7 @@ class Trace(Result):
     def _repr_svg_(self) -> str:
         return self.svg()
 
-    def _repr_html_(self) -> str:
+    def _repr_html_(self) -> str | None:
         if not self._count:
             return html_table([], ("event",), "an empty trace")
         page = escape(self.html(events=CELL_EVENTS))

@@ -93,6 +93,20 @@ json_t *cluster_proposed(struct cluster *c) {
     return json_incref(p->values);
 }
 
+json_t *cluster_given_logs(const struct cluster *c) {
+    const struct protocol_user *user = c->config.protocol->user;
+    if (!user || !user->entry || c->config.options.runtime == RUNTIME_LIVE) return NULL;
+    json_t *all = NULL;
+    struct entry e;
+    for (uint16_t node = 1; node <= c->config.options.nodes; node++) {
+        const void *state = cluster_view(c, node).state;
+        for (uint64_t i = 1; state && user->node(state).has_log && user->entry(state, i, &e); i++)
+            json_array_append_new(all = all ? all : json_array(), json_pack("[i, I, I, o]", node, (json_int_t)i,
+                                                                            (json_int_t)e.term, text_value(e.data)));
+    }
+    return all;
+}
+
 json_t *cluster_commands_proposed(struct cluster *c) {
     json_t *known = json_object();
     if (c->runtime && !cluster_history(c)->count) know_calls(c, known);

@@ -156,13 +156,10 @@ static void add_lost_writes(const struct cluster *c, struct outcome *o) {
 }
 
 static void add_blocked(const struct cluster *c, struct outcome *o) {
-    struct atomic_episode e;
-    for (size_t i = 0; c->checkers && atomic_episode_at(c->checkers, i, &e); i++) {
-        if (e.until != INT64_MAX) continue;
-        outcome_caveat(o, CAVEAT_BLOCKED,
-                       "a transaction is blocked\n  n%u has voted yes, and cannot learn the decision", e.node);
-        return;
-    }
+    struct atomic_blocked b = atomic_blocked_of(c->checkers);
+    if (b.count)
+        outcome_caveat(o, CAVEAT_BLOCKED, "a transaction is blocked\n  %s voted yes, and cannot learn the decision",
+                       b.names);
 }
 
 static void add_unsent(struct cluster *c, struct outcome *o) {
@@ -212,6 +209,13 @@ struct outcome cluster_outcome(struct cluster *c) {
     caveat_of_breach(c, cluster_breach(c), &o);
     program_disks_caveats(c, &o);
     add_missed_skew(c, &o);
+    return o;
+}
+
+struct outcome cluster_caveats_so_far(struct cluster *c) {
+    struct outcome o = {0};
+    add_lost_writes(c, &o);
+    caveat_of_breach(c, cluster_breach(c), &o);
     return o;
 }
 

@@ -60,7 +60,8 @@ const struct protocol_face two_phase_face = {
     .headline = transaction_headline,
     .table = "transactions",
     .story = "The coordinator sends prepare, and commits if all participants vote yes. "
-             "A participant that has voted yes must wait for the decision.",
+             "A participant that has voted yes must wait for the decision. "
+             "A coordinator that restarts without a decision on its disk answers abort.",
     .transacts = true,
 };
 

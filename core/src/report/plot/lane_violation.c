@@ -46,7 +46,8 @@ static void put_badge(struct sheet_of_lanes *s, const struct lane_place *p, doub
             : x > s->right - BADGE_RADIUS ? s->right - BADGE_RADIUS
                                           : x;
         struct label room = {x - 5, 10, y - 5, y + 7, at_edge ? s->right - 4 : x + 5};
-        if ((x = label_free_place(s, &room, false)) < 0 || (!at_edge && x < real_at(bar, "x"))) continue;
+        if ((x = label_free_place(s, &room, false)) < 0 && at_edge) x = room.x, y += 4; /* below the lane's labels */
+        if (x < 0 || (!at_edge && x < real_at(bar, "x"))) continue;
         if (at_edge) put_pointer(s, warp_place(&s->warp, time), x + 5, y);
         put_mark(s, x + 5, y, &(struct piece_kind){NULL, "bad", NULL, 1, .shape = SHAPE_BADGE});
         label_embolden(put_label(s, x + 1.2, y + 4, number, MARK_SIZE, "bg"));

@@ -42,6 +42,7 @@ struct plot_cast {                          /* what the lanes need to know about
     uint16_t members;                       /* at the start */
     const json_t *values;                   /* that were proposed, by their hashes; may be NULL */
     json_t *commands;                       /* likewise, of a protocol with a log */
+    const json_t *given;                    /* of cluster_given_logs; may be NULL */
     size_t proposals;                       /* the first operations of the history are no calls of clients */
     bool own_machine;                       /* the state machine is the user's */
     const struct watched_run *watched;      /* watched.h; NULL: the run was not repeated */

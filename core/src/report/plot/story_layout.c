@@ -148,12 +148,20 @@ static void put_arrows(struct sheet_of_lanes *s, const struct intervals *faults,
     }
 }
 
-/* Messages that leave a node together share a label. */
 /* Whether the label of an earlier arrow serves this one too. distance: between their beginnings. */
 static bool shares_name(const struct story_arrow *earlier, const struct story_arrow *a, double distance) {
     if (earlier->from != a->from || earlier->name != a->name) return false;
     if (!a->name) return earlier->start == a->start && earlier->lost == a->lost;
     return (distance < 0 ? -distance : distance) < label_width(a->name, MARK_SIZE) + 4 * INSET;
+}
+
+/* Other arrows may push a label up to one that says the same. */
+static bool repeats_label(const struct sheet_of_lanes *s, const struct label *l) {
+    for (const struct label *o = s->labels.at; o < l; o++)
+        if (o->top < l->bottom && o->bottom > l->top && o->x < l->x + l->width + 4 * INSET &&
+            l->x < o->x + o->width + 4 * INSET && !strcmp(text_at(o->value, "text"), text_at(l->value, "text")))
+            return true;
+    return false;
 }
 
 static void name_arrows(struct sheet_of_lanes *s, const struct stroke *drawn) {
@@ -167,7 +175,10 @@ static void name_arrows(struct sheet_of_lanes *s, const struct stroke *drawn) {
                y = a->name ? k->y + (k->to_y > k->y ? 13 : -6) : k->to_y + (below ? 12 : -4);
         double limit = x + (a->name ? 170 : 60);
         struct room r = {x, limit < s->right ? limit : s->right};
-        put_loose_label(s, r, y, a->name ? a->name : "lost", a->lost ? "bad" : "dim");
+        bool put = put_loose_label(s, r, y, a->name ? a->name : "lost", a->lost ? "bad" : "dim");
+        if (!put || !repeats_label(s, array_last(&s->labels))) continue;
+        json_array_remove(s->texts, json_array_size(s->texts) - 1);
+        s->labels.count--;
     }
 }
 

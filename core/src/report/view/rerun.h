@@ -59,6 +59,8 @@ void rerun_early_frame(void *rerun, struct bytes frame);
 void rerun_state(void *rerun, uint64_t number, uint16_t node, const struct protocol *p, const void *state);
 /* NULL: the rerun did not see that message. */
 const struct rerun_message *rerun_message(const struct rerun *t, uint64_t id);
+/* Likewise for the timer of a user's node that rings in that event. It has only `says`. */
+const struct rerun_message *rerun_timer(const struct rerun *t, uint64_t number);
 /* What the step that begins with that event has changed in a user's node: a line for each field (values.h). */
 void rerun_say_changes(const struct rerun *t, uint64_t step, uint16_t node, char *out, size_t size);
 /* The last state that a node had before that event, with all its fields, as a number in `texts`. 0: it had none. */

@@ -195,6 +195,7 @@ void scene_event(struct scene *s, uint64_t number, struct scene_event *out) {
     *out = (struct scene_event){.step = step_of(s, number), .sent = EXPLAIN_NONE};
     words_of(s->run, s->trace, number, find_life(s, e, number, &out->life), &out->words);
     if (is_log_line(e) && s->run->rerun) out->told = rerun_message(s->run->rerun, e->link);
+    if (e->kind == QRT_KIND_TIMER && s->run->rerun) out->told = rerun_timer(s->run->rerun, number);
     if (out->told) texts_copy(&s->run->rerun->texts, out->told->says, out->words.says, sizeof out->words.says);
     out->part = part_of(e, out->words.says);
     if (scene_is_message(out->part)) {

@@ -4,7 +4,6 @@
 #include "check/atomic.h"
 #include "report/view/scene.h"
 
-#define NAMED_MAX 4
 #define LONG_NS 500000000 /* longer than message delays, and than most elections */
 
 static void say_since(char *out, size_t size, int64_t ns) {
@@ -16,28 +15,12 @@ static void say_since(char *out, size_t size, int64_t ns) {
 
 /* Names the participants that have voted and cannot learn the decision. */
 void view_blocked(const struct checkers *checkers, const struct trace *t, char *out, size_t size) {
-    struct atomic_episode e;
-    bool known[FAULT_NODES_MAX + 1] = {false};
-    int64_t end = trace_first(t) < t->count ? trace_at(t, t->count - 1)->time : 0, since = end;
-    unsigned count = 0, said = 0;
-    for (size_t i = 0; checkers && atomic_episode_at(checkers, i, &e); i++) {
-        if (e.until != INT64_MAX || e.node > FAULT_NODES_MAX) continue;
-        count += !known[e.node];
-        known[e.node] = true;
-        if (e.since < since) since = e.since;
-    }
-    size_t used = text_format(out, size, "blocked: ");
-    for (unsigned n = 1; n <= FAULT_NODES_MAX && said < count; n++) {
-        if (!known[n]) continue;
-        const char *gap = !said ? "" : said + 1 == count ? " and " : ", ";
-        if (said++ == NAMED_MAX) {
-            used += text_format(out + used, size - used, " and %u more", count - NAMED_MAX);
-            break;
-        }
-        used += text_format(out + used, size - used, "%sn%u", gap, n);
-    }
-    say_since(out + used, size - used, end - since);
-    if (!count) *out = 0;
+    struct atomic_blocked b = atomic_blocked_of(checkers);
+    int64_t end = trace_first(t) < t->count ? trace_at(t, t->count - 1)->time : 0;
+    *out = 0;
+    if (!b.count) return;
+    size_t used = text_format(out, size, "blocked: %s", b.names);
+    say_since(out + used, size - used, b.since < end ? end - b.since : 0);
 }
 
 void view_standstill(const struct trace *t, bool decides, char *out, size_t size) {

@@ -19,7 +19,13 @@ struct explanation *view_explain(const struct trace *t, const struct property *p
     return all;
 }
 
-bool losses_begin(struct losses *l, const qrt_event *e) {
+struct losses { /* the links whose last message was lost: [receiver][sender] */
+    bool cut[FAULT_NODES_MAX + 1][FAULT_NODES_MAX + 1];
+};
+
+/* Whether the event is the first of a series of losses on a link between two nodes. It represents the whole series.
+ * Call this for each event in turn. */
+static bool losses_begin(struct losses *l, const qrt_event *e) {
     bool lost = e->kind == QRT_KIND_DROP;
     if (!(lost || e->kind == QRT_KIND_RECEIVE) || e->node > FAULT_NODES_MAX || e->peer > FAULT_NODES_MAX) return false;
     bool begins = lost && !l->cut[e->node][e->peer];

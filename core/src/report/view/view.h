@@ -60,6 +60,7 @@ struct view_run { /* what the events do not say */
     uint16_t nodes;
     const char *names;             /* of the nodes: see rpc_node_names */
     json_t *values;                /* proposed or decided values, as texts by their hashes; NULL: unknown */
+    struct noted *noted;           /* the values that a user's nodes have decided; may be NULL */
     const struct word *words;      /* of its protocol, like the next two; NULL: it has no words of its own */
     const char *elections;         /* the names of election messages */
     const char *term;              /* its word for a term; NULL: "term" */
@@ -183,7 +184,7 @@ enum view_topic {
     TOPIC_CLIENTS = 4,
     TOPIC_DISK = 5,
     TOPIC_DETECTOR = 6,
-    TOPIC_LOST = 7,        /* drawn unless its switch is off: the cause is often what did not arrive */
+    TOPIC_LOST = 7,        /* every message that did not arrive, whatever it was about */
     TOPIC_CONNECTIONS = 8, /* of servers, like the next two */
     TOPIC_LOG_LINES = 9,
     TOPIC_TRAFFIC = 10, /* acknowledgements, and data between servers: hidden until it is asked for */
@@ -191,13 +192,6 @@ enum view_topic {
 };
 extern const char *const view_topics[VIEW_TOPICS];
 uint8_t topic_of(const struct view_run *run, const qrt_event *e);
-
-struct losses { /* the links whose last message was lost: [receiver][sender] */
-    bool cut[FAULT_NODES_MAX + 1][FAULT_NODES_MAX + 1];
-};
-/* Whether the event is the first of a series of losses on a link between two nodes. It represents the whole series.
- * Call this for each event in turn. */
-bool losses_begin(struct losses *l, const qrt_event *e);
 
 /* The fields of a node's state, as its events give them. */
 enum view_field {

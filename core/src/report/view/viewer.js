@@ -250,6 +250,11 @@ function view(element, model, from, back) {
     topics.clear();
     show(run.topics[first], 'lost messages');
     choose();
+    if (rows.length <= DRAWN) return;
+    topics.clear();
+    show('always', run.topics[first]);
+    story = elected && run.told.size > 0; /* it has the first loss of each series */
+    choose();
   }
 
   /* The legend, with only the lines and marks that this run has. */
@@ -270,10 +275,26 @@ function view(element, model, from, back) {
       html('span', {class: 'note'}, text)]);
   }
   function redraw() {
-    const was = selected;
     choose();
-    selected = near(was);
+    selected = near(selected);
     draw();
+    centre();
+    keepAddress();
+  }
+  /* Only the diagram scrolls: the verdict stays in sight. */
+  function centre() {
+    const band = diagram.querySelector('.selected'), frame = diagram.getBoundingClientRect();
+    if (!band) return;
+    diagram.scrollTop += band.getBoundingClientRect().top - frame.top - diagram.clientHeight / 2;
+    revealNode();
+  }
+  /* A narrow diagram scrolls sideways too. */
+  function revealNode() {
+    const x = +diagram.querySelector('.selected')?.dataset.x;
+    if (Math.abs(x - diagram.scrollLeft - diagram.clientWidth / 2) > diagram.clientWidth / 2 - LANE / 2) diagram.scrollLeft = x - diagram.clientWidth / 2;
+  }
+  function keepAddress() {
+    if (!back) try { history.replaceState(null, '', '#' + (run.first + run.starts[selected])); } catch { /* a frame without a URL */ }
   }
   /* That step if it is drawn, or else the last drawn step before it. */
   function near(step) {
@@ -309,7 +330,7 @@ function view(element, model, from, back) {
     }
     for (const [top, silence] of quiet) drawing.write(`${number(Math.round(silence / 1e6))} ms later`, 'time', false, [[6, top - 4]]);
     drawing.steps(stepsOf(part.flatMap(step => eventsOf(step, y, drawing))));
-    const band = step => svg('rect', {class: 'band' + (step === selected ? ' selected' : ''), 'data-step': step, x: 0, y: y.get(step) - ROW / 2, width: wide, height: ROW, onclick: () => select(step)});
+    const band = step => svg('rect', {class: 'band' + (step === selected ? ' selected' : ''), 'data-step': step, 'data-x': x(e.node[run.starts[step]]), x: 0, y: y.get(step) - ROW / 2, width: wide, height: ROW, onclick: () => select(step)});
     const shape = ({kind, d, x, y, r, text, title}) => d ? svg('path', {class: kind, d}, title && svg('title', {}, title))
       : r ? svg('circle', {class: kind, cx: x, cy: y, r}) : svg('text', {class: kind, x, y: y + 4}, text);
     const picture = svg('svg', {class: 'scene', width: wide, height: high - TOP + 6, viewBox: `0 ${TOP - 6} ${wide} ${high - TOP + 6}`, role: 'img',
@@ -380,7 +401,7 @@ function view(element, model, from, back) {
       way.length > 0 && html('ul', {}, way.slice(-6).map(i => html('li', {}, `${name(e.node[i])} → ${name(e.peer[i])} `, run.says(i))), way.length > 6 && html('li', {}, `and ${number(way.length - 6)} sent before`))].filter(Boolean));
   }
   function told(i) {
-    const from = e.from[i], all = run.texts[e.all[from ? i - from : i]], words = run.isMessage(i) ? '' : run.says(i);
+    const from = e.from[i], all = run.texts[e.all[from ? i - from : i]], words = run.isMessage(i) ? '' : run.says(i).replace(run.kind(i) === 'timer' ? 'timer ' : '', ''); /* its kind says that */
     if (run.topics[e.topic[i]] === 'log lines') return html('bdi', {}, all);
     const peer = e.peer[i] ? `${run.kind(i) === 'send' ? 'to' : run.arrives(i) ? 'from' : 'of'} ${name(e.peer[i])}` : '';
     const fields = all.split(', ').filter(field => !words.endsWith(field)); /* what its words do not say */
@@ -440,7 +461,8 @@ function view(element, model, from, back) {
       drawStrip();
     }
     diagram.querySelector('.selected')?.scrollIntoView({block: 'nearest'});
-    if (!back) try { history.replaceState(null, '', '#' + (run.first + run.starts[selected])); } catch { /* a frame without a URL */ }
+    revealNode();
+    keepAddress();
   }
   function key(event) {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
@@ -464,11 +486,14 @@ function view(element, model, from, back) {
   selected = near(from ?? run.stepOf[asked >= 0 && asked < run.count ? asked : matters]);
   draw();
   root.querySelector('.off')?.scrollIntoView({block: 'nearest', inline: 'end'});
-  /* Only the diagram scrolls: the verdict stays in sight. */
-  const there = diagram.querySelector('.selected')?.getBoundingClientRect().top ?? 0;
-  diagram.scrollTop += there - diagram.getBoundingClientRect().top - diagram.clientHeight / 2;
-  let width = diagram.clientWidth;
-  new ResizeObserver(() => { if (Math.abs(diagram.clientWidth - width) > 8) { width = diagram.clientWidth; draw(); } }).observe(diagram);
+  centre();
+  /* A notebook gives its frame a size only later. */
+  let {clientWidth: width, clientHeight: height} = diagram;
+  new ResizeObserver(() => {
+    const wider = Math.abs(diagram.clientWidth - width) > 8;
+    if (wider) { width = diagram.clientWidth; draw(); }
+    if (wider || Math.abs(diagram.clientHeight - height) > 2 * ROW) { height = diagram.clientHeight; centre(); }
+  }).observe(diagram);
 }
 
 /* Replaces this page by that of `quorate play`, which continues from the given URL fragment. */
@@ -486,7 +511,9 @@ else {
   addEventListener('hashchange', () => location.hash.startsWith('#protocol=') && location.reload()); /* the browser's Back */
   unpacked('model').json().then(model => {
     wear(model.look);
-    view(document.getElementById('run'), model);
+    const run = new Run(model), show = () => view(document.getElementById('run'), run);
+    show();
+    addEventListener('hashchange', () => /^#\d+$/.test(location.hash) && show());
     document.documentElement.dataset.ready = Math.round(performance.now());
   }).catch(giveUp);
 }
