@@ -72,7 +72,7 @@ def seen(tour, name, old="", new=""):
 
 
 @pytest.mark.slow
-def test_each_change_shows_what_its_question_asks(tour):
+def test_each_change_shows_what_its_question_asks(tour, capsys):
     assert "falsely" in seen(tour, "heartbeat")[1]
     picture = seen(tour, "heartbeat", "timeout=3", "timeout=8")[1]
     assert "falsely" not in picture and "suspects n3" in picture
@@ -82,12 +82,15 @@ def test_each_change_shows_what_its_question_asks(tour):
     assert seen(tour, "paxos", "propose_later", "propose")[0]["c"].propose("green").answer == b"blue"
     c = seen(tour, "raft", 'isolate("leader"', "partition([[1, 2], [3, 4], [5]]")[0]["c"]
     assert not [row for row in c.leaders() if 0.5 < row["start"] < 1.3]
-    assert "aborted" in seen(tour, "commit", "c.plot();", "c.restart(1)\nc.run(1)")[1]
+    picture = seen(tour, "commit", "c.plot();", "c.restart(1)\nc.run(1)")[1]
+    assert "aborted" in picture and picture.count(">abort<") == 1
     c = seen(tour, "failover", "nodes=3", "nodes=3, election_timeout=1")[0]["c"]
     assert c.now - c.faults()[0]["start"] > 1
-    assert "installs a checkpoint" in seen(tour, "checkpoint", "for_=1", 'for_=1, disk="wiped"')[1]
+    assert "installs a checkpoint from n1" in seen(tour, "checkpoint", "for_=1", 'for_=1, disk="wiped"')[1]
     assert "own in_doubt" in seen(tour, "rule")[1] and not seen(tour, "rule")[0]["c"].check().ok
+    capsys.readouterr()
     assert seen(tour, "rule", '"aborted"', '"committed"')[0]["c"].check().ok
+    assert capsys.readouterr().out.startswith("atomicity: ok")
     moves = seen(tour, "ring", "vnodes=1", "vnodes=100")[0]["moves"]
     assert sum(move.share for move in moves) == pytest.approx(0.25, abs=0.05)
 

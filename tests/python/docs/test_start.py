@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from checkout import ROOT
 from lua_support import lua_environment, run_lua
-from manual import blocks, cells, name_of
+from manual import blocks, cells, name_of, run_python
 
 START, GUIDES = (sorted((ROOT / "docs" / folder).glob("*.md")) for folder in ("start", "guides"))
 LUA = ROOT / "docs/start/lua.md"
@@ -91,3 +91,23 @@ def test_the_commands_of_the_lua_page(protocol: str, code: int, tmp_path: Path) 
         assert ("n1 changes its decision in instance 1" in done.stdout) == bool(code)
     script = f'print(require("quorate").cluster {{ protocol = dofile [[{file}]], nodes = 3 }})'
     assert protocol in run_lua(script).stdout
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("page", "bug", "fix", "says"),
+    [
+        ("change", "return True\n\nfound", "return super().may_commit(index)\n\nfound", "may_commit differs"),
+        ("change", "return True\n\n    def on_start", "return False\n\n    def on_start", "leader-completeness"),
+        ("explore", "class Vote(q.Node):", 'class Vote(q.Node):\n    durable = ["votes"]', "agreement"),
+        ("machines", "self.issued += 1", "self.issued = index", "restored from a snapshot"),
+        ("specification", "if not self.taken:", "if self.id == 1:", "one-holder"),
+    ],
+    ids=["counts", "figure-8", "vote", "tickets", "lock"],
+)
+def test_a_block_runs_before_and_after_the_fix_of_its_bug(page: str, bug: str, fix: str, says: str) -> None:
+    [block] = [one for one in blocks(ROOT / f"docs/guides/{page}.md", "python") if bug in one]
+    before = run_python(block).stdout
+    assert says in before and ("violated" in before or page == "machines")
+    after = run_python(block.replace(bug, fix).replace("seeds=1000", "seeds=10")).stdout
+    assert after.strip() and "violated" not in after and "differ" not in after

@@ -140,7 +140,7 @@ def test_every_mistake_can_be_chosen(browser: Browser, tmp_path: Path) -> None:
     """The page adds the options that a mistake needs. Then a client reads through its cache."""
     q.play(nodes=3).save(page := tmp_path / "play.html")
     browser.open(page)
-    for name in browser.run("mistakesOf(state.run.setup).map(one => one.name)"):
+    for name in browser.run("huntsOf(state.run.setup).map(one => one.name)"):
         browser.run(f"$('bug').value = '{name}'; $('bug').dispatchEvent(new Event('change')); turn")
         assert browser.run("[state.run.setup.options.bug, state.word]") == [name, ""]
     wait(browser, LEADS, 0)

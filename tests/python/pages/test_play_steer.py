@@ -25,6 +25,7 @@ from steering import (
 
 BEGIN = "import quorate as q\nfrom vote import Vote\n"
 MARKUP = "<img src=x onerror=alert(1)></script>"
+PICTURE = ".jp-RenderedSVG img"
 
 needs_the_page()
 
@@ -177,13 +178,13 @@ def test_jupyterlab(browser, tmp_path):
         earlier = rested(frame)
         run(1).get_by_text(earlier).wait_for()
 
-        assert earlier != shown and not page.get_by_alt_text("the run").is_visible()
+        assert earlier != shown and page.locator(PICTURE).is_hidden()
         page.evaluate("jupyterapp.commands.execute('docmanager:save')")
         saved = (tmp_path / "steer.ipynb").read_text()
         assert len(saved) < 100_000 and json.loads(saved)["cells"][0]["outputs"]
         page.evaluate("jupyterapp.shell.currentWidget.sessionContext.shutdown()")
         page.reload()
-        page.get_by_alt_text("the run").wait_for()
+        page.locator(PICTURE).wait_for()
 
 
 @pytest.mark.slow
@@ -302,7 +303,7 @@ def test_pictures_of_a_notebook_that_was_saved_half_way(browser, tmp_path):
     """The last cell has an output of somebody else, so Jupyter does not trust the notebook."""
     pytest.importorskip("jupyterlab")
     page = browser.page
-    cells = [f"{STALE}c.trace", "c.check()", "q.HashRing(['a', 'b'])", "q.play()", "1"]
+    cells = [f"{STALE}c.trace", "c.check()", "c.plot_svg()", "q.play()", "1"]
     with jupyterlab(page, tmp_path, cells, foreign=4) as run:
         for number in range(4):
             run(number)
@@ -310,10 +311,108 @@ def test_pictures_of_a_notebook_that_was_saved_half_way(browser, tmp_path):
         page.reload()
         page.locator(".jp-OutputArea img").first.wait_for()
         assert not page.evaluate("jupyterapp.shell.currentWidget.model.cells.get(0).trusted")
-        for number in range(3):
+        for number in range(2):
             page.evaluate(f"jupyterapp.shell.currentWidget.content.scrollToItem({number})")
             output = page.locator(f".jp-Cell[data-windowed-list-index='{number}'] .jp-OutputArea")
             assert output.locator("img").evaluate("image => image.decode().then(() => image.width)") > 200
             assert "<" not in output.inner_text() and not output.locator("iframe").count()
         page.evaluate("jupyterapp.shell.currentWidget.content.scrollToItem(3)")
         page.get_by_text("Run this cell to play.").wait_for()
+        page.get_by_text("an SVG picture, which a trusted notebook shows").wait_for(state="attached")
+
+
+def saved_outputs(page, folder):
+    page.evaluate("jupyterapp.commands.execute('docmanager:save')")
+    return [cell["outputs"] for cell in json.loads((folder / "steer.ipynb").read_text())["cells"]]
+
+
+@pytest.mark.slow
+def test_the_saved_picture_follows_the_clicks_after_a_reload(browser, tmp_path):
+    """After a restart of the kernel, the cell has that picture, and says what to do."""
+    pytest.importorskip("jupyterlab")
+    page = browser.page
+    with jupyterlab(page, tmp_path, [f"{BEGIN}c = q.Cluster(nodes=3); c.run(0.3)\nc.play()"]) as run:
+        frame_in(run(0))
+        assert "crashes" not in str(saved_outputs(page, tmp_path))
+        page.reload()
+        frame = frame_in(page)
+        frame.click("#n2")
+        frame.get_by_role("menuitem", name="crash").first.click()
+        page.locator("img[src*=crashes]").wait_for(state="attached")
+        assert "crashes" in str(saved_outputs(page, tmp_path)) and page.locator(PICTURE).is_hidden()
+        page.evaluate("jupyterapp.shell.currentWidget.sessionContext.restartKernel()")
+        page.get_by_text("The kernel has ended, and with it the cluster. Run this cell again.").wait_for()
+        page.locator("img[src*=crashes]").wait_for()
+        page.reload()
+        page.get_by_text("model not found").wait_for(state="attached")
+        assert page.get_by_text("model not found").is_hidden() and page.locator(PICTURE).is_visible()
+        assert page.get_by_text("Run the cell to steer the cluster.").is_visible()
+
+
+@pytest.mark.slow
+def test_two_widgets_of_one_cluster_lose_nothing(browser, tmp_path):
+    pytest.importorskip("jupyterlab")
+    waits = "import os, time\nprint('waits', flush=True)\nwhile not os.path.exists('go'): time.sleep(0.01)"
+    cells = [f"{BEGIN}c = q.Cluster(nodes=3); c.run(0.3)", "c.play()", "c.play()", "print(c.hash)", waits]
+    with jupyterlab(browser.page, tmp_path, cells) as run:
+        run(0)
+        first, second = frame_in(run(1)), frame_in(run(2))
+        first.evaluate("touch({is: 'crash', node: 1}).then(() => go(state.s + 3))")
+        crashed = rested(first)
+        first.evaluate("go(0)")
+        run(3).get_by_text(start := rested(first)).wait_for()
+        second.wait_for_function("steering.opened === 1", polling=10)
+        assert rested(second) == start
+        first.evaluate("go(state.run.seen)")
+        assert rested(first) == crashed
+
+        run(3).get_by_text(crashed).wait_for()
+        second.wait_for_function("steering.opened === 2", polling=10)
+        assert rested(second) == crashed
+        run(4, wait=False).get_by_text("waits").wait_for()
+        first.evaluate("void touch({is: 'crash', node: 2})")
+        (tmp_path / "go").touch()
+        both = rested(first)
+        assert first.locator(".node.down").count() == 2
+
+        second.evaluate("poll()")
+        second.wait_for_function("steering.opened === 3", polling=10)
+        second.evaluate("go(0).then(() => touch({is: 'pause', node: 3}))")
+        other = rested(second)
+        first.evaluate("poll()")
+        first.wait_for_function("steering.opened === 1", polling=10)
+        assert rested(first) == other
+        first.evaluate("turnRuns(true)")
+        run(3).get_by_text(rested(first)).wait_for()
+        assert rested(first) == both
+
+
+@pytest.mark.slow
+def test_pictures_survive_an_export(browser, tmp_path):
+    """Even with Jupyter's sanitizer. Whatever returns an SVG is a picture."""
+    pytest.importorskip("jupyterlab")
+    from nbconvert import HTMLExporter
+
+    cells = [f"{BEGIN}c = q.Cluster(nodes=3); c.run(0.3)\nc.play()", "c.plot_svg()", "c.trace.svg()"]
+    cells += ["ring = q.HashRing(['a', 'b'])\nring", "ring.svg()", "q.moves(ring, q.HashRing(['a']))"]
+    with jupyterlab(page := browser.page, tmp_path, cells) as run:
+        frame_in(run(0))
+        for number in range(1, len(cells)):
+            run(number).locator("img").wait_for()
+        saved_outputs(page, tmp_path)
+    html, _ = HTMLExporter(sanitize_html=True).from_filename(tmp_path / "steer.ipynb")
+    page.route("http*://**", lambda route: route.abort())  # its scripts for formulas
+    page.set_content(html)
+    widths = page.locator("img").evaluate_all("all => all.map(image => image.naturalWidth)")
+    assert len(widths) == len(cells) and min(widths) > 200
+    assert len(text := page.inner_text("body")) < 1000 and "<" not in text
+
+
+@pytest.mark.slow
+def test_a_crashed_node_of_a_class_keeps_its_fields(browser, tmp_path):
+    code = f"{BEGIN}c = q.Cluster(Vote); c.propose('kept', node=1); c.crash(1); c.play()"
+    with running(["-c", code], tmp_path) as program:
+        assert "'kept'" in opened(browser, program).locator("td.down").all_inner_texts()
+    code = f"{BEGIN}c = q.Cluster('bully'); c.cut([1, 3]); c.elect_later(1); c.run(1); c.play()"
+    with running(["-c", code], tmp_path) as program:
+        assert "bully assumes that every node reaches" in opened(browser, program).inner_text("#says")

@@ -173,6 +173,18 @@ def test_a_script_cannot_pass_without_the_invariants_of_its_cluster():
     exec(script + "assert c.check()['never'].verdict == 'violated'", {"invariants": given})
 
 
+def test_a_second_page_opens_where_the_first_rests_and_leaves_it_its_run():
+    first = Clicker(c := q.Cluster(Vote))
+    first.click("propose", node=1, value="a")
+    first.go(10**8)
+    end = c.hash
+    assert Clicker(c).hash == end
+    first.go(0)
+    assert Clicker(c).hash == c.hash != end
+    first.go(10**8)
+    assert c.hash == end
+
+
 def test_a_poll_notices_the_click_of_another_page():
     page = Clicker(q.Cluster(Vote))
     seen = session.ask(page.session._answer, "hello")["version"]

@@ -86,10 +86,10 @@ def test_lost_messages_are_always_drawn(browser: Browser, tmp_path: Path) -> Non
     model = model_of(page.read_text())
     lost = model["topics"].index("lost messages")
     kinds = {model["kinds"][model["events"]["kind"][i]] for i in model["story"]}
-    assert "drop" in kinds and 2 <= model["events"]["topic"].count(lost) < 20  # only the first of each series
+    assert "drop" in kinds
+    assert model["events"]["topic"].count(lost) == model["events"]["kind"].count(model["kinds"].index("drop"))
     browser.open(page)
-    switches = "[...document.querySelectorAll('.chips button[aria-pressed=true]')].map(b => b.textContent)"
-    assert any(text.startswith("lost messages") for text in browser.run(switches))
+    assert 2 <= browser.page.locator(".diagram .cross.lost").count() < 20  # only the first of each series
 
 
 def test_the_first_decision_is_drawn() -> None:
@@ -518,3 +518,109 @@ def test_a_short_failure_shows_all_its_messages(browser: Browser, tmp_path: Path
     browser.open(tmp_path / "short.html")
     pressed = "[...document.querySelectorAll('.chips [aria-pressed=true]')].map(b => b.textContent).join()"
     assert browser.run(pressed).startswith("what led to it,protocol")
+
+
+class Rash(q.Node):
+    """It decides whatever it is given, and tells the others in vain."""
+
+    def on_start(self) -> None:
+        self.beats = 0
+        self.set_timer("beat", 0.01)
+
+    def on_timer(self, name: str) -> None:
+        self.beats += 1
+        self.send_all("beat")
+        self.set_timer("beat", 0.01)
+
+    def on_message(self, sender: int, message: str) -> None:
+        pass
+
+    def on_propose(self, value: str, ticket: int) -> None:
+        self.decide(1, [value] if self.id == 2 else value)
+        self.reply(ticket)
+
+
+def rash_run() -> q.Trace:
+    with q.Cluster(Rash, nodes=3) as c:
+        c.propose("a", node=1)
+        c.isolate(3)
+        c.run(0.2)
+        c.propose("b", node=2)
+        c.check()
+        return c.trace
+
+
+IN_VIEW = """(() => {
+  const [row, heads, frame] = ['.selected', '.heads', '.diagram']
+    .map(one => document.querySelector(one).getBoundingClientRect());
+  const x = row.left + +document.querySelector('.selected').dataset.x;
+  return row.top >= heads.bottom && row.bottom <= frame.bottom + 1 && x > frame.left && x < frame.right;
+})()"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("width", [390, 1280])
+def test_the_selected_row_stays_in_view(browser: Browser, tmp_path: Path, width: int) -> None:
+    """After a jump, a key, a filter, and a change of the address, which always names that row."""
+    with q.Cluster("raft", nodes=5, seed=7) as c:
+        c.run(0.3)
+        c.crash("leader")
+        c.run(0.5)
+        c.trace.save(page := tmp_path / "run.html")
+    step = "+document.querySelector('.selected').dataset.step"
+    browser.open(page, width, 720)
+    for key in "k" * 30 + "j" * 40:
+        browser.key(key)
+        assert browser.run(IN_VIEW)
+    for _ in range(2):
+        browser.page.locator(".chips button", has_text="log").click()
+        assert browser.run(IN_VIEW)
+        steps = model_of(page.read_text())["steps"]
+        assert browser.run("location.hash") == f"#{sum(steps[: browser.run(step)])}"
+    there, chosen = browser.run(f"[location.hash, {step}]")
+    browser.key("k")
+    browser.run(f"location.hash = '{there}'")
+    browser.wait(f"{step} === {chosen}")
+    assert browser.run(IN_VIEW) and browser.errors == []
+
+
+@pytest.mark.slow
+def test_a_frame_that_gets_its_size_later_shows_the_violation(browser: Browser) -> None:
+    browser.page.set_content(f"<div hidden>{rash_run()._repr_html_()}</div>")
+    frame = browser.page.frames[1]
+    frame.locator("html[data-ready]").wait_for(state="attached")
+    frame.evaluate("document.querySelectorAll('.chips [aria-pressed=false]').forEach(chip => chip.click())")
+    browser.run("document.querySelector('div').hidden = false")
+    browser.page.frame_locator("iframe").locator(".selected").wait_for()
+    for _ in range(3):
+        frame.evaluate("new Promise(requestAnimationFrame)")
+    assert frame.evaluate(IN_VIEW) and frame.evaluate("document.querySelector('.diagram').scrollTop") > 0
+
+
+@pytest.mark.slow
+def test_the_view_of_a_class(browser: Browser, tmp_path: Path) -> None:
+    """A filter draws what it names, a column has the decided values, and timers have their names."""
+    (trace := rash_run()).save(page := tmp_path / "run.html")
+    browser.open(page)
+    decided = browser.page.locator(".side tbody td:last-child").all_inner_texts()
+    assert [text.replace("'", '"') for text in decided] == ['"a"', '["b"]', ""]
+    assert "state" not in browser.page.inner_text(".side dl")
+
+    def only(*names: str) -> int:
+        for chip in browser.page.locator(".chips button").all():
+            if (chip.get_attribute("aria-pressed") == "true") != chip.inner_text().startswith(names):
+                chip.click()
+        return browser.page.locator(".diagram .cross.lost").count()
+
+    lost = [trace.kinds[kind] for kind in trace.column("kind")].count("drop")
+    assert lost > 20 and (only("protocol"), only("lost messages")) == (0, lost)
+    only("disk and timers")
+    browser.key("k")
+    assert browser.page.locator(".side li").first.inner_text().startswith("timer beat")
+
+
+@pytest.mark.parametrize(("protocol", "value"), [("paxos", '"1"'), ("bully", "n3"), ("2pc", "n1:1: commit")])
+def test_the_column_of_decisions_has_their_values(protocol: str, value: str) -> None:
+    model = model_of(short_run(protocol).html())
+    changes = zip(model["states"]["field"], model["states"]["value"], strict=True)
+    assert {model["texts"][text] for field, text in changes if model["fields"][field] == "decided"} == {value}

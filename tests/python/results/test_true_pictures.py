@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import pickle
 import re
 
 import pytest
@@ -99,14 +100,49 @@ def test_a_hold_is_named() -> None:
 
 
 def test_notebooks_get_pictures_as_images() -> None:
-    """Jupyter keeps nothing else in a notebook that it does not trust."""
+    """A plain picture is SVG alone, which an export keeps. Within HTML, Jupyter keeps only an image."""
     ring, c = q.HashRing(["a", "b"]), q.Cluster("raft", shards=2, nodes=3)
     moves = q.moves(ring, q.HashRing(["a", "b", "c"]))
     c.client().put("k", "v")
-    for value in ring, moves, moves.svg(), c.trace, c.balance():
+    kept = pickle.loads(pickle.dumps(c.trace))
+    for value in ring, moves, kept, *(x.svg() for x in (ring, moves, c.trace, kept)), c.plot_svg(), c.balance().svg:
+        assert value._repr_svg_().startswith("<svg xmlns=") and not getattr(value, "_repr_html_", str)()
+    assert type(pickle.loads(pickle.dumps(c.plot_svg()))) is str
+    for value in c.trace, c.balance():
         html = value._repr_html_()
         [image] = re.findall(r'<img [^>]*base64,([^"]*)"', html)
         assert "<svg" not in html and base64.b64decode(image).startswith(b"<svg xmlns=")
+
+
+class Given(q.textbook.Raft):
+    def on_start(self) -> None:
+        super().on_start()
+        if self.how == "format":
+            self.term, self.log = 3, [[int(term), "x"] for term in ("113", "1", "1122")[self.id - 1]]
+        if self.id == 1:
+            self.set_timer("election", 0.01)
+
+
+@pytest.mark.parametrize(("sync", "disk"), [("0.2ms", None), ("0.2ms", "lost"), ("0.2ms", "wiped"), ("20ms", None)])
+def test_given_logs_are_shown_before_they_are_durable(sync: str, disk: str | None) -> None:
+    c = q.Cluster(Given, nodes=3, sync=sync)
+    if disk:
+        c.crash(3, disk=disk)
+    c.run(0.1)
+    for one in c, c.fork():
+        texts = texts_of(one.plot_svg())
+        start = texts[texts.index("at the start") :]
+        assert start[: start.index("index", 2)].count("x") == 3 + 1 + 4
+
+
+def test_a_footnote_has_its_mark_where_a_label_fills_the_bar() -> None:
+    c = q.Cluster("bully", nodes=5, bug="leads-before-heard")
+    c.elect(1)
+    c.isolate(5)
+    c.elect(4)
+    texts = texts_of(c.plot_svg())
+    notes = [text[1] for text in texts if re.match(r"\(\d\) at ", text)]
+    assert notes == ["1", "2"] and all(texts.count(number) == 1 for number in notes)
 
 
 def test_a_heading_has_no_colour() -> None:

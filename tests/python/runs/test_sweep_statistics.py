@@ -210,3 +210,12 @@ def test_a_plot_of_availability_tells_nines_apart():
     )
     bottom, top = result.plot(ax=figure.subplots()).get_ylim()
     assert 0.9 < bottom < min(result["availability"]) < 1 <= top < 1.01
+
+
+def test_a_plot_has_the_percentages_of_its_table():
+    figure = pytest.importorskip("matplotlib.figure").Figure()
+    result = q.sweep(over={"nodes": [3, 5]}, seeds=1, time=1, workload={"think": "50ms"}, measure=["availability"])
+    ax = result.plot(ax=figure.subplots())
+    figure.draw_without_rendering()
+    labels = [float(label.get_text()) for label in ax.get_yticklabels() if label.get_text()]
+    assert ax.get_ylabel() == "availability (%)" and max(labels) == 100 and ax.get_ylim()[1] < 1.001

@@ -9,8 +9,8 @@ class Clicker:
     def __init__(self, cluster):
         self.session, self.version = PlaySession(cluster), 0
         self.hello = self.ask("hello")
-        self.t, self.touches = self.hello["at"], []
-        self.news = self.ask("begin", touches=[], now=self.t, until=self.t + 60 * 10**9, most=30)
+        self.t, self.touches = self.hello["at"], self.hello["touches"]
+        self.news = self.ask("begin", touches=self.touches, now=self.t, until=self.t + 60 * 10**9, most=30)
         self.run, self.events, self.pending = (
             self.news["run"],
             self.news.get("events", []),

@@ -65,6 +65,17 @@ def test_a_crash_frees_a_node_without_the_garbage_collector():
         generator.random()
 
 
+def test_a_cell_that_runs_again_frees_its_earlier_cluster():
+    """Its processes end with it, if it is live."""
+    names = {"q": q, "__name__": __name__}
+    cell = "class Own(q.Node):\n    def on_start(self): self.version = q.__version__\nc = q.Cluster(Own)"
+    exec(cell, names)
+    earlier = weakref.ref(names["c"])
+    exec(cell, names)
+    gc.collect()
+    assert earlier() is None
+
+
 BOTTOM = (0, frozenset([None]))
 
 

@@ -163,7 +163,7 @@ def test_a_picture_has_types_and_changes():
     with q.Cluster(Named, nodes=2) as c:
         c.run(0.02)
         texts = [html.unescape(text) for text in re.findall(r"<text[^>]*>([^<]*)", c.trace.svg())]
-    assert texts.count("count = 1") == texts.count("timer rings") == texts.count("log += 'b'") == 2
+    assert texts.count("count = 1") == texts.count("timer once") == texts.count("log += 'b'") == 2
     assert texts.count("hello") == 3  # once in the legend
     assert "becomes waiting for its turn" in texts
     with q.Cluster(Ordinary, nodes=2) as c:

@@ -76,8 +76,11 @@ class SharedWatch(Shared):
         holders = [one for one, _ in self.holders.values() if getattr(one, "__module__", "") != "builtins"]
         self._functions = [one for one in holders if isinstance(one, FunctionType)]
         self._cells = [cell for one in self._functions for cell in one.__closure__ or ()]
-        spaces = {id(one.__globals__): one.__globals__ for one in self._functions if id(one) in self._uses}
-        self._spaces = [space.values() for space in (*map(vars, holders), *spaces.values())]
+        # Only the globals that the code can reach: another one may be a live cluster, which would go on.
+        used = [(one.__globals__, self._uses[id(one)][0]) for one in self._functions if id(one) in self._uses]
+        self._spaces = [one.values() for one in (*map(vars, holders), *(g for g, n in used if "globals" in n))]
+        named = {(id(space), name): space for space, names in used for name in names}
+        self._globals = list(named.values()), [name for _, name in named], [...] * len(named)
         self._same = self._values()
         marks = [mark for marks, _ in self._data.values() for mark in marks]
         self.size = sum(len(mark[0]) if type(mark) is tuple else 1 for mark in marks)
@@ -116,7 +119,8 @@ class SharedWatch(Shared):
 
     def _values(self) -> list[Any]:
         """The values of all variables, and more. That is quick, and shows that none has been assigned to."""
-        return [*chain(*self._spaces, *map(_DEFAULTS, self._functions)), *gc.get_referents(*self._cells)]
+        values = chain(*self._spaces, map(dict.get, *self._globals), *map(_DEFAULTS, self._functions))
+        return [*values, *gc.get_referents(*self._cells)]
 
     def changed(self) -> str:
         """The name of a variable that has changed, or ""."""
