@@ -27,11 +27,16 @@ const faceOf = ({protocol}) => state.protocols.find(one => one.name === protocol
 const takenBy = setup => (isSharded(setup) || faceOf(setup).keyed ? 'write' : faceOf(setup).takes);
 const LABELS = {transact: 'begin a transaction', elect: 'start an election', propose: 'propose', write: 'write'};
 
-/* Lease bugs need a lease to be configured. */
-const needs = bug => (/^cache-/.test(bug) ? {cache_lease: '500ms'} : /lease/.test(bug) ? {lease: '150ms'} : {});
-/* The page's clients only read and write. These mistakes need a deletion, a wait, a lock, a transaction, a checkpoint or
- * a move between shards. */
-const NO_HUNT = /delet|collect|expiry|transaction|snapshot|shard|move-|locks|coordinator-is/;
+/* The options without which a mistake cannot show: a lease, or entries that travel one by one. */
+const NEEDS = [
+  [/^cache-/, {cache_lease: '500ms'}],
+  [/lease/, {lease: '150ms'}],
+  [/^commit-(older-term|uncapped)$/, {max_append_bytes: '1'}],
+];
+const needs = bug => NEEDS.find(([names]) => names.test(bug))?.[1] ?? {};
+/* The page's clients only read and write. These mistakes need a deletion, a wait, a lock, a transaction, a context, a
+ * checkpoint, a move between shards, or a hand-over. tests/python/pages/hunts.txt wins each of the others. */
+const NO_HUNT = /delet|collect|expiry|transaction|snapshot|shard|move-|locks|coordinator-is|context|commit-in-lease/;
 const huntsOf = setup => (isSharded(setup) ? [] : faceOf(setup).bugs.filter(({name}) => !NO_HUNT.test(name)));
 const mistakeOf = setup => faceOf(setup).bugs.find(one => one.name === setup.options.bug);
 const isHunt = setup =>

@@ -6,13 +6,14 @@ import json
 import threading
 import weakref
 from contextlib import suppress
+from html import escape
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import anywidget
 import traitlets
 
-from quorate._results.display import report_html
+from quorate._results.display import without_math
 from quorate.errors import QuorateError
 
 if TYPE_CHECKING:
@@ -152,7 +153,7 @@ class JupyterPage(Page):
             with cluster._copy() as fork:  # a check changes its cluster
                 result = fork.check(seconds=1)
                 text = str(result.explain()) if result.violations else result._outcome()["headline"]
-                verdict = report_html("text", {"text": text.partition("\n")[0]})
+                verdict = without_math(f"<div>{escape(text.partition('\n')[0])}</div>")
                 if fork.events <= _DRAWN_MAX:
                     svg = fork.trace.svg().replace("<svg ", f'<svg id="{self.still}" ', 1)
         drawn = {"image/svg+xml": svg} if 0 < len(svg) <= _PICTURE_MAX else {}

@@ -321,6 +321,13 @@ def test_pictures_of_a_notebook_that_was_saved_half_way(browser, tmp_path):
         page.get_by_text("an SVG picture, which a trusted notebook shows").wait_for(state="attached")
 
 
+def reopened(frame, times):
+    """Waits until the page has begun anew so often."""
+    frame.evaluate(f"""async () => {{
+      while (steering.opened < {times}) await new Promise(done => setTimeout(done, 10));
+    }}""")
+
+
 def saved_outputs(page, folder):
     page.evaluate("jupyterapp.commands.execute('docmanager:save')")
     return [cell["outputs"] for cell in json.loads((folder / "steer.ipynb").read_text())["cells"]]
@@ -361,13 +368,13 @@ def test_two_widgets_of_one_cluster_lose_nothing(browser, tmp_path):
         crashed = rested(first)
         first.evaluate("go(0)")
         run(3).get_by_text(start := rested(first)).wait_for()
-        second.wait_for_function("steering.opened === 1", polling=10)
+        reopened(second, 1)
         assert rested(second) == start
         first.evaluate("go(state.run.seen)")
         assert rested(first) == crashed
 
         run(3).get_by_text(crashed).wait_for()
-        second.wait_for_function("steering.opened === 2", polling=10)
+        reopened(second, 2)
         assert rested(second) == crashed
         run(4, wait=False).get_by_text("waits").wait_for()
         first.evaluate("void touch({is: 'crash', node: 2})")
@@ -376,11 +383,11 @@ def test_two_widgets_of_one_cluster_lose_nothing(browser, tmp_path):
         assert first.locator(".node.down").count() == 2
 
         second.evaluate("poll()")
-        second.wait_for_function("steering.opened === 3", polling=10)
+        reopened(second, 3)
         second.evaluate("go(0).then(() => touch({is: 'pause', node: 3}))")
         other = rested(second)
         first.evaluate("poll()")
-        first.wait_for_function("steering.opened === 1", polling=10)
+        reopened(first, 1)
         assert rested(first) == other
         first.evaluate("turnRuns(true)")
         run(3).get_by_text(rested(first)).wait_for()
@@ -400,7 +407,7 @@ def test_pictures_survive_an_export(browser, tmp_path):
         for number in range(1, len(cells)):
             run(number).locator("img").wait_for()
         saved_outputs(page, tmp_path)
-    html, _ = HTMLExporter(sanitize_html=True).from_filename(tmp_path / "steer.ipynb")
+    html, _ = HTMLExporter(sanitize_html=True, exclude_input=True).from_filename(tmp_path / "steer.ipynb")
     page.route("http*://**", lambda route: route.abort())  # its scripts for formulas
     page.set_content(html)
     widths = page.locator("img").evaluate_all("all => all.map(image => image.naturalWidth)")

@@ -184,7 +184,7 @@ def test_touches_repeat_a_session(browser: Browser, tmp_path: Path) -> None:
 
 
 def test_each_hunt_that_is_offered_has_a_solution(browser: Browser) -> None:
-    """support/hunter.py finds the lines of hunts.txt."""
+    """A change of a protocol may spoil a line of hunts.txt. support/hunter.py helps to find another."""
     offered = set()
     for protocol in PROTOCOLS:
         show(browser, f"protocol={protocol}&at=0")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import json
 import pickle
 import re
 
@@ -135,14 +136,18 @@ def test_given_logs_are_shown_before_they_are_durable(sync: str, disk: str | Non
         assert start[: start.index("index", 2)].count("x") == 3 + 1 + 4
 
 
+@pytest.mark.slow
 def test_a_footnote_has_its_mark_where_a_label_fills_the_bar() -> None:
-    c = q.Cluster("bully", nodes=5, bug="leads-before-heard")
-    c.elect(1)
-    c.isolate(5)
-    c.elect(4)
-    texts = texts_of(c.plot_svg())
-    notes = [text[1] for text in texts if re.match(r"\(\d\) at ", text)]
-    assert notes == ["1", "2"] and all(texts.count(number) == 1 for number in notes)
+    class Counts(q.textbook.Raft):
+        def may_commit(self, index: int) -> bool:
+            return True
+
+    [found] = q.campaign(Counts, seeds=1000, fail_fast=True, save=None).violations[:1]
+    c = q.replay(q.shrink(found.run, protocol=Counts), protocol=Counts)
+    c.check()
+    lanes = json.loads(c._plot_json(None))["lanes"]
+    assert sum(text["text"].startswith(("(1) at", "(2) at")) for text in lanes["texts"]) == 2
+    assert [mark["shape"] for mark in lanes["marks"]].count("badge") == 2
 
 
 def test_a_heading_has_no_colour() -> None:

@@ -1,6 +1,7 @@
 """Looks for clicks that win a hunt of the play page, with only the actions that its controls have.
 
 `python hunter.py 'protocol=raft&nodes=3&bug=vote-before-sync'` prints a line for pages/hunts.txt.
+Chance seldom wins the hardest ones. For those, call `Visit.click` step by step, and then `written`.
 """
 
 import contextlib
