@@ -591,9 +591,10 @@ def test_a_frame_that_gets_its_size_later_shows_the_violation(browser: Browser) 
     frame.locator("html[data-ready]").wait_for(state="attached")
     frame.evaluate("document.querySelectorAll('.chips [aria-pressed=false]').forEach(chip => chip.click())")
     browser.run("document.querySelector('div').hidden = false")
-    browser.page.frame_locator("iframe").locator(".selected").wait_for()
-    for _ in range(3):
-        frame.evaluate("new Promise(requestAnimationFrame)")
+    frame.evaluate("""async () => {
+      const diagram = document.querySelector('.diagram');
+      for (let frames = 0; frames < 600 && !diagram.scrollTop; frames++) await new Promise(requestAnimationFrame);
+    }""")
     assert frame.evaluate(IN_VIEW) and frame.evaluate("document.querySelector('.diagram').scrollTop") > 0
 
 

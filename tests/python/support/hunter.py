@@ -15,6 +15,7 @@ import quorate as q
 
 USUAL = {"seed": "7", "delay": "2ms", "jitter": "2ms", "sync": "1ms"}
 GROUPS = "raft", "multi-paxos"
+WITH_CLIENTS = *GROUPS, "primary-backup", "versions"
 TAKES = {"2pc": "transact", "bully": "elect", "ring": "elect", "timestamp": "elect"}
 BY_CLIENTS = "linearizability", "unique-dots", "no-lost-write", "monotonic-reads"
 FAULTS = "crash", "bounce", "wipe", "pause", "cut", "link", "lose", "delay", "members", "hush"
@@ -30,13 +31,12 @@ class Visit:
         spares = {"spares": 4} if self.protocol in GROUPS else {}
         self.c, self.touches = q.Cluster(self.protocol, **USUAL | spares | self.options), []
         [self.goal] = [bug["property"] for bug in q.bugs(self.protocol) if bug["name"] == self.options["bug"]]
-        self.clients, self.nodes = [], list(range(1, int(self.options["nodes"]) + 1))
+        self.nodes = list(range(1, int(self.options["nodes"]) + 1))
+        self.clients = [self.c.client() for _ in range(2 if self.protocol in WITH_CLIENTS else 0)]
 
     def act(self, kind, node=None, to=None, message=None, by=None, value=None):
         """Does what core/src/play/touch.c does."""
         c = self.c
-        while kind in ("read", "write") and len(self.clients) < node:
-            self.clients.append(c.client())
         match kind:
             case "crash" | "wipe":
                 c.crash(node, disk="wiped" if kind == "wipe" else "lost")
