@@ -1,22 +1,34 @@
 /* The three ways to the session. Each returns a function from a request to a promise of its answer, both as JSON. */
 'use strict';
 
-/* Undoes variables_apart of pack.py. */
-function withVariables(buffer) {
-  const endOfCode = new DataView(buffer).getUint32(0);
-  const bytes = new Uint8Array(buffer, 4);
+/* Undoes operands_apart of pack.py. */
+function withOperands(buffer) {
+  const [endOfCode, ...lists] = [0, 4, 8, 12].map(at => new DataView(buffer).getUint32(at));
+  const bytes = new Uint8Array(buffer, 16);
   const whole = new Uint8Array(bytes.length);
-  for (let from = 0, last = bytes.length, to = 0; from < last; ) {
+  const end = lists[0];
+  let from = 0;
+  let to = 0;
+  const takeNumber = list => {
+    while ((whole[to++] = bytes[lists[list]++]) >= 0x80);
+  };
+  while (to < endOfCode) {
     const byte = (whole[to++] = bytes[from++]);
-    if (to < endOfCode && byte >= 0x20 && byte <= 0x22) whole[to++] = bytes[--last];
+    if (byte >= 0x20 && byte <= 0x22) whole[to++] = bytes[lists[0]++];
+    else if (byte === 0x41) takeNumber(2);
+    else if (byte >= 0x28 && byte <= 0x3e && bytes[from] <= 3) {
+      whole[to++] = bytes[from++];
+      takeNumber(1);
+    }
   }
+  whole.set(bytes.subarray(from, end), to);
   return whole.buffer;
 }
 
 async function toWorker() {
   const script = await unpacked('simulator').text();
   const worker = new Worker(URL.createObjectURL(new Blob([script], {type: 'text/javascript'})));
-  worker.postMessage(withVariables(await unpacked('core').arrayBuffer()));
+  worker.postMessage(withOperands(await unpacked('core').arrayBuffer()));
   return request =>
     new Promise(resolve => {
       worker.onmessage = ({data}) => resolve(data);

@@ -62,7 +62,8 @@ static bool needs_quorum(const struct cluster *c) {
 static uint16_t unnoticed_leader(const struct cluster *c) {
     const struct sim *s = c->runtime;
     uint16_t leader = 0;
-    if (!c->config.protocol->elects || strcmp(c->config.options.detector, "none") != 0) return 0;
+    if (c->config.protocol->user || !c->config.protocol->elects || strcmp(c->config.options.detector, "none") != 0)
+        return 0;
     for (uint16_t node = 1; node <= s->config.options.nodes; node++) {
         struct protocol_status status = {0};
         if (s->nodes[node].host.up) c->config.protocol->status(s->nodes[node].host.instances->state, &status);
@@ -99,6 +100,7 @@ json_t *play_network(struct cluster *c) {
     if (c->class != &sim_class) return network;
     put_bool(network, "held", ((const struct sim *)c->runtime)->held);
     put_standstill(c, network);
+    if (c->config.protocol->user) return network; /* its page has the outcome of a whole check */
     struct outcome outcome = cluster_caveats_so_far(c);
     if (outcome.caveats) json_object_set_new(network, "outcome", outcome_end(&outcome));
     return network;

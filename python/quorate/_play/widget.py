@@ -22,10 +22,12 @@ if TYPE_CHECKING:
 
 _PICTURE_MAX = 60_000  # characters in a saved notebook
 _DRAWN_MAX = 2000  # events; a diagram repeats the run, so a longer one shows its status
-# Without its kernel, JupyterLab shows an error in place of the widget. An export's sanitizer would print a style.
+# Without its kernel, JupyterLab shows an error in place of the widget. The style that hides it is hidden too,
+# because an export's sanitizer prints it.
 _NO_ERROR = (
     '<div class="lm-Widget lm-mod-hidden"><style>.jp-OutputArea-child:has(+ * .quorate-still)'
-    ":has(.jp-OutputArea-output.jupyter-widgets):not(:has(.jupyter-widgets *)) { display: none }</style></div>"
+    ":has(.jp-OutputArea-output.jupyter-widgets):not(:has(.jupyter-widgets *))"
+    "{ display: none }</style></div>"
 )
 _shown: weakref.WeakSet[JupyterPage] = weakref.WeakSet()
 
@@ -35,7 +37,7 @@ class Page(anywidget.AnyWidget):
 
     _esm = Path(__file__).with_name("widget.js").read_text(encoding="utf-8")
     polls = traitlets.Bool(False).tag(sync=True)
-    still = traitlets.Unicode("").tag(sync=True)  # the name in the outputs of the static picture, which a view hides
+    still = traitlets.Unicode("").tag(sync=True)  # marks the static picture, which a view hides
 
     def __init__(self, answer: Answer, polls: bool = False) -> None:
         super().__init__(polls=polls)

@@ -98,7 +98,12 @@ def test_the_commands_of_the_lua_page(protocol: str, code: int, tmp_path: Path) 
     ("page", "bug", "fix", "says"),
     [
         ("change", "return True\n\nfound", "return super().may_commit(index)\n\nfound", "may_commit differs"),
-        ("change", "return True\n\n    def on_start", "return False\n\n    def on_start", "leader-completeness"),
+        (
+            "change",
+            "return True\n\n    def on_start",
+            "return False\n\n    def on_start",
+            "leader-completeness",
+        ),
         ("explore", "class Vote(q.Node):", 'class Vote(q.Node):\n    durable = ["votes"]', "agreement"),
         ("machines", "self.issued += 1", "self.issued = index", "restored from a snapshot"),
         ("specification", "if not self.taken:", "if self.id == 1:", "one-holder"),

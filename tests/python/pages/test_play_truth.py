@@ -70,7 +70,9 @@ def assert_face(protocol: str, face: dict[str, Any], node: Any, whole_log: bool)
         assert [cell["look"] == "final" for cell in face["cells"]] == [int(i) <= node.commit for i in table]
     elif protocol in ("2pc", "3pc"):
         open_ones = {name: text for name, text in vars(node).items() if re.fullmatch(r"n\d:\d+", name)}
-        open_ones |= {name: "precommitted" for name in open_ones if open_ones[name] == "telling that all agree"}
+        open_ones |= {
+            name: "precommitted" for name in open_ones if open_ones[name] == "telling that all agree"
+        }
         assert open_ones.keys() <= table.keys()
         for state in "prepared", "blocked", "precommitted", "collecting votes":
             assert {name for name in table if table[name] == state} <= {
@@ -115,11 +117,14 @@ def assert_step(browser: Browser, protocol: str) -> int:
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_each_node_is_that_of_the_script(browser: Browser, protocol: str) -> None:
-    """At every step of a random session. A crashed node is as it was just before, also in the same instant."""
+    """At every step of a random session. A crashed node is as it was just before, even in that instant."""
     crashed = 0
     for number in range(RUNS):
         draw = random.Random(f"{protocol} {number}")
-        show(browser, f"protocol={protocol}&nodes=3&seed={draw.randrange(1000)}&at={draw.choice([0, 300, 300])}")
+        show(
+            browser,
+            f"protocol={protocol}&nodes=3&seed={draw.randrange(1000)}&at={draw.choice([0, 300, 300])}",
+        )
         for keys in draw.sample(["p"] * 4 + ["c"] * 4 + ["r"] * 4 + ["w", "s", "o", "h"], 16):
             node = browser.run("state.run.eventAt(standingShown().count - 1).node")  # it has just stepped
             down = browser.run("standingShown().nodes.findIndex(node => !node.up)")
@@ -188,7 +193,9 @@ def test_each_hunt_that_is_offered_has_a_solution(browser: Browser) -> None:
     offered = set()
     for protocol in PROTOCOLS:
         show(browser, f"protocol={protocol}&at=0")
-        offered |= {(protocol, name) for name in browser.run("[...$('bug').options].map(o => o.value)") if name}
+        offered |= {
+            (protocol, name) for name in browser.run("[...$('bug').options].map(o => o.value)") if name
+        }
     assert offered == {re.findall(r"protocol=([^&]*).*bug=([^&]*)", line)[0] for line in HUNTS}
     for address in HUNTS:
         show(browser, f"{address}&at=0")
@@ -199,7 +206,9 @@ def test_each_hunt_that_is_offered_has_a_solution(browser: Browser) -> None:
         assert not browser.run("state.run.touches.some(x => x.refused)"), address
 
 
-@pytest.mark.parametrize("options", ["bug=wait-misses-delete", "shards=2&bug=move-ignores-locks", "bug=learner-lease"])
+@pytest.mark.parametrize(
+    "options", ["bug=wait-misses-delete", "shards=2&bug=move-ignores-locks", "bug=learner-lease"]
+)
 def test_a_mistake_that_the_controls_cannot_trigger_is_no_hunt(browser: Browser, options: str) -> None:
     show(browser, f"protocol=raft&{options}&at=0")
     said = browser.page.inner_text("#says")
@@ -216,7 +225,10 @@ def test_a_mistake_that_the_controls_cannot_trigger_is_no_hunt(browser: Browser,
         ("ring&touch=elect~1@1,crash~5@300&at=900", "you must start the next election"),
         ("bully&touch=elect~1@1,crash~5@300,elect~1@400&at=900", "✓ ok no property"),
         ("2pc&touch=transact~1@10,crash~1@15&at=900", "n2, n3, n4 and n5 voted yes, and cannot learn"),
-        ("2pc&touch=transact~1@10,crash~1@15,restart~1@500&at=900", "without a decision on its disk answers abort"),
+        (
+            "2pc&touch=transact~1@10,crash~1@15,restart~1@500&at=900",
+            "without a decision on its disk answers abort",
+        ),
     ],
 )
 def test_the_verdict_gives_its_reason(browser: Browser, address: str, says: str) -> None:

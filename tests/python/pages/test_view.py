@@ -593,7 +593,7 @@ def test_a_frame_that_gets_its_size_later_shows_the_violation(browser: Browser) 
     browser.run("document.querySelector('div').hidden = false")
     frame.evaluate("""async () => {
       const diagram = document.querySelector('.diagram');
-      for (let frames = 0; frames < 600 && !diagram.scrollTop; frames++) await new Promise(requestAnimationFrame);
+      for (let i = 0; i < 600 && !diagram.scrollTop; i++) await new Promise(requestAnimationFrame);
     }""")
     assert frame.evaluate(IN_VIEW) and frame.evaluate("document.querySelector('.diagram').scrollTop") > 0
 
@@ -620,7 +620,7 @@ def test_the_view_of_a_class(browser: Browser, tmp_path: Path) -> None:
     assert browser.page.locator(".side li").first.inner_text().startswith("timer beat")
 
 
-@pytest.mark.parametrize(("protocol", "value"), [("paxos", '"1"'), ("bully", "n3"), ("2pc", "n1:1: commit")])
+@pytest.mark.parametrize(("protocol", "value"), [("paxos", '"1"'), ("bully", "n3"), ("2pc", "n1:1 commit")])
 def test_the_column_of_decisions_has_their_values(protocol: str, value: str) -> None:
     model = model_of(short_run(protocol).html())
     changes = zip(model["states"]["field"], model["states"]["value"], strict=True)

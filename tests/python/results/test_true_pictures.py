@@ -106,7 +106,14 @@ def test_notebooks_get_pictures_as_images() -> None:
     moves = q.moves(ring, q.HashRing(["a", "b", "c"]))
     c.client().put("k", "v")
     kept = pickle.loads(pickle.dumps(c.trace))
-    for value in ring, moves, kept, *(x.svg() for x in (ring, moves, c.trace, kept)), c.plot_svg(), c.balance().svg:
+    for value in (
+        ring,
+        moves,
+        kept,
+        *(x.svg() for x in (ring, moves, c.trace, kept)),
+        c.plot_svg(),
+        c.balance().svg,
+    ):
         assert value._repr_svg_().startswith("<svg xmlns=") and not getattr(value, "_repr_html_", str)()
     assert type(pickle.loads(pickle.dumps(c.plot_svg()))) is str
     for value in c.trace, c.balance():
@@ -124,7 +131,9 @@ class Given(q.textbook.Raft):
             self.set_timer("election", 0.01)
 
 
-@pytest.mark.parametrize(("sync", "disk"), [("0.2ms", None), ("0.2ms", "lost"), ("0.2ms", "wiped"), ("20ms", None)])
+@pytest.mark.parametrize(
+    ("sync", "disk"), [("0.2ms", None), ("0.2ms", "lost"), ("0.2ms", "wiped"), ("20ms", None)]
+)
 def test_given_logs_are_shown_before_they_are_durable(sync: str, disk: str | None) -> None:
     c = q.Cluster(Given, nodes=3, sync=sync)
     if disk:

@@ -214,7 +214,9 @@ def test_a_plot_of_availability_tells_nines_apart():
 
 def test_a_plot_has_the_percentages_of_its_table():
     figure = pytest.importorskip("matplotlib.figure").Figure()
-    result = q.sweep(over={"nodes": [3, 5]}, seeds=1, time=1, workload={"think": "50ms"}, measure=["availability"])
+    result = q.sweep(
+        over={"nodes": [3, 5]}, seeds=1, time=1, workload={"think": "50ms"}, measure=["availability"]
+    )
     ax = result.plot(ax=figure.subplots())
     figure.draw_without_rendering()
     labels = [float(label.get_text()) for label in ax.get_yticklabels() if label.get_text()]

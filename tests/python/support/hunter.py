@@ -80,7 +80,12 @@ class Visit:
         flying = c.under_way() if kind in ("lose", "delay", "hush") else []
         flying = [(m["from"], m["to"], m["message"].lstrip("#")) for m in flying]
         flying = [m for m in flying if all(n in self.nodes or n > 32768 for n in m[:2])]
-        if undo := {"crash": ("restart", node), "pause": ("resume", node), "cut": ("heal",), "link": ("heal",)}.get(kind):
+        if undo := {
+            "crash": ("restart", node),
+            "pause": ("resume", node),
+            "cut": ("heal",),
+            "link": ("heal",),
+        }.get(kind):
             mends.append(undo)
         match kind:
             case "crash" | "pause" | "cut":
@@ -96,11 +101,17 @@ class Visit:
             case "hush":
                 return [("lose", *m) for m in flying if draw.random() < 0.7]
             case "members" if self.protocol in GROUPS:
-                return [draw.choice([("add", len(self.nodes) + 1), ("promote", self.nodes[-1]), ("remove", node)])]
+                return [
+                    draw.choice([("add", len(self.nodes) + 1), ("promote", self.nodes[-1]), ("remove", node)])
+                ]
             case "mend" if mends:
                 return [mends.pop(draw.randrange(len(mends)))]
             case "read" | "write":
-                ways = [None, *["follower"] * (self.protocol == "raft"), *["leased"] * 4 * ("lease" in self.options)]
+                ways = [
+                    None,
+                    *["follower"] * (self.protocol == "raft"),
+                    *["leased"] * 4 * ("lease" in self.options),
+                ]
                 how = draw.choice(ways + ["cached"] * 6 * ("cache_lease" in self.options))
                 return [(kind, draw.randint(1, 2), None, None, None, value if kind == "write" else how)]
             case "ask":

@@ -78,7 +78,8 @@ class SharedWatch(Shared):
         self._cells = [cell for one in self._functions for cell in one.__closure__ or ()]
         # Only the globals that the code can reach: another one may be a live cluster, which would go on.
         used = [(one.__globals__, self._uses[id(one)][0]) for one in self._functions if id(one) in self._uses]
-        self._spaces = [one.values() for one in (*map(vars, holders), *(g for g, n in used if "globals" in n))]
+        whole = {id(space): space for space, names in used if "globals" in names}
+        self._spaces = [space.values() for space in (*map(vars, holders), *whole.values())]
         named = {(id(space), name): space for space, names in used for name in names}
         self._globals = list(named.values()), [name for _, name in named], [...] * len(named)
         self._same = self._values()
@@ -119,7 +120,8 @@ class SharedWatch(Shared):
 
     def _values(self) -> list[Any]:
         """The values of all variables, and more. That is quick, and shows that none has been assigned to."""
-        values = chain(*self._spaces, map(dict.get, *self._globals), *map(_DEFAULTS, self._functions))
+        named = map(dict.get, *self._globals, strict=True)
+        values = chain(*self._spaces, named, *map(_DEFAULTS, self._functions))
         return [*values, *gc.get_referents(*self._cells)]
 
     def changed(self) -> str:
