@@ -40,9 +40,11 @@ function outcomeShown() {
   if (faceOf(state.run.setup).unchecked) return {ok: false, headline: 'unknown: no property is checked'};
   return standingShown().network.outcome ?? {ok: true, headline: 'ok'};
 }
-/* headed: the headline is shown, which has the first line of each. A blocked transaction has words of its own. */
+/* headed: the headline is shown, which has the first line of each. Two kinds need no more: a blocked
+ * transaction has words of its own, and a run has nothing to check before the first click. */
 function saysCaveats(outcome, headed) {
-  const caveats = (outcome?.caveats ?? []).filter(({kind}) => kind !== 'blocked' || !standingShown().network.stuck);
+  const isSaid = kind => (kind === 'blocked' ? standingShown().network.stuck : kind === 'nothing-checked');
+  const caveats = (outcome?.caveats ?? []).filter(({kind}) => !isSaid(kind));
   const texts = caveats.map(({text}) => text.split(/\n */).slice(headed ? 1 : 0).join(': ')).filter(Boolean);
   return texts.map(text => html('p', {class: 'caveat'}, html('small', {}, text)));
 }
@@ -108,5 +110,5 @@ function saysOk({setup, touches, messages, opening}, outcome) {
   const sign = outcome && html('b', {}, outcome.ok ? `✓ ${outcome.headline} ` : outcome.headline);
   const holds = outcome?.ok !== false && !outcome?.caveats?.length && 'no property is violated so far';
   const verdict = html('p', {class: 'verdict'}, sign, holds, next && '.', next);
-  return state.word ? [verdict] : [verdict, html('p', {class: 'story'}, html('small', {}, faceOf(setup).story))];
+  return state.word || outcome?.caveats?.length ? [verdict] : [verdict, html('p', {class: 'story'}, html('small', {}, faceOf(setup).story))];
 }
