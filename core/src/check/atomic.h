@@ -31,7 +31,7 @@ bool atomic_counts_of(const struct checkers *c, struct atomic_counts *counts);
 bool atomic_episode_at(const struct checkers *c, size_t i, struct atomic_episode *episode);
 struct atomic_blocked { /* the nodes whose episodes last */
     unsigned count;
-    int64_t since;  /* the earliest; INT64_MAX: there is none */
+    int64_t since;  /* the earliest; INT64_MAX: no node is blocked */
     char names[64]; /* "n2, n3 and n5" */
 };
 struct atomic_blocked atomic_blocked_of(const struct checkers *c); /* c may be NULL */

@@ -102,17 +102,22 @@ def test_the_commands_of_the_lua_page(protocol: str, code: int, tmp_path: Path) 
             "change",
             "return True\n\n    def on_start",
             "return False\n\n    def on_start",
-            "leader-completeness",
+            "leader-completeness is violated",
         ),
-        ("explore", "class Vote(q.Node):", 'class Vote(q.Node):\n    durable = ["votes"]', "agreement"),
+        (
+            "explore",
+            "def on_start(self):\n        self.votes",
+            'durable = ["votes", "decided"]\n    def __init__(self):\n        self.votes',
+            "agreement is violated",
+        ),
         ("machines", "self.issued += 1", "self.issued = index", "restored from a snapshot"),
-        ("specification", "if not self.taken:", "if self.id == 1:", "one-holder"),
+        ("specification", "if not self.taken:", "if self.id == 1:", "one-holder is violated"),
     ],
     ids=["counts", "figure-8", "vote", "tickets", "lock"],
 )
 def test_a_block_runs_before_and_after_the_fix_of_its_bug(page: str, bug: str, fix: str, says: str) -> None:
     [block] = [one for one in blocks(ROOT / f"docs/guides/{page}.md", "python") if bug in one]
     before = run_python(block).stdout
-    assert says in before and ("violated" in before or page == "machines")
+    assert says in before
     after = run_python(block.replace(bug, fix).replace("seeds=1000", "seeds=10")).stdout
-    assert after.strip() and "violated" not in after and "differ" not in after
+    assert after.startswith(("ok", "complete")) and "is violated" not in after
