@@ -63,6 +63,7 @@ class Workload:
         ttl: The time to live of locks, in seconds. If you set it, the workload tests locks: clients take a
             lock, and write with its fencing token. Clients that watch a key (see `waiters`) take no locks.
         via: The region of the clients, or a node to which they are tied, as in :meth:`Cluster.client`.
+        at_once: If True, a new cluster's first load does not wait for its leaders, as in a campaign.
     """
 
     clients: int = Standard(8)
@@ -85,6 +86,7 @@ class Workload:
     waiters: int | None = None
     ttl: Seconds | None = None
     via: int | str | None = None
+    at_once: bool | None = None
 
     @classmethod
     def _with(cls, workload: Workload | None, fields: Mapping[str, Any]) -> Workload:

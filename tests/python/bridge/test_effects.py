@@ -320,6 +320,7 @@ WORKLOAD = {
     "read": "stale",
     "transactions": "bank",
     "via": 2,
+    "at_once": True,
     "waiters": 2,
     "ttl": "50ms",
     "commands": ["x"],

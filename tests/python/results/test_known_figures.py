@@ -165,9 +165,10 @@ def test_that_wait_ends_with_the_first_fault_or_after_five_seconds():
             c.apply(plan)
             c.load(operations=1)
             assert began(c) == pytest.approx(time, abs=0.001) and c.measures()["availability"] == 0
-    with q.Cluster("paxos") as c:
-        c.load(operations=1)
-        assert began(c) == 0
+    for protocol, at_once in (("paxos", None), ("raft", True)):
+        with q.Cluster(protocol) as c:
+            c.load(operations=1, at_once=at_once)
+            assert began(c) == 0
 
 
 def test_an_outage_counts_alike_at_both_ends_of_a_load():
