@@ -63,7 +63,7 @@ local MOST <const> = 65536 -- directives of a plan; the core refuses more
 
 --- A plan is the first `count` directives of its list. A longer plan shares the list with the one it was made from,
 --- unless another has already extended it: so a step costs the same at any length.
---- named: a word such as "n1" that has become a number. The core warns if a host has that name.
+--- named: words such as "n1" that have become numbers, and whether they were typed; a host may be named so.
 local function keep(directives)
    local last = 0
    for _, directive in ipairs(directives) do
@@ -73,8 +73,18 @@ local function keep(directives)
    return setmetatable(made, metatable)
 end
 
-local function named_in(given)
-   return (type(given) == "string" and given or core.json_encode(given)):match '"([nN]%d+)"'
+--- given: directives, or the text of a stored plan. ...: the words of other plans.
+local function named_in(given, ...)
+   local named, typed = {}, type(given) ~= "string"
+   for word in (typed and core.json_encode(given) or given):gmatch '"([nN]%d+)"' do
+      named[word] = typed
+   end
+   for _, other in ipairs { ... } do
+      for word, was_typed in pairs(other or {}) do
+         named[word] = named[word] or was_typed
+      end
+   end
+   return next(named) and named or false
 end
 
 local function adopt(text)
@@ -97,9 +107,9 @@ local function sound(text, message)
    return adopt(text)
 end
 
-local function made_of(directives, named)
+local function made_of(directives, ...)
    local made = sound(canonical(directives))
-   made.named = named or named_in(directives) or false
+   made.named = named_in(directives, ...)
    return made
 end
 
@@ -111,7 +121,7 @@ local function extended(self, directive)
          local directives, added = own(self), core.json_decode(text).directives -- one for each node of a list
          table.move(added, 1, #added, self.count + 1, directives)
          local made = { directives = directives, count = self.count + #added, last = self.last + #added, unused = 0 }
-         made.named = named_in(directive) or self.named
+         made.named = named_in(directive, self.named)
          made_from[made], self.unused = self, self.unused + 1
          return setmetatable(made, metatable)
       end
@@ -175,7 +185,7 @@ function metatable.__concat(a, b)
       directive.id = nil
       directives[#directives + 1] = directive
    end
-   return made_of(directives, a.named or b.named)
+   return made_of(directives, a.named, b.named)
 end
 
 function metatable.__eq(a, b)
@@ -193,7 +203,7 @@ end
 function plan.from_json(text, nodes)
    return results.through(function(read)
       local made = adopt(read)
-      made.named = named_in(text) or false
+      made.named = named_in(text)
       return made
    end, core.plan_canonical(text, nodes))
 end
@@ -231,7 +241,8 @@ end
 function plan.data(given, warns)
    arguments.is(given, "string table", "a plan is a quorate.plan, its JSON text or a list of directives, not a")
    local text = plan.text(given)
-   return { directives = sound(core.plan_canonical(text)).directives, named = warns and named_in(text) or nil }
+   local directives = sound(core.plan_canonical(text)).directives
+   return { directives = directives, named = warns and named_in(text, core.json_decode(text).named or false) or nil }
 end
 
 return plan

@@ -110,11 +110,12 @@ class Watched(Cluster):
 
     def apply(self, plan: Plan | str) -> None:
         """Starts a plan, without the directives that this run leaves out."""
-        whole = Plan.from_json(plan._to_use() if isinstance(plan, Plan) else plan)
+        whole = plan if isinstance(plan, Plan) else Plan.from_json(plan)
+        whole._to_use()  # refuses a plan that has lost a step
         directives = list(whole)
         kept = [d for d in directives if self._fixture.happens(self.now, d)]
         if kept or not directives:  # the core warns of an empty plan
-            super().apply(whole if kept == directives else Plan(kept))  # `whole` warns of a name like n1
+            super().apply(whole if kept == directives else Plan(kept))  # `whole` knows of a name like n1
             self._note_call(len(kept))
 
     def fork(self) -> Cluster:

@@ -89,10 +89,10 @@ def _dump(directives: list[dict[str, Any]]) -> str:
     return written({"directives": directives})
 
 
-def _canonical(text: str, nodes: int = 0) -> dict[str, Any]:
-    read = dict(json.loads(library_text(lib.qrt_plan_canonical(c_text(text), nodes))))
-    named = re.search(r'"([nN]\d+)"', str(text))
-    return {**read, "named": named[1]} if named else read
+def _canonical(text: str, nodes: int = 0, typed: bool = True) -> dict[str, Any]:
+    read = library_text(lib.qrt_plan_canonical(c_text(text), nodes))
+    named = {word: typed for word in re.findall(r'"([nN]\d+)"', str(text)) if f'"{word}"' not in read}
+    return {**json.loads(read), "named": named}
 
 
 def _is_discarded() -> bool:
@@ -129,7 +129,7 @@ class Plan(PlanFaults, Hinted, Finalized):
     # _parts holds the earlier plan and the added directives, so that adding one takes constant time.
     # _dropped: a plan that was made from this one was collected unused. Its directive was probably meant for
     # this one.
-    # _named: a word such as "n1" that has become a number. The core warns if a host has that name.
+    # _named: words such as "n1" that have become numbers, and whether they were typed.
     __slots__ = ("_count", "_dropped", "_last", "_named", "_parts")
 
     _owner = "plan"
@@ -141,7 +141,7 @@ class Plan(PlanFaults, Hinted, Finalized):
         self._set_directives(_canonical(_dump(given)) if given else {"directives": []})
 
     def _set_directives(self, read: dict[str, Any]) -> None:
-        directives, self._named = read["directives"], read.get("named")
+        directives, self._named = read["directives"], read.get("named", {})
         self._parts, self._count = (None, directives), len(directives)
         self._dropped, self._finalize = False, NOTHING
         self._last = max((d["id"] for d in directives), default=0)  # the highest id so far
@@ -255,7 +255,7 @@ class Plan(PlanFaults, Hinted, Finalized):
         except QuorateError:
             return Plan([*self._directives, *more])  # the error names the place in the whole plan
         longer = object.__new__(Plan)
-        read, longer._named = added["directives"], added.get("named", self._named)
+        read, longer._named = added["directives"], self._named | added["named"]
         longer._parts, longer._dropped = (self, read), self._dropped
         longer._finalize = NOTHING
         if _is_discarded():
@@ -265,7 +265,7 @@ class Plan(PlanFaults, Hinted, Finalized):
 
     def __add__(self, other: Plan) -> Plan:
         both = self._extended([{k: v for k, v in d.items() if k != "id"} for d in other])
-        both._named = both._named or getattr(other, "_named", None)
+        both._named = both._named | self._named | getattr(other, "_named", {})
         return both
 
     # --- reading and writing ---
@@ -335,7 +335,7 @@ class Plan(PlanFaults, Hinted, Finalized):
             nodes: The highest node id that the plan may use. 0 turns this check off.
         """
         plan = cls()
-        plan._set_directives(_canonical(text, nodes))
+        plan._set_directives(_canonical(text, nodes, typed=False))
         return plan
 
     @classmethod

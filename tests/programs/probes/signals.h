@@ -96,6 +96,15 @@ PROBE(sigqueue_carries_a_value) {
     sigprocmask(SIG_BLOCK, &alarms, NULL), sigqueue(getpid(), SIGALRM, (union sigval){7});
     return sigwaitinfo(&alarms, &noted) == SIGALRM && noted.si_int == 7 && noted.si_pid == getpid();
 }
+PROBE(signal_outlasts_an_exec) {
+    for (int i = 0, status; i < 20; i++) {
+        pid_t child = fork();
+        if (!child) _exit(execl("/bin/sleep", "sleep", "30", NULL));
+        for (int calls = 0; calls < i % 4; calls++) getppid();
+        if (kill(child, SIGTERM) || wait(&status) != child || status != SIGTERM) return false;
+    }
+    return true;
+}
 PROBE(terminal_stop_can_be_handled) {
     return note(SIGTSTP), raise(SIGTSTP), noted.si_signo == SIGTSTP;
 }

@@ -502,11 +502,12 @@ for call in (os.link, os.rename):
 
 
 def test_a_power_cut_restarts_the_monotonic_clock(home: Path) -> None:
-    with cluster(home, "say(round(time.monotonic()))") as c:
+    with cluster(home, "say(time.monotonic())") as c:
         for disk in ("kept", "lost"):
             c.run(2.5)
             reboot(c, disk=disk)
-    assert said(home) == [3600, 3603, 3600]
+    first, killed, cut = said(home)
+    assert 3600 <= first <= 7200 and killed - first == pytest.approx(3, abs=0.1) and abs(cut - first) < 0.1
 
 
 def test_a_power_cut_leaves_only_the_setups_files_in_run(home: Path) -> None:

@@ -158,3 +158,12 @@ def test_the_command_and_lua_show_a_trace_of_passing_seeds(capsys):
     assert main(shlex.split(said.partition("with all logs: quorate ")[2].splitlines()[0])) == 3
     (log,) = Path("my runs").glob("app*-1/n0.log")  # a later server of one name gets a number
     assert "KeyError" in log.read_text()
+
+
+@pytest.mark.slow
+def test_a_note_on_what_quorate_lacks_is_no_evidence():
+    probe = "python3 -S -c 'import socket; socket.socket(socket.AF_INET6)' 2>/dev/null || :"
+    server = q.Server(command=f"echo serves; {probe}; sleep 99", ready="true", client="cat >/dev/null")
+    found = q.campaign(server, 1, nodes=1, workload="lin-kv", time_limit=1, recovery=0, determinism="skip")
+    assert [line for cause in found.causes for line in cause["log"]][:1] == ["n0 | serves"]
+    assert "IPv6" not in str(found.causes)

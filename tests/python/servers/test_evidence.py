@@ -150,14 +150,17 @@ def test_a_storm_is_explained_and_ctrl_c_keeps_its_logs(seeds, log):
 
 @pytest.mark.skipif(not LONG, reason="it takes 200,000 steps; set QUORATE_LONG=1")
 def test_a_run_ends_if_virtual_time_stands_still():
-    command = script("""import socket, time
-s = socket.socket(type=socket.SOCK_DGRAM)
-s.bind(("", 9))
-time.sleep(1)
-if socket.gethostname() == "n0": s.sendto(b"x", ("n1", 9))
-while True: s.sendto(*s.recvfrom(9))""")
-    server = q.Server(command=command, ready="true", test="sleep 2")
-    result = checked(server, nodes=2, delay="1ns", delay_kind="constant")
+    script("""import json, sys
+for line in sys.stdin:
+    message = json.loads(line)
+    if message["src"] == "c0":
+        reply = {"type": "init_ok", "in_reply_to": 1}
+        print(json.dumps({"src": message["dest"], "dest": "c0", "body": reply}), flush=True)
+    other = "n1" if message["dest"] == "n0" else "n0"
+    line = json.dumps({"src": message["dest"], "dest": other, "body": {}})
+    print(*200 * [line], sep="\\n", flush=True)""")
+    storm = q.Program(sys.executable, "-S", "main.py")
+    result = checked(storm, workload="echo", nodes=2, delay="1ns", delay_kind="constant")
     assert result.verdict == "unknown" and "virtual time stood still" in str(result)
 
 

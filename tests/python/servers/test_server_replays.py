@@ -1,9 +1,12 @@
 """The saved run of a server's own test: it replays, shrinks, and writes its logs."""
 
 import json
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
+import quorate as q
 from program_support import virtual
 from quorate.cli import main
 
@@ -28,6 +31,18 @@ def test_a_test_never_sees_the_results(tmp_path, monkeypatch, save):
     assert main(["replay", f"{save}/run.json", "--save", "again/here"]) == 1
     assert "sees app.toml only" in Path("again/here/test.log").read_text()
     assert Path("again/here/view.html").exists() and list(Path("again").rglob("mine"))
+
+
+@pytest.mark.slow
+def test_a_native_run_does_not_change_a_replay(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("app.py").write_text("import os; print(sorted(os.listdir()))")
+    fail(f"{sys.executable} -S -c 'import app'")
+    subprocess.run([sys.executable, "-E", "-c", "import app"], check=True)
+    Path(".pytest_cache").mkdir()
+    with q.replay("store/test/run.json") as c:  # it would warn of another hash
+        assert c.hash == json.loads(Path("store/test/run.json").read_text())["hash"]
+    assert Path("__pycache__").exists()
 
 
 @pytest.mark.slow

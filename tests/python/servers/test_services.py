@@ -150,19 +150,59 @@ def test_plans_and_calls_take_names():
         ]
 
 
-def test_n1_warns_with_the_fixture_too():
-    with Clusters(1)(q.Server(**IDLE), nodes=2) as c, pytest.warns(UserWarning, match="the host n0"):
+def test_n1_is_refused_with_the_fixture_too():
+    with Clusters(1)(q.Server(**IDLE), nodes=2) as c, pytest.raises(q.ArgumentError, match='2 or "host:n1"'):
         c.apply(q.Plan().crash("n1"))
 
 
-def test_n1_warns_of_the_host_that_it_hits():
+def test_a_name_that_could_mean_two_hosts_is_refused():
+    typed = q.Plan().crash("n1")
     with q.Cluster(q.Server(**IDLE), nodes=2) as c:
-        for act in (lambda: c.pause("n1"), lambda: c.apply(q.Plan().crash("n1").heal())):
-            with pytest.warns(UserWarning, match='the host n0.*"host:n1"'):
-                act()
+        for plan in (typed.heal(), typed.crash("n2"), typed + q.Plan().crash("n2"), q.Plan().heal() + typed):
+            with pytest.raises(q.ArgumentError, match='write 2 or "host:n1"'):
+                c.apply(plan)
+        for number, name in enumerate(["n0", "n1"], 1):
+            with pytest.raises(q.ArgumentError, match=f'write {number} or "host:{name}"'):
+                c.pause(name)
+        with pytest.warns(UserWarning, match='the host n1.*"host:n1"'):
+            c.pause("n2")
         c.apply(q.Plan().crash("host:n1"))
-        assert steps(c.check()) == ["pause n0", "crash n0", "heal", "crash n1"]
-    assert q.Plan().crash("n1") == q.Plan().crash(1) and "n1" not in q.Plan().crash("n1").to_json()
+        assert steps(c.check()) == ["pause n1", "crash n1"]
+    with pytest.raises(q.ArgumentError, match='write 2 or "host:n1"'):
+        q.campaign(q.Server(**IDLE, test="true"), 1, nodes=2, plan=typed)
+    assert typed == q.Plan().crash(1) and "n1" not in typed.to_json()
+
+
+def test_n1_keeps_its_meaning_in_a_stored_plan_or_as_the_first_name():
+    Path("plan.json").write_text('{"directives": [{"at": 0, "do": "crash", "node": "n1"}]}')
+    for plan in (q.Plan.load("plan.json"), Path("plan.json").read_text()):
+        with q.Cluster(q.Server(**IDLE), nodes=2) as c:
+            with pytest.warns(UserWarning, match='the host n0.*"host:n1"'):
+                c.apply(plan)
+            assert steps(c.check()) == ["crash n0"]
+    with q.Cluster(q.Server(**IDLE), nodes=2, node_names="n1,n2") as c:
+        c.crash("n1")
+        assert steps(c.check()) == ["crash n1"]
+
+
+@slow
+def test_lua_refuses_n1_except_in_a_stored_plan():
+    run_lua("""
+        local q = require "quorate"
+        local server = q.server { command = "sleep 99", test = "true" }
+        local typed = q.plan():crash("n1"):crash("n2")
+        local c <close> = q.cluster { server, nodes = 2 }
+        for _, act in ipairs {
+           function() return c:crash("n1") end,
+           function() return c:apply(q.plan():heal() .. typed) end,
+           function() return q.campaign { protocol = server, seeds = 1, nodes = 2, plan = typed } end,
+        } do
+           local _, why = pcall(function() assert(act()) end)
+           assert(why:find('write 2 or "host:n1"'), why)
+        end
+        assert(c:apply(q.plan.from_json '[{"at": 0, "do": "crash", "node": "n1"}]'))
+        assert(c:check().directives[1].says == "crash n0")
+    """)
 
 
 @slow

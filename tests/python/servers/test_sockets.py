@@ -188,7 +188,7 @@ say(os.kill(child, 15), os.wait()[1], str(child) in os.listdir("/proc"))
     assert other.returncode == 0
 
 
-def test_one_processor_and_a_signalfd_among_many_descriptors(tmp_path):
+def test_two_processors_and_a_signalfd_among_many_descriptors(tmp_path):
     code = """
 import ctypes, select, signal
 signal.pthread_sigmask(signal.SIG_BLOCK, [1])
@@ -202,4 +202,4 @@ for _ in range(6):
 """
     with cluster(tmp_path, code, nodes=1) as c:
         c.run(2)
-    assert said(tmp_path) == ["1 1"] * 6
+    assert said(tmp_path) == ["1 2"] * 6

@@ -18,8 +18,9 @@ static inline struct hosts hosts_of(const struct runtime_config *c) {
                           (uint16_t)(c->options.nodes + c->options.spares), protocol_server(c->protocol)};
 }
 
-/* As plan_read and plan_parse_one. They warn if a word such as "n1" means another node than the host of that name.
- * A canonical plan has a number in its place, so front ends pass such a word in the plan's field "named". */
+/* As plan_read and plan_parse_one. They refuse a word such as "n1" if it means another node than the host of that name;
+ * in a stored plan, they only warn. A canonical plan has a number in its place, so front ends pass such words in the
+ * plan's field "named". */
 qrt_status hosts_read_plan(struct hosts h, const json_t *json, struct plan *out, struct error *e);
 qrt_status hosts_parse_plan(struct hosts h, struct bytes text, struct plan *out, struct error *e);
 qrt_status hosts_parse_step(struct hosts h, struct bytes text, struct plan *out, struct error *e);

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/capability.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
@@ -52,6 +53,7 @@ static _Noreturn void become_program(const struct spawn *how, pid_t parent, int 
     setsid(); /* Ctrl-C reaches only us */
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) _exit(1);
+    prctl(PR_CAPBSET_DROP, CAP_SYS_TIME); /* so root cannot set the clock in real time either, nor through /dev/rtc */
     reset_signals();
     if ((!c || (pass_files(how) && !chdir(c->folder))) && (!how->prepare || how->prepare(how->context))) {
         if (!c) _exit(0);

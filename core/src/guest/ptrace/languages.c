@@ -6,11 +6,8 @@
 #ifdef PROGRAM_TRACING
 #include <limits.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
-#define MONITOR_NAP_NS (20 * MICROSECOND) /* its first */
-#define MONITOR_REST_NS (100 * MILLISECOND)
 #define NODE_BYTES_MIN 30000000 /* a user's own program is often called node too */
 
 enum runtime runtime_of(pid_t pid) {
@@ -25,35 +22,5 @@ enum runtime runtime_of(pid_t pid) {
     if (!strcmp(path, "/usr/bin/node")) return RUNTIME_LOOP; /* it may be small, and have its code in a library */
     return name && !strcmp(name, "/node") && !stat(link, &s) && s.st_size > NODE_BYTES_MIN ? RUNTIME_LOOP
                                                                                            : RUNTIME_OTHER;
-}
-
-/* ---- Go ---- */
-
-/* The monitor takes a processor from a thread that blocks in a call, so that other goroutines can run. While another
- * processor is idle, nothing waits for that, and the monitor rests. It would cause half of all stops. */
-static void time_monitor(const struct tracer *p, struct thread *monitor) {
-    if (monitor->process->idles) {
-        monitor->deadline = monitor->since + MONITOR_REST_NS;
-        monitor->slack = QRT_SECOND;
-    } else if (monitor->slack > IDLE_MAX_NS) {
-        monitor->deadline = p->clock->now + MILLISECOND;
-        monitor->slack = IDLE_MAX_NS - MILLISECOND;
-    }
-}
-
-/* A worker is woken only with a processor. If it then parks, it has found no work and left that processor idle. */
-void go_wait_begins(struct tracer *p, struct thread *t) {
-    int64_t nap = t->wait == WAIT_SLEEP ? t->deadline - p->clock->now : NEVER;
-    bool parks = t->wait == WAIT_FUTEX || call_of(t) == SYS_epoll_pwait;
-    if (nap < MONITOR_NAP_NS) { /* before it takes a goroutine from another worker; a message waits for that */
-        t->slack = 0;
-        return;
-    }
-    t->monitor |= nap == MONITOR_NAP_NS && !t->since; /* that is its first wait */
-    t->since = p->clock->now;
-    if (!t->monitor) t->process->idles = parks && (t->woken || t->process->idles);
-    t->woken = false;
-    for (size_t i = 0; i < p->threads.count; i++)
-        if (p->threads.at[i]->monitor && p->threads.at[i]->wait == WAIT_SLEEP) time_monitor(p, p->threads.at[i]);
 }
 #endif
