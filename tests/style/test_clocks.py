@@ -25,6 +25,8 @@ ALLOWED = {
     "tests/python/servers/test_network_users.py": "its servers have virtual clocks",
     "tests/python/servers/test_sockets.py": "its servers have virtual clocks",
     "tests/python/servers/test_server_commands.py": "it reads the day, before and after",
+    "tests/python/servers/test_server_time.py": "it judges only virtual times, and the order of real ones",
+    "tests/programs/timing_probes.py": "the probes of test_server_time.py",
     "tests/programs/beacon.py": "a program whose clocks are virtual",
     "tests/python/programs/test_polls_and_loops.py": "its programs have virtual clocks",
     "tests/python/servers/test_limits_met.py": "its programs have virtual clocks",

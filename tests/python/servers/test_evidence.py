@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from program_support import LONG, virtual
+from program_support import virtual
 from verdict_support import finds_nothing
 
 pytestmark = [virtual, pytest.mark.slow]
@@ -148,8 +148,7 @@ def test_a_storm_is_explained_and_ctrl_c_keeps_its_logs(seeds, log):
     assert child.returncode == 130 and "retrying" in Path("store/test", log).read_text()
 
 
-@pytest.mark.skipif(not LONG, reason="it takes 200,000 steps; set QUORATE_LONG=1")
-def test_a_run_ends_if_virtual_time_stands_still():
+def test_a_storm_of_messages_ends_the_run():
     script("""import json, sys
 for line in sys.stdin:
     message = json.loads(line)
@@ -161,7 +160,7 @@ for line in sys.stdin:
     print(*200 * [line], sep="\\n", flush=True)""")
     storm = q.Program(sys.executable, "-S", "main.py")
     result = checked(storm, workload="echo", nodes=2, delay="1ns", delay_kind="constant")
-    assert result.verdict == "unknown" and "virtual time stood still" in str(result)
+    assert result.verdict == "unknown" and "an endless exchange of messages" in str(result)
 
 
 GO_TEST = 'package a\nimport "testing"\nfunc TestSkips(t *testing.T) {t.Skip()}\nfunc TestOk(*testing.T) {}'

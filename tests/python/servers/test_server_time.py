@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from program_support import PYTHON, command, program, virtual
+from socket_support import cluster, said
 
 pytestmark = virtual
 slow = pytest.mark.slow
@@ -79,8 +80,8 @@ def test_a_server_under_load_keeps_the_time_of_its_client():
 @slow
 @pytest.mark.parametrize(("work", "most"), [("timestamps()", 0.3), ("random_bytes()", 0.1), ("queue()", 0.5)])
 def test_work_is_not_charged_as_polling(work, most):
-    said, result = simulated(PROBES, "work", "n0", WORK=work)
-    done, seconds = literal_eval(said)
+    printed, result = simulated(PROBES, "work", "n0", WORK=work)
+    done, seconds = literal_eval(printed)
     assert done == literal_eval(natively(PROBES, "work", WORK=work))[0] and seconds < most and result.ok
 
 
@@ -92,6 +93,19 @@ def test_a_loop_that_waits_for_the_clock_ends(turn):
     )
     assert literal_eval(natively(PROBES, "work", WORK=loop % 0.1))[0] is True
     assert 20 < literal_eval(simulated(PROBES, "work", "n0", WORK=loop % 20)[0])[1] < 20.2
+
+
+@slow
+def test_an_endless_exchange_lets_time_pass():
+    code = """
+s = udp(9)
+time.sleep(1)
+if me == "n0": s.sendto(b"x", ("n1", 9))
+for _ in range(3000): s.sendto(*s.recvfrom(9))
+say(time.time() % 86400)"""
+    with cluster(Path.cwd(), code, delay="1ns", delay_kind="constant") as c:
+        c.run_until(lambda _: c.now > 1 and said(Path.cwd()), every=0.0001)
+        assert abs(float(said(Path.cwd())[0]) - c.now) < 0.0012
 
 
 UPTIME = "import time; print(time.clock_gettime(time.CLOCK_BOOTTIME), open('/proc/uptime').read().split()[0])"
@@ -162,5 +176,5 @@ def test_a_test_that_fails_after_sigstop_accuses_nobody():
 @slow
 def test_an_ignored_signal_stops_nothing():
     ignored = {"SIGNAL": "SIGTSTP", "HANDLER": "SIG_IGN"}
-    said, result = simulated(PROBES, "stop", "n0", **ignored)
-    assert said == natively(PROBES, "stop", **ignored) == "ran" and result.ok
+    printed, result = simulated(PROBES, "stop", "n0", **ignored)
+    assert printed == natively(PROBES, "stop", **ignored) == "ran" and result.ok
