@@ -6,7 +6,6 @@ import sys
 from pathlib import Path
 
 import pytest
-import quorate as q
 from program_support import virtual
 from quorate.cli import main
 
@@ -36,12 +35,12 @@ def test_a_test_never_sees_the_results(tmp_path, monkeypatch, save):
 @pytest.mark.slow
 def test_a_native_run_does_not_change_a_replay(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    Path("app.py").write_text("import os; print(sorted(os.listdir()))")
+    Path("app.py").write_text("import os; print(sorted(os.listdir()), os.path.exists(__spec__.cached))")
     fail(f"{sys.executable} -S -c 'import app'")
     subprocess.run([sys.executable, "-E", "-c", "import app"], check=True)
     Path(".pytest_cache").mkdir()
-    with q.replay("store/test/run.json") as c:  # it would warn of another hash
-        assert c.hash == json.loads(Path("store/test/run.json").read_text())["hash"]
+    assert main(["replay", "store/test/run.json", "--save", "again"]) == 1
+    assert Path("again/test.log").read_text() == Path("store/test/test.log").read_text() != ""
     assert Path("__pycache__").exists()
 
 
