@@ -131,8 +131,9 @@ def test_each_host_has_its_own_uptime():
 
 
 @slow
-@pytest.mark.parametrize(("probe", "most"), [("block", 0.1), ("compute", 0.2), ("channel", 0.3)])
+@pytest.mark.parametrize(("probe", "most"), [("block", 0.1), ("compute", 0.4), ("channel", 0.3)])
 def test_go_neither_stalls_its_timers_nor_slows_its_work(probe, most):
+    """`compute` spins on the clock, so it rests for up to 100 ms at a time, as any endless loop does."""
     assert float(natively("races.go", probe)) > 0
     for seed in (1, 2, 3):
         assert float(simulated("races.go", probe, seed=seed)[0]) < most
