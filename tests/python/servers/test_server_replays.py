@@ -1,6 +1,8 @@
 """The saved run of a server's own test: it replays, shrinks, and writes its logs."""
 
 import json
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -28,6 +30,18 @@ def test_a_test_never_sees_the_results(tmp_path, monkeypatch, save):
     assert main(["replay", f"{save}/run.json", "--save", "again/here"]) == 1
     assert "sees app.toml only" in Path("again/here/test.log").read_text()
     assert Path("again/here/view.html").exists() and list(Path("again").rglob("mine"))
+
+
+@pytest.mark.slow
+def test_a_native_run_does_not_change_a_replay(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("app.py").write_text("import os; print(sorted(os.listdir()), os.path.exists(__spec__.cached))")
+    fail(f"{sys.executable} -S -c 'import app'")
+    subprocess.run([sys.executable, "-E", "-c", "import app"], check=True)
+    Path(".pytest_cache").mkdir()
+    assert main(["replay", "store/test/run.json", "--save", "again"]) == 1
+    assert Path("again/test.log").read_text() == Path("store/test/test.log").read_text() != ""
+    assert Path("__pycache__").exists()
 
 
 @pytest.mark.slow
