@@ -20,7 +20,7 @@ from quorate._bridge.keywords import Specification, spelled_out, take_specificat
 from quorate._cluster.plan import Plan
 from quorate._results.display import Report, Result
 from quorate._results.outcome import Checked, Outcome, joined
-from quorate._runs.campaigns import Campaign, list_plan
+from quorate._runs.campaigns import Campaign, whole_plan
 from quorate._runs.seed_run import PropertyFunction, names_of
 from quorate._runs.twice import enough
 from quorate._runs.user_runs import OwnRuns
@@ -254,7 +254,7 @@ def graded(
         wanted["name"] = os.fspath(implementation)
         implementation, wanted["unloaded"] = _load_submission(implementation)
     wanted["unheard"] = unheard(implementation, drawn.get("workload"))
-    spec["plan"] = list_plan(plan) if plan else None
+    spec["plan"] = whole_plan(plan) if plan else None
     spec.update({name: value for name, value in drawn.items() if value is not None})
     implementation = with_specification(implementation, **claims)
     return Campaign(spec, OwnRuns(implementation, judges))

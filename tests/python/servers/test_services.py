@@ -170,6 +170,8 @@ def test_a_name_that_could_mean_two_hosts_is_refused():
         assert steps(c.check()) == ["pause n1", "crash n1"]
     with pytest.raises(q.ArgumentError, match='write 2 or "host:n1"'):
         q.campaign(q.Server(**IDLE, test="true"), 1, nodes=2, plan=typed)
+    with pytest.raises(q.ArgumentError, match='write 2 or "host:n1"'):
+        q.sweep(q.Server(**IDLE, test="true"), seeds=1, nodes=2, plan=typed, measure=["messages"])
     assert typed == q.Plan().crash(1) and "n1" not in typed.to_json()
 
 
