@@ -4,17 +4,18 @@
 #include <inttypes.h>
 
 #define TASK_SECONDS 1.0
-#define TASK_SECONDS_LEAST 0.05
-#define REPEAT_GAP_LEAST 100 /* runs */
+#define TASK_SECONDS_LEAST 0.2 /* a script's task costs some 30 ms more than its runs */
+#define TASK_GROWTH 16         /* a task has at most so many runs for each whose time is known */
+#define REPEAT_GAP_LEAST 100   /* runs */
 
 static uint64_t fewer_runs(uint64_t runs, double other) {
     return other < (double)runs ? (uint64_t)other : runs;
 }
 
 uint64_t tasks_open(struct tasks *t, uint64_t left, uint64_t most) {
-    double rate = (double)t->runs / (t->seconds + 1e-9), share = (double)left / (2.0 * (double)++t->open);
+    double rate = (double)t->runs / (t->seconds + 1e-9), share = (double)left / (double)(++t->open + 1);
     if (share < rate * TASK_SECONDS_LEAST) share = rate * TASK_SECONDS_LEAST;
-    uint64_t runs = fewer_runs(fewer_runs(t->runs, rate * TASK_SECONDS), share);
+    uint64_t runs = fewer_runs(fewer_runs(t->runs * TASK_GROWTH, rate * TASK_SECONDS), share);
     if (most > left) most = left;
     return runs < 1 ? 1 : runs > most ? most : runs;
 }
