@@ -344,7 +344,7 @@ def test_fields_of_workloads(machine):
         assert not isinstance(usual, str), usual
         if run(protocol, load={**load, name: value}, **options) == usual:
             silent.append(name)
-    assert silent == (["mix", "machine"] if machine == "values" else [])  # there is only this one
+    assert silent == (["mix", "machine", "at_once"] if machine == "values" else [])  # one kind, no leader
 
 
 RANDOM = {

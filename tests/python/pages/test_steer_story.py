@@ -79,10 +79,11 @@ def test_a_saved_widget_shows_words_and_the_violation():
     widget = JupyterPage(q.PlaySession(c)._answer_page, c)
     assert "<" not in widget._repr_mimebundle_()[0]["text/plain"]
     c.client().write("a")
-    assert "violated" not in widget._picture()["text/html"]
+    assert "violated" not in widget._picture()[0]["text/html"]
     c.client().read()
-    before, html = c.hash, widget._picture()["text/html"]
-    assert "linearizability is violated" in html and "<img" in html and c.hash == before
+    before, (words, diagram) = c.hash, widget._picture()
+    assert "linearizability is violated" in words["text/html"] and "<svg" in diagram["image/svg+xml"]
+    assert c.hash == before
     widget.close()
 
 
