@@ -215,7 +215,8 @@ def test_the_changelog_serves_an_upgrade():
     _, newest, *others = (ROOT / "CHANGELOG.md").read_text("utf-8").split("\n## ")
     assert newest.startswith(f"{q.__version__} - ")
     parts = dict(part.split("\n", 1) for part in newest.split("\n### ")[1:])
-    assert list(parts) == ["Corrected wrong results", "Changes without an error", "Changes with an error", "New"]
+    changes = ["Changes without an error", "Changes with an error"]
+    assert list(parts) == ["Corrected wrong results", *changes, "New"]
     for table in re.findall(r"(?:^\|.*\n)+", parts["Changes without an error"], re.M):
         heading, _, *rows = (line.strip("| ").split(" | ") for line in table.splitlines())
         assert heading[-1] == "step" and all(len(row) == len(heading) for row in rows), heading

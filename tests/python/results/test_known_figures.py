@@ -165,10 +165,16 @@ def test_that_wait_ends_with_the_first_fault_or_after_five_seconds():
             c.apply(plan)
             c.load(operations=1)
             assert began(c) == pytest.approx(time, abs=0.001) and c.measures()["availability"] == 0
-    for protocol, at_once in (("paxos", None), ("raft", True)):
-        with q.Cluster(protocol) as c:
-            c.load(operations=1, at_once=at_once)
-            assert began(c) == 0
+    with q.Cluster("paxos") as c:
+        c.load(operations=1)
+        assert began(c) == 0
+
+
+def test_a_load_that_begins_at_once_counts_the_first_election():
+    with q.Cluster("raft") as c:
+        c.load(operations=20, at_once=True)
+        found = c.measures()
+        assert found["unavailable"] == pytest.approx(found["first_leader"], abs=0.01)
 
 
 def test_an_outage_counts_alike_at_both_ends_of_a_load():
